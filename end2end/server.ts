@@ -11,6 +11,8 @@ export const BIN = process.env["OPSDECK_BIN"] ?? "../target/debug/opsdeck";
 
 export type TestServer = AsyncDisposable & {
   url: string;
+  /** Folder of the embedded store. */
+  directory: string;
   /** Replaces the API keys, and waits until `key` gets `status`. */
   setKeys: (yaml: string, key: string, status: number) => Promise<void>;
   /** Adds or replaces objects from another process. */
@@ -47,6 +49,7 @@ export async function startServer({ keys, objects = [], args = [] }: { keys: str
   await expect(async () => expect((await fetch(`${url}/readyz`)).ok).toBe(true)).toPass({ timeout: 30_000 });
   return {
     url,
+    directory,
     setKeys: async (yaml, key, status) => {
       writeFileSync(file, yaml);
       const request = () => fetch(`${url}/api/v1/whoami`, { headers: { "X-API-Key": key } });

@@ -104,7 +104,7 @@ function findPages() {
 
 /** Returns the visible operations of the page, and the settings in the user menu. */
 function findActions() {
-  const operations = [...document.querySelectorAll("main .acts :is(summary, button)")].filter((button) => button.checkVisibility());
+  const operations = [...document.querySelectorAll("main .acts :is(summary, button, a.btn)")].filter((button) => button.checkVisibility());
   const settings = document.querySelectorAll(".who .fold :is(a, button)");
   return [...operations, ...settings].map((button) => {
     const group = button.closest("[role=group]")?.ariaLabel;

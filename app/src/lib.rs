@@ -20,6 +20,8 @@ mod components;
 mod live;
 mod pages;
 mod routes;
+#[cfg(feature = "ssr")]
+mod runbook_editor;
 mod session;
 mod shell;
 mod submission;
@@ -36,6 +38,7 @@ pub use theme::Theme;
 #[cfg(feature = "ssr")]
 pub use {
     client::ServerApi,
+    runbook_editor::{EditorChoices, RunbookEditor},
     session::session,
     shell::{Assets, PageStatus, shell},
     wallboard::wallboard,

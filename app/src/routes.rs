@@ -53,6 +53,10 @@ pub fn App() -> impl IntoView {
 }
 
 fn pages() -> AnyView {
+    #[cfg(feature = "ssr")]
+    if let Some(editor) = use_context::<crate::RunbookEditor>() {
+        return editor.view();
+    }
     view! {
         <FlatRoutes fallback=NotFound>
             <Route path=path!("/") view=Overview ssr=SsrMode::Async />

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "ssr")]
 use {
-    crate::App,
+    crate::{App, RunbookEditor},
     leptos::{config::LeptosOptions, nonce::use_nonce, prelude::*},
     leptos_meta::MetaTags,
     std::sync::{
@@ -75,6 +75,7 @@ pub(crate) fn set_status(status: u16) {
 pub fn shell() -> impl IntoView {
     let PageContext { base, theme, .. } = expect_context();
     let Assets(assets) = expect_context();
+    let is_hydrated = use_context::<RunbookEditor>().is_none();
     let options = LeptosOptions::builder()
         .output_name("app")
         .site_pkg_dir(Arc::clone(&assets))
@@ -90,7 +91,7 @@ pub fn shell() -> impl IntoView {
                 <link rel="icon" href=format!("{base}/favicon.svg") type="image/svg+xml" />
                 <link rel="stylesheet" href=format!("{base}/{assets}/main.css") />
                 <script type="module" nonce=use_nonce() src=format!("{base}/{assets}/page.js")></script>
-                <HydrationScripts options=options root=base />
+                {is_hydrated.then(|| view! { <HydrationScripts options=options root=base /> })}
                 <MetaTags />
             </head>
             <body>

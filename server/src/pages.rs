@@ -4,6 +4,7 @@
 mod assets;
 mod forms;
 mod reference;
+mod runbook_editor;
 
 use crate::{
     access::{
@@ -31,7 +32,9 @@ use leptos::{
 };
 use leptos_axum::render_app_async_with_context;
 use opsdeck_api::Query;
-use opsdeck_app::{Assets, PageContext, PageStatus, ServerApi, Submission, Theme, session, shell, wallboard};
+use opsdeck_app::{
+    Assets, PageContext, PageStatus, RunbookEditor, ServerApi, Submission, Theme, session, shell, wallboard,
+};
 use std::sync::{Arc, Mutex};
 use tokio::sync::OnceCell;
 use tower::ServiceExt as _;
@@ -52,6 +55,7 @@ pub struct Pages {
 struct FormOutcome {
     sign_in_error: Option<(StatusCode, String)>,
     action: Option<Submission>,
+    editor: Option<RunbookEditor>,
 }
 
 /// Returns the routes of the dashboard.
@@ -64,6 +68,7 @@ pub fn router(app: AppState, api: Router) -> Router {
         bundle: assets::Bundle::embedded(),
         reference: Arc::default(),
     };
+    let editor = get(runbook_editor::show).post(runbook_editor::submit);
     Router::new()
         .route("/index.html", any(redirect_to_home))
         .route("/sign-in/{token}", get(forms::follow_sign_in_link))
@@ -71,6 +76,8 @@ pub fn router(app: AppState, api: Router) -> Router {
         .route("/docs/api", get(reference::reference))
         .route("/session/end", post(forms::sign_out).get(forms::redirect_home))
         .route("/act", post(forms::act).get(forms::redirect_home))
+        .route("/runbooks/new", editor.clone())
+        .route("/runbooks/{namespace}/{name}/edit", editor)
         .route(
             &format!("/{}/{{*file}}", pages.bundle.directory()),
             get(assets::bundled_file),
@@ -171,7 +178,11 @@ fn rate_limited(limited: RateLimited) -> Response {
 impl Pages {
     /// Renders the page at the URI of the request.
     async fn render(&self, request: Request, auth: AuthResult, outcome: FormOutcome) -> Response {
-        let FormOutcome { sign_in_error, action } = outcome;
+        let FormOutcome {
+            sign_in_error,
+            action,
+            editor,
+        } = outcome;
         let action_status = action.as_ref().and_then(forms::failure_status);
         let permit = match self.app.load_limits.open_response(&auth).await {
             Ok(permit) => permit,
@@ -208,6 +219,9 @@ impl Pages {
                 provide_context(context.clone());
                 provide_context(assets.clone());
                 provide_context(page_status.clone());
+                if let Some(editor) = &editor {
+                    provide_context(editor.clone());
+                }
                 if let Ok(mut nonce) = nonce.lock() {
                     *nonce = use_nonce().map(|nonce| nonce.to_string());
                 }

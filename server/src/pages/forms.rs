@@ -12,7 +12,7 @@ use crate::{
 use axum::{
     Form,
     body::Body,
-    extract::{FromRequest as _, Path, Request, State},
+    extract::{FromRequest, Path, Request, State},
     response::{IntoResponse as _, Response},
 };
 use cookie::time::Duration;
@@ -26,7 +26,7 @@ use opsdeck_api::{
 use opsdeck_app::Submission;
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, de::DeserializeOwned};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::sync::PoisonError;
 
 const MAX_SESSION_FORM_BYTES: usize = 8 * 1024;
@@ -51,6 +51,14 @@ pub(super) struct SignInForm {
 pub(super) struct SignOutForm {
     #[serde(default)]
     next: String,
+}
+
+/// A form that changes objects. The extractor checks its origin and the rate limit.
+pub(super) struct PostedForm {
+    pub(super) auth: AuthResult,
+    pub(super) path: String,
+    pub(super) headers: HeaderMap,
+    pub(super) fields: Vec<(String, String)>,
 }
 
 pub(super) async fn sign_in(State(pages): State<Pages>, request: Request) -> Response {
@@ -123,48 +131,17 @@ pub(super) async fn sign_out(State(pages): State<Pages>, request: Request) -> Re
 ///
 /// Bulk actions have a result for each incident, which is too long for a cookie. The response shows
 /// the page with the results immediately.
-pub(super) async fn act(State(pages): State<Pages>, request: Request) -> Response {
+pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Response {
     let app = &pages.app;
-    if !app.access.is_same_origin(request.uri(), request.headers()) {
-        return cross_site();
-    }
-    let (auth, ClientIp(client)) = app.access.identify(&request);
-    if let Err(limited) = app.access.check_rate_limit(auth.caller(), client) {
-        return rate_limited(limited);
-    }
-    let headers = request.headers().clone();
-    let fields: Vec<(String, String)> = match read_form(request, MAX_ACTION_FORM_BYTES).await {
-        Ok(fields) => fields,
-        Err(response) => return response,
-    };
-    let bulk_body = bulk::form_body(fields.iter().map(|(name, value)| (name.as_str(), value.as_str())));
-    let (mut path, mut next, mut page_caller) = (String::new(), String::new(), String::new());
-    let mut body = StringMap::new();
-    for (name, value) in fields {
-        match name.as_str() {
-            "act" => path = value,
-            "next" => next = value,
-            "caller" => page_caller = value,
-            // A choice and the text field for another value have the same name.
-            _ if value.is_empty() => {}
-            _ => drop(body.insert(name, value)),
-        }
-    }
-    let has_changed = |caller: &Caller| !page_caller.is_empty() && page_caller != caller.key_id;
-    let (status, response_body) = if auth.caller().is_ok_and(has_changed) {
-        let error = json!({ "message": AuthError::CallerChanged.message() });
-        (StatusCode::FORBIDDEN.as_u16(), error.to_string().into_bytes())
+    let (path, next) = (form.field("act").to_owned(), form.field("next").to_owned());
+    let is_body = |(name, value): &(String, String)| !matches!(&**name, "act" | "next" | "caller") && !value.is_empty();
+    let body: StringMap = form.fields.iter().filter(|field| is_body(field)).cloned().collect();
+    let request_body = if path == BULK_PATH {
+        bulk::form_body(form.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())))
     } else {
-        let request_body = if path == BULK_PATH {
-            bulk_body
-        } else {
-            request::form_body(body.clone())
-        };
-        let mut request = Request::new(Body::from(request_body.to_string()));
-        *request.method_mut() = Method::POST;
-        call_api(pages.api.clone(), auth.clone(), request, format!("/api/v1{path}")).await
+        request::form_body(body.clone())
     };
-    let response_body = String::from_utf8_lossy(&response_body);
+    let (status, response_body) = form.send(&pages, Method::POST, &path, &request_body).await;
     let is_done = (200..300).contains(&status);
     if is_done && path != BULK_PATH {
         let mut response = see_other(&app.base_path, &next);
@@ -182,7 +159,9 @@ pub(super) async fn act(State(pages): State<Pages>, request: Request) -> Respons
         action: Some(submission),
         ..FormOutcome::default()
     };
-    pages.render(pages.page_request(&next, headers), auth, outcome).await
+    pages
+        .render(pages.page_request(&next, form.headers), form.auth, outcome)
+        .await
 }
 
 /// Returns the status of a failed action.
@@ -211,9 +190,56 @@ async fn read_form<T: DeserializeOwned>(request: Request, max_bytes: usize) -> R
         .map_err(|_| (StatusCode::BAD_REQUEST, "invalid form\n").into_response())
 }
 
+// === impl PostedForm ===
+
+impl FromRequest<Pages> for PostedForm {
+    type Rejection = Response;
+
+    async fn from_request(request: Request, pages: &Pages) -> Result<Self, Response> {
+        let access = &pages.app.access;
+        if !access.is_same_origin(request.uri(), request.headers()) {
+            return Err(cross_site());
+        }
+        let (auth, ClientIp(client)) = access.identify(&request);
+        access.check_rate_limit(auth.caller(), client).map_err(rate_limited)?;
+        let (path, headers) = (request.uri().path().to_owned(), request.headers().clone());
+        let fields = read_form(request, MAX_ACTION_FORM_BYTES).await?;
+        Ok(Self {
+            auth,
+            path,
+            headers,
+            fields,
+        })
+    }
+}
+
+impl PostedForm {
+    fn field(&self, name: &str) -> &str {
+        let field = self.fields.iter().rfind(|(field, _)| field == name);
+        field.map_or("", |(_, value)| value)
+    }
+
+    /// Sends a write to the API, unless the form was rendered for another key. Returns the status
+    /// and the body of the response.
+    pub(super) async fn send(&self, pages: &Pages, method: Method, path: &str, body: &Value) -> (u16, String) {
+        let page_caller = self.field("caller");
+        let has_changed = |caller: &Caller| !page_caller.is_empty() && page_caller != caller.key_id;
+        if self.auth.caller().is_ok_and(has_changed) {
+            let error = json!({ "message": AuthError::CallerChanged.message() });
+            return (StatusCode::FORBIDDEN.as_u16(), error.to_string());
+        }
+        let mut request = Request::new(Body::from(body.to_string()));
+        *request.method_mut() = method;
+        let (status, body) = call_api(pages.api.clone(), self.auth.clone(), request, format!("/api/v1{path}")).await;
+        (status, String::from_utf8_lossy(&body).into_owned())
+    }
+}
+
+// === impl Pages ===
+
 impl Pages {
     /// Returns a request for the page that contained the form.
-    fn page_request(&self, next: &str, mut headers: HeaderMap) -> Request {
+    pub(super) fn page_request(&self, next: &str, mut headers: HeaderMap) -> Request {
         let base_path = &self.app.base_path;
         let path = local_path(base_path, next);
         let path = path.strip_prefix(base_path.as_str()).unwrap_or("/");

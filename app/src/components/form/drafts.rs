@@ -114,6 +114,7 @@ fn text_label(name: &str) -> Option<&'static str> {
         "reason" => Some("Reason"),
         "resolution" => Some("Resolution"),
         "notes" => Some("Notes"),
+        "runbook" => Some("Runbook"),
         "note" => Some("Note"),
         "text" => Some("Comment"),
         "comments" => Some("Comments"),

@@ -5,7 +5,9 @@ use crate::{
     components::{
         action::parameters,
         field::{Field, Format, list, parse, text},
+        form::current_user,
         format::{action_label, signal_label},
+        link::{href, object_href},
     },
     view,
 };
@@ -24,6 +26,11 @@ pub(super) static VIEW: KindView = KindView {
         AGE,
     ],
     empty_hint: "The operator writes a runbook after a successful remediation. You can also add your own.",
+    above: Some(|| editor_link(href("/runbooks/new"), "New runbook")),
+    actions: |item| {
+        let page = object_href("/runbooks", text(item, "/namespace"), text(item, "/name"));
+        editor_link(page + "/edit", "Edit runbook")
+    },
     badges: &[Field::new("", "/trigger/severity", Format::Severity)],
     summary: |item| match text(item, "/description") {
         "" => format!(
@@ -51,6 +58,13 @@ pub(super) static VIEW: KindView = KindView {
     }],
     ..KindView::new(&RUNBOOKS, "runbook", "runbooks")
 };
+
+fn editor_link(href: String, label: &'static str) -> AnyView {
+    let (_, may_write) = current_user();
+    // `external`, because only the server renders the editor.
+    let link = may_write.then(|| view! { <div class="acts"><a class="btn" href=href rel="external">{label}</a></div> });
+    link.into_any()
+}
 
 fn step((step, number): (&Value, u32)) -> AnyView {
     let description = text(step, "/description").to_owned();

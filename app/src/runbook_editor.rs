@@ -1,0 +1,358 @@
+//! The page that creates or edits a runbook. It is a plain form without the WebAssembly bundle:
+//! every button posts the form, and the server renders it again or saves the runbook.
+
+mod draft;
+mod parameters;
+
+use crate::{
+    Session,
+    client::{ApiError, ServerApi},
+    components::{
+        form::{current_user, escape_html},
+        format::{action_label, signal_label},
+        link::{encode_segment, href, object_href},
+        notice::ErrorNotice,
+    },
+    shell::set_status,
+    view,
+};
+use draft::{Draft, EditorButton};
+use leptos::prelude::*;
+use leptos_meta::Title;
+use opsdeck_api::{
+    Query, Single, StringMap,
+    incident::INCIDENTS,
+    kinds::SEVERITY,
+    runbook::{RunbookItem, RunbookStep},
+};
+use parameters::{accepts_any_parameter, parameters_of};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+/// State of the editor. The server provides it as context.
+#[derive(Clone, Debug)]
+pub struct RunbookEditor {
+    draft: Draft,
+    is_new: bool,
+    choices: EditorChoices,
+    /// Id of the field that gets the focus.
+    focus: String,
+    failure: Option<EditorFailure>,
+}
+
+/// Values that the custom resources allow.
+#[derive(Clone, Copy, Debug)]
+pub struct EditorChoices {
+    pub signals: &'static [&'static str],
+    pub actions: &'static [&'static str],
+}
+
+#[derive(Clone, Debug)]
+enum EditorFailure {
+    NotLoaded(ApiError),
+    InvalidFields,
+    ChangedByOthers,
+    NotSaved(ApiError),
+}
+
+/// Describes a field of the form.
+#[derive(Clone, Copy)]
+struct EditorField<'a> {
+    id: &'a str,
+    name: &'a str,
+    label: &'a str,
+    value: &'a str,
+    control: Control<'a>,
+}
+
+#[derive(Clone, Copy)]
+enum Control<'a> {
+    /// With a placeholder.
+    Text(&'a str),
+    /// With the values, and a function that returns their labels.
+    Select(&'a [&'a str], fn(&str) -> String),
+}
+
+// === impl RunbookEditor ===
+
+impl RunbookEditor {
+    /// Opens the runbook with this namespace and name, or a new one.
+    pub async fn open(api: &ServerApi, object: Option<(String, String)>, choices: EditorChoices) -> Self {
+        let mut editor = Self {
+            draft: Draft::new(),
+            is_new: object.is_none(),
+            choices,
+            focus: String::new(),
+            failure: None,
+        };
+        if let Some(object) = object {
+            (editor.draft.runbook.namespace, editor.draft.runbook.name) = object;
+            match api.get::<Single<RunbookItem>>(&editor.api_path()).await {
+                Ok(response) => {
+                    editor.draft.version = version(&response.spec);
+                    editor.draft.runbook = response.spec;
+                }
+                Err(error) => editor.failure = Some(EditorFailure::NotLoaded(error)),
+            }
+        }
+        editor
+    }
+
+    /// Applies a posted form. Returns true if the runbook is to be saved now.
+    pub fn submit(&mut self, fields: &[(String, String)]) -> bool {
+        let (mut draft, button) = Draft::from_form(fields);
+        if !self.is_new {
+            draft.runbook.namespace.clone_from(&self.draft.runbook.namespace);
+            draft.runbook.name.clone_from(&self.draft.runbook.name);
+        }
+        let stored_version = std::mem::replace(&mut self.draft, draft).version;
+        if let Some(EditorFailure::NotLoaded(error)) = self.failure.take() {
+            self.failure = Some(EditorFailure::NotSaved(error));
+        } else if button != EditorButton::Save {
+            self.focus = format!("step-{}-action", self.draft.edit_steps(button));
+        } else if !self.draft.errors(self.is_new).is_empty() {
+            self.failure = Some(EditorFailure::InvalidFields);
+        } else if self.draft.version != stored_version {
+            self.draft.version = stored_version;
+            self.failure = Some(EditorFailure::ChangedByOthers);
+        }
+        button == EditorButton::Save && self.failure.is_none()
+    }
+
+    /// Shows the error response of the API.
+    pub fn set_error(&mut self, status: u16, body: &str) {
+        self.failure = Some(EditorFailure::NotSaved(ApiError::from_response(status, body)));
+    }
+
+    pub fn runbook(&self) -> &RunbookItem {
+        &self.draft.runbook
+    }
+
+    /// Returns the path below `/api/v1` to which the runbook is sent.
+    pub fn api_path(&self) -> String {
+        if self.is_new {
+            return "/runbooks".to_owned();
+        }
+        let path = format!("/runbooks/{}", encode_segment(&self.runbook().name));
+        Query::default().with("namespace", &self.runbook().namespace).on(&path)
+    }
+
+    /// Returns the path of the page that shows the runbook.
+    pub fn page_path(&self) -> String {
+        let RunbookItem { namespace, name, .. } = self.runbook();
+        format!("/runbooks/{}/{}", encode_segment(namespace), encode_segment(name))
+    }
+
+    pub(crate) fn view(&self) -> AnyView {
+        let title = match self.is_new {
+            true => "New runbook".to_owned(),
+            false => format!("Edit {}", self.runbook().name),
+        };
+        let (_, may_write) = current_user();
+        let content = match &self.failure {
+            Some(EditorFailure::NotLoaded(error)) => view! { <ErrorNotice what="this runbook" error=error.clone() /> },
+            _ if may_write => self.form(),
+            _ => {
+                set_status(403);
+                view! { <p class="notice">"Only operators and admins may edit runbooks."</p> }
+            }
+        };
+        view! {
+            <Title text=title.clone() />
+            <div class="head">
+                <p class="crumbs"><a href=href("/runbooks")>"Runbooks"</a></p>
+                <div class="title"><h1>{title}</h1></div>
+            </div>
+            {content}
+        }
+    }
+
+    fn form(&self) -> AnyView {
+        let runbook = self.runbook();
+        let errors = match self.failure {
+            Some(EditorFailure::InvalidFields) => self.draft.errors(self.is_new),
+            _ => StringMap::new(),
+        };
+        let field = |name, label, value, control| {
+            EditorField {
+                id: name,
+                name,
+                label,
+                value,
+                control,
+            }
+            .view(&errors, &self.focus)
+        };
+        let severities: Vec<_> = SEVERITY.choices().iter().map(|(value, _)| *value).collect();
+        let kinds = INCIDENTS.filter("kind").map_or(&[][..], |filter| filter.suggestions);
+        let kinds: Vec<_> = kinds.iter().map(|(value, _)| *value).collect();
+        let (trigger, max_attempts) = (&runbook.trigger, runbook.max_attempts.to_string());
+        let steps = runbook.steps.iter().enumerate();
+        let session = expect_context::<RwSignal<Session>>().get_untracked();
+        let back = match self.is_new {
+            true => href("/runbooks"),
+            false => object_href("/runbooks", &runbook.namespace, &runbook.name),
+        };
+        view! {
+            // The empty fragment replaces that of a link to an error, which would disable `autofocus`.
+            <form class="editor" method="post" action="#">
+                // The Enter key presses the first button.
+                <button type="submit" name="button" value="save" hidden></button>
+                <input type="hidden" name="version" value=self.draft.version.clone() />
+                <input type="hidden" name="caller" value=session.map(|user| user.key_id).unwrap_or_default() />
+                {self.failure.as_ref().map(|failure| failure.view(&errors))}
+                <fieldset class="panel">
+                    <legend>"Runbook"</legend>
+                    {self.is_new.then(|| field("name", "Name", &runbook.name, Control::Text("restart-checkout")))}
+                    {self.is_new.then(|| field("namespace", "Namespace", &runbook.namespace, Control::Text("")))}
+                    {field("maxAttempts", "Max. attempts", &max_attempts, Control::Text(""))}
+                    {field("description", "Description", &runbook.description, Control::Text(""))}
+                </fieldset>
+                <fieldset class="panel">
+                    <legend>"Trigger"</legend>
+                    {field("signalType", "Signal", &trigger.signal_type, Control::Select(self.choices.signals, signal_label))}
+                    {field("severity", "Severity", &trigger.severity, Control::Select(&severities, signal_label))}
+                    {field("resourceKind", "Kind", &trigger.resource_kind, Control::Select(&kinds, str::to_owned))}
+                </fieldset>
+                {steps.map(|(index, step)| self.step(index, step, &errors)).collect_view()}
+                <div class="buttons">
+                    <button class="btn go" type="submit" name="button" value="save">"Save runbook"</button>
+                    <button class="btn" type="submit" name="button" value="add">"Add step"</button>
+                    <a class="go" href=back>"Cancel"</a>
+                </div>
+            </form>
+        }
+    }
+
+    fn step(&self, index: usize, step: &RunbookStep, errors: &StringMap) -> AnyView {
+        let field = |id: &str, name: &str, label: &str, value: &str, control: Control<'_>| {
+            let id = &format!("step-{index}-{id}");
+            EditorField {
+                id,
+                name,
+                label,
+                value,
+                control,
+            }
+            .view(errors, &self.focus)
+        };
+        let mut others = step.params.clone();
+        let parameters = parameters_of(&step.action).into_iter().map(|parameter| {
+            let name = format!("param.{}", parameter.name);
+            let value = others.remove(parameter.name).unwrap_or_default();
+            let label = match parameter.is_required {
+                true => format!("{} (required)", parameter.name),
+                false => parameter.name.to_owned(),
+            };
+            let control = match parameter.choices() {
+                [] => Control::Text(parameter.example()),
+                choices => Control::Select(choices, str::to_owned),
+            };
+            field(&name, &name, &label, &value, control)
+        });
+        let parameters = parameters.collect_view();
+        let accepts_any = accepts_any_parameter(&step.action);
+        let others = others.into_iter().chain(accepts_any.then(Default::default));
+        let others = others.enumerate().map(|(row, (key, value))| {
+            view! {
+                <div class="pair">
+                    {field(&format!("key-{row}"), "other.key", "Other parameter", &key, Control::Text(""))}
+                    {field(&format!("value-{row}"), "other.value", "Value", &value, Control::Text(""))}
+                </div>
+            }
+        });
+        let button = |verb: &str, class: &'static str, label: &'static str| {
+            view! { <button class=class type="submit" name="button" value=format!("{verb}-{index}")>{label}</button> }
+        };
+        view! {
+            <fieldset class="panel">
+                <legend>{format!("Step {}", index + 1)}</legend>
+                {field("action", "step.action", "Action", &step.action, Control::Select(self.choices.actions, action_label))}
+                {field("name", "step.name", "Step name", &step.name, Control::Text(""))}
+                {field("description", "step.description", "Description", &step.description, Control::Text(""))}
+                <div class="parameters">
+                    {parameters} {others.collect_view()}
+                    {accepts_any.then(|| view! { <div class="buttons">{button("show", "btn", "Add parameter")}</div> })}
+                </div>
+                <div class="buttons">
+                    {button("show", "btn show-parameters", "Show parameters")}
+                    {(index > 0).then(|| button("up", "btn", "Move up"))}
+                    {(self.runbook().steps.len() > 1).then(|| button("remove", "btn no", "Remove step"))}
+                </div>
+            </fieldset>
+        }
+    }
+}
+
+/// Returns a hash of a runbook, to notice that somebody else has changed it.
+fn version(runbook: &RunbookItem) -> String {
+    let mut hasher = DefaultHasher::new();
+    serde_json::json!(runbook).to_string().hash(&mut hasher);
+    hasher.finish().to_string()
+}
+
+// === impl EditorFailure ===
+
+impl EditorFailure {
+    fn view(&self, errors: &StringMap) -> AnyView {
+        let (status, message) = match self {
+            Self::InvalidFields => (400, "Correct the marked fields."),
+            Self::ChangedByOthers => (
+                409,
+                "Somebody else has changed this runbook since you opened it. Save again to replace their version.",
+            ),
+            Self::NotLoaded(error) | Self::NotSaved(error) => (error.status, error.message.as_str()),
+        };
+        set_status(status);
+        let links = errors
+            .iter()
+            .map(|(id, error)| view! { <li><a class="go" href=format!("#{id}")>{error.clone()}</a></li> });
+        view! {
+            <div class="notice bad" role="alert" tabindex="-1" autofocus>
+                <p><b>"Not saved. "</b> {message.to_owned()}</p>
+                <ul>{links.collect_view()}</ul>
+            </div>
+        }
+    }
+}
+
+// === impl EditorField ===
+
+impl EditorField<'_> {
+    fn view(self, errors: &StringMap, focus: &str) -> AnyView {
+        let (id, name, value) = (self.id.to_owned(), self.name.to_owned(), self.value.to_owned());
+        let error = errors.get(self.id).cloned();
+        let error_id = error.is_some().then(|| format!("{id}-error"));
+        let invalid = error.is_some().then_some("true");
+        let control = match self.control {
+            // An input would remove the line breaks. Browsers ignore the first one in a textarea.
+            Control::Text(_) if value.contains('\n') => view! {
+                <textarea id=id name=name rows="4" aria-invalid=invalid aria-describedby=error_id.clone()
+                    inner_html=format!("\n{}", escape_html(&value))></textarea>
+            },
+            Control::Text(example) => view! {
+                <input type="text" id=id name=name value=value placeholder=example.to_owned() autocomplete="off"
+                    autocapitalize="off" aria-invalid=invalid aria-describedby=error_id.clone() />
+            },
+            Control::Select(choices, label) => {
+                // A value that only a newer operator knows stays selected.
+                let unknown = Some(self.value).filter(|value| !value.is_empty() && !choices.contains(value));
+                let options = choices.iter().copied().chain(unknown).map(|choice| {
+                    view! { <option value=choice.to_owned() selected={choice == value}>{label(choice)}</option> }
+                });
+                view! {
+                    <select id=id name=name autofocus={self.id == focus} aria-invalid=invalid aria-describedby=error_id.clone()>
+                        <option value="">"Choose"</option>
+                        {options.collect_view()}
+                    </select>
+                }
+            }
+        };
+        view! {
+            <div class="field">
+                <label for=self.id.to_owned()>{self.label.to_owned()}</label>
+                {control}
+                {error.map(|error| view! { <p class="error" id=error_id>{error}</p> })}
+            </div>
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! The content of the editor's form, and its validation.
+
+use super::parameters::parameter_errors;
+use opsdeck_api::{
+    StringMap,
+    runbook::{RunbookItem, RunbookStep},
+};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Draft {
+    pub(super) runbook: RunbookItem,
+    /// Hash of the runbook that the user opened. Empty for a new runbook.
+    pub(super) version: String,
+}
+
+/// The button that sent the form, with the index of its step.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum EditorButton {
+    Save,
+    AddStep,
+    RemoveStep(usize),
+    MoveUp(usize),
+    ShowParameters(usize),
+}
+
+// === impl Draft ===
+
+impl Draft {
+    pub(super) fn new() -> Self {
+        let mut draft = Self::default();
+        draft.runbook.namespace = "default".to_owned();
+        draft.runbook.trigger.resource_kind = "Deployment".to_owned();
+        draft.runbook.max_attempts = 3;
+        draft.runbook.steps.push(RunbookStep::default());
+        draft
+    }
+
+    /// Reads the fields in the order of the form. Each `step.action` starts a step.
+    pub(super) fn from_form(fields: &[(String, String)]) -> (Self, EditorButton) {
+        let mut draft = Self::default();
+        let runbook = &mut draft.runbook;
+        let mut button = EditorButton::ShowParameters(0);
+        let mut other_key = String::new();
+        for (name, value) in fields {
+            let value = value.replace("\r\n", "\n");
+            match (name.as_str(), runbook.steps.last_mut()) {
+                ("button", _) => button = EditorButton::parse(&value),
+                ("version", _) => draft.version = value,
+                ("name", _) => runbook.name = value.trim().to_owned(),
+                ("namespace", _) => runbook.namespace = value.trim().to_owned(),
+                ("description", _) => runbook.description = value,
+                ("maxAttempts", _) => runbook.max_attempts = value.trim().parse().unwrap_or_default(),
+                ("signalType", _) => runbook.trigger.signal_type = value,
+                ("severity", _) => runbook.trigger.severity = value,
+                ("resourceKind", _) => runbook.trigger.resource_kind = value,
+                ("step.action", _) => runbook.steps.push(RunbookStep {
+                    action: value,
+                    ..RunbookStep::default()
+                }),
+                ("step.name", Some(step)) => step.name = value,
+                ("step.description", Some(step)) => step.description = value,
+                ("other.key", _) => other_key = value.trim().to_owned(),
+                ("other.value", Some(step)) if !(other_key.is_empty() && value.is_empty()) => {
+                    step.params.insert(other_key.clone(), value);
+                }
+                (name, Some(step)) if !value.trim().is_empty() => {
+                    let parameter = name.strip_prefix("param.");
+                    step.params.extend(parameter.map(|name| (name.to_owned(), value)));
+                }
+                _ => {}
+            }
+        }
+        if runbook.steps.is_empty() {
+            runbook.steps.push(RunbookStep::default());
+        }
+        (draft, button)
+    }
+
+    /// Adds, removes or moves a step. Returns the index of the step to continue with.
+    pub(super) fn edit_steps(&mut self, button: EditorButton) -> usize {
+        let steps = &mut self.runbook.steps;
+        match button {
+            EditorButton::AddStep => {
+                steps.push(RunbookStep::default());
+                steps.len() - 1
+            }
+            EditorButton::RemoveStep(index) if index < steps.len() => {
+                steps.remove(index);
+                index.saturating_sub(1)
+            }
+            EditorButton::MoveUp(index) if (1..steps.len()).contains(&index) => {
+                steps.swap(index - 1, index);
+                index - 1
+            }
+            EditorButton::ShowParameters(index) => index,
+            _ => 0,
+        }
+    }
+
+    /// Returns a message for each invalid field, by the id of the field.
+    pub(super) fn errors(&self, is_new: bool) -> StringMap {
+        let runbook = &self.runbook;
+        let mut errors = StringMap::new();
+        let mut check = |is_valid: bool, id: &str, message: &str| {
+            if !is_valid {
+                errors.insert(id.to_owned(), message.to_owned());
+            }
+        };
+        if is_new {
+            let is_name = runbook.name.split('.').all(is_dns_label);
+            check(is_name, "name", "Enter a name of lowercase letters, digits and dashes.");
+            let is_namespace = is_dns_label(&runbook.namespace);
+            check(is_namespace, "namespace", "Enter the name of a namespace.");
+        }
+        check(runbook.max_attempts > 0, "maxAttempts", "Enter 1 or more attempts.");
+        let trigger = &runbook.trigger;
+        check(!trigger.signal_type.is_empty(), "signalType", "Choose a signal.");
+        check(!trigger.severity.is_empty(), "severity", "Choose a severity.");
+        for (index, step) in runbook.steps.iter().enumerate() {
+            let id = |field: &str| format!("step-{index}-{field}");
+            check(!step.action.is_empty(), &id("action"), "Choose an action.");
+            check(!step.name.trim().is_empty(), &id("name"), "Enter a name for the step.");
+            // The parameter without a name is sorted first.
+            check(
+                !step.params.contains_key(""),
+                &id("key-0"),
+                "Name the parameter, or clear its value.",
+            );
+            for (name, message) in parameter_errors(step) {
+                check(false, &id(&format!("param.{name}")), &message);
+            }
+        }
+        errors
+    }
+}
+
+/// Checks the characters. The API checks the length.
+fn is_dns_label(text: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    !text.is_empty() && text.chars().all(is_allowed) && text.trim_matches('-') == text
+}
+
+// === impl EditorButton ===
+
+impl EditorButton {
+    fn parse(value: &str) -> Self {
+        let (verb, index) = value.split_once('-').unwrap_or((value, ""));
+        match (verb, index.parse()) {
+            ("save", _) => Self::Save,
+            ("add", _) => Self::AddStep,
+            ("remove", Ok(index)) => Self::RemoveStep(index),
+            ("up", Ok(index)) => Self::MoveUp(index),
+            (_, index) => Self::ShowParameters(index.unwrap_or_default()),
+        }
+    }
+}
