@@ -88,13 +88,11 @@ export async function hydrated(page: Page) {
   await page.locator("html[data-hydrated]").waitFor({ state: "attached" });
 }
 
-/** Returns serious and critical accessibility violations. */
+/** Returns all accessibility violations. */
 export async function findViolations(page: Page, within: string[] = ["html"]): Promise<string[]> {
   const axe = within.reduce((axe, part) => axe.include(part), new AxeBuilder({ page }));
   const { violations } = await axe.analyze();
-  return violations
-    .filter(({ impact }) => impact === "serious" || impact === "critical")
-    .flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
+  return violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
 }
 
 /** Returns the address of every page, and texts that its data must contain. */

@@ -36,6 +36,9 @@ wasm-opt -Oz --one-caller-inline-max-function-size=0 --enable-bulk-memory --enab
 } >"$new/main.css"
 esbuild --log-level=warning --minify --allow-overwrite --outdir="$new" "$new/app.js" "$new/main.css"
 esbuild --log-level=warning --minify --bundle --format=esm --outdir="$new" app/js/page.js
+# A JSON text, because both Rust and JavaScript parse it.
+node --print '"globalThis.translations=" + JSON.stringify(JSON.stringify(require("./app/locales/pt-BR.json")))' |
+  esbuild --minify --charset=utf8 >"$new/pt-BR.js"
 node scripts/compress.mjs "$new"
 
 rm -rf "$SITE"

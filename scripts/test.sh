@@ -13,6 +13,7 @@ format() {
   cargo fmt --all --check
   shellcheck --external-sources scripts/*.sh .ci/run
   npm run --silent --prefix end2end types
+  node scripts/check-translations.mjs
 }
 
 # The Rust tests render the chart with different values.

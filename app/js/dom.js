@@ -3,6 +3,11 @@
 /** URL of the dashboard, with a slash at the end. This script is in a folder of its own. */
 export const BASE = new URL("..", import.meta.url).href;
 
+const translations = new Map(Object.entries(JSON.parse(globalThis.translations ?? "{}")));
+
+/** Translates a text and replaces each `{}` with the next value, as language.rs does. */
+export const tr = (text, ...values) => (translations.get(text) ?? text).replaceAll("{}", () => values.shift());
+
 /** Parses HTML with one element. Never pass data to it: use `textContent` for that. */
 export function element(html) {
   const template = document.createElement("template");

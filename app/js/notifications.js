@@ -1,5 +1,5 @@
 // Notifications about new approval requests, for people who look at another tab or program.
-import { BASE, element, getList, visible } from "./dom.js";
+import { BASE, element, getList, tr, visible } from "./dom.js";
 
 const CHECK_INTERVAL_MS = 30_000;
 const SETTING = "opsdeck_notifications";
@@ -26,7 +26,7 @@ async function check() {
 function announce({ namespace, resource, actions }, href) {
   const steps = actions.map(({ type }) => type).join(", ");
   // With the same tag, several tabs show one notification.
-  const notification = new Notification("Approval needed", { body: visible(`${steps} for ${resource} in ${namespace}`), tag: href });
+  const notification = new Notification(tr("Approval needed"), { body: visible(tr("{} for {} in {}", steps, resource, namespace)), tag: href });
   notification.addEventListener("click", () => {
     focus();
     notification.close();
@@ -65,8 +65,8 @@ class NotificationSettings extends HTMLElement {
   connectedCallback() {
     if (!("Notification" in window)) return;
     this.replaceChildren(
-      element('<label class="check"><input type="checkbox"> Notify me of new approvals</label>'),
-      element('<label class="check"><input type="checkbox"> With a sound</label>'),
+      element(`<label class="check"><input type="checkbox"> ${tr("Notify me of new approvals")}</label>`),
+      element(`<label class="check"><input type="checkbox"> ${tr("With a sound")}</label>`),
       element('<p class="faint" role="status"></p>'),
     );
     const [notify, sound] = this.querySelectorAll("input");
@@ -80,13 +80,13 @@ class NotificationSettings extends HTMLElement {
       const status = this.querySelector("p");
       status.textContent = "";
       if (notify.checked && (await Notification.requestPermission()) !== "granted") {
-        status.textContent = "Your browser blocks notifications of this site. Allow them in its settings.";
+        status.textContent = tr("Your browser blocks notifications of this site. Allow them in its settings.");
         notify.checked = false;
       } else if (target === notify && notify.checked) {
         try {
-          new Notification("Notifications are on", { body: "New approvals appear like this." });
+          new Notification(tr("Notifications are on"), { body: tr("New approvals appear like this.") });
         } catch {
-          status.textContent = "This browser cannot show notifications of pages.";
+          status.textContent = tr("This browser cannot show notifications of pages.");
           notify.checked = false;
         }
       }

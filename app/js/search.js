@@ -1,21 +1,21 @@
 // The dialog that searches objects, pages and actions.
-import { BASE, element, getList, press, visible } from "./dom.js";
+import { BASE, element, getList, press, tr, visible } from "./dom.js";
 
 const MAX_RESULTS = 12;
 
 /** Opens the dialog. `commands` are functions by label. */
 export function openSearch(commands) {
   const dialog = element(`
-    <dialog class="palette" aria-label="Search">
-      <input type="text" role="combobox" aria-label="Search objects, pages and actions" aria-expanded="true"
+    <dialog class="palette" aria-label="${tr("Search")}">
+      <input type="text" role="combobox" aria-label="${tr("Search objects, pages and actions")}" aria-expanded="true"
         aria-controls="palette-results" aria-autocomplete="list" autocomplete="off" spellcheck="false"
-        placeholder="Search objects, pages and actions">
-      <div id="palette-results" role="listbox" aria-label="Results"></div>
+        placeholder="${tr("Search objects, pages and actions")}">
+      <div id="palette-results" role="listbox" aria-label="${tr("Results")}"></div>
       <p role="status"></p>
     </dialog>`);
   const [input, list, status] = dialog.children;
   const pages = findPages();
-  const actions = [...findActions(), ...Object.entries(commands).map(([label, run]) => ({ label, kind: "Action", run }))];
+  const actions = [...findActions(), ...Object.entries(commands).map(([label, run]) => ({ label, kind: tr("Action"), run }))];
   let search = new AbortController();
   let results = Promise.resolve();
 
@@ -61,9 +61,9 @@ export function openSearch(commands) {
       const count = matches.length + objects.length;
       // A page or action whose name starts with the text is more likely than an object that contains it.
       const isPrefix = ({ label }) => label.toLowerCase().startsWith(words[0]);
-      show([...matches.filter(isPrefix), ...objects, ...matches.filter((match) => !isPrefix(match))], count ? "" : "Nothing found.");
+      show([...matches.filter(isPrefix), ...objects, ...matches.filter((match) => !isPrefix(match))], count ? "" : tr("Nothing found."));
     } catch {
-      if (!signal.aborted) show(matches, "The search failed. Objects are missing.");
+      if (!signal.aborted) show(matches, tr("The search failed. Objects are missing."));
     }
   }
 
@@ -91,14 +91,14 @@ export function openSearch(commands) {
 function describe({ title, name, namespace, state, href }, pages) {
   const url = BASE + href.slice(1);
   const kind = pages.find((page) => url.startsWith(`${page.href}/`))?.label;
-  const detail = [name, namespace, state].filter(Boolean).join(" · ");
+  const detail = [name, namespace, state && tr(state)].filter(Boolean).join(" · ");
   return { label: visible(title), kind, detail: visible(detail), href: url };
 }
 
 /** Returns the links of the navigation. On phones, some are in the page twice. */
 function findPages() {
   const links = [...document.querySelectorAll(".rail nav a, .rail .foot a")];
-  const pages = links.map((link) => ({ label: (link.querySelector("span") ?? link).textContent, kind: "Page", href: link.href }));
+  const pages = links.map((link) => ({ label: (link.querySelector("span") ?? link).textContent, kind: tr("Page"), href: link.href }));
   return [...new Map(pages.map((page) => [page.href, page])).values()];
 }
 
@@ -109,6 +109,6 @@ function findActions() {
   return [...operations, ...settings].map((button) => {
     const group = button.closest("[role=group]")?.ariaLabel;
     const label = [group, button.textContent.trim()].filter(Boolean).join(": ");
-    return { label, kind: "Action", run: () => press(button) };
+    return { label, kind: tr("Action"), run: () => press(button) };
   });
 }

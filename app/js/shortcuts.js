@@ -1,18 +1,18 @@
 // Keyboard shortcuts.
-import { element, press } from "./dom.js";
+import { element, press, tr } from "./dom.js";
 import { openSearch } from "./search.js";
 
 const DISABLED = "opsdeck_shortcuts_off";
 
 /** Shortcuts of one key, which do not work while the user types. */
 const KEYS = {
-  "/": ["Search incidents", focusSearch],
-  j: ["Next row", () => moveFocus(1)],
-  k: ["Previous row", () => moveFocus(-1)],
-  x: ["Select the row; with Shift, also the rows since the last selected one", selectRow],
-  a: ["Acknowledge the incident or the selected rows", acknowledge],
-  s: ["Snooze the incident or the selected rows", snooze],
-  "?": ["Show the keyboard shortcuts", showHelp],
+  "/": [tr("Search incidents"), focusSearch],
+  j: [tr("Next row"), () => moveFocus(1)],
+  k: [tr("Previous row"), () => moveFocus(-1)],
+  x: [tr("Select the row; with Shift, also the rows since the last selected one"), selectRow],
+  a: [tr("Acknowledge the incident or the selected rows"), acknowledge],
+  s: [tr("Snooze the incident or the selected rows"), snooze],
+  "?": [tr("Show the keyboard shortcuts"), showHelp],
 };
 
 const find = (selector) => document.querySelector(selector);
@@ -56,10 +56,10 @@ function snooze() {
 function showHelp() {
   const dialog = element(`
     <dialog class="help" aria-labelledby="shortcuts">
-      <h2 id="shortcuts">Keyboard shortcuts</h2>
-      <table><tbody><tr><th scope="row"><kbd>Ctrl</kbd> <kbd>K</kbd></th><td>Search everything</td></tr></tbody></table>
-      <label class="check"><input type="checkbox"> Shortcuts of one key</label>
-      <form method="dialog"><button class="btn">Close</button></form>
+      <h2 id="shortcuts">${tr("Keyboard shortcuts")}</h2>
+      <table><tbody><tr><th scope="row"><kbd>Ctrl</kbd> <kbd>K</kbd></th><td>${tr("Search everything")}</td></tr></tbody></table>
+      <label class="check"><input type="checkbox"> ${tr("Shortcuts of one key")}</label>
+      <form method="dialog"><button class="btn">${tr("Close")}</button></form>
     </dialog>`);
   for (const [key, [label]] of Object.entries(KEYS)) {
     const row = element("<table><tr><th scope='row'><kbd></kbd></th><td></td></tr></table>").querySelector("tr");
@@ -84,7 +84,7 @@ addEventListener("keydown", (event) => {
   if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "k") {
     event.preventDefault();
     // The sign-in page has no navigation.
-    if (find(".rail")) openSearch({ "Keyboard shortcuts": showHelp });
+    if (find(".rail")) openSearch({ [tr("Keyboard shortcuts")]: showHelp });
     return;
   }
   const isTyping = event.target.matches?.("input:not([type=checkbox]), select, textarea");

@@ -1,6 +1,6 @@
 //! Client of the REST API: in process on the server, with `fetch` in the browser.
 
-use crate::{Session, shell::PageContext};
+use crate::{Session, shell::PageContext, tr, tr_format};
 use gloo_net::http::{Request, Response};
 use leptos::prelude::*;
 use opsdeck_api::List;
@@ -84,7 +84,7 @@ impl ApiError {
     pub(crate) fn from_response(status: u16, body: &str) -> Self {
         let error: Self = parse_json(body).unwrap_or_default();
         if error.message.is_empty() {
-            return Self::new(status, &format!("the server responded with status {status}"));
+            return Self::new(status, &tr_format!("the server responded with status {}", status));
         }
         Self { status, ..error }
     }
@@ -224,7 +224,7 @@ async fn receive(response: impl Future<Output = Result<Response, gloo_net::Error
 }
 
 fn no_response() -> ApiError {
-    ApiError::new(0, "the server did not respond")
+    ApiError::new(0, tr("the server did not respond"))
 }
 
 fn parse_response<T: DeserializeOwned>(status: u16, body: &str) -> Result<T, ApiError> {
@@ -244,7 +244,7 @@ pub(crate) fn parse_json<T: DeserializeOwned>(text: &str) -> Result<T, ApiError>
             replace_invisible(&mut value);
             serde_json::from_value(value)
         })
-        .map_err(|_| ApiError::new(0, "the response is not valid"))
+        .map_err(|_| ApiError::new(0, tr("the response is not valid")))
 }
 
 fn replace_invisible(value: &mut Value) {

@@ -14,9 +14,11 @@ macro_rules! erased_view {
     };
 }
 pub(crate) use erased_view as view;
+pub(crate) use language::{tr, tr_format};
 
 mod client;
 mod components;
+mod language;
 mod live;
 mod pages;
 mod routes;
@@ -29,6 +31,7 @@ mod theme;
 #[cfg(feature = "ssr")]
 mod wallboard;
 
+pub use language::Language;
 pub use routes::App;
 pub use session::Session;
 pub use shell::PageContext;

@@ -14,7 +14,7 @@ use crate::{
         notice::ErrorNotice,
     },
     shell::set_status,
-    view,
+    tr, tr_format, view,
 };
 use draft::{Draft, EditorButton};
 use leptos::prelude::*;
@@ -144,22 +144,24 @@ impl RunbookEditor {
 
     pub(crate) fn view(&self) -> AnyView {
         let title = match self.is_new {
-            true => "New runbook".to_owned(),
-            false => format!("Edit {}", self.runbook().name),
+            true => tr("New runbook").to_owned(),
+            false => tr_format!("Edit {}", self.runbook().name),
         };
         let (_, may_write) = current_user();
         let content = match &self.failure {
-            Some(EditorFailure::NotLoaded(error)) => view! { <ErrorNotice what="this runbook" error=error.clone() /> },
+            Some(EditorFailure::NotLoaded(error)) => {
+                view! { <ErrorNotice what=tr("this runbook") error=error.clone() /> }
+            }
             _ if may_write => self.form(),
             _ => {
                 set_status(403);
-                view! { <p class="notice">"Only operators and admins may edit runbooks."</p> }
+                view! { <p class="notice">{tr("Only operators and admins may edit runbooks.")}</p> }
             }
         };
         view! {
             <Title text=title.clone() />
             <div class="head">
-                <p class="crumbs"><a href=href("/runbooks")>"Runbooks"</a></p>
+                <p class="crumbs"><a href=href("/runbooks")>{tr("Runbooks")}</a></p>
                 <div class="title"><h1>{title}</h1></div>
             </div>
             {content}
@@ -201,23 +203,23 @@ impl RunbookEditor {
                 <input type="hidden" name="caller" value=session.map(|user| user.key_id).unwrap_or_default() />
                 {self.failure.as_ref().map(|failure| failure.view(&errors))}
                 <fieldset class="panel">
-                    <legend>"Runbook"</legend>
-                    {self.is_new.then(|| field("name", "Name", &runbook.name, Control::Text("restart-checkout")))}
-                    {self.is_new.then(|| field("namespace", "Namespace", &runbook.namespace, Control::Text("")))}
-                    {field("maxAttempts", "Max. attempts", &max_attempts, Control::Text(""))}
-                    {field("description", "Description", &runbook.description, Control::Text(""))}
+                    <legend>{tr("Runbook")}</legend>
+                    {self.is_new.then(|| field("name", tr("Name"), &runbook.name, Control::Text("restart-checkout")))}
+                    {self.is_new.then(|| field("namespace", tr("Namespace"), &runbook.namespace, Control::Text("")))}
+                    {field("maxAttempts", tr("Max. attempts"), &max_attempts, Control::Text(""))}
+                    {field("description", tr("Description"), &runbook.description, Control::Text(""))}
                 </fieldset>
                 <fieldset class="panel">
-                    <legend>"Trigger"</legend>
-                    {field("signalType", "Signal", &trigger.signal_type, Control::Select(self.choices.signals, signal_label))}
-                    {field("severity", "Severity", &trigger.severity, Control::Select(&severities, signal_label))}
-                    {field("resourceKind", "Kind", &trigger.resource_kind, Control::Select(&kinds, str::to_owned))}
+                    <legend>{tr("Trigger")}</legend>
+                    {field("signalType", tr("Signal"), &trigger.signal_type, Control::Select(self.choices.signals, signal_label))}
+                    {field("severity", tr("Severity"), &trigger.severity, Control::Select(&severities, signal_label))}
+                    {field("resourceKind", tr("Kind"), &trigger.resource_kind, Control::Select(&kinds, str::to_owned))}
                 </fieldset>
                 {steps.map(|(index, step)| self.step(index, step, &errors)).collect_view()}
                 <div class="buttons">
-                    <button class="btn go" type="submit" name="button" value="save">"Save runbook"</button>
-                    <button class="btn" type="submit" name="button" value="add">"Add step"</button>
-                    <a class="go" href=back>"Cancel"</a>
+                    <button class="btn go" type="submit" name="button" value="save">{tr("Save runbook")}</button>
+                    <button class="btn" type="submit" name="button" value="add">{tr("Add step")}</button>
+                    <a class="go" href=back>{tr("Cancel")}</a>
                 </div>
             </form>
         }
@@ -240,7 +242,7 @@ impl RunbookEditor {
             let name = format!("param.{}", parameter.name);
             let value = others.remove(parameter.name).unwrap_or_default();
             let label = match parameter.is_required {
-                true => format!("{} (required)", parameter.name),
+                true => tr_format!("{} (required)", parameter.name),
                 false => parameter.name.to_owned(),
             };
             let control = match parameter.choices() {
@@ -255,8 +257,8 @@ impl RunbookEditor {
         let others = others.enumerate().map(|(row, (key, value))| {
             view! {
                 <div class="pair">
-                    {field(&format!("key-{row}"), "other.key", "Other parameter", &key, Control::Text(""))}
-                    {field(&format!("value-{row}"), "other.value", "Value", &value, Control::Text(""))}
+                    {field(&format!("key-{row}"), "other.key", tr("Other parameter"), &key, Control::Text(""))}
+                    {field(&format!("value-{row}"), "other.value", tr("Value"), &value, Control::Text(""))}
                 </div>
             }
         });
@@ -265,18 +267,18 @@ impl RunbookEditor {
         };
         view! {
             <fieldset class="panel">
-                <legend>{format!("Step {}", index + 1)}</legend>
-                {field("action", "step.action", "Action", &step.action, Control::Select(self.choices.actions, action_label))}
-                {field("name", "step.name", "Step name", &step.name, Control::Text(""))}
-                {field("description", "step.description", "Description", &step.description, Control::Text(""))}
+                <legend>{tr_format!("Step {}", index + 1)}</legend>
+                {field("action", "step.action", tr("Action"), &step.action, Control::Select(self.choices.actions, action_label))}
+                {field("name", "step.name", tr("Step name"), &step.name, Control::Text(""))}
+                {field("description", "step.description", tr("Description"), &step.description, Control::Text(""))}
                 <div class="parameters">
                     {parameters} {others.collect_view()}
-                    {accepts_any.then(|| view! { <div class="buttons">{button("show", "btn", "Add parameter")}</div> })}
+                    {accepts_any.then(|| view! { <div class="buttons">{button("show", "btn", tr("Add parameter"))}</div> })}
                 </div>
                 <div class="buttons">
-                    {button("show", "btn show-parameters", "Show parameters")}
-                    {(index > 0).then(|| button("up", "btn", "Move up"))}
-                    {(self.runbook().steps.len() > 1).then(|| button("remove", "btn no", "Remove step"))}
+                    {button("show", "btn show-parameters", tr("Show parameters"))}
+                    {(index > 0).then(|| button("up", "btn", tr("Move up")))}
+                    {(self.runbook().steps.len() > 1).then(|| button("remove", "btn no", tr("Remove step")))}
                 </div>
             </fieldset>
         }
@@ -295,10 +297,10 @@ fn version(runbook: &RunbookItem) -> String {
 impl EditorFailure {
     fn view(&self, errors: &StringMap) -> AnyView {
         let (status, message) = match self {
-            Self::InvalidFields => (400, "Correct the marked fields."),
+            Self::InvalidFields => (400, tr("Correct the marked fields.")),
             Self::ChangedByOthers => (
                 409,
-                "Somebody else has changed this runbook since you opened it. Save again to replace their version.",
+                tr("Somebody else has changed this runbook since you opened it. Save again to replace their version."),
             ),
             Self::NotLoaded(error) | Self::NotSaved(error) => (error.status, error.message.as_str()),
         };
@@ -308,7 +310,7 @@ impl EditorFailure {
             .map(|(id, error)| view! { <li><a class="go" href=format!("#{id}")>{error.clone()}</a></li> });
         view! {
             <div class="notice bad" role="alert" tabindex="-1" autofocus>
-                <p><b>"Not saved. "</b> {message.to_owned()}</p>
+                <p><b>{tr("Not saved. ")}</b> {message.to_owned()}</p>
                 <ul>{links.collect_view()}</ul>
             </div>
         }
@@ -341,7 +343,7 @@ impl EditorField<'_> {
                 });
                 view! {
                     <select id=id name=name autofocus={self.id == focus} aria-invalid=invalid aria-describedby=error_id.clone()>
-                        <option value="">"Choose"</option>
+                        <option value="">{tr("Choose")}</option>
                         {options.collect_view()}
                     </select>
                 }

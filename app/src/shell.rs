@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "ssr")]
 use {
-    crate::{App, RunbookEditor},
+    crate::{App, Language, RunbookEditor},
     leptos::{config::LeptosOptions, nonce::use_nonce, prelude::*},
     leptos_meta::MetaTags,
     std::sync::{
@@ -75,6 +75,8 @@ pub(crate) fn set_status(status: u16) {
 pub fn shell() -> impl IntoView {
     let PageContext { base, theme, .. } = expect_context();
     let Assets(assets) = expect_context();
+    let language = Language::current();
+    let translations = (language != Language::English).then(|| format!("{base}/{assets}/{}.js", language.tag()));
     let is_hydrated = use_context::<RunbookEditor>().is_none();
     let options = LeptosOptions::builder()
         .output_name("app")
@@ -82,7 +84,7 @@ pub fn shell() -> impl IntoView {
         .build();
     view! {
         <!DOCTYPE html>
-        <html lang="en" data-theme=theme.attribute()>
+        <html lang=language.tag() data-theme=theme.attribute()>
             <head>
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
@@ -90,6 +92,7 @@ pub fn shell() -> impl IntoView {
                 <meta name="referrer" content="same-origin" />
                 <link rel="icon" href=format!("{base}/favicon.svg") type="image/svg+xml" />
                 <link rel="stylesheet" href=format!("{base}/{assets}/main.css") />
+                {translations.map(|src| view! { <script type="module" nonce=use_nonce() src=src></script> })}
                 <script type="module" nonce=use_nonce() src=format!("{base}/{assets}/page.js")></script>
                 {is_hydrated.then(|| view! { <HydrationScripts options=options root=base /> })}
                 <MetaTags />

@@ -14,7 +14,7 @@ function formatAge(seconds) {
 function showAge() {
   const time = document.getElementById("data-time");
   const seconds = Number(time.dataset.age) + (Date.now() - receivedAt) / 1000;
-  time.textContent = `${localTime.format(new Date(time.dateTime))}, ${formatAge(Math.max(0, seconds))} ago`;
+  time.textContent = `${localTime.format(new Date(time.dateTime))}, ${time.dataset.ago.replace("{}", formatAge(Math.max(0, seconds)))}`;
 }
 
 const stylesheet = (page) => page.querySelector("link[rel=stylesheet]").getAttribute("href");

@@ -2,19 +2,20 @@
 //! input. A short script refreshes it, so it does not load the WebAssembly bundle.
 
 use crate::{
+    Language,
     client::{ApiError, ServerApi},
     components::{
         approval::{approval_count, title},
         badge::severity_class,
-        format::{capitalize, format_count, person_name, plural},
+        format::{format_count, person_name, plural, signal_label},
         frame::source_label,
         incident_summary::headline,
         time::{DAY, format_age, format_rfc3339, format_time, format_utc, parse_time},
     },
     shell::{Assets, PageContext},
-    view,
+    tr, tr_format, view,
 };
-use leptos::prelude::*;
+use leptos::{prelude::*, reactive::computed::ScopedFuture};
 use opsdeck_api::{
     List, Single,
     approval::ApprovalItem,
@@ -34,18 +35,33 @@ const MAX_APPROVALS: &str = "3";
 const SESSION_WARNING: i64 = 3 * DAY;
 
 /// Loads the data and renders the whole page. `nonce` is the nonce of its script.
-pub async fn wallboard(api: &ServerApi, page: &PageContext, assets: &Assets, nonce: &str) -> String {
+pub async fn wallboard(
+    api: &ServerApi,
+    page: &PageContext,
+    assets: &Assets,
+    language: Language,
+    nonce: &str,
+) -> String {
+    let owner = Owner::new();
+    let html = owner.with(|| {
+        provide_context(language);
+        ScopedFuture::new(render(api, page, assets, nonce))
+    });
+    html.await
+}
+
+async fn render(api: &ServerApi, page: &PageContext, assets: &Assets, nonce: &str) -> String {
     let mut counts = Vec::new();
     for (severity, label) in SEVERITY.choices() {
         let query = active().with("severity", severity).with("pageSize", "1");
         let list = api.get::<List<IgnoredAny>>(&query.on("/incidents")).await;
-        counts.push((*severity, *label, total(&list)));
+        counts.push((*severity, tr(label), total(&list)));
     }
     let incidents = active().with("sort", "need").with("pageSize", MAX_INCIDENTS);
     let incidents = api.get::<List<IncidentItem>>(&incidents.on("/incidents")).await;
     let approvals = format!("/approvals?state=Pending&expired=false&sort=expiresAt&pageSize={MAX_APPROVALS}");
     let approvals = api.get::<List<ApprovalItem>>(&approvals).await;
-    counts.push(("needs", "To approve", total(&approvals)));
+    counts.push(("needs", tr("To approve"), total(&approvals)));
     let diagnosis = api.get::<Single<DiagnosisStatus>>("/diagnosis").await;
 
     let now = page.now;
@@ -57,17 +73,17 @@ pub async fn wallboard(api: &ServerApi, page: &PageContext, assets: &Assets, non
     };
     let session_end = user.expires_at.as_deref().and_then(parse_time);
     let session_warning = session_end.filter(|end| end - now < SESSION_WARNING).map(|end| {
-        let text = format!("Session expires in {}. Sign in again.", format_age(end - now));
+        let text = tr_format!("Session expires in {}. Sign in again.", format_age(end - now));
         view! { <p>{text}</p> }
     });
     let (base, Assets(assets)) = (&page.base, assets);
     let html = view! {
-        <html lang="en" data-theme=page.theme.attribute()>
+        <html lang=Language::current().tag() data-theme=page.theme.attribute()>
             <head>
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
                 <meta name="color-scheme" content="light dark" />
-                <title>"Wallboard · Opsdeck"</title>
+                <title>{tr("Wallboard · Opsdeck")}</title>
                 <link rel="icon" href=format!("{base}/favicon.svg") type="image/svg+xml" />
                 <link rel="stylesheet" href=format!("{base}/{assets}/main.css") />
                 // The query makes browsers load the file again after an update.
@@ -79,18 +95,18 @@ pub async fn wallboard(api: &ServerApi, page: &PageContext, assets: &Assets, non
             </head>
             <body class=class>
                 <header>
-                    <h1>"Unresolved incidents"</h1>
+                    <h1>{tr("Unresolved incidents")}</h1>
                     {data_time(now, disconnected_at)}
                 </header>
                 <main>
                     <ul class="counts">{counts.into_iter().map(count_tile).collect_view()}</ul>
                     <section>
-                        <h2>"Most urgent"</h2>
-                        {entries(incidents, "No unresolved incidents.", |item| incident_entry(&item, now))}
+                        <h2>{tr("Most urgent")}</h2>
+                        {entries(incidents, tr("No unresolved incidents."), |item| incident_entry(&item, now))}
                     </section>
                     <section>
-                        <h2>"Pending approvals"</h2>
-                        {entries(approvals, "No pending approvals.", |item| approval_entry(&item, now))}
+                        <h2>{tr("Pending approvals")}</h2>
+                        {entries(approvals, tr("No pending approvals."), |item| approval_entry(&item, now))}
                         <h2>{source_label(&user)}</h2>
                         <p>{diagnosis_summary(diagnosis, now)}</p>
                         {session_warning}
@@ -111,14 +127,14 @@ fn total<T>(list: &Result<List<T>, ApiError>) -> Option<u64> {
 fn data_time(now: i64, disconnected_at: Option<i64>) -> AnyView {
     let at = disconnected_at.unwrap_or(now);
     let warning = match disconnected_at {
-        Some(_) => "Cluster not reachable. ",
-        None => "Out of date. ",
+        Some(_) => tr("Cluster not reachable. "),
+        None => tr("Out of date. "),
     };
     view! {
         <p class="updated">
             <b>{warning}</b>
-            "Data from "
-            <time id="data-time" datetime=format_rfc3339(at) title=format_utc(at) data-age=(now - at).to_string()>
+            {tr("Data from ")}
+            <time id="data-time" datetime=format_rfc3339(at) title=format_utc(at) data-ago=tr("{} ago") data-age=(now - at).to_string()>
                 {format!("{} UTC", format_time(at))}
             </time>
         </p>
@@ -142,33 +158,33 @@ fn entries<T>(list: Result<List<T>, ApiError>, empty: &'static str, entry: impl 
     match list {
         Ok(list) if list.items.is_empty() => view! { <p>{empty}</p> },
         Ok(list) => view! { <ul class="entries">{list.items.into_iter().map(entry).collect_view()}</ul> },
-        Err(error) => view! { <p>{format!("Could not be loaded: {}.", error.message)}</p> },
+        Err(error) => view! { <p>{tr_format!("Could not be loaded: {}.", error.message)}</p> },
     }
 }
 
 fn incident_entry(incident: &IncidentItem, now: i64) -> AnyView {
     let age = parse_time(&incident.creation_timestamp).map(|at| format_age(now - at));
     let acknowledged = match &incident.acknowledged {
-        Some(acknowledged) => format!("acknowledged by {}", person_name(&acknowledged.by)),
-        None => "not acknowledged".to_owned(),
+        Some(acknowledged) => tr_format!("acknowledged by {}", person_name(&acknowledged.by)),
+        None => tr("not acknowledged").to_owned(),
     };
     view! {
         <li class=severity_class(&incident.severity)>
             <b>{headline(incident)}</b>
             <span>{age}</span>
-            <p>{format!("{} in {}, {acknowledged}", capitalize(&incident.severity), incident.namespace)}</p>
+            <p>{tr_format!("{} in {}, {}", signal_label(&incident.severity), incident.namespace, acknowledged)}</p>
         </li>
     }
 }
 
 fn approval_entry(approval: &ApprovalItem, now: i64) -> AnyView {
     let expires_at = approval.expires_at.as_deref().and_then(parse_time);
-    let time_left = expires_at.map(|at| format!("{} left", format_age(at - now)));
+    let time_left = expires_at.map(|at| tr_format!("{} left", format_age(at - now)));
     view! {
         <li class="needs">
             <b>{title(approval)}</b>
             <span>{time_left}</span>
-            <p>{format!("{} in {}", approval_count(approval), approval.namespace)}</p>
+            <p>{tr_format!("{} in {}", approval_count(approval), approval.namespace)}</p>
         </li>
     }
 }
@@ -177,19 +193,20 @@ fn approval_entry(approval: &ApprovalItem, now: i64) -> AnyView {
 fn diagnosis_summary(diagnosis: Result<Single<DiagnosisStatus>, ApiError>, now: i64) -> String {
     let status = match diagnosis {
         Ok(response) => response.spec,
-        Err(error) => return format!("The diagnosis could not be loaded: {}.", error.message),
+        Err(error) => return tr_format!("The diagnosis could not be loaded: {}.", error.message),
     };
     let Some(checked_at) = status.checked_at.as_deref().and_then(parse_time) else {
-        return "The cluster is not diagnosed.".to_owned();
+        return tr("The cluster is not diagnosed.").to_owned();
     };
     let unchecked = match status.unchecked.len() {
         0 => String::new(),
-        count => format!(", {} not checked", plural(count as u64, "kind", "kinds")),
+        count => tr_format!(", {} not checked", plural(count as u64, "kind", "kinds")),
     };
-    format!(
-        "{}, {}{unchecked}, checked {} ago",
+    tr_format!(
+        "{}, {}{}, checked {} ago",
         plural(status.problems as u64, "problem", "problems"),
         plural(status.healthy_workloads as u64, "healthy workload", "healthy workloads"),
-        format_age(now - checked_at),
+        unchecked,
+        format_age(now - checked_at)
     )
 }

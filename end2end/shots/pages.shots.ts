@@ -1,10 +1,12 @@
 // Takes screenshots of every page. They are written to shots/ for manual review.
 import { open, pages, PHONE, SIGNED_OUT, test } from "../fixtures.ts";
 
-const DESKTOP = { width: 1360, height: 860 };
+const DESKTOP = { width: 1440, height: 900 };
 const TABLET = { width: 820, height: 1180 };
 const FOLDER = "../shots";
 const README_SCREENSHOT = "../docs/screenshot.png";
+
+test.describe.configure({ timeout: 240_000 });
 
 for (const [size, viewport] of Object.entries({ desktop: DESKTOP, tablet: TABLET, phone: PHONE })) {
   for (const theme of ["light", "dark"]) {
@@ -17,6 +19,12 @@ for (const [size, viewport] of Object.entries({ desktop: DESKTOP, tablet: TABLET
           await page.screenshot({ path: `${FOLDER}/${name}-${size}-${theme}.png`, fullPage: true });
           if (name === "overview" && size === "desktop" && theme === "light") await page.screenshot({ path: README_SCREENSHOT });
         }
+      });
+
+      test("runbook editor", async ({ page, api }) => {
+        const runbook = (await pages(api)).find(({ name }) => name === "runbook")!;
+        await page.goto(`${runbook.address}/edit`);
+        await page.screenshot({ path: `${FOLDER}/runbook-editor-${size}-${theme}.png`, fullPage: true });
       });
 
       test("wallboard", async ({ page }) => {

@@ -4,42 +4,35 @@ import { findViolations, expect, open, pages, PHONE, test } from "../fixtures.ts
 // Each test opens 30 pages.
 test.describe.configure({ timeout: 240_000 });
 
-for (const theme of ["light", "dark"]) {
-  test(`pages have no accessibility violations, ${theme}`, async ({ page, api }) => {
-    for (const { name, address } of await pages(api)) {
-      await open(page, `${address}${address.includes("?") ? "&" : "?"}theme=${theme}`);
-      expect.soft(await findViolations(page), name).toEqual([]);
-    }
+// The theme changes only colors and the language only texts, so two runs cover all combinations.
+for (const [colorScheme, locale] of [["light", "en-GB"], ["dark", "pt-BR"]] as const) {
+  test.describe(`${colorScheme}, ${locale}`, () => {
+    test.use({ colorScheme, locale });
+
+    test("pages are accessible and fit every width", async ({ page, api }) => {
+      for (const { name, address } of await pages(api)) {
+        await open(page, address);
+        for (const width of [PHONE.width, 768, 820, 901, 1024, 1101, 1440]) {
+          await page.setViewportSize({ width, height: 900 });
+          const needed = await page.evaluate(() => document.documentElement.scrollWidth);
+          expect.soft(needed, `${name} at ${width}`).toBeLessThanOrEqual(width);
+        }
+        expect.soft(await findViolations(page), name).toEqual([]);
+      }
+    });
   });
 }
 
-test("pages hydrate without errors", async ({ page, api }) => {
-  for (const { address, texts } of await pages(api)) {
-    await open(page, address);
-    await expect(page.getByRole("main")).toContainText(texts[0]!);
-  }
-});
-
-test("pages have distinct titles", async ({ page, api }) => {
+test("pages hydrate and have distinct titles", async ({ page, api }) => {
   const titles = new Set<string>();
   const all = await pages(api);
-  for (const { address } of all) {
+  for (const { address, texts } of all) {
     await open(page, address);
+    await expect(page.getByRole("main")).toContainText(texts[0]!);
     titles.add(await page.title());
     await expect(page.getByRole("heading", { level: 1 })).toHaveCount(1);
   }
   expect(titles.size, [...titles].join(", ")).toBe(all.length);
-});
-
-test("pages fit every window width", async ({ page, api }) => {
-  for (const { name, address } of await pages(api)) {
-    await open(page, address);
-    for (const width of [768, 820, 901, 1024, 1101]) {
-      await page.setViewportSize({ width, height: 900 });
-      const needed = await page.evaluate(() => document.documentElement.scrollWidth);
-      expect.soft(needed, `${name} at ${width}`).toBeLessThanOrEqual(width);
-    }
-  }
 });
 
 test.describe("on a phone", () => {

@@ -33,7 +33,7 @@ use leptos::{
 use leptos_axum::render_app_async_with_context;
 use opsdeck_api::Query;
 use opsdeck_app::{
-    Assets, PageContext, PageStatus, RunbookEditor, ServerApi, Submission, Theme, session, shell, wallboard,
+    Assets, Language, PageContext, PageStatus, RunbookEditor, ServerApi, Submission, Theme, session, shell, wallboard,
 };
 use std::sync::{Arc, Mutex};
 use tokio::sync::OnceCell;
@@ -198,17 +198,18 @@ impl Pages {
             sign_in_hint: self.app.sign_in_hint.map(str::to_owned),
             submission: action,
         };
+        let language = language(&request);
         let assets = Assets(self.bundle.directory().into());
         if request.uri().path() == "/wallboard" && context.session.is_ok() {
             let nonce = Nonce::new();
-            let html = wallboard(&api, &context, &assets, &nonce).await;
+            let html = wallboard(&api, &context, &assets, language, &nonce).await;
             return page_response(Html(html).into_response(), Some(&nonce), permit);
         }
         let is_signed_out = context
             .session
             .as_ref()
             .is_err_and(|error| error.status == StatusCode::UNAUTHORIZED.as_u16());
-        let theme_cookie = theme_parameter(&request).and_then(|theme| self.theme_cookie(theme));
+        let preference_cookies = self.preference_cookies(&request);
         let is_home = request.uri().path() == "/";
         let page_status = PageStatus::default();
         let nonce: Arc<Mutex<Option<String>>> = Arc::default();
@@ -218,6 +219,7 @@ impl Pages {
                 provide_context(api.clone());
                 provide_context(context.clone());
                 provide_context(assets.clone());
+                provide_context(language);
                 provide_context(page_status.clone());
                 if let Some(editor) = &editor {
                     provide_context(editor.clone());
@@ -236,7 +238,7 @@ impl Pages {
             (None, Some(status)) => status,
             (None, None) => StatusCode::from_u16(page_status.get()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR),
         };
-        if let Some(cookie) = theme_cookie {
+        for cookie in preference_cookies {
             response.headers_mut().append(header::SET_COOKIE, cookie);
         }
         let nonce = nonce.lock().ok().and_then(|nonce| nonce.clone());
@@ -252,13 +254,18 @@ impl Pages {
         }))
     }
 
-    /// Returns a cookie that keeps the theme of a link.
-    fn theme_cookie(&self, theme: Theme) -> Option<HeaderValue> {
-        let cookie = Cookie::build((Theme::COOKIE, theme.as_str()))
-            .path(format!("{}/", self.app.base_path))
-            .same_site(SameSite::Lax)
-            .max_age(Duration::days(365));
-        HeaderValue::try_from(cookie.to_string()).ok()
+    /// Returns cookies that keep the theme and the language of a link.
+    fn preference_cookies(&self, request: &Request) -> Vec<HeaderValue> {
+        let theme = parameter(request, "theme", Theme::parse).map(|theme| (Theme::COOKIE, theme.as_str()));
+        let language = parameter(request, "lang", Language::parse).map(|language| (Language::COOKIE, language.tag()));
+        let cookies = theme.into_iter().chain(language).filter_map(|cookie| {
+            let cookie = Cookie::build(cookie)
+                .path(format!("{}/", self.app.base_path))
+                .same_site(SameSite::Lax)
+                .max_age(Duration::days(365));
+            HeaderValue::try_from(cookie.to_string()).ok()
+        });
+        cookies.collect()
     }
 }
 
@@ -294,19 +301,27 @@ fn to_page_request(mut request: Request, base_path: &str) -> Request {
     request
 }
 
-fn theme_parameter(request: &Request) -> Option<Theme> {
-    Query::parse(request.uri().query().unwrap_or_default())
-        .first("theme")
-        .and_then(Theme::parse)
+fn parameter<T>(request: &Request, name: &str, parse: fn(&str) -> Option<T>) -> Option<T> {
+    parse(Query::parse(request.uri().query()?).first(name)?)
+}
+
+fn cookie<T>(request: &Request, name: &str, parse: fn(&str) -> Option<T>) -> Option<T> {
+    let mut cookies = cookies(request.headers()).filter_map(|cookie| Cookie::parse(cookie).ok());
+    parse(cookies.find(|cookie| cookie.name() == name)?.value())
 }
 
 /// Returns the theme of the query or else of the cookie.
 fn theme(request: &Request) -> Theme {
-    let cookie = cookies(request.headers())
-        .filter_map(|cookie| Cookie::parse(cookie).ok())
-        .find(|cookie| cookie.name() == Theme::COOKIE);
-    theme_parameter(request)
-        .or_else(|| cookie.and_then(|cookie| Theme::parse(cookie.value())))
+    parameter(request, "theme", Theme::parse)
+        .or_else(|| cookie(request, Theme::COOKIE, Theme::parse))
+        .unwrap_or_default()
+}
+
+/// Returns the language of the query, else of the cookie, else of the browser.
+fn language(request: &Request) -> Language {
+    parameter(request, "lang", Language::parse)
+        .or_else(|| cookie(request, Language::COOKIE, Language::parse))
+        .or_else(|| Language::parse(request.headers().get(header::ACCEPT_LANGUAGE)?.to_str().ok()?))
         .unwrap_or_default()
 }
 

@@ -1,7 +1,7 @@
 //! The steps of a remediation plan with their parameters.
 
 use crate::components::format::{action_label, resource_label};
-use crate::view;
+use crate::{tr, view};
 use leptos::prelude::*;
 use opsdeck_api::{Action, ResourceRef, StringMap, approval::RequestedAction};
 
@@ -34,7 +34,7 @@ fn step(order: u32, kind: &str, target: Option<&ResourceRef>, params: StringMap)
                     .then(|| {
                         view! {
                             <p class="warn">
-                                "This stops the service on purpose. It stays stopped until a person starts it again."
+                                {tr("This stops the service on purpose. It stays stopped until a person starts it again.")}
                             </p>
                         }
                     })}
@@ -46,7 +46,7 @@ fn step(order: u32, kind: &str, target: Option<&ResourceRef>, params: StringMap)
 
 pub(crate) fn parameters(params: StringMap) -> AnyView {
     if params.is_empty() {
-        return view! { <p class="faint small">"No parameters"</p> };
+        return view! { <p class="faint small">{tr("No parameters")}</p> };
     }
     let params = params.into_iter().map(|(name, value)| {
         view! {

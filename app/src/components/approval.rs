@@ -4,9 +4,9 @@ use crate::components::{
     badge::{State, StateLabel},
     format::{join_names, plural, summarize_actions},
     link::object_href,
-    time::{Age, Clock, Until, format_countdown, parse_time},
+    time::{Age, Ago, Clock, Until, format_countdown, parse_time},
 };
-use crate::view;
+use crate::{tr, tr_format, view};
 use leptos::prelude::*;
 use opsdeck_api::approval::{ApprovalItem, Vote};
 
@@ -36,7 +36,7 @@ pub(crate) fn is_open(item: &ApprovalItem) -> bool {
 
 /// Returns "1 of 2 approvals".
 pub(crate) fn approval_count(item: &ApprovalItem) -> String {
-    format!(
+    tr_format!(
         "{} of {}",
         item.given,
         plural(item.required.max(0) as u64, "approval", "approvals")
@@ -62,20 +62,22 @@ fn approvals_by(item: &ApprovalItem) -> String {
 /// Returns the text after the state of a request, such as "by sre-mira" after "Approved".
 pub(crate) fn outcome(item: &ApprovalItem) -> String {
     match item.state.as_str() {
-        "Approved" if item.votes.iter().any(|vote| vote.approver == AUTO_APPROVER) => "automatically by policy".into(),
+        "Approved" if item.votes.iter().any(|vote| vote.approver == AUTO_APPROVER) => {
+            tr("automatically by policy").into()
+        }
         "Approved" => by(&voters(item, "approved")),
         "Rejected" => by(&voters(item, "rejected")),
-        "Expired" if item.given == 0 => "without approvals".into(),
-        "Expired" => format!("with {}", approval_count(item)),
-        _ if item.expired => "the operator has not closed it yet".into(),
+        "Expired" if item.given == 0 => tr("without approvals").into(),
+        "Expired" => tr_format!("with {}", approval_count(item)),
+        _ if item.expired => tr("the operator has not closed it yet").into(),
         _ => approvals_by(item),
     }
 }
 
 fn by(voters: &[&str]) -> String {
     match voters {
-        [] => "by an unknown person".into(),
-        _ => format!("by {}", join_names(voters)),
+        [] => tr("by an unknown person").into(),
+        _ => tr_format!("by {}", join_names(voters)),
     }
 }
 
@@ -84,7 +86,7 @@ fn by(voters: &[&str]) -> String {
 pub(crate) fn TimeLeft(at: Option<String>) -> impl IntoView {
     let clock = Clock::current();
     let Some((at, unix)) = at.and_then(|at| Some((at.clone(), parse_time(&at)?))) else {
-        return view! { <span class="faint">"Does not expire"</span> };
+        return view! { <span class="faint">{tr("Does not expire")}</span> };
     };
     let expires_soon = move || unix - clock.now() < EXPIRES_SOON_SECONDS;
     view! {
@@ -96,8 +98,8 @@ pub(crate) fn TimeLeft(at: Option<String>) -> impl IntoView {
             role="timer"
         >
             {move || match unix - clock.now() {
-                ..=0 => "Expired".to_owned(),
-                seconds => format!("Expires in {}", format_countdown(seconds)),
+                ..=0 => tr("Expired").to_owned(),
+                seconds => tr_format!("Expires in {}", format_countdown(seconds)),
             }}
         </time>
     }
@@ -121,12 +123,12 @@ pub(crate) fn ApprovalTable(items: Vec<ApprovalItem>, caption: &'static str) -> 
             <caption class="vh">{caption}</caption>
             <thead>
                 <tr>
-                    <th scope="col">"State"</th>
-                    <th scope="col">"Request"</th>
-                    <th scope="col">"Incident"</th>
-                    <th scope="col">"Blast radius"</th>
-                    <th scope="col">"Decision"</th>
-                    <th scope="col" class="num">"Age"</th>
+                    <th scope="col">{tr("State")}</th>
+                    <th scope="col">{tr("Request")}</th>
+                    <th scope="col">{tr("Incident")}</th>
+                    <th scope="col">{tr("Blast radius")}</th>
+                    <th scope="col">{tr("Decision")}</th>
+                    <th scope="col" class="num">{tr("Age")}</th>
                 </tr>
             </thead>
             <tbody>{items.into_iter().map(row).collect_view()}</tbody>
@@ -145,13 +147,13 @@ fn row(item: ApprovalItem) -> AnyView {
     } else {
         view! {
             {outcome(&item)}
-            {item.decided_at.clone().map(|at| view! { <p><Age at=at /> " ago"</p> })}
+            {item.decided_at.clone().map(|at| view! { <p><Ago at=at /></p> })}
         }
     };
     let blast_radius = item.blast_radius.as_ref().map(|radius| {
         let pods = plural(radius.affected_pods.max(0) as u64, "pod", "pods");
         let services = plural(radius.affected_services.max(0) as u64, "service", "services");
-        view! { <span class="cap">{radius.risk_level.clone()}</span> <p>{format!("{pods}, {services}")}</p> }
+        view! { <span class="cap">{tr(&radius.risk_level).to_owned()}</span> <p>{format!("{pods}, {services}")}</p> }
     });
     view! {
         <tr>
@@ -160,14 +162,14 @@ fn row(item: ApprovalItem) -> AnyView {
             </td>
             <td class="c-name">
                 <a href=href>{title(&item)}</a>
-                <p>{policy.join(" / ")} " in " {item.namespace.clone()}</p>
+                <p>{policy.join(" / ")} {tr(" in ")} {item.namespace.clone()}</p>
             </td>
             <td class="c-for">
                 {match &item.issue {
                     Some(issue) => {
                         view! { <a class="mono clip" href=object_href("/incidents", &issue.namespace, &issue.name)>{issue.name.clone()}</a> }
                     }
-                    None => view! { <span class="faint">"none"</span> },
+                    None => view! { <span class="faint">{tr("none")}</span> },
                 }}
             </td>
             <td class="c-reach">{blast_radius}</td>
@@ -183,14 +185,14 @@ fn row(item: ApprovalItem) -> AnyView {
 pub(crate) fn pending_approval(item: ApprovalItem) -> AnyView {
     let href = object_href(PATH, &item.namespace, &item.name);
     let risk = match &item.blast_radius {
-        Some(radius) => radius.risk_level.clone(),
-        None => "unknown".into(),
+        Some(radius) => tr(&radius.risk_level).to_owned(),
+        None => tr("unknown").into(),
     };
     view! {
         <li>
             <div class="grow">
                 <a href=href>{title(&item)}</a>
-                <p>{format!("Blast radius {risk}, {} in {}", item.policy.clone().unwrap_or_default(), item.namespace)}</p>
+                <p>{tr_format!("Blast radius {}, {} in {}", risk, item.policy.clone().unwrap_or_default(), item.namespace)}</p>
             </div>
             <div class="votes">
                 <Quorum given=item.given required=item.required />
@@ -207,8 +209,8 @@ pub(crate) fn pending_approval(item: ApprovalItem) -> AnyView {
 pub(crate) fn change_window(item: &ApprovalItem) -> Option<AnyView> {
     let window = item.change_window.as_ref()?;
     Some(match (&window.open, &window.opens_at) {
-        (true, _) => "Open".into_any(),
-        (false, Some(at)) => view! { "Closed, opens in " <Until at=at.clone() passed="a moment" /> },
-        (false, None) => "Never opens: check the policy. The request will expire.".into_any(),
+        (true, _) => tr("Open").into_any(),
+        (false, Some(at)) => view! { {tr("Closed, opens in ")} <Until at=at.clone() passed=tr("a moment") /> },
+        (false, None) => tr("Never opens: check the policy. The request will expire.").into_any(),
     })
 }

@@ -1,7 +1,7 @@
 //! Badges for severities and states.
 
-use crate::components::{format::capitalize, icon::Icon};
-use crate::view;
+use crate::components::{format::signal_label, icon::Icon};
+use crate::{tr, view};
 use leptos::prelude::*;
 use std::borrow::Cow;
 
@@ -43,7 +43,7 @@ impl Tone {
 
 impl StateLabel {
     fn new(tone: Tone, icon: Icon, text: &'static str) -> Self {
-        let text = text.into();
+        let text = tr(text).into();
         Self { tone, icon, text }
     }
 
@@ -171,7 +171,7 @@ pub(crate) fn Severity(#[prop(into)] severity: String) -> impl IntoView {
                 <i></i>
                 <i></i>
             </span>
-            {capitalize(&severity)}
+            {signal_label(&severity)}
         </span>
     }
 }

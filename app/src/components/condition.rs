@@ -5,7 +5,7 @@ use crate::components::{
     copy::Command,
     time::Ago,
 };
-use crate::view;
+use crate::{tr, view};
 use leptos::prelude::*;
 use opsdeck_api::instance::{Condition, InstanceItem};
 
@@ -58,7 +58,7 @@ fn explain(condition: &str) -> Explanation {
 pub(crate) fn condition_name(condition: &str) -> String {
     match explain(condition).name {
         "" => condition.to_owned(),
-        name => name.to_owned(),
+        name => tr(name).to_owned(),
     }
 }
 
@@ -94,14 +94,14 @@ pub(crate) fn Conditions(
                 <div>
                     <h3>
                         {condition_name(&condition.kind)} " " <span class="faint mono small">{condition.kind}</span>
-                        {is_first_problem.then(|| view! { " " <span class="tag">"start here"</span> })}
+                        {is_first_problem.then(|| view! { " " <span class="tag">{tr("start here")}</span> })}
                     </h3>
-                    <p class="dim">{explanation.description}</p>
+                    <p class="dim">{tr(explanation.description)}</p>
                     <p>{condition.message} " " <span class="faint mono small">{condition.reason}</span></p>
-                    {(!advice.is_empty()).then(|| view! { <p class="advice">{advice}</p> })}
+                    {(!advice.is_empty()).then(|| view! { <p class="advice">{tr(advice)}</p> })}
                     {is_first_problem
                         .then(|| commands.iter().map(|command| view! { <Command text=command.clone() /> }).collect_view())}
-                    {condition.last_transition_time.map(|at| view! { <p class="faint small">"Last change: " <Ago at=at /></p> })}
+                    {condition.last_transition_time.map(|at| view! { <p class="faint small">{tr("Last change: ")} <Ago at=at /></p> })}
                 </div>
             </li>
         }

@@ -1,11 +1,11 @@
 //! Text that can be copied with one click.
 
-use crate::view;
+use crate::{tr, view};
 use leptos::prelude::*;
 
 #[component]
 pub(crate) fn Command(#[prop(into)] text: String) -> impl IntoView {
-    view! { <div class="command"><code>{text.clone()}</code> {copy_button("Copy", move || text.clone())}</div> }
+    view! { <div class="command"><code>{text.clone()}</code> {copy_button(tr("Copy"), move || text.clone())}</div> }
 }
 
 /// Renders a button that copies a text. `text` runs in the browser. The button is hidden where the browser has no clipboard:
@@ -24,7 +24,7 @@ pub(crate) fn copy_button(label: &'static str, text: impl Fn() -> String + 'stat
                 is_copied.set(true);
             }
         >
-            {move || if is_copied.get() { "Copied" } else { label }}
+            {move || if is_copied.get() { tr("Copied") } else { label }}
         </button>
     }
 }

@@ -3,11 +3,11 @@
 use crate::{
     components::{
         copy::Command,
-        format::{capitalize, format_count, format_percent, plural},
+        format::{format_percent, plural, signal_label},
         link::name_link,
         time::{Ago, DateTime},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
@@ -39,20 +39,20 @@ pub(crate) fn cause_panel(insight: InsightItem) -> AnyView {
         .map(|resource| view! { <li>{resource.to_owned()}</li> })
         .collect();
     view! {
-        <section class="panel" aria-label="Cause">
+        <section class="panel" aria-label=tr("Cause")>
             <header>
-                <h2>"Cause" {name_link("/insights", &insight.namespace, &insight.name)}</h2>
-                <span class="dim">"confidence " {format_percent(insight.confidence.0)}</span>
+                <h2>{tr("Cause")} {name_link("/insights", &insight.namespace, &insight.name)}</h2>
+                <span class="dim">{tr("confidence ")} {format_percent(insight.confidence.0)}</span>
             </header>
             <div class="body prose">
                 <p class="pre">{conclusion}</p>
-                {(fixes.len() > 0).then(|| view! { <h3>"Fix"</h3> <div class="fixes">{fixes.collect_view()}</div> })}
-                {(!evidence.is_empty()).then(|| view! { <h3>"Evidence"</h3> <ol class="facts-found">{evidence}</ol> })}
+                {(fixes.len() > 0).then(|| view! { <h3>{tr("Fix")}</h3> <div class="fixes">{fixes.collect_view()}</div> })}
+                {(!evidence.is_empty()).then(|| view! { <h3>{tr("Evidence")}</h3> <ol class="facts-found">{evidence}</ol> })}
                 {(!affected.is_empty())
                     .then(|| {
                         view! {
                             <details class="more">
-                                <summary>{format!("Affected workloads ({})", affected.len())}</summary>
+                                <summary>{tr_format!("Affected workloads ({})", affected.len())}</summary>
                                 <ol>{affected}</ol>
                             </details>
                         }
@@ -73,7 +73,7 @@ fn fact(fact: Evidence) -> AnyView {
     let time = fact.time.map(|at| view! { ", " <DateTime at=at /> });
     view! {
         <li>
-            <p class="dim">{capitalize(&fact.source)} {time}</p>
+            <p class="dim">{signal_label(&fact.source)} {time}</p>
             <pre>{fact.text}</pre>
         </li>
     }
@@ -88,17 +88,17 @@ pub(crate) fn diagnosis_panel(status: DiagnosisStatus) -> AnyView {
     };
     let healthy = plural(status.healthy_workloads as u64, "workload is", "workloads are");
     let result = match status.problems {
-        0 => view! { <b>"No problems found."</b> {format!(" {healthy} healthy.")} },
+        0 => view! { <b>{tr("No problems found.")}</b> {tr_format!(" {} healthy.", healthy)} },
         count => {
             let problems = plural(count as u64, "problem", "problems");
-            view! { <b>{format!("{problems} found.")}</b> {format!(" {healthy} healthy.")} }
+            view! { <b>{tr_format!("{} found.", problems)}</b> {tr_format!(" {} healthy.", healthy)} }
         }
     };
     view! {
         {notice}
-        <section class="panel checked" aria-label="Diagnosis">
+        <section class="panel checked" aria-label=tr("Diagnosis")>
             <p>{result}</p>
-            <p class="dim">"Checked " <Ago at=checked_at /> ": " {checked(&status.checked)}</p>
+            <p class="dim">{tr("Checked ")} <Ago at=checked_at /> ": " {checked(&status.checked)}</p>
             {unchecked(&status.unchecked)}
         </section>
     }
@@ -107,10 +107,7 @@ pub(crate) fn diagnosis_panel(status: DiagnosisStatus) -> AnyView {
 fn checked(counts: &BTreeMap<String, usize>) -> String {
     let kinds = CHECKED_KINDS.iter().filter_map(|(kind, one, many)| {
         let count = *counts.get(*kind)? as u64;
-        (count > 0).then(|| match count {
-            1 => format!("1 {one}"),
-            count => format!("{} {many}", format_count(count)),
-        })
+        (count > 0).then(|| plural(count, one, many))
     });
     kinds.collect::<Vec<_>>().join(", ") + "."
 }
@@ -121,8 +118,8 @@ pub(crate) fn unchecked(kinds: &[String]) -> Option<AnyView> {
         let kinds = kinds.join(", ");
         view! {
             <p class="dim">
-                "Not checked, because Opsdeck may not read them: " {kinds} ". " <code>"opsdeck rbac"</code>
-                " prints the permissions."
+                {tr("Not checked, because Opsdeck may not read them: ")} {kinds} ". " <code>"opsdeck rbac"</code>
+                {tr(" prints the permissions.")}
             </p>
         }
     })

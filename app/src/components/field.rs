@@ -2,11 +2,11 @@
 
 use crate::components::{
     badge::{Severity, State, StateLabel, severity_class},
-    format::{capitalize, format_number, format_percent, signal_label},
+    format::{format_number, format_percent, signal_label},
     link::object_href,
     time::{Age, DateTime},
 };
-use crate::view;
+use crate::{tr, view};
 use leptos::prelude::*;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -57,7 +57,7 @@ impl Field {
             Format::Text => value()?.to_owned().into_any(),
             Format::Mono => view! { <span class="mono">{value()?.to_owned()}</span> },
             Format::Words => signal_label(value()?).into_any(),
-            Format::Severity if severity_class(value()?).is_empty() => capitalize(value()?).into_any(),
+            Format::Severity if severity_class(value()?).is_empty() => signal_label(value()?).into_any(),
             Format::Severity => view! { <Severity severity=value()? /> },
             Format::Number(unit) => number(item.pointer(self.pointer)?.as_f64()?, unit),
             Format::Share => format_percent(item.pointer(self.pointer)?.as_f64()?).into_any(),
@@ -77,7 +77,7 @@ impl Field {
     /// Renders the value, or "unknown" if the item has none.
     pub(crate) fn view_or_unknown(&self, item: &Value) -> AnyView {
         self.view(item)
-            .unwrap_or_else(|| view! { <span class="faint">"unknown"</span> })
+            .unwrap_or_else(|| view! { <span class="faint">{tr("unknown")}</span> })
     }
 }
 
@@ -123,7 +123,7 @@ pub(crate) fn facts(fields: &[Field], item: &Value) -> AnyView {
                 .filter_map(|field| {
                     let value = field.view(item)?;
                     Some(view! {
-                        <dt>{field.label}</dt>
+                        <dt>{tr(field.label)}</dt>
                         <dd>{value}</dd>
                     })
                 })

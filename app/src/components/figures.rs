@@ -1,10 +1,10 @@
 //! Tables of figures. Charts have one, for the exact numbers.
 
-use crate::view;
+use crate::{tr, view};
 use leptos::prelude::*;
 
 pub(crate) fn table(columns: &[&'static str], rows: Vec<Vec<AnyView>>) -> AnyView {
-    let headers = columns.iter().map(|label| view! { <th scope="col">{*label}</th> });
+    let headers = columns.iter().map(|label| view! { <th scope="col">{tr(label)}</th> });
     let headers = headers.collect_view();
     let rows = rows.into_iter().map(|cells| {
         let cells = cells.into_iter().map(|cell| view! { <td>{cell}</td> });

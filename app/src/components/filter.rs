@@ -2,7 +2,7 @@
 //! without JavaScript.
 
 use crate::components::link::{href, use_query};
-use crate::view;
+use crate::{tr, view};
 use leptos::{ev::SubmitEvent, prelude::*};
 use leptos_router::hooks::use_navigate;
 use opsdeck_api::{
@@ -68,7 +68,7 @@ pub(crate) fn ChoiceFilter(
         view! {
             <li>
                 <a href=target aria-current=move || is_selected().then_some("true") data-noscroll="">
-                    {label}
+                    {tr(label)}
                 </a>
             </li>
         }
@@ -82,7 +82,7 @@ pub(crate) fn ChoiceFilter(
 
 fn choice_label<'a>(choices: &[(&str, &'a str)], value: &'a str) -> &'a str {
     let choice = choices.iter().find(|(choice, _)| *choice == value);
-    choice.map_or(value, |(_, label)| label)
+    choice.map_or(value, |(_, label)| tr(label))
 }
 
 /// A form with one text field.
@@ -99,22 +99,22 @@ pub(crate) fn TextFilter(
     view! {
         <FilterMenu label=label value=value default="any">
             <form class="typed" action=href(path) method="get" on:submit=navigate_on_submit(path)>
-                <label for=id.clone()>{label}</label>
+                <label for=id.clone()>{tr(label)}</label>
                 <input
                     id=id
                     name=name
                     prop:value=move || value.get()
                     value=value.get_untracked()
-                    placeholder=hint
+                    placeholder=tr(hint)
                     autocomplete="off"
                     spellcheck="false"
                 />
                 {move || hidden_fields(&query.get(), &[name, "page"])}
                 <button class="btn" type="submit">
-                    "Apply"
+                    {tr("Apply")}
                 </button>
                 <a href=move || href(&query.get().without(name).without("page").on(path)) data-noscroll="">
-                    "Clear"
+                    {tr("Clear")}
                 </a>
             </form>
         </FilterMenu>
@@ -127,9 +127,9 @@ fn FilterMenu(label: &'static str, value: Signal<String>, default: &'static str,
     view! {
         <details class="menu" name="filter">
             <summary class="chip" class:on=is_set>
-                {label}
+                {tr(label)}
                 " "
-                <b>{move || if is_set() { value.get() } else { default.to_owned() }}</b>
+                <b>{move || if is_set() { value.get() } else { tr(default).to_owned() }}</b>
             </summary>
             <div class="fold">{children()}</div>
         </details>

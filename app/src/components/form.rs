@@ -13,7 +13,7 @@ use crate::{
         refresh::Refresh,
     },
     shell::PageContext,
-    view,
+    tr, tr_format, view,
 };
 use drafts::Drafts;
 pub(crate) use drafts::{draft_texts, unsent_drafts};
@@ -237,21 +237,16 @@ impl Operation {
     pub(crate) fn one_click(verb: &'static str, label: &str) -> Option<Self> {
         Some(Self {
             verb,
-            label: label.to_owned(),
+            label: tr(label).to_owned(),
             class: "",
             form: None,
         })
     }
 
-    pub(crate) fn with_form(
-        verb: &'static str,
-        label: impl Into<String>,
-        class: &'static str,
-        form: Form,
-    ) -> Option<Self> {
+    pub(crate) fn with_form(verb: &'static str, label: &str, class: &'static str, form: Form) -> Option<Self> {
         Some(Self {
             verb,
-            label: label.into(),
+            label: tr(label).to_owned(),
             class,
             form: Some(form),
         })
@@ -296,7 +291,7 @@ impl FormField {
             Self::Input { label, suggestions, .. } => (label, input(name, value.clone(), suggestions)),
             Self::TextArea { label, placeholder, .. } => (
                 label,
-                view! { <textarea name=name rows="3" placeholder=placeholder inner_html=escape_html(&value)></textarea> },
+                view! { <textarea name=name rows="3" placeholder=tr(placeholder) inner_html=escape_html(&value)></textarea> },
             ),
             Self::Select { label, choices, .. } => (label, select(name, &value, choices)),
         };
@@ -304,7 +299,7 @@ impl FormField {
         drafts.sync(node, path.clone(), name, default, value);
         view! {
             <label node_ref=node on:input=move |event| drafts.set(&path, name, event_target_value(&event))>
-                {label} {control}
+                {tr(label)} {control}
             </label>
         }
     }
@@ -313,7 +308,7 @@ impl FormField {
 fn input(name: &'static str, value: String, suggestions: &'static [Choice]) -> AnyView {
     let options = suggestions
         .iter()
-        .map(|(value, label)| view! { <option value=*value>{*label}</option> });
+        .map(|(value, label)| view! { <option value=*value>{tr(label)}</option> });
     let list = format!("{name}-suggestions");
     view! {
         <input type="text" name=name value=value list=list.clone() required autocomplete="off" maxlength="253" />
@@ -324,11 +319,11 @@ fn input(name: &'static str, value: String, suggestions: &'static [Choice]) -> A
 fn select(name: &'static str, selected: &str, choices: &'static [Choice]) -> AnyView {
     let option = |(value, label): &Choice| {
         let is_selected = *value == selected;
-        view! { <option value=*value selected=is_selected>{*label}</option> }
+        view! { <option value=*value selected=is_selected>{tr(label)}</option> }
     };
     view! {
         <select name=name required>
-            <option value="">"Choose"</option>
+            <option value="">{tr("Choose")}</option>
             {choices.iter().map(option).collect_view()}
         </select>
     }
@@ -365,7 +360,7 @@ pub(crate) fn operation_forms(
     let state = expect_context::<FormState>();
     let (identity, may_write) = current_user();
     let denied = (!may_write && !permission.is_empty())
-        .then(|| view! { <p class="dim">{format!("You are signed in as {identity}, with read-only access. Operators and admins may {permission}.")}</p> });
+        .then(|| view! { <p class="dim">{tr_format!("You are signed in as {}, with read-only access. Operators and admins may {}.", identity, permission)}</p> });
     let operations: Vec<_> = operations
         .into_iter()
         .map(|operation| operation.filter(|_| may_write))
@@ -415,7 +410,7 @@ fn operation_view(state: FormState, object: &ObjectRef, operation: Operation) ->
     };
     let has_draft = {
         let path = path.clone();
-        move || state.drafts.has_text(&path).then_some(" (draft)")
+        move || state.drafts.has_text(&path).then_some(tr(" (draft)"))
     };
     let id = format!("{verb}-{}", object.name);
     let button_class = if class == "no" { "btn no" } else { "btn go" };

@@ -1,6 +1,7 @@
 //! Text for numbers and for the values of the API. Values that a newer operator adds are split into
 //! words.
 
+use crate::{tr, tr_format};
 use opsdeck_api::{ResourceRef, StringMap};
 
 /// Returns `sre-mira` for `mira (api-key: sre-mira)`.
@@ -8,7 +9,7 @@ pub(crate) use opsdeck_api::approval::voter as person_name;
 
 /// Formats a count with its noun: `1 vote`, `3 votes`.
 pub(crate) fn plural(count: u64, singular: &str, plural: &str) -> String {
-    let noun = if count == 1 { singular } else { plural };
+    let noun = tr(if count == 1 { singular } else { plural });
     format!("{} {noun}", format_count(count))
 }
 
@@ -20,8 +21,8 @@ pub(crate) fn format_count(count: u64) -> String {
 /// Formats a part of a whole: `3 of 5`, or `none` if there is nothing to count.
 pub(crate) fn format_part(part: u64, whole: u64) -> String {
     match whole {
-        0 => "none".to_owned(),
-        whole => format!("{} of {}", format_count(part), format_count(whole)),
+        0 => tr("none").to_owned(),
+        whole => tr_format!("{} of {}", format_count(part), format_count(whole)),
     }
 }
 
@@ -32,7 +33,7 @@ pub(crate) fn format_number(number: f64) -> String {
     let decimals = decimals.trim_end_matches('0');
     let is_zero = whole == "0" && decimals.is_empty();
     let sign = if number < 0.0 && !is_zero { "\u{2212}" } else { "" };
-    let point = if decimals.is_empty() { "" } else { "." };
+    let point = if decimals.is_empty() { "" } else { tr(".") };
     format!("{sign}{}{point}{decimals}", group_digits(whole))
 }
 
@@ -73,7 +74,7 @@ pub(crate) fn join_names(names: &[&str]) -> String {
     match names {
         [] => String::new(),
         [name] => (*name).to_owned(),
-        [first @ .., last] => format!("{} and {last}", first.join(", ")),
+        [first @ .., last] => tr_format!("{} and {}", first.join(", "), last),
     }
 }
 
@@ -83,7 +84,7 @@ pub(crate) fn resource_label(resource: &ResourceRef) -> String {
     if namespace.is_empty() {
         format!("{kind} {name}")
     } else {
-        format!("{kind} {name} in {namespace}")
+        tr_format!("{} {} in {}", kind, name, namespace)
     }
 }
 
@@ -99,6 +100,7 @@ pub(crate) fn signal_label(signal: &str) -> String {
             "pid" => "PID",
             "slo" => "SLO",
             "sla" => "SLA",
+            "postmortem" => "post-mortem",
             "argocd" => "Argo CD",
             "cronjob" => "CronJob",
             "crashloop" => "crash loop",
@@ -107,23 +109,23 @@ pub(crate) fn signal_label(signal: &str) -> String {
             other => other,
         })
         .collect();
-    capitalize(&words.join(" "))
+    tr(&capitalize(&words.join(" "))).to_owned()
 }
 
 /// Formats the name of a JSON member: `timeoutMinutes` as `Timeout minutes`.
 pub(crate) fn field_label(name: &str) -> String {
-    capitalize(&split_camel_case(name).replace('_', " "))
+    tr(&capitalize(&split_camel_case(name).replace('_', " "))).to_owned()
 }
 
 /// Formats the type of an action: `RollbackDeployment` as `Roll back Deployment`.
 pub(crate) fn action_label(kind: &str) -> String {
     match kind {
-        "ExecDiagnostic" => "Run a diagnostic command".into(),
-        "PatchConfig" => "Patch ConfigMap".into(),
-        "ArgoSyncApp" => "Sync Argo CD application".into(),
-        "HelmRollback" => "Roll back Helm release".into(),
-        "Custom" => "Custom action".into(),
-        _ => capitalize(&split_camel_case(kind)).replace("Rollback", "Roll back"),
+        "ExecDiagnostic" => tr("Run a diagnostic command").into(),
+        "PatchConfig" => tr("Patch ConfigMap").into(),
+        "ArgoSyncApp" => tr("Sync Argo CD application").into(),
+        "HelmRollback" => tr("Roll back Helm release").into(),
+        "Custom" => tr("Custom action").into(),
+        _ => tr(&capitalize(&split_camel_case(kind)).replace("Rollback", "Roll back")).to_owned(),
     }
 }
 
@@ -172,52 +174,52 @@ pub(crate) fn summarize_actions<'a>(
         }
     }
     match summaries.as_slice() {
-        [] => "Let the model act step by step".to_owned(),
+        [] => tr("Let the model act step by step").to_owned(),
         [one] => one.clone(),
-        [one, two] => format!("{one}, then {}", uncapitalize(two)),
-        [one, rest @ ..] => format!("{one}, then {} more steps", rest.len()),
+        [one, two] => tr_format!("{}, then {}", one, uncapitalize(two)),
+        [one, rest @ ..] => tr_format!("{}, then {} more steps", one, rest.len()),
     }
 }
 
 fn summarize_action(kind: &str, params: &StringMap, target: &str) -> String {
     let param = |name: &str| params.get(name).map(String::as_str);
     match kind {
-        "ScaleDeployment" | "ScaleStatefulSet" if param("containment") == Some("true") => format!("Stop {target}"),
+        "ScaleDeployment" | "ScaleStatefulSet" if param("containment") == Some("true") => tr_format!("Stop {}", target),
         "ScaleDeployment" | "ScaleStatefulSet" => match param("replicas") {
-            Some(replicas) => format!("Scale {target} to {replicas}"),
-            None => format!("Scale {target}"),
+            Some(replicas) => tr_format!("Scale {} to {}", target, replicas),
+            None => tr_format!("Scale {}", target),
         },
         "AdjustResources"
         | "AdjustStatefulSetResources"
         | "AdjustDaemonSetResources"
         | "AdjustJobResources"
-        | "AdjustCronJobResources" => format!("Change resources of {target}"),
-        "AdjustHPA" => format!("Change autoscaling of {target}"),
-        "RotateSecret" => format!("Rotate secret {}", param("secret").unwrap_or(target)),
-        "ResizePVC" => format!("Resize volume {}", param("pvc").unwrap_or(target)),
+        | "AdjustCronJobResources" => tr_format!("Change resources of {}", target),
+        "AdjustHPA" => tr_format!("Change autoscaling of {}", target),
+        "RotateSecret" => tr_format!("Rotate secret {}", param("secret").unwrap_or(target)),
+        "ResizePVC" => tr_format!("Resize volume {}", param("pvc").unwrap_or(target)),
         "DeletePod" | "DeleteStatefulSetPod" | "DeleteDaemonSetPod" => match param("pod") {
-            Some(pod) => format!("Delete pod {pod}"),
-            None => format!("Delete a pod of {target}"),
+            Some(pod) => tr_format!("Delete pod {}", pod),
+            None => tr_format!("Delete a pod of {}", target),
         },
-        "RestartStatefulSetPod" => format!("Restart a pod of {target}"),
-        "PatchConfig" => format!("Patch ConfigMap {}", param("configmap").unwrap_or(target)),
-        "ExecDiagnostic" => format!("Run a diagnostic command in {target}"),
+        "RestartStatefulSetPod" => tr_format!("Restart a pod of {}", target),
+        "PatchConfig" => tr_format!("Patch ConfigMap {}", param("configmap").unwrap_or(target)),
+        "ExecDiagnostic" => tr_format!("Run a diagnostic command in {}", target),
         "Custom" => match param("experimentType") {
-            Some(experiment) => format!("Run chaos experiment {} on {target}", experiment.replace('_', " ")),
-            None => format!("Run a custom action on {target}"),
+            Some(experiment) => tr_format!("Run chaos experiment {} on {}", experiment.replace('_', " "), target),
+            None => tr_format!("Run a custom action on {}", target),
         },
         "RollbackDeployment" | "RollbackStatefulSet" | "RollbackDaemonSet" | "HelmRollback" => {
-            format!("Roll back {target}")
+            tr_format!("Roll back {}", target)
         }
-        "RestartDeployment" | "RestartStatefulSet" | "RestartDaemonSet" => format!("Restart {target}"),
-        "CordonNode" => format!("Cordon {}", param("node").unwrap_or(target)),
-        "UncordonNode" => format!("Uncordon {}", param("node").unwrap_or(target)),
-        "DrainNode" => format!("Drain {}", param("node").unwrap_or(target)),
-        "SuspendJob" | "SuspendCronJob" => format!("Suspend {target}"),
-        "ResumeJob" | "ResumeCronJob" => format!("Resume {target}"),
-        "TriggerCronJob" => format!("Trigger {target}"),
-        "RetryJob" => format!("Retry {target}"),
-        _ => format!("{} on {target}", action_label(kind)),
+        "RestartDeployment" | "RestartStatefulSet" | "RestartDaemonSet" => tr_format!("Restart {}", target),
+        "CordonNode" => tr_format!("Cordon {}", param("node").unwrap_or(target)),
+        "UncordonNode" => tr_format!("Uncordon {}", param("node").unwrap_or(target)),
+        "DrainNode" => tr_format!("Drain {}", param("node").unwrap_or(target)),
+        "SuspendJob" | "SuspendCronJob" => tr_format!("Suspend {}", target),
+        "ResumeJob" | "ResumeCronJob" => tr_format!("Resume {}", target),
+        "TriggerCronJob" => tr_format!("Trigger {}", target),
+        "RetryJob" => tr_format!("Retry {}", target),
+        _ => tr_format!("{} on {}", action_label(kind), target),
     }
 }
 

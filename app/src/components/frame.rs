@@ -1,7 +1,7 @@
 //! The frame around every page: navigation and top bar.
 
 use crate::{
-    Theme,
+    Language, Theme,
     components::{
         form::{FormState, escape_html, focus},
         format::format_count,
@@ -14,7 +14,7 @@ use crate::{
     },
     live::{Connection, Live},
     shell::PageContext,
-    view,
+    tr, tr_format, view,
 };
 use leptos::{ev, prelude::*};
 use leptos_meta::Title;
@@ -55,7 +55,7 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
         <Title formatter=formatter />
         // `external` keeps the router from handling the link, which would not move the focus.
         <a class="skip" href="#main" rel="external">
-            "Skip to content"
+            {tr("Skip to content")}
         </a>
         <div class="frame">
             <div class="rail">
@@ -63,16 +63,16 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
                     {Icon::Logo.view()}
                     "Opsdeck"
                 </a>
-                <nav aria-label="Pages">{nav_items(pending_approvals)}</nav>
+                <nav aria-label=tr("Pages")>{nav_items(pending_approvals)}</nav>
                 <div class="foot">
-                    {is_preview.then(|| view! { <p class="tag">"Sample data"</p> })}
+                    {is_preview.then(|| view! { <p class="tag">{tr("Sample data")}</p> })}
                     <p class="faint">{source_label(&user)}</p>
                     <p class="faint">{format!("Opsdeck {}", user.server.version)}</p>
                 </div>
             </div>
             <div class="body">
                 <header class="bar">
-                    <a class="brand phone" href=href("/") aria-label="Opsdeck, overview">
+                    <a class="brand phone" href=href("/") aria-label=tr("Opsdeck, overview")>
                         {Icon::Logo.view()}
                         "Opsdeck"
                     </a>
@@ -84,7 +84,7 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
                 {has_no_keys.then(|| {
                     view! {
                         <p class="notice needs" role="status">
-                            "No API keys are configured, so everyone who can reach this page is an admin. Configure keys before you expose it."
+                            {tr("No API keys are configured, so everyone who can reach this page is an admin. Configure keys before you expose it.")}
                         </p>
                     }
                 })}
@@ -130,15 +130,15 @@ fn nav_items(pending_approvals: ArcRwSignal<u64>) -> AnyView {
     let pending = use_count(move || count_path(Query::parse("state=Pending&expired=false"), APPROVALS.list));
     let ready = use_count(move || count_path(Query::parse("ready=true"), INSTANCES.list));
     let instances = use_count(move || count_path(Query::default(), INSTANCES.list));
-    let open_incidents = open_incidents.view_or_empty(|count| count_badge(count, "unresolved", ""));
+    let open_incidents = open_incidents.view_or_empty(|count| count_badge(count, tr("unresolved"), ""));
     let pending = pending.view_or_empty(move |count| {
         pending_approvals.set(count);
-        count_badge(count, "pending", "needs")
+        count_badge(count, tr("pending"), "needs")
     });
-    let kind_item = |kind: &KindInfo, icon, count| nav_item(kind.page, icon, kind.label, count);
+    let kind_item = |kind: &KindInfo, icon, count| nav_item(kind.page, icon, tr(kind.label), count);
     view! {
         <ul class="now">
-            {nav_item("/", Icon::Home, "Overview", ().into_any())}
+            {nav_item("/", Icon::Home, tr("Overview"), ().into_any())}
             {kind_item(&INCIDENTS, Icon::Alert, open_incidents)}
             {kind_item(&APPROVALS, Icon::Stamp, pending)}
             {kind_item(&INSTANCES, Icon::Server, ready_count(ready, instances))}
@@ -148,7 +148,7 @@ fn nav_items(pending_approvals: ArcRwSignal<u64>) -> AnyView {
         <details class="menu others" name="pages">
             <summary>
                 {Icon::Dots.view()}
-                <span>"More"</span>
+                <span>{tr("More")}</span>
             </summary>
             <div class="fold">{nav_groups()}</div>
         </details>
@@ -156,23 +156,23 @@ fn nav_items(pending_approvals: ArcRwSignal<u64>) -> AnyView {
 }
 
 fn nav_groups() -> AnyView {
-    let link = |kind: &KindInfo, icon| (kind.page, icon, kind.label);
+    let link = |kind: &KindInfo, icon| (kind.page, icon, tr(kind.label));
     let groups = [
         (
-            "Understand",
+            tr("Understand"),
             vec![
                 link(&INSIGHTS, Icon::Spark),
                 link(&REMEDIATIONS, Icon::Tool),
                 link(&RUNBOOKS, Icon::Book),
                 link(&POSTMORTEMS, Icon::Page),
-                ("/analytics", Icon::Chart, "Analytics"),
+                ("/analytics", Icon::Chart, tr("Analytics")),
             ],
         ),
         (
-            "Govern",
+            tr("Govern"),
             vec![
                 link(&SLOS, Icon::Target),
-                ("/policies", Icon::Shield, "Policies"),
+                ("/policies", Icon::Shield, tr("Policies")),
                 link(&CLUSTERS, Icon::Cubes),
                 link(&AUDIT_EVENTS, Icon::List),
             ],
@@ -235,7 +235,7 @@ fn ready_count(ready: ApiResource<u64>, instances: ApiResource<u64>) -> AnyView 
             };
             view! {
                 <span class="count">
-                    {format!("{}/{}", format_count(ready), format_count(all))} <span class="vh">" ready"</span>
+                    {format!("{}/{}", format_count(ready), format_count(all))} <span class="vh">{tr(" ready")}</span>
                 </span>
             }
         },
@@ -250,7 +250,7 @@ fn ClusterNotice() -> impl IntoView {
         live.data_as_of().map(|at| {
             view! {
                 <p class="notice needs" role="status">
-                    "The cluster is not reachable. The data is from " <DateTime at=at /> ". Changes are not possible."
+                    {tr("The cluster is not reachable. The data is from ")} <DateTime at=at /> {tr(". Changes are not possible.")}
                 </p>
             }
         })
@@ -266,20 +266,20 @@ fn LiveStatus() -> impl IntoView {
     let status = move || match live.connection() {
         _ if refresh.has_failed() => (
             "stale",
-            format!("Reload failed, data from {}", clock.time_of_day(refresh.updated_at())),
+            tr_format!("Reload failed, data from {}", clock.time_of_day(refresh.updated_at())),
         ),
-        Connection::Lost(since) => ("stale", format!("Not live since {}", clock.time_of_day(since))),
-        Connection::Open => ("live", "Live".to_owned()),
+        Connection::Lost(since) => ("stale", tr_format!("Not live since {}", clock.time_of_day(since))),
+        Connection::Open => ("live", tr("Live").to_owned()),
         Connection::Closed => (
             "faint",
-            format!("Data from {}", clock.time_of_day(refresh.updated_at())),
+            tr_format!("Data from {}", clock.time_of_day(refresh.updated_at())),
         ),
     };
     let new_version = move || {
         live.has_new_version().then(|| {
             view! {
                 <a class="go" href="" rel="external">
-                    "New version: reload"
+                    {tr("New version: reload")}
                 </a>
             }
         })
@@ -292,14 +292,14 @@ fn LiveStatus() -> impl IntoView {
             <a
                 href=""
                 rel="external"
-                aria-label="Reload"
+                aria-label=tr("Reload")
                 on:click=move |event| {
                     event.prevent_default();
                     refresh.trigger();
                 }
             >
                 {Icon::Spin.view()}
-                <span>"Reload"</span>
+                <span>{tr("Reload")}</span>
             </a>
         </p>
     }
@@ -310,16 +310,16 @@ fn LiveStatus() -> impl IntoView {
 fn AccountMenu(user: WhoAmI) -> impl IntoView {
     let sign_out = href("/session/end");
     let permissions = match user.role.parse::<Role>() {
-        Ok(Role::Viewer) => "Can read everything.",
-        Ok(Role::Operator) => "Can read everything, handle incidents and decide on approvals.",
-        Ok(Role::Admin) => "Can do everything.",
-        Err(_) => "This role is unknown and has no permissions.",
+        Ok(Role::Viewer) => tr("Can read everything."),
+        Ok(Role::Operator) => tr("Can read everything, handle incidents and decide on approvals."),
+        Ok(Role::Admin) => tr("Can do everything."),
+        Err(_) => tr("This role is unknown and has no permissions."),
     };
     let has_session = user.via == "session";
     let forms = expect_context::<FormState>();
     view! {
         <details class="menu who" name="account">
-            <summary aria-label=format!("{}, {}: account and theme", user.identity, user.role)>
+            <summary aria-label=tr_format!("{}, {}: account and theme", user.identity, user.role)>
                 {Icon::Person.view()}
                 <b>{user.identity.clone()}</b>
                 <span class="faint">{user.role.clone()}</span>
@@ -331,24 +331,25 @@ fn AccountMenu(user: WhoAmI) -> impl IntoView {
                     <span class="tag">{user.role}</span>
                 </p>
                 <p class="dim">{permissions}</p>
-                {user.expires_at.map(|at| view! { <p class="faint">"Session expires at " <DateTime at=at /></p> })}
+                {user.expires_at.map(|at| view! { <p class="faint">{tr("Session expires at ")} <DateTime at=at /></p> })}
                 <ThemeSwitch />
+                <LanguageSwitch />
                 <ZoneSwitch />
                 // Defined in `app/js/notifications.js`.
                 <notification-settings></notification-settings>
-                <p class="faint scripted">"Press " <kbd>"?"</kbd> " for the keyboard shortcuts."</p>
+                <p class="faint scripted">{tr("Press ")} <kbd>"?"</kbd> {tr(" for the keyboard shortcuts.")}</p>
                 // `external`, because the router does not know these pages.
                 <p>
-                    <a class="go" href=href("/wallboard") rel="external">"Wallboard"</a>
+                    <a class="go" href=href("/wallboard") rel="external">{tr("Wallboard")}</a>
                     " · "
-                    <a class="go" href=href("/docs/api") rel="external">"REST API"</a>
+                    <a class="go" href=href("/docs/api") rel="external">{tr("REST API")}</a>
                 </p>
                 {has_session
                     .then(|| {
                         view! {
                             <form method="post" action=sign_out on:submit=move |_| forms.clear_drafts()>
                                 <button class="btn" type="submit">
-                                    "Sign out"
+                                    {tr("Sign out")}
                                 </button>
                             </form>
                         }
@@ -382,8 +383,32 @@ pub(crate) fn ThemeSwitch() -> impl IntoView {
         }
     };
     view! {
-        <div class="switch" role="group" aria-label="Theme">
-            {link(Theme::System, "System")} {link(Theme::Light, "Light")} {link(Theme::Dark, "Dark")}
+        <div class="switch" role="group" aria-label=tr("Theme")>
+            {link(Theme::System, tr("System"))} {link(Theme::Light, tr("Light"))} {link(Theme::Dark, tr("Dark"))}
+        </div>
+    }
+}
+
+/// Links that load the page in another language. The server stores the choice.
+#[component]
+pub(crate) fn LanguageSwitch() -> impl IntoView {
+    let pathname = use_location().pathname;
+    let query = use_query();
+    let link = move |language: Language| {
+        view! {
+            <a
+                href=move || query.get().with("lang", language.tag()).on(&pathname.get())
+                rel="external"
+                lang=language.tag()
+                aria-current=(language == Language::current()).then_some("true")
+            >
+                {language.native_name()}
+            </a>
+        }
+    };
+    view! {
+        <div class="switch" role="group" aria-label=tr("Language")>
+            {Language::ALL.map(link).collect_view()}
         </div>
     }
 }
@@ -393,8 +418,8 @@ pub(crate) fn source_label(user: &WhoAmI) -> String {
     match (user.server.source.as_str(), user.server.context.as_deref()) {
         ("kubernetes", Some(context)) => format!("Cluster {context}"),
         ("kubernetes", None) => "Kubernetes".into(),
-        ("embedded", _) => "Embedded store".into(),
-        ("preview", _) => "Preview, in memory".into(),
+        ("embedded", _) => tr("Embedded store").into(),
+        ("preview", _) => tr("Preview, in memory").into(),
         (other, _) => other.into(),
     }
 }

@@ -7,7 +7,7 @@ use crate::{
         link::href,
         time::{DAY, format_date, format_rfc3339, format_short_date, parse_time},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{Query, analytics::TrendPoint};
@@ -42,7 +42,7 @@ pub(crate) fn IncidentChart(points: Vec<TrendPoint>, days: i64) -> impl IntoView
             .with("from", &format_rfc3339(start))
             .with("to", &format_rfc3339(start + days * DAY - 1));
         Bar {
-            label: format!("{date}: {incidents}, {critical} critical"),
+            label: tr_format!("{}: {}, {} critical", date, incidents, critical),
             tick: if index % label_interval == 0 {
                 date
             } else {
@@ -53,7 +53,7 @@ pub(crate) fn IncidentChart(points: Vec<TrendPoint>, days: i64) -> impl IntoView
             href: href(&query.on("/incidents")),
         }
     });
-    view! { <BarChart bars=bars.collect() label="New incidents, UTC" /> }
+    view! { <BarChart bars=bars.collect() label=tr("New incidents, UTC") /> }
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use crate::components::{
     format::{plural, resource_label, signal_label, summarize_actions, uncapitalize},
     time::{format_duration, parse_time},
 };
+use crate::{tr, tr_format};
 use opsdeck_api::{approval::ApprovalItem, incident::IncidentItem, remediation::RemediationItem};
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -32,9 +33,9 @@ pub(crate) fn headline(incident: &IncidentItem) -> String {
     if !incident.cause.is_empty() {
         incident.description.clone()
     } else if incident.signal_type.is_empty() {
-        format!("Incident on {}", incident.resource.name)
+        tr_format!("Incident on {}", incident.resource.name)
     } else {
-        format!("{} on {}", signal_label(&incident.signal_type), incident.resource.name)
+        tr_format!("{} on {}", signal_label(&incident.signal_type), incident.resource.name)
     }
 }
 
@@ -51,7 +52,7 @@ pub(crate) fn summarize(
     if is_waiting_for_person && !fix.is_empty() {
         return IncidentSummary {
             status: status(incident),
-            remediation: "Opsdeck changes nothing by itself.".into(),
+            remediation: tr("Opsdeck changes nothing by itself.").into(),
             next_step: NextStep::Act(fix.to_owned()),
         };
     }
@@ -67,52 +68,52 @@ fn status(incident: &IncidentItem) -> String {
     match incident.state.as_str() {
         "Resolved" => {
             let duration = match affected_period(incident) {
-                Some((start, end)) if start <= end => format!(" after {}", format_duration(end - start)),
+                Some((start, end)) if start <= end => tr_format!(" after {}", format_duration(end - start)),
                 _ => String::new(),
             };
             // A person can resolve an incident although the service is still down.
             match annotation(incident, "manual-resolution").and_then(|_| annotation(incident, "resolved-by")) {
-                Some(by) => format!("Resolved by {by}{duration}."),
-                None => format!("{what} has recovered{duration}."),
+                Some(by) => tr_format!("Resolved by {}{}.", by, duration),
+                None => tr_format!("{} has recovered{}.", what, duration),
             }
         }
-        "Contained" => format!("{what} is stopped to limit the damage, but not fixed."),
-        "Escalated" => format!("{what} is still affected. Automatic remediation has stopped."),
-        "Failed" => format!("{what} is affected. There is no automatic remediation."),
-        _ => format!("{what} is affected."),
+        "Contained" => tr_format!("{} is stopped to limit the damage, but not fixed.", what),
+        "Escalated" => tr_format!("{} is still affected. Automatic remediation has stopped.", what),
+        "Failed" => tr_format!("{} is affected. There is no automatic remediation.", what),
+        _ => tr_format!("{} is affected.", what),
     }
 }
 
 fn remediation(incident: &IncidentItem, latest: Option<&RemediationItem>, plan_count: usize) -> String {
     let Some(plan) = latest else {
         return match incident.state.as_str() {
-            "" | "Detected" => "Waiting for the analysis.".into(),
-            "Analyzing" => "Analysis in progress. A plan follows.".into(),
-            "Resolved" => "No plan was needed.".into(),
-            _ => "There is no plan.".into(),
+            "" | "Detected" => tr("Waiting for the analysis.").into(),
+            "Analyzing" => tr("Analysis in progress. A plan follows.").into(),
+            "Resolved" => tr("No plan was needed.").into(),
+            _ => tr("There is no plan.").into(),
         };
     };
     let what = if plan.agentic_mode {
         let steps = plural(plan.agentic_step_count.max(0) as u64, "step", "steps");
-        format!("run by the AI agent, {steps} so far")
+        tr_format!("run by the AI agent, {} so far", steps)
     } else {
         let actions = plan.actions.iter();
         let actions = actions.map(|action| (action.kind.as_str(), &action.params, None));
         uncapitalize(&summarize_actions(actions, &incident.resource.name))
     };
     let number = if plan_count > 1 {
-        format!("Plan {} of {plan_count}", plan.attempt)
+        tr_format!("Plan {} of {}", plan.attempt, plan_count)
     } else {
-        format!("Plan {}", plan.attempt)
+        tr_format!("Plan {}", plan.attempt)
     };
     match plan.state.as_str() {
-        "" | "Pending" => format!("{number}: {what}. Not started."),
-        "WaitingApproval" => format!("{number}: {what}. Waiting for approval."),
-        "Executing" => format!("{number} is running: {what}."),
-        "Verifying" => format!("{number} has run: {what}. Checking the result."),
-        "Completed" => format!("{number} succeeded: {what}."),
-        "RolledBack" => format!("{number} failed and was rolled back: {what}."),
-        "Failed" => format!("{number} failed: {what}."),
+        "" | "Pending" => tr_format!("{}: {}. Not started.", number, what),
+        "WaitingApproval" => tr_format!("{}: {}. Waiting for approval.", number, what),
+        "Executing" => tr_format!("{} is running: {}.", number, what),
+        "Verifying" => tr_format!("{} has run: {}. Checking the result.", number, what),
+        "Completed" => tr_format!("{} succeeded: {}.", number, what),
+        "RolledBack" => tr_format!("{} failed and was rolled back: {}.", number, what),
+        "Failed" => tr_format!("{} failed: {}.", number, what),
         other => format!("{number}: {what} ({other})."),
     }
 }
@@ -124,26 +125,30 @@ fn next_step(incident: &IncidentItem, plan: Option<&RemediationItem>, pending: O
             namespace: approval.namespace.clone(),
             name: approval.name.clone(),
             text: match approval.missing {
-                ..=0 => format!("{title}: approved, waiting for the change window."),
-                missing => format!("{title}: {} missing.", plural(missing as u64, "approval", "approvals")),
+                ..=0 => tr_format!("{}: approved, waiting for the change window.", title),
+                missing => tr_format!(
+                    "{}: {} missing.",
+                    title,
+                    plural(missing as u64, "approval", "approvals")
+                ),
             },
         };
     }
     if incident.requires_human_action || incident.state == "Contained" {
         return NextStep::Act(match incident.required_action.as_str() {
-            "" => "Restore the service manually.".into(),
+            "" => tr("Restore the service manually.").into(),
             action => action.to_owned(),
         });
     }
     let wait = |text: &str| NextStep::Wait(text.to_owned());
     match incident.state.as_str() {
-        "Resolved" => wait("None."),
-        "Escalated" | "Failed" => NextStep::Act("Investigate manually: no further plan will run.".into()),
-        "" | "Detected" | "Analyzing" => wait("Wait for the analysis."),
+        "Resolved" => wait(tr("None.")),
+        "Escalated" | "Failed" => NextStep::Act(tr("Investigate manually: no further plan will run.").into()),
+        "" | "Detected" | "Analyzing" => wait(tr("Wait for the analysis.")),
         _ => match plan.map(|plan| plan.state.as_str()) {
-            Some("Pending" | "") => wait("Wait for the plan to start."),
-            Some("Executing" | "Verifying") => wait("Wait for the result of the plan."),
-            _ => wait("Wait for the next plan."),
+            Some("Pending" | "") => wait(tr("Wait for the plan to start.")),
+            Some("Executing" | "Verifying") => wait(tr("Wait for the result of the plan.")),
+            _ => wait(tr("Wait for the next plan.")),
         },
     }
 }

@@ -8,7 +8,7 @@ use crate::{
         link::{href, name_link},
         time::Ago,
     },
-    view,
+    tr, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
@@ -28,7 +28,7 @@ pub(crate) fn insight_panel(insight: InsightItem) -> AnyView {
         return cause_panel(insight);
     }
     let model = format!("{} / {}", insight.provider, insight.model);
-    let title = view! { <h2>"AI insight" {name_link("/insights", &insight.namespace, &insight.name)}</h2> };
+    let title = view! { <h2>{tr("AI insight")} {name_link("/insights", &insight.namespace, &insight.name)}</h2> };
     if insight.generated_at.is_none() {
         return view! {
             <section class="panel">
@@ -36,18 +36,18 @@ pub(crate) fn insight_panel(insight: InsightItem) -> AnyView {
                     {title}
                     <span class="dim">{model}</span>
                 </header>
-                <p class="body dim">"Analysis requested " <Ago at=insight.creation_timestamp /> ", not finished yet."</p>
+                <p class="body dim">{tr("Analysis requested ")} <Ago at=insight.creation_timestamp /> {tr(", not finished yet.")}</p>
             </section>
         };
     }
     let (analysis, runbook) = split_runbook_choice(&insight.analysis);
     let sections = [
-        ("Log analysis", insight.log_analysis),
-        ("Metrics", insight.metrics_context),
-        ("Source code", insight.source_code_context),
-        ("GitOps", insight.git_ops_context),
-        ("Cascade analysis", insight.cascade_analysis),
-        ("Predicted blast radius", insight.blast_radius_prediction),
+        (tr("Log analysis"), insight.log_analysis),
+        (tr("Metrics"), insight.metrics_context),
+        (tr("Source code"), insight.source_code_context),
+        (tr("GitOps"), insight.git_ops_context),
+        (tr("Cascade analysis"), insight.cascade_analysis),
+        (tr("Predicted blast radius"), insight.blast_radius_prediction),
     ];
     let sections = sections
         .into_iter()
@@ -67,15 +67,15 @@ pub(crate) fn insight_panel(insight: InsightItem) -> AnyView {
         <section class="panel">
             <header>
                 {title}
-                <span class="dim">"confidence " {format_percent(insight.confidence.0)} ", " {model}</span>
+                <span class="dim">{tr("confidence ")} {format_percent(insight.confidence.0)} ", " {model}</span>
             </header>
             <div class="body prose">
                 <p class="pre">{analysis}</p>
                 {runbook.map(runbook_line)}
                 {(recommendations.len() > 0)
-                    .then(|| view! { <h3>"Recommendations"</h3> <ul class="bullets">{recommendations.collect_view()}</ul> })}
+                    .then(|| view! { <h3>{tr("Recommendations")}</h3> <ul class="bullets">{recommendations.collect_view()}</ul> })}
                 {(actions.len() > 0)
-                    .then(|| view! { <h3>"Suggested actions"</h3> <ul class="suggested">{actions.collect_view()}</ul> })}
+                    .then(|| view! { <h3>{tr("Suggested actions")}</h3> <ul class="suggested">{actions.collect_view()}</ul> })}
                 {sections.collect_view()}
             </div>
         </section>
@@ -87,9 +87,9 @@ fn runbook_line(choice: RunbookChoice) -> AnyView {
     match choice {
         RunbookChoice::Approved(name) => {
             let search = href(&Query::default().with("q", &name).on("/runbooks"));
-            view! { <p class="dim">"Selected runbook: " <a class="go mono" href=search>{name}</a></p> }
+            view! { <p class="dim">{tr("Selected runbook: ")} <a class="go mono" href=search>{name}</a></p> }
         }
-        RunbookChoice::Rejected => view! { <p class="dim">"No runbook matches this incident."</p> },
+        RunbookChoice::Rejected => view! { <p class="dim">{tr("No runbook matches this incident.")}</p> },
     }
 }
 

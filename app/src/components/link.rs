@@ -32,10 +32,11 @@ pub(crate) fn api_href(path: &str) -> String {
     href(&format!("{API_ROOT}{path}"))
 }
 
-/// Returns the query of the current URL. It contains the whole state of a list.
+/// Returns the query of the current URL. It contains the whole state of a list. Theme and language
+/// are left out, because cookies keep them.
 pub(crate) fn use_query() -> Memo<Query> {
     let search = use_location().search;
-    Memo::new(move |_| search.with(|text| Query::parse(text)))
+    Memo::new(move |_| search.with(|text| Query::parse(text).without("theme").without("lang")))
 }
 
 /// Returns the namespace and the name of the object in the current URL.

@@ -1,6 +1,6 @@
 //! Messages for missing data: errors and empty lists.
 
-use crate::{client::ApiError, components::refresh::Refresh, shell::set_status, view};
+use crate::{client::ApiError, components::refresh::Refresh, shell::set_status, tr, tr_format, view};
 use leptos::prelude::*;
 
 /// Error message for a part of the page. `what` names the part: `the incidents`.
@@ -16,7 +16,7 @@ pub(crate) fn ErrorNotice(#[prop(into)] what: String, error: ApiError) -> impl I
     view! {
         <div class="notice bad" role="alert">
             <p>
-                <b>{format!("Could not show {what}: ")}</b>
+                <b>{tr_format!("Could not show {}: ", what)}</b>
                 {cause}
             </p>
             <p class="dim">
@@ -30,12 +30,12 @@ pub(crate) fn ErrorNotice(#[prop(into)] what: String, error: ApiError) -> impl I
                         refresh.trigger();
                     }
                 >
-                    "Try again"
+                    {tr("Try again")}
                 </a>
             </p>
             {error
                 .request_id
-                .map(|id| view! { <p class="faint">"Request ID " <span class="mono">{id}</span></p> })}
+                .map(|id| view! { <p class="faint">{tr("Request ID ")} <span class="mono">{id}</span></p> })}
         </div>
     }
 }
@@ -59,14 +59,17 @@ pub(crate) fn EmptyNotice(
 fn error_message(error: &ApiError) -> (String, &'static str) {
     let message = format!("{}.", error.message);
     match (error.status, error.reason.as_deref()) {
-        (0, _) => (message, "The data on this page may be out of date."),
-        (_, Some("kind_unavailable")) => (message, "The cluster does not serve this kind. Other pages still work."),
-        (401, _) => ("your session has expired.".into(), "Sign in again."),
-        (403, _) => (message, "Ask for a key with a role that may read this."),
-        (404, _) => ("not found.".into(), "It may have been deleted."),
-        (409, Some("ambiguous")) => (message, "Open it from its list, which includes the namespace."),
-        (429, _) => ("too many requests.".into(), "Wait a minute, then try again."),
-        (500.., _) => (message, "Other parts of the page may still work."),
-        _ => (message, "Check the URL."),
+        (0, _) => (message, tr("The data on this page may be out of date.")),
+        (_, Some("kind_unavailable")) => (
+            message,
+            tr("The cluster does not serve this kind. Other pages still work."),
+        ),
+        (401, _) => (tr("your session has expired.").into(), tr("Sign in again.")),
+        (403, _) => (message, tr("Ask for a key with a role that may read this.")),
+        (404, _) => (tr("not found.").into(), tr("It may have been deleted.")),
+        (409, Some("ambiguous")) => (message, tr("Open it from its list, which includes the namespace.")),
+        (429, _) => (tr("too many requests.").into(), tr("Wait a minute, then try again.")),
+        (500.., _) => (message, tr("Other parts of the page may still work.")),
+        _ => (message, tr("Check the URL.")),
     }
 }

@@ -6,7 +6,7 @@ use crate::{
         form::{Form, FormField, ObjectRef, Operation, PLAN_HASH, bulk, current_user, operation_forms},
         format::{action_label, plural, resource_label, uncapitalize},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{approval::ApprovalItem, incident::IncidentItem, instance::InstanceItem, postmortem::PostMortemItem};
@@ -17,7 +17,10 @@ pub(crate) fn incident_actions(incident: &IncidentItem) -> AnyView {
     let (permission, operations) = if is_resolved {
         ("", vec![reopen_operation(), comment_operation()])
     } else {
-        ("acknowledge, snooze and resolve", open_incident_operations(incident))
+        (
+            tr("acknowledge, snooze and resolve"),
+            open_incident_operations(incident),
+        )
     };
     let (_, may_write) = current_user();
     let has_workload = may_write && !is_resolved && !incident.resource.name.is_empty();
@@ -29,36 +32,36 @@ pub(crate) fn incident_actions(incident: &IncidentItem) -> AnyView {
 
 fn reopen_operation() -> Option<Operation> {
     let form = Form {
-        consequence: view! { <p>"Undoes the resolution. Only a person can resolve the incident again."</p> },
+        consequence: view! { <p>{tr("Undoes the resolution. Only a person can resolve the incident again.")}</p> },
         fields: vec![required_text("reason", "Reason")],
-        button: "Reopen incident".into(),
+        button: tr("Reopen incident").into(),
     };
     Operation::with_form("reopen", "Reopen", "", form)
 }
 
 fn comment_operation() -> Option<Operation> {
     let form = Form {
-        consequence: view! { <p>"Adds a comment to the timeline."</p> },
+        consequence: view! { <p>{tr("Adds a comment to the timeline.")}</p> },
         fields: vec![FormField::TextArea {
             name: "text",
             label: "Comment",
             placeholder: "What the next person needs to know",
         }],
-        button: "Add comment".into(),
+        button: tr("Add comment").into(),
     };
     Operation::with_form("comment", "Comment", "", form)
 }
 
 fn assign_operation() -> Option<Operation> {
     let form = Form {
-        consequence: view! { <p>"Names the person who works on the incident."</p> },
+        consequence: view! { <p>{tr("Names the person who works on the incident.")}</p> },
         fields: vec![FormField::Input {
             name: "assignee",
             label: "Assignee",
             value: current_user().0,
             suggestions: &[],
         }],
-        button: "Assign incident".into(),
+        button: tr("Assign incident").into(),
     };
     Operation::with_form("assign", "Assign", "", form)
 }
@@ -70,7 +73,7 @@ fn open_incident_operations(incident: &IncidentItem) -> Vec<Option<Operation>> {
     };
     let is_snoozed = incident.snoozed.is_some();
     let snooze = Form {
-        consequence: view! { <p>"Mutes this incident. Automation keeps running."</p> },
+        consequence: view! { <p>{tr("Mutes this incident. Automation keeps running.")}</p> },
         fields: vec![FormField::Input {
             name: "duration",
             label: "Duration, e.g. 1h30m",
@@ -84,7 +87,7 @@ fn open_incident_operations(incident: &IncidentItem) -> Vec<Option<Operation>> {
                 ("24h", "1 day"),
             ],
         }],
-        button: "Snooze incident".into(),
+        button: tr("Snooze incident").into(),
     };
     let what = resource_label(&incident.resource);
     let resolution = if incident.state == "Contained" {
@@ -98,9 +101,9 @@ fn open_incident_operations(incident: &IncidentItem) -> Vec<Option<Operation>> {
         }
     };
     let resolve = Form {
-        consequence: view! { <p>{format!("Closes the incident on {what}. Automatic remediation stops.")}</p> },
+        consequence: view! { <p>{tr_format!("Closes the incident on {}. Automatic remediation stops.", what)}</p> },
         fields: vec![resolution],
-        button: "Resolve incident".into(),
+        button: tr("Resolve incident").into(),
     };
     vec![
         Operation::one_click(verb, label),
@@ -137,9 +140,9 @@ pub(crate) fn approval_actions(approval: &ApprovalItem, has_voted: bool) -> AnyV
     });
     let approve = Form {
         consequence: view! {
-            <p>{format!("You approve {count}:")}</p>
+            <p>{tr_format!("You approve {}:", count)}</p>
             <ol class="bullets">{actions.collect_view()}</ol>
-            <p>{format!("{} so far. {}", approval_count(approval), effect_of_approval(approval))}</p>
+            <p>{tr_format!("{} so far. {}", approval_count(approval), effect_of_approval(approval))}</p>
         },
         fields: vote_fields(
             approval,
@@ -150,15 +153,15 @@ pub(crate) fn approval_actions(approval: &ApprovalItem, has_voted: bool) -> AnyV
                 placeholder: "Stored with your vote",
             },
         ),
-        button: format!("Approve {count}"),
+        button: tr_format!("Approve {}", count),
     };
     let reject = Form {
-        consequence: view! { <p>{format!("“{}” will not run. One rejection is final.", title(approval))}</p> },
+        consequence: view! { <p>{tr_format!("“{}” will not run. One rejection is final.", title(approval))}</p> },
         fields: vote_fields(approval, &identity, required_text("reason", "Reason")),
-        button: "Reject request".into(),
+        button: tr("Reject request").into(),
     };
     let operations = vec![
-        Operation::with_form("approve", format!("Approve as {identity}"), "go", approve)
+        Operation::with_form("approve", &tr_format!("Approve as {}", identity), "go", approve)
             .filter(|_| can_vote && approval.missing > 0),
         Operation::with_form("reject", "Reject", "no", reject).filter(|_| can_vote),
     ];
@@ -169,10 +172,12 @@ pub(crate) fn approval_actions(approval: &ApprovalItem, has_voted: bool) -> AnyV
 fn effect_of_approval(approval: &ApprovalItem) -> String {
     let is_window_closed = approval.change_window.as_ref().is_some_and(|window| !window.open);
     match approval.missing {
-        ..=0 => "No further approval is needed.".to_owned(),
-        1 if is_window_closed => "Yours is the last one needed: the plan runs when the change window opens.".to_owned(),
-        1 => "Yours is the last one needed: the plan runs immediately.".to_owned(),
-        missing => format!(
+        ..=0 => tr("No further approval is needed.").to_owned(),
+        1 if is_window_closed => {
+            tr("Yours is the last one needed: the plan runs when the change window opens.").to_owned()
+        }
+        1 => tr("Yours is the last one needed: the plan runs immediately.").to_owned(),
+        missing => tr_format!(
             "After yours, {} still missing.",
             plural(missing as u64 - 1, "approval is", "approvals are")
         ),
@@ -215,8 +220,8 @@ pub(crate) fn post_mortem_actions(post_mortem: &PostMortemItem) -> AnyView {
         button: button.to_owned(),
     };
     let required_action = match post_mortem.required_action.as_str() {
-        "" => "Confirms that the manual work is done.".to_owned(),
-        action => format!("Confirms that this is done: {}", uncapitalize(action)),
+        "" => tr("Confirms that the manual work is done.").to_owned(),
+        action => tr_format!("Confirms that this is done: {}", uncapitalize(action)),
     };
     let acknowledge = Form {
         consequence: view! { <p>{required_action}</p> },
@@ -228,19 +233,25 @@ pub(crate) fn post_mortem_actions(post_mortem: &PostMortemItem) -> AnyView {
                 placeholder: "What was done",
             },
         ],
-        button: "Acknowledge action".into(),
+        button: tr("Acknowledge action").into(),
     };
     let (label, review) = if is_closed {
-        ("Reopen", review_form("Reopens the post-mortem for review.", "Reopen"))
+        (
+            tr("Reopen"),
+            review_form(tr("Reopens the post-mortem for review."), tr("Reopen")),
+        )
     } else {
         (
             "Review",
-            review_form("Marks the post-mortem as in review.", "Start review"),
+            review_form(tr("Marks the post-mortem as in review."), tr("Start review")),
         )
     };
-    let close = review_form("Closes the post-mortem. It can be reopened later.", "Close post-mortem");
+    let close = review_form(
+        tr("Closes the post-mortem. It can be reopened later."),
+        tr("Close post-mortem"),
+    );
     let feedback = Form {
-        consequence: view! { <p>"Rates the automatic remediation. Replaces earlier feedback."</p> },
+        consequence: view! { <p>{tr("Rates the automatic remediation. Replaces earlier feedback.")}</p> },
         fields: vec![
             FormField::Hidden {
                 name: "providedBy",
@@ -268,7 +279,7 @@ pub(crate) fn post_mortem_actions(post_mortem: &PostMortemItem) -> AnyView {
                 placeholder: "What would have worked better",
             },
         ],
-        button: "Send feedback".into(),
+        button: tr("Send feedback").into(),
     };
     let operations = vec![
         Operation::with_form("ack-human-action", "Acknowledge human action", "", acknowledge).filter(|_| needs_action),
@@ -276,13 +287,13 @@ pub(crate) fn post_mortem_actions(post_mortem: &PostMortemItem) -> AnyView {
         Operation::with_form("close", "Close", "", close).filter(|_| !needs_action && !is_closed),
         Operation::with_form("feedback", "Rate remediation", "", feedback),
     ];
-    operation_forms(object, "review and close post-mortems", operations)
+    operation_forms(object, tr("review and close post-mortems"), operations)
 }
 
 pub(crate) fn instance_actions(instance: &InstanceItem) -> AnyView {
     let object = ObjectRef::new("/instances", &instance.namespace, &instance.name);
     let operations = vec![Operation::one_click("reprobe", "Probe again")];
-    operation_forms(object, "probe Instances", operations)
+    operation_forms(object, tr("probe Instances"), operations)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use crate::components::{
     format::format_count,
     link::{href, use_query},
 };
-use crate::view;
+use crate::{tr, tr_format, view};
 use leptos::prelude::*;
 use opsdeck_api::ListMeta;
 
@@ -34,12 +34,12 @@ pub(crate) fn Pager(
     let next = (shown > 0 && last < total_count).then(|| page_href(page + 1));
     view! {
         <div class="pager">
-            <nav aria-label="Pagination">
+            <nav aria-label=tr("Pagination")>
                 <span class="dim">
-                    {format!("{}–{} of {}", format_count(first), format_count(last), format_count(total_count))}
+                    {tr_format!("{}–{} of {}", format_count(first), format_count(last), format_count(total_count))}
                 </span>
-                {previous.map(|href| view! { <a class="btn" rel="prev" href=href>"Previous"</a> })}
-                {next.map(|href| view! { <a class="btn" rel="next" href=href>"Next"</a> })}
+                {previous.map(|href| view! { <a class="btn" rel="prev" href=href>{tr("Previous")}</a> })}
+                {next.map(|href| view! { <a class="btn" rel="next" href=href>{tr("Next")}</a> })}
             </nav>
             {children.map(|children| view! { <p class="formats">{children()}</p> })}
         </div>

@@ -5,7 +5,7 @@ use crate::{
         filter::{ChoiceFilter, TextFilter},
         time::{DAY, HOUR, format_rfc3339, parse_time},
     },
-    view,
+    tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{Query, kinds::Choice};
@@ -66,7 +66,11 @@ pub(crate) fn invalid_date_notice(query: &Query) -> Option<AnyView> {
         !date.is_empty() && parse_time(date).is_none()
     };
     let name = ["from", "to"].into_iter().find(is_invalid)?;
-    let message = format!("Invalid date in “{name}”, filter not applied. Example: {EXAMPLE_TIME}");
+    let message = tr_format!(
+        "Invalid date in “{}”, filter not applied. Example: {}",
+        name,
+        EXAMPLE_TIME
+    );
     Some(view! { <p class="notice">{message}</p> })
 }
 

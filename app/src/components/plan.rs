@@ -9,7 +9,7 @@ use crate::{
         link::{name_link, object_href},
         time::{Ago, duration_between, parse_time},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
@@ -23,7 +23,7 @@ pub(crate) fn plan_panel(plan: RemediationDetail, approval: Option<ApprovalItem>
     view! {
         <section class="panel">
             <header>
-                <h2>{format!("Plan {}", item.attempt)} {name_link("/remediations", &item.namespace, &item.name)}</h2>
+                <h2>{tr_format!("Plan {}", item.attempt)} {name_link("/remediations", &item.namespace, &item.name)}</h2>
                 <span class="dim">
                     {duration(&item).map(|duration| view! { {duration} ", " })}
                     <State label=StateLabel::plan(&item.state) />
@@ -31,16 +31,16 @@ pub(crate) fn plan_panel(plan: RemediationDetail, approval: Option<ApprovalItem>
             </header>
             <div class="body prose">
                 {strategy(&item.strategy)}
-                {(!item.result.is_empty()).then(|| fact("Result", item.result.into_any()))}
-                {approval.map(|approval| fact("Approval", approval_status(&approval)))}
-                {plan.rollback_performed.then(|| fact("Rollback", plan.rollback_result.into_any()))}
+                {(!item.result.is_empty()).then(|| fact(tr("Result"), item.result.into_any()))}
+                {approval.map(|approval| fact(tr("Approval"), approval_status(&approval)))}
+                {plan.rollback_performed.then(|| fact(tr("Rollback"), plan.rollback_result.into_any()))}
             </div>
             {(!item.actions.is_empty()).then(|| planned_steps(item.actions))}
             {(!plan.agentic_history.is_empty()).then(|| agentic_steps(plan.agentic_history))}
             {(!plan.evidence.is_empty()).then(|| evidence(plan.evidence))}
             {(!plan.safety_constraints.is_empty())
                 .then(|| {
-                    view! { <p class="body faint small">"Safety constraints: " {plan.safety_constraints.join(" · ")}</p> }
+                    view! { <p class="body faint small">{tr("Safety constraints: ")} {plan.safety_constraints.join(" · ")}</p> }
                 })}
         </section>
     }
@@ -58,7 +58,7 @@ fn strategy(text: &str) -> Option<AnyView> {
     let analysis = (!analysis.is_empty()).then(|| {
         view! {
             <details class="more">
-                <summary>"AI analysis"</summary>
+                <summary>{tr("AI analysis")}</summary>
                 <p class="pre">{analysis.to_owned()}</p>
             </details>
         }
@@ -99,7 +99,7 @@ fn agentic_steps(steps: Vec<AgenticStep>) -> AnyView {
 }
 
 fn evidence(items: Vec<EvidenceItem>) -> AnyView {
-    let title = format!("Evidence ({})", items.len());
+    let title = tr_format!("Evidence ({})", items.len());
     let items = items.into_iter().map(|item| {
         view! {
             <li>

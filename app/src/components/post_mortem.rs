@@ -7,7 +7,7 @@ use crate::{
         link::name_link,
         object_actions::post_mortem_actions,
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
@@ -20,18 +20,18 @@ pub(crate) fn post_mortem_panel(post_mortem: PostMortemItem, reviewer: Option<&s
     let state = StateLabel::post_mortem(&post_mortem.state, post_mortem.requires_human_action);
     let actions = post_mortem_actions(&post_mortem);
     let texts = [
-        ("Summary", post_mortem.summary),
-        ("Root cause", post_mortem.root_cause),
-        ("Impact", post_mortem.impact),
-        ("Review notes", notes.to_owned()),
+        (tr("Summary"), post_mortem.summary),
+        (tr("Root cause"), post_mortem.root_cause),
+        (tr("Impact"), post_mortem.impact),
+        (tr("Review notes"), notes.to_owned()),
     ];
     let texts = texts
         .into_iter()
         .filter(|(_, text)| !text.is_empty())
         .map(|(label, text)| view! { <h3>{label}</h3> <p class="pre">{text}</p> });
     let lists = [
-        ("Lessons learned", post_mortem.lessons_learned),
-        ("Prevention", post_mortem.prevention_actions),
+        (tr("Lessons learned"), post_mortem.lessons_learned),
+        (tr("Prevention"), post_mortem.prevention_actions),
     ];
     let lists = lists
         .into_iter()
@@ -48,16 +48,16 @@ pub(crate) fn post_mortem_panel(post_mortem: PostMortemItem, reviewer: Option<&s
     view! {
         <section class="panel">
             <header>
-                <h2>"Post-mortem" {name_link("/postmortems", &post_mortem.namespace, &post_mortem.name)}</h2>
+                <h2>{tr("Post-mortem")} {name_link("/postmortems", &post_mortem.namespace, &post_mortem.name)}</h2>
                 <span class="dim">
                     <State label=state />
-                    {reviewer.map(|reviewer| format!(", reviewed by {}", person_name(reviewer)))}
+                    {reviewer.map(|reviewer| tr_format!(", reviewed by {}", person_name(reviewer)))}
                 </span>
             </header>
             <div class="body prose">
                 {post_mortem
                     .requires_human_action
-                    .then(|| view! { <p class="warn">"Action required: " {post_mortem.required_action}</p> })}
+                    .then(|| view! { <p class="warn">{tr("Action required: ")} {post_mortem.required_action}</p> })}
                 {texts.collect_view()}
                 {spread}
                 {lists.collect_view()}
@@ -85,10 +85,10 @@ fn spread(resource: &ResourceRef, mut chain: Vec<String>, affected: Vec<Affected
         }
     });
     view! {
-        <h3>"How it spread"</h3>
+        <h3>{tr("How it spread")}</h3>
         <div class="spread">
             <ol>{chain.into_iter().map(|event| view! { <li>{event}</li> }).collect_view()}</ol>
-            <ul aria-label="Affected resources">{affected.collect_view()}</ul>
+            <ul aria-label=tr("Affected resources")>{affected.collect_view()}</ul>
         </div>
     }
 }

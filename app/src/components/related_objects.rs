@@ -5,11 +5,12 @@ use crate::{
     components::{
         approval::AUTO_APPROVER,
         field::{self, text},
-        format::{action_label, capitalize, format_percent, person_name, plural},
+        format::{action_label, format_percent, person_name, plural, signal_label},
         incident_summary::annotation,
         link::encode_segment,
         timeline::{EventTone, TimelineBuilder, TimelineEvent},
     },
+    tr, tr_format,
 };
 use opsdeck_api::{
     Query,
@@ -60,12 +61,12 @@ pub(crate) fn incident_timeline(
     for insight in insights {
         // The diagnosis updates its insights.
         let (at, title) = if insight.provider == RULES_PROVIDER {
-            (Some(insight.creation_timestamp.as_str()), "Cause found".to_owned())
+            (Some(insight.creation_timestamp.as_str()), tr("Cause found").to_owned())
         } else {
-            let title = format!("Analysis by {} finished", insight.model);
+            let title = tr_format!("Analysis by {} finished", insight.model);
             (insight.generated_at.as_deref(), title)
         };
-        let confidence = format!("{} confidence", format_percent(insight.confidence.0));
+        let confidence = tr_format!("{} confidence", format_percent(insight.confidence.0));
         timeline.add(at, EventTone::Automation, title, confidence);
     }
     add_plans(&mut timeline, plans, approvals);
@@ -79,26 +80,26 @@ pub(crate) fn incident_timeline(
 fn add_incident(timeline: &mut TimelineBuilder, incident: &IncidentItem) {
     let detected_at = incident.detected_at.as_deref().unwrap_or(&incident.creation_timestamp);
     let source = match incident.cause.as_str() {
-        "" => format!("Detected by {}", incident.source),
-        _ => "Problem started".to_owned(),
+        "" => tr_format!("Detected by {}", incident.source),
+        _ => tr("Problem started").to_owned(),
     };
     timeline.add(Some(detected_at), EventTone::Bad, source, "");
     if let Some(acknowledged) = &incident.acknowledged {
-        let by = format!("Acknowledged by {}", person_name(&acknowledged.by));
+        let by = tr_format!("Acknowledged by {}", person_name(&acknowledged.by));
         timeline.add(Some(&acknowledged.at), EventTone::Person, by, "");
     }
     if let Some(assigned) = &incident.assigned {
-        let title = format!("Assigned to {} by {}", assigned.to, assigned.by);
+        let title = tr_format!("Assigned to {} by {}", assigned.to, assigned.by);
         timeline.add(Some(&assigned.at), EventTone::Person, title, "");
     }
     for comment in &incident.comments {
-        let title = format!("Comment by {}", comment.by);
+        let title = tr_format!("Comment by {}", comment.by);
         timeline.add(Some(&comment.at), EventTone::Person, title, comment.text.clone());
     }
     if let Some(by) = annotation(incident, "reopened-by") {
         let reason = annotation(incident, "reopen-reason").unwrap_or_default();
         let reopened_at = annotation(incident, "reopened-at");
-        timeline.add(reopened_at, EventTone::Person, format!("Reopened by {by}"), reason);
+        timeline.add(reopened_at, EventTone::Person, tr_format!("Reopened by {}", by), reason);
     }
 }
 
@@ -108,14 +109,14 @@ fn add_end(timeline: &mut TimelineBuilder, incident: &IncidentItem) {
     } else {
         EventTone::Bad
     };
-    timeline.add(incident.resolved_at.as_deref(), tone, incident.state.clone(), "");
+    timeline.add(incident.resolved_at.as_deref(), tone, tr(&incident.state), "");
 }
 
 /// Adds plans with the approvals that they needed.
 pub(crate) fn add_plans(timeline: &mut TimelineBuilder, plans: &[RemediationDetail], approvals: &[ApprovalItem]) {
     for plan in plans.iter().map(|plan| &plan.item) {
         let actions: Vec<_> = plan.actions.iter().map(|action| action_label(&action.kind)).collect();
-        let title = format!("Plan {} created", plan.attempt);
+        let title = tr_format!("Plan {} created", plan.attempt);
         let created_at = Some(plan.creation_timestamp.as_str());
         timeline.add(created_at, EventTone::Automation, title, actions.join(", "));
     }
@@ -129,18 +130,18 @@ pub(crate) fn add_plans(timeline: &mut TimelineBuilder, plans: &[RemediationDeta
 
 fn add_run(timeline: &mut TimelineBuilder, plan: &RemediationItem) {
     let mut add = |at, tone, event, detail| {
-        timeline.add(at, tone, format!("Plan {} {event}", plan.attempt), detail);
+        timeline.add(at, tone, tr_format!("Plan {} {}", plan.attempt, event), detail);
     };
     add(
         plan.started_at.as_deref(),
         EventTone::Automation,
-        "started",
+        tr("started"),
         String::new(),
     );
     let (tone, outcome) = match plan.state.as_str() {
-        "Completed" => (EventTone::Good, "completed"),
-        "RolledBack" => (EventTone::Bad, "rolled back"),
-        _ => (EventTone::Bad, "failed"),
+        "Completed" => (EventTone::Good, tr("completed")),
+        "RolledBack" => (EventTone::Bad, tr("rolled back")),
+        _ => (EventTone::Bad, tr("failed")),
     };
     add(plan.completed_at.as_deref(), tone, outcome, String::new());
 }
@@ -150,7 +151,7 @@ fn add_approval(timeline: &mut TimelineBuilder, approval: &ApprovalItem) {
     timeline.add(
         Some(&approval.creation_timestamp),
         EventTone::Automation,
-        "Approval requested",
+        tr("Approval requested"),
         plural(required, "approval required", "approvals required"),
     );
     for vote in &approval.votes {
@@ -161,9 +162,9 @@ fn add_approval(timeline: &mut TimelineBuilder, approval: &ApprovalItem) {
             _ => EventTone::Person,
         };
         let title = if is_automatic {
-            format!("{} by the approval policy", capitalize(&vote.decision))
+            tr_format!("{} by the approval policy", signal_label(&vote.decision))
         } else {
-            format!("{} by {}", capitalize(&vote.decision), vote.voter())
+            tr_format!("{} by {}", signal_label(&vote.decision), vote.voter())
         };
         timeline.add(vote.at.as_deref(), tone, title, vote.reason.clone().unwrap_or_default());
     }
@@ -171,7 +172,7 @@ fn add_approval(timeline: &mut TimelineBuilder, approval: &ApprovalItem) {
         timeline.add(
             approval.decided_at.as_deref(),
             EventTone::Bad,
-            "Approval request expired",
+            tr("Approval request expired"),
             "",
         );
     }
@@ -179,11 +180,11 @@ fn add_approval(timeline: &mut TimelineBuilder, approval: &ApprovalItem) {
 
 fn add_post_mortem(timeline: &mut TimelineBuilder, post_mortem: &PostMortemItem) {
     let generated_at = post_mortem.generated_at.as_deref();
-    timeline.add(generated_at, EventTone::Automation, "Post-mortem written", "");
+    timeline.add(generated_at, EventTone::Automation, tr("Post-mortem written"), "");
     let reviewed_at = post_mortem.reviewed_at.as_deref();
-    timeline.add(reviewed_at, EventTone::Person, "Post-mortem review started", "");
+    timeline.add(reviewed_at, EventTone::Person, tr("Post-mortem review started"), "");
     if let Some(feedback) = &post_mortem.feedback {
-        let title = format!("Feedback by {}", feedback.provided_by);
+        let title = tr_format!("Feedback by {}", feedback.provided_by);
         let comments = feedback.comments.clone();
         timeline.add(feedback.provided_at.as_deref(), EventTone::Person, title, comments);
     }
@@ -191,10 +192,10 @@ fn add_post_mortem(timeline: &mut TimelineBuilder, post_mortem: &PostMortemItem)
         let (tone, title) = match event.kind.as_str() {
             // The other objects have these events with more details.
             "detected" | "analyzed" | "resolved" => continue,
-            "action_executed" => (EventTone::Automation, "Action completed".to_owned()),
-            "action_failed" => (EventTone::Bad, "Action failed".to_owned()),
-            "verified" => (EventTone::Good, "Verified".to_owned()),
-            other => (EventTone::Automation, capitalize(&other.replace('_', " "))),
+            "action_executed" => (EventTone::Automation, tr("Action completed").to_owned()),
+            "action_failed" => (EventTone::Bad, tr("Action failed").to_owned()),
+            "verified" => (EventTone::Good, tr("Verified").to_owned()),
+            other => (EventTone::Automation, signal_label(other)),
         };
         timeline.add(Some(&event.timestamp), tone, title, event.detail.clone());
     }

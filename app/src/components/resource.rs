@@ -10,7 +10,7 @@ use crate::{
         time::Clock,
     },
     live::{Connection, Live},
-    view,
+    tr, view,
 };
 use leptos::prelude::*;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -88,7 +88,7 @@ impl<T: DeserializeOwned + 'static> ApiResource<T> {
 }
 
 fn parse<T: DeserializeOwned>(data: Value) -> Result<T, ApiError> {
-    serde_json::from_value(data).map_err(|_| ApiError::new(0, "the response is not valid"))
+    serde_json::from_value(data).map_err(|_| ApiError::new(0, tr("the response is not valid")))
 }
 
 // These functions are not generic, so that their code exists only once in the bundle.
@@ -115,7 +115,7 @@ fn data_view(resource: Resource<Loaded>, what: Option<&'static str>, view: Arc<V
 fn loading() -> AnyView {
     view! {
         <p class="loading" aria-busy="true">
-            "Loading"
+            {tr("Loading")}
         </p>
     }
 }

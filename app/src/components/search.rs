@@ -4,7 +4,7 @@ use crate::components::{
     filter::{hidden_fields, navigate_on_submit},
     link::{href, use_query},
 };
-use crate::view;
+use crate::{tr, view};
 use leptos::prelude::*;
 use leptos_router::hooks::use_location;
 
@@ -29,14 +29,14 @@ pub(crate) fn Search(
     });
     view! {
         <form class="search" role="search" action=href(PATH) method="get" on:submit=navigate_on_submit(PATH)>
-            <label class="vh" for=id>"Search incidents by name, resource or text"</label>
+            <label class="vh" for=id>{tr("Search incidents by name, resource or text")}</label>
             <input
                 id=id
                 type="search"
                 name="q"
                 value=value.get_untracked()
                 prop:value=move || value.get()
-                placeholder="Search incidents"
+                placeholder=tr("Search incidents")
                 autocomplete="off"
                 spellcheck="false"
                 enterkeyhint="search"

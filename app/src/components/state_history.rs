@@ -6,7 +6,7 @@ use crate::components::{
     figures::table,
     time::{Clock, duration_between, parse_time, time_view},
 };
-use crate::view;
+use crate::{tr, view};
 use leptos::prelude::*;
 use opsdeck_api::incident::StatePeriod;
 
@@ -48,11 +48,11 @@ pub(crate) fn state_history(periods: Vec<StatePeriod>) -> AnyView {
     view! {
         <section class="panel report">
             <header>
-                <h2>"Severity and state"</h2>
+                <h2>{tr("Severity and state")}</h2>
             </header>
             <div class="body stack tight">
-                <StackedBar parts=severities label="Severity over time" />
-                <StackedBar parts=states label="State over time" />
+                <StackedBar parts=severities label=tr("Severity over time") />
+                <StackedBar parts=states label=tr("State over time") />
             </div>
             {table(&["State", "Since", "Duration"], rows)}
         </section>

@@ -2,7 +2,7 @@
 //! clock of the server, so that it produces the same text. Then the page changes to local time, unless
 //! the user has selected UTC.
 
-use crate::{components::format::plural, view};
+use crate::{components::format::plural, tr, tr_format, view};
 use leptos::prelude::*;
 use std::time::Duration;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
@@ -129,8 +129,8 @@ pub(crate) fn ZoneSwitch() -> impl IntoView {
         }
     };
     view! {
-        <div class="switch scripted" role="group" aria-label="Time zone">
-            {button(true, "Local time")} {button(false, "UTC")}
+        <div class="switch scripted" role="group" aria-label=tr("Time zone")>
+            {button(true, tr("Local time"))} {button(false, "UTC")}
         </div>
     }
 }
@@ -148,15 +148,17 @@ fn render_time(unix: i64, text: Box<dyn Fn() -> String + Send>) -> AnyView {
 
 /// Shows "unknown", with the reason on hover.
 fn unknown(reason: String) -> AnyView {
-    view! { <span class="faint" title=reason>"unknown"</span> }
+    view! { <span class="faint" title=reason>{tr("unknown")}</span> }
 }
 
 /// Shows the time between two events in Unix seconds: `4 m 12 s`.
 pub(crate) fn duration_between(start: i64, end: i64) -> AnyView {
     if end < start {
         let (start, end) = (format_utc(start), format_utc(end));
-        return unknown(format!(
-            "The end ({end}) is before the start ({start}). Check the clocks of the cluster."
+        return unknown(tr_format!(
+            "The end ({}) is before the start ({}). Check the clocks of the cluster.",
+            end,
+            start
         ));
     }
     format_duration(end - start).into_any()
@@ -171,11 +173,11 @@ pub(crate) fn Age(
 ) -> impl IntoView {
     let clock = Clock::current();
     let Some(unix) = parse_time(&at) else {
-        return unknown("The object has no valid time.".to_owned());
+        return unknown(tr("The object has no valid time.").to_owned());
     };
     if unix > clock.now_untracked() + MAX_CLOCK_SKEW {
         let at = format_utc(unix);
-        return unknown(format!("{at} is in the future. Check the clocks of the cluster."));
+        return unknown(tr_format!("{} is in the future. Check the clocks of the cluster.", at));
     }
     time_view(unix, move || format_age(clock.now() - unix))
 }
@@ -185,12 +187,12 @@ pub(crate) fn Age(
 pub(crate) fn Ago(#[prop(into)] at: String) -> impl IntoView {
     let clock = Clock::current();
     let Some(unix) = parse_time(&at) else {
-        return "at an unknown time".into_any();
+        return tr("at an unknown time").into_any();
     };
     time_view(unix, move || match clock.now() - unix {
-        seconds if seconds < -MAX_CLOCK_SKEW => format!("in {}", format_age(-seconds)),
-        ..5 => "just now".to_owned(),
-        seconds => format!("{} ago", format_age(seconds)),
+        seconds if seconds < -MAX_CLOCK_SKEW => tr_format!("in {}", format_age(-seconds)),
+        ..5 => tr("just now").to_owned(),
+        seconds => tr_format!("{} ago", format_age(seconds)),
     })
 }
 
@@ -199,7 +201,7 @@ pub(crate) fn Ago(#[prop(into)] at: String) -> impl IntoView {
 pub(crate) fn Until(#[prop(into)] at: String, passed: &'static str) -> impl IntoView {
     let clock = Clock::current();
     let Some(unix) = parse_time(&at) else {
-        return "unknown".into_any();
+        return tr("unknown").into_any();
     };
     time_view(unix, move || match unix - clock.now() {
         ..=0 => passed.to_owned(),
@@ -212,7 +214,7 @@ pub(crate) fn Until(#[prop(into)] at: String, passed: &'static str) -> impl Into
 pub(crate) fn DateTime(#[prop(into)] at: String) -> impl IntoView {
     let clock = Clock::current();
     let Some(unix) = parse_time(&at) else {
-        return view! { <span class="faint">"unknown"</span> };
+        return view! { <span class="faint">{tr("unknown")}</span> };
     };
     view! {
         <span class="moment">
@@ -251,7 +253,8 @@ pub(crate) fn format_date(unix: i64) -> String {
 /// Formats a date as `23 Sep`.
 pub(crate) fn format_short_date(unix: i64) -> String {
     let date = from_unix(unix).date();
-    format!("{} {:.3}", date.day(), date.month().to_string())
+    let month = date.month().to_string();
+    format!("{} {}", date.day(), tr(&month[..3]))
 }
 
 /// Formats a time of day as `12:00:00`.

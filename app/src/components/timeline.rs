@@ -1,7 +1,7 @@
 //! A timeline of events from several objects, oldest first.
 
 use crate::components::time::{Clock, format_date, format_rfc3339, format_time, format_utc, parse_time};
-use crate::view;
+use crate::{tr, view};
 use leptos::prelude::*;
 
 /// The color of an event: its actor, or its outcome.
@@ -56,7 +56,7 @@ impl TimelineBuilder {
 #[component]
 pub(crate) fn Timeline(events: Vec<TimelineEvent>) -> impl IntoView {
     if events.is_empty() {
-        return view! { <p class="faint">"No events yet."</p> };
+        return view! { <p class="faint">{tr("No events yet.")}</p> };
     }
     let clock = Clock::current();
     view! { <ol class="events">{move || rows(&events, clock)}</ol> }

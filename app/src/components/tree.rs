@@ -4,7 +4,7 @@ use crate::components::{
     format::{field_label, format_number},
     time::{format_utc, parse_time},
 };
-use crate::view;
+use crate::{tr, view};
 use leptos::prelude::*;
 use serde_json::Value;
 
@@ -83,14 +83,14 @@ fn rows(object: &Value, is_shown: &dyn Fn(&str, &Value) -> bool) -> AnyView {
 /// Formats a value as one line.
 fn inline(name: &str, value: &Value) -> String {
     let joined = |texts: Vec<String>, separator| match texts.as_slice() {
-        [] if name == "match" => "everything".to_owned(),
-        [] => "none".to_owned(),
+        [] if name == "match" => tr("everything").to_owned(),
+        [] => tr("none").to_owned(),
         texts => texts.join(separator),
     };
     match value {
-        Value::Null => "none".to_owned(),
-        Value::Bool(true) => "yes".to_owned(),
-        Value::Bool(false) => "no".to_owned(),
+        Value::Null => tr("none").to_owned(),
+        Value::Bool(true) => tr("yes").to_owned(),
+        Value::Bool(false) => tr("no").to_owned(),
         Value::Number(number) => format_number(number.as_f64().unwrap_or_default()),
         Value::String(text) => parse_time(text).map_or_else(|| text.clone(), format_utc),
         Value::Array(items) => joined(items.iter().map(|item| inline(name, item)).collect(), ", "),

@@ -17,7 +17,7 @@ use crate::{
         resource::{ApiResource, use_api},
         time::{Ago, format_duration, format_utc, parse_time},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
@@ -37,11 +37,11 @@ const MAX_BARS: usize = 92;
 pub(crate) fn Analytics() -> impl IntoView {
     let query = use_query();
     view! {
-        <Title text="Analytics" />
+        <Title text=tr("Analytics") />
         <div class="title">
-            <h1>"Analytics"</h1>
+            <h1>{tr("Analytics")}</h1>
         </div>
-        <div class="chips" role="group" aria-label="Filters">
+        <div class="chips" role="group" aria-label=tr("Filters")>
             <PeriodFilter path=PATH />
             <TextFilter path=PATH name="namespace" label="Namespace" hint="Exact value" />
             <ChoiceFilter path=PATH name="groupBy" label="Chart" choices=&[("week", "by week")] default="by day" />
@@ -77,7 +77,8 @@ fn section<T: DeserializeOwned + 'static>(
     body: fn(T) -> AnyView,
 ) -> AnyView {
     let query = use_query();
-    let report: ApiResource<T> = use_api(move || query.get().without("theme").on(&format!("/analytics/{route}")));
+    let heading = tr(heading);
+    let report: ApiResource<T> = use_api(move || query.get().on(&format!("/analytics/{route}")));
     view! {
         <section class="panel report" aria-label=heading>
             <header>
@@ -97,8 +98,8 @@ fn summary(summary: &AnalyticsSummary) -> AnyView {
     let total = summary.total_issues;
     let finished_plans = summary.successful_remediations + summary.failed_remediations;
     let risk = match total {
-        0 => "unknown".to_owned(),
-        _ => format!("{:.0} of 100", summary.avg_risk_score.0),
+        0 => tr("unknown").to_owned(),
+        _ => tr_format!("{} of 100", summary.avg_risk_score.0.round() as i64),
     };
     facts([
         ("Incidents", format_count(total), incidents("")),
@@ -159,7 +160,7 @@ fn summary(summary: &AnalyticsSummary) -> AnyView {
 fn new_incidents(points: Vec<TrendPoint>) -> AnyView {
     let start = |point: &TrendPoint| parse_time(&format!("{}T00:00:00Z", point.date));
     let (Some(first), Some(last)) = (points.first().and_then(start), points.last().and_then(start)) else {
-        return no_data("There are no incidents in this period.");
+        return no_data(tr("There are no incidents in this period."));
     };
     let by_week = use_query().with_untracked(|query| query.first("groupBy") == Some("week"));
     let rows = points.iter().rev().map(|point| {
@@ -185,13 +186,13 @@ fn new_incidents(points: Vec<TrendPoint>) -> AnyView {
     view! {
         {(bars.len() <= MAX_BARS)
             .then(|| view! { <div class="body"><IncidentChart points=bars days=days /></div> })}
-        {collapsed("Show as table", table)}
+        {collapsed(tr("Show as table"), table)}
     }
 }
 
 fn top_resources(resources: &[TopResource]) -> AnyView {
     if resources.is_empty() {
-        return no_data("There are no incidents in this period.");
+        return no_data(tr("There are no incidents in this period."));
     }
     let rows = resources.iter().map(|resource| {
         let query = Query::parse("chaos=all&snoozed=all")
@@ -203,7 +204,7 @@ fn top_resources(resources: &[TopResource]) -> AnyView {
                 <a class="go" href=href(&query.on("/incidents"))>
                     {label}
                 </a>
-                <span class="faint">{format!(" in {}", resource.namespace)}</span>
+                <span class="faint">{tr_format!(" in {}", resource.namespace)}</span>
             },
             cell(format_count(resource.incident_count)),
             view! { <Ago at=resource.last_incident.clone() /> },
@@ -214,12 +215,12 @@ fn top_resources(resources: &[TopResource]) -> AnyView {
 
 fn success_rates(columns: &[&'static str], stats: &[RemediationStat], label: fn(&str) -> AnyView) -> AnyView {
     if stats.is_empty() {
-        return no_data("There are no remediation plans in this period.");
+        return no_data(tr("There are no remediation plans in this period."));
     }
     let rows = stats.iter().map(|action| {
         let results = vec![("good", action.successful), ("bad", action.failed)];
         vec![
-            view! { {label(&action.action)} <StackedBar parts=results label="Success rate" /> },
+            view! { {label(&action.action)} <StackedBar parts=results label=tr("Success rate") /> },
             cell(format_count(action.total)),
             cell(format_count(action.successful)),
             cell(format_percent(action.success_rate.0)),
@@ -244,7 +245,7 @@ fn compliance(report: &Value) -> AnyView {
         number("/ApprovalMetrics/TotalRequests"),
     );
     let compliance = match incidents {
-        0 => "unknown".to_owned(),
+        0 => tr("unknown").to_owned(),
         _ => percentage(report, "/SLAMetrics/CompliancePercentage"),
     };
     let incident_part = |pointer: &str| format_part(number(pointer), incidents);
@@ -327,17 +328,17 @@ fn compliance(report: &Value) -> AnyView {
 
 fn capacity(deployments: &[Value]) -> AnyView {
     if deployments.is_empty() {
-        return no_data("No Deployment with incidents in this period exists.");
+        return no_data(tr("No Deployment with incidents in this period exists."));
     }
     let rows = deployments.iter().map(|deployment| {
         let usage = |limit: &str, share: &str| match count(deployment, limit) {
-            0 => "no limit".to_owned(),
+            0 => tr("no limit").to_owned(),
             _ => percentage(deployment, share),
         };
         vec![
             view! {
                 {text(deployment, "/Resource/name").to_owned()}
-                <span class="faint">{format!(" in {}", text(deployment, "/Resource/namespace"))}</span>
+                <span class="faint">{tr_format!(" in {}", text(deployment, "/Resource/namespace"))}</span>
                 <p>{text(deployment, "/Forecast/Recommendation").to_owned()}</p>
             },
             cell(usage("/Limits/CPUMillicores", "/UsagePercentage/CPU")),
@@ -361,7 +362,7 @@ fn capacity(deployments: &[Value]) -> AnyView {
 
 fn cost(cost: &CostSummary) -> AnyView {
     if cost.incident_count == 0 {
-        return no_data("No costs were recorded in this period.");
+        return no_data(tr("No costs were recorded in this period."));
     }
     facts([
         ("Period", period(&cost.period_start, &cost.period_end), None),
@@ -379,7 +380,7 @@ fn facts<const N: usize>(facts: [(&'static str, String, Option<String>); N]) -> 
             None => value.into_any(),
         };
         view! {
-            <dt>{label}</dt>
+            <dt>{tr(label)}</dt>
             <dd>{value}</dd>
         }
     });
@@ -387,7 +388,7 @@ fn facts<const N: usize>(facts: [(&'static str, String, Option<String>); N]) -> 
 }
 
 fn no_data(reason: &'static str) -> AnyView {
-    view! { <EmptyNotice why=reason>"Select a longer period."</EmptyNotice> }
+    view! { <EmptyNotice why=reason>{tr("Select a longer period.")}</EmptyNotice> }
 }
 
 fn percentage(item: &Value, pointer: &str) -> String {
@@ -397,7 +398,7 @@ fn percentage(item: &Value, pointer: &str) -> String {
 
 fn duration(seconds: f64) -> String {
     if seconds > 0.0 && seconds < 1.0 {
-        "under 1 s".to_owned()
+        tr("under 1 s").to_owned()
     } else {
         format_duration(seconds as i64)
     }
@@ -408,11 +409,11 @@ fn known_duration(seconds: f64) -> String {
     if seconds > 0.0 {
         duration(seconds)
     } else {
-        "unknown".to_owned()
+        tr("unknown").to_owned()
     }
 }
 
 fn period(start: &str, end: &str) -> String {
-    let format = |time| parse_time(time).map_or_else(|| "unknown".to_owned(), format_utc);
-    format!("{} to {}", format(start), format(end))
+    let format = |time| parse_time(time).map_or_else(|| tr("unknown").to_owned(), format_utc);
+    tr_format!("{} to {}", format(start), format(end))
 }

@@ -22,7 +22,7 @@ use crate::{
         time::Ago,
         timeline::{EventTone, Timeline, TimelineBuilder, TimelineEvent},
     },
-    view,
+    tr, view,
 };
 use changes::changes;
 use decision::decision;
@@ -74,10 +74,10 @@ pub(crate) fn Approval() -> impl IntoView {
                         <div class="title">
                             <h1>{move || object.with(|(_, name)| name.clone())}</h1>
                         </div>
-                        <ErrorNotice what="this request" error=error />
+                        <ErrorNotice what=tr("this request") error=error />
                         {object.with_untracked(|(namespace, name)| unsent_drafts(ObjectRef::new(PATH, namespace, name), Vec::new()))}
                         <p>
-                            <a class="go" href=href(PATH)>"All approvals"</a>
+                            <a class="go" href=href(PATH)>{tr("All approvals")}</a>
                         </p>
                     }
                 }
@@ -122,7 +122,7 @@ fn page(mut review: Review) -> AnyView {
                 {diff} {actions(&review.approval)} {reasons(&review)}
                 <section class="panel">
                     <header>
-                        <h2>"Timeline"</h2>
+                        <h2>{tr("Timeline")}</h2>
                     </header>
                     <div class="body">
                         <Timeline events=timeline(&review) />
@@ -138,16 +138,16 @@ fn actions(approval: &ApprovalItem) -> AnyView {
     let count = approval.actions.len();
     let list = match count {
         0 => {
-            view! { <p class="body dim">"No actions listed. The AI agent chooses each step while the plan runs."</p> }
+            view! { <p class="body dim">{tr("No actions listed. The AI agent chooses each step while the plan runs.")}</p> }
         }
         _ => requested_steps(approval.actions.clone()),
     };
     view! {
         <section class="panel">
             <header>
-                <h2>{if is_open(approval) { "Actions to approve" } else { "Requested actions" }}</h2>
+                <h2>{if is_open(approval) { tr("Actions to approve") } else { tr("Requested actions") }}</h2>
                 <span class="dim">
-                    {plural(count as u64, "action", "actions")} {(count > 1).then_some(", run in this order")}
+                    {plural(count as u64, "action", "actions")} {(count > 1).then_some(tr(", run in this order"))}
                 </span>
             </header>
             {list}
@@ -159,12 +159,12 @@ fn head(review: &Review) -> AnyView {
     let approval = &review.approval;
     let issue = approval.issue.clone().map(|issue| {
         let title = review.incident.as_ref().map_or_else(|| issue.name.clone(), headline);
-        view! { " for " <a class="go" href=object_href("/incidents", &issue.namespace, &issue.name)>{title}</a> }
+        view! { {tr(" for ")} <a class="go" href=object_href("/incidents", &issue.namespace, &issue.name)>{title}</a> }
     });
     view! {
         <div class="head">
             <p class="crumbs">
-                <a href=href(PATH)>"Approvals"</a>
+                <a href=href(PATH)>{tr("Approvals")}</a>
                 " / "
                 <a href=href(&Query::default().with("namespace", &approval.namespace).on(PATH))>{approval.namespace.clone()}</a>
             </p>
@@ -173,7 +173,7 @@ fn head(review: &Review) -> AnyView {
                 <State label=StateLabel::approval(&approval.state, approval.expired) />
                 {approval.policy.clone().map(|policy| view! { <span class="tag">{policy}</span> })}
             </div>
-            <p class="dim">"Requested by " {approval.requested_by.clone()} " " <Ago at=approval.creation_timestamp.clone() /> {issue}</p>
+            <p class="dim">{tr("Requested by ")} {approval.requested_by.clone()} " " <Ago at=approval.creation_timestamp.clone() /> {issue}</p>
         </div>
     }
 }
@@ -182,13 +182,13 @@ fn timeline(review: &Review) -> Vec<TimelineEvent> {
     let mut timeline = TimelineBuilder::default();
     if let Some(incident) = &review.incident {
         let at = incident.detected_at.as_deref().unwrap_or(&incident.creation_timestamp);
-        timeline.add(Some(at), EventTone::Bad, "Incident detected", "");
+        timeline.add(Some(at), EventTone::Bad, tr("Incident detected"), "");
     }
     if let Some(insight) = &review.insight {
         timeline.add(
             insight.generated_at.as_deref(),
             EventTone::Automation,
-            "Analysis finished",
+            tr("Analysis finished"),
             format_percent(insight.confidence.0),
         );
     }

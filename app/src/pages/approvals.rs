@@ -9,7 +9,7 @@ use crate::components::{
     pager::Pager,
     resource::{ApiResource, transition, use_api, use_count},
 };
-use crate::view;
+use crate::{tr, view};
 use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::{List, Query, approval::ApprovalItem};
@@ -31,13 +31,13 @@ pub(crate) fn Approvals() -> impl IntoView {
     let has_state_filter =
         Memo::new(move |_| query.with(|query| query.first("state").is_some_and(|state| !state.is_empty())));
     view! {
-        <Title text="Approvals" />
+        <Title text=tr("Approvals") />
         <div class="title">
-            <h1>"Approvals"</h1>
+            <h1>{tr("Approvals")}</h1>
             {transition(move || async move {
                 let Ok(count) = pending_count.get().await else { return ().into_any() };
                 let total = match count {
-                    0 => "No pending requests".to_owned(),
+                    0 => tr("No pending requests").to_owned(),
                     count => plural(count, "pending request", "pending requests"),
                 };
                 view! { <p class="dim">{total}</p> }
@@ -54,10 +54,10 @@ pub(crate) fn Approvals() -> impl IntoView {
                 view! {
                     <section class="panel">
                         <header>
-                            <h2>"Pending"</h2>
-                            <span class="dim">"next to expire first"</span>
+                            <h2>{tr("Pending")}</h2>
+                            <span class="dim">{tr("next to expire first")}</span>
                         </header>
-                        <ApprovalTable items=list.items caption="Pending requests" />
+                        <ApprovalTable items=list.items caption=tr("Pending requests") />
                         {(more > 0).then(|| {
                             let label = plural(more, "more pending request", "more pending requests");
                             view! { <p class="body"><a class="go" href=all>{label}</a></p> }
@@ -69,7 +69,7 @@ pub(crate) fn Approvals() -> impl IntoView {
         {transition(move || async move {
             match requests.get().await {
                 Ok(list) => rows(list, &query.get_untracked()),
-                Err(error) => view! { <ErrorNotice what="the approvals" error=error /> },
+                Err(error) => view! { <ErrorNotice what=tr("the approvals") error=error /> },
             }
         })}
     }
@@ -108,8 +108,8 @@ fn tabs() -> AnyView {
     };
     view! {
         <div class="chips">
-            <div class="tabs" role="group" aria-label="State">
-                {tab("", "All")} {STATES.map(|state| tab(state, state)).collect_view()}
+            <div class="tabs" role="group" aria-label=tr("State")>
+                {tab("", tr("All"))} {STATES.map(|state| tab(state, tr(state))).collect_view()}
             </div>
             <TextFilter path=PATH name="namespace" label="Namespace" hint="Exact value" />
             <TextFilter path=PATH name="issue" label="Incident" hint="Exact value" />
@@ -120,7 +120,6 @@ fn tabs() -> AnyView {
 fn pending_query(page: &Query) -> Query {
     page.clone()
         .without("page")
-        .without("theme")
         .with("state", "Pending")
         .with("sort", "expiresAt")
         .with("pageSize", "100")
@@ -129,7 +128,7 @@ fn pending_query(page: &Query) -> Query {
 /// Returns the query for the main table. Without a state filter, the table omits pending requests,
 /// because they have their own panel.
 fn listed_query(page: &Query) -> Query {
-    let query = page.clone().without("theme");
+    let query = page.clone();
     if page.first("state").is_some_and(|state| !state.is_empty()) {
         return query;
     }
@@ -147,19 +146,19 @@ fn rows(list: List<ApprovalItem>, query: &Query) -> AnyView {
         return match (state, is_filtered) {
             (_, true) => view! {
                 <section class="panel">
-                    <EmptyNotice why="No requests match the filters.">
-                        <a class="go" href=href(PATH)>"Clear filters"</a>
+                    <EmptyNotice why=tr("No requests match the filters.")>
+                        <a class="go" href=href(PATH)>{tr("Clear filters")}</a>
                     </EmptyNotice>
                 </section>
             },
             (Some("Pending"), _) => view! {
                 <section class="panel">
-                    <EmptyNotice why="No pending requests.">"Plans that need approval appear here."</EmptyNotice>
+                    <EmptyNotice why=tr("No pending requests.")>{tr("Plans that need approval appear here.")}</EmptyNotice>
                 </section>
             },
             _ => view! {
                 <section class="panel">
-                    <EmptyNotice why="No decided requests.">"Approval policies define which plans need approval."</EmptyNotice>
+                    <EmptyNotice why=tr("No decided requests.")>{tr("Approval policies define which plans need approval.")}</EmptyNotice>
                 </section>
             },
         };
@@ -167,8 +166,8 @@ fn rows(list: List<ApprovalItem>, query: &Query) -> AnyView {
     let shown = list.items.len();
     view! {
         <section class="panel">
-            {state.is_none().then(|| view! { <header><h2>"Decided"</h2><span class="dim">"newest first"</span></header> })}
-            <ApprovalTable items=list.items caption="Requests, newest first" />
+            {state.is_none().then(|| view! { <header><h2>{tr("Decided")}</h2><span class="dim">{tr("newest first")}</span></header> })}
+            <ApprovalTable items=list.items caption=tr("Requests, newest first") />
         </section>
         <Pager path=PATH meta=list.metadata shown=shown />
     }

@@ -21,7 +21,7 @@ use crate::{
         time::{Ago, DateTime, Until, duration_between},
         timeline::Timeline,
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
@@ -83,10 +83,10 @@ pub(crate) fn Incident() -> impl IntoView {
             let mut errors = Vec::new();
             let details = IncidentDetails {
                 incident,
-                insights: items("the AI insights", insights.get().await.map(|list| list.items), &mut errors),
-                plans: items("the remediation plans", plans.get().await, &mut errors),
-                approvals: items("the approvals", approvals.get().await.map(|list| list.items), &mut errors),
-                post_mortems: items("the post-mortems", post_mortems.get().await.map(|list| list.items), &mut errors),
+                insights: items(tr("the AI insights"), insights.get().await.map(|list| list.items), &mut errors),
+                plans: items(tr("the remediation plans"), plans.get().await, &mut errors),
+                approvals: items(tr("the approvals"), approvals.get().await.map(|list| list.items), &mut errors),
+                post_mortems: items(tr("the post-mortems"), post_mortems.get().await.map(|list| list.items), &mut errors),
                 history: history.get().await.map(|list| list.items).unwrap_or_default(),
                 errors,
             };
@@ -111,11 +111,11 @@ fn incident_error(namespace: &str, name: &str, error: ApiError) -> AnyView {
         <div class="title">
             <h1>{name.to_owned()}</h1>
         </div>
-        <ErrorNotice what="this incident" error=error />
+        <ErrorNotice what=tr("this incident") error=error />
         {unsent_drafts(ObjectRef::new("/incidents", namespace, name), Vec::new())}
         <p>
             <a class="go" href=href("/incidents")>
-                "All incidents"
+                {tr("All incidents")}
             </a>
         </p>
     }
@@ -156,7 +156,7 @@ fn details_view(details: IncidentDetails) -> AnyView {
                 {errors.collect_view()}
                 {no_analysis
                     .then(|| {
-                        view! { <section class="panel"><p class="body dim">"There is no AI analysis or remediation plan yet."</p></section> }
+                        view! { <section class="panel"><p class="body dim">{tr("There is no AI analysis or remediation plan yet.")}</p></section> }
                     })}
                 {insights.into_iter().map(insight_panel).collect_view()}
                 {plans.collect_view()}
@@ -167,7 +167,7 @@ fn details_view(details: IncidentDetails) -> AnyView {
                 {state_history(history)}
                 <section class="panel">
                     <header>
-                        <h2>"Timeline"</h2>
+                        <h2>{tr("Timeline")}</h2>
                     </header>
                     <div class="body">
                         <Timeline events=timeline />
@@ -183,7 +183,7 @@ fn title(incident: &IncidentItem) -> AnyView {
     view! {
         <div class="head">
             <p class="crumbs">
-                <a href=href("/incidents")>"Incidents"</a>
+                <a href=href("/incidents")>{tr("Incidents")}</a>
                 " / "
                 <a href=namespace_href>{incident.namespace.clone()}</a>
             </p>
@@ -192,7 +192,7 @@ fn title(incident: &IncidentItem) -> AnyView {
                 <Severity severity=incident.severity.clone() />
                 <State label=StateLabel::incident(&incident.state) />
                 {label(incident, "inc-id").map(|number| view! { <span class="tag">{number.to_owned()}</span> })}
-                {incident.chaos_induced.then(|| view! { <span class="tag">"chaos experiment"</span> })}
+                {incident.chaos_induced.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> })}
             </div>
             <p class="mono faint small">{incident.name.clone()}</p>
             {(incident.cause.is_empty()).then(|| view! { <p class="lead">{incident.description.clone()}</p> })}
@@ -211,24 +211,24 @@ fn summary_panel(summary: IncidentSummary) -> AnyView {
     let (class, next_step, request) = match summary.next_step {
         NextStep::Approve { namespace, name, text } => {
             let href = object_href(approval::PATH, &namespace, &name);
-            let request = view! { <p><a class="go" href=href>"Review the request"</a></p> };
+            let request = view! { <p><a class="go" href=href>{tr("Review the request")}</a></p> };
             ("cell needs", text, Some(request))
         }
         NextStep::Act(text) => ("cell needs", text, None),
         NextStep::Wait(text) => ("cell", text, None),
     };
     view! {
-        <section class="panel answer" aria-label="Summary">
+        <section class="panel answer" aria-label=tr("Summary")>
             <div class="cell">
-                <h2>"Status"</h2>
+                <h2>{tr("Status")}</h2>
                 <p>{summary.status}</p>
             </div>
             <div class="cell">
-                <h2>"Remediation"</h2>
+                <h2>{tr("Remediation")}</h2>
                 <p>{summary.remediation}</p>
             </div>
             <div class=class>
-                <h2>"Next step"</h2>
+                <h2>{tr("Next step")}</h2>
                 <p>{next_step}</p>
                 {request}
             </div>
@@ -238,7 +238,7 @@ fn summary_panel(summary: IncidentSummary) -> AnyView {
 
 fn facts(incident: &IncidentItem) -> AnyView {
     let signal = (!incident.signal_type.is_empty()).then(|| {
-        let source = format!(", from {}", incident.source);
+        let source = tr_format!(", from {}", incident.source);
         view! { {signal_label(&incident.signal_type)} <span class="faint">{source}</span> }
     });
     let detected = incident
@@ -246,65 +246,66 @@ fn facts(incident: &IncidentItem) -> AnyView {
         .clone()
         .filter(|at| *at != incident.creation_timestamp);
     let ended_label = match incident.state.as_str() {
-        "Resolved" => "Resolved",
-        "Contained" => "Contained",
-        _ => "Ended",
+        "Resolved" => tr("Resolved"),
+        "Contained" => tr("Contained"),
+        _ => tr("Ended"),
     };
     let ended = incident.resolved_at.clone().map(|at| {
         let duration = affected_period(incident)
-            .map(|(start, end)| view! { <p class="faint">"duration " {duration_between(start, end)}</p> });
-        let by = annotation(incident, "resolved-by").map(|by| view! { <p>{format!("by {by}")}</p> });
+            .map(|(start, end)| view! { <p class="faint">{tr("duration ")} {duration_between(start, end)}</p> });
+        let by = annotation(incident, "resolved-by").map(|by| view! { <p>{tr_format!("by {}", by)}</p> });
         view! { <DateTime at=at /> {by} {duration} }
     });
     let reopened = annotation(incident, "reopened-by").map(|by| {
         let reason = annotation(incident, "reopen-reason").unwrap_or_default();
         let at = annotation(incident, "reopened-at").unwrap_or_default();
-        view! { {format!("by {by}, ")} <Ago at=at /> <p class="pre">{reason.to_owned()}</p> }
+        view! { {tr_format!("by {}, ", by)} <Ago at=at /> <p class="pre">{reason.to_owned()}</p> }
     });
     let acknowledged = match incident.acknowledged.clone() {
         Some(acknowledged) => {
-            view! { "by " {person_name(&acknowledged.by).to_owned()} ", " <Ago at=acknowledged.at /> }
+            view! { {tr("by ")} {person_name(&acknowledged.by).to_owned()} ", " <Ago at=acknowledged.at /> }
         }
-        None => view! { <span class="faint">"no"</span> },
+        None => view! { <span class="faint">{tr("no")}</span> },
     };
     let assigned = incident.assigned.clone().map(|assigned| {
-        view! { "to " {assigned.to} <p class="faint">{format!("by {}, ", assigned.by)} <Ago at=assigned.at /></p> }
+        view! { {tr("to ")} {assigned.to} <p class="faint">{tr_format!("by {}, ", assigned.by)} <Ago at=assigned.at /></p> }
     });
     let snoozed = incident.snoozed.clone().map(|snoozed| {
-        let by = format!(", by {}", person_name(&snoozed.by));
-        view! { "for " <Until at=snoozed.until passed="no longer" /> {by} }
+        let by = tr_format!(", by {}", person_name(&snoozed.by));
+        view! { {tr("for ")} <Until at=snoozed.until passed=tr("no longer") /> {by} }
     });
     let instance = label(incident, "instance-namespace").zip(label(incident, "instance"));
     let instance = instance.map(|(namespace, name)| {
         view! { <a class="go mono" href=object_href("/instances", namespace, name)>{name.to_owned()}</a> }
     });
-    let attempts = format!(
+    let attempts = tr_format!(
         "{} of {}",
-        incident.remediation_attempts, incident.max_remediation_attempts
+        incident.remediation_attempts,
+        incident.max_remediation_attempts
     );
     // The diagnosis does not rate the risk.
     let is_rated = incident.cause.is_empty() || incident.risk_score > 0 || incident.remediation_attempts > 0;
     let facts = [
-        ("Resource", Some(resource_label(&incident.resource).into_any())),
-        ("Signal", signal),
+        (tr("Resource"), Some(resource_label(&incident.resource).into_any())),
+        (tr("Signal"), signal),
         (
-            "Risk",
-            is_rated.then(|| format!("{} of 100", incident.risk_score).into_any()),
+            tr("Risk"),
+            is_rated.then(|| tr_format!("{} of 100", incident.risk_score).into_any()),
         ),
-        ("Attempts", is_rated.then(|| attempts.into_any())),
+        (tr("Attempts"), is_rated.then(|| attempts.into_any())),
         (
-            "Created",
+            tr("Created"),
             Some(view! { <DateTime at=incident.creation_timestamp.clone() /> }),
         ),
-        ("Detected", detected.map(|at| view! { <DateTime at=at /> })),
+        (tr("Detected"), detected.map(|at| view! { <DateTime at=at /> })),
         (ended_label, ended),
-        ("Resolution", non_empty(&incident.resolution)),
-        ("Reopened", reopened),
-        ("Assigned", assigned),
-        ("Acknowledged", Some(acknowledged)),
-        ("Snoozed", snoozed),
-        ("Chaos experiment", non_empty(&incident.chaos_experiment)),
-        ("Instance", instance),
+        (tr("Resolution"), non_empty(&incident.resolution)),
+        (tr("Reopened"), reopened),
+        (tr("Assigned"), assigned),
+        (tr("Acknowledged"), Some(acknowledged)),
+        (tr("Snoozed"), snoozed),
+        (tr("Chaos experiment"), non_empty(&incident.chaos_experiment)),
+        (tr("Instance"), instance),
     ];
     let facts = facts.into_iter().filter_map(|(label, value)| {
         let value = value?;
@@ -316,7 +317,7 @@ fn facts(incident: &IncidentItem) -> AnyView {
     view! {
         <section class="panel">
             <header>
-                <h2>"Details"</h2>
+                <h2>{tr("Details")}</h2>
             </header>
             <dl class="facts body">{facts.collect_view()}</dl>
         </section>

@@ -16,7 +16,7 @@ use crate::{
         field::{Field, Format, text},
         link::{href, use_query},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use leptos_router::hooks::use_params_map;
@@ -120,7 +120,7 @@ impl KindView {
             plural,
             columns: &[],
             default_sort: "",
-            default_order: "Newest first",
+            default_order: tr("Newest first"),
             hidden_flags: &[],
             state_shortcuts: &[],
             above: None,
@@ -231,7 +231,7 @@ fn location(item: &Value) -> Option<AnyView> {
     let (kind, namespace) = (text(item, "/resource/kind"), text(item, "/resource/namespace"));
     let text = match namespace {
         "" => kind.to_owned(),
-        namespace => format!("{kind} in {namespace}"),
+        namespace => tr_format!("{} in {}", kind, namespace),
     };
     Some(text.into_any())
 }

@@ -25,7 +25,7 @@ use crate::{
         kinds::{Column, KindView, use_kind},
         not_found::NotFound,
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::{prelude::*, tachys::view::keyed::keyed};
 use leptos_meta::Title;
@@ -47,15 +47,15 @@ fn list_page(kind: &'static KindView) -> AnyView {
     let list: ApiResource<Value> = use_api(move || strict_query(kind, &query.get()).on(info.list));
     let rows = LiveRows::default();
     view! {
-        <Title text=info.label />
+        <Title text=tr(info.label) />
         <div class="title">
-            <h1>{info.label}</h1>
+            <h1>{tr(info.label)}</h1>
             {list.view_or_empty(move |list| total(kind, &list))}
             {hidden_counts(kind)}
             <span class="dim order">
                 {move || {
                     if query.with(|query| query.first("sort").is_none()) {
-                        kind.default_order.into_any()
+                        tr(kind.default_order).into_any()
                     } else {
                         default_order_link(kind, &query.get())
                     }
@@ -113,7 +113,7 @@ fn strict_query(kind: &KindView, page: &Query) -> Query {
 
 /// Returns the query for the API, with defaults for order, page size and hidden flags.
 fn api_query(kind: &KindView, page: &Query) -> Query {
-    let mut query = page.clone().without("theme");
+    let mut query = page.clone();
     for (name, _) in kind.page_query().pairs() {
         query = query.without(name);
     }
@@ -172,7 +172,7 @@ fn hidden_counts(kind: &'static KindView) -> Option<AnyView> {
                     if query.first(flag.name).is_some() {
                         continue;
                     }
-                    let separator = if links.is_empty() { "Hidden: " } else { ", " };
+                    let separator = if links.is_empty() { tr("Hidden: ") } else { ", " };
                     let show = href(&query.clone().with(flag.name, "all").on(kind.info.page));
                     let text = plural(count, flag.singular, flag.plural);
                     links.push(view! { {separator} <a href=show data-noscroll="">{text}</a> });
@@ -185,14 +185,14 @@ fn hidden_counts(kind: &'static KindView) -> Option<AnyView> {
 
 fn default_order_link(kind: &KindView, query: &Query) -> AnyView {
     let href = href(&query.clone().without("sort").without("page").on(kind.info.page));
-    view! { <a class="go" href=href data-noscroll="">"Use the default order"</a> }
+    view! { <a class="go" href=href data-noscroll="">{tr("Use the default order")}</a> }
 }
 
 /// Returns a link that removes the filters. The order stays.
 fn clear_filters_link(kind: &KindView, query: &Query) -> AnyView {
     let order = query.first("sort").unwrap_or_default();
     let href = href(&kind.page_query().with("sort", order).on(kind.info.page));
-    view! { <a class="go" href=href data-noscroll="">"Clear the filters"</a> }
+    view! { <a class="go" href=href data-noscroll="">{tr("Clear the filters")}</a> }
 }
 
 fn filter_bar(kind: &'static KindView) -> AnyView {
@@ -208,7 +208,7 @@ fn filter_bar(kind: &'static KindView) -> AnyView {
         }
     });
     view! {
-        <div class="chips" role="group" aria-label="Filters">
+        <div class="chips" role="group" aria-label=tr("Filters")>
             {tabs(kind)}
             {kind.state_shortcuts.iter().map(|(label, states)| state_shortcut(kind, label, states)).collect_view()}
             {controls.collect_view()}
@@ -241,14 +241,14 @@ fn tabs(kind: &'static KindView) -> Option<AnyView> {
         };
         view! {
             <a href=target aria-current=(tab == kind).then_some("true") data-noscroll="">
-                {tab.info.label}
+                {tr(tab.info.label)}
                 " "
                 {total.view_or_empty(|total| view! { <span class="count">{total}</span> })}
             </a>
         }
     });
     Some(view! {
-        <div class="tabs" role="group" aria-label="Kind">
+        <div class="tabs" role="group" aria-label=tr("Kind")>
             {tabs.collect_view()}
         </div>
     })
@@ -283,7 +283,7 @@ fn state_shortcut(kind: &'static KindView, label: &'static str, states: &'static
             aria-current=move || is_active().then_some("true")
             data-noscroll=""
         >
-            {label}
+            {tr(label)}
             " "
             {total.view_or_empty(|total| view! { <b>{total}</b> })}
         </a>
@@ -310,9 +310,9 @@ fn list_panel(kind: &'static KindView, list: Value, rows: LiveRows, query: &Quer
         <div class="new-rows" role="status">
             {(waiting > 0).then(|| new_rows_button(kind, waiting))}
         </div>
-        <section class="panel">{table(kind, items, info.label, true)}</section>
+        <section class="panel">{table(kind, items, tr(info.label), true)}</section>
         <Pager path=info.page meta=meta shown=shown>
-            {copy_button("Copy link", || window().location().href().unwrap_or_default())}
+            {copy_button(tr("Copy link"), || window().location().href().unwrap_or_default())}
             " "
             <a href=csv rel="external" download="">
                 "CSV"
@@ -327,10 +327,10 @@ fn list_panel(kind: &'static KindView, list: Value, rows: LiveRows, query: &Quer
 
 fn new_rows_button(kind: &KindView, count: usize) -> AnyView {
     let refresh = expect_context::<Refresh>();
-    let rows = if count == 1 { kind.singular } else { kind.plural };
+    let rows = tr(if count == 1 { kind.singular } else { kind.plural });
     view! {
         <button class="btn go" type="button" on:click=move |_| refresh.trigger()>
-            {format!("{count} new {rows}")}
+            {tr_format!("{} new {}", count, rows)}
         </button>
     }
 }
@@ -344,7 +344,7 @@ pub(crate) fn table(kind: &'static KindView, items: Vec<Value>, caption: &'stati
     // Unchanged rows keep their elements when the list reloads, so their details stay open.
     let rows = keyed(items, Value::to_string, move |_, item| {
         let row = if has_left(&item) {
-            view! { <tr class="gone"><td colspan=width.to_string()>"No longer in this list"</td></tr> }
+            view! { <tr class="gone"><td colspan=width.to_string()>{tr("No longer in this list")}</td></tr> }
         } else {
             let select = is_selectable.then(|| view! { <td class="c-pick">{row_checkbox(&item)}</td> });
             let cells = kind.columns.iter().map(|column| cell(kind, column, &item));
@@ -368,7 +368,7 @@ pub(crate) fn table(kind: &'static KindView, items: Vec<Value>, caption: &'stati
 
 fn header(kind: &'static KindView, column: &'static Column, sortable: bool) -> AnyView {
     let class = if column.is_link { "" } else { column.class };
-    let label = column.field.label;
+    let label = tr(column.field.label);
     let Some(member) = column.sort_field(kind.info).filter(|_| sortable) else {
         return view! { <th scope="col" class=class>{label}</th> };
     };
@@ -401,7 +401,7 @@ fn cell(kind: &'static KindView, column: &'static Column, item: &Value) -> AnyVi
     };
     let detail = column.detail.and_then(|detail| detail.view(item));
     view! {
-        <td class=column.class data-label=field.label>
+        <td class=column.class data-label=tr(field.label)>
             {value}
             {detail.map(|detail| view! { <p>{detail}</p> })}
         </td>
@@ -412,23 +412,23 @@ fn empty_list(kind: &'static KindView, total: u64, query: &Query) -> AnyView {
     if total > 0 {
         let first = href(&query.clone().without("page").on(kind.info.page));
         return view! {
-            <EmptyNotice why="This page is past the end of the list.">
-                <a class="go" href=first>"Go to the first page"</a>
+            <EmptyNotice why=tr("This page is past the end of the list.")>
+                <a class="go" href=first>{tr("Go to the first page")}</a>
             </EmptyNotice>
         };
     }
     if is_filtered(kind, query) {
-        let why = format!("No {} match the filters.", kind.plural);
+        let why = tr_format!("No {} match the filters.", tr(kind.plural));
         let clear = clear_filters_link(kind, query);
         return view! { <EmptyNotice why=why>{clear}</EmptyNotice> };
     }
-    view! { <EmptyNotice why=format!("There are no {}.", kind.plural)>{kind.empty_hint}</EmptyNotice> }
+    view! { <EmptyNotice why=tr_format!("There are no {}.", tr(kind.plural))>{tr(kind.empty_hint)}</EmptyNotice> }
 }
 
 fn list_error(kind: &KindView, error: ApiError, query: &Query) -> AnyView {
     let is_bad_request = error.status == 400;
     view! {
-        <ErrorNotice what=format!("the {}", kind.plural) error=error />
+        <ErrorNotice what=tr_format!("the {}", tr(kind.plural)) error=error />
         {is_bad_request.then(|| view! { <p>{default_order_link(kind, query)} " " {clear_filters_link(kind, query)}</p> })}
     }
 }
@@ -445,10 +445,7 @@ mod tests {
 
     #[test]
     fn hidden_flags_are_excluded_by_default() {
-        assert_eq!(
-            incident_query("theme=dark"),
-            "snoozed=false&chaos=false&sort=need&pageSize=50"
-        );
+        assert_eq!(incident_query(""), "snoozed=false&chaos=false&sort=need&pageSize=50");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! The page for unknown URLs.
 
-use crate::{components::link::href, shell::set_status, view};
+use crate::{components::link::href, shell::set_status, tr, view};
 use leptos::prelude::*;
 use leptos_meta::Title;
 
@@ -8,14 +8,14 @@ use leptos_meta::Title;
 pub(crate) fn NotFound() -> impl IntoView {
     set_status(404);
     view! {
-        <Title text="Page not found" />
+        <Title text=tr("Page not found") />
         <div class="title">
-            <h1>"Page not found"</h1>
+            <h1>{tr("Page not found")}</h1>
         </div>
-        <p class="dim">"Check the address."</p>
+        <p class="dim">{tr("Check the address.")}</p>
         <p>
             <a class="go" href=href("/")>
-                "Go to the overview"
+                {tr("Go to the overview")}
             </a>
         </p>
     }

@@ -12,7 +12,7 @@ use crate::{
         kinds::{KindView, use_kind},
         not_found::NotFound,
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
@@ -47,14 +47,14 @@ fn object_page(kind: &'static KindView) -> AnyView {
                         <div class="title">
                             <h1 class="mono">{name}</h1>
                         </div>
-                        <ErrorNotice what=format!("this {}", kind.singular) error=error />
+                        <ErrorNotice what=tr_format!("this {}", tr(kind.singular)) error=error />
                         {object
                             .with_untracked(|(namespace, name)| {
                                 unsent_drafts(ObjectRef::new(kind.info.page, namespace, name), Vec::new())
                             })}
                         <p>
                             <a class="go" href=kind.list_href()>
-                                {format!("All {}", kind.plural)}
+                                {tr_format!("All {}", tr(kind.plural))}
                             </a>
                         </p>
                     }
@@ -87,13 +87,13 @@ fn item_view(kind: &'static KindView, item: &Value) -> AnyView {
     let related = kind.related.iter().filter_map(|related| {
         let value = text(item, related.value);
         let href = href(&Query::default().with(related.filter, value).on(related.path));
-        (!value.is_empty()).then(|| view! { <li><a class="go" href=href>{related.label}</a></li> })
+        (!value.is_empty()).then(|| view! { <li><a class="go" href=href>{tr(related.label)}</a></li> })
     });
     let related: Vec<_> = related.collect();
     view! {
         <div class="head">
             <p class="crumbs">
-                <a href=kind.list_href()>{kind.info.label}</a>
+                <a href=kind.list_href()>{tr(kind.info.label)}</a>
                 " / "
                 <a href=namespace_href>{namespace.to_owned()}</a>
             </p>
@@ -109,7 +109,7 @@ fn item_view(kind: &'static KindView, item: &Value) -> AnyView {
             <aside class="stack">
                 <section class="panel">
                     <header>
-                        <h2>"Details"</h2>
+                        <h2>{tr("Details")}</h2>
                     </header>
                     {facts(kind.facts, item)}
                     {(kind.more_facts)(item)}
@@ -119,7 +119,7 @@ fn item_view(kind: &'static KindView, item: &Value) -> AnyView {
                         view! {
                             <section class="panel">
                                 <header>
-                                    <h2>"Related"</h2>
+                                    <h2>{tr("Related")}</h2>
                                 </header>
                                 <ul class="body related">{related}</ul>
                             </section>

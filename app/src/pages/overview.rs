@@ -14,7 +14,7 @@ use crate::{
         time::{Age, Clock, DAY, Until},
     },
     pages::{kinds::incidents, list},
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
@@ -40,16 +40,16 @@ pub(crate) fn Overview() -> impl IntoView {
         use_api(|| "/approvals?state=Pending&expired=false&sort=expiresAt&pageSize=5".into());
     let diagnosis: ApiResource<Single<DiagnosisStatus>> = use_api(|| "/diagnosis".into());
     view! {
-        <Title text="Overview" />
+        <Title text=tr("Overview") />
         <div class="title">
-            <h1>"Overview"</h1>
-            <span class="dim">"all namespaces"</span>
+            <h1>{tr("Overview")}</h1>
+            <span class="dim">{tr("all namespaces")}</span>
             // `external`, because the router does not know this page.
             <span class="order">
-                <a href=href("/wallboard") rel="external">"Wallboard"</a>
+                <a href=href("/wallboard") rel="external">{tr("Wallboard")}</a>
             </span>
         </div>
-        <section class="panel needsme" aria-label="Needs attention">
+        <section class="panel needsme" aria-label=tr("Needs attention")>
             {pending_approvals_tile(approvals)}
             {unacknowledged_tile()}
             {contained_tile()}
@@ -69,12 +69,12 @@ fn pending_approvals_tile(approvals: ApiResource<List<ApprovalItem>>) -> AnyView
         };
         let next = list.items.first().and_then(|item| item.expires_at.clone());
         let note = match next {
-            Some(at) => view! { "next expires in " <Until at=at passed="a moment" /> },
-            None => "nothing to decide".into_any(),
+            Some(at) => view! { {tr("next expires in ")} <Until at=at passed=tr("a moment") /> },
+            None => tr("nothing to decide").into_any(),
         };
         count_with_note(list.metadata.total_count, "needs", note)
     });
-    tile("/approvals?state=Pending".into(), "Pending approvals", content)
+    tile("/approvals?state=Pending".into(), tr("Pending approvals"), content)
 }
 
 fn unacknowledged_tile() -> AnyView {
@@ -90,12 +90,12 @@ fn unacknowledged_tile() -> AnyView {
             return unknown();
         };
         let note = match list.items.into_iter().next() {
-            Some(oldest) => view! { "oldest " <Age at=oldest.creation_timestamp /> },
-            None => "all acknowledged".into_any(),
+            Some(oldest) => view! { {tr("oldest ")} <Age at=oldest.creation_timestamp /> },
+            None => tr("all acknowledged").into_any(),
         };
         count_with_note(list.metadata.total_count, "bad", note)
     });
-    tile(page, "Critical, not acknowledged", content)
+    tile(page, tr("Critical, not acknowledged"), content)
 }
 
 fn contained_tile() -> AnyView {
@@ -105,14 +105,14 @@ fn contained_tile() -> AnyView {
             return unknown();
         };
         let note = match total {
-            0 => "no service is stopped",
-            _ => "stopped until a person acts",
+            0 => tr("no service is stopped"),
+            _ => tr("stopped until a person acts"),
         };
         count_with_note(total, "needs", note.into_any())
     });
     tile(
         "/incidents?state=Contained&chaos=all".into(),
-        "Contained incidents",
+        tr("Contained incidents"),
         content,
     )
 }
@@ -127,18 +127,18 @@ fn instances_tile() -> AnyView {
         let total = list.metadata.total_count;
         let driver = list.items.iter().find(|item| item.drives_aiops == DrivesAiops::Yes);
         let note = match driver {
-            Some(item) => format!("AIOps runs on {}", item.name),
-            None if total == 0 => "there are no Instances".into(),
-            None => "no Instance drives AIOps".into(),
+            Some(item) => tr_format!("AIOps runs on {}", item.name),
+            None if total == 0 => tr("there are no Instances").into(),
+            None => tr("no Instance drives AIOps").into(),
         };
         view! {
             <div class=count_class(not_ready, "")>
-                {format_count(not_ready)} <span class="of">{format!(" of {}", format_count(total))}</span>
+                {format_count(not_ready)} <span class="of">{tr_format!(" of {}", format_count(total))}</span>
             </div>
             <span class="faint">{note}</span>
         }
     });
-    tile("/instances?ready=false".into(), "Instances not ready", content)
+    tile("/instances?ready=false".into(), tr("Instances not ready"), content)
 }
 
 fn tile(path: String, label: &'static str, content: AnyView) -> AnyView {
@@ -163,8 +163,8 @@ fn count_class(count: u64, class: &str) -> String {
 
 fn unknown() -> AnyView {
     view! {
-        <div class="v zero">"unknown"</div>
-        <span class="faint">"could not be loaded"</span>
+        <div class="v zero">{tr("unknown")}</div>
+        <span class="faint">{tr("could not be loaded")}</span>
     }
 }
 
@@ -180,13 +180,13 @@ fn pending_approvals_panel(approvals: ApiResource<List<ApprovalItem>>) -> AnyVie
         }
         let more = list.metadata.total_count.saturating_sub(list.items.len() as u64);
         let link = match more {
-            0 => "All approvals".to_owned(),
-            more => format!("{} more", format_count(more)),
+            0 => tr("All approvals").to_owned(),
+            more => tr_format!("{} more", format_count(more)),
         };
         view! {
             <section class="panel">
                 <header>
-                    <h2>"Pending approvals"</h2>
+                    <h2>{tr("Pending approvals")}</h2>
                     <a class="dim" href=href("/approvals")>
                         {link}
                     </a>
@@ -200,19 +200,19 @@ fn pending_approvals_panel(approvals: ApiResource<List<ApprovalItem>>) -> AnyVie
 fn unresolved_panel() -> AnyView {
     let incidents: ApiResource<Value> =
         use_api(|| active().with("sort", "need").with("pageSize", "8").on("/incidents"));
-    let table = incidents.view_or_error("the unresolved incidents", |response| {
+    let table = incidents.view_or_error(tr("the unresolved incidents"), |response| {
         let items = response["items"].as_array().cloned().unwrap_or_default();
         if items.is_empty() {
-            return view! { <EmptyNotice why="There are no unresolved incidents.">"Resolved incidents are in the full list."</EmptyNotice> };
+            return view! { <EmptyNotice why=tr("There are no unresolved incidents.")>{tr("Resolved incidents are in the full list.")}</EmptyNotice> };
         }
-        list::table(&incidents::VIEW, items, "Unresolved incidents, most urgent first", false)
+        list::table(&incidents::VIEW, items, tr("Unresolved incidents, most urgent first"), false)
     });
     view! {
         <section class="panel">
             <header>
-                <h2>"Unresolved incidents"</h2>
+                <h2>{tr("Unresolved incidents")}</h2>
                 <a class="dim" href=href("/incidents")>
-                    "All incidents"
+                    {tr("All incidents")}
                 </a>
             </header>
             {severity_distribution()}
@@ -235,7 +235,7 @@ fn severity_distribution() -> AnyView {
         for (severity, count) in SEVERITIES.into_iter().zip(counts) {
             match count.get().await {
                 Ok(count) => parts.push((severity, count)),
-                Err(error) => return view! { <ErrorNotice what="the incidents by severity" error=error /> },
+                Err(error) => return view! { <ErrorNotice what=tr("the incidents by severity") error=error /> },
             }
         }
         let total: u64 = parts.iter().map(|(_, count)| count).sum();
@@ -244,7 +244,7 @@ fn severity_distribution() -> AnyView {
         }
         let label: Vec<_> = parts
             .iter()
-            .map(|(severity, count)| format!("{count} {severity}"))
+            .map(|(severity, count)| format!("{count} {}", tr(severity)))
             .collect();
         let items = parts.iter().map(|&(severity, count)| {
             let page = with_chaos(&active().with("severity", severity)).on("/incidents");
@@ -260,7 +260,7 @@ fn severity_distribution() -> AnyView {
         let items = items.collect_view();
         view! {
             <div class="distribution">
-                <StackedBar parts=parts label=format!("Unresolved incidents: {}", label.join(", ")) />
+                <StackedBar parts=parts label=tr_format!("Unresolved incidents: {}", label.join(", ")) />
                 <ul>{items}</ul>
             </div>
         }
@@ -269,7 +269,7 @@ fn severity_distribution() -> AnyView {
 
 fn trend_panel() -> AnyView {
     let trend: ApiResource<List<TrendPoint>> = use_api(|| format!("/analytics/trends?range={TREND_DAYS}d"));
-    let chart = trend.view_or_error("the new incidents", |list| {
+    let chart = trend.view_or_error(tr("the new incidents"), |list| {
         let now = Clock::current().now_untracked();
         let points = fill_days(&list.items, now - (TREND_DAYS - 1) * DAY, now);
         let total = points.iter().map(|point| point.total).sum();
@@ -283,7 +283,7 @@ fn trend_panel() -> AnyView {
     view! {
         <section class="panel">
             <header>
-                <h2>{format!("New incidents, last {TREND_DAYS} days")}</h2>
+                <h2>{tr_format!("New incidents, last {} days", TREND_DAYS)}</h2>
             </header>
             {chart}
         </section>
@@ -295,12 +295,12 @@ fn remediation_panel() -> AnyView {
     view! {
         <section class="panel">
             <header>
-                <h2>"Automatic remediation"</h2>
+                <h2>{tr("Automatic remediation")}</h2>
                 <a class="dim" href=href("/analytics")>
-                    "Analytics"
+                    {tr("Analytics")}
                 </a>
             </header>
-            {summary.view_or_error("the analytics", |response| remediation_summary(&response.spec))}
+            {summary.view_or_error(tr("the analytics"), |response| remediation_summary(&response.spec))}
         </section>
     }
 }
@@ -309,21 +309,24 @@ fn remediation_summary(summary: &AnalyticsSummary) -> AnyView {
     let remediated = summary.remediated_issues;
     let success_rate = (remediated > 0).then(|| {
         let share = format_percent(summary.resolved_by_remediation as f64 / remediated as f64);
-        view! { <p class="figure"><b>{share}</b> " of incidents with a remediation plan are resolved"</p> }
+        view! { <p class="figure"><b>{share}</b> {tr(" of incidents with a remediation plan are resolved")}</p> }
     });
     let finished_plans = summary.successful_remediations + summary.failed_remediations;
     let facts = [
         (
-            "Successful plans",
+            tr("Successful plans"),
             format_part(summary.successful_remediations, finished_plans),
         ),
-        ("Failed or rolled back", format_count(summary.failed_remediations)),
+        (tr("Failed or rolled back"), format_count(summary.failed_remediations)),
         (
-            "Post-mortems with required actions",
+            tr("Post-mortems with required actions"),
             format_part(summary.post_mortems_requiring_human_action, summary.total_post_mortems),
         ),
-        ("SLOs at risk", format_part(summary.slos_at_risk, summary.total_slos)),
-        ("Chaos experiments", format_count(summary.chaos_induced_issues)),
+        (
+            tr("SLOs at risk"),
+            format_part(summary.slos_at_risk, summary.total_slos),
+        ),
+        (tr("Chaos experiments"), format_count(summary.chaos_induced_issues)),
     ];
     let facts = facts.map(|(label, value)| {
         view! {

@@ -2,9 +2,13 @@
 
 use crate::{
     client::{Api, ApiError},
-    components::{form::draft_texts, frame::ThemeSwitch, icon::Icon},
+    components::{
+        form::draft_texts,
+        frame::{LanguageSwitch, ThemeSwitch},
+        icon::Icon,
+    },
     shell::{PageContext, set_status},
-    view,
+    tr, tr_format, view,
 };
 use leptos::{ev::SubmitEvent, html::Input, prelude::*, task::spawn_local};
 use leptos_meta::Title;
@@ -27,7 +31,7 @@ pub(crate) fn SignIn() -> impl IntoView {
         search if search.is_empty() => path,
         search => format!("{path}?{search}"),
     };
-    let error = RwSignal::new(sign_in_error);
+    let error = RwSignal::new(sign_in_error.map(|error| tr(&error).to_owned()));
     // Without JavaScript, the browser does not keep the text.
     let unsent = submission
         .filter(|submission| submission.error.as_ref().is_some_and(|error| error.status == 401))
@@ -35,18 +39,18 @@ pub(crate) fn SignIn() -> impl IntoView {
     let key = NodeRef::<Input>::new();
     let remember = NodeRef::<Input>::new();
     view! {
-        <Title text="Sign in" />
+        <Title text=tr("Sign in") />
         <main id="main" class="alone">
             <p class="brand">{Icon::Logo.view()} "Opsdeck"</p>
-            <h1>"Sign in"</h1>
+            <h1>{tr("Sign in")}</h1>
             {(!is_home)
-                .then(|| view! { <p class="dim">"Sign in to open " <span class="mono">{next.clone()}</span></p> })}
+                .then(|| view! { <p class="dim">{tr("Sign in to open ")} <span class="mono">{next.clone()}</span></p> })}
             {unsent
                 .map(|texts| {
                     view! {
                         <section class="unsent">
-                            <h2>"Not sent: the session has ended"</h2>
-                            <p class="dim">"Copy your text before you sign in."</p>
+                            <h2>{tr("Not sent: the session has ended")}</h2>
+                            <p class="dim">{tr("Copy your text before you sign in.")}</p>
                             {draft_texts(texts)}
                         </section>
                     }
@@ -55,7 +59,7 @@ pub(crate) fn SignIn() -> impl IntoView {
                 <input type="hidden" name="next" value=next.clone() />
                 // Password managers need a user name.
                 <input type="text" name="username" value="opsdeck" autocomplete="username" hidden />
-                <label for="key">"API key"</label>
+                <label for="key">{tr("API key")}</label>
                 <input
                     node_ref=key
                     id="key"
@@ -69,19 +73,20 @@ pub(crate) fn SignIn() -> impl IntoView {
                     aria-invalid=move || error.with(Option::is_some).then_some("true")
                 />
                 <p id="key-help" class="faint">
-                    "Ask the administrator of Opsdeck for a key. The browser stores a session, not the key."
+                    {tr("Ask the administrator of Opsdeck for a key. The browser stores a session, not the key.")}
                 </p>
                 <p class="error" role="alert">
                     {move || error.get()}
                 </p>
                 <label class="check">
                     <input node_ref=remember type="checkbox" name="remember" value="true" />
-                    "Stay signed in for 30 days"
+                    {tr("Stay signed in for 30 days")}
                 </label>
-                <button class="btn go" type="submit">"Sign in"</button>
+                <button class="btn go" type="submit">{tr("Sign in")}</button>
             </form>
             {sign_in_hint.map(|hint| view! { <p class="notice">{hint}</p> })}
             <ThemeSwitch />
+            <LanguageSwitch />
         </main>
     }
 }
@@ -106,9 +111,9 @@ fn sign_in(key: NodeRef<Input>, remember: NodeRef<Input>, error: RwSignal<Option
 
 fn error_message(error: &ApiError) -> String {
     match error.status {
-        401 | 403 => "Unknown API key. Check that it is complete.".into(),
-        429 => "Too many attempts. Wait a minute, then try again.".into(),
-        0 => "The server did not respond. Try again.".into(),
-        _ => format!("The server could not check the key: {}. Try again.", error.message),
+        401 | 403 => tr("Unknown API key. Check that it is complete.").into(),
+        429 => tr("Too many attempts. Wait a minute, then try again.").into(),
+        0 => tr("The server did not respond. Try again.").into(),
+        _ => tr_format!("The server could not check the key: {}. Try again.", error.message),
     }
 }

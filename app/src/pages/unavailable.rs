@@ -3,7 +3,7 @@
 use crate::{
     client::ApiError,
     components::{icon::Icon, notice::ErrorNotice},
-    view,
+    tr, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
@@ -11,11 +11,11 @@ use leptos_meta::Title;
 #[component]
 pub(crate) fn Unavailable(error: ApiError) -> impl IntoView {
     view! {
-        <Title text="Unavailable" />
+        <Title text=tr("Unavailable") />
         <main id="main" class="alone">
             <p class="brand">{Icon::Logo.view()} "Opsdeck"</p>
-            <h1>"Opsdeck is unavailable"</h1>
-            <ErrorNotice what="this page" error=error />
+            <h1>{tr("Opsdeck is unavailable")}</h1>
+            <ErrorNotice what=tr("this page") error=error />
         </main>
     }
 }

@@ -1,6 +1,7 @@
 //! The content of the editor's form, and its validation.
 
 use super::parameters::parameter_errors;
+use crate::tr;
 use opsdeck_api::{
     StringMap,
     runbook::{RunbookItem, RunbookStep},
@@ -108,23 +109,31 @@ impl Draft {
         };
         if is_new {
             let is_name = runbook.name.split('.').all(is_dns_label);
-            check(is_name, "name", "Enter a name of lowercase letters, digits and dashes.");
+            check(
+                is_name,
+                "name",
+                tr("Enter a name of lowercase letters, digits and dashes."),
+            );
             let is_namespace = is_dns_label(&runbook.namespace);
-            check(is_namespace, "namespace", "Enter the name of a namespace.");
+            check(is_namespace, "namespace", tr("Enter the name of a namespace."));
         }
-        check(runbook.max_attempts > 0, "maxAttempts", "Enter 1 or more attempts.");
+        check(runbook.max_attempts > 0, "maxAttempts", tr("Enter 1 or more attempts."));
         let trigger = &runbook.trigger;
-        check(!trigger.signal_type.is_empty(), "signalType", "Choose a signal.");
-        check(!trigger.severity.is_empty(), "severity", "Choose a severity.");
+        check(!trigger.signal_type.is_empty(), "signalType", tr("Choose a signal."));
+        check(!trigger.severity.is_empty(), "severity", tr("Choose a severity."));
         for (index, step) in runbook.steps.iter().enumerate() {
             let id = |field: &str| format!("step-{index}-{field}");
-            check(!step.action.is_empty(), &id("action"), "Choose an action.");
-            check(!step.name.trim().is_empty(), &id("name"), "Enter a name for the step.");
+            check(!step.action.is_empty(), &id("action"), tr("Choose an action."));
+            check(
+                !step.name.trim().is_empty(),
+                &id("name"),
+                tr("Enter a name for the step."),
+            );
             // The parameter without a name is sorted first.
             check(
                 !step.params.contains_key(""),
                 &id("key-0"),
-                "Name the parameter, or clear its value.",
+                tr("Name the parameter, or clear its value."),
             );
             for (name, message) in parameter_errors(step) {
                 check(false, &id(&format!("param.{name}")), &message);

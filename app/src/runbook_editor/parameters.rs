@@ -1,5 +1,6 @@
 //! The parameters of each action of the ChatCLI operator.
 
+use crate::{tr, tr_format};
 use opsdeck_api::runbook::RunbookStep;
 
 const RESOURCES: [&str; 4] = ["memory_limit", "memory_request", "cpu_limit", "cpu_request"];
@@ -120,11 +121,14 @@ pub(super) fn parameter_errors(step: &RunbookStep) -> Vec<(&'static str, String)
         .filter_map(|parameter| Some((parameter.name, parameter.error(value(parameter.name))?)))
         .collect();
     if changes_resources(&step.action) && RESOURCES.iter().all(|name| value(name).is_none()) {
-        errors.push((RESOURCES[0], "Set at least one limit or request.".to_owned()));
+        errors.push((RESOURCES[0], tr("Set at least one limit or request.").to_owned()));
     }
     let scales_to_zero = step.action.starts_with("Scale") && value("replicas").map(str::parse) == Some(Ok(0));
     if scales_to_zero && value("containment") != Some("true") {
-        errors.push(("containment", "Set containment to true to allow 0 replicas.".to_owned()));
+        errors.push((
+            "containment",
+            tr("Set containment to true to allow 0 replicas.").to_owned(),
+        ));
     }
     errors
 }
@@ -151,19 +155,19 @@ impl ActionParameter {
     fn error(self, value: Option<&str>) -> Option<String> {
         let name = self.name;
         let Some(value) = value else {
-            return self.is_required.then(|| format!("Enter a value for {name}."));
+            return self.is_required.then(|| tr_format!("Enter a value for {}.", name));
         };
         let is_count = value.parse::<u32>().is_ok();
         match self.value {
-            ParameterValue::Count if !is_count => Some(format!("{name} must be a whole number.")),
+            ParameterValue::Count if !is_count => Some(tr_format!("{} must be a whole number.", name)),
             ParameterValue::Quantity(example) if !is_quantity(value) => {
-                Some(format!("{name} must be a quantity such as {example}."))
+                Some(tr_format!("{} must be a quantity such as {}.", name, example))
             }
             ParameterValue::Revision if !is_count && !matches!(value, "previous" | "healthy") => {
-                Some(format!("{name} must be previous, healthy or a number."))
+                Some(tr_format!("{} must be previous, healthy or a number.", name))
             }
             ParameterValue::OneOf(choices) if !choices.contains(&value) => {
-                Some(format!("{name} must be one of: {}.", choices.join(", ")))
+                Some(tr_format!("{} must be one of: {}.", name, choices.join(", ")))
             }
             _ => None,
         }

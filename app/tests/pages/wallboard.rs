@@ -4,7 +4,14 @@ use super::*;
 
 async fn render(api: MockApi) -> RenderedPage {
     let (api, context) = api.into_context().await;
-    let html = opsdeck_app::wallboard(&api, &context, &Assets("pkg-0".into()), "nonce").await;
+    let html = opsdeck_app::wallboard(
+        &api,
+        &context,
+        &Assets("pkg-0".into()),
+        opsdeck_app::Language::English,
+        "nonce",
+    )
+    .await;
     RenderedPage {
         status: StatusCode::OK,
         html,

@@ -18,7 +18,7 @@ use std::{borrow::Cow, sync::Arc};
 struct Site;
 
 /// The files that pages load. Their URL changes with their content.
-const BUNDLE: [&str; 4] = ["app.js", "app_bg.wasm", "main.css", "page.js"];
+const BUNDLE: [&str; 5] = ["app.js", "app_bg.wasm", "main.css", "page.js", "pt-BR.js"];
 
 #[derive(Clone, Debug)]
 pub(super) struct Bundle {

@@ -4,7 +4,7 @@
 use super::{FormState, ObjectRef, api_form, result::result_view};
 use crate::{
     components::{field::text, filter::browser::form_query, format::plural},
-    view,
+    tr, tr_format, view,
 };
 use leptos::{
     ev::{MouseEvent, SubmitEvent},
@@ -21,13 +21,13 @@ use web_sys::HtmlInputElement;
 
 /// Renders a checkbox that selects a row.
 pub(crate) fn row_checkbox(item: &Value) -> AnyView {
-    checkbox(vec![row_id(item)], "pick", format!("Select {}", text(item, "/name")))
+    checkbox(vec![row_id(item)], "pick", tr_format!("Select {}", text(item, "/name")))
 }
 
 /// Renders a checkbox that selects all rows of a page.
 pub(crate) fn page_checkbox(items: &[Value]) -> AnyView {
     let ids = items.iter().map(row_id).collect();
-    checkbox(ids, "", "Select all on this page".to_owned())
+    checkbox(ids, "", tr("Select all on this page").to_owned())
 }
 
 /// Returns the value of the checkbox in a row, see [`form_body`].
@@ -45,14 +45,14 @@ fn checkbox(ids: Vec<String>, class: &'static str, label: String) -> AnyView {
         is_selected.then_some(true)
     };
     view! {
-        <label class="check">
+        <label class="check" data-label=label.clone()>
             <input
                 type="checkbox"
                 class=class
                 form=BULK_PATH
                 name="items"
                 value=value
-                aria-label=label
+                aria-label=label.clone()
                 prop:checked=is_checked
                 on:click=move |event| select_rows(selected, &event)
             />
@@ -103,7 +103,7 @@ pub(crate) fn all_pages_checkbox(key: String, filter: String, total: u64) -> Any
     view! {
         <input type="hidden" name="filter" value=filter />
         <label class="check">
-            {state.render_once(key, Box::new(checkbox))} {format!("All {incidents} that match the filters")}
+            {state.render_once(key, Box::new(checkbox))} {tr_format!("All {} that match the filters", incidents)}
         </label>
     }
 }
@@ -114,23 +114,23 @@ pub(crate) fn selection_actions(all_pages: AnyView) -> AnyView {
         // The Enter key presses the first button, which therefore has no action.
         <button type="submit" hidden></button>
         {all_pages}
-        <span class="picked"></span>
+        <span class="picked" data-some=tr(" selected") data-all=tr("All on this page selected")></span>
         <button class="btn" type="submit" name="action" value="acknowledge" formnovalidate>
-            "Acknowledge"
+            {tr("Acknowledge")}
         </button>
         {durations()}
         <button class="btn" type="submit" name="action" value="snooze" formnovalidate>
-            "Snooze"
+            {tr("Snooze")}
         </button>
         <textarea
             name="resolution"
             rows="1"
             required
-            aria-label="Resolution"
-            placeholder="What fixed the problem"
+            aria-label=tr("Resolution")
+            placeholder=tr("What fixed the problem")
         ></textarea>
         <button class="btn" type="submit" name="action" value="resolve">
-            "Resolve"
+            {tr("Resolve")}
         </button>
     })
 }
@@ -146,22 +146,22 @@ pub(crate) fn workload_actions(incident: &IncidentItem) -> AnyView {
         <input type="hidden" name="filter" value=filter.to_string() />
         {durations()}
         <button class="btn" type="submit" name="action" value="snooze">
-            "Snooze all incidents of this workload"
+            {tr("Snooze all incidents of this workload")}
         </button>
     })
 }
 
 fn durations() -> AnyView {
     view! {
-        <select name="duration" aria-label="Snooze for">
-            <option value="30m">"30 minutes"</option>
+        <select name="duration" aria-label=tr("Snooze for")>
+            <option value="30m">{tr("30 minutes")}</option>
             <option value="1h" selected>
-                "1 hour"
+                {tr("1 hour")}
             </option>
-            <option value="2h">"2 hours"</option>
-            <option value="4h">"4 hours"</option>
-            <option value="8h">"8 hours"</option>
-            <option value="24h">"1 day"</option>
+            <option value="2h">{tr("2 hours")}</option>
+            <option value="4h">{tr("4 hours")}</option>
+            <option value="8h">{tr("8 hours")}</option>
+            <option value="24h">{tr("1 day")}</option>
         </select>
     }
 }

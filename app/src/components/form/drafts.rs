@@ -2,7 +2,7 @@
 //! it survives a reload, a lost connection and an expired session.
 
 use super::{FormState, ObjectRef, escape_html};
-use crate::{Submission, components::copy::copy_button, view};
+use crate::{Submission, components::copy::copy_button, tr, view};
 use leptos::{html, prelude::*};
 use opsdeck_api::StringMap;
 use std::collections::BTreeMap;
@@ -111,14 +111,14 @@ impl Drafts {
 /// Returns the label of a field for free text.
 fn text_label(name: &str) -> Option<&'static str> {
     match name {
-        "reason" => Some("Reason"),
-        "resolution" => Some("Resolution"),
-        "notes" => Some("Notes"),
-        "runbook" => Some("Runbook"),
-        "note" => Some("Note"),
-        "text" => Some("Comment"),
-        "comments" => Some("Comments"),
-        "overrideRootCause" => Some("Root cause"),
+        "reason" => Some(tr("Reason")),
+        "resolution" => Some(tr("Resolution")),
+        "notes" => Some(tr("Notes")),
+        "runbook" => Some(tr("Runbook")),
+        "note" => Some(tr("Note")),
+        "text" => Some(tr("Comment")),
+        "comments" => Some(tr("Comments")),
+        "overrideRootCause" => Some(tr("Root cause")),
         _ => None,
     }
 }
@@ -142,17 +142,17 @@ pub(crate) fn unsent_drafts(object: ObjectRef, offered: Vec<&'static str>) -> An
         });
         let views = unsent.map(|(path, draft)| {
             let title = match object.verb_of(&path) {
-                Some("approve") => "your approval",
-                Some("reject") => "your rejection",
-                Some("resolve") => "your resolution",
-                Some("review" | "close") => "your review",
-                Some("comment") => "your comment",
-                Some("feedback") => "your feedback",
-                _ => "your text",
+                Some("approve") => tr("your approval"),
+                Some("reject") => tr("your rejection"),
+                Some("resolve") => tr("your resolution"),
+                Some("review" | "close") => tr("your review"),
+                Some("comment") => tr("your comment"),
+                Some("feedback") => tr("your feedback"),
+                _ => tr("your text"),
             };
             view! {
                 <section class="unsent">
-                    <h3>"Not sent: " {title}</h3>
+                    <h3>{tr("Not sent: ")} {title}</h3>
                     {draft_texts(draft)}
                     <a
                         class="btn"
@@ -163,7 +163,7 @@ pub(crate) fn unsent_drafts(object: ObjectRef, offered: Vec<&'static str>) -> An
                             state.drafts.remove(&path);
                         }
                     >
-                        "Dismiss"
+                        {tr("Dismiss")}
                     </a>
                 </section>
             }
@@ -180,7 +180,7 @@ pub(crate) fn draft_texts(draft: StringMap) -> AnyView {
         let label = text_label(&name)?;
         Some(view! {
             <label>{label} <textarea readonly rows="3" inner_html=escape_html(&text)></textarea></label>
-            {copy_button("Copy", move || text.clone())}
+            {copy_button(tr("Copy"), move || text.clone())}
         })
     });
     texts.collect_view().into_any()

@@ -11,7 +11,7 @@ use crate::{
         refresh::Refresh,
         time::{format_utc, parse_time},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use serde_json::Value;
@@ -63,15 +63,19 @@ pub(super) fn result_view(state: FormState, object: ObjectRef) -> AnyView {
     };
     let messages = move || {
         let messages = results.get().into_iter().map(|(verb, result)| match result {
-            SubmitState::Sending => "Sending… ".into_any(),
+            SubmitState::Sending => tr("Sending… ").into_any(),
             SubmitState::Done(results) if verb == "bulk" => bulk_results(&results),
             SubmitState::Done(_) => view! { {success_message(&verb)} " " },
             SubmitState::Failed(error) => {
-                let link = if error.status == 401 { "Sign in again" } else { "Reload" };
-                let outcome = if error.status == 0 {
-                    "Result unknown. "
+                let link = if error.status == 401 {
+                    tr("Sign in again")
                 } else {
-                    "Not done. "
+                    tr("Reload")
+                };
+                let outcome = if error.status == 0 {
+                    tr("Result unknown. ")
+                } else {
+                    tr("Not done. ")
                 };
                 view! {
                     <b>{outcome}</b>
@@ -106,14 +110,14 @@ fn bulk_results(results: &[Value]) -> AnyView {
     let done = results.iter().filter(is_done);
     let failed = results.iter().filter(|result| !is_done(result));
     let summary = match results.len() {
-        0 => "No incidents selected.".to_owned(),
-        total => format!("{} of {total} incidents updated", done.clone().count()),
+        0 => tr("No incidents selected.").to_owned(),
+        total => tr_format!("{} of {} incidents updated", done.clone().count(), total),
     };
     let has_failed = failed.clone().next().is_some();
     let items = failed.chain(done).map(|result| {
         let name = text(result, "/name");
         let message = match count(result, "/code") {
-            ..400 => "Done.".to_owned(),
+            ..400 => tr("Done.").to_owned(),
             status => error_message(&ApiError {
                 status: status as u16,
                 ..parse(result, "")
@@ -139,41 +143,46 @@ fn bulk_results(results: &[Value]) -> AnyView {
 
 fn success_message(verb: &str) -> &'static str {
     match verb {
-        "acknowledge" => "Acknowledged.",
-        "unacknowledge" => "No longer acknowledged.",
-        "snooze" => "Snoozed.",
-        "unsnooze" => "No longer snoozed.",
-        "resolve" => "Resolved.",
-        "reopen" => "Reopened.",
-        "assign" => "Assigned.",
-        "comment" => "Comment added.",
-        "approve" => "Your approval is recorded.",
-        "reject" => "Your rejection is recorded.",
-        "reprobe" => "Probe requested. The result will appear here.",
-        "review" => "In review.",
-        "close" => "Closed.",
-        "feedback" => "Thank you. Your feedback is stored with the post-mortem.",
-        "ack-human-action" => "Action acknowledged.",
-        _ => "Done.",
+        "acknowledge" => tr("Acknowledged."),
+        "unacknowledge" => tr("No longer acknowledged."),
+        "snooze" => tr("Snoozed."),
+        "unsnooze" => tr("No longer snoozed."),
+        "resolve" => tr("Resolved."),
+        "reopen" => tr("Reopened."),
+        "assign" => tr("Assigned."),
+        "comment" => tr("Comment added."),
+        "approve" => tr("Your approval is recorded."),
+        "reject" => tr("Your rejection is recorded."),
+        "reprobe" => tr("Probe requested. The result will appear here."),
+        "review" => tr("In review."),
+        "close" => tr("Closed."),
+        "feedback" => tr("Thank you. Your feedback is stored with the post-mortem."),
+        "ack-human-action" => tr("Action acknowledged."),
+        _ => tr("Done."),
     }
 }
 
 fn error_message(error: &ApiError) -> String {
-    let by = error.by.as_ref().map_or_else(String::new, |by| format!(" by {by}"));
-    let user = error.by.as_deref().unwrap_or("Another user");
+    let by = error
+        .by
+        .as_ref()
+        .map_or_else(String::new, |by| tr_format!(" by {}", by));
+    let user = error.by.as_deref().unwrap_or(tr("Another user"));
     let at = error.at.as_deref().and_then(parse_time);
-    let at = at.map_or_else(String::new, |at| format!(" at {}", format_utc(at)));
+    let at = at.map_or_else(String::new, |at| tr_format!(" at {}", format_utc(at)));
     match (error.status, error.reason.as_deref().unwrap_or_default()) {
-        (0, _) => "The server did not respond. Check the current state before you try again.".into(),
-        (401, _) => "Your session has expired. Your text is kept.".into(),
-        (429, _) => "Too many requests. Wait a minute, then try again.".into(),
-        (_, "plan_changed") => "The plan has changed since you opened the form. Review it, then decide again.".into(),
-        (_, "already_voted") => format!("You have already voted{at}. Each API key has one vote."),
-        (_, "already_decided") => format!("The request was already decided{by}{at}."),
-        (_, "already_resolved") => format!("The incident was already resolved{by}{at}."),
-        (_, "expired") => format!("The request expired{at}."),
-        (_, "conflict") => format!("{user} changed the object{at}."),
-        (_, "nothing_to_undo") => "Another user has already undone this.".into(),
+        (0, _) => tr("The server did not respond. Check the current state before you try again.").into(),
+        (401, _) => tr("Your session has expired. Your text is kept.").into(),
+        (429, _) => tr("Too many requests. Wait a minute, then try again.").into(),
+        (_, "plan_changed") => {
+            tr("The plan has changed since you opened the form. Review it, then decide again.").into()
+        }
+        (_, "already_voted") => tr_format!("You have already voted{}. Each API key has one vote.", at),
+        (_, "already_decided") => tr_format!("The request was already decided{}{}.", by, at),
+        (_, "already_resolved") => tr_format!("The incident was already resolved{}{}.", by, at),
+        (_, "expired") => tr_format!("The request expired{}.", at),
+        (_, "conflict") => tr_format!("{} changed the object{}.", user, at),
+        (_, "nothing_to_undo") => tr("Another user has already undone this.").into(),
         _ => format!("{}.", capitalize(error.message.trim_end_matches('.'))),
     }
 }

@@ -9,7 +9,7 @@ use crate::{
         link::href,
         time::{DAY, format_rfc3339, format_short_date, parse_time},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{Query, analytics::MeanPoint};
@@ -23,7 +23,7 @@ const WEEK: i64 = 7 * DAY;
 pub(super) fn mean_times(days: &[MeanPoint]) -> AnyView {
     let count: u64 = days.iter().map(|day| day.count).sum();
     if count == 0 {
-        return no_data("There is no data for this period.");
+        return no_data(tr("There is no data for this period."));
     }
     let sum: f64 = days.iter().map(|day| day.value.0 * day.count as f64).sum();
     let rows = days.iter().rev().map(|day| {
@@ -38,10 +38,10 @@ pub(super) fn mean_times(days: &[MeanPoint]) -> AnyView {
         <div class="body">
             <p class="figure">
                 <b>{duration(sum / count as f64)}</b>
-                {format!(" on average for {incidents}, without chaos experiments")}
+                {tr_format!(" on average for {}, without chaos experiments", incidents)}
             </p>
         </div>
-        {collapsed("Show by day", table(&["Day", "Average", "Incidents"], rows.collect()))}
+        {collapsed(tr("Show by day"), table(&["Day", "Average", "Incidents"], rows.collect()))}
     }
 }
 
@@ -57,7 +57,7 @@ pub(super) fn weekly_chart(days: &[MeanPoint]) -> AnyView {
                 .with("from", &format_rfc3339(start))
                 .with("to", &format_rfc3339(start + WEEK - 1));
             Bar {
-                label: format!("Week of {week}: {time}, {}", plural(count, "incident", "incidents")),
+                label: tr_format!("Week of {}: {}, {}", week, time, plural(count, "incident", "incidents")),
                 // All labels do not fit on a phone.
                 tick: if index % 4 == 3 { week } else { String::new() },
                 part: 0,
@@ -67,7 +67,7 @@ pub(super) fn weekly_chart(days: &[MeanPoint]) -> AnyView {
         });
     view! {
         <div class="body">
-            <BarChart bars=bars.collect() label="Time to resolve by week" unit=" min" />
+            <BarChart bars=bars.collect() label=tr("Time to resolve by week") unit=" min" />
         </div>
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     components::{copy::Command, format::resource_label},
-    view,
+    tr, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::approval::{ApprovalDiff, DiffLine, LineChange};
@@ -15,9 +15,9 @@ pub(super) fn changes(diff: ApprovalDiff) -> AnyView {
     let undo = diff.undo.into_iter().map(|text| view! { <Command text=text /> });
     let undo: Vec<_> = undo.collect();
     let facts = [
-        ("Availability", diff.availability.map(IntoAny::into_any)),
-        ("Managed by", diff.managed_by.map(IntoAny::into_any)),
-        ("Undo", (!undo.is_empty()).then(|| undo.into_any())),
+        (tr("Availability"), diff.availability.map(IntoAny::into_any)),
+        (tr("Managed by"), diff.managed_by.map(IntoAny::into_any)),
+        (tr("Undo"), (!undo.is_empty()).then(|| undo.into_any())),
     ];
     let facts = facts.into_iter().filter_map(|(label, value)| {
         let value = value?;
@@ -30,7 +30,7 @@ pub(super) fn changes(diff: ApprovalDiff) -> AnyView {
     view! {
         <section class="panel">
             <header>
-                <h2>"Changes"</h2>
+                <h2>{tr("Changes")}</h2>
                 <span class="dim">{diff.workload.as_ref().map(resource_label)}</span>
             </header>
             {(!diff.lines.is_empty()).then(|| view! { <pre class="diff">{diff.lines.into_iter().map(line).collect_view()}</pre> })}

@@ -11,7 +11,7 @@ use crate::{
         object_actions::approval_actions,
         time::{Ago, DateTime},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
@@ -25,7 +25,7 @@ pub(super) fn decision(approval: &ApprovalItem) -> AnyView {
     view! {
         <section class="panel decide">
             <header>
-                <h2>"Decision"</h2>
+                <h2>{tr("Decision")}</h2>
                 {if is_open {
                     view! { <TimeLeft at=approval.expires_at.clone() /> }
                 } else {
@@ -49,14 +49,14 @@ pub(super) fn decision(approval: &ApprovalItem) -> AnyView {
 fn votes(votes: &[Vote]) -> AnyView {
     let votes = votes.iter().map(|vote| {
         let name = match vote.approver.as_str() {
-            AUTO_APPROVER => "The policy",
+            AUTO_APPROVER => tr("The policy"),
             _ => vote.voter(),
         };
-        let typed_name = vote.typed_name().map(|name| format!(" (typed name: {name})"));
+        let typed_name = vote.typed_name().map(|name| tr_format!(" (typed name: {})", name));
         let verb = if vote.decision == "rejected" {
-            "rejected"
+            tr("rejected")
         } else {
-            "approved"
+            tr("approved")
         };
         let reason = vote.reason.clone().filter(|reason| !reason.is_empty());
         view! {
@@ -80,11 +80,11 @@ fn result(approval: &ApprovalItem) -> AnyView {
         state => state,
     };
     let effect = match state {
-        "Approved" => "The plan will run.",
-        _ => "The plan will not run.",
+        "Approved" => tr("The plan will run."),
+        _ => tr("The plan will not run."),
     };
     view! {
-        <p>{format!("{state} {}. {effect}", outcome(approval))}</p>
+        <p>{format!("{} {}. {effect}", tr(state), outcome(approval))}</p>
         {approval.decided_at.clone().map(|at| view! { <p class="small"><DateTime at=at /></p> })}
     }
 }
@@ -100,16 +100,19 @@ fn how_to_decide(approval: &ApprovalItem, own_vote: Option<&Vote>) -> AnyView {
     let session = expect_context::<RwSignal<Session>>().get_untracked().ok();
     let role = session.and_then(|session| session.role.parse::<Role>().ok());
     let rights = match own_vote {
-        Some(vote) => format!("You have {} this request. Each API key has one vote.", vote.decision),
-        None if role >= Some(Role::Operator) => "You can approve or reject.".to_owned(),
-        None => "Viewers can't approve or reject.".to_owned(),
+        Some(vote) => tr_format!(
+            "You have {} this request. Each API key has one vote.",
+            tr(&vote.decision)
+        ),
+        None if role >= Some(Role::Operator) => tr("You can approve or reject.").to_owned(),
+        None => tr("Viewers can't approve or reject.").to_owned(),
     };
     let needed = match approval.missing {
-        ..=0 => "Approved, waiting for the change window.".to_owned(),
-        missing => format!("{} needed.", plural(missing as u64, "more approval", "more approvals")),
+        ..=0 => tr("Approved, waiting for the change window.").to_owned(),
+        missing => tr_format!("{} needed.", plural(missing as u64, "more approval", "more approvals")),
     };
     view! {
-        <p>{needed} " One rejection is final."</p>
+        <p>{needed} {tr(" One rejection is final.")}</p>
         <p class="dim">{rights}</p>
     }
 }
@@ -123,16 +126,16 @@ fn kubectl_commands(approval: &ApprovalItem) -> AnyView {
     };
     view! {
         <details class="more">
-            <summary>"Approve with kubectl"</summary>
+            <summary>{tr("Approve with kubectl")}</summary>
             <div class="stack tight">
-                <h3>"Approve"</h3>
+                <h3>{tr("Approve")}</h3>
                 <Command text=annotate("approve") />
-                <h3>"Reject"</h3>
+                <h3>{tr("Reject")}</h3>
                 <Command text=annotate("reject") />
             </div>
         </details>
         {approval.plan_hash.is_some().then(|| {
-            view! { <p class="faint small">"If the plan changes before you vote, your vote is not counted."</p> }
+            view! { <p class="faint small">{tr("If the plan changes before you vote, your vote is not counted.")}</p> }
         })}
     }
 }

@@ -8,7 +8,7 @@ use crate::{
         format::plural,
         time::{Clock, parse_time, time_view},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::approval::ApprovalItem;
@@ -24,9 +24,13 @@ pub(super) fn progress(review: &Review) -> AnyView {
     let analyzed = insight.and_then(|insight| insight.generated_at.as_deref());
     let [run, verify] = execution(review);
     let steps = [
-        ("Detected".to_owned(), detected, "done"),
-        ("Analyzed".to_owned(), analyzed, "done"),
-        ("Planned".to_owned(), Some(approval.creation_timestamp.as_str()), "done"),
+        (tr("Detected").to_owned(), detected, "done"),
+        (tr("Analyzed").to_owned(), analyzed, "done"),
+        (
+            tr("Planned").to_owned(),
+            Some(approval.creation_timestamp.as_str()),
+            "done",
+        ),
         decision(approval),
         run,
         verify,
@@ -47,10 +51,10 @@ fn step((label, at, class): ProgressStep) -> AnyView {
 
 fn decision(approval: &ApprovalItem) -> ProgressStep<'_> {
     let label = match approval.state.as_str() {
-        state @ ("Approved" | "Rejected" | "Expired") => state.to_owned(),
-        _ if approval.expired => "Expired".to_owned(),
-        _ if approval.missing <= 0 => "Waiting for change window".to_owned(),
-        _ => format!(
+        state @ ("Approved" | "Rejected" | "Expired") => tr(state).to_owned(),
+        _ if approval.expired => tr("Expired").to_owned(),
+        _ if approval.missing <= 0 => tr("Waiting for change window").to_owned(),
+        _ => tr_format!(
             "Waiting for {}",
             plural(approval.missing as u64, "approval", "approvals")
         ),
@@ -69,7 +73,7 @@ fn execution(review: &Review) -> [ProgressStep<'_>; 2] {
     let completed = plan.and_then(|plan| plan.completed_at.as_deref());
     let result = match plan {
         Some(plan) if started.is_some() => StateLabel::plan(&plan.state).text().to_owned(),
-        _ => "Verify".to_owned(),
+        _ => tr("Verify").to_owned(),
     };
     let class = match plan.map(|plan| plan.state.as_str()) {
         Some("Completed") => "done",
@@ -77,7 +81,11 @@ fn execution(review: &Review) -> [ProgressStep<'_>; 2] {
         _ => "",
     };
     [
-        ("Run".to_owned(), started, if started.is_some() { "done" } else { "" }),
+        (
+            tr("Run").to_owned(),
+            started,
+            if started.is_some() { "done" } else { "" },
+        ),
         (result, completed, class),
     ]
 }

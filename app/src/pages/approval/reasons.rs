@@ -6,7 +6,7 @@ use crate::{
         approval::change_window,
         format::{format_percent, plural},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::approval::{ApprovalItem, BlastRadius, Evidence};
@@ -16,13 +16,13 @@ pub(super) fn reasons(review: &Review) -> AnyView {
     let evidence = approval.evidence.clone().unwrap_or_default();
     let confidence = approval
         .confidence
-        .map(|confidence| format!("confidence {}", format_percent(confidence.0)));
+        .map(|confidence| tr_format!("confidence {}", format_percent(confidence.0)));
     let model = review.insight.as_ref().map(|insight| insight.model.clone());
     let incident = review.incident.as_ref();
     view! {
         <section class="panel">
             <header>
-                <h2>"Why"</h2>
+                <h2>{tr("Why")}</h2>
                 <span class="dim">{[confidence, model].into_iter().flatten().collect::<Vec<_>>().join(", ")}</span>
             </header>
             <div class="body prose">
@@ -40,35 +40,35 @@ fn analysis(review: &Review, evidence: &Evidence) -> AnyView {
         .or(insight_analysis);
     match analysis.filter(|text| !text.is_empty()) {
         Some(analysis) => view! { <p class="pre">{analysis.clone()}</p> },
-        None => view! { <p class="faint">"No analysis available."</p> },
+        None => view! { <p class="faint">{tr("No analysis available.")}</p> },
     }
 }
 
 fn facts(approval: &ApprovalItem, evidence: &Evidence) -> AnyView {
-    let unknown = || view! { <span class="faint">"unknown"</span> };
-    let policy = approval.policy.clone().unwrap_or_else(|| "none".into());
+    let unknown = || view! { <span class="faint">{tr("unknown")}</span> };
+    let policy = approval.policy.clone().unwrap_or_else(|| tr("none").into());
     view! {
         <dl class="facts">
-            <dt>"Blast radius"</dt>
+            <dt>{tr("Blast radius")}</dt>
             <dd>{approval.blast_radius.clone().map_or_else(unknown, blast_radius)}</dd>
-            {approval.rollback.clone().map(|rollback| view! { <dt>"Rollback"</dt> <dd>{rollback}</dd> })}
-            <dt>"History"</dt>
+            {approval.rollback.clone().map(|rollback| view! { <dt>{tr("Rollback")}</dt> <dd>{rollback}</dd> })}
+            <dt>{tr("History")}</dt>
             <dd>{history(evidence)}</dd>
-            <dt>"Policy"</dt>
+            <dt>{tr("Policy")}</dt>
             <dd>
                 <span class="mono">{policy}</span>
-                {approval.rule.clone().map(|rule| view! { ", rule " <span class="mono">{rule}</span> })}
+                {approval.rule.clone().map(|rule| view! { {tr(", rule ")} <span class="mono">{rule}</span> })}
             </dd>
-            {change_window(approval).map(|window| view! { <dt>"Change window"</dt> <dd>{window}</dd> })}
-            {approval.plan.clone().map(|plan| view! { <dt>"Plan"</dt> <dd class="mono">{plan}</dd> })}
+            {change_window(approval).map(|window| view! { <dt>{tr("Change window")}</dt> <dd>{window}</dd> })}
+            {approval.plan.clone().map(|plan| view! { <dt>{tr("Plan")}</dt> <dd class="mono">{plan}</dd> })}
         </dl>
     }
 }
 
 fn history(evidence: &Evidence) -> String {
     match evidence.previous_attempts {
-        ..=0 => "No earlier plans of this kind".to_owned(),
-        attempts => format!(
+        ..=0 => tr("No earlier plans of this kind").to_owned(),
+        attempts => tr_format!(
             "{} of {} succeeded",
             format_percent(evidence.historical_success_rate.0),
             plural(
@@ -84,7 +84,7 @@ fn strategy(review: &Review) -> Option<AnyView> {
     let plan = review.plan.as_ref().filter(|plan| !plan.item.strategy.is_empty())?;
     Some(view! {
         <details class="more">
-            <summary>"Full plan"</summary>
+            <summary>{tr("Full plan")}</summary>
             <p class="pre">{plan.item.strategy.clone()}</p>
         </details>
     })
@@ -99,10 +99,10 @@ fn blast_radius(radius: BlastRadius) -> AnyView {
     );
     let namespaces = match radius.affected_namespaces.as_slice() {
         [] => String::new(),
-        names => format!(" in {}", names.join(", ")),
+        names => tr_format!(" in {}", names.join(", ")),
     };
     view! {
-        <b class="cap">{radius.risk_level}</b>
+        <b class="cap">{tr(&radius.risk_level).to_owned()}</b>
         {format!(": {pods}{namespaces}, {services}")}
         {(!radius.description.is_empty()).then(|| view! { <p class="dim">{radius.description}</p> })}
     }

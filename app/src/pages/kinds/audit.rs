@@ -8,7 +8,7 @@ use crate::{
         link::{href, object_href},
         time::DateTime,
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{Query, audit::AUDIT_EVENTS, kinds::KindInfo};
@@ -26,7 +26,7 @@ pub(super) static VIEW: KindView = KindView {
     json_export: Some("/audit/export"),
     badges: &[Field::new("", "/severity", Format::Severity)],
     summary: |item| signal_label(text(item, "/eventType")),
-    body: |item| panel("Event", "", view! { <div class="body">{event_details(item)}</div> }),
+    body: |item| panel(tr("Event"), "", view! { <div class="body">{event_details(item)}</div> }),
     facts: &[Field::new("Object", "/resourceName", Format::Custom(object))],
     ..KindView::new(&AUDIT_EVENTS, "audit event", "audit events")
 };
@@ -45,7 +45,7 @@ fn object(item: &Value) -> Option<AnyView> {
         }
         None => view! { <span class="mono clip">{name}</span> },
     };
-    Some(view! { {link} <p>{format!("{kind} in {namespace}")}</p> })
+    Some(view! { {link} <p>{tr_format!("{} in {}", kind, namespace)}</p> })
 }
 
 /// Shows the type of the event. A click expands the details in the row.
@@ -71,20 +71,20 @@ fn event_details(item: &Value) -> AnyView {
     });
     view! {
         <dl class="facts">
-            <dt>"Time"</dt>
+            <dt>{tr("Time")}</dt>
             <dd>
                 <DateTime at=text(item, "/timestamp") />
             </dd>
-            <dt>"User"</dt>
+            <dt>{tr("User")}</dt>
             <dd>{text(item, "/actorName").to_owned()}</dd>
             {details.collect_view()}
-            <dt>"Event"</dt>
+            <dt>{tr("Event")}</dt>
             <dd class="mono">{text(item, "/name").to_owned()}</dd>
             {(!incident.is_empty())
                 .then(|| {
                     let events = href(&Query::default().with("issue", &incident).on("/audit"));
                     view! {
-                        <dt>"Events of"</dt>
+                        <dt>{tr("Events of")}</dt>
                         <dd>
                             <a class="go mono" href=events>
                                 {incident}
@@ -105,7 +105,7 @@ fn parse_details(text: &str) -> Vec<(String, String)> {
         match (part.split_once('=').filter(|(key, _)| is_key(key)), details.last_mut()) {
             (Some((key, value)), _) => details.push((signal_label(key), value.to_owned())),
             (None, Some((_, previous))) => *previous = format!("{previous}; {part}"),
-            (None, None) => details.push(("Details".to_owned(), part.to_owned())),
+            (None, None) => details.push((tr("Details").to_owned(), part.to_owned())),
         }
     }
     details

@@ -9,7 +9,7 @@ use crate::{
         link::object_href,
         resource::{ApiResource, use_api},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::cluster::CLUSTERS;
@@ -38,9 +38,9 @@ pub(super) static VIEW: KindView = KindView {
     badges: &[Field::new("", "", STATE)],
     summary: |item| {
         let summary = match (is_true(item, "/connected"), is_true(item, "/degraded")) {
-            (false, _) => "The cluster does not respond. The numbers are from the last successful check.",
-            (true, true) => "The cluster responds, but some nodes are not ready.",
-            (true, false) => "The cluster responds and all nodes are ready.",
+            (false, _) => tr("The cluster does not respond. The numbers are from the last successful check."),
+            (true, true) => tr("The cluster responds, but some nodes are not ready."),
+            (true, false) => tr("The cluster responds and all nodes are ready."),
         };
         summary.to_owned()
     },
@@ -55,7 +55,7 @@ pub(super) static VIEW: KindView = KindView {
                 Format::Custom(|item| number(item, "/activeRemediations")),
             ),
         ];
-        panel("Resources", "", facts(&fields, item))
+        panel(tr("Resources"), "", facts(&fields, item))
     },
     facts: &[
         Field::new("Name", "/displayName", Format::Text),
@@ -82,13 +82,7 @@ fn overview() -> AnyView {
     view! {
         {status.view_or_empty(|status| {
             let count = |member| count(&status["spec"], member);
-            let summary = format!(
-                "{}: {} healthy, {} degraded, {} offline.",
-                plural(count("/totalClusters"), "cluster", "clusters"),
-                count("/healthyClusters"),
-                count("/degradedClusters"),
-                count("/offlineClusters"),
-            );
+            let summary = tr_format!("{}: {} healthy, {} degraded, {} offline.", plural(count("/totalClusters"), "cluster", "clusters"), count("/healthyClusters"), count("/degradedClusters"), count("/offlineClusters"));
             view! { <p class="lead">{summary}</p> }
         })}
         {correlations.view_or_empty(|response| {
@@ -97,7 +91,7 @@ fn overview() -> AnyView {
                 return ().into_any();
             }
             let items = correlations.iter().map(correlation).collect_view();
-            panel("Incidents on several clusters", "", view! { <ul class="body related">{items}</ul> })
+            panel(tr("Incidents on several clusters"), "", view! { <ul class="body related">{items}</ul> })
         })}
     }
 }
@@ -106,12 +100,12 @@ fn correlation(item: &Value) -> AnyView {
     let issue = text(item, "/issue");
     let href = object_href("/incidents", text(item, "/namespace"), issue);
     let signal = signal_label(text(item, "/signalType"));
-    let mut details = format!("{signal} on {} clusters", text(item, "/correlatedClusters"));
+    let mut details = tr_format!("{} on {} clusters", signal, text(item, "/correlatedClusters"));
     if is_true(item, "/elevated") {
-        details.push_str(", severity raised");
+        details.push_str(tr(", severity raised"));
     }
     if is_true(item, "/cascade") {
-        details.push_str(", started on staging");
+        details.push_str(tr(", started on staging"));
     }
     view! {
         <li>

@@ -10,7 +10,7 @@ use crate::{
         search::Search,
         time::Until,
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::incident::{INCIDENTS, UNRESOLVED};
@@ -80,7 +80,7 @@ fn identity(item: &Value) -> Option<AnyView> {
     let description = text(item, "/description");
     let is_experiment = is_true(item, "/chaosInduced");
     Some(view! {
-        {is_experiment.then(|| view! { <span class="tag">"chaos experiment"</span> " " })}
+        {is_experiment.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> " " })}
         <span class="mono">{text(item, "/name").to_owned()}</span>
         " "
         {number.to_owned()}
@@ -94,14 +94,14 @@ fn identity(item: &Value) -> Option<AnyView> {
 fn acknowledgement(item: &Value) -> Option<AnyView> {
     let until = text(item, "/snoozed/until");
     if !until.is_empty() {
-        return Some(view! { "Snoozed for " <Until at=until passed="no longer" /> });
+        return Some(view! { {tr("Snoozed for ")} <Until at=until passed=tr("no longer") /> });
     }
     let assignee = text(item, "/assigned/to");
     if !assignee.is_empty() {
-        return Some(format!("Assigned to {assignee}").into_any());
+        return Some(tr_format!("Assigned to {}", assignee).into_any());
     }
     let by = person_name(text(item, "/acknowledged/by"));
-    (!by.is_empty()).then(|| format!("Acknowledged by {by}").into_any())
+    (!by.is_empty()).then(|| tr_format!("Acknowledged by {}", by).into_any())
 }
 
 fn attempts(item: &Value) -> Option<AnyView> {

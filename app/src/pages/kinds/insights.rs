@@ -7,7 +7,7 @@ use crate::{
         format::{format_percent, plural},
         insight::insight_panel,
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::insight::INSIGHTS;
@@ -47,7 +47,7 @@ pub(super) static VIEW: KindView = KindView {
 
 const CONFIDENCE: Format = Format::Custom(|item| {
     if is_pending(item) {
-        Some(view! { <span class="faint">"pending"</span> })
+        Some(view! { <span class="faint">{tr("pending")}</span> })
     } else {
         Field::new("", "/confidence", Format::Share).view(item)
     }
@@ -59,13 +59,13 @@ fn is_pending(item: &Value) -> bool {
 
 fn summary(item: &Value) -> String {
     if is_pending(item) {
-        return "The analysis was requested and is not finished.".to_owned();
+        return tr("The analysis was requested and is not finished.").to_owned();
     }
     let length = |pointer| list(item, pointer).len() as u64;
-    format!(
+    tr_format!(
         "Analysis with {} confidence, {} and {}.",
         format_percent(item["confidence"].as_f64().unwrap_or_default()),
         plural(length("/recommendations"), "recommendation", "recommendations"),
-        plural(length("/suggestedActions"), "suggested action", "suggested actions"),
+        plural(length("/suggestedActions"), "suggested action", "suggested actions")
     )
 }

@@ -10,7 +10,7 @@ use crate::{
         object_actions::instance_actions,
         resource::{ApiResource, transition_with, use_api, use_count},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
@@ -26,7 +26,7 @@ pub(super) static VIEW: KindView = KindView {
         Column::new("State", "/ready", "c-state", READY).with_detail("", Format::Custom(problem)),
         Column::name("Instance").with_detail("/namespace", Format::Text),
         Column::new("Model", "/model", "c-res", MODEL).with_detail("/provider", Format::Text),
-        Column::new("Drives AIOps", "/drivesAIOps", "c-drives", Format::Text),
+        Column::new("Drives AIOps", "/drivesAIOps", "c-drives", Format::Words),
         Column::new("Replicas", "/readyReplicas", "c-tries num", Format::Custom(replicas)),
         Column::new("Version", "/version", "c-risk", Format::Text),
         AGE,
@@ -62,7 +62,7 @@ const CONNECTION_CONDITIONS: [&str; 2] = ["OperatorCredentialConfigured", "Serve
 
 const MODEL: Format = Format::Custom(|item| {
     Some(match text(item, "/model") {
-        "" => view! { <span class="faint">"provider's default"</span> },
+        "" => view! { <span class="faint">{tr("provider's default")}</span> },
         model => model.to_owned().into_any(),
     })
 });
@@ -75,20 +75,24 @@ fn is_usable(instance: &InstanceItem) -> bool {
 
 fn replicas(item: &Value) -> Option<AnyView> {
     Some(
-        view! { {count(item, "/readyReplicas")} <span class="faint">{format!("/{} ready", count(item, "/replicas"))}</span> },
+        view! { {count(item, "/readyReplicas")} <span class="faint">{tr_format!("/{} ready", count(item, "/replicas"))}</span> },
     )
 }
 
 fn problem(item: &Value) -> Option<AnyView> {
     let instance: InstanceItem = parse(item, "");
     let condition = first_problem(&instance)?;
-    let status = if condition.status == "False" { "no" } else { "unknown" };
+    let status = if condition.status == "False" {
+        tr("no")
+    } else {
+        tr("unknown")
+    };
     Some(format!("{}: {status}", condition_name(&condition.kind)).into_any())
 }
 
 fn drives_aiops(item: &Value) -> Option<AnyView> {
     let reason = text(item, "/drivesAIOpsReason").to_owned();
-    Some(view! { {text(item, "/drivesAIOps").to_owned()} <p class="faint">{reason}</p> })
+    Some(view! { {tr(text(item, "/drivesAIOps")).to_owned()} <p class="faint">{reason}</p> })
 }
 
 /// Shows how many Instances are ready, and which of them analyzes the incidents.
@@ -104,7 +108,7 @@ fn overview() -> AnyView {
             let ready = format_count(ready);
             let total = plural(list.metadata.total_count, "Instance is", "Instances are");
             let driver = driver(&list);
-            view! { <p class="lead">{format!("{ready} of {total} ready. {driver}.")}</p> }
+            view! { <p class="lead">{tr_format!("{} of {} ready. {}.", ready, total, driver)}</p> }
         },
     )
 }
@@ -115,28 +119,28 @@ fn driver(list: &List<InstanceItem>) -> String {
     let is_incomplete = list.metadata.total_count > list.items.len() as u64;
     match drivers.as_slice() {
         [] if is_incomplete || list.items.iter().any(|item| item.drives_aiops == DrivesAiops::Unknown) => {
-            "It is unknown which Instance drives AIOps".to_owned()
+            tr("It is unknown which Instance drives AIOps").to_owned()
         }
-        [] => "No Instance drives AIOps".to_owned(),
-        names => format!("AIOps runs on {}", join_names(names)),
+        [] => tr("No Instance drives AIOps").to_owned(),
+        names => tr_format!("AIOps runs on {}", join_names(names)),
     }
 }
 
 fn summary(instance: &InstanceItem) -> String {
     let Some(condition) = first_problem(instance) else {
         return if instance.ready {
-            "The Instance is ready and all conditions are met.".to_owned()
+            tr("The Instance is ready and all conditions are met.").to_owned()
         } else {
-            "The Instance is not ready, but no condition gives a reason.".to_owned()
+            tr("The Instance is not ready, but no condition gives a reason.").to_owned()
         };
     };
     let name = condition_name(&condition.kind);
     let reason = condition.message.as_deref().filter(|message| !message.is_empty());
     let reason = reason.map_or_else(String::new, |reason| format!(": {}", reason.trim_end_matches('.')));
     let state = match (instance.ready, is_usable(instance)) {
-        (false, _) => "The Instance is not ready.",
-        (true, false) => "The pods are ready, but the operator cannot use the server.",
-        (true, true) => "The pods are ready, but a condition is not met.",
+        (false, _) => tr("The Instance is not ready."),
+        (true, false) => tr("The pods are ready, but the operator cannot use the server."),
+        (true, true) => tr("The pods are ready, but a condition is not met."),
     };
     format!("{state} {name}{reason}.")
 }
@@ -153,9 +157,9 @@ fn body(item: &Value) -> AnyView {
     };
     let has_entries = |member: &str| item[member].as_object().is_some_and(|entries| !entries.is_empty());
     view! {
-        {panel("Conditions", "each depends on the ones above", conditions)}
-        {has_entries("env").then(|| panel("Environment", "secret values are masked", entries(&item["env"])))}
-        {has_entries("settings").then(|| panel("Other settings", "secret values are masked", entries(&item["settings"])))}
+        {panel(tr("Conditions"), tr("each depends on the ones above"), conditions)}
+        {has_entries("env").then(|| panel(tr("Environment"), tr("secret values are masked"), entries(&item["env"])))}
+        {has_entries("settings").then(|| panel(tr("Other settings"), tr("secret values are masked"), entries(&item["settings"])))}
     }
 }
 
@@ -171,11 +175,15 @@ fn entries(map: &Value) -> AnyView {
 
 fn tls(tls: &Tls) -> String {
     match (tls.enabled, &tls.secret_name, &tls.client_ca_secret_name) {
-        (false, ..) => "off".into(),
-        (true, None, _) => "on, without a certificate".into(),
-        (true, Some(secret), None) => format!("certificate in Secret {secret}"),
+        (false, ..) => tr("off").into(),
+        (true, None, _) => tr("on, without a certificate").into(),
+        (true, Some(secret), None) => tr_format!("certificate in Secret {}", secret),
         (true, Some(secret), Some(ca)) => {
-            format!("certificate in Secret {secret}, client certificates signed by {ca} required")
+            tr_format!(
+                "certificate in Secret {}, client certificates signed by {} required",
+                secret,
+                ca
+            )
         }
     }
 }

@@ -5,10 +5,10 @@ use crate::{
     components::{
         badge::StateLabel,
         field::{Field, Format, count, is_true, list, text},
-        format::{capitalize, format_number, join_names, plural},
+        format::{format_number, join_names, plural, signal_label},
         tree,
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
@@ -37,7 +37,10 @@ pub(super) static APPROVAL: KindView = KindView {
     empty_hint: "Without an approval policy, remediation plans run without approval.",
     summary: |item| {
         let rules = length(item, "/spec/rules", "rule", "rules");
-        unless_disabled(item, format!("{rules}. The first rule that matches a plan applies."))
+        unless_disabled(
+            item,
+            tr_format!("{}. The first rule that matches a plan applies.", rules),
+        )
     },
     ..policy(&APPROVAL_POLICIES, "approval policy", "approval policies")
 };
@@ -59,12 +62,12 @@ pub(super) static NOTIFICATION: KindView = KindView {
     ],
     empty_hint: "Without a notification policy, no notifications are sent.",
     summary: |item| {
-        let summary = format!(
+        let summary = tr_format!(
             "{} and {}. {} sent, {} failed.",
             length(item, "/spec/channels", "channel", "channels"),
             length(item, "/spec/rules", "rule", "rules"),
             plural(count(item, "/status/totalSent"), "notification", "notifications"),
-            count(item, "/status/failedCount"),
+            count(item, "/status/failedCount")
         );
         unless_disabled(item, summary)
     },
@@ -89,7 +92,7 @@ pub(super) static ESCALATION: KindView = KindView {
     empty_hint: "Without an escalation policy, incidents that nobody acknowledges are not escalated.",
     summary: |item| {
         let default = if is_true(item, "/spec/defaultPolicy") {
-            " Default for incidents without a policy."
+            tr(" Default for incidents without a policy.")
         } else {
             ""
         };
@@ -124,18 +127,20 @@ pub(super) static SLA: KindView = KindView {
     badges: &[SEVERITY],
     summary: |item| {
         let compliance = match item.pointer("/status/compliancePercentage").and_then(Value::as_f64) {
-            Some(share) => format!(
-                "Met for {}{PERCENT} of {}.",
+            Some(share) => tr_format!(
+                "Met for {}{} of {}.",
                 format_number(share),
+                PERCENT,
                 plural(count(item, "/status/totalIssuesTracked"), "incident", "incidents")
             ),
-            None => "No measurements yet.".to_owned(),
+            None => tr("No measurements yet.").to_owned(),
         };
-        format!(
-            "{} incidents: response within {}, resolution within {}. {compliance}",
-            capitalize(text(item, "/spec/severity")),
+        tr_format!(
+            "{} incidents: response within {}, resolution within {}. {}",
+            signal_label(text(item, "/spec/severity")),
             text(item, "/spec/responseTime"),
             text(item, "/spec/resolutionTime"),
+            compliance
         )
     },
     ..policy(&INCIDENT_SLAS, "SLA", "SLAs")
@@ -143,7 +148,7 @@ pub(super) static SLA: KindView = KindView {
 
 const fn policy(info: &'static KindInfo, singular: &'static str, plural: &'static str) -> KindView {
     KindView {
-        above: Some(|| view! { <p class="dim">"Use kubectl or GitOps to change policies."</p> }),
+        above: Some(|| view! { <p class="dim">{tr("Use kubectl or GitOps to change policies.")}</p> }),
         badges: ENABLED_BADGE,
         body: |item| {
             view! {
@@ -173,7 +178,7 @@ fn unless_disabled(item: &Value, summary: String) -> String {
     if is_true(item, "/spec/enabled") {
         summary
     } else {
-        "This policy is disabled.".to_owned()
+        tr("This policy is disabled.").to_owned()
     }
 }
 

@@ -5,12 +5,12 @@ use crate::{
     components::{
         badge::StateLabel,
         field::{Field, Format, is_true, list, parse, text},
-        format::{capitalize, resource_label},
+        format::{resource_label, signal_label},
         post_mortem::post_mortem_panel,
         timeline::{EventTone, Timeline, TimelineBuilder, TimelineEvent},
         tree,
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::postmortem::POSTMORTEMS;
@@ -54,14 +54,14 @@ fn summary(item: &Value) -> String {
     let resource = resource_label(&parse(item, "/resource"));
     let duration = match text(item, "/duration") {
         "" => String::new(),
-        duration => format!(" for {duration}"),
+        duration => tr_format!(" for {}", duration),
     };
     let experiment = if is_true(item, "/chaosInduced") {
-        " This was a chaos experiment."
+        tr(" This was a chaos experiment.")
     } else {
         ""
     };
-    format!("{resource} was affected{duration}.{experiment}")
+    tr_format!("{} was affected{}.{}", resource, duration, experiment)
 }
 
 fn body(item: &Value) -> AnyView {
@@ -72,9 +72,9 @@ fn body(item: &Value) -> AnyView {
     let timeline = view! { <div class="body"><Timeline events=timeline(item) /></div> };
     view! {
         {post_mortem_panel(parse(item, ""), annotation("reviewed-by"), notes)}
-        {(!list(item, "/actionsExecuted").is_empty()).then(|| tree::panel("Actions".into(), actions))}
-        {feedback.is_object().then(|| tree::panel("Feedback".into(), feedback))}
-        {panel("Timeline", "", timeline)}
+        {(!list(item, "/actionsExecuted").is_empty()).then(|| tree::panel(tr("Actions").into(), actions))}
+        {feedback.is_object().then(|| tree::panel(tr("Feedback").into(), feedback))}
+        {panel(tr("Timeline"), "", timeline)}
     }
 }
 
@@ -86,7 +86,7 @@ fn timeline(item: &Value) -> Vec<TimelineEvent> {
             "verified" | "resolved" => EventTone::Good,
             _ => EventTone::Automation,
         };
-        let title = capitalize(&text(event, "/type").replace('_', " "));
+        let title = signal_label(text(event, "/type"));
         timeline.add(Some(text(event, "/timestamp")), tone, title, text(event, "/detail"));
     }
     timeline.build()

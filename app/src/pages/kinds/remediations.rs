@@ -8,7 +8,7 @@ use crate::{
         plan::plan_panel,
         time::{duration_between, parse_time},
     },
-    view,
+    tr, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::remediation::REMEDIATIONS;
@@ -29,11 +29,11 @@ pub(super) static VIEW: KindView = KindView {
     empty_hint: "The operator creates a plan after it has analyzed an incident.",
     badges: &[Field::new("", "/state", STATE)],
     summary: |item| match (text(item, "/result"), text(item, "/state")) {
-        ("", "Executing") => "The plan is running.".to_owned(),
-        ("", "Verifying") => "All steps have run. The operator checks whether they helped.".to_owned(),
-        ("", "WaitingApproval") => "The plan waits for approval.".to_owned(),
-        ("", "" | "Pending") => "The plan has not started.".to_owned(),
-        ("", _) => "The plan has finished. No result was recorded.".to_owned(),
+        ("", "Executing") => tr("The plan is running.").to_owned(),
+        ("", "Verifying") => tr("All steps have run. The operator checks whether they helped.").to_owned(),
+        ("", "WaitingApproval") => tr("The plan waits for approval.").to_owned(),
+        ("", "" | "Pending") => tr("The plan has not started.").to_owned(),
+        ("", _) => tr("The plan has finished. No result was recorded.").to_owned(),
         (result, _) => result.to_owned(),
     },
     body: |item| plan_panel(parse(item, ""), None),
@@ -57,7 +57,7 @@ pub(super) static VIEW: KindView = KindView {
 fn steps(item: &Value) -> Option<AnyView> {
     if is_true(item, "/agenticMode") {
         let count = Field::new("", "/agenticStepCount", Format::Number("")).view(item);
-        return Some(view! { {count} <span class="faint">" agentic"</span> });
+        return Some(view! { {count} <span class="faint">{tr(" agentic")}</span> });
     }
     Field::new("", "/actions", Format::Count).view(item)
 }
@@ -66,7 +66,7 @@ fn duration(item: &Value) -> Option<AnyView> {
     let time = |pointer| parse_time(text(item, pointer));
     Some(match (time("/startedAt"), time("/completedAt")) {
         (Some(start), Some(end)) => duration_between(start, end),
-        (Some(_), None) => view! { <span class="faint">"running"</span> },
-        _ => view! { <span class="faint">"not started"</span> },
+        (Some(_), None) => view! { <span class="faint">{tr("running")}</span> },
+        _ => view! { <span class="faint">{tr("not started")}</span> },
     })
 }

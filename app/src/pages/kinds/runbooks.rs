@@ -9,7 +9,7 @@ use crate::{
         format::{action_label, signal_label},
         link::{href, object_href},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::runbook::RUNBOOKS;
@@ -26,14 +26,14 @@ pub(super) static VIEW: KindView = KindView {
         AGE,
     ],
     empty_hint: "The operator writes a runbook after a successful remediation. You can also add your own.",
-    above: Some(|| editor_link(href("/runbooks/new"), "New runbook")),
+    above: Some(|| editor_link(href("/runbooks/new"), tr("New runbook"))),
     actions: |item| {
         let page = object_href("/runbooks", text(item, "/namespace"), text(item, "/name"));
-        editor_link(page + "/edit", "Edit runbook")
+        editor_link(page + "/edit", tr("Edit runbook"))
     },
     badges: &[Field::new("", "/trigger/severity", Format::Severity)],
     summary: |item| match text(item, "/description") {
-        "" => format!(
+        "" => tr_format!(
             "Steps for incidents of type {}.",
             signal_label(text(item, "/trigger/signalType"))
         ),
@@ -41,7 +41,7 @@ pub(super) static VIEW: KindView = KindView {
     },
     body: |item| {
         let steps = list(item, "/steps").iter().zip(1..).map(step);
-        panel("Steps", "", view! { <ol class="steps">{steps.collect_view()}</ol> })
+        panel(tr("Steps"), "", view! { <ol class="steps">{steps.collect_view()}</ol> })
     },
     facts: &[
         Field::new("Signal", "/trigger/signalType", Format::Words),

@@ -9,7 +9,7 @@ use crate::{
         figures::{cell, table},
         format::{format_number, plural, signal_label},
     },
-    view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::slo::{BudgetPoint, SLOS};
@@ -102,17 +102,26 @@ fn number(item: &Value, pointer: &str) -> String {
 fn summary(item: &Value) -> String {
     let target = number(item, "/target");
     if is_pending(item) {
-        return format!("The target is {target}{PERCENT}. The current value has not been calculated yet.");
+        return tr_format!(
+            "The target is {}{}. The current value has not been calculated yet.",
+            target,
+            PERCENT
+        );
     }
     let alerts = match count(item, "/activeAlerts") {
         0 => String::new(),
-        alerts => format!(" {} active.", plural(alerts, "alert is", "alerts are")),
+        alerts => tr_format!(" {} active.", plural(alerts, "alert is", "alerts are")),
     };
-    format!(
-        "{}{PERCENT} over {}, with a target of {target}{PERCENT}. {}{PERCENT} of the error budget is left.{alerts}",
+    tr_format!(
+        "{}{} over {}, with a target of {}{}. {}{} of the error budget is left.{}",
         number(item, "/currentValue"),
+        PERCENT,
         text(item, "/window"),
+        target,
+        PERCENT,
         number(item, "/errorBudgetRemaining"),
+        PERCENT,
+        alerts
     )
 }
 
@@ -129,23 +138,24 @@ fn burn_down(history: Vec<BudgetPoint>, remaining: f64) -> AnyView {
         let rate = point.burn_rate.0.max(0.0);
         let class = if rate > 1.0 { "critical" } else { "low" };
         let share = (rate / fastest * 100.0) as u64;
-        let bar = view! { <StackedBar parts=vec![(class, share), ("rest", 100 - share.min(100))] label="Burn rate" /> };
+        let bar =
+            view! { <StackedBar parts=vec![(class, share), ("rest", 100 - share.min(100))] label=tr("Burn rate") /> };
         vec![
-            view! { {format!("Last {}", plural(point.hours.into(), "hour", "hours"))} {bar} },
+            view! { {tr_format!("Last {}", plural(point.hours.into(), "hour", "hours"))} {bar} },
             cell(format!("{}×", format_number(rate))),
             cell(format!("{}{PERCENT}", format_number(point.remaining.0))),
         ]
     });
     view! {
-        <div class="body">{line_chart(&points, ["3 days ago", "now"], "Error budget left, in percent")}</div>
+        <div class="body">{line_chart(&points, [tr("3 days ago"), tr("now")], tr("Error budget left, in percent"))}</div>
         {table(&["Window", "Burn rate", "Budget at its start"], rows.collect())}
     }
 }
 
 fn body(item: &Value) -> AnyView {
     if is_pending(item) {
-        let text = "Not calculated yet. The operator calculates the error budget every minute.";
-        return panel("Error budget", "", view! { <p class="body dim">{text}</p> });
+        let text = tr("Not calculated yet. The operator calculates the error budget every minute.");
+        return panel(tr("Error budget"), "", view! { <p class="body dim">{text}</p> });
     }
     let remaining = item["errorBudgetRemaining"]
         .as_f64()
@@ -154,18 +164,14 @@ fn body(item: &Value) -> AnyView {
     let percent = |member: &str| format_number(item[member].as_f64().unwrap_or_default() * 100.0);
     let budget = view! {
         <div class="body">
-            <progress class="budget" max="100" value=remaining.to_string() aria-label="Error budget left, in percent"></progress>
+            <progress class="budget" max="100" value=remaining.to_string() aria-label=tr("Error budget left, in percent")></progress>
             <p class="dim">
-                {format!(
-                    "{}{PERCENT} of requests may fail, {}{PERCENT} failed.",
-                    percent("errorBudgetTotal"),
-                    percent("errorBudgetUsed"),
-                )}
+                {tr_format!("{}{} of requests may fail, {}{} failed.", percent("errorBudgetTotal"), PERCENT, percent("errorBudgetUsed"), PERCENT)}
             </p>
         </div>
     };
     view! {
-        {panel("Error budget", "", budget)}
-        {panel("Last 72 hours", "at a burn rate of 1× the budget lasts exactly one window", burn_down(parse(item, "/budgetHistory"), remaining))}
+        {panel(tr("Error budget"), "", budget)}
+        {panel(tr("Last 72 hours"), tr("at a burn rate of 1× the budget lasts exactly one window"), burn_down(parse(item, "/budgetHistory"), remaining))}
     }
 }

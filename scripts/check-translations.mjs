@@ -1,0 +1,16 @@
+// Fails if a text that the code translates has no translation, or if the placeholders differ.
+// end2end/tests/language.spec.ts checks the labels that come from constants.
+import { readFileSync, readdirSync } from "node:fs";
+
+const FILE = "app/locales/pt-BR.json";
+
+const translations = JSON.parse(readFileSync(FILE, "utf8"));
+const sources = readdirSync("app", { recursive: true }).filter((name) => /\.(rs|js)$/.test(name));
+const calls = sources.flatMap((name) => [...readFileSync(`app/${name}`, "utf8").matchAll(/\btr(?:_format!)?\(\s*"([^"]*)"/g)]);
+const placeholders = (text) => text.split("{}").length;
+
+for (const text of new Set(calls.map((call) => call[1]))) {
+  if (text in translations && placeholders(text) === placeholders(translations[text])) continue;
+  console.error(`${FILE}: add a translation of "${text}" with the same number of {}`);
+  process.exitCode = 1;
+}
