@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
 
+/// Label with the number of an incident.
+pub const NUMBER_LABEL: &str = "platform.chatcli.io/inc-id";
+
 pub static INCIDENTS: KindInfo = KindInfo {
     kind: "Issue",
     api_kind: "Incident",
@@ -225,5 +228,19 @@ mod tests {
         let states = INCIDENTS.filter("state").unwrap().choices().iter();
         let states: Vec<_> = states.map(|(value, _)| *value).collect();
         assert_eq!(states, [&UNRESOLVED[..], &["Resolved"]].concat());
+    }
+}
+
+// === impl IncidentItem ===
+
+impl IncidentItem {
+    /// Returns a number that is unique in all namespaces. Only incidents of Opsdeck have a cause.
+    /// The ChatCLI operator counts per namespace, so its numbers get the namespace as a suffix.
+    pub fn number(&self) -> Option<String> {
+        let number = self.labels.get(NUMBER_LABEL)?;
+        Some(match self.cause.as_str() {
+            "" => format!("{number}-{}", self.namespace),
+            _ => number.clone(),
+        })
     }
 }

@@ -52,3 +52,8 @@ test("an incident shows all plans with their parameters", async ({ page, api }) 
       for (const value of Object.values(action.params ?? {})) await expect(main).toContainText(String(value));
   await expect(page.getByRole("heading", { name: "Timeline" })).toBeVisible();
 });
+
+test("an incident is found by its number", async ({ page }) => {
+  await open(page, "/incidents?q=INC-1051-shop");
+  await expect(rows(page)).toHaveText([/INC-1051-shop/]);
+});

@@ -14,7 +14,7 @@ use crate::{
     source::{Address, Change, Verb},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::insight::RULES_PROVIDER;
+use opsdeck_api::{incident::NUMBER_LABEL, insight::RULES_PROVIDER};
 use opsdeck_diagnosis::{Cluster, Finding};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
@@ -24,8 +24,6 @@ use std::collections::{BTreeMap, BTreeSet};
 pub const CAUSE_LABEL: &str = "platform.chatcli.io/cause";
 const MANAGED_BY_LABEL: &str = "app.kubernetes.io/managed-by";
 const MANAGER: &str = "opsdeck";
-/// Label with the number of an incident.
-pub const NUMBER_LABEL: &str = "platform.chatcli.io/inc-id";
 
 /// A problem must be gone for this long before its incident is resolved.
 const RECOVERY_TIME: SignedDuration = SignedDuration::from_mins(2);

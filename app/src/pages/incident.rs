@@ -191,7 +191,7 @@ fn title(incident: &IncidentItem) -> AnyView {
                 <h1>{headline(incident)}</h1>
                 <Severity severity=incident.severity.clone() />
                 <State label=StateLabel::incident(&incident.state) />
-                {label(incident, "inc-id").map(|number| view! { <span class="tag">{number.to_owned()}</span> })}
+                {incident.number().map(|number| view! { <span class="tag">{number}</span> })}
                 {incident.chaos_induced.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> })}
             </div>
             <p class="mono faint small">{incident.name.clone()}</p>

@@ -86,8 +86,8 @@ async fn incident_number_needs_exact_label() {
         ..incident()
     };
     let page = render_incident(item).await;
-    page.assert_contains(">INC-7</span>");
-    page.assert_lacks(">X-1</span>");
+    page.assert_contains(">INC-7-shop</span>");
+    page.assert_lacks(">X-1");
 }
 
 #[tokio::test]

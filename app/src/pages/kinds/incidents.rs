@@ -13,7 +13,7 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::incident::{INCIDENTS, UNRESOLVED};
+use opsdeck_api::incident::{INCIDENTS, IncidentItem, UNRESOLVED};
 use serde_json::Value;
 
 pub(crate) static VIEW: KindView = KindView {
@@ -76,14 +76,13 @@ fn title(item: &Value) -> Option<AnyView> {
 
 /// Shows the name and the number of an incident, and its description if the title is another text.
 fn identity(item: &Value) -> Option<AnyView> {
-    let number = text(item, "/labels/platform.chatcli.io~1inc-id");
+    let number = parse::<IncidentItem>(item, "").number();
     let description = text(item, "/description");
     let is_experiment = is_true(item, "/chaosInduced");
     Some(view! {
         {is_experiment.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> " " })}
+        {number.map(|number| number + " · ")}
         <span class="mono">{text(item, "/name").to_owned()}</span>
-        " "
-        {number.to_owned()}
         " "
         {text(item, "/cause")
             .is_empty()

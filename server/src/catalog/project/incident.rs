@@ -2,7 +2,7 @@
 
 use super::{Context, Project, Projection, wire};
 use crate::{
-    incidents::{CAUSE_LABEL, NUMBER_LABEL},
+    incidents::CAUSE_LABEL,
     resources::{
         ConditionStatus, Issue, IssueState, Severity, Typed,
         issue::annotation::{ACKNOWLEDGED_AT, ACKNOWLEDGED_BY, ASSIGNED_AT, ASSIGNED_BY, ASSIGNED_TO, SNOOZED_BY},
@@ -115,7 +115,7 @@ impl Project for Issue {
             .text([
                 &*item.description,
                 &format!("{}/{}", item.resource.kind, item.resource.name),
-                self.label(NUMBER_LABEL).unwrap_or_default(),
+                &item.number().unwrap_or_default(),
                 self.annotation(ASSIGNED_TO).unwrap_or_default(),
             ])
             .urgency(urgency(resolved, &self.spec.severity))
