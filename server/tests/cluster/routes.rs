@@ -41,6 +41,7 @@ fn default_body() -> Value {
         "reason": "looks safe",
         "reviewer": MIRA,
         "acknowledgedBy": MIRA,
+        "text": "seen",
         "note": "seen",
         "notes": "seen",
     })

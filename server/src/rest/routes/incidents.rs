@@ -209,11 +209,13 @@ async fn wait_for_resolver(request: &ApiRequest, address: &Address) -> Option<Al
             changes.borrow_and_update();
             let snapshot = request.app.catalog.snapshot();
             let issue = &snapshot.table::<Issue>().get(&address.namespace, &address.name)?.object;
-            let resolved = triage::resolved(issue)?;
-            let age = resolved.at.map(|at| request.now.duration_since(at));
-            let is_recent = age.is_some_and(|age| age.abs() < MAX_AGE);
-            if resolved.by.is_some() || !is_recent {
-                return Some(resolved);
+            // The watch may not have delivered the resolution yet.
+            if let Some(resolved) = triage::resolved(issue) {
+                let age = resolved.at.map(|at| request.now.duration_since(at));
+                let is_recent = age.is_some_and(|age| age.abs() < MAX_AGE);
+                if resolved.by.is_some() || !is_recent {
+                    return Some(resolved);
+                }
             }
             changes.changed().await.ok()?;
         }
