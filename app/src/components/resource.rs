@@ -124,7 +124,7 @@ fn loading() -> AnyView {
 pub(crate) fn use_api<T: DeserializeOwned>(path: impl Fn() -> String + Send + Sync + 'static) -> ApiResource<T> {
     ApiResource {
         resource: load(
-            path,
+            Box::new(path),
             Arc::new(|api, path, now| Box::pin(async move { api.get(&resolve_range(&path, now)).await })),
         ),
         _data: PhantomData,
@@ -150,12 +150,12 @@ where
     let fetch =
         move |api: Api, key: String, now: i64| -> BoxFuture<Result<Value, ApiError>> { Box::pin(fetch(api, key, now)) };
     ApiResource {
-        resource: load(key, Arc::new(fetch)),
+        resource: load(Box::new(key), Arc::new(fetch)),
         _data: PhantomData,
     }
 }
 
-fn load(key: impl Fn() -> String + Send + Sync + 'static, fetch: Arc<LoadFn>) -> Resource<Loaded> {
+fn load(key: Box<dyn Fn() -> String + Send + Sync>, fetch: Arc<LoadFn>) -> Resource<Loaded> {
     let api = Api::current();
     let clock = Clock::current();
     let refresh = expect_context::<Refresh>();
