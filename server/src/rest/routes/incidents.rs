@@ -18,7 +18,7 @@ use crate::{
     source::Address,
 };
 use axum::{extract::Path, response::Response};
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     List, Reason, Single,
     incident::{IncidentItem, StatePeriod, TimelineItem},
@@ -202,7 +202,7 @@ pub(crate) async fn triage_issue(request: &ApiRequest, issue: Arc<Issue>, action
 /// state.
 async fn wait_for_resolver(request: &ApiRequest, address: &Address) -> Option<AlreadyResolved> {
     const MAX_AGE: SignedDuration = SignedDuration::from_secs(10);
-    const TIMEOUT: Duration = Duration::from_millis(300);
+    const TIMEOUT: Duration = Duration::from_secs(1);
     let mut changes = request.app.catalog.subscribe();
     let resolver = async {
         loop {
@@ -211,7 +211,7 @@ async fn wait_for_resolver(request: &ApiRequest, address: &Address) -> Option<Al
             let issue = &snapshot.table::<Issue>().get(&address.namespace, &address.name)?.object;
             // The watch may not have delivered the resolution yet.
             if let Some(resolved) = triage::resolved(issue) {
-                let age = resolved.at.map(|at| request.now.duration_since(at));
+                let age = resolved.at.map(|at| Timestamp::now().duration_since(at));
                 let is_recent = age.is_some_and(|age| age.abs() < MAX_AGE);
                 if resolved.by.is_some() || !is_recent {
                     return Some(resolved);
