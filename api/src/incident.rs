@@ -219,18 +219,6 @@ pub struct TimelineItem {
     pub detail: String,
 }
 
-#[cfg(test)]
-mod tests {
-    use super::{INCIDENTS, UNRESOLVED};
-
-    #[test]
-    fn unresolved_states_are_filter_values() {
-        let states = INCIDENTS.filter("state").unwrap().choices().iter();
-        let states: Vec<_> = states.map(|(value, _)| *value).collect();
-        assert_eq!(states, [&UNRESOLVED[..], &["Resolved"]].concat());
-    }
-}
-
 // === impl IncidentItem ===
 
 impl IncidentItem {
@@ -242,5 +230,17 @@ impl IncidentItem {
             "" => format!("{number}-{}", self.namespace),
             _ => number.clone(),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{INCIDENTS, UNRESOLVED};
+
+    #[test]
+    fn unresolved_states_are_filter_values() {
+        let states = INCIDENTS.filter("state").unwrap().choices().iter();
+        let states: Vec<_> = states.map(|(value, _)| *value).collect();
+        assert_eq!(states, [&UNRESOLVED[..], &["Resolved"]].concat());
     }
 }

@@ -60,6 +60,6 @@ test.describe("without JavaScript", () => {
     await page.getByLabel("Reason").last().fill("not during the sale");
     await button(page, "Reject request").click();
     await expect(page.getByText("The plan will not run.")).toBeVisible();
-    await expect(page.getByText("not during the sale")).toBeVisible();
+    await expect(page.getByText("“not during the sale”")).toBeVisible();
   });
 });

@@ -16,7 +16,7 @@ use crate::{
         field::{Field, Format, text},
         link::{href, use_query},
     },
-    tr, tr_format, view,
+    tr_format, view,
 };
 use leptos::prelude::*;
 use leptos_router::hooks::use_params_map;
@@ -120,7 +120,7 @@ impl KindView {
             plural,
             columns: &[],
             default_sort: "",
-            default_order: tr("Newest first"),
+            default_order: "Newest first",
             hidden_flags: &[],
             state_shortcuts: &[],
             above: None,
