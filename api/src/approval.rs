@@ -1,6 +1,6 @@
 //! Approval requests.
 
-use crate::kinds::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields};
+use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields};
 use crate::{Number, ResourceRef};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! Audit events.
 
-use crate::kinds::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields};
+use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

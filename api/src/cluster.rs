@@ -1,6 +1,6 @@
 //! Registered clusters, and signals that several clusters report.
 
-use crate::kinds::{Filter, FilterValues, KindInfo, NAMESPACE, SearchFields};
+use crate::kind_info::{Filter, FilterValues, KindInfo, NAMESPACE, SearchFields};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use utoipa::ToSchema;

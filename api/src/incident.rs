@@ -1,6 +1,6 @@
 //! Incidents: the `Issue` resource as the API shows it.
 
-use crate::kinds::{Filter, FilterValues, KindInfo, NAMESPACE, SEVERITY, SearchFields};
+use crate::kind_info::{Filter, FilterValues, KindInfo, NAMESPACE, SEVERITY, SearchFields};
 use crate::{Query, ResourceRef};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,7 +1,7 @@
 //! AI insights: the analysis of an incident by a language model.
 
 use crate::Number;
-use crate::kinds::{ISSUE, KindInfo, NAMESPACE, SearchFields};
+use crate::kind_info::{ISSUE, KindInfo, NAMESPACE, SearchFields};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt};
 use utoipa::ToSchema;

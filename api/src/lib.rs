@@ -2,6 +2,7 @@
 
 mod envelope;
 mod error;
+mod kind_info;
 mod number;
 mod query;
 mod role;

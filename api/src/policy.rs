@@ -1,6 +1,6 @@
 //! Policies for approvals, notifications, escalation and response times.
 
-use crate::kinds::{KindInfo, NAMESPACE, SearchFields};
+use crate::kind_info::{KindInfo, NAMESPACE, SearchFields};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;

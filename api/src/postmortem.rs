@@ -1,6 +1,6 @@
 //! Post-mortems.
 
-use crate::kinds::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SEVERITY, SearchFields};
+use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SEVERITY, SearchFields};
 use crate::{Number, ResourceRef, incident::TimelineItem};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! Runbooks.
 
-use crate::kinds::{KindInfo, NAMESPACE, SearchFields};
+use crate::kind_info::{KindInfo, NAMESPACE, SearchFields};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use utoipa::ToSchema;

@@ -1,7 +1,7 @@
 //! Service level objectives and their error budgets.
 
 use crate::Number;
-use crate::kinds::{KindInfo, NAMESPACE, SearchFields};
+use crate::kind_info::{KindInfo, NAMESPACE, SearchFields};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

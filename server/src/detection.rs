@@ -3,15 +3,17 @@
 use crate::{
     catalog::{Catalog, Indexed, Snapshot},
     incidents::{IncidentController, Observation},
+    progress::show_progress,
     resources::{AIInsight, Issue, moment},
     rules::masking,
     source::{
         Source, WriteError,
         embedded::Embedded,
-        kubernetes::{ObjectWatches, Unreachable},
+        kubernetes::{ClusterAccess, ObjectWatches, Unreachable},
         recording::Recording,
     },
 };
+use axum::BoxError;
 use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
@@ -193,6 +195,31 @@ async fn changed(leader: &mut Option<watch::Receiver<bool>>) {
         return;
     }
     pending().await
+}
+
+/// Reads a cluster, and shows the progress. Fails if the user may not list pods, because a cluster
+/// without pods would seem healthy.
+pub async fn read_cluster(access: &ClusterAccess, namespaces: &[String]) -> Result<ObjectWatches, BoxError> {
+    let mut watches = ObjectWatches::connect(access, namespaces).await?;
+    let progress = |done: usize, total: usize| show_progress(&format!("Reading the cluster: {done} of {total} kinds"));
+    let listed = watches.wait_until_listed(progress).await;
+    show_progress("");
+    listed?;
+    if !watches.refused().contains(&"pods") {
+        return Ok(watches);
+    }
+    Err(match namespaces {
+        [] => "you may not list the pods of all namespaces. Select a namespace with --namespace, or ask for the \
+               permissions that `opsdeck rbac` prints"
+            .into(),
+        names => {
+            let names = names.join(", ");
+            format!(
+                "you may not list the pods in the namespace {names}. Ask for the permissions that `opsdeck rbac` prints"
+            )
+            .into()
+        }
+    })
 }
 
 /// Diagnoses a cluster. The findings are free of credentials, control characters and unsafe

@@ -3,9 +3,10 @@
 use crate::{
     cli::{DiagnoseArgs, DiagnoseFormat},
     config::{Config, ConfigError, DiagnosisInput, parse_namespace},
-    detection::find_problems,
+    detection::{find_problems, read_cluster},
+    progress::show_progress,
     source::{
-        kubernetes::{ClusterAccess, ObjectWatches},
+        kubernetes::ClusterAccess,
         recording::{self, Recording, RecordingError},
     },
 };
@@ -16,7 +17,7 @@ use serde::Serialize;
 use std::{
     collections::BTreeMap,
     fmt,
-    io::{self, IsTerminal as _, Write as _},
+    io::{self, Write as _},
     path::Path,
     process::ExitCode,
     time::{Duration, Instant},
@@ -101,31 +102,6 @@ fn diagnose_recording(args: &DiagnoseArgs, path: &Path) -> Result<bool, BoxError
     Ok(report.has_problems())
 }
 
-/// Reads a cluster, and shows the progress. Fails if the user may not see the pods. Otherwise, the
-/// cluster would seem to be healthy.
-pub async fn read_cluster(access: &ClusterAccess, namespaces: &[String]) -> Result<ObjectWatches, BoxError> {
-    let mut watches = ObjectWatches::connect(access, namespaces).await?;
-    let progress = |done: usize, total: usize| show_progress(&format!("Reading the cluster: {done} of {total} kinds"));
-    let listed = watches.wait_until_listed(progress).await;
-    show_progress("");
-    listed?;
-    if !watches.refused().contains(&"pods") {
-        return Ok(watches);
-    }
-    Err(match namespaces {
-        [] => "you may not list the pods of all namespaces. Select a namespace with --namespace, or ask for the \
-               permissions that `opsdeck rbac` prints"
-            .into(),
-        names => {
-            let names = names.join(", ");
-            format!(
-                "you may not list the pods in the namespace {names}. Ask for the permissions that `opsdeck rbac` prints"
-            )
-            .into()
-        }
-    })
-}
-
 async fn diagnose_cluster(args: &DiagnoseArgs) -> Result<bool, BoxError> {
     let mut started = Instant::now();
     let (access, namespaces) = cluster(args)?;
@@ -180,14 +156,6 @@ fn check_namespace(cluster: &Cluster, namespace: Option<&str>) -> Result<(), Str
             Err(format!("the namespace {name} does not exist"))
         }
         _ => Ok(()),
-    }
-}
-
-/// Replaces the progress line of the terminal.
-fn show_progress(text: &str) {
-    let mut stderr = io::stderr();
-    if stderr.is_terminal() {
-        let _ = write!(stderr, "\r\x1b[K{text}");
     }
 }
 

@@ -23,6 +23,7 @@ pub mod listen;
 pub mod load_limits;
 pub mod pages;
 pub mod payload;
+mod progress;
 pub mod resources;
 pub mod rest;
 pub mod router;

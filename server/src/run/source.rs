@@ -6,8 +6,7 @@ use crate::{
     approvals::controller,
     catalog::Catalog,
     config::{Config, ConfigError, DiagnosisInput, KeySecretConfig, STORE_FILE, SourceConfig},
-    detection::{DetectMode, Detector, status, write_recorded_incidents},
-    diagnose::read_cluster,
+    detection::{DetectMode, Detector, read_cluster, status, write_recorded_incidents},
     simulator,
     source::{
         Source,
