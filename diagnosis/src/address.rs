@@ -7,7 +7,7 @@ const BUCKET_SCHEMES: &[&str] = &["s3", "s3a", "gs"];
 
 /// A host with an optional port.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Address<'a> {
+pub(crate) struct NetworkAddress<'a> {
     pub host: &'a str,
     pub port: Option<u16>,
 }
@@ -15,18 +15,18 @@ pub(crate) struct Address<'a> {
 /// Finds the addresses in a text such as `redis:6379` or `http://cart:8080/api,http://search:80`.
 ///
 /// A host without a port counts only in a URL, because any word could be a host.
-pub(crate) fn addresses(text: &str) -> impl Iterator<Item = Address<'_>> {
+pub(crate) fn addresses(text: &str) -> impl Iterator<Item = NetworkAddress<'_>> {
     parse(text, false)
 }
 
 /// Finds the addresses in the value of a variable such as `REDIS_HOST`.
-pub(crate) fn variable_addresses<'a>(name: &str, value: &'a str) -> impl Iterator<Item = Address<'a>> + use<'a> {
+pub(crate) fn variable_addresses<'a>(name: &str, value: &'a str) -> impl Iterator<Item = NetworkAddress<'a>> + use<'a> {
     // `redis:7` is also the name of an image.
     let value = if name.contains("IMAGE") { "" } else { value };
     parse(value, HOST_VARIABLES.iter().any(|end| name.ends_with(end)))
 }
 
-fn parse(text: &str, is_host_variable: bool) -> impl Iterator<Item = Address<'_>> {
+fn parse(text: &str, is_host_variable: bool) -> impl Iterator<Item = NetworkAddress<'_>> {
     text.split([',', ' ', ';']).filter_map(move |part| {
         let url = part.split_once("://");
         if url.is_some_and(|(scheme, _)| BUCKET_SCHEMES.contains(&scheme)) {
@@ -42,11 +42,11 @@ fn parse(text: &str, is_host_variable: bool) -> impl Iterator<Item = Address<'_>
             && host
                 .chars()
                 .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c));
-        (is_host && (port.is_some() || url.is_some() || is_host_variable)).then_some(Address { host, port })
+        (is_host && (port.is_some() || url.is_some() || is_host_variable)).then_some(NetworkAddress { host, port })
     })
 }
 
-impl<'a> Address<'a> {
+impl<'a> NetworkAddress<'a> {
     /// Returns the name and namespace of the Service that the host can stand for.
     ///
     /// `example.com` looks like a Service in the namespace com.
@@ -134,7 +134,7 @@ mod tests {
             ("www.example.com", None),
             ("localhost", None),
         ] {
-            assert_eq!(Address { host, port: None }.service("shop"), expected, "{host}");
+            assert_eq!(NetworkAddress { host, port: None }.service("shop"), expected, "{host}");
         }
     }
 

@@ -29,11 +29,11 @@ pub const REVISION_ANNOTATION: &str = "deployment.kubernetes.io/revision";
 pub(crate) const INGRESS_CLASS_ANNOTATION: &str = "kubernetes.io/ingress.class";
 
 /// A kind of objects that the rules read.
-pub trait Kind:
+pub trait BuiltInKind:
     ListableResource + Metadata<Ty = ObjectMeta> + Clone + Debug + DeserializeOwned + Serialize + Send + Sync + 'static
 {
-    fn list(cluster: &Cluster) -> &List<Self>;
-    fn list_mut(cluster: &mut Cluster) -> &mut List<Self>;
+    fn list(cluster: &Cluster) -> &ObjectList<Self>;
+    fn list_mut(cluster: &mut Cluster) -> &mut ObjectList<Self>;
 
     /// Removes fields that no rule reads.
     fn trim(&mut self) {
@@ -43,8 +43,8 @@ pub trait Kind:
 
 /// An operation for each kind.
 pub trait Visitor {
-    fn visit_namespaced<K: Kind<Scope = NamespaceResourceScope>>(&mut self);
-    fn visit_cluster_scoped<K: Kind<Scope = ClusterResourceScope>>(&mut self);
+    fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self);
+    fn visit_cluster_scoped<K: BuiltInKind<Scope = ClusterResourceScope>>(&mut self);
 }
 
 /// Defines [`Cluster`] and [`visit_kinds`] from the list of kinds.
@@ -53,15 +53,15 @@ macro_rules! kinds {
         /// Objects of a cluster.
         #[derive(Clone, Debug, Default)]
         pub struct Cluster {
-            $($(pub $field: List<$kind>,)*)*
+            $($(pub $field: ObjectList<$kind>,)*)*
             pub logs: Logs,
         }
 
-        $($(impl Kind for $kind {
-            fn list(cluster: &Cluster) -> &List<Self> {
+        $($(impl BuiltInKind for $kind {
+            fn list(cluster: &Cluster) -> &ObjectList<Self> {
                 &cluster.$field
             }
-            fn list_mut(cluster: &mut Cluster) -> &mut List<Self> {
+            fn list_mut(cluster: &mut Cluster) -> &mut ObjectList<Self> {
                 &mut cluster.$field
             }
             $(fn trim(&mut self) {
@@ -106,11 +106,11 @@ kinds! {
     }
 }
 
-/// The objects of one kind. Rules that need a complete list check [`List::is_known`].
+/// The objects of one kind. Rules that need a complete list check [`ObjectList::is_known`].
 #[derive(Clone, Debug)]
-pub struct List<K>(Option<Vec<Arc<K>>>);
+pub struct ObjectList<K>(Option<Vec<Arc<K>>>);
 
-impl<K> List<K> {
+impl<K> ObjectList<K> {
     /// Returns false if the objects could not be read.
     pub fn is_known(&self) -> bool {
         self.0.is_some()
@@ -122,13 +122,13 @@ impl<K> List<K> {
     }
 }
 
-impl<K> Default for List<K> {
+impl<K> Default for ObjectList<K> {
     fn default() -> Self {
         Self(None)
     }
 }
 
-impl<K> Deref for List<K> {
+impl<K> Deref for ObjectList<K> {
     type Target = [Arc<K>];
 
     fn deref(&self) -> &[Arc<K>] {

@@ -14,12 +14,12 @@ use k8s_openapi::{
 };
 
 use crate::{
-    Cluster, Kind, ResourceRef,
+    BuiltInKind, Cluster, ResourceRef,
     event::event_time,
     groups::Groups,
-    metadata::{Key, name, namespace, namespaced_name, owner, revision},
+    metadata::{ObjectKey, name, namespace, namespaced_name, owner, revision},
     quantity,
-    selection::{Selection, select_workloads},
+    selection::{ServiceBackends, select_workloads},
     workload::{Workload, workloads},
 };
 
@@ -34,12 +34,12 @@ pub(crate) struct Index<'a> {
     /// Positions of the workloads.
     positions: HashMap<ResourceRef, usize>,
     /// The Services by namespace and name.
-    services: HashMap<(&'a str, &'a str), Selection<'a>>,
-    events: Groups<Key<'a>, &'a Event>,
+    services: HashMap<(&'a str, &'a str), ServiceBackends<'a>>,
+    events: Groups<ObjectKey<'a>, &'a Event>,
     nodes: HashMap<&'a str, &'a Node>,
     deployments: HashMap<(&'a str, &'a str), &'a Deployment>,
-    replica_sets: Groups<Key<'a>, &'a ReplicaSet>,
-    jobs: Groups<Key<'a>, &'a Job>,
+    replica_sets: Groups<ObjectKey<'a>, &'a ReplicaSet>,
+    jobs: Groups<ObjectKey<'a>, &'a Job>,
 }
 
 impl<'a> Index<'a> {
@@ -194,7 +194,7 @@ impl<'a> Index<'a> {
 }
 
 /// Groups objects by the workload that they are part of: their owner, or the object itself.
-fn by_workload<K: Kind>(cluster: &Cluster) -> Groups<Key<'_>, &K> {
+fn by_workload<K: BuiltInKind>(cluster: &Cluster) -> Groups<ObjectKey<'_>, &K> {
     let objects = K::list(cluster).iter();
     Groups::new(objects.map(|object| {
         let metadata = object.metadata();

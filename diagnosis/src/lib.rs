@@ -32,7 +32,10 @@ use jiff::Timestamp;
 use crate::index::Index;
 pub use crate::{
     cause::Cause,
-    cluster::{Cluster, ContainerRef, IGNORE_ANNOTATION, Kind, List, Logs, REVISION_ANNOTATION, Visitor, visit_kinds},
+    cluster::{
+        BuiltInKind, Cluster, ContainerRef, IGNORE_ANNOTATION, Logs, ObjectList, REVISION_ANNOTATION, Visitor,
+        visit_kinds,
+    },
     finding::{Evidence, Finding, Fix, ResourceRef, Severity},
 };
 

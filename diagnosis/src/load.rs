@@ -5,7 +5,7 @@ use std::sync::Arc;
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
 use serde_json::Value;
 
-use crate::{Cluster, Kind, Visitor, visit_kinds};
+use crate::{BuiltInKind, Cluster, Visitor, visit_kinds};
 
 impl Cluster {
     /// Adds objects of one kind. Returns false if no rule reads the kind.
@@ -32,7 +32,7 @@ struct Adder<'a> {
 }
 
 impl Adder<'_> {
-    fn add<K: Kind>(&mut self) {
+    fn add<K: BuiltInKind>(&mut self) {
         let Some(objects) = self.objects.take_if(|_| K::KIND == self.kind) else {
             return;
         };
@@ -51,11 +51,11 @@ impl Adder<'_> {
 }
 
 impl Visitor for Adder<'_> {
-    fn visit_namespaced<K: Kind<Scope = NamespaceResourceScope>>(&mut self) {
+    fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
         self.add::<K>();
     }
 
-    fn visit_cluster_scoped<K: Kind<Scope = ClusterResourceScope>>(&mut self) {
+    fn visit_cluster_scoped<K: BuiltInKind<Scope = ClusterResourceScope>>(&mut self) {
         self.add::<K>();
     }
 }

@@ -5,7 +5,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference}
 use crate::cluster::REVISION_ANNOTATION;
 
 /// Kind, namespace and name.
-pub(crate) type Key<'a> = (&'a str, &'a str, &'a str);
+pub(crate) type ObjectKey<'a> = (&'a str, &'a str, &'a str);
 
 /// Returns the owner that manages an object.
 pub(crate) fn controller(metadata: &ObjectMeta) -> Option<&OwnerReference> {

@@ -6,10 +6,10 @@ use jiff::SignedDuration;
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
 
 use crate::{
-    Cause, Cluster, Finding, Kind, ResourceRef, Visitor,
+    BuiltInKind, Cause, Cluster, Finding, ResourceRef, Visitor,
     cluster::IGNORE_ANNOTATION,
     index::Index,
-    metadata::{Key, name, namespace},
+    metadata::{ObjectKey, name, namespace},
     rules, visit_kinds,
 };
 
@@ -74,7 +74,7 @@ fn has_settled(index: &Index<'_>, finding: &Finding) -> bool {
 /// The values of [`IGNORE_ANNOTATION`] by object.
 struct Exclusions<'a> {
     cluster: &'a Cluster,
-    values: HashMap<Key<'a>, &'a str>,
+    values: HashMap<ObjectKey<'a>, &'a str>,
 }
 
 impl<'a> Exclusions<'a> {
@@ -85,7 +85,7 @@ impl<'a> Exclusions<'a> {
         exclusions
     }
 
-    fn add<K: Kind>(&mut self) {
+    fn add<K: BuiltInKind>(&mut self) {
         // People annotate no events, and there are many.
         if K::KIND == "Event" {
             return;
@@ -112,11 +112,11 @@ impl<'a> Exclusions<'a> {
 }
 
 impl Visitor for Exclusions<'_> {
-    fn visit_namespaced<K: Kind<Scope = NamespaceResourceScope>>(&mut self) {
+    fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
         self.add::<K>();
     }
 
-    fn visit_cluster_scoped<K: Kind<Scope = ClusterResourceScope>>(&mut self) {
+    fn visit_cluster_scoped<K: BuiltInKind<Scope = ClusterResourceScope>>(&mut self) {
         self.add::<K>();
     }
 }

@@ -13,7 +13,7 @@ pub(crate) type ServiceKey<'a> = (&'a str, &'a str);
 
 /// A Service with the positions of the workloads that it selects.
 #[derive(Debug)]
-pub(crate) struct Selection<'a> {
+pub(crate) struct ServiceBackends<'a> {
     pub service: &'a Service,
     pub workloads: Vec<usize>,
 }
@@ -22,7 +22,7 @@ pub(crate) struct Selection<'a> {
 pub(crate) fn select_workloads<'a>(
     cluster: &'a Cluster,
     workloads: &mut [Workload<'a>],
-) -> HashMap<ServiceKey<'a>, Selection<'a>> {
+) -> HashMap<ServiceKey<'a>, ServiceBackends<'a>> {
     let services = || cluster.services.iter().map(|service| &**service);
     let all = Selectors::new(services());
     for workload in workloads.iter_mut() {
@@ -55,7 +55,7 @@ pub(crate) fn select_workloads<'a>(
     let selection = |service| {
         (
             key(service),
-            Selection {
+            ServiceBackends {
                 service,
                 workloads: Vec::new(),
             },

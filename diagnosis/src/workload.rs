@@ -12,8 +12,8 @@ use k8s_openapi::{
 
 use crate::{
     Cluster, ResourceRef, Severity,
-    cluster::Kind,
-    metadata::{Key, name, namespace, owner},
+    cluster::BuiltInKind,
+    metadata::{ObjectKey, name, namespace, owner},
     pod::{is_finished, is_ready},
 };
 
@@ -77,7 +77,7 @@ impl<'a> Workload<'a> {
 }
 
 /// A kind with a pod template.
-trait PodOwner: Kind {
+trait PodOwner: BuiltInKind {
     /// Returns the number of desired and of ready replicas.
     fn replicas(&self) -> (i32, i32);
     fn template(&self) -> Option<&PodTemplateSpec>;
@@ -179,9 +179,9 @@ pub(crate) fn workloads(cluster: &Cluster) -> Vec<Workload<'_>> {
 #[derive(Default)]
 struct Workloads<'a> {
     list: Vec<Workload<'a>>,
-    positions: HashMap<Key<'a>, usize>,
+    positions: HashMap<ObjectKey<'a>, usize>,
     /// Kind and name of the owners of ReplicaSets and Jobs.
-    owners: HashMap<Key<'a>, (&'a str, &'a str)>,
+    owners: HashMap<ObjectKey<'a>, (&'a str, &'a str)>,
 }
 
 impl<'a> Workloads<'a> {

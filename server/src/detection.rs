@@ -18,7 +18,7 @@ use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
 use opsdeck_api::diagnosis::DiagnosisStatus;
-use opsdeck_diagnosis::{Cluster, Diagnosis, Kind, Visitor, diagnose, visit_kinds};
+use opsdeck_diagnosis::{BuiltInKind, Cluster, Diagnosis, Visitor, diagnose, visit_kinds};
 use regex::Regex;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -270,7 +270,7 @@ struct Counter<'a> {
 }
 
 impl Counter<'_> {
-    fn add<K: Kind>(&mut self) {
+    fn add<K: BuiltInKind>(&mut self) {
         let list = K::list(self.cluster);
         // Events only explain problems.
         if list.is_known() && K::KIND != "Event" {
@@ -280,11 +280,11 @@ impl Counter<'_> {
 }
 
 impl Visitor for Counter<'_> {
-    fn visit_namespaced<K: Kind<Scope = NamespaceResourceScope>>(&mut self) {
+    fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
         self.add::<K>();
     }
 
-    fn visit_cluster_scoped<K: Kind<Scope = ClusterResourceScope>>(&mut self) {
+    fn visit_cluster_scoped<K: BuiltInKind<Scope = ClusterResourceScope>>(&mut self) {
         self.add::<K>();
     }
 }

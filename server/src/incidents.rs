@@ -50,7 +50,7 @@ pub struct IncidentController {
 }
 
 /// Identity of a problem: the object and the cause.
-type Problem = (ResourceRef, String);
+type ProblemKey = (ResourceRef, String);
 
 impl IncidentController {
     pub fn new(default_namespace: String) -> Self {
@@ -154,8 +154,8 @@ impl IncidentController {
 }
 
 /// Returns the latest incident of each problem that the diagnosis has found.
-fn latest_incidents(snapshot: &Snapshot) -> BTreeMap<Problem, &Issue> {
-    let mut latest: BTreeMap<Problem, &Issue> = BTreeMap::new();
+fn latest_incidents(snapshot: &Snapshot) -> BTreeMap<ProblemKey, &Issue> {
+    let mut latest: BTreeMap<ProblemKey, &Issue> = BTreeMap::new();
     let issues = snapshot.table::<Issue>().iter().map(|row| &*row.object);
     for issue in issues.filter(|issue| issue.label(MANAGED_BY_LABEL) == Some(MANAGER)) {
         let problem = (
@@ -170,7 +170,7 @@ fn latest_incidents(snapshot: &Snapshot) -> BTreeMap<Problem, &Issue> {
     latest
 }
 
-fn problem_of_finding(finding: &Finding) -> Problem {
+fn problem_of_finding(finding: &Finding) -> ProblemKey {
     let opsdeck_diagnosis::ResourceRef { kind, namespace, name } = finding.resource.clone();
     (ResourceRef { kind, name, namespace }, finding.cause.name().to_owned())
 }

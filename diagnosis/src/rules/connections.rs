@@ -25,7 +25,7 @@ const NO_ANSWER: &[&str] = &[
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Problem {
+enum ConnectionProblem {
     /// The connection reaches a pod that does not listen on the port.
     Refused,
     NoAnswer,
@@ -37,7 +37,7 @@ enum Problem {
 struct ConnectionError<'i, 'a> {
     client: PodContext<'i, 'a>,
     service: &'a Service,
-    problem: Problem,
+    problem: ConnectionProblem,
     evidence: Evidence,
 }
 
@@ -79,11 +79,11 @@ fn errors<'i, 'a>(index: &'i Index<'a>) -> Vec<ConnectionError<'i, 'a>> {
         let service = addressed.or_else(|| named_service(index, client.workload, &evidence.text))?;
         let text = evidence.text.to_lowercase();
         let problem = if text.contains("refused") {
-            Problem::Refused
+            ConnectionProblem::Refused
         } else if NO_ANSWER.iter().any(|error| text.contains(error)) {
-            Problem::NoAnswer
+            ConnectionProblem::NoAnswer
         } else {
-            Problem::Slow
+            ConnectionProblem::Slow
         };
         works(index, service).then_some(ConnectionError {
             client,
@@ -109,13 +109,13 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
     let similar = || all.iter().filter(|other| other.problem == error.problem);
     let same_service = || similar().filter(|other| std::ptr::eq(other.service, error.service));
     let finding = match error.problem {
-        Problem::Refused => {
+        ConnectionProblem::Refused => {
             let detail = "The pods are ready, but refuse connections to the port to which the Service sends.";
             let fix = Fix::new("Compare the port of the Service with the one on which the application listens.")
                 .command(edit(&resource));
             Finding::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail).fix(fix)
         }
-        Problem::NoAnswer if same_service().all(|other| other.client_node() == error.client_node()) => {
+        ConnectionProblem::NoAnswer if same_service().all(|other| other.client_node() == error.client_node()) => {
             let node = error.client_node()?;
             let detail = format!("Pods on the node {node} cannot connect to {resource}, although its pods are ready.");
             let fix = Fix::new("Check kube-proxy on the node. It can be a pod or a service of the machine.").command(
@@ -124,7 +124,7 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
             let node = ResourceRef::new("Node", "", node);
             Finding::new(Cause::KubeProxyUnavailable, node, Severity::Medium, detail).fix(fix)
         }
-        Problem::NoAnswer | Problem::Slow => {
+        ConnectionProblem::NoAnswer | ConnectionProblem::Slow => {
             let nodes = error.server_nodes();
             let is_common =
                 similar().all(|other| other.server_nodes() == nodes) && same_service().count() < similar().count();

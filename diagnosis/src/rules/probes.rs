@@ -52,7 +52,7 @@ pub(crate) const UNCERTAIN: f32 = 0.5;
 
 /// Kinds of probes, in the words of the kubelet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum ProbeKind {
     Startup,
     Liveness,
     Readiness,
@@ -69,7 +69,7 @@ enum Mistake {
     Unknown,
 }
 
-impl Kind {
+impl ProbeKind {
     const ALL: [Self; 3] = [Self::Startup, Self::Liveness, Self::Readiness];
 
     fn name(self) -> &'static str {
@@ -107,7 +107,7 @@ impl Kind {
 pub(crate) fn check_restarts(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Finding> {
     let ended = container.terminated()?;
     let name = &container.status.name;
-    let is_stopped_by = |kind: Kind| {
+    let is_stopped_by = |kind: ProbeKind| {
         let text = format!("Container {name} failed {} probe", kind.name());
         let mut events = pod.events();
         let is_reported = events.any(|event| {
@@ -123,7 +123,7 @@ pub(crate) fn check_restarts(pod: &PodContext<'_, '_>, container: &ContainerView
         let is_killed = matches!(ended.exit_code, 137 | 143);
         is_reported || (is_killed && failure(pod, container, kind, None).is_some())
     };
-    let kind = [Kind::Startup, Kind::Liveness]
+    let kind = [ProbeKind::Startup, ProbeKind::Liveness]
         .into_iter()
         .find(|kind| is_stopped_by(*kind))?;
     Some(explain(pod, container, kind, failure(pod, container, kind, None)))
@@ -141,9 +141,9 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     };
     let state = container.status.state.as_ref()?.running.as_ref()?;
     let started = state.started_at.as_ref().map(|time| time.0);
-    let failures = Kind::ALL.into_iter().filter_map(|kind| {
+    let failures = ProbeKind::ALL.into_iter().filter_map(|kind| {
         // The startup probe ends with its first success.
-        let is_over = kind == Kind::Startup && container.status.started == Some(true);
+        let is_over = kind == ProbeKind::Startup && container.status.started == Some(true);
         let event = failure(pod, &container, kind, started).filter(|_| !is_over)?;
         Some(explain(pod, &container, kind, Some(event)))
     });
@@ -213,7 +213,7 @@ fn check_readiness_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
 fn failure<'a>(
     pod: &PodContext<'_, 'a>,
     container: &ContainerView<'_>,
-    kind: Kind,
+    kind: ProbeKind,
     since: Option<Timestamp>,
 ) -> Option<&'a Event> {
     let field = format!("{{{}}}", container.status.name);
@@ -255,7 +255,7 @@ fn not_ready(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, age: Signe
 }
 
 /// Explains the failure of a probe.
-fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, kind: Kind, event: Option<&Event>) -> Finding {
+fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, kind: ProbeKind, event: Option<&Event>) -> Finding {
     let message = event.and_then(|event| event.message.as_deref()).unwrap_or_default();
     let specified = container.spec.and_then(|spec| Some((spec, kind.probe(spec)?)));
     // Recordings can lack the probe.
@@ -306,7 +306,7 @@ fn has_worked(container: &ContainerView<'_>, probe: &Probe, event: &Event) -> bo
     age.is_some_and(|age| age > delay + START_TIME)
 }
 
-fn overload(container: &ContainerView<'_>, kind: Kind, probe: &Probe) -> String {
+fn overload(container: &ContainerView<'_>, kind: ProbeKind, probe: &Probe) -> String {
     let limits = container.spec.and_then(|spec| spec.resources.as_ref()?.limits.as_ref());
     let limit = limits.and_then(|limits| limits.get("cpu"));
     let limit = limit
@@ -321,7 +321,7 @@ fn find_mistake(
     pod: &PodContext<'_, '_>,
     container: &ContainerView<'_>,
     spec: &Container,
-    kind: Kind,
+    kind: ProbeKind,
     probe: &Probe,
     message: &str,
 ) -> (Mistake, f32, String) {
@@ -342,7 +342,7 @@ fn find_mistake(
         let problem = format!("The {name} probe checks port {port}, but the container uses port {used}.");
         return (Mistake::Port, LIKELY, problem);
     }
-    if cannot_connect && kind != Kind::Readiness {
+    if cannot_connect && kind != ProbeKind::Readiness {
         let limit = probe.initial_delay_seconds.unwrap_or(0)
             + probe.period_seconds.unwrap_or(10) * probe.failure_threshold.unwrap_or(3);
         let problem =
@@ -392,7 +392,7 @@ fn has_unknown_port_name(container: &Container, probe: &Probe) -> bool {
 fn uses_wrong_protocol(
     pod: &PodContext<'_, '_>,
     container: &Container,
-    kind: Kind,
+    kind: ProbeKind,
     probe: &Probe,
     message: &str,
 ) -> bool {
@@ -407,7 +407,7 @@ fn uses_wrong_protocol(
     if is_tls && protocol(probe) == Some("HTTP") && message.ends_with("statuscode: 400") {
         return true;
     }
-    let others = Kind::ALL.into_iter().filter(|other| *other != kind);
+    let others = ProbeKind::ALL.into_iter().filter(|other| *other != kind);
     let mut others = others.filter_map(|other| other.probe(container));
     // By convention, the name of a port starts with its protocol.
     let is_http = |name: &Option<String>| name.as_ref().is_some_and(|name| name.starts_with("http"));

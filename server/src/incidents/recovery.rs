@@ -4,7 +4,7 @@ use super::CAUSE_LABEL;
 use crate::resources::{Issue, ResourceRef, Typed as _};
 use jiff::Timestamp;
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope, apimachinery::pkg::apis::meta::v1::ObjectMeta};
-use opsdeck_diagnosis::{Cluster, IGNORE_ANNOTATION, Kind, REVISION_ANNOTATION, Visitor, visit_kinds};
+use opsdeck_diagnosis::{BuiltInKind, Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Visitor, visit_kinds};
 
 /// Start of the resolutions of incidents whose problem is gone.
 pub(super) const PREFIX: &str = "recovered: ";
@@ -84,7 +84,7 @@ struct Search<'a, 'r> {
 }
 
 impl Search<'_, '_> {
-    fn visit<K: Kind>(&mut self) {
+    fn visit<K: BuiltInKind>(&mut self) {
         let objects = K::list(self.cluster);
         if K::KIND != self.resource.kind || !objects.is_known() {
             return;
@@ -99,11 +99,11 @@ impl Search<'_, '_> {
 }
 
 impl Visitor for Search<'_, '_> {
-    fn visit_namespaced<K: Kind<Scope = NamespaceResourceScope>>(&mut self) {
+    fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
         self.visit::<K>();
     }
 
-    fn visit_cluster_scoped<K: Kind<Scope = ClusterResourceScope>>(&mut self) {
+    fn visit_cluster_scoped<K: BuiltInKind<Scope = ClusterResourceScope>>(&mut self) {
         self.visit::<K>();
     }
 }

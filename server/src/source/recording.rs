@@ -9,7 +9,7 @@ use crate::resources::GROUP;
 use flate2::read::GzDecoder;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
-use opsdeck_diagnosis::{Cluster, ContainerRef, Kind, Visitor, visit_kinds};
+use opsdeck_diagnosis::{BuiltInKind, Cluster, ContainerRef, Visitor, visit_kinds};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap, HashSet},
@@ -182,7 +182,7 @@ struct NamespaceSelection<'a> {
 }
 
 impl Visitor for NamespaceSelection<'_> {
-    fn visit_namespaced<K: Kind<Scope = NamespaceResourceScope>>(&mut self) {
+    fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
         let list = K::list(self.all);
         if list.is_known() {
             let mut objects = list.to_vec();
@@ -192,7 +192,7 @@ impl Visitor for NamespaceSelection<'_> {
         }
     }
 
-    fn visit_cluster_scoped<K: Kind<Scope = ClusterResourceScope>>(&mut self) {
+    fn visit_cluster_scoped<K: BuiltInKind<Scope = ClusterResourceScope>>(&mut self) {
         let list = K::list(self.all);
         if list.is_known() {
             K::list_mut(&mut self.selected).extend(list.iter().cloned());
@@ -227,11 +227,11 @@ impl ApiVersions {
 }
 
 impl Visitor for ApiVersions {
-    fn visit_namespaced<K: Kind<Scope = NamespaceResourceScope>>(&mut self) {
+    fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
         self.0.insert(K::KIND, K::API_VERSION);
     }
 
-    fn visit_cluster_scoped<K: Kind<Scope = ClusterResourceScope>>(&mut self) {
+    fn visit_cluster_scoped<K: BuiltInKind<Scope = ClusterResourceScope>>(&mut self) {
         self.0.insert(K::KIND, K::API_VERSION);
     }
 }

@@ -43,7 +43,7 @@ use tokio::{sync::watch, task::JoinHandle};
 const NAMESPACE: &str = "shop";
 
 /// A server that finds incidents, with a clock that the test can advance.
-struct Replica {
+struct DetectingReplica {
     catalog: Arc<Catalog>,
     source: Arc<Kubernetes>,
     /// Minutes between the real time and the time of the server.
@@ -51,7 +51,7 @@ struct Replica {
     task: JoinHandle<()>,
 }
 
-impl Replica {
+impl DetectingReplica {
     async fn start(cluster: &TestCluster) -> Self {
         let access = access(cluster.kubeconfig(ADMIN));
         let catalog = new_catalog();
@@ -94,7 +94,7 @@ impl Replica {
     }
 }
 
-impl Drop for Replica {
+impl Drop for DetectingReplica {
     fn drop(&mut self) {
         self.task.abort();
     }
@@ -210,7 +210,7 @@ async fn incident_follows_the_cluster() {
     let client = cluster.client(ADMIN).await;
     create_node(&client).await;
     create_checkout(&client).await;
-    let replica = Replica::start(&cluster).await;
+    let replica = DetectingReplica::start(&cluster).await;
 
     let opened = replica.wait_for("checkout", IssueState::Detected).await;
     assert_eq!(opened.spec.description, "checkout: image not found");
@@ -288,7 +288,7 @@ async fn unusual_objects_do_not_hide_incidents() {
     let long_name = "a".repeat(63);
     create_broken_pod(&client, &long_name).await;
     let events: Api<Event> = Api::namespaced(client.clone(), NAMESPACE);
-    let replica = Replica::start(&cluster).await;
+    let replica = DetectingReplica::start(&cluster).await;
     let flood = (0..EVENTS).map(|number| {
         let object = json!({"kind": "Pod", "namespace": NAMESPACE, "name": long_name});
         let event = json!({

@@ -32,14 +32,14 @@ use serde_json::{Value, json};
 use std::{process::Command, sync::Arc};
 
 /// A replica that reads its API keys from the cluster.
-struct Replica {
+struct KeyWatchingReplica {
     keys: Arc<ArcSwap<KeySet>>,
     _source: Kubernetes,
 }
 
-// === impl Replica ===
+// === impl KeyWatchingReplica ===
 
-impl Replica {
+impl KeyWatchingReplica {
     async fn start(cluster: &TestCluster, token: &str, secret: &str, initial: Option<StoredKeys>) -> Self {
         let access = access(cluster.kubeconfig(token));
         let mut source = Kubernetes::connect(&access, Vec::new(), new_catalog()).await.unwrap();
@@ -70,7 +70,7 @@ async fn api_keys_follow_secret_and_config_map() {
         return;
     };
     let token = apply_rbac(&cluster).await;
-    let replica = Replica::start(&cluster, &token, SECRET, None).await;
+    let replica = KeyWatchingReplica::start(&cluster, &token, SECRET, None).await;
 
     let admin = cluster.client(ADMIN).await;
     let config_maps: Api<ConfigMap> = Api::namespaced(admin.clone(), NAMESPACE);
@@ -122,7 +122,7 @@ async fn release_keeps_admin_key_and_incidents() {
     let client = cluster.client(ADMIN).await;
     // The permissions of the release are sufficient to store the key.
     let token = create_token(&client, Value::Null).await;
-    let replica = Replica::start(&cluster, &token, "opsdeck-keys", Some(first_keys())).await;
+    let replica = KeyWatchingReplica::start(&cluster, &token, "opsdeck-keys", Some(first_keys())).await;
     assert_eq!(replica.keys.load().len(), 1);
 
     let secrets: Api<Secret> = Api::namespaced(client.clone(), NAMESPACE);
@@ -154,7 +154,7 @@ async fn replicas_share_the_first_admin_key() {
     let empty = serde_json::from_value(json!({"metadata": {"name": SECRET}})).unwrap();
     secrets.create(&PostParams::default(), &empty).await.unwrap();
 
-    let starts = (0..4).map(|_| Replica::start(&cluster, ADMIN, SECRET, Some(first_keys())));
+    let starts = (0..4).map(|_| KeyWatchingReplica::start(&cluster, ADMIN, SECRET, Some(first_keys())));
     let replicas = join_all(starts).await;
     let stored_key = async || {
         let mut data = secrets.get(SECRET).await.unwrap().data.unwrap();

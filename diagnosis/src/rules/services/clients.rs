@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{EnvVar, Service};
 use super::{containers, edit, is_headless, offered_ports};
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Severity,
-    address::{Address, is_similar, variable_addresses},
+    address::{NetworkAddress, is_similar, variable_addresses},
     index::Index,
     pod_context::PodContext,
     selection::{ServiceKey, key},
@@ -99,7 +99,7 @@ fn used_services<'i, 'a>(
 }
 
 /// Returns the Service that an address stands for, or None for hosts outside of the cluster.
-fn resolve<'i>(index: &Index<'_>, workload: &'i Workload<'_>, address: Address<'i>) -> Option<ServiceKey<'i>> {
+fn resolve<'i>(index: &Index<'_>, workload: &'i Workload<'_>, address: NetworkAddress<'i>) -> Option<ServiceKey<'i>> {
     let own_namespace = workload.resource.namespace.as_str();
     let (name, namespace) = address.service(own_namespace)?;
     if index.service(namespace, name).is_some() {

@@ -14,7 +14,7 @@ const FIRST: [&str; 2] = ["revision", "replicas"];
 /// A field with its value for the reader. Comparing the masked values would hide that a credential
 /// changes.
 #[derive(Clone, Copy)]
-struct Field<'a> {
+struct ComparedField<'a> {
     value: &'a Value,
     masked: &'a Value,
 }
@@ -32,15 +32,17 @@ pub(super) fn compare(before: &Value, after: &Value) -> Vec<DiffLine> {
         masking::json_value(&mut masked);
         (by_name(version), by_name(&masked))
     });
-    let [before, after] = versions.each_ref().map(|(value, masked)| Field { value, masked });
+    let [before, after] = versions
+        .each_ref()
+        .map(|(value, masked)| ComparedField { value, masked });
     let mut lines = Lines::default();
     lines.compare_members(Some(before), Some(after));
     lines.lines
 }
 
-// === impl Field ===
+// === impl ComparedField ===
 
-impl Field<'_> {
+impl ComparedField<'_> {
     /// Returns the field with this name. Empty objects mean that the field is not set.
     fn get(self, name: &str) -> Option<Self> {
         let is_set = |value: &&Value| !value.is_null() && value.as_object().is_none_or(|fields| !fields.is_empty());
@@ -62,7 +64,7 @@ impl Field<'_> {
 // === impl Lines ===
 
 impl Lines {
-    fn compare_members(&mut self, before: Option<Field<'_>>, after: Option<Field<'_>>) {
+    fn compare_members(&mut self, before: Option<ComparedField<'_>>, after: Option<ComparedField<'_>>) {
         let mut names: BTreeSet<_> = [before, after]
             .into_iter()
             .flatten()
@@ -78,7 +80,7 @@ impl Lines {
         }
     }
 
-    fn compare_field(&mut self, name: &str, before: Option<Field<'_>>, after: Option<Field<'_>>) {
+    fn compare_field(&mut self, name: &str, before: Option<ComparedField<'_>>, after: Option<ComparedField<'_>>) {
         match (before, after) {
             (Some(before), Some(after)) if before.value == after.value => {
                 if CONTEXT.contains(&name) {
@@ -102,7 +104,7 @@ impl Lines {
     }
 
     /// Adds a field with everything below it.
-    fn add(&mut self, change: LineChange, name: &str, field: Field<'_>) {
+    fn add(&mut self, change: LineChange, name: &str, field: ComparedField<'_>) {
         match field.masked {
             Value::Object(_) => {
                 self.push(change, name, "");

@@ -17,7 +17,7 @@ use kube::{
         watcher::{self, watcher},
     },
 };
-use opsdeck_diagnosis::{Cluster, ContainerRef, Kind, Visitor, containers_to_explain, visit_kinds};
+use opsdeck_diagnosis::{BuiltInKind, Cluster, ContainerRef, Visitor, containers_to_explain, visit_kinds};
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     fmt,
@@ -313,7 +313,7 @@ struct Starter<'a> {
 }
 
 impl Visitor for Starter<'_> {
-    fn visit_namespaced<K: Kind<Scope = NamespaceResourceScope>>(&mut self) {
+    fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
         if self.namespaces.is_empty() {
             self.start::<K>(Api::all(self.client.clone()));
         }
@@ -322,13 +322,13 @@ impl Visitor for Starter<'_> {
         }
     }
 
-    fn visit_cluster_scoped<K: Kind<Scope = ClusterResourceScope>>(&mut self) {
+    fn visit_cluster_scoped<K: BuiltInKind<Scope = ClusterResourceScope>>(&mut self) {
         self.start::<K>(Api::all(self.client.clone()));
     }
 }
 
 impl Starter<'_> {
-    fn start<K: Kind>(&mut self, api: Api<K>) {
+    fn start<K: BuiltInKind>(&mut self, api: Api<K>) {
         let (objects, writer) = reflector::store();
         let (state, state_changes) = watch::channel(ListState::Pending);
         self.tasks.spawn(watch_kind(api, writer, state, self.changed.clone()));
@@ -340,7 +340,7 @@ impl Starter<'_> {
     }
 }
 
-async fn watch_kind<K: Kind>(
+async fn watch_kind<K: BuiltInKind>(
     api: Api<K>,
     writer: reflector::store::Writer<K>,
     state: watch::Sender<ListState>,

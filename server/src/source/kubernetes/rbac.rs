@@ -90,7 +90,7 @@ mod tests {
     struct RoleChecker(Vec<Value>);
 
     impl RoleChecker {
-        fn check<K: opsdeck_diagnosis::Kind>(&self) {
+        fn check<K: opsdeck_diagnosis::BuiltInKind>(&self) {
             let is_allowed = self.0.iter().any(|rule| {
                 let resources = rule["resources"].as_array().unwrap();
                 rule["apiGroups"] == json!([K::GROUP]) && resources.contains(&json!(K::URL_PATH_SEGMENT))
@@ -100,10 +100,10 @@ mod tests {
     }
 
     impl Visitor for RoleChecker {
-        fn visit_namespaced<K: opsdeck_diagnosis::Kind<Scope = NamespaceResourceScope>>(&mut self) {
+        fn visit_namespaced<K: opsdeck_diagnosis::BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
             self.check::<K>();
         }
-        fn visit_cluster_scoped<K: opsdeck_diagnosis::Kind<Scope = ClusterResourceScope>>(&mut self) {
+        fn visit_cluster_scoped<K: opsdeck_diagnosis::BuiltInKind<Scope = ClusterResourceScope>>(&mut self) {
             self.check::<K>();
         }
     }

@@ -1,6 +1,6 @@
 //! Checks that upstream's dashboard can show a response without exceptions, `undefined` or `NaN`.
 
-use super::table::{MemberType, Members, Presence, ViewRequest};
+use super::table::{MemberType, Presence, ReadMembers, ViewRequest};
 use jiff::Timestamp;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -37,7 +37,7 @@ impl Findings {
 
 /// Returns the labels of all members that a request reads.
 pub(super) fn members(request: &ViewRequest) -> impl Iterator<Item = String> {
-    let label_all = move |(parent, _, _, names): &Members| {
+    let label_all = move |(parent, _, _, names): &ReadMembers| {
         names
             .split(' ')
             .map(|name| label(request, parent, name))

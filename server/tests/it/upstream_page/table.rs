@@ -25,14 +25,14 @@ pub(super) enum MemberType {
 }
 
 /// Members that the page reads: path of the parent, presence, type, names.
-pub(super) type Members = (&'static str, Presence, MemberType, &'static str);
+pub(super) type ReadMembers = (&'static str, Presence, MemberType, &'static str);
 
 /// A request of a view. `{range}` stands for the selected period, `{incident}` for an incident
 /// name.
 pub(super) struct ViewRequest {
     pub(super) view: &'static str,
     pub(super) paths: &'static [&'static str],
-    pub(super) reads: &'static [Members],
+    pub(super) reads: &'static [ReadMembers],
 }
 
 /// A button on the rows of a list.
