@@ -10,20 +10,20 @@ use crate::{BuiltInKind, Cluster, Visitor, visit_kinds};
 impl Cluster {
     /// Adds objects of one kind. Returns false if no rule reads the kind.
     pub fn add(&mut self, kind: &str, objects: Vec<Value>) -> Result<bool, String> {
-        let mut adder = Adder {
+        let mut loader = ObjectLoader {
             cluster: self,
             kind,
             objects: Some(objects),
             result: Ok(()),
         };
-        visit_kinds(&mut adder);
-        adder.result?;
-        Ok(adder.objects.is_none())
+        visit_kinds(&mut loader);
+        loader.result?;
+        Ok(loader.objects.is_none())
     }
 }
 
-/// Finds the list of a kind by name.
-struct Adder<'a> {
+/// Parses objects and adds them to the list of their kind.
+struct ObjectLoader<'a> {
     cluster: &'a mut Cluster,
     kind: &'a str,
     /// Taken by the matching kind.
@@ -31,7 +31,7 @@ struct Adder<'a> {
     result: Result<(), String>,
 }
 
-impl Adder<'_> {
+impl ObjectLoader<'_> {
     fn add<K: BuiltInKind>(&mut self) {
         let Some(objects) = self.objects.take_if(|_| K::KIND == self.kind) else {
             return;
@@ -50,7 +50,7 @@ impl Adder<'_> {
     }
 }
 
-impl Visitor for Adder<'_> {
+impl Visitor for ObjectLoader<'_> {
     fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
         self.add::<K>();
     }

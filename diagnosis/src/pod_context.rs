@@ -94,7 +94,7 @@ pub(crate) fn needs_check(index: &Index<'_>, pod: &Pod) -> bool {
     is_unhealthy && pod.metadata.deletion_timestamp.is_none() && !runs_on_failed_node(index, pod)
 }
 
-/// Such pods are part of the finding about the node.
+/// Returns whether the pod's node is not ready. The finding about the node then covers the pod.
 fn runs_on_failed_node(index: &Index<'_>, pod: &Pod) -> bool {
     let node = node_name(pod).and_then(|name| index.node(name));
     node.is_some_and(|node| !node::is_ready(node))

@@ -86,7 +86,7 @@ impl<'a> Exclusions<'a> {
     }
 
     fn add<K: BuiltInKind>(&mut self) {
-        // People annotate no events, and there are many.
+        // Skipping events saves time, and nobody annotates them.
         if K::KIND == "Event" {
             return;
         }
@@ -188,7 +188,7 @@ fn fold(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
     kept.into_iter().flatten().collect()
 }
 
-/// Returns the objects that a failing workload needs. A workload that still serves is no reason.
+/// Returns the objects that a failing workload needs. Leaves out workloads with ready pods.
 fn failed_dependencies(index: &Index<'_>, finding: &Finding) -> Vec<ResourceRef> {
     let workload = index
         .workload(&finding.resource)
@@ -208,8 +208,8 @@ fn root_of(explanations: &[Option<usize>], depths: &[Depth], position: usize) ->
     while let Some(next) = explanations[last] {
         // Workloads that need each other fail together. The most likely root cause stays.
         if let Some(start) = path.iter().position(|known| *known == next) {
-            let circle = path[start..].iter().copied();
-            return circle
+            let cycle = path[start..].iter().copied();
+            return cycle
                 .min_by_key(|other| (Reverse(depths[*other]), *other))
                 .unwrap_or(next);
         }

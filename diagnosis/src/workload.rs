@@ -34,14 +34,14 @@ pub(crate) struct Workload<'a> {
 impl<'a> Workload<'a> {
     /// Derives the severity from the number of replicas that serve.
     pub(crate) fn severity(&self) -> Severity {
-        // Pods with a negative priority give way to all others. Most of them only reserve room.
-        let gives_way = |pod: &&Pod| {
+        // Pods with a negative priority are usually placeholders that reserve capacity.
+        let is_placeholder = |pod: &&Pod| {
             pod.spec
                 .as_ref()
                 .and_then(|spec| spec.priority)
                 .is_some_and(|priority| priority < 0)
         };
-        if self.pods.iter().any(gives_way) {
+        if self.pods.iter().any(is_placeholder) {
             return Severity::Low;
         }
         if self.is_batch() {

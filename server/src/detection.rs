@@ -35,18 +35,18 @@ use tokio::{
     time::{Instant, sleep, sleep_until},
 };
 
-/// Several objects change at once. The diagnosis waits for all of them.
+/// Delay after a change, so that one diagnosis covers related changes.
 const CHANGE_DELAY: Duration = Duration::from_millis(500);
-/// In a large cluster, objects change all the time. The diagnosis may use a fifth of a processor.
+/// Pause after a diagnosis, as a multiple of its duration. Limits the CPU use to a fifth of a core.
 const PAUSE_FACTOR: u32 = 4;
-/// Some problems become findings only after they have lasted for a while.
-const INTERVAL: Duration = Duration::from_secs(10);
+/// Time between two diagnoses if no object changes. Settle times end without a change.
+const RESYNC_INTERVAL: Duration = Duration::from_secs(10);
 /// A new incident needs four writes: the Issue, its status, the AIInsight and its status.
-const MAX_STEPS: usize = 8;
+const MAX_WRITE_ROUNDS: usize = 8;
 const PARALLEL_WRITES: usize = 8;
 
-/// A reason why incidents are missing, and its details for the log.
-type Obstacle = (&'static str, String);
+/// A message for the pages that says why incidents are missing, and details for the log.
+type Notice = (&'static str, String);
 
 const UNREACHABLE: &str = "Opsdeck cannot read the cluster. The log of the server has the reason.";
 const NO_PERMISSION: &str = "Opsdeck may not read pods. `opsdeck rbac` prints the permissions that it needs.";
@@ -95,7 +95,7 @@ impl Detector {
         let mut leader = namespace.map(|namespace| self.watches.elect_leader(namespace));
         let mut controller = IncidentController::new(source.default_namespace().to_owned());
         loop {
-            let next_check = Instant::now() + INTERVAL;
+            let next_check = Instant::now() + RESYNC_INTERVAL;
             let mut pause = CHANGE_DELAY;
             let mut result = self.check_access().await;
             let now = clock();
@@ -118,13 +118,13 @@ impl Detector {
             self.report(result.err());
             tokio::select! {
                 () = self.watches.changed() => sleep(pause).await,
-                () = changed(&mut leader) => {}
+                () = leader_changed(&mut leader) => {}
                 () = sleep_until(next_check) => {}
             }
         }
     }
 
-    async fn check_access(&mut self) -> Result<(), Obstacle> {
+    async fn check_access(&mut self) -> Result<(), Notice> {
         let unreachable = |error: Unreachable| (UNREACHABLE, error.to_string());
         self.watches.wait_until_listed(|_, _| {}).await.map_err(unreachable)?;
         self.watches.probe().await.map_err(unreachable)?;
@@ -140,7 +140,7 @@ impl Detector {
         observation: Observation<'_>,
         catalog: &Catalog,
         source: &dyn Source,
-    ) -> Result<(), Obstacle> {
+    ) -> Result<(), Notice> {
         match (self.mode, &self.namespace) {
             (DetectMode::Off, _) => return Ok(()),
             (DetectMode::Auto, Some(namespace)) if self.watches.is_operator_active(namespace).await => {
@@ -152,9 +152,9 @@ impl Detector {
         written.map_err(|error| (NOT_WRITTEN, error.to_string()))
     }
 
-    /// Shows the obstacle on the pages, and logs it once.
-    fn report(&self, obstacle: Option<Obstacle>) {
-        let (notice, detail) = obstacle.unwrap_or_default();
+    /// Shows the notice on the pages, and logs it once.
+    fn report(&self, notice: Option<Notice>) {
+        let (notice, detail) = notice.unwrap_or_default();
         let is_new = self.status.borrow().notice != notice;
         if is_new && !notice.is_empty() {
             tracing::warn!(detail, "diagnosis: {notice}");
@@ -188,7 +188,7 @@ impl Detector {
 }
 
 /// Resolves when the leader changes.
-async fn changed(leader: &mut Option<watch::Receiver<bool>>) {
+async fn leader_changed(leader: &mut Option<watch::Receiver<bool>>) {
     if let Some(leader) = leader
         && leader.changed().await.is_ok()
     {
@@ -225,7 +225,7 @@ pub async fn read_cluster(access: &ClusterAccess, namespaces: &[String]) -> Resu
 /// Diagnoses a cluster. The findings are free of credentials, control characters and unsafe
 /// commands.
 ///
-/// Everybody who may create events can choose parts of the commands.
+/// Commands can contain text from events, which any user of the cluster may have written.
 pub fn find_problems(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     let mut diagnosis = diagnose(cluster, now);
     for finding in &mut diagnosis.findings {
@@ -244,7 +244,7 @@ pub fn find_problems(cluster: &Cluster, now: Timestamp) -> Diagnosis {
 
 /// Returns the result of a diagnosis for the API. `unchecked` are the kinds that could not be read.
 pub fn status(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp, unchecked: Vec<&str>) -> DiagnosisStatus {
-    let mut counter = Counter {
+    let mut counter = ObjectCounter {
         cluster,
         counts: BTreeMap::new(),
     };
@@ -264,12 +264,12 @@ pub fn status(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp, unchecke
 }
 
 /// Counts the objects of each kind.
-struct Counter<'a> {
+struct ObjectCounter<'a> {
     cluster: &'a Cluster,
     counts: BTreeMap<String, usize>,
 }
 
-impl Counter<'_> {
+impl ObjectCounter<'_> {
     fn add<K: BuiltInKind>(&mut self) {
         let list = K::list(self.cluster);
         // Events only explain problems.
@@ -279,7 +279,7 @@ impl Counter<'_> {
     }
 }
 
-impl Visitor for Counter<'_> {
+impl Visitor for ObjectCounter<'_> {
     fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
         self.add::<K>();
     }
@@ -299,7 +299,7 @@ pub async fn write_incidents(
 ) -> Result<(), WriteError> {
     let mut failed = BTreeSet::new();
     let mut first_error = None;
-    for _ in 0..MAX_STEPS {
+    for _ in 0..MAX_WRITE_ROUNDS {
         let mut changes = controller.next_changes(observation, &catalog.snapshot());
         changes.retain(|change| !failed.contains(&change.address));
         if changes.is_empty() {
@@ -349,8 +349,7 @@ pub async fn write_recorded_incidents(
     Ok(diagnosis)
 }
 
-/// Returns the objects that are only in the later snapshot, with another creation time. The store
-/// has set the present time.
+/// Returns the objects that are only in `after`, with their creation time set to `created_at`.
 fn new_objects<K: Indexed + Serialize>(before: &Snapshot, after: &Snapshot, created_at: Timestamp) -> Vec<Value> {
     let rows = after.table::<K>().iter().map(|row| &*row.object);
     let new = rows.filter(|object| before.table::<K>().get(object.namespace(), object.name()).is_none());

@@ -30,7 +30,7 @@ const NOT_CHECKED: u8 = 2;
 
 /// Affected resources and skipped kinds that the text output lists.
 const MAX_LISTED: usize = 5;
-/// Several objects change at once. The diagnosis waits for all of them.
+/// Delay after a change, so that one diagnosis covers related changes.
 const CHANGE_DELAY: Duration = Duration::from_secs(1);
 
 /// Prints the problems of a cluster or recording.
@@ -46,7 +46,7 @@ pub fn run(args: &DiagnoseArgs) -> ExitCode {
         Ok(true) => PROBLEMS_FOUND.into(),
         Ok(false) => ExitCode::SUCCESS,
         Err(error) => {
-            // Standard error can be full.
+            // `eprintln!` panics if standard error cannot be written.
             let _ = writeln!(io::stderr(), "opsdeck: {}", printable(&error.to_string()));
             NOT_CHECKED.into()
         }
@@ -121,14 +121,14 @@ async fn diagnose_cluster(args: &DiagnoseArgs) -> Result<bool, BoxError> {
             unchecked: watches.refused(),
             ..Report::new(args, diagnosis)
         };
-        // Evidence changes all the time.
+        // New evidence alone is no reason to print the problems again.
         let problems = report.findings.iter();
         let problems: Vec<_> = problems
             .map(|finding| (finding.cause, finding.resource.clone(), finding.severity))
             .collect();
         if last.as_ref() != Some(&problems) {
-            let is_read = report.print(args.output, last.is_some())?;
-            last = is_read.then_some(problems);
+            let is_output_open = report.print(args.output, last.is_some())?;
+            last = is_output_open.then_some(problems);
         }
         if !args.watch || last.is_none() {
             return Ok(report.has_problems());
@@ -164,7 +164,7 @@ fn check_namespace(cluster: &Cluster, namespace: Option<&str>) -> Result<(), Str
 struct Report {
     findings: Vec<Finding>,
     healthy_workloads: usize,
-    /// Place that the objects come from.
+    /// The context of the kubeconfig, or the time of the recording.
     origin: String,
     took: Duration,
     now: Timestamp,
@@ -306,7 +306,7 @@ fn printable(text: &str) -> String {
     text.chars().filter(|c| *c == '\n' || !c.is_control()).collect()
 }
 
-/// Leaves the date out if it is that of the diagnosis.
+/// Formats the start of a problem, without the date if it is today.
 fn format_start(time: Timestamp, now: Timestamp) -> String {
     let is_same_day = time.strftime("%F").to_string() == now.strftime("%F").to_string();
     if is_same_day {

@@ -76,7 +76,7 @@ impl IncidentController {
                 Some(issue) if is_open(issue) => changes.extend(update(issue, finding, snapshot, now)),
                 Some(issue) => match problem_ended_at(issue) {
                     None => {}
-                    // An older recording.
+                    // An imported recording can be older than the resolution.
                     Some(ended_at) if now < ended_at => {}
                     Some(ended_at) if now.duration_since(ended_at) <= REOPEN_TIME => changes.push(reopen(issue)),
                     Some(_) => changes.push(self.create(finding, Some(issue), &next_number(), observation.cluster)),
@@ -283,8 +283,8 @@ fn change(issue: &Issue, verb: Verb) -> Change {
 
 /// Returns when the problem of a closed incident ended, or None if it may remain.
 ///
-/// Other people and controllers can close an incident although its problem remains. It stays closed
-/// until the problem was gone.
+/// Other people and controllers can close an incident although its problem remains. The incident
+/// stays closed until the problem has ended and returns.
 fn problem_ended_at(issue: &Issue) -> Option<Timestamp> {
     let status = issue.status.as_ref()?;
     if status.resolution.starts_with(recovery::PREFIX) {

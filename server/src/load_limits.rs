@@ -28,8 +28,8 @@ pub struct LoadLimits {
     responses: KeyPermits,
 }
 
-/// Permit for a response. Belongs to its extensions, which the listener keeps until the client has
-/// read the response.
+/// Permit for a response. It is stored in the extensions of the response, and released when the
+/// client has read the body.
 #[derive(Clone, Debug)]
 pub struct ResponsePermit(#[expect(dead_code, reason = "released on drop")] Arc<OwnedSemaphorePermit>);
 
@@ -55,9 +55,9 @@ impl Default for LoadLimits {
 }
 
 impl LoadLimits {
-    /// Waits until an API key has few open responses. Returns an error message after a timeout.
+    /// Waits until an API key is below its limit of open responses. Fails after a timeout.
     ///
-    /// Clients without a key get no permit: their responses are small, and few.
+    /// Clients without a key get no permit: their responses are small and rate-limited.
     pub async fn open_response(&self, caller: &AuthResult) -> Result<Option<ResponsePermit>, &'static str> {
         let Ok(caller) = caller.caller() else {
             return Ok(None);

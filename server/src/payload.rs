@@ -1,4 +1,7 @@
 //! Reads request bodies with a limit on their size and duration.
+//!
+//! This is not a layer of `tower_http`, because a route must check the role before it refuses a
+//! body, and must respond with the JSON error of the API.
 
 use axum::{body::Body, extract::Request};
 use bytes::Bytes;

@@ -184,7 +184,7 @@ macro_rules! kinds {
                 Kind::ALL.into_iter().find(|known| known.as_str() == kind && known.api_version() == api_version)
             }
 
-            /// Returns whether objects of this kind with this name are kept.
+            /// Returns whether Opsdeck stores an object. It ignores all ConfigMaps but one.
             pub fn keeps(self, name: &str) -> bool {
                 self != Kind::ConfigMap || name == COST_LEDGER
             }
@@ -211,7 +211,7 @@ macro_rules! kinds {
                     $(Kind::$kind => parsing::parse(value).map(|object| Object::$kind(Arc::new(object))),)+
                 }?;
                 if let Some(stored) = stored {
-                    object.keep(stored);
+                    object.set_stored(stored);
                 }
                 Ok(object)
             }
@@ -304,7 +304,8 @@ impl Kind {
 // === impl Object ===
 
 impl Object {
-    fn keep(&mut self, stored: Stored) {
+    /// Attaches the original JSON to a policy, because the API returns policies unchanged.
+    fn set_stored(&mut self, stored: Stored) {
         match self {
             Self::ApprovalPolicy(policy) => Arc::make_mut(policy).spec.stored = stored,
             Self::NotificationPolicy(policy) => Arc::make_mut(policy).spec.stored = stored,

@@ -16,7 +16,7 @@ use crate::{
     workload::Workload,
 };
 
-/// Errors of clients that reach nobody. Such a connection often fails on the node of the client.
+/// Errors of connections that get no response. The cause is often on the node of the client.
 const NO_ANSWER: &[&str] = &[
     "i/o timeout",
     "no route to host",
@@ -85,7 +85,7 @@ fn errors<'i, 'a>(index: &'i Index<'a>) -> Vec<ConnectionError<'i, 'a>> {
         } else {
             ConnectionProblem::Slow
         };
-        works(index, service).then_some(ConnectionError {
+        has_healthy_pods(index, service).then_some(ConnectionError {
             client,
             service,
             problem,
@@ -96,7 +96,7 @@ fn errors<'i, 'a>(index: &'i Index<'a>) -> Vec<ConnectionError<'i, 'a>> {
 }
 
 /// Returns whether all pods behind a Service are healthy.
-fn works(index: &Index<'_>, service: &Service) -> bool {
+fn has_healthy_pods(index: &Index<'_>, service: &Service) -> bool {
     let mut workloads = index.selected_by(service).peekable();
     let is_healthy =
         |workload: &Workload<'_>| workload.ready > 0 && !workload.pods.iter().any(|pod| needs_check(index, pod));
@@ -145,7 +145,7 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
     })
 }
 
-/// Several Services are slow, and all of their pods run on one node.
+/// Reports a node that runs all pods of several slow Services.
 fn unreliable_node(node: &str) -> Finding {
     let detail = format!("Several Services answer too slowly or not at all. All of their pods run on the node {node}.");
     let fix = Fix::new("Check the network and the load of the node, or move its pods to another one.")

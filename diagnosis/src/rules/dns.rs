@@ -13,7 +13,8 @@ const NO_ANSWER: &[&str] = &[
     "eai_again",
     "timed out",
 ];
-/// A single workload can have a problem of its own, for example with a network policy.
+/// Number of failing workloads that points to the cluster DNS. One workload alone can be blocked by
+/// a network policy.
 const MIN_WORKLOADS: usize = 2;
 
 /// Replaces the findings of workloads that get no answer by one about the cluster DNS.

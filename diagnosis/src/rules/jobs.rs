@@ -19,7 +19,7 @@ use crate::{
     pod_context::PodContext,
 };
 
-/// A failed Job is forgotten after a day.
+/// A failed Job is reported for this long.
 const FAILED_JOB_TTL: SignedDuration = SignedDuration::from_hours(24);
 /// The controller starts a Job a few seconds after its scheduled time.
 const START_DELAY: SignedDuration = SignedDuration::from_mins(2);
@@ -139,7 +139,7 @@ fn check_schedule(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
         .map_or(created, |time| time.0);
     let schedule = parse_schedule(&spec.schedule, spec.time_zone.as_deref())?;
     let next = |time: Timestamp| Some(schedule.find_next(time).ok()?.timestamp());
-    // One late start can be chance. Two are a problem.
+    // One missed start can be transient, so only the second one is reported.
     let due = next(last)?;
     let second = next(due)?;
     if index.now < second + START_DELAY {

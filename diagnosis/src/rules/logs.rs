@@ -241,7 +241,7 @@ const PERSISTENT_ERRORS: &[Cause] = &[
     Cause::CertificateExpired,
     Cause::CertificateExpiring,
 ];
-/// A single message can come from the start of the application.
+/// Number of errors before a ready container is reported. Many applications log one at start.
 const MIN_REPETITIONS: usize = 3;
 /// An error of a running container is over if so many other lines follow.
 const MAX_LATER_LINES: usize = 50;

@@ -129,8 +129,7 @@ fn check_node(index: &Index<'_>, node: &Node) -> Option<Finding> {
             "Move pods to other nodes, or lower their memory use.",
         ),
     };
-    // Nobody misses a node that was drained for maintenance. Only its DaemonSets and static pods
-    // remain.
+    // A drained node runs only DaemonSets and static pods, so its failure affects no application.
     let remains = |workload: &ResourceRef| matches!(workload.kind.as_str(), "DaemonSet" | "Pod");
     let is_drained = is_cordoned(node) && affected.iter().all(remains);
     let severity = if is_drained { Severity::Medium } else { severity };

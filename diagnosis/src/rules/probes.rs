@@ -38,7 +38,7 @@ const TIMEOUTS: &[&str] = &[
 /// Applications may need this time to start.
 const START_TIME: SignedDuration = SignedDuration::from_mins(5);
 /// By default, a probe needs this time to fail three times.
-const MIN_TIME: SignedDuration = SignedDuration::from_secs(30);
+const MIN_UNREADY_TIME: SignedDuration = SignedDuration::from_secs(30);
 /// Without a mistake in the probe, a container that is not ready for a shorter time is not
 /// reported.
 const MIN_UNCERTAIN_TIME: SignedDuration = SignedDuration::from_mins(1);
@@ -64,7 +64,7 @@ enum Mistake {
     Port,
     Protocol,
     Timing,
-    /// The probe has worked before.
+    /// The probe has worked before, and now times out.
     Load,
     Unknown,
 }
@@ -158,7 +158,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
 
     let unready_time = not_ready_since(pod.pod).map_or(SignedDuration::MAX, |time| pod.index.age(time));
     let min_time = if confidence > UNCERTAIN {
-        MIN_TIME
+        MIN_UNREADY_TIME
     } else {
         MIN_UNCERTAIN_TIME
     };

@@ -26,7 +26,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     if is_ready(pod.pod) {
         finding.since = ended.and_then(|ended| ended.finished_at.as_ref()).map(|time| time.0);
     }
-    // One crash can be chance, for example if the application starts before its database.
+    // One crash can be transient, for example if an application starts before its database.
     if container.waiting().is_none() && container.status.restart_count <= 1 {
         finding.severity = finding.severity.min(Severity::Medium);
     }
@@ -49,7 +49,7 @@ fn is_failing(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> bool {
         return container.waiting().is_none() && ended.exit_code != 0;
     }
     let restarts = container.status.restart_count;
-    // A wrong probe will stop the container again. A slow answer can be chance.
+    // A wrong probe will stop the container again. One timeout can be transient.
     let is_stopped_again = |finding: Finding| restarts > 1 || finding.confidence > probes::UNCERTAIN;
     restarted_recently(pod.index, container)
         && (is_out_of_memory(ended)
@@ -205,7 +205,7 @@ pub(crate) fn check_eviction(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let is_replaced = pod.workload.ready >= pod.workload.desired;
     finding.severity = match pod.workload.resource.kind.as_str() {
         _ if is_old => Severity::Low,
-        // Nobody replaces a pod without an owner.
+        // No controller replaces a pod without an owner.
         "Pod" => Severity::Medium,
         _ if is_replaced => Severity::Low,
         _ => finding.severity,

@@ -16,8 +16,8 @@ use crate::{
     quantity,
 };
 
-/// Few claims ask for less storage.
-const MIN_CLAIM: i64 = 1 << 30;
+/// Assumed size of a claim that does not exist.
+const ASSUMED_CLAIM_BYTES: i64 = 1 << 30;
 /// Errors of the controller about the volume that a claim names.
 const NAMED_VOLUME_ERRORS: &[(&str, Cause)] = &[
     ("too small", Cause::VolumeTooSmall),
@@ -86,7 +86,7 @@ pub(crate) fn location(pod: &PodContext<'_, '_>) -> Option<String> {
 fn missing_claim(pod: &PodContext<'_, '_>, claim_name: &str) -> Finding {
     let claim_namespace = namespace(&pod.pod.metadata);
     let detail = format!("The claim {claim_name} does not exist.");
-    let mut resources = [("persistentvolumeclaims", 1), ("requests.storage", MIN_CLAIM)].into_iter();
+    let mut resources = [("persistentvolumeclaims", 1), ("requests.storage", ASSUMED_CLAIM_BYTES)].into_iter();
     let quota = resources.find_map(|(resource, needed)| pod.index.exhausted_quota(claim_namespace, resource, needed));
     if let Some(quota) = quota {
         let detail = format!("{detail} The quota {quota} allows no more storage.");

@@ -9,7 +9,7 @@ use opsdeck_api::insight::Evidence;
 use opsdeck_diagnosis::Finding;
 use serde_json::{Value, json};
 
-/// Some texts change with each restart of a container.
+/// Limits the writes, because some texts change with each restart of a container.
 const MIN_UPDATE_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
 
 /// Returns the status of the insight.

@@ -76,6 +76,8 @@ async fn authenticate(State(app): State<AppState>, mut request: Request, next: N
 
 /// Writes the access log, one line per request as upstream does, and the request metrics. Never
 /// logs credentials and queries.
+///
+/// `TraceLayer` cannot sample by caller and status, because its response hook lacks the request.
 async fn log_request(
     State((app, refusal_log)): State<(AppState, Arc<DefaultDirectRateLimiter>)>,
     Extension(auth): Extension<AuthResult>,

@@ -273,7 +273,7 @@ impl Reader {
         entries.sort_by_key(fs::DirEntry::file_name);
         for entry in entries {
             let path = entry.path();
-            // Links to folders can lead in a circle.
+            // Links to folders can form a cycle.
             if entry.file_type().map_err(io_error)?.is_dir() {
                 self.add_folder(&path)?;
             } else if layout::is_relevant(&path) && path.is_file() {
@@ -338,7 +338,7 @@ impl Reader {
         }
         let mut by_kind: BTreeMap<String, Vec<Value>> = BTreeMap::new();
         for (_, mut object) in objects {
-            // Other files of a bundle, such as its version, are no objects.
+            // Other files of a bundle, such as its version, are not objects.
             if !object["metadata"].is_object() {
                 continue;
             }
@@ -382,7 +382,7 @@ impl Reader {
         }
     }
 
-    /// Finds the namespaces of logs whose path does not contain it. Other files are no logs of pods.
+    /// Finds the namespaces of logs whose path does not contain it. Drops logs of unknown pods.
     fn assign_logs(&mut self) {
         let pods = self.cluster.pods.iter().map(|pod| &pod.metadata);
         let namespaces: HashMap<String, String> = pods
@@ -397,7 +397,7 @@ impl Reader {
     }
 
     /// Returns the newest time in the recording. The objects of a quiet cluster change only every few
-    /// minutes, but applications write logs. Other times in logs are no times of the recording.
+    /// minutes, but applications write logs. Log times far after the last change are ignored.
     fn time(&self) -> Timestamp {
         let newest = self.newest.parse().unwrap_or_else(|_| Timestamp::now());
         let log_times = self.log_times.iter().copied();
@@ -428,7 +428,7 @@ fn find_newest_time(value: &Value, newest: &mut String) {
     match value {
         Value::Object(members) => {
             for (key, value) in members {
-                // Users write annotations, and an object can be deleted later.
+                // Both can contain times in the future.
                 if ["annotations", "deletionTimestamp"].contains(&key.as_str()) {
                     continue;
                 }

@@ -46,7 +46,7 @@ pub(super) fn check(service: &Service, port: &ServicePort, workloads: &[&Workloa
 
 fn wrong_protocol(port: &ServicePort, declared: &ContainerPort, workloads: &[&Workload<'_>]) -> Option<Mismatch> {
     // Kubernetes looks up a named port together with its protocol. For numbers, the declaration is
-    // only a note.
+    // only informational.
     let is_named = matches!(port.target_port, Some(IntOrString::String(_)));
     if !is_named && is_used(declared, workloads) {
         return None;
@@ -188,7 +188,7 @@ fn mentions_port(container: &Container, port: i32) -> bool {
     probe_ports(container).any(|probed| probed == IntOrString::Int(port))
         || variables.chain(arguments).any(|text| {
             let has_number = text.split(|c: char| !c.is_ascii_digit()).any(|word| word == number);
-            // The port of another host is no port of the container.
+            // The port of another host is not a port of the container.
             has_number && !addresses(text).any(|address| address.port.map(i32::from) == Some(port))
         })
 }

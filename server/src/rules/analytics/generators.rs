@@ -12,28 +12,28 @@ use proptest::prelude::*;
 const NAMESPACES: [&str; 2] = ["shop", "edge"];
 
 /// Places objects with the same name in both namespaces.
-fn place<K: crate::fixtures::Meta>(object: Fixture<K>, index: usize, stem: &str) -> Fixture<K> {
+fn place<K: crate::fixtures::Meta>(object: Fixture<K>, index: usize, prefix: &str) -> Fixture<K> {
     object
-        .named(&format!("{stem}-{}", index / 2))
+        .named(&format!("{prefix}-{}", index / 2))
         .in_namespace(NAMESPACES[index % 2])
 }
 
 /// Returns times from 20 days before noon to one day after.
-fn moments() -> impl Strategy<Value = Timestamp> {
+fn times() -> impl Strategy<Value = Timestamp> {
     (-480..24i64, prop::sample::select(vec![0, 0, 1, 1800]))
         .prop_map(|(hours, seconds)| noon() + hours.hours() + seconds.seconds())
 }
 
-fn lengths() -> impl Strategy<Value = Option<SignedDuration>> {
+fn durations() -> impl Strategy<Value = Option<SignedDuration>> {
     prop::option::of((-60..7200i64).prop_map(SignedDuration::from_secs))
 }
 
 pub(super) fn incidents() -> impl Strategy<Value = Vec<Fixture<Issue>>> {
-    let one = (
-        moments(),
+    let row = (
+        times(),
         prop::sample::select(vec!["critical", "high", "low", "odd"]),
         prop::sample::select(vec!["", "Detected", "Resolved", "Escalated", "Failed"]),
-        (lengths(), lengths()),
+        (durations(), durations()),
         prop::sample::select(vec![
             ("Deployment", "checkout"),
             ("Deployment", "cart"),
@@ -42,11 +42,14 @@ pub(super) fn incidents() -> impl Strategy<Value = Vec<Fixture<Issue>>> {
         prop::sample::select(vec!["", "response", "resolution", "response,resolution"]),
         (0..4i32, prop::bool::weighted(0.2)),
     );
-    prop::collection::vec(one, 0..12).prop_map(|ones| {
-        (ones.into_iter().enumerate())
+    prop::collection::vec(row, 0..12).prop_map(|rows| {
+        (rows.into_iter().enumerate())
             .map(
-                |(index, (born, severity, state, (detected, resolved), (kind, name), violated, (attempts, chaos)))| {
-                    let issue = place(incident(), index, "incident").created(&born.to_string());
+                |(
+                    index,
+                    (created, severity, state, (detected, resolved), (kind, name), violated, (attempts, chaos)),
+                )| {
+                    let issue = place(incident(), index, "incident").created(&created.to_string());
                     let issue = issue
                         .severity(Severity::from(severity))
                         .state(IssueState::from(state))
@@ -54,8 +57,8 @@ pub(super) fn incidents() -> impl Strategy<Value = Vec<Fixture<Issue>>> {
                     let issue = issue.with(|issue| {
                         issue.spec.resource.namespace = NAMESPACES[index % 2].into();
                         let status = issue.status.get_or_insert_default();
-                        status.detected_at = detected.map(|length| born + length);
-                        status.resolved_at = resolved.map(|length| born + length);
+                        status.detected_at = detected.map(|duration| created + duration);
+                        status.resolved_at = resolved.map(|duration| created + duration);
                         status.remediation_attempts = attempts;
                     });
                     let issue = if chaos {
@@ -74,29 +77,32 @@ pub(super) fn incidents() -> impl Strategy<Value = Vec<Fixture<Issue>>> {
     })
 }
 
-/// Generates plans for the incidents above, and for missing ones.
+/// Generates plans for the incidents above, and for missing rows.
 pub(super) fn plans() -> impl Strategy<Value = Vec<Fixture<RemediationPlan>>> {
-    let one = (
-        moments(),
+    let row = (
+        times(),
         0..6usize,
         prop::sample::select(vec!["", "Executing", "Completed", "Failed", "RolledBack"]),
-        lengths(),
+        durations(),
         prop::sample::subsequence(vec![ActionType::ScaleDeployment, ActionType::DeletePod], 0..=2),
         any::<bool>(),
     );
-    prop::collection::vec(one, 0..12).prop_map(|ones| {
-        (ones.into_iter().enumerate())
-            .map(|(index, (born, target, state, took, actions, agentic))| {
-                let plan = place(plan(), index, "plan").created(&born.to_string());
+    prop::collection::vec(row, 0..12).prop_map(|rows| {
+        (rows.into_iter().enumerate())
+            .map(|(index, (created, target, state, took, actions, agentic))| {
+                let plan = place(plan(), index, "plan").created(&created.to_string());
                 let plan = plan
                     .for_incident(&format!("incident-{target}"))
                     .state(PlanState::from(state));
                 plan.with(|plan| {
-                    plan.spec.actions = actions.into_iter().map(|what| action(what, &[])).collect();
+                    plan.spec.actions = actions
+                        .into_iter()
+                        .map(|action_type| action(action_type, &[]))
+                        .collect();
                     plan.spec.agentic_mode = agentic;
                     let status = plan.status.get_or_insert_default();
-                    status.started_at = took.map(|_| born);
-                    status.completed_at = took.map(|length| born + length);
+                    status.started_at = took.map(|_| created);
+                    status.completed_at = took.map(|duration| created + duration);
                 })
             })
             .collect()
@@ -105,7 +111,7 @@ pub(super) fn plans() -> impl Strategy<Value = Vec<Fixture<RemediationPlan>>> {
 
 pub(super) fn scopes() -> impl Strategy<Value = Scope> {
     let namespaces = prop::sample::subsequence(vec!["shop", "edge", "nowhere"], 0..=3);
-    (namespaces, prop::option::of(moments()), prop::option::of(moments())).prop_map(|(namespaces, from, to)| Scope {
+    (namespaces, prop::option::of(times()), prop::option::of(times())).prop_map(|(namespaces, from, to)| Scope {
         namespaces: namespaces.into_iter().map(str::to_owned).collect(),
         from,
         to,

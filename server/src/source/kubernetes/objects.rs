@@ -92,7 +92,7 @@ impl ObjectWatches {
         let server = config.cluster_url.to_string().trim_end_matches('/').to_owned();
         let client = client::client(config)?;
         let (changed, changes) = watch::channel(());
-        let mut starter = Starter {
+        let mut starter = WatchStarter {
             client: client.clone(),
             namespaces,
             changed: Arc::new(changed),
@@ -304,7 +304,7 @@ pub struct Unreachable {
 }
 
 /// Starts a watch for each kind.
-struct Starter<'a> {
+struct WatchStarter<'a> {
     client: Client,
     namespaces: &'a [String],
     changed: Arc<watch::Sender<()>>,
@@ -312,7 +312,7 @@ struct Starter<'a> {
     tasks: JoinSet<()>,
 }
 
-impl Visitor for Starter<'_> {
+impl Visitor for WatchStarter<'_> {
     fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
         if self.namespaces.is_empty() {
             self.start::<K>(Api::all(self.client.clone()));
@@ -327,7 +327,7 @@ impl Visitor for Starter<'_> {
     }
 }
 
-impl Starter<'_> {
+impl WatchStarter<'_> {
     fn start<K: BuiltInKind>(&mut self, api: Api<K>) {
         let (objects, writer) = reflector::store();
         let (state, state_changes) = watch::channel(ListState::Pending);
