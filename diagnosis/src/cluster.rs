@@ -20,13 +20,7 @@ use k8s_openapi::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 
-/// Annotation that excludes an object, or all objects of a namespace, from the diagnosis. The value
-/// is `true` or a list of causes.
-pub const IGNORE_ANNOTATION: &str = "opsdeck.io/ignore";
-/// Annotation of a ReplicaSet with the revision of its Deployment.
-pub const REVISION_ANNOTATION: &str = "deployment.kubernetes.io/revision";
-/// Annotation of an Ingress with its class, from before the field for it existed.
-pub(crate) const INGRESS_CLASS_ANNOTATION: &str = "kubernetes.io/ingress.class";
+use crate::trim::{trim_event, trim_metadata, trim_node, trim_pod, trim_replica_set};
 
 /// A kind of objects that the rules read.
 pub trait BuiltInKind:
@@ -189,82 +183,5 @@ impl Logs {
 impl ContainerLog {
     fn lines(&self) -> impl DoubleEndedIterator<Item = &str> {
         self.previous.iter().chain(&self.current).map(String::as_str)
-    }
-}
-
-fn trim_metadata(metadata: &mut ObjectMeta) {
-    metadata.managed_fields = None;
-    // They can explain why an object is not deleted.
-    if metadata.deletion_timestamp.is_none() {
-        metadata.finalizers = None;
-    }
-    metadata.uid = None;
-    metadata.generate_name = None;
-    if let Some(annotations) = &mut metadata.annotations {
-        let used = [IGNORE_ANNOTATION, REVISION_ANNOTATION, INGRESS_CLASS_ANNOTATION];
-        annotations.retain(|key, _| used.contains(&key.as_str()));
-        if annotations.is_empty() {
-            metadata.annotations = None;
-        }
-    }
-}
-
-/// Rules read the environment and volumes of running pods from the template of their workload.
-fn trim_pod(pod: &mut Pod) {
-    let Some(spec) = &mut pod.spec else { return };
-    let is_running = pod
-        .status
-        .as_ref()
-        .is_some_and(|status| status.phase.as_deref() == Some("Running"));
-    for container in spec
-        .containers
-        .iter_mut()
-        .chain(spec.init_containers.iter_mut().flatten())
-    {
-        container.env = None;
-        container.env_from = None;
-        container.volume_mounts = None;
-        container.args = None;
-        container.security_context = None;
-    }
-    if is_running {
-        spec.volumes = None;
-        spec.affinity = None;
-        spec.tolerations = None;
-        spec.topology_spread_constraints = None;
-        spec.init_containers = None;
-    }
-}
-
-fn trim_event(event: &mut Event) {
-    event.metadata.labels = None;
-    event.source = None;
-    event.reporting_component = None;
-    event.reporting_instance = None;
-    event.involved_object.uid = None;
-    event.involved_object.resource_version = None;
-}
-
-fn trim_node(node: &mut Node) {
-    if let Some(status) = &mut node.status {
-        status.images = None;
-        status.volumes_attached = None;
-        status.volumes_in_use = None;
-    }
-}
-
-/// The template of a ReplicaSet is only needed for its image.
-fn trim_replica_set(replica_set: &mut ReplicaSet) {
-    let template = replica_set.spec.as_mut().and_then(|spec| spec.template.as_mut());
-    if let Some(spec) = template.and_then(|template| template.spec.as_mut()) {
-        spec.volumes = None;
-        spec.affinity = None;
-        for container in &mut spec.containers {
-            *container = k8s_openapi::api::core::v1::Container {
-                name: std::mem::take(&mut container.name),
-                image: container.image.take(),
-                ..Default::default()
-            };
-        }
     }
 }

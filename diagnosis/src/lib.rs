@@ -23,6 +23,7 @@ mod rank;
 mod rules;
 mod selection;
 mod selector;
+mod trim;
 mod workload;
 
 use std::collections::HashSet;
@@ -32,11 +33,9 @@ use jiff::Timestamp;
 use crate::index::Index;
 pub use crate::{
     cause::Cause,
-    cluster::{
-        BuiltInKind, Cluster, ContainerRef, IGNORE_ANNOTATION, Logs, ObjectList, REVISION_ANNOTATION, Visitor,
-        visit_kinds,
-    },
+    cluster::{BuiltInKind, Cluster, ContainerRef, Logs, ObjectList, Visitor, visit_kinds},
     finding::{Evidence, Finding, Fix, ResourceRef, Severity},
+    metadata::{IGNORE_ANNOTATION, REVISION_ANNOTATION},
 };
 
 /// The result of [`diagnose`].

@@ -2,7 +2,13 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 
-use crate::cluster::REVISION_ANNOTATION;
+/// Annotation that excludes an object, or all objects of a namespace, from the diagnosis. The value
+/// is `true` or a list of causes.
+pub const IGNORE_ANNOTATION: &str = "opsdeck.io/ignore";
+/// Annotation of a ReplicaSet with the revision of its Deployment.
+pub const REVISION_ANNOTATION: &str = "deployment.kubernetes.io/revision";
+/// Annotation of an Ingress with its class, from before the field for it existed.
+pub(crate) const INGRESS_CLASS_ANNOTATION: &str = "kubernetes.io/ingress.class";
 
 /// Kind, namespace and name.
 pub(crate) type ObjectKey<'a> = (&'a str, &'a str, &'a str);

@@ -7,9 +7,8 @@ use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
 
 use crate::{
     BuiltInKind, Cause, Cluster, Finding, ResourceRef, Visitor,
-    cluster::IGNORE_ANNOTATION,
     index::Index,
-    metadata::{ObjectKey, name, namespace},
+    metadata::{IGNORE_ANNOTATION, ObjectKey, name, namespace},
     rules, visit_kinds,
 };
 

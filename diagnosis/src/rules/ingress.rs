@@ -6,9 +6,8 @@ use k8s_openapi::api::networking::v1::{Ingress, IngressBackend};
 
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Severity,
-    cluster::INGRESS_CLASS_ANNOTATION,
     index::Index,
-    metadata::{name, namespace},
+    metadata::{INGRESS_CLASS_ANNOTATION, name, namespace},
 };
 
 /// A route must have failed this often before it is reported.

@@ -1,5 +1,5 @@
-use crate::{assert_cause, assert_healthy, cluster, findings};
-use opsdeck_diagnosis::{Cause, ContainerRef, diagnose};
+use crate::{assert_cause, assert_healthy, cluster, diagnose, findings};
+use opsdeck_diagnosis::{Cause, ContainerRef};
 
 const INGRESS: &str = "
 kind: Ingress

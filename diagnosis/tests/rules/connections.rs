@@ -1,7 +1,7 @@
 //! Tests of errors that clients report about Services with ready pods.
 
-use crate::{NOW, cluster};
-use opsdeck_diagnosis::{Cause, ContainerRef, Finding, diagnose};
+use crate::{NOW, cluster, diagnose};
+use opsdeck_diagnosis::{Cause, ContainerRef, Finding};
 
 /// Builds a Deployment with one ready pod on a node, and its Service.
 fn application(name: &str, node: &str, address: &str) -> String {

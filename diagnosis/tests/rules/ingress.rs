@@ -1,5 +1,5 @@
-use crate::{NOW, assert_cause, assert_healthy, cluster};
-use opsdeck_diagnosis::{Cause, ContainerRef, Severity, diagnose};
+use crate::{NOW, assert_cause, assert_healthy, cluster, diagnose};
+use opsdeck_diagnosis::{Cause, ContainerRef, Severity};
 
 /// Builds an Ingress with a class, a backend and a status, and what it needs.
 fn ingress(class: &str, backend: &str, status: &str) -> String {

@@ -1,8 +1,8 @@
 use crate::{
-    NOW, cluster,
+    NOW, cluster, diagnose,
     fixtures::{checkout, crashing, event, running},
 };
-use opsdeck_diagnosis::{Cause, ContainerRef, Finding, Severity, diagnose};
+use opsdeck_diagnosis::{Cause, ContainerRef, Finding, Severity};
 
 /// Diagnoses the Deployment shop/checkout with a log of its container.
 #[track_caller]

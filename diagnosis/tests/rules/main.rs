@@ -24,9 +24,11 @@ mod runtime;
 mod scheduling;
 mod services;
 mod storage;
+mod trim;
 
-use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding, diagnose};
+use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding};
 use serde_json::Value;
+use trim::diagnose;
 
 /// The present time of all tests.
 const NOW: &str = "2026-01-01T12:00:00Z";

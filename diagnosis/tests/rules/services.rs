@@ -318,3 +318,27 @@ fn unknown_host_explains_crash() {
     let finding = assert_cause(&yaml, "checkout", Cause::ServiceAddressWrong);
     assert_eq!(finding.severity, Severity::Critical);
 }
+
+#[test]
+fn port_of_injected_sidecar_is_healthy() {
+    let sidecar = "initContainers: [{name: proxy, restartPolicy: Always, ports: [{name: mesh, containerPort: 4143}]}]";
+    let yaml = cart(PORT, "selector: {app: cart}, ports: [{port: 80, targetPort: mesh}]") + &pod("", "{name: cart}");
+    assert_cause(&yaml, "cart", Cause::ServicePortMismatch);
+    assert_healthy(&yaml.replace("nodeName: one", sidecar));
+}
+
+#[test]
+fn port_argument_of_bare_pod_is_healthy() {
+    let yaml = "
+kind: Pod
+metadata: {name: cart, namespace: shop, labels: {app: cart}}
+spec: {containers: [{name: cart, args: [--port=9090], ports: [{containerPort: 80}]}]}
+status: {phase: Running, conditions: [{type: Ready, status: 'True'}]}
+---
+kind: Service
+metadata: {name: cart, namespace: shop}
+spec: {selector: {app: cart}, ports: [{port: 80, targetPort: 9090}]}
+";
+    assert_healthy(yaml);
+    assert_cause(&yaml.replace("--port=9090", ""), "cart", Cause::ServicePortMismatch);
+}

@@ -1,0 +1,119 @@
+//! Removes the fields that no rule reads, to save memory while a cluster is watched.
+//!
+//! The tests of the rules run with complete and with trimmed objects, and compare the results.
+
+use k8s_openapi::{
+    api::{
+        apps::v1::ReplicaSet,
+        core::v1::{Event, Node, Pod, PodStatus},
+    },
+    apimachinery::pkg::apis::meta::v1::ObjectMeta,
+};
+
+use crate::metadata::{IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REVISION_ANNOTATION, controller};
+
+pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
+    metadata.managed_fields = None;
+    // Finalizers can explain why an object is not deleted.
+    if metadata.deletion_timestamp.is_none() {
+        metadata.finalizers = None;
+    }
+    metadata.uid = None;
+    metadata.generate_name = None;
+    if let Some(owners) = &mut metadata.owner_references {
+        owners.shrink_to_fit();
+    }
+    if let Some(annotations) = &mut metadata.annotations {
+        let used = [IGNORE_ANNOTATION, REVISION_ANNOTATION, INGRESS_CLASS_ANNOTATION];
+        annotations.retain(|key, _| used.contains(&key.as_str()));
+        if annotations.is_empty() {
+            metadata.annotations = None;
+        }
+    }
+}
+
+pub(crate) fn trim_pod(pod: &mut Pod) {
+    if let Some(status) = &mut pod.status {
+        trim_pod_status(status);
+    }
+    let Some(spec) = &mut pod.spec else { return };
+    let is_running = pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Running");
+    let has_template = controller(&pod.metadata)
+        .is_some_and(|owner| matches!(owner.kind.as_str(), "ReplicaSet" | "StatefulSet" | "DaemonSet" | "Job"));
+    if is_running {
+        spec.volumes = None;
+        spec.affinity = None;
+        spec.tolerations = None;
+        spec.topology_spread_constraints = None;
+        if let Some(containers) = &mut spec.init_containers {
+            // Init containers with a restart policy are sidecars. They have ports and probes.
+            containers.retain(|container| container.restart_policy.is_some());
+            containers.shrink_to_fit();
+        }
+    }
+    for container in spec
+        .containers
+        .iter_mut()
+        .chain(spec.init_containers.iter_mut().flatten())
+    {
+        container.env_from = None;
+        container.security_context = None;
+        // Rules read these fields from the pod template of the workload, if it has one.
+        if has_template {
+            container.env = None;
+            container.volume_mounts = None;
+            container.args = None;
+        }
+        // Requests only matter for scheduling.
+        if is_running && let Some(resources) = &mut container.resources {
+            resources.requests = None;
+        }
+    }
+}
+
+fn trim_pod_status(status: &mut PodStatus) {
+    status.host_ips = None;
+    status.pod_ips = None;
+    if let Some(conditions) = &mut status.conditions {
+        conditions.retain(|condition| matches!(condition.type_.as_str(), "Ready" | "PodScheduled"));
+        conditions.shrink_to_fit();
+    }
+    let lists = [&mut status.init_container_statuses, &mut status.container_statuses];
+    for containers in lists.into_iter().flatten() {
+        containers.shrink_to_fit();
+        for container in containers {
+            container.allocated_resources = None;
+            container.container_id = None;
+            container.image_id = String::new();
+            container.resources = None;
+            container.user = None;
+            container.volume_mounts = None;
+        }
+    }
+}
+
+pub(crate) fn trim_event(event: &mut Event) {
+    event.metadata.labels = None;
+    event.source = None;
+    event.reporting_component = None;
+    event.reporting_instance = None;
+    event.involved_object.uid = None;
+    event.involved_object.resource_version = None;
+}
+
+pub(crate) fn trim_node(node: &mut Node) {
+    if let Some(status) = &mut node.status {
+        status.images = None;
+        status.volumes_attached = None;
+        status.volumes_in_use = None;
+    }
+}
+
+/// Removes the pod template, unless the ReplicaSet has no owner and is a workload itself.
+pub(crate) fn trim_replica_set(replica_set: &mut ReplicaSet) {
+    if controller(&replica_set.metadata).is_some()
+        && let Some(spec) = &mut replica_set.spec
+    {
+        spec.template = None;
+    }
+}

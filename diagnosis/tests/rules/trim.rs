@@ -1,0 +1,40 @@
+//! Watches trim the objects of a live cluster. That must not change any finding.
+
+use jiff::Timestamp;
+use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
+use opsdeck_diagnosis::{BuiltInKind, Cluster, Diagnosis, ObjectList, Visitor, visit_kinds};
+use std::sync::Arc;
+
+/// Diagnoses a cluster, and checks that its trimmed objects give the same findings.
+#[track_caller]
+pub(crate) fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
+    let mut trimmer = Trimmer(cluster.clone());
+    visit_kinds(&mut trimmer);
+    let [complete, trimmed] = [cluster, &trimmer.0].map(|cluster| opsdeck_diagnosis::diagnose(cluster, now));
+    assert_eq!(complete.findings, trimmed.findings, "a rule reads a trimmed field");
+    complete
+}
+
+struct Trimmer(Cluster);
+
+impl Trimmer {
+    fn trim<K: BuiltInKind>(&mut self) {
+        let list = K::list_mut(&mut self.0);
+        if list.is_known() {
+            let mut objects = list.to_vec();
+            objects.iter_mut().for_each(|object| Arc::make_mut(object).trim());
+            *list = ObjectList::default();
+            list.extend(objects);
+        }
+    }
+}
+
+impl Visitor for Trimmer {
+    fn visit_namespaced<K: BuiltInKind<Scope = NamespaceResourceScope>>(&mut self) {
+        self.trim::<K>();
+    }
+
+    fn visit_cluster_scoped<K: BuiltInKind<Scope = ClusterResourceScope>>(&mut self) {
+        self.trim::<K>();
+    }
+}
