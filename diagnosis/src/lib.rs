@@ -66,7 +66,18 @@ pub fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     }
 }
 
-/// Returns the containers whose logs can explain a problem.
+/// Returns the containers whose logs can explain a problem, most useful log first.
 pub fn containers_to_explain(cluster: &Cluster, now: Timestamp) -> Vec<ContainerRef> {
-    rules::containers_to_explain(&Index::new(cluster, now))
+    // An index of the whole cluster would take almost as long as the diagnosis.
+    let mut subset = Cluster {
+        nodes: cluster.nodes.clone(),
+        jobs: cluster.jobs.clone(),
+        ..Cluster::default()
+    };
+    let pods = cluster
+        .pods
+        .iter()
+        .filter(|pod| !pod::is_ready(pod) || pod::has_restarted(pod));
+    subset.pods.extend(pods.cloned());
+    rules::containers_to_explain(&Index::new(&subset, now))
 }

@@ -69,12 +69,25 @@ fn owner(job: &Job) -> ResourceRef {
     }
 }
 
+/// Returns the condition `Failed` of a Job, unless it is older than [`FAILED_JOB_TTL`].
+fn recent_failure<'a>(index: &Index<'_>, job: &'a Job) -> Option<&'a JobCondition> {
+    condition(job, "Failed").filter(|failed| {
+        let time = failed.last_transition_time.as_ref();
+        time.is_none_or(|time| index.age(time.0) <= FAILED_JOB_TTL)
+    })
+}
+
+/// Returns the last pod of each Job that is reported as failed.
+pub(crate) fn failed_pods<'a>(index: &Index<'a>) -> impl Iterator<Item = &'a Pod> {
+    last_jobs(index).into_iter().filter_map(|(owner, job)| {
+        recent_failure(index, job)?;
+        Some(last_pod(index, &owner, name(&job.metadata))?.pod)
+    })
+}
+
 fn check_job(index: &Index<'_>, job: &Job) -> Option<Finding> {
-    let failed = condition(job, "Failed")?;
+    let failed = recent_failure(index, job)?;
     let time = failed.last_transition_time.as_ref().map(|time| time.0);
-    if time.is_some_and(|time| index.age(time) > FAILED_JOB_TTL) {
-        return None;
-    }
     let job_name = name(&job.metadata);
     let resource = owner(job);
     let pod = last_pod(index, &resource, job_name);

@@ -4,12 +4,14 @@ use std::cmp::Reverse;
 
 use k8s_openapi::api::core::v1::Pod;
 
-use super::{configuration, images, nodes, probes, runtime, scheduling, storage};
+use super::{configuration, images, jobs, nodes, probes, runtime, scheduling, storage};
 use crate::{
     ContainerRef, Finding,
     index::Index,
+    metadata::name,
     pod::{ContainerView, containers, is_finished, is_ready},
     pod_context::{PodContext, needs_check},
+    workload::Workload,
 };
 
 /// The rules for pods. The first one that finds a cause wins, so specific causes come first.
@@ -27,40 +29,52 @@ const RULES: &[fn(&PodContext<'_, '_>) -> Option<Finding>] = &[
 const FAILURE_RULES: &[fn(&PodContext<'_, '_>) -> Option<Finding>] =
     &[runtime::check_eviction, scheduling::check_refusal];
 
-/// Returns one finding for each workload with unhealthy pods. The newest pod that is not ready
-/// shows the present problem best.
+/// Returns one finding for each workload with unhealthy pods.
 pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
-    let mut findings = Vec::new();
-    for workload in &index.workloads {
-        let mut pods: Vec<&Pod> = workload
-            .pods
-            .iter()
-            .copied()
-            .filter(|pod| needs_check(index, pod))
-            .collect();
-        pods.sort_by_key(|pod| {
-            let created = Reverse(pod.metadata.creation_timestamp.clone());
-            (is_finished(pod), is_ready(pod), created)
-        });
-        findings.extend(pods.into_iter().find_map(|pod| {
+    let findings = index.workloads.iter().filter_map(|workload| {
+        unhealthy_pods(index, workload).into_iter().find_map(|pod| {
             let context = PodContext { index, workload, pod };
             let rules = if is_finished(pod) { FAILURE_RULES } else { RULES };
             rules.iter().find_map(|rule| rule(&context))
-        }));
-    }
-    findings
+        })
+    });
+    findings.collect()
 }
 
-/// Returns the containers of unhealthy pods that have run.
-pub(crate) fn containers_to_explain(index: &Index<'_>) -> Vec<ContainerRef> {
-    let pods = index
-        .workloads
+/// Returns the unhealthy pods of a workload. The newest pod that is not ready comes first, because
+/// it shows the present problem best.
+fn unhealthy_pods<'a>(index: &Index<'_>, workload: &Workload<'a>) -> Vec<&'a Pod> {
+    let mut pods: Vec<&Pod> = workload
+        .pods
         .iter()
-        .flat_map(|workload| &workload.pods)
-        .filter(|pod| needs_check(index, pod));
+        .copied()
+        .filter(|pod| needs_check(index, pod))
+        .collect();
+    pods.sort_by_cached_key(|&pod| {
+        let created = Reverse(pod.metadata.creation_timestamp.as_ref());
+        // With the name, all replicas of the server choose the same pod.
+        (is_finished(pod), is_ready(pod), created, name(&pod.metadata))
+    });
+    pods
+}
+
+/// Returns the containers of unhealthy pods and failed Jobs, most useful log first.
+///
+/// The first pod of each workload comes before the second pod of any workload.
+pub(crate) fn containers_to_explain(index: &Index<'_>) -> Vec<ContainerRef> {
+    let unhealthy = index.workloads.iter().flat_map(|workload| {
+        // The node has deleted the logs of evicted pods.
+        let pods = unhealthy_pods(index, workload).into_iter();
+        pods.filter(|pod| !is_finished(pod)).enumerate()
+    });
+    let pods = unhealthy.chain(jobs::failed_pods(index).map(|pod| (0, pod)));
     let has_run = |container: &ContainerView<'_>| container.is_running() || container.terminated().is_some();
-    pods.flat_map(|pod| containers(pod))
-        .filter(has_run)
-        .map(|container| container.reference())
-        .collect()
+    let mut ranked: Vec<_> = pods
+        .flat_map(|(rank, pod)| {
+            let containers = containers(pod).filter(has_run);
+            containers.map(move |container| (rank, container.status.ready, is_finished(pod), container.reference()))
+        })
+        .collect();
+    ranked.sort_unstable();
+    ranked.into_iter().map(|(.., container)| container).collect()
 }

@@ -1,5 +1,5 @@
-use crate::{assert_cause, assert_healthy};
-use opsdeck_diagnosis::{Cause, Severity};
+use crate::{NOW, assert_cause, assert_healthy, cluster};
+use opsdeck_diagnosis::{Cause, Severity, containers_to_explain};
 
 const BACKOFF: &str = "reason: BackoffLimitExceeded, message: Job has reached the specified backoff limit";
 const COMPLETE: &str = "{type: Complete, status: 'True'}";
@@ -68,6 +68,8 @@ status:
         )
     };
     let yaml = cron_job(HOURLY, "11:00:00", "") + &job("11:00:00", &failed(BACKOFF, "2026-01-01T11:10:00Z"));
+    let logs = containers_to_explain(&cluster(&(yaml.clone() + &pod("exitCode: 1"))), NOW.parse().unwrap());
+    assert_eq!(logs[0].pod, "report-11-x2x7p");
     for (end, cause, detail) in [
         ("exitCode: 3, reason: Error", Cause::JobFailed, "ended with exit code 3"),
         (

@@ -2,7 +2,7 @@ use crate::{
     NOW, cluster, diagnose,
     fixtures::{checkout, crashing, event, running},
 };
-use opsdeck_diagnosis::{Cause, ContainerRef, Finding, Severity};
+use opsdeck_diagnosis::{Cause, ContainerRef, Finding, Severity, containers_to_explain};
 
 /// Diagnoses the Deployment shop/checkout with a log of its container.
 #[track_caller]
@@ -358,4 +358,30 @@ spec: {selector: {k8s-app: kube-dns}, ports: [{port: 53, protocol: UDP}]}
     );
     assert_eq!(finding.affected.len(), 2);
     assert_eq!(first(&(yaml("cart") + dns)).resource.name, "cart");
+}
+
+#[test]
+fn large_workload_leaves_logs_for_others() {
+    let first = checkout("{name: app}", &crashing("exitCode: 1"));
+    let (_, pod) = first.split_once("---").unwrap();
+    let yaml = [
+        pod.replace("x2x7p", "zzzzz"),
+        first.clone(),
+        first.replace("checkout", "search"),
+    ]
+    .join("---");
+    let containers = containers_to_explain(&cluster(&yaml), NOW.parse().unwrap());
+    let pods: Vec<_> = containers.iter().map(|container| &container.pod).collect();
+    assert_eq!(
+        pods,
+        ["checkout-7d4b-x2x7p", "search-7d4b-x2x7p", "checkout-7d4b-zzzzz"]
+    );
+}
+
+#[test]
+fn repeated_certificate_warning_is_reported() {
+    let yaml = checkout("{name: app}", &running("11:00:00", true));
+    let warning = "WARN the server certificate will expire in 3 days";
+    assert_eq!(findings(&yaml, &[warning; 3])[0].cause, Cause::CertificateExpiring);
+    assert_eq!(findings(&yaml, &[warning]), []);
 }

@@ -33,6 +33,8 @@ use tokio::{
 
 /// Log lines to read from each container.
 const LOG_LINES: usize = 200;
+/// Limits the memory for logs with very long lines.
+const MAX_LOG_BYTES: usize = 512 * 1024;
 /// Containers whose logs are read for one diagnosis.
 const MAX_LOGS: usize = 50;
 /// The kubelet of a broken node does not respond, and the other problems cannot wait for it.
@@ -225,8 +227,10 @@ impl ObjectWatches {
         if !read.is_empty() {
             self.may_read_logs = read.iter().all(|(.., is_permitted)| *is_permitted);
         }
-        self.logs
-            .extend(read.into_iter().map(|(container, log, _)| (container, log)));
+        for (container, log, _) in read {
+            let log = log.or_cached(self.logs.remove(&container));
+            self.logs.insert(container, log);
+        }
         self.logs.retain(|container, _| containers.contains(container));
         for (container, log) in &self.logs {
             cluster.logs.add(container.clone(), log.previous.iter().cloned(), true);
@@ -241,7 +245,8 @@ impl ObjectWatches {
             pod,
             container,
         } = container;
-        let query = format!("container={container}&previous={previous}&tailLines={LOG_LINES}");
+        let query =
+            format!("container={container}&previous={previous}&tailLines={LOG_LINES}&limitBytes={MAX_LOG_BYTES}");
         let path = format!("/api/v1/namespaces/{namespace}/pods/{pod}/log?{query}");
         // `Api::logs` refuses logs that are not UTF-8.
         let response = async {
@@ -262,6 +267,20 @@ impl ObjectWatches {
 }
 
 impl CachedLog {
+    /// Keeps the cached lines if a read has failed. Without the lines, the cause would change, and
+    /// a second incident would open.
+    fn or_cached(mut self, cached: Option<Self>) -> Self {
+        if let Some(cached) = cached {
+            if self.previous.is_empty() {
+                self.previous = cached.previous;
+            }
+            if self.current.is_empty() {
+                self.current = cached.current;
+            }
+        }
+        self
+    }
+
     fn is_outdated(&self, pod_version: &Option<String>) -> bool {
         self.pod_version != *pod_version || self.read_at.elapsed() >= LOG_REFRESH_INTERVAL
     }
@@ -406,4 +425,24 @@ fn root_cause(error: &kube::Error) -> String {
         "Check that the cluster runs, and whether you need a VPN"
     };
     format!("{cause}. {advice}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{CachedLog, Instant};
+
+    fn log(previous: &str, current: &str) -> CachedLog {
+        CachedLog {
+            pod_version: None,
+            read_at: Instant::now(),
+            previous: previous.lines().map(str::to_owned).collect(),
+            current: current.lines().map(str::to_owned).collect(),
+        }
+    }
+
+    #[test]
+    fn failed_read_keeps_cached_lines() {
+        let merged = log("", "new").or_cached(Some(log("crash", "old")));
+        assert_eq!([merged.previous, merged.current], [["crash"], ["new"]]);
+    }
 }
