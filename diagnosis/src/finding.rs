@@ -19,6 +19,9 @@ pub struct Finding {
     pub summary: String,
     pub detail: String,
     pub since: Option<Timestamp>,
+    /// The current revision, if the resource is a Deployment.
+    #[serde(skip)]
+    pub revision: Option<i64>,
     /// From 0 to 1. Below [`Finding::MIN_CONFIDENCE`], the evidence is weak.
     pub confidence: f32,
     pub evidence: Vec<Evidence>,
@@ -41,6 +44,7 @@ impl Finding {
             summary: format!("{resource}: {}", cause.title()),
             detail: detail.into(),
             since: None,
+            revision: None,
             confidence: 0.9,
             evidence: Vec::new(),
             affected: Vec::new(),
@@ -73,6 +77,11 @@ impl Finding {
     pub(crate) fn fix(mut self, fix: Fix) -> Self {
         self.fix = Some(fix);
         self
+    }
+
+    /// Returns the summary without the object: "image not found".
+    pub fn title(&self) -> &str {
+        self.summary.rsplit_once(": ").map_or(&self.summary, |(_, title)| title)
     }
 
     /// Returns whether the finding is shown by default.

@@ -43,14 +43,17 @@ pub use crate::{
 pub struct Diagnosis {
     /// The problems, most likely root cause first.
     pub findings: Vec<Finding>,
-    /// The number of workloads without a problem.
+    /// Problems that are younger than their settle time. They often end by themselves.
+    pub unsettled: Vec<Finding>,
+    /// The number of workloads that have all their replicas and no problem.
     pub healthy_workloads: usize,
 }
 
 /// Returns the problems of a cluster at the time `now`.
 pub fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     let index = Index::new(cluster, now);
-    let findings = rank::rank(&index, rules::check(&index));
+    let ranked = rank::rank(&index, rules::check(&index)).into_iter();
+    let (findings, unsettled): (Vec<_>, _) = ranked.partition(|finding| rank::has_settled(&index, finding));
     let relevant = findings.iter().filter(|finding| finding.is_relevant());
     let unhealthy: HashSet<&ResourceRef> = relevant
         .flat_map(|finding| finding.affected.iter().chain([&finding.resource]))
@@ -58,10 +61,12 @@ pub fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     let healthy = index
         .workloads
         .iter()
+        .filter(|workload| workload.is_batch() || workload.ready >= workload.desired)
         .filter(|workload| !unhealthy.contains(&workload.resource));
     let healthy_workloads = healthy.count();
     Diagnosis {
         findings,
+        unsettled,
         healthy_workloads,
     }
 }

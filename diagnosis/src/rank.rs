@@ -8,7 +8,7 @@ use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
 use crate::{
     BuiltInKind, Cause, Cluster, Finding, ResourceRef, Visitor,
     index::Index,
-    metadata::{IGNORE_ANNOTATION, ObjectKey, name, namespace},
+    metadata::{self, IGNORE_ANNOTATION, ObjectKey, name, namespace},
     rules, visit_kinds,
 };
 
@@ -42,8 +42,16 @@ pub(crate) fn rank(index: &Index<'_>, mut findings: Vec<Finding>) -> Vec<Finding
     findings.retain(|finding| !exclusions.contain(finding));
     findings.sort_by_cached_key(order);
     let mut findings = fold(index, merge(findings));
-    findings.retain(|finding| has_settled(index, finding));
-    for Finding { affected, resource, .. } in &mut findings {
+    for Finding {
+        affected,
+        resource,
+        revision,
+        ..
+    } in &mut findings
+    {
+        *revision = index
+            .workload(resource)
+            .and_then(|workload| metadata::revision(workload.metadata?));
         affected.sort_unstable();
         affected.dedup();
         affected.retain(|affected| affected != resource);
@@ -65,7 +73,8 @@ fn order(finding: &Finding) -> impl Ord + use<> {
     )
 }
 
-fn has_settled(index: &Index<'_>, finding: &Finding) -> bool {
+/// Returns whether a problem has lasted for the settle time of its cause.
+pub(crate) fn has_settled(index: &Index<'_>, finding: &Finding) -> bool {
     let settle_time = SignedDuration::try_from(finding.cause.settle_time()).unwrap_or(SignedDuration::MAX);
     finding.since.is_none_or(|since| index.age(since) >= settle_time)
 }

@@ -207,7 +207,7 @@ pub struct DiagnoseArgs {
     pub context: Option<String>,
     #[arg(short, long, value_enum, default_value_t = DiagnoseFormat::Text)]
     pub output: DiagnoseFormat,
-    /// Also print problems without present effect, and causes with weak evidence.
+    /// Also print problems that have just begun or have no effect, and causes with weak evidence.
     #[arg(long)]
     pub all: bool,
     /// Keep running, and print the problems again when they change.

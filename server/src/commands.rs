@@ -57,6 +57,7 @@ fn import_recording(recording: &Recording, store_file: &Path) -> Result<(), BoxE
         .count();
     let created = count_incidents() - known;
     println!("problems: {problems}, new incidents: {created}");
+    eprintln!("To see the incidents, run `opsdeck serve --source embedded` with the same data directory.");
     Ok(())
 }
 

@@ -228,7 +228,7 @@ pub async fn read_cluster(access: &ClusterAccess, namespaces: &[String]) -> Resu
 /// Commands can contain text from events, which any user of the cluster may have written.
 pub fn find_problems(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     let mut diagnosis = diagnose(cluster, now);
-    for finding in &mut diagnosis.findings {
+    for finding in diagnosis.findings.iter_mut().chain(&mut diagnosis.unsettled) {
         let evidence = finding.evidence.iter_mut().map(|evidence| &mut evidence.text);
         for text in evidence.chain([&mut finding.detail]) {
             // Colors can separate the name of a credential from its value.

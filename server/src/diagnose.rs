@@ -95,6 +95,7 @@ fn diagnose_recording(args: &DiagnoseArgs, path: &Path) -> Result<bool, BoxError
         origin: format!("recorded at {}", format_time(recording.time)),
         took: started.elapsed(),
         now: recording.time,
+        unrecorded: recording.missing_kinds(),
         skipped: recording.skipped,
         ..Report::new(args, diagnosis)
     };
@@ -163,6 +164,8 @@ fn check_namespace(cluster: &Cluster, namespace: Option<&str>) -> Result<(), Str
 #[derive(Debug, Default)]
 struct Report {
     findings: Vec<Finding>,
+    /// The number of problems that are too new to be listed.
+    unsettled: usize,
     healthy_workloads: usize,
     /// The context of the kubeconfig, or the time of the recording.
     origin: String,
@@ -170,6 +173,8 @@ struct Report {
     now: Timestamp,
     /// Kinds that the user may not read.
     unchecked: Vec<&'static str>,
+    /// Important kinds that the recording lacks.
+    unrecorded: Vec<&'static str>,
     /// The number of recorded objects that no rule reads, by kind.
     skipped: BTreeMap<String, usize>,
 }
@@ -178,7 +183,7 @@ struct Report {
 struct DiagnosisList<'a> {
     kind: &'static str,
     items: &'a [Finding],
-    /// Kinds that the user may not read.
+    /// Kinds that the user may not read, or that the recording lacks.
     unchecked: &'a [&'static str],
 }
 
@@ -191,12 +196,18 @@ impl Report {
             }
             None => true,
         };
-        let findings = diagnosis.findings.into_iter().filter(|finding| {
+        let is_selected = |finding: &Finding| {
             (args.all || finding.is_relevant())
                 && (in_namespace(&finding.resource) || finding.affected.iter().any(in_namespace))
-        });
+        };
+        let mut findings: Vec<_> = diagnosis.findings.into_iter().filter(is_selected).collect();
+        let mut unsettled: Vec<_> = diagnosis.unsettled.into_iter().filter(is_selected).collect();
+        if args.all {
+            findings.append(&mut unsettled);
+        }
         Self {
-            findings: findings.collect(),
+            findings,
+            unsettled: unsettled.len(),
             healthy_workloads: diagnosis.healthy_workloads,
             ..Self::default()
         }
@@ -212,7 +223,7 @@ impl Report {
         let list = DiagnosisList {
             kind: "DiagnosisList",
             items: &self.findings,
-            unchecked: &self.unchecked,
+            unchecked: &[&self.unchecked[..], &self.unrecorded].concat(),
         };
         let separator = match format {
             DiagnoseFormat::Text if is_next => "\n",
@@ -256,6 +267,17 @@ impl fmt::Display for Report {
             writeln!(f)?;
             self.write_finding(f, finding)?;
         }
+        if self.unsettled > 0 {
+            writeln!(
+                f,
+                "\nNew problems that may end by themselves: {}. Show them with --all.",
+                self.unsettled
+            )?;
+        }
+        if !self.unrecorded.is_empty() {
+            let kinds = self.unrecorded.join(", ");
+            writeln!(f, "\nNot checked, because the recording lacks them: {kinds}")?;
+        }
         if !self.unchecked.is_empty() {
             let kinds = self.unchecked.join(", ");
             writeln!(f, "\nNot checked, because you may not read them: {kinds}")?;
@@ -276,7 +298,9 @@ impl Report {
         line(&finding.detail)?;
         if let Some(since) = finding.since {
             let age = format_age(self.now.duration_since(since));
-            line(&format!("Since {} ({age}).", format_start(since, self.now)))?;
+            let revision = finding.revision.map(|revision| format!(", revision {revision}"));
+            let revision = revision.unwrap_or_default();
+            line(&format!("Since {} ({age}){revision}.", format_start(since, self.now)))?;
         }
         if !finding.affected.is_empty() {
             line(&format!("Affected: {}", join(finding.affected.iter())))?;

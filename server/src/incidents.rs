@@ -177,7 +177,7 @@ fn problem_of_finding(finding: &Finding) -> ProblemKey {
 
 /// Returns the title of an incident: "checkout: image not found".
 fn title(finding: &Finding) -> String {
-    format!("{}: {}", finding.resource.name, finding.cause.title())
+    format!("{}: {}", finding.resource.name, finding.title())
 }
 
 /// Returns a name that all replicas derive from the problem and its previous incident.

@@ -288,6 +288,49 @@ fn recorded_problem_is_printed_as_json() {
     assert_eq!(list["items"][0]["resource"], resource);
 }
 
+/// Returns a recorded Deployment without ready replicas.
+fn unready_deployment() -> Value {
+    let annotations = json!({"deployment.kubernetes.io/revision": "48"});
+    json!({
+        "apiVersion": "apps/v1", "kind": "Deployment",
+        "metadata": {"name": "checkout", "namespace": "shop", "annotations": annotations},
+        "spec": {"replicas": 1}, "status": {"replicas": 1},
+    })
+}
+
+#[test]
+fn text_output_names_start_and_revision() {
+    let mut pod = broken_pod();
+    pod["metadata"]["name"] = "checkout-7d4b-x2x7p".into();
+    pod["metadata"]["labels"] = json!({"pod-template-hash": "7d4b"});
+    let recording = temporary_file(&json!([unready_deployment(), pod]).to_string());
+    let (_, output, _) = diagnose(recording.path(), &[]);
+    assert!(output.contains("Since 12:00 UTC (0 s), revision 48.\n"), "{output}");
+}
+
+#[test]
+fn recording_without_pods_is_not_called_healthy() {
+    let recording = temporary_file(&unready_deployment().to_string());
+    let (_, output, _) = diagnose(recording.path(), &[]);
+    assert!(output.contains(" 0 workloads healthy"), "{output}");
+    assert!(
+        output.contains("the recording lacks them: pods, events, nodes"),
+        "{output}"
+    );
+}
+
+#[test]
+fn new_problem_is_listed_with_all() {
+    let pod = broken_pod().to_string().replace("not found", "i/o timeout");
+    let recording = temporary_file(&pod);
+    let (status, output, _) = diagnose(recording.path(), &[]);
+    assert_eq!(status, Some(0), "{output}");
+    assert!(output.contains("may end by themselves: 1."), "{output}");
+    let (status, output, _) = diagnose(recording.path(), &["--all", "-o", "yaml"]);
+    assert_eq!(status, Some(1), "{output}");
+    assert!(output.contains("cause: RegistryUnreachable"), "{output}");
+}
+
 #[test]
 fn must_gather_is_read_without_duplicates() {
     let folder = TempDir::new().unwrap();

@@ -42,11 +42,7 @@ fn check_namespace(index: &Index<'_>, object: &Namespace) -> Option<Finding> {
     let remaining = conditions.rfind(|condition| condition.status == "True")?;
     let message = remaining.message.as_deref().unwrap_or_default();
     let resource = ResourceRef::of(object);
-    let command = format!(
-        "kubectl api-resources --verbs=list --namespaced -o name | xargs -n 1 kubectl get -n {} --ignore-not-found \
-         --show-kind",
-        resource.name
-    );
+    let command = format!("kubectl describe {}", resource.kubectl());
     let fix = Fix::new("Find the remaining objects, and start the controller that should remove their finalizers.");
     let detail = "The namespace cannot be deleted, because some of its objects remain.";
     let finding = stuck(resource, Severity::Medium, detail, since);

@@ -265,7 +265,7 @@ fn missing_service_of_workload_is_reported() {
     let yaml = cart(PORT, "selector: {app: cart}, ports: [{port: 8080}]") + &client("search", "MODE", "fast");
     let yaml = yaml + &client("web", "SEARCH", "search:9200") + &client("admin", "SEARCH", "search:9200");
     let finding = assert_cause(&yaml, "search", Cause::ServiceAddressWrong);
-    assert_eq!(finding.summary, "Service shop/search: does not exist");
+    assert_eq!(finding.summary, "Service shop/search: service does not exist");
     assert_eq!(finding.affected.len(), 2);
 }
 

@@ -152,6 +152,17 @@ fn peek(mut input: Box<dyn Read>) -> io::Result<(Vec<u8>, Box<dyn Read>)> {
 // === impl Recording ===
 
 impl Recording {
+    /// Returns the kinds that most rules need and that the recording lacks.
+    pub fn missing_kinds(&self) -> Vec<&'static str> {
+        let kinds = [
+            ("pods", self.cluster.pods.is_known()),
+            ("events", self.cluster.events.is_known()),
+            ("nodes", self.cluster.nodes.is_known()),
+        ];
+        let missing = kinds.into_iter().filter(|(_, is_known)| !is_known);
+        missing.map(|(kind, _)| kind).collect()
+    }
+
     /// Removes the objects of all other namespaces.
     pub fn select_namespace(&mut self, namespace: &str) -> Result<(), RecordingError> {
         let mut namespaces = self.cluster.namespaces.iter();

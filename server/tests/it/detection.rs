@@ -315,3 +315,16 @@ async fn older_recording_does_not_reopen_incident() {
     test.after(-3, &findings).await;
     assert_eq!(test.states(), [IssueState::Resolved]);
 }
+
+#[tokio::test]
+async fn stuck_namespace_has_title_and_command() {
+    let mut test = Test::new();
+    let namespace = json!({
+        "metadata": {"name": "shop", "deletionTimestamp": test.now - MINUTE * 60},
+        "status": {"conditions": [{"type": "NamespaceFinalizersRemaining", "status": "True"}]},
+    });
+    test.cluster.add("Namespace", vec![namespace]).unwrap();
+    test.after(1, &find_problems(&test.cluster, test.now).findings).await;
+    assert_eq!(test.incidents()[0].spec.description, "shop: deletion is stuck");
+    assert!(test.insight().recommendations[0].contains("kubectl"));
+}

@@ -179,7 +179,7 @@ fn missing_service(index: &Index<'_>, service: ServiceKey<'_>, clients: &[Client
             target.resource
         );
         let resource = ResourceRef::new("Service", namespace, name);
-        let summary = format!("{resource}: does not exist");
+        let summary = format!("{resource}: service does not exist");
         let finding = Finding::new(Cause::ServiceAddressWrong, resource, Severity::Medium, detail);
         Finding { summary, ..finding }.fix(Fix::new("Create the Service."))
     });
