@@ -143,9 +143,11 @@ impl Detector {
     ) -> Result<(), Notice> {
         match (self.mode, &self.namespace) {
             (DetectMode::Off, _) => return Ok(()),
-            (DetectMode::Auto, Some(namespace)) if self.watches.is_operator_active(namespace).await => {
-                return Err((OPERATOR_RUNS, String::new()));
-            }
+            (DetectMode::Auto, Some(namespace)) => match self.watches.is_operator_active(namespace).await {
+                Ok(false) => {}
+                Ok(true) => return Err((OPERATOR_RUNS, String::new())),
+                Err(error) => return Err((UNREACHABLE, error.to_string())),
+            },
             _ => {}
         }
         let written = write_incidents(controller, observation, catalog, source).await;

@@ -63,11 +63,18 @@ async fn forward(is_leader: &mut watch::Receiver<bool>, to: &watch::Sender<bool>
 }
 
 /// Returns whether the ChatCLI operator runs. It opens incidents itself.
-pub(super) async fn is_operator_active(client: &Client, namespace: &str) -> bool {
+pub(super) async fn is_operator_active(client: &Client, namespace: &str) -> kube::Result<bool> {
     let leases: Api<Lease> = Api::namespaced(client.clone(), namespace);
-    let Ok(Some(lease)) = leases.get_opt(OPERATOR_LEASE).await else {
-        return false;
-    };
+    match leases.get_opt(OPERATOR_LEASE).await {
+        Ok(lease) => Ok(lease.is_some_and(is_active)),
+        // Installations without the operator do not need the permission.
+        Err(kube::Error::Api(status)) if status.code == 403 => Ok(false),
+        Err(error) => Err(error),
+    }
+}
+
+/// Returns whether a Lease has a holder and has not expired.
+fn is_active(lease: Lease) -> bool {
     let Some(spec) = lease.spec else { return false };
     let duration = Duration::from_secs(spec.lease_duration_seconds.unwrap_or(15).unsigned_abs().into());
     let is_held = spec.holder_identity.is_some_and(|holder| !holder.is_empty());

@@ -195,8 +195,9 @@ impl ObjectWatches {
     }
 
     /// Returns whether the ChatCLI operator runs, which opens incidents itself.
-    pub async fn is_operator_active(&self, namespace: &str) -> bool {
-        leader::is_operator_active(&self.client, namespace).await
+    pub async fn is_operator_active(&self, namespace: &str) -> Result<bool, Unreachable> {
+        let is_active = leader::is_operator_active(&self.client, namespace).await;
+        is_active.map_err(|error| self.unreachable(&error))
     }
 
     /// Adds the logs of unhealthy containers. Logs that cannot be read are left out.
