@@ -16,7 +16,7 @@ use k8s_openapi::api::{
 };
 use kube::{
     Api, Client,
-    api::{ApiResource, DeleteParams, DynamicObject, GroupVersionKind, Patch, PatchParams, PostParams},
+    api::{ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams, PostParams},
 };
 use opsdeck::{
     catalog::Catalog,
@@ -32,12 +32,15 @@ use opsdeck_api::diagnosis::DiagnosisStatus;
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
+    fs,
     process::Command,
     sync::{
         Arc,
         atomic::{AtomicI64, Ordering},
     },
+    time::Instant,
 };
+use tempfile::NamedTempFile;
 use tokio::{sync::watch, task::JoinHandle};
 
 const NAMESPACE: &str = "shop";
@@ -340,20 +343,17 @@ async fn kill_leaders_during_storm(rounds: usize, pods_per_round: usize) {
         servers[position] = start(round + 2).await;
     }
     let expected = rounds * pods_per_round;
-    let list = format!("/api/v1/incidents?state=Detected&pageSize={expected}");
-    servers[0]
-        .0
-        .wait_until(&list, |response| response.body["metadata"]["totalCount"] == expected)
-        .await;
-    let response = servers[0].0.get(&list);
-    let incidents = response.body["items"].as_array().unwrap().iter();
-    let pods: BTreeSet<_> = incidents
-        .map(|incident| incident["resource"]["name"].to_string())
-        .collect();
-    assert_eq!(
-        (pods.len(), cluster.versions(Kind::Issue).await.len()),
-        (expected, expected)
-    );
+    let issues: Api<Issue> = Api::all(client.clone());
+    let detected_pods = async || {
+        let issues = issues.list(&ListParams::default()).await.unwrap().into_iter();
+        let detected = issues.filter(|issue| has_state(issue, &IssueState::Detected));
+        detected.map(|issue| issue.spec.resource.name).collect::<BTreeSet<_>>()
+    };
+    wait_until("each pod has an incident", async || {
+        detected_pods().await.len() == expected
+    })
+    .await;
+    assert_eq!(cluster.versions(Kind::Issue).await.len(), expected);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -411,4 +411,98 @@ async fn diagnose_command_prints_problems() {
     let (status, text) = diagnose(OPSDECK, &[]);
     assert_eq!(status, Some(2), "{text}");
     assert!(text.contains("Select a namespace with --namespace"), "{text}");
+}
+
+/// Starts a cluster with one node and the namespaces of the tests, without custom resources.
+async fn start_cluster() -> Option<(TestCluster, Client)> {
+    let cluster = TestCluster::start().await?;
+    cluster.create_namespace(NAMESPACE).await;
+    cluster.create_namespace(OPERATOR_NAMESPACE).await;
+    let client = cluster.client(ADMIN).await;
+    create_node(&client).await;
+    Some((cluster, client))
+}
+
+async fn wait_for_incidents(server: &TestServer, count: usize) {
+    let list = "/api/v1/incidents?state=Detected";
+    server
+        .wait_until(list, |response| response.body["metadata"]["totalCount"] == count)
+        .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn cluster_without_crds_gets_incidents() {
+    let Some((cluster, client)) = start_cluster().await else {
+        return;
+    };
+    let server = TestServer::start(&cluster.kubeconfig(ADMIN)).await;
+    create_broken_pod(&client, "checkout").await;
+    wait_for_incidents(&server, 1).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn operator_lease_pauses_detection() {
+    let Some((cluster, client)) = start_cluster().await else {
+        return;
+    };
+    cluster.install_crds(|_| true).await;
+    let lease = json!({
+        "metadata": {"name": "chatcli-operator-lock", "namespace": OPERATOR_NAMESPACE},
+        "spec": {"holderIdentity": "operator", "leaseDurationSeconds": 3600, "renewTime": format!("{:.6}", Timestamp::now())},
+    });
+    create(&client, "Lease", "coordination.k8s.io/v1", lease).await;
+    create_broken_pod(&client, "checkout").await;
+    let server = TestServer::start(&cluster.kubeconfig(ADMIN)).await;
+    server
+        .wait_until("/api/v1/diagnosis", |response| {
+            response.body.to_string().contains("operator runs")
+        })
+        .await;
+    assert!(cluster.versions(Kind::Issue).await.is_empty());
+
+    let leases: Api<Lease> = Api::namespaced(client.clone(), OPERATOR_NAMESPACE);
+    leases
+        .delete("chatcli-operator-lock", &DeleteParams::default())
+        .await
+        .unwrap();
+    create_broken_pod(&client, "search").await;
+    wait_for_incidents(&server, 2).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn diagnose_watch_prints_new_problem() {
+    let Some((cluster, client)) = start_cluster().await else {
+        return;
+    };
+    let output = NamedTempFile::new().unwrap();
+    let _process = tokio::process::Command::new(env!("CARGO_BIN_EXE_opsdeck"))
+        .args(["diagnose", "--watch", "--kubeconfig"])
+        .arg(cluster.kubeconfig(ADMIN))
+        .stdout(output.reopen().unwrap())
+        .kill_on_drop(true)
+        .spawn()
+        .unwrap();
+    let has_printed = |text| fs::read_to_string(output.path()).unwrap().contains(text);
+    wait_until("the first report", async || has_printed("No problems")).await;
+    create_broken_pod(&client, "checkout").await;
+    wait_until("the second report", async || has_printed("checkout: image not found")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "benchmark, started by `make measure`"]
+async fn measure_time_until_incident() {
+    let Some((cluster, client)) = start_cluster().await else {
+        return;
+    };
+    cluster.install_crds(|_| true).await;
+    let server = TestServer::start(&cluster.kubeconfig(ADMIN)).await;
+    // The first incident also waits for the start of the server.
+    create_broken_pod(&client, "pod-1").await;
+    wait_for_incidents(&server, 1).await;
+    for count in 2..=6 {
+        let started = Instant::now();
+        create_broken_pod(&client, &format!("pod-{count}")).await;
+        wait_for_incidents(&server, count).await;
+        println!("broken pod to incident in the API: {:?}", started.elapsed());
+    }
 }

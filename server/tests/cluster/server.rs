@@ -96,6 +96,7 @@ impl TestServer {
             .args(["--metrics-listen", "127.0.0.1:0"])
             .arg("--api-keys-file")
             .arg(&key_file)
+            .env("XDG_DATA_HOME", directory.path())
             .stdout(Stdio::null())
             .stderr(File::create(directory.path().join("log")).unwrap())
             .spawn()
