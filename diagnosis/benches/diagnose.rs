@@ -1,10 +1,12 @@
-//! Measures the diagnosis of a large cluster. 10 000 pods must take at most 20 ms.
+//! Measures the diagnosis of 10 000 pods with their events. The targets are 20 ms after a change
+//! and 150 MB of memory.
 //!
 //! `cargo bench -p opsdeck-diagnosis`
 
 use divan::Bencher;
-use opsdeck_diagnosis::{Cluster, ContainerRef, diagnose};
+use opsdeck_diagnosis::{BuiltInKind, Cluster, ObjectList, containers_to_explain, diagnose};
 use serde_json::{Value, json};
+use std::{fs, sync::Arc};
 
 const NODES: usize = 100;
 const WORKLOADS: usize = 1000;
@@ -14,16 +16,41 @@ const CRASH_INTERVAL: usize = 10;
 /// The server reads the last lines of this many containers.
 const MAX_LOGS: usize = 50;
 const LOG_LINES: usize = 200;
+const NOW: &str = "2026-01-01T12:00:00Z";
 const NAMESPACE: &str = "shop";
 
 fn main() {
+    let before = resident_megabytes();
+    let cluster = cluster(MAX_LOGS);
+    if let Some((before, after)) = before.zip(resident_megabytes()) {
+        println!("memory of {} pods: {} MB", cluster.pods.len(), after - before);
+    }
     divan::main();
+}
+
+/// Returns the resident memory of the process. Works only on Linux.
+fn resident_megabytes() -> Option<u64> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
+    let kibibytes: u64 = line.trim().trim_end_matches(" kB").parse().ok()?;
+    Some(kibibytes * 1024 / 1_000_000)
+}
+
+/// Repeats the work of the server after a change: copy the lists, select the logs, and diagnose.
+#[divan::bench]
+fn diagnose_after_change(bencher: Bencher) {
+    let watched = cluster(MAX_LOGS);
+    let now = NOW.parse().expect("a time");
+    bencher.bench(|| {
+        let cluster = watched.clone();
+        (containers_to_explain(&cluster, now), diagnose(&cluster, now))
+    });
 }
 
 #[divan::bench(args = [0, MAX_LOGS])]
 fn diagnose_10_000_pods(bencher: Bencher, logs: usize) {
     let cluster = cluster(logs);
-    let now = "2026-01-01T12:00:00Z".parse().expect("a time");
+    let now = NOW.parse().expect("a time");
     assert_eq!(
         diagnose(&cluster, now).healthy_workloads,
         WORKLOADS - WORKLOADS / CRASH_INTERVAL
@@ -34,28 +61,35 @@ fn diagnose_10_000_pods(bencher: Bencher, logs: usize) {
 /// Builds a namespace with workloads that use each other, and the logs of some crashed containers.
 fn cluster(logs: usize) -> Cluster {
     let mut cluster = Cluster::default();
-    let mut add = |kind, objects: Vec<Value>| cluster.add(kind, objects).expect("valid objects");
-    add("Node", (0..NODES).map(node).collect());
-    add("Namespace", vec![json!({"metadata": {"name": NAMESPACE}})]);
-    add("Deployment", (0..WORKLOADS).map(deployment).collect());
-    add("ReplicaSet", (0..WORKLOADS).map(replica_set).collect());
-    add("Service", (0..WORKLOADS).map(service).collect());
+    add(&mut cluster.nodes, (0..NODES).map(node));
+    add(&mut cluster.namespaces, [json!({"metadata": {"name": NAMESPACE}})]);
+    add(&mut cluster.deployments, (0..WORKLOADS).map(deployment));
+    add(&mut cluster.replica_sets, (0..WORKLOADS).map(replica_set));
+    add(&mut cluster.services, (0..WORKLOADS).map(service));
     let pods = || (0..WORKLOADS).flat_map(|workload| (0..PODS_PER_WORKLOAD).map(move |pod| (workload, pod)));
-    add("Pod", pods().map(|(workload, number)| pod(workload, number)).collect());
     add(
-        "Event",
-        pods().map(|(workload, number)| event(workload, number)).collect(),
+        &mut cluster.pods,
+        pods().map(|(workload, number)| pod(workload, number)),
     );
-    for (workload, number) in pods().filter(|(workload, _)| crashes(*workload)).take(logs) {
-        let container = ContainerRef {
-            namespace: NAMESPACE.into(),
-            pod: pod_name(workload, number),
-            container: "app".into(),
-        };
+    add(
+        &mut cluster.events,
+        pods().map(|(workload, number)| event(workload, number)),
+    );
+    let containers = containers_to_explain(&cluster, NOW.parse().expect("a time"));
+    for container in containers.into_iter().take(logs) {
         let lines = (0..LOG_LINES).map(|line| format!("level=info line={line} msg=\"request handled\""));
         cluster.logs.add(container, lines, true);
     }
     cluster
+}
+
+/// Parses and trims objects one by one, as a watch does.
+fn add<K: BuiltInKind>(list: &mut ObjectList<K>, objects: impl IntoIterator<Item = Value>) {
+    list.extend(objects.into_iter().map(|object| {
+        let mut object: K = serde_json::from_str(&object.to_string()).expect("a valid object");
+        object.trim();
+        Arc::new(object)
+    }));
 }
 
 fn crashes(workload: usize) -> bool {
@@ -77,6 +111,10 @@ fn node(number: usize) -> Value {
     })
 }
 
+fn resources() -> Value {
+    json!({"requests": {"cpu": "100m", "memory": "128Mi"}, "limits": {"memory": "256Mi"}})
+}
+
 fn pod_spec(workload: usize) -> Value {
     json!({"containers": [{
         "name": "app",
@@ -87,6 +125,7 @@ fn pod_spec(workload: usize) -> Value {
             {"name": "DATABASE", "value": "postgres://user@db.example.com:5432/app"},
             {"name": "NEXT", "value": format!("http://{}:80", name((workload + 1) % WORKLOADS))},
         ],
+        "resources": resources(),
         "readinessProbe": {"httpGet": {"path": "/", "port": 8080}},
     }]})
 }
@@ -144,6 +183,7 @@ fn pod(workload: usize, number: usize) -> Value {
         "name": "app",
         "ready": true,
         "restartCount": 0,
+        "resources": resources(),
         "state": {"running": {"startedAt": "2026-01-01T08:00:00Z"}},
     });
     let (ready, status) = if crashes(workload) {
@@ -166,6 +206,9 @@ fn pod(workload: usize, number: usize) -> Value {
             "phase": "Running",
             "conditions": [
                 {"type": "PodScheduled", "status": "True"},
+                {"type": "PodReadyToStartContainers", "status": "True"},
+                {"type": "Initialized", "status": "True"},
+                {"type": "ContainersReady", "status": ready},
                 {"type": "Ready", "status": ready, "lastTransitionTime": "2026-01-01T11:00:00Z"},
             ],
             "containerStatuses": [status],
