@@ -409,6 +409,19 @@ fn cluster_info_dump_is_read() {
 }
 
 #[test]
+fn invalid_collector_output_is_ignored() {
+    let folder = TempDir::new().unwrap();
+    write_file(
+        &folder.path().join("cluster-resources/pods/shop.json"),
+        &broken_pod().to_string(),
+    );
+    write_file(&folder.path().join("app/status.json"), "curl: error: refused");
+    assert_eq!(diagnose(folder.path(), &[]).0, Some(1));
+    write_file(&folder.path().join("cluster-resources/nodes.json"), "{");
+    assert_eq!(diagnose(folder.path(), &[]).0, Some(2));
+}
+
+#[test]
 fn damaged_file_in_archive_is_named() {
     let file = NamedTempFile::new().unwrap();
     let mut archive = tar::Builder::new(GzEncoder::new(file.reopen().unwrap(), Compression::fast()));

@@ -108,6 +108,12 @@ impl Input {
             Self::Archive(archive) => reader.add_archive(&path, archive)?,
             Self::Manifest(bytes) => reader.add_objects(&path, &bytes)?,
         }
+        // Bundles also contain the output of arbitrary commands, which need not be valid JSON.
+        if !reader.has_object_folder
+            && let Some(error) = reader.other_file_error
+        {
+            return Err(error);
+        }
         reader.assign_logs();
         if !reader.has_state {
             return Err(RecordingError::Empty(path));
@@ -269,6 +275,10 @@ struct Reader {
     /// The time in the last line of each log.
     log_times: Vec<Timestamp>,
     has_state: bool,
+    /// True for a support bundle or a must-gather.
+    has_object_folder: bool,
+    /// The first error of a file outside of the folders with objects.
+    other_file_error: Option<RecordingError>,
     /// RFC 3339 in UTC, so that texts compare like times.
     newest: String,
     skipped: BTreeMap<String, usize>,
@@ -330,7 +340,13 @@ impl Reader {
             self.add_log(file, text.lines().map(str::to_owned).collect());
             return Ok(());
         }
-        self.add_objects(path, &bytes)
+        let result = self.add_objects(path, &bytes);
+        if layout::is_in_object_folder(path) {
+            self.has_object_folder = true;
+            return result;
+        }
+        self.other_file_error = self.other_file_error.take().or(result.err());
+        Ok(())
     }
 
     fn add_objects(&mut self, path: &Path, bytes: &[u8]) -> Result<(), RecordingError> {

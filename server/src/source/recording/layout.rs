@@ -92,6 +92,12 @@ pub(super) fn is_relevant(path: &Path) -> bool {
     !is_hidden && (has_objects || name == "logs.txt" || LogFile::new(path).is_some())
 }
 
+/// Returns whether a file is in a folder where support bundles or must-gathers keep objects.
+pub(super) fn is_in_object_folder(path: &Path) -> bool {
+    let folders = ["cluster-resources", "cluster-scoped-resources", "namespaces"];
+    path.iter().any(|part| folders.iter().any(|folder| part == *folder))
+}
+
 /// Returns how many bytes at the start of a file are not read.
 pub(super) fn ignored_bytes(path: &Path, size: u64) -> u64 {
     match LogFile::new(path) {
