@@ -143,7 +143,8 @@ impl InvalidObjects {
 
 impl fmt::Display for InvalidObjects {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} invalid objects", self.count)?;
+        let noun = if self.count == 1 { "object" } else { "objects" };
+        write!(formatter, "{} invalid {noun}", self.count)?;
         for object in &self.listed {
             write!(formatter, "\n  {object}")?;
         }
@@ -163,6 +164,9 @@ impl fmt::Display for InvalidObject {
             name,
             reason,
         } = self;
+        if kind.is_empty() && name.is_empty() {
+            return write!(formatter, "{position}: not a Kubernetes object");
+        }
         write!(formatter, "{position}: {kind} {namespace}/{name}: {reason}")
     }
 }
