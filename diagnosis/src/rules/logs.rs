@@ -2,8 +2,10 @@
 
 mod messages;
 
-use std::collections::HashSet;
+use std::sync::LazyLock;
 
+use aho_corasick::{AhoCorasick, AhoCorasickKind};
+use foldhash::HashSet;
 use jiff::{SignedDuration, Timestamp};
 
 use self::messages::MESSAGES;
@@ -49,8 +51,28 @@ const MISSING_VARIABLE_ERRORS: &[&str] = &[
     " is missing",
 ];
 
+/// All texts that [`cause_of`] looks for. Most lines contain none, and one search rules them out.
+static KNOWN_TEXTS: LazyLock<AhoCorasick> = LazyLock::new(|| {
+    let others = [
+        &["exec /"],
+        CONNECTION_ERRORS,
+        FILE_ERRORS,
+        PERMISSION_ERRORS,
+        MISSING_VARIABLE_ERRORS,
+    ];
+    let texts = MESSAGES.iter().map(|(_, texts)| *texts).chain(others).flatten();
+    AhoCorasick::builder()
+        .ascii_case_insensitive(true)
+        .kind(Some(AhoCorasickKind::DFA))
+        .build(texts)
+        .expect("the texts are few and short")
+});
+
 /// Returns the cause that a line of a log names.
 fn cause_of(line: &str, volume_paths: &[&str]) -> Option<Cause> {
+    if !KNOWN_TEXTS.is_match(line) {
+        return None;
+    }
     let lower = line.to_lowercase();
     let contains = |texts: &[&str]| texts.iter().any(|text| lower.contains(text));
     if let Some((cause, _)) = MESSAGES.iter().find(|(_, texts)| contains(texts)) {
