@@ -124,7 +124,7 @@ pub struct ApprovalItem {
     pub rule: Option<String>,
     pub actions: Vec<RequestedAction>,
     pub blast_radius: Option<BlastRadius>,
-    pub evidence: Option<Evidence>,
+    pub evidence: Option<ApprovalEvidence>,
     /// Confidence of the analysis, from 0 to 1.
     pub confidence: Option<Number>,
     /// Describes the rollback if the plan fails.
@@ -190,7 +190,7 @@ pub struct BlastRadius {
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct Evidence {
+pub struct ApprovalEvidence {
     pub ai_confidence: Number,
     pub ai_analysis: String,
     /// Success rate of earlier plans of this kind, from 0 to 1.

@@ -46,7 +46,7 @@ pub static INSIGHTS: KindInfo = KindInfo {
 
 /// Provider of the insights that the diagnosis writes.
 pub const RULES_PROVIDER: &str = "rules";
-/// Start of each line of [`Evidence`].
+/// Start of each line of [`QuotedEvidence`].
 const INDENT: &str = "  ";
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
@@ -100,7 +100,7 @@ pub struct SuggestedAction {
 /// Insights have no field for evidence. It follows the analysis as text, and each line of a fact is
 /// indented.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct Evidence {
+pub struct QuotedEvidence {
     /// Place of the fact, such as `event of pod checkout-7d4b`.
     pub source: String,
     /// RFC 3339.
@@ -108,9 +108,9 @@ pub struct Evidence {
     pub text: String,
 }
 
-// === impl Evidence ===
+// === impl QuotedEvidence ===
 
-impl Evidence {
+impl QuotedEvidence {
     /// Separates an analysis from its evidence.
     pub fn split(analysis: &str) -> (String, Vec<Self>) {
         let mut paragraphs = analysis.split("\n\n");
@@ -133,7 +133,7 @@ impl Evidence {
     }
 }
 
-impl fmt::Display for Evidence {
+impl fmt::Display for QuotedEvidence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(time) = &self.time {
             write!(f, "{time} ")?;
@@ -145,21 +145,21 @@ impl fmt::Display for Evidence {
 
 #[cfg(test)]
 mod tests {
-    use super::Evidence;
+    use super::QuotedEvidence;
 
     #[test]
     fn evidence_is_separated_from_analysis() {
-        let log = Evidence {
+        let log = QuotedEvidence {
             source: "log of container app".into(),
             time: None,
             text: "error: no database\n\nexit".into(),
         };
-        let event = Evidence {
+        let event = QuotedEvidence {
             source: "event of pod checkout".into(),
             time: Some("2026-09-23T12:00:00Z".into()),
             text: "Back-off restarting".into(),
         };
-        let (conclusion, evidence) = Evidence::split(&format!("It crashes.\n\n{event}\n\n{log}"));
+        let (conclusion, evidence) = QuotedEvidence::split(&format!("It crashes.\n\n{event}\n\n{log}"));
         assert_eq!(conclusion, "It crashes.");
         assert_eq!(evidence, [event, log]);
     }

@@ -12,7 +12,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     diagnosis::DiagnosisStatus,
-    insight::{Evidence, InsightItem},
+    insight::{InsightItem, QuotedEvidence},
 };
 use std::collections::BTreeMap;
 
@@ -29,8 +29,8 @@ const CHECKED_KINDS: [(&str, &str, &str); 7] = [
 
 /// Shows the cause of an incident with its fix and the evidence.
 pub(crate) fn cause_panel(insight: InsightItem) -> AnyView {
-    let (conclusion, mut evidence) = Evidence::split(&insight.analysis);
-    evidence.extend(Evidence::split(&format!("\n\n{}", insight.log_analysis)).1);
+    let (conclusion, mut evidence) = QuotedEvidence::split(&insight.analysis);
+    evidence.extend(QuotedEvidence::split(&format!("\n\n{}", insight.log_analysis)).1);
     let fixes = insight.recommendations.iter().map(|text| fix(text));
     let evidence: Vec<_> = evidence.into_iter().map(fact).collect();
     let affected: Vec<_> = insight
@@ -69,7 +69,7 @@ fn fix(recommendation: &str) -> AnyView {
     view! { <p>{text}</p> {command.map(|command| view! { <Command text=command /> })} }
 }
 
-fn fact(fact: Evidence) -> AnyView {
+fn fact(fact: QuotedEvidence) -> AnyView {
     let time = fact.time.map(|at| view! { ", " <DateTime at=at /> });
     view! {
         <li>

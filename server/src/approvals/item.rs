@@ -21,7 +21,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::{
     Number,
-    approval::{ApprovalDecision, ApprovalItem, BlastRadius, ChangeWindow, Evidence, IssueName, Vote},
+    approval::{ApprovalDecision, ApprovalEvidence, ApprovalItem, BlastRadius, ChangeWindow, IssueName, Vote},
 };
 
 pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, now: Timestamp) -> ApprovalItem {
@@ -69,7 +69,7 @@ pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, n
             risk_level: radius.risk_level.clone(),
             description: radius.description.clone(),
         }),
-        evidence: spec.evidence.as_deref().map(|evidence| Evidence {
+        evidence: spec.evidence.as_deref().map(|evidence| ApprovalEvidence {
             ai_confidence: evidence.ai_confidence.into(),
             ai_analysis: evidence.ai_analysis.clone(),
             historical_success_rate: evidence.historical_success_rate.into(),

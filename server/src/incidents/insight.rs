@@ -5,7 +5,7 @@ use crate::{
     rules::masking,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::insight::Evidence;
+use opsdeck_api::insight::QuotedEvidence;
 use opsdeck_diagnosis::Finding;
 use serde_json::{Value, json};
 
@@ -20,7 +20,7 @@ pub(super) fn status(finding: &Finding, now: Timestamp) -> Value {
         .filter(|evidence| !evidence.text.trim().is_empty())
         .partition(|evidence| evidence.source.starts_with("log"));
     let texts = |evidence: Vec<&opsdeck_diagnosis::Evidence>| {
-        let facts = evidence.into_iter().map(|evidence| Evidence {
+        let facts = evidence.into_iter().map(|evidence| QuotedEvidence {
             source: evidence.source.clone(),
             time: evidence.time.map(moment::format),
             text: masking::text(&evidence.text).into_owned(),
@@ -55,7 +55,7 @@ pub(super) fn is_outdated(status: Option<&AIInsightStatus>, finding: &Finding, n
         return true;
     };
     let new = self::status(finding, now);
-    let conclusion = |analysis: &str| Evidence::split(analysis).0;
+    let conclusion = |analysis: &str| QuotedEvidence::split(analysis).0;
     now.duration_since(generated_at) >= MIN_UPDATE_INTERVAL
         && (conclusion(&status.analysis) != conclusion(new["analysis"].as_str().unwrap_or_default())
             || new["recommendations"] != json!(status.recommendations)

@@ -35,7 +35,7 @@ pub struct InstanceServer {
     pub metrics_port: i32,
     /// TLS settings.
     #[serde(skip_serializing_if = "absent")]
-    pub tls: Option<Tls>,
+    pub tls: Option<ServerTls>,
     /// Shared access token.
     #[serde(skip_serializing_if = "absent")]
     pub token: Option<SecretKeyRef>,
@@ -47,7 +47,7 @@ pub struct InstanceServer {
 /// TLS settings of the API.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Tls {
+pub struct ServerTls {
     /// TLS is enabled.
     #[serde(skip_serializing_if = "absent")]
     pub enabled: bool,

@@ -92,7 +92,7 @@ pub struct RemediationPlanStatus {
     pub result: String,
     /// Collected evidence.
     #[serde(skip_serializing_if = "absent")]
-    pub evidence: Vec<Evidence>,
+    pub evidence: Vec<PlanEvidence>,
     /// Number of steps in agentic mode.
     #[serde(skip_serializing_if = "absent")]
     pub agentic_step_count: i32,
@@ -120,7 +120,7 @@ pub struct RemediationPlanStatus {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 #[schemars(rename = "PlanEvidence")]
-pub struct Evidence {
+pub struct PlanEvidence {
     /// Type of the evidence.
     #[serde(rename = "type")]
     pub kind: String,

@@ -6,7 +6,7 @@ mod layout;
 use self::layout::{DumpedLog, LogFile};
 use super::manifest::{self, ParseError};
 use crate::resources::GROUP;
-use flate2::read::GzDecoder;
+use flate2::read::MultiGzDecoder;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
 use opsdeck_diagnosis::{BuiltInKind, Cluster, ContainerRef, Visitor, visit_kinds};
@@ -82,7 +82,7 @@ impl Input {
         };
         let (start, mut input) = peek(file).map_err(damaged)?;
         if start.starts_with(GZIP_MAGIC) {
-            input = Box::new(GzDecoder::new(input));
+            input = Box::new(MultiGzDecoder::new(input));
         }
         let (start, input) = peek(input).map_err(damaged)?;
         if start.get(257..).is_some_and(|rest| rest.starts_with(TAR_MAGIC)) {

@@ -9,7 +9,7 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::approval::{ApprovalItem, BlastRadius, Evidence};
+use opsdeck_api::approval::{ApprovalEvidence, ApprovalItem, BlastRadius};
 
 pub(super) fn reasons(review: &Review) -> AnyView {
     let approval = &review.approval;
@@ -33,7 +33,7 @@ pub(super) fn reasons(review: &Review) -> AnyView {
     }
 }
 
-fn analysis(review: &Review, evidence: &Evidence) -> AnyView {
+fn analysis(review: &Review, evidence: &ApprovalEvidence) -> AnyView {
     let insight_analysis = review.insight.as_ref().map(|insight| &insight.analysis);
     let analysis = Some(&evidence.ai_analysis)
         .filter(|text| !text.is_empty())
@@ -44,7 +44,7 @@ fn analysis(review: &Review, evidence: &Evidence) -> AnyView {
     }
 }
 
-fn facts(approval: &ApprovalItem, evidence: &Evidence) -> AnyView {
+fn facts(approval: &ApprovalItem, evidence: &ApprovalEvidence) -> AnyView {
     let unknown = || view! { <span class="faint">{tr("unknown")}</span> };
     let policy = approval.policy.clone().unwrap_or_else(|| tr("none").into());
     view! {
@@ -65,7 +65,7 @@ fn facts(approval: &ApprovalItem, evidence: &Evidence) -> AnyView {
     }
 }
 
-fn history(evidence: &Evidence) -> String {
+fn history(evidence: &ApprovalEvidence) -> String {
     match evidence.previous_attempts {
         ..=0 => tr("No earlier plans of this kind").to_owned(),
         attempts => tr_format!(

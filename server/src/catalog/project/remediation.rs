@@ -113,7 +113,7 @@ mod tests {
         json,
         resources::{
             ActionType, PlanState,
-            remediation_plan::{ActionCheckpoint, AgenticStep, Evidence, ResourceSnapshot},
+            remediation_plan::{ActionCheckpoint, AgenticStep, PlanEvidence, ResourceSnapshot},
         },
     };
     use serde_json::{Value, json};
@@ -149,7 +149,7 @@ mod tests {
                 ..AgenticStep::default()
             }];
             let status = plan.status.get_or_insert_default();
-            status.evidence = vec![Evidence {
+            status.evidence = vec![PlanEvidence {
                 kind: "rollback".into(),
                 data: "back".into(),
                 timestamp: Some(noon()),

@@ -6,7 +6,7 @@ use crate::{
         ConditionStatus::{False, True},
         Instance, SecretKeyRef, SecretRef,
         instance_pipeline::{Mcp, McpServer, Watcher},
-        instance_pod::{Image, InstanceServer, Scheduling, Security, Tls},
+        instance_pod::{Image, InstanceServer, Scheduling, Security, ServerTls},
     },
     rules::active_instance::ActiveInstance,
 };
@@ -28,10 +28,10 @@ fn detail(instance: &Instance) -> InstanceDetail {
 }
 
 fn encrypted(instance: &mut Instance) {
-    instance.spec.server.get_or_insert_default().tls = Some(Tls {
+    instance.spec.server.get_or_insert_default().tls = Some(ServerTls {
         enabled: true,
         secret_name: "main-tls".into(),
-        ..Tls::default()
+        ..ServerTls::default()
     });
 }
 
