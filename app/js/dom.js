@@ -3,6 +3,9 @@
 /** URL of the dashboard, with a slash at the end. This script is in a folder of its own. */
 export const BASE = new URL("..", import.meta.url).href;
 
+/** A request on a broken connection gets neither a response nor an error. */
+export const TIMEOUT_MS = 10_000;
+
 const translations = new Map(Object.entries(JSON.parse(globalThis.translations ?? "{}")));
 
 /** Translates a text and replaces each `{}` with the next value, as language.rs does. */
@@ -19,8 +22,9 @@ export function element(html) {
 export const visible = (text) => text.replace(/\p{Cf}/gu, "\ufffd");
 
 /** Reads a list of the REST API. */
-export async function getList(path, options) {
-  const response = await fetch(`${BASE}api/v1/${path}`, options);
+export async function getList(path, { signal, headers } = {}) {
+  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  const response = await fetch(`${BASE}api/v1/${path}`, { headers, signal: signal ? AbortSignal.any([signal, timeout]) : timeout });
   if (!response.ok) throw new Error(`${response.status}`);
   return (await response.json()).items;
 }

@@ -1,6 +1,5 @@
 // The runbook editor: shows the parameters of the selected action without reloading the page.
-
-const TIMEOUT_MS = 10_000;
+import { TIMEOUT_MS } from "./dom.js";
 
 async function showParameters(select, button) {
   const action = select.value;

@@ -111,3 +111,11 @@ test.describe("with its own server", () => {
     await expect(page.getByRole("main")).toContainText("Snoozed.");
   });
 });
+
+test("search without a response times out", async ({ page }) => {
+  await open(page, "/");
+  await page.route("**/api/v1/search?*", () => {});
+  await page.keyboard.press("Control+k");
+  await page.keyboard.type("x");
+  await expect(page.getByRole("dialog")).toContainText("The search failed.", { timeout: 20_000 });
+});
