@@ -24,7 +24,7 @@ test("reports can be filtered by time and namespace", async ({ page, api }) => {
   expect(shop["totalIssues"]).toBeLessThan(all["totalIssues"]);
   await open(page, "/analytics");
   await page.getByText("Namespace any").click();
-  await page.getByRole("textbox", { name: "Namespace" }).fill("shop");
+  await page.getByRole("combobox", { name: "Namespace" }).fill("shop");
   await page.getByRole("button", { name: "Apply" }).locator("visible=true").click();
   await expect(page).toHaveURL("/analytics?namespace=shop");
   await expect(fact(page, "Summary", "Incidents")).toHaveText(String(shop["totalIssues"]));

@@ -27,17 +27,21 @@ test("audit events can be filtered by time", async ({ page, api }) => {
   await expect(rows(page)).toHaveCount(events.length);
 });
 
-test("an invalid filter is an error", async ({ page, request }) => {
-  const main = page.getByRole("main");
-  for (const filter of ["from=yesterday", "range=soon"]) {
-    const response = await page.goto(`/audit?${filter}`);
-    expect(response?.status()).toBe(400);
-    await expect(main).toContainText("from is invalid");
-    await expect(rows(page)).toHaveCount(0);
-  }
-  expect((await request.get("/api/v1/audit?from=yesterday&format=csv")).status()).toBe(400);
-  await main.getByRole("link", { name: "Clear the filters" }).click();
-  await expect(rows(page)).not.toHaveCount(0);
+test.describe(() => {
+  test.use({ expectedMessages: [/status of 400/] });
+
+  test("an invalid filter is an error", async ({ page, request }) => {
+    const main = page.getByRole("main");
+    for (const filter of ["from=yesterday", "range=soon"]) {
+      const response = await page.goto(`/audit?${filter}`);
+      expect(response?.status()).toBe(400);
+      await expect(main).toContainText("from is invalid");
+      await expect(rows(page)).toHaveCount(0);
+    }
+    expect((await request.get("/api/v1/audit?from=yesterday&format=csv")).status()).toBe(400);
+    await main.getByRole("link", { name: "Clear the filters" }).first().click();
+    await expect(rows(page)).not.toHaveCount(0);
+  });
 });
 
 test("a date is picked in local time", async ({ page }) => {

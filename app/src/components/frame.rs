@@ -58,7 +58,7 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
             {tr("Skip to content")}
         </a>
         <div class="frame">
-            <div class="rail">
+            <section class="rail" aria-label="Opsdeck">
                 <a class="brand" href=href("/")>
                     {Icon::Logo.view()}
                     "Opsdeck"
@@ -69,7 +69,7 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
                     <p class="faint">{source_label(&user)}</p>
                     <p class="faint">{format!("Opsdeck {}", user.server.version)}</p>
                 </div>
-            </div>
+            </section>
             <div class="body">
                 <header class="bar">
                     <a class="brand phone" href=href("/") aria-label=tr("Opsdeck, overview")>
