@@ -5,22 +5,28 @@ set -euo pipefail
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cd "$ROOT"
 
+ACTIONLINT=1.7.12
 BINARYEN=132.0.0
 CARGO_DENY=0.20.2
+COREDNS=1.8.4
 ESBUILD=0.28.2
-HELM=3.22.2
+ETCD=3.4.16
+HELM=3.19.0
+KUBERNETES=1.34.3
 RUST=$(awk -F'"' '$1 ~ /^channel/ { print $2 }' rust-toolchain.toml)
 # The command must have the same version as the crate.
 WASM_BINDGEN=$(awk -F'"' '/^name = / { name = $2 } /^version = / && name == "wasm-bindgen" { print $2 }' Cargo.lock)
 # The Python packages of the API tests, installed again when their list or Python changes.
-CONTRACT=$({ cat contract/requirements.txt; python3 --version 2>/dev/null; } | cksum | cut -d' ' -f1)
+# The build of the image has neither.
+CONTRACT=$({ cat contract/requirements.txt; python3 --version || true; } 2>/dev/null | cksum | cut -d' ' -f1)
 
 # Tools are shared by all checkouts of a user and keyed by version.
 TOOLS=${XDG_CACHE_HOME:-$HOME/.cache}/opsdeck/tools
 TARGET=${CARGO_TARGET_DIR:-$ROOT/target}
 SITE=$ROOT/target/site
 
-PATH=$TOOLS/wasm-bindgen-$WASM_BINDGEN/bin:$TOOLS/cargo-deny-$CARGO_DENY/bin:$TOOLS/binaryen-$BINARYEN/node_modules/.bin:$TOOLS/esbuild-$ESBUILD/node_modules/.bin:$TOOLS/helm-$HELM:$PATH
+PATH=$TOOLS/wasm-bindgen-$WASM_BINDGEN/bin:$TOOLS/cargo-deny-$CARGO_DENY/bin:$TOOLS/binaryen-$BINARYEN/node_modules/.bin:$TOOLS/esbuild-$ESBUILD/node_modules/.bin:$PATH
+PATH=$TOOLS/actionlint-$ACTIONLINT:$TOOLS/cluster-$KUBERNETES:$TOOLS/helm-$HELM:$PATH
 export PATH
 
 say() { printf '%s\n' "== $*"; }

@@ -12,6 +12,7 @@ rm -f "$log"/*
 format() {
   cargo fmt --all --check
   shellcheck --external-sources scripts/*.sh .ci/run
+  if command -v actionlint >/dev/null; then actionlint .github/workflows/*.yml; fi
   npm run --silent --prefix end2end types
 }
 

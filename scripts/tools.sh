@@ -4,8 +4,7 @@
 # shellcheck source=scripts/env.sh
 source "$(dirname "$0")/env.sh"
 
-# Versions of the test tools that only this script needs. The image is built without go.mod.
-KUBERNETES=$(awk '$1 == "k8s.io/kubernetes" { print $2 }' server/tests/cluster/*/go.mod 2>/dev/null || true)
+CONDA_CLIENT=$(command -v micromamba || command -v conda || true)
 
 require() {
   command -v "$1" >/dev/null || die "$1 is missing: $2"
@@ -68,6 +67,17 @@ install_python_packages() {
     --requirement "$1" --target "$2"
 }
 
+# install_conda_programs PACKAGE=VERSION… ROOT. Keeps only the programs: they are written in Go and
+# need no libraries of the conda environment.
+install_conda_programs() {
+  local root=${*: -1}
+  [ -n "$CONDA_CLIENT" ] || die "micromamba is missing: install it, or conda, to download ${*:1:$#-1}"
+  "$CONDA_CLIENT" create --quiet --yes --no-deps --override-channels --channel conda-forge \
+    --prefix "$root/environment" "${@:1:$#-1}"
+  mv "$root"/environment/bin/* "$root"
+  rm -rf "$root/environment"
+}
+
 for_rust() {
   require cargo "install Rust $RUST from https://rustup.rs"
   if ! [ -d "$(rustc --print sysroot 2>/dev/null)/lib/rustlib/wasm32-unknown-unknown" ]; then
@@ -102,38 +112,18 @@ for_test() {
     npm ci --silent --no-audit --no-fund --prefix end2end
     cp end2end/package-lock.json end2end/node_modules/.installed
   fi
-  if { [ -d "$TOOLS/cluster-$KUBERNETES" ] && [ -d "$TOOLS/helm-$HELM" ]; } || command -v go >/dev/null; then
+  if [ -n "$CONDA_CLIENT" ] || [ "${CI:-}" = true ]; then
     for_cluster
-  elif [ "${CI:-}" = true ]; then
-    die "go is missing: CI must run the tests against a real API server"
+    cached "actionlint-$ACTIONLINT" "a few seconds" install_conda_programs "actionlint=$ACTIONLINT"
   else
-    say "SKIPPING the tests of the Helm chart and against a real API server: install Go 1.24 to run them"
+    say "SKIPPING the installation of Kubernetes, helm and actionlint: install micromamba or conda"
   fi
 }
 
-# build_cluster ROOT: builds kube-apiserver and etcd in the versions of go.mod.
-build_cluster() {
-  local package=k8s.io/component-base/version number=${KUBERNETES#v}
-  (
-    cd server/tests/cluster/*/
-    GOFLAGS=-mod=readonly CGO_ENABLED=0 go build -trimpath -o "$1/" \
-      -ldflags "-s -w -X $package.gitVersion=$KUBERNETES -X $package.gitMajor=${number%%.*} -X $package.gitMinor=$(cut -d. -f2 <<<"$number")" \
-      go.etcd.io/etcd/server/v3 k8s.io/kubernetes/cmd/kube-apiserver \
-      2> >(grep -v '^go: downloading' >&2)
-  )
-  mv "$1/server" "$1/etcd"
-}
-
-install_helm() {
-  GOBIN=$1 CGO_ENABLED=0 go install -trimpath -ldflags "-s -w" "helm.sh/helm/v3/cmd/helm@v$HELM" \
-    2> >(grep -v '^go: downloading' >&2)
-}
-
 for_cluster() {
-  [ -d "$TOOLS/cluster-$KUBERNETES" ] && [ -d "$TOOLS/helm-$HELM" ] && return
-  require go "install Go 1.24 or newer from https://go.dev/dl; it builds etcd, kube-apiserver and helm"
-  cached "cluster-$KUBERNETES" "about 5 minutes" build_cluster
-  cached "helm-$HELM" "about 2 minutes" install_helm
+  cached "cluster-$KUBERNETES" "a few seconds" install_conda_programs \
+    kubernetes-{client,node,server}"=$KUBERNETES" "etcd=$ETCD" "coredns=$COREDNS"
+  cached "helm-$HELM" "a few seconds" install_conda_programs "kubernetes-helm=$HELM"
 }
 
 for_deny() {

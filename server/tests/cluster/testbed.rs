@@ -214,10 +214,8 @@ impl Drop for Process {
 
 /// Returns the directory in which `scripts/tools.sh cluster` installs the binaries.
 fn binaries() -> Option<PathBuf> {
-    let version = include_str!("testbed/go.mod").lines().find_map(|line| {
-        let line = line.trim().trim_start_matches("require ");
-        line.strip_prefix("k8s.io/kubernetes ")
-    });
+    let settings = include_str!("../../../scripts/env.sh");
+    let version = settings.lines().find_map(|line| line.strip_prefix("KUBERNETES="));
     let cache = match std::env::var_os("XDG_CACHE_HOME") {
         Some(cache) => PathBuf::from(cache),
         None => PathBuf::from(std::env::var_os("HOME")?).join(".cache"),
@@ -236,7 +234,7 @@ fn binaries() -> Option<PathBuf> {
     // Written directly, because the test harness hides the output of passing tests.
     let _ = writeln!(
         io::stderr(),
-        "SKIPPED: {test} needs an API server. Build it with scripts/tools.sh cluster (requires Go 1.24)."
+        "SKIPPED: {test} needs an API server. Install it with scripts/tools.sh cluster."
     );
     None
 }
