@@ -13,7 +13,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use drain::DrainOnDrop;
-use http::{Request, StatusCode, Version, header, request::Parts};
+use http::{HeaderValue, Request, StatusCode, Version, header, request::Parts};
 use hyper::{body::Incoming, service::service_fn};
 use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
@@ -32,6 +32,7 @@ use tokio::{
 };
 use tokio_io_timeout::TimeoutStream;
 use tokio_rustls::TlsAcceptor;
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::ServiceExt as _;
 use unread::UnsentParts;
 
@@ -45,6 +46,8 @@ pub struct ConnectionLimits {
     pub unread_timeout: Duration,
     /// Limits the time that open requests have to finish at shutdown.
     pub shutdown_timeout: Duration,
+    /// Part of `shutdown_timeout` in which idle connections stay open for one more request.
+    pub close_delay: Duration,
     /// Further connections are closed at once.
     pub max_connections: usize,
 }
@@ -63,6 +66,7 @@ struct ConnectionHandler {
     tls: Option<TlsAcceptor>,
     limits: ConnectionLimits,
     metrics: ConnectionMetrics,
+    stopping: CancellationToken,
 }
 
 /// Avoids a busy loop while the process has no free file descriptors.
@@ -82,6 +86,7 @@ impl Default for ConnectionLimits {
             idle_timeout: Duration::from_secs(60),
             unread_timeout: Duration::from_secs(30),
             shutdown_timeout: Duration::from_secs(10),
+            close_delay: Duration::from_secs(1),
             max_connections: 2048,
         }
     }
@@ -97,9 +102,11 @@ impl Listener {
             tls: self.tls.map(TlsAcceptor::from),
             limits: self.limits,
             metrics: self.metrics.clone(),
+            stopping: CancellationToken::new(),
         };
         let slots = Arc::new(Semaphore::new(self.limits.max_connections));
         let graceful = GracefulShutdown::new();
+        let connections = TaskTracker::new();
         let mut shutdown = pin!(shutdown);
         loop {
             let accepted = tokio::select! {
@@ -120,7 +127,7 @@ impl Listener {
                 continue;
             };
             let (handler, watcher, open) = (handler.clone(), graceful.watcher(), self.metrics.open.clone());
-            tokio::spawn(async move {
+            connections.spawn(async move {
                 open.inc();
                 if let Err(error) = handler.serve_connection(stream, peer, watcher).await {
                     tracing::debug!(%peer, %error, "connection failed");
@@ -129,11 +136,16 @@ impl Listener {
                 drop(slot);
             });
         }
+        handler.stopping.cancel();
         drop(self.socket);
-        if timeout(self.limits.shutdown_timeout, graceful.shutdown())
-            .await
-            .is_err()
-        {
+        connections.close();
+        let closed = async {
+            // Closing an idle HTTP/1 connection loses a request that is already on its way (RFC 9112,
+            // section 9.5). Busy clients get a response with `Connection: close` first.
+            let _ = timeout(self.limits.close_delay, connections.wait()).await;
+            graceful.shutdown().await;
+        };
+        if timeout(self.limits.shutdown_timeout, closed).await.is_err() {
             tracing::warn!("shutdown timeout: open requests were aborted");
         }
     }
@@ -189,10 +201,17 @@ impl ConnectionHandler {
             builder.http1_only()
         };
         let unsent_parts = UnsentParts::default();
-        let (router, unsent) = (self.router, unsent_parts.clone());
+        let (router, unsent, stopping) = (self.router, unsent_parts.clone(), self.stopping);
         let service = service_fn(move |request: Request<Incoming>| {
-            let (router, unsent) = (router.clone(), unsent.clone());
-            async move { Ok::<_, Infallible>(unsent.track(respond(router, request, peer).await?)) }
+            let (router, unsent, stopping) = (router.clone(), unsent.clone(), stopping.clone());
+            async move {
+                let mut response = respond(router, request, peer).await?;
+                if !is_http2 && stopping.is_cancelled() {
+                    let close = HeaderValue::from_static("close");
+                    response.headers_mut().insert(header::CONNECTION, close);
+                }
+                Ok::<_, Infallible>(unsent.track(response))
+            }
         });
         let connection = builder.serve_connection(TokioIo::new(stream), service).into_owned();
         tokio::select! {

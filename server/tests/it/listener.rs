@@ -476,3 +476,23 @@ async fn shutdown_closes_idle_connections_and_the_port() {
     assert_closed(&mut idle).await;
     assert!(TcpStream::connect(server.address).await.is_err());
 }
+
+#[tokio::test]
+async fn shutdown_asks_clients_to_close_connections() {
+    let limits = ConnectionLimits {
+        close_delay: TIMEOUT * 2,
+        shutdown_timeout: TIMEOUT * 2,
+        ..ConnectionLimits::default()
+    };
+    let server = TestListener::start(None, limits).await;
+    let mut stream = server.connect().await;
+    assert!(!get(&mut stream, "/healthz").await.contains("connection: close"));
+    server.shutdown.send(()).unwrap();
+    let port_closed = async { while TcpStream::connect(server.address).await.is_ok() {} };
+    timeout(TIMEOUT, port_closed).await.expect("the port is closed");
+
+    let response = get(&mut stream, "/healthz").await;
+    assert!(response.starts_with("HTTP/1.1 200"), "{response}");
+    assert!(response.contains("connection: close"), "{response}");
+    timeout(TIMEOUT, server.task).await.expect("the listener ends").unwrap();
+}
