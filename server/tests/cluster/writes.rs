@@ -194,8 +194,15 @@ async fn api_server_errors_are_classified() {
     assert_eq!(reader.source.sync_state(Kind::Deployment), forbidden);
 
     cluster.kill_api_server();
-    let result = replica.write(&one, None, set_risk(1)).await;
-    assert!(matches!(result, Err(WriteError::Unavailable(_))), "{result:?}");
+    // The first write may be sent before the client notices that its connection is closed.
+    wait_until("writes are refused without being sent", async || {
+        match replica.write(&one, None, set_risk(1)).await {
+            Err(WriteError::Timeout(_)) => false,
+            Err(WriteError::Unavailable(_)) => true,
+            result => panic!("{result:?}"),
+        }
+    })
+    .await;
 }
 
 /// Allows the user `opsdeck` to read the custom resources.
