@@ -83,6 +83,8 @@ networkPolicy:
 monitoring:
   # Create a PodMonitor for the Prometheus operator.
   podMonitor: false
+  # Create a ServiceMonitor and a Service for the metrics, instead of a PodMonitor.
+  serviceMonitor: false
   # Create a PrometheusRule with alerts.
   alerts: false
   # Create a ConfigMap with a Grafana dashboard.

@@ -67,6 +67,9 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{- if and .Values.autoscaling.enabled (lt (int .Values.replicas) 2) }}
 {{- fail "autoscaling needs at least 2 replicas: set replicas to 2 or more." }}
 {{- end }}
+{{- if and .Values.monitoring.podMonitor .Values.monitoring.serviceMonitor }}
+{{- fail "Prometheus would count every request twice: set only one of monitoring.podMonitor and monitoring.serviceMonitor." }}
+{{- end }}
 {{- /* After the drain time, open requests get 10 s and running writes 6 s. */}}
 {{- $shutdown := add .Values.drainSeconds 17 }}
 {{- if lt (int .Values.terminationGracePeriodSeconds) (int $shutdown) }}

@@ -80,7 +80,8 @@ spec:
             {{- end }}
             {{- range $name, $value := mergeOverwrite $env .Values.env }}
             {{- if ne (toString $value) "" }}
-            - {name: {{ $name }}, value: {{ toString $value | quote }}}
+            {{- /* toString would print 1000000 as 1e+06. */}}
+            - {name: {{ $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}}
             {{- end }}
             {{- end }}
           ports:
@@ -99,7 +100,7 @@ spec:
             httpGet: {path: /readyz, port: http, scheme: {{ empty $tlsSecret | ternary "HTTP" "HTTPS" }}}
             periodSeconds: 2
             timeoutSeconds: 5
-          # Replaces --drain-delay: the pod stays ready, so that its stop causes no warning events.
+          # Replaces --drain-delay: the readiness probe keeps succeeding during the drain.
           lifecycle:
             preStop: {sleep: {seconds: {{ .Values.drainSeconds }}}}
           resources: {{- toYaml .Values.resources | nindent 12 }}

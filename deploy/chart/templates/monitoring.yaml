@@ -1,7 +1,7 @@
 {{- $metadata := include "opsdeck.metadata" . | fromYaml }}
 {{- $_ := set $metadata "labels" (merge $metadata.labels .Values.monitoring.labels) }}
+{{- $job := printf "%s/%s" .Release.Namespace (include "opsdeck.name" .) }}
 {{- if .Values.monitoring.podMonitor }}
-# No ServiceMonitor: the metrics need no key, so the Service does not expose them.
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata: {{- toYaml $metadata | nindent 2 }}
@@ -11,13 +11,44 @@ spec:
   podMetricsEndpoints:
     - {port: metrics, interval: 15s}
 {{- end }}
+{{- if .Values.monitoring.serviceMonitor }}
+---
+# The metrics need no key. They have their own Service, because the main one can be public.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "opsdeck.name" . }}-metrics
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "opsdeck.labels" . | nindent 4 }}
+    app.kubernetes.io/component: metrics
+spec:
+  clusterIP: None
+  selector: {{- include "opsdeck.selector" . | nindent 4 }}
+  ports:
+    - {name: metrics, port: 8080, targetPort: metrics}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata: {{- toYaml $metadata | nindent 2 }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "opsdeck.selector" . | nindent 6 }}
+      app.kubernetes.io/component: metrics
+  endpoints:
+    - port: metrics
+      interval: 15s
+      # The alerts select the job name that a PodMonitor sets.
+      relabelings:
+        - {action: replace, targetLabel: job, replacement: {{ $job }}}
+{{- end }}
 {{- if .Values.monitoring.alerts }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata: {{- toYaml $metadata | nindent 2 }}
 spec:
-  {{- $job := printf "%s/%s" .Release.Namespace (include "opsdeck.name" .) }}
   {{- .Files.Get "files/alerts.yaml" | replace "$JOB" $job | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}

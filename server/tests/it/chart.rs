@@ -21,7 +21,7 @@ priorityClassName: high
 nodeSelector: {disk: ssd}
 tolerations: [{operator: Exists}]
 image: {pullSecrets: [{name: registry}]}
-env: {OPSDECK_RATE_LIMIT_KEY: 1200, OPSDECK_LOG: text}
+env: {OPSDECK_RATE_LIMIT_KEY: 1000000, OPSDECK_LOG: text}
 ";
 
 fn objects(values: &str) -> Option<Vec<Value>> {
@@ -64,6 +64,7 @@ fn environment_variables_exist() {
         ("OPSDECK_BASE_PATH", "/opsdeck"),
         ("OPSDECK_TRUSTED_PROXIES", "10.0.0.0/8,192.0.2.1"),
         ("OPSDECK_LOG", "text"),
+        ("OPSDECK_RATE_LIMIT_KEY", "1000000"),
     ] {
         assert!(environment.contains(&expected), "{expected:?} in {environment:?}");
     }
@@ -106,6 +107,34 @@ fn selectors_and_ports_match_the_pods() {
 }
 
 #[test]
+fn service_monitor_selects_internal_service() {
+    let Some(objects) = objects("{monitoring: {serviceMonitor: true, alerts: true}, service: {type: NodePort}}") else {
+        return;
+    };
+    let monitor = &of_kind(&objects, "ServiceMonitor")["spec"];
+    let selector = monitor["selector"]["matchLabels"].as_object().unwrap();
+    let mut selected = objects.clone();
+    selected.retain(|object| (selector.iter()).all(|(name, value)| object["metadata"]["labels"][name] == *value));
+    let (service, endpoint) = (&of_kind(&selected, "Service")["spec"], &monitor["endpoints"][0]);
+    assert_eq!(service["clusterIP"], "None");
+    assert_eq!(service["ports"][0]["name"], endpoint["port"]);
+
+    let job = format!("job={}", endpoint["relabelings"][0]["replacement"]);
+    let rule = &of_kind(&objects, "PrometheusRule")["spec"]["groups"][0]["rules"][0];
+    assert!(rule["expr"].as_str().unwrap().contains(&job), "{job} in {rule}");
+}
+
+#[test]
+fn helm_test_can_run_beside_server() {
+    let values = "{image: {pullSecrets: [{name: a}]}, nodeSelector: {disk: ssd}, tolerations: [{operator: Exists}]}";
+    let Some(objects) = objects(values) else { return };
+    let server = &of_kind(&objects, "Deployment")["spec"]["template"]["spec"];
+    for field in ["imagePullSecrets", "nodeSelector", "tolerations"] {
+        assert_eq!(of_kind(&objects, "Pod")["spec"][field], server[field], "{field}");
+    }
+}
+
+#[test]
 fn conflicting_values_are_refused() {
     for (values, message) in [
         ("replica: 3", "replica"),
@@ -124,6 +153,7 @@ fn conflicting_values_are_refused() {
             "{replicas: 1, autoscaling: {enabled: true}}",
             "autoscaling needs at least 2 replicas",
         ),
+        ("monitoring: {podMonitor: true, serviceMonitor: true}", "set only one"),
         ("drainSeconds: 20", "terminationGracePeriodSeconds must be at least 37"),
     ] {
         let Some(rendered) = render("opsdeck", "ops", values) else {
