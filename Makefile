@@ -1,6 +1,6 @@
 SHELL := bash
 .DEFAULT_GOAL := help
-.PHONY: help run server build test test-rust test-e2e conformance contract cluster soak measure bench lint fmt deny bundle shots
+.PHONY: help run server build test test-rust test-e2e test-node conformance contract cluster soak measure bench lint fmt deny bundle shots
 
 help: ## List all targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-12s %s\n", $$1, $$2 }' Makefile
@@ -20,13 +20,16 @@ build: bundle ## Build the release binary target/release/opsdeck
 	@cargo build --quiet --release --locked --package opsdeck
 
 test: ## Run all checks and tests; CI runs this
-	@scripts/test.sh format chart bundle lint rust conformance contract e2e
+	@scripts/test.sh format chart bundle lint rust conformance contract e2e real_node
 
 test-rust: ## Run the Rust tests
 	@scripts/test.sh rust
 
 test-e2e: ## Run the browser tests; select some with ARGS='-g approval'
 	@scripts/test.sh e2e
+
+test-node: ## Test the Helm chart on a real Kubernetes node; needs root
+	@scripts/test.sh real_node
 
 conformance: ## Compare the REST API with recorded responses of the ChatCLI operator
 	@scripts/test.sh conformance

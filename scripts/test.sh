@@ -63,15 +63,27 @@ e2e() {
   npm run --silent --prefix end2end test -- ${ARGS:-} 2>&1 | tee "$log/e2e"
 }
 
+real_node() {
+  local reason
+  if ! reason=$(scripts/node.sh --check 2>&1); then
+    durations+=("== SKIPPED the tests on a real node: ${reason#opsdeck: }")
+    return
+  fi
+  [ -n "${OPSDECK_BIN:-}" ] || server
+  PYTHONPATH=$TOOLS/contract-$CONTRACT PYTHONDONTWRITEBYTECODE=1 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 \
+    scripts/node.sh python3 -m pytest -p no:cacheprovider --verbose --exitfirst --tb=short \
+    --durations=0 deploy/tests 2>&1 | tee "$log/node"
+}
+
 shots() {
   server
   npm run --silent --prefix end2end shots
 }
 
-# count passed|failed: sums up the totals that cargo and Playwright print.
+# count passed|failed: sums up the totals that cargo, pytest and Playwright print.
 count() {
-  cat "$log/rust" "$log/e2e" 2>/dev/null | awk -v word="$1" '
-    /^test result:/ { for (i = 2; i <= NF; i++) if ($i ~ "^" word) sum += $(i - 1) }
+  cat "$log/rust" "$log/e2e" "$log/node" 2>/dev/null | awk -v word="$1" '
+    /^test result:|^=+ [0-9]/ { for (i = 2; i <= NF; i++) if ($i ~ "^" word) sum += $(i - 1) }
     $1 ~ /^[0-9]+$/ && $2 == word && NF <= 3 { sum += $1 }
     END { print sum + 0 }'
 }

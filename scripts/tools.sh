@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs missing tools. `tools.sh rust` for the compiler, `build` for building, `test` for all tests,
-# `cluster` for helm and a Kubernetes API server, `deny` for the dependency check.
+# `cluster` for helm and a Kubernetes API server, `node` for a node, `deny` for the dependency check.
 # shellcheck source=scripts/env.sh
 source "$(dirname "$0")/env.sh"
 
@@ -20,10 +20,11 @@ as_root() {
   fi
 }
 
-# apt_install COMMAND…: installs the packages of the same names if the commands are missing.
+# apt_install COMMAND[:PACKAGE]…: installs the packages of missing commands. By default, a package has
+# the name of its command.
 apt_install() {
   local missing=()
-  for command in "$@"; do command -v "$command" >/dev/null || missing+=("$command"); done
+  for entry in "$@"; do command -v "${entry%:*}" >/dev/null || missing+=("${entry#*:}"); done
   [ ${#missing[@]} -gt 0 ] || return 0
   command -v apt-get >/dev/null || die "missing: ${missing[*]}: install them with your system's package manager"
   say "Installing ${missing[*]}"
@@ -126,12 +127,18 @@ for_cluster() {
   cached "helm-$HELM" "a few seconds" install_conda_programs "kubernetes-helm=$HELM"
 }
 
+for_node() {
+  for_cluster
+  apt_install busybox containerd openssl runc ip:iproute2 nft:nftables strip:binutils \
+    /usr/lib/cni/bridge:containernetworking-plugins
+}
+
 for_deny() {
   require cargo "install Rust $RUST from https://rustup.rs"
   cached "cargo-deny-$CARGO_DENY" "about 3 minutes" install_crate cargo-deny "$CARGO_DENY" --locked
 }
 
 case ${1:-} in
-  rust | build | test | deny | cluster) "for_$1" ;;
-  *) die "usage: tools.sh rust|build|test|deny|cluster" ;;
+  rust | build | test | deny | cluster | node) "for_$1" ;;
+  *) die "usage: tools.sh rust|build|test|deny|cluster|node" ;;
 esac

@@ -1,0 +1,22 @@
+"""Adds the state of the cluster to the report of a failed test."""
+
+import subprocess
+
+import pytest
+
+LOGS = "logs --selector app.kubernetes.io/name=opsdeck --prefix --tail -1"
+COMMANDS = [
+    "get pods,issues --all-namespaces",
+    "events --namespace opsdeck --types Warning",
+    f"{LOGS} --namespace opsdeck | grep -v INFO",
+    f"{LOGS} --namespace second | grep -v INFO",
+]
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport():
+    report = yield
+    if report.failed:
+        for command in COMMANDS:
+            report.sections.append((command, subprocess.getoutput(f"kubectl --request-timeout 10s {command}")))
+    return report

@@ -1,0 +1,139 @@
+"""Commands, Helm releases and load for the tests on a real node."""
+
+import json
+import subprocess
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+import requests
+
+# Longer than the longest back-off of the kubelet, which is five minutes.
+TIMEOUT = 360
+POLL_INTERVAL = 0.5
+REQUEST_TIMEOUT = 30
+LOAD_CLIENTS = 6
+LOAD_INTERVAL = 0.05
+MAX_LOAD_ROUNDS = 20_000
+
+
+def run(command):
+    """Runs a shell command that must succeed, and returns its output."""
+    result = subprocess.run(command, shell=True, capture_output=True, text=True, timeout=TIMEOUT)
+    assert result.returncode == 0, f"{command}\n{result.stdout}{result.stderr}"
+    return result.stdout
+
+
+def objects(arguments):
+    return json.loads(run(f"kubectl get --output json {arguments}"))["items"]
+
+
+def wait_for(read, expected):
+    """Calls `read` until it returns `expected`."""
+    deadline = time.monotonic() + TIMEOUT
+    while (actual := read()) != expected:
+        assert time.monotonic() < deadline, f"timeout: expected {expected}, got {actual}"
+        time.sleep(POLL_INTERVAL)
+
+
+class Release:
+    """An installation of the chart. Requests go through its Service."""
+
+    def __init__(self, namespace, install_command):
+        self.namespace = namespace
+        notes = run(install_command).splitlines()
+        self.key = run(next(line for line in notes if "get secret" in line))
+        [service] = objects(f"services --namespace {namespace}")
+        self.url = f"http://{service['spec']['clusterIP']}:8090"
+        self.wait_for_rollout()
+        wait_for(self.is_reachable, True)
+
+    def helm(self, arguments):
+        return run(f"helm --namespace {self.namespace} {arguments}")
+
+    def kubectl(self, arguments):
+        return run(f"kubectl --namespace {self.namespace} {arguments}")
+
+    def pods(self):
+        return set(self.kubectl("get pods --selector app.kubernetes.io/name=opsdeck --output name").split())
+
+    def wait_for_rollout(self):
+        self.kubectl("rollout status deployment/opsdeck")
+
+    def replace_pods(self, command):
+        """Runs helm or kubectl, and waits until new pods have replaced all pods."""
+        old_pods = self.pods()
+        run(f"{command} --namespace {self.namespace}")
+        self.wait_for_rollout()
+        wait_for(lambda: self.pods() & old_pods, set())
+
+    def is_reachable(self):
+        try:
+            return requests.get(f"{self.url}/readyz", timeout=1).ok
+        except requests.RequestException:
+            return False
+
+    def sign_in(self):
+        return Browser(self.url, self.key)
+
+
+class Browser:
+    """A client with a session cookie. Never repeats a request."""
+
+    def __init__(self, url, key):
+        self.url = url
+        self.session = requests.Session()
+        self.session.headers.update({"Sec-Fetch-Site": "same-origin", "Connection": "close"})
+        self.request("POST", "/api/v1/session", headers={"X-API-Key": key})
+
+    def request(self, method, path, **options):
+        response = self.session.request(method, self.url + path, timeout=REQUEST_TIMEOUT, **options)
+        assert response.ok, f"{method} {path}: {response.status_code} {response.text}"
+        return response
+
+    def open_incidents(self, namespace):
+        """Returns pairs such as ("Deployment/web", "OutOfMemory")."""
+        page = self.request("GET", f"/api/v1/incidents?namespace={namespace}&pageSize=100").json()
+        return {
+            ("{kind}/{name}".format(**item["resource"]), item["cause"])
+            for item in page["items"] or []
+            if item["state"] != "Resolved"
+        }
+
+    def create_runbook(self, name):
+        trigger = {"signalType": "oom_kill", "severity": "high", "resourceKind": "Deployment"}
+        steps = [{"name": "Restart", "action": "RestartDeployment"}]
+        self.request("POST", "/api/v1/runbooks", json={"name": name, "trigger": trigger, "steps": steps})
+
+
+@contextmanager
+def load(release):
+    """Reads and writes in the background, and fails if one request fails.
+
+    Half of the clients reuse their connection. Yields the names of the created runbooks.
+    """
+    created = set()
+    stopped = threading.Event()
+
+    def send_requests(client, browser):
+        if client % 2:
+            browser.session.headers["Connection"] = "keep-alive"
+        for number in range(MAX_LOAD_ROUNDS):
+            if number % 20 == 0:
+                name = f"load-{client}-{number}"
+                browser.create_runbook(name)
+                created.add(name)
+            else:
+                browser.request("GET", "/api/v1/incidents?pageSize=1")
+            if stopped.wait(LOAD_INTERVAL):
+                return number + 1
+        raise AssertionError("the load ended before the test")
+
+    with ThreadPoolExecutor(LOAD_CLIENTS) as pool:
+        try:
+            clients = [pool.submit(send_requests, client, release.sign_in()) for client in range(LOAD_CLIENTS)]
+            yield created
+        finally:
+            stopped.set()
+        print(f"{sum(client.result() for client in clients)} requests, {len(created)} writes")

@@ -1,0 +1,128 @@
+"""Tests the Helm chart on a real node: `make test-node`.
+
+The tests share one cluster and one release, and run in the order of this file.
+"""
+
+import json
+import os
+import re
+from pathlib import Path
+
+import pytest
+from helpers import Release, load, objects, run, wait_for
+
+assert "NODE_CGROUP" in os.environ, "These tests change the cluster. Run them with: make test-node"
+
+IMAGE = "localhost/opsdeck"
+BUSYBOX = "localhost/busybox:1"
+
+# The incidents for broken.yaml.
+FAILURES = {
+    ("Deployment/crashing", "ConfigKeyMissing"),
+    ("Deployment/greedy", "OutOfMemory"),
+    ("Deployment/missing-image", "RegistryUnreachable"),
+    ("Deployment/stuck", "ProbeFailed"),
+    ("Deployment/too-big", "InsufficientCPU"),
+    ("Deployment/unready", "ProbeFailed"),
+    ("Job/import", "JobFailed"),
+    ("Job/slow-report", "JobFailed"),
+    ("PersistentVolumeClaim/data", "StorageClassMissing"),
+    ("Pod/bad-init", "InitContainerFailed"),
+    ("Pod/chatty", "Evicted"),
+    ("Pod/never-pulled", "ImageNotFound"),
+    ("Pod/no-program", "CommandNotFound"),
+    ("Pod/no-variable", "ConfigMapMissing"),
+    ("Pod/no-volume", "ConfigMapMissing"),
+}
+BLOCKED_DRAIN = ("PodDisruptionBudget/web", "DisruptionBudgetBlocksEviction")
+
+
+@pytest.fixture(scope="module")
+def release():
+    """Installs the chart with the command of the README."""
+    command = re.search(r"^helm install [^`]*", Path("README.md").read_text(), re.MULTILINE)[0]
+    return Release("opsdeck", command.replace("registry.example.com/opsdeck", IMAGE))
+
+
+@pytest.fixture(scope="module")
+def broken_workloads(release):
+    run("kubectl create namespace shop")
+    run("kubectl --namespace shop wait --for create serviceaccount/default --timeout 5m")
+    run("kubectl apply --filename deploy/tests/broken.yaml")
+
+
+@pytest.fixture
+def previous_chart(tmp_path):
+    """Returns the chart of the last release. Without a release, returns the oldest chart in Git."""
+    tags = run("git tag --list 'v*' --merged HEAD --no-contains HEAD --sort version:refname").split()
+    revisions = tags or run("git log --format=%H -- deploy/chart").split()
+    run(f"git archive {revisions[-1]} deploy/chart | tar --extract --directory {tmp_path}")
+    return tmp_path / "deploy/chart"
+
+
+def test_installation_shows_first_incident(release, broken_workloads):
+    browser = release.sign_in()
+    wait_for(lambda: "never-pulled" in browser.request("GET", "/incidents").text, True)
+
+    release.helm("test opsdeck")
+    for pod in release.pods():
+        assert "no API keys" not in release.kubectl(f"logs {pod}")
+    # Fails if the cluster differs from the manifests.
+    release.helm("get manifest opsdeck | kubectl diff --filename -")
+
+
+def test_upgrades_lose_no_requests(release, previous_chart):
+    values = f"--set image.repository={IMAGE},env.OPSDECK_RATE_LIMIT_KEY=100000"
+    release.replace_pods(f"helm upgrade opsdeck {previous_chart} {values},image.tag=previous")
+
+    with load(release) as created:
+        release.replace_pods(f"helm upgrade opsdeck deploy/chart {values}")
+        release.replace_pods("helm rollback opsdeck")
+        release.replace_pods(f"helm upgrade opsdeck deploy/chart {values}")
+        release.replace_pods("kubectl rollout restart deployment/opsdeck")
+
+    assert {runbook["metadata"]["name"] for runbook in objects("runbooks")} == created
+    assert {event["spec"]["resource"]["name"] for event in objects("auditevents")} >= created
+    # Probes of stopping pods can fail. That is no incident.
+    assert objects("issues --namespace opsdeck") == []
+
+
+def test_incidents_follow_failures_and_fixes(release, broken_workloads):
+    browser = release.sign_in()
+    wait_for(lambda: FAILURES - browser.open_incidents("shop"), set())
+    # A broken workload can have a second incident for an earlier symptom. A healthy one has none.
+    assert dict(browser.open_incidents("shop")).keys() == dict(FAILURES).keys()
+    run("kubectl cordon node-1")
+    wait_for(lambda: BLOCKED_DRAIN in browser.open_incidents("shop"), True)
+    run("kubectl uncordon node-1")
+
+    containers = [{"name": "app", "image": BUSYBOX}]
+    patch = json.dumps({"spec": {"template": {"spec": {"containers": containers}}}})
+    for resource, _ in FAILURES:
+        if resource.startswith("Deployment/"):
+            run(f"kubectl --namespace shop patch {resource} --type merge --patch '{patch}'")
+        else:
+            # The specification of the other kinds is immutable.
+            run(f"kubectl --namespace shop delete {resource} --now --wait=false")
+    wait_for(lambda: browser.open_incidents("shop"), set())
+
+
+def test_release_survives_uninstall_of_another(release):
+    run("kubectl create namespace second")
+    run("kubectl label namespace second pod-security.kubernetes.io/enforce=restricted")
+    values = f"--set image.repository={IMAGE},crds.install=false"
+    second = Release("second", f"helm install opsdeck deploy/chart --namespace second --wait {values}")
+    assert second.key != release.key
+    release.sign_in().create_runbook("before-uninstall")
+
+    # The first release has installed the custom resources.
+    release.helm("uninstall opsdeck --wait")
+    wait_for(release.pods, set())
+
+    browser = second.sign_in()
+    browser.request("GET", "/api/v1/runbooks/before-uninstall")
+    browser.create_runbook("after-uninstall")
+    # Open watches would continue without the permission.
+    run("kubectl auth can-i watch pods --all-namespaces --as system:serviceaccount:second:opsdeck")
+    run("kubectl run late --image localhost/missing:1 --image-pull-policy Never")
+    wait_for(lambda: ("Pod/late", "ImageNotFound") in browser.open_incidents("default"), True)

@@ -1,0 +1,214 @@
+#!/usr/bin/env bash
+# node.sh COMMAND…: starts a Kubernetes cluster with one real node, and runs COMMAND with its
+# kubeconfig. `node.sh bash` opens a shell. `node.sh --check` fails if this machine cannot run a node.
+#
+# The node and COMMAND have their own network, mount and process namespaces. They cannot reach any
+# other host, and the kernel removes their processes, mounts and firewall rules when COMMAND ends.
+# The node has the images localhost/busybox:1 and localhost/opsdeck. Logs are in target/node.
+# shellcheck source=scripts/env.sh
+source "$(dirname "$0")/env.sh"
+
+NODE_IP=10.77.0.1
+POD_NETWORK=10.77.0.0/24
+SERVICE_NETWORK=10.77.1.0/24
+START_TIMEOUT=180
+STATE=/run/opsdeck-node
+LOGS=$ROOT/target/node
+UNSHARE=(unshare --net --mount --pid --mount-proc --kill-child)
+binary=${OPSDECK_BIN:-$TARGET/debug/opsdeck}
+
+# Prints the mount points of cgroups: one for version 2, one per controller for version 1.
+cgroup_mounts() {
+  findmnt --noheadings --list --types cgroup,cgroup2 --output TARGET
+}
+
+check() {
+  [ "$(id -u)" = 0 ] || die "the node needs root"
+  "${UNSHARE[@]}" true 2>/dev/null || die "the node needs the permission to create Linux namespaces"
+  [ -w /sys/fs/cgroup/cgroup.procs ] || [ -w /sys/fs/cgroup/memory/cgroup.procs ] ||
+    die "the node needs writable cgroups in /sys/fs/cgroup"
+  [ -d /proc/sys/net/bridge ] || die "the node needs a kernel module: run modprobe br_netfilter"
+  command -v kubelet >/dev/null || die "the node needs Kubernetes: run scripts/tools.sh node"
+}
+
+remove_cgroups() {
+  for mount in $(cgroup_mounts); do
+    find "$mount/$NODE_CGROUP" -depth -type d -delete 2>/dev/null || true
+  done
+}
+
+# start PROGRAM FLAG…: runs a program in the background.
+start() {
+  setsid --fork "$@" >"$LOGS/$1.log" 2>&1 </dev/null
+}
+
+# wait_for NAME COMMAND…: repeats COMMAND until it succeeds.
+wait_for() {
+  local deadline=$((SECONDS + START_TIMEOUT)) output
+  until output=$(timeout 30 "${@:2}" 2>&1); do
+    if [ $SECONDS -ge $deadline ]; then
+      tail --lines 10 "$LOGS"/*.log >&2
+      die "$1 did not become ready: $output"
+    fi
+    sleep 0.5
+  done
+}
+
+set_up_mounts() {
+  for folder in $STATE /run/{containerd,netns} /var/lib/{cni,containerd,kubelet} /var/log/{containers,pods}; do
+    mkdir -p "$folder"
+    mount --types tmpfs --make-shared tmpfs "$folder"
+  done
+  # The kubelet changes these settings for the whole machine. It gets copies instead.
+  for setting in vm/{overcommit_memory,panic_on_oom} kernel/{panic,panic_on_oops}; do
+    cat "/proc/sys/$setting" >"$STATE/${setting#*/}"
+    mount --bind "$STATE/${setting#*/}" "/proc/sys/$setting"
+  done
+  for mount in $(cgroup_mounts); do mkdir -p "$mount/$NODE_CGROUP"; done
+}
+
+set_up_network() {
+  unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
+  ip link set lo up
+  # Without a fixed address, a bridge takes that of a pod, and loses packets when this pod stops.
+  ip link add name pods address 02:00:00:00:00:01 up type bridge
+  ip address add $NODE_IP/24 dev pods
+  ip route add $SERVICE_NETWORK dev pods
+  echo 1 >/proc/sys/net/ipv4/ip_forward
+  echo 1 >/proc/sys/net/bridge/bridge-nf-call-iptables
+  mkdir $STATE/cni
+  cat >$STATE/cni/pods.conflist <<END
+{"cniVersion": "1.0.0", "name": "pods", "plugins": [{
+  "type": "bridge", "bridge": "pods", "isDefaultGateway": true,
+  "ipam": {"type": "host-local", "subnet": "$POD_NETWORK"}
+}]}
+END
+}
+
+start_control_plane() {
+  local certificate=$STATE/apiserver.crt key=$STATE/service-accounts.key
+  openssl genrsa -out $key 2048 2>/dev/null
+  echo admin-token,admin,admin,system:masters >$STATE/tokens.csv
+  export KUBECONFIG=$STATE/kubeconfig KUBECACHEDIR=$STATE/cache
+  install --mode 600 /dev/stdin $KUBECONFIG <<END
+apiVersion: v1
+kind: Config
+current-context: test
+clusters: [{name: test, cluster: {server: "https://$NODE_IP:6443", certificate-authority: $certificate}}]
+users: [{name: admin, user: {token: admin-token}}]
+contexts: [{name: test, context: {cluster: test, user: admin}}]
+END
+  start etcd --data-dir $STATE/etcd
+  start kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address $NODE_IP --bind-address $NODE_IP \
+    --cert-dir $STATE --token-auth-file $STATE/tokens.csv --authorization-mode RBAC \
+    --service-cluster-ip-range $SERVICE_NETWORK --kubelet-preferred-address-types InternalIP \
+    --service-account-issuer https://kubernetes.default.svc \
+    --service-account-key-file $key --service-account-signing-key-file $key
+  wait_for "the API server" kubectl get --raw /readyz
+  start kube-controller-manager --kubeconfig $KUBECONFIG --leader-elect=false --secure-port 0 \
+    --root-ca-file $certificate --flex-volume-plugin-dir $STATE/plugins
+  start kube-scheduler --kubeconfig $KUBECONFIG --leader-elect=false --secure-port 0
+  cat >$STATE/Corefile <<END
+cluster.local {
+  kubernetes {
+    kubeconfig $KUBECONFIG test
+  }
+}
+END
+  start coredns -conf $STATE/Corefile
+}
+
+start_runtime() {
+  cat >$STATE/containerd.toml <<END
+version = 2
+disabled_plugins = ["io.containerd.internal.v1.opt"]
+[plugins."io.containerd.grpc.v1.cri"]
+sandbox_image = "localhost/busybox:1"
+# Otherwise, no container starts on machines without CAP_SYS_RESOURCE.
+restrict_oom_score_adj = true
+cni = {bin_dir = "/usr/lib/cni", conf_dir = "$STATE/cni"}
+END
+  start containerd --config $STATE/containerd.toml
+  wait_for containerd ctr version
+}
+
+# import_image FOLDER PROGRAM TAGS CONFIG: imports the files of FOLDER and the shared libraries of
+# PROGRAM as an image. TAGS and CONFIG are JSON, in the format of `docker save`.
+import_image() {
+  local archive=$STATE/archive architecture digest
+  { ldd "$2" 2>/dev/null || true; } | sed -n 's|^[^/]*\(/[^ ]*\).*|\1|p' |
+    xargs --no-run-if-empty cp --parents --dereference --target-directory "$1"
+  mkdir $archive
+  tar --create --mode a+rX --file $archive/layer.tar --directory "$1" .
+  architecture=$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
+  digest=$(openssl sha256 -r $archive/layer.tar | cut -d' ' -f1)
+  printf '{"os": "linux", "architecture": "%s", "config": %s, "rootfs": {"type": "layers", "diff_ids": ["sha256:%s"]}}' \
+    "$architecture" "$4" "$digest" >$archive/config.json
+  printf '[{"Config": "config.json", "RepoTags": %s, "Layers": ["layer.tar"]}]' "$3" >$archive/manifest.json
+  tar --create --directory $archive . | ctr --namespace k8s.io images import - >/dev/null
+  rm -r $archive "$1"
+}
+
+import_images() {
+  local files=$STATE/image version
+  mkdir -p $files/{bin,tmp}
+  cp "$(command -v busybox)" $files/bin
+  $files/bin/busybox --install $files/bin
+  import_image $files $files/bin/busybox '["localhost/busybox:1"]' '{"Env": ["PATH=/bin"], "Cmd": ["sleep", "1000000"]}'
+
+  # A debug binary reads the bundle from server/../target/site of its checkout.
+  mkdir -p "$files$ROOT/server"
+  [ ! -d "$SITE" ] || cp --recursive --parents "$SITE" $files
+  strip -o $files/opsdeck "$binary"
+  version=$(awk '$1 == "appVersion:" { print $2 }' deploy/chart/Chart.yaml)
+  import_image $files "$binary" "[\"localhost/opsdeck:$version\", \"localhost/opsdeck:previous\"]" \
+    '{"Entrypoint": ["/opsdeck"]}'
+}
+
+start_node() {
+  cat >$STATE/kubelet.yaml <<END
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
+authorization: {mode: AlwaysAllow}
+cgroupRoot: /$NODE_CGROUP
+failSwapOn: false
+makeIPTablesUtilChains: false
+volumePluginDir: $STATE/plugins
+clusterDomain: cluster.local
+clusterDNS: [$NODE_IP]
+resolvConf: ""
+END
+  start kubelet --config $STATE/kubelet.yaml --kubeconfig $KUBECONFIG --hostname-override node-1 --node-ip $NODE_IP
+  wait_for "the node" kubectl wait --for condition=Ready node/node-1
+  # The size of the conntrack table is a setting of the whole machine.
+  start kube-proxy --kubeconfig $KUBECONFIG --hostname-override node-1 --proxy-mode nftables \
+    --cluster-cidr $POD_NETWORK --conntrack-max-per-core 0
+  wait_for kube-proxy curl --silent --insecure --max-time 1 "https://${SERVICE_NETWORK%.*}.1/readyz"
+  wait_for DNS busybox nslookup -type=a kubernetes.default.svc.cluster.local $NODE_IP
+  wait_for "the controller manager" kubectl get serviceaccount default
+}
+
+[ $# -gt 0 ] || die "usage: node.sh --check|COMMAND…"
+if [ "$1" = --check ]; then
+  check
+elif [ -z "${NODE_CGROUP:-}" ]; then
+  check
+  [ -x "$binary" ] || die "$binary is missing: run make server, or set OPSDECK_BIN"
+  scripts/tools.sh node
+  export NODE_CGROUP=opsdeck-node-$$
+  trap remove_cgroups EXIT
+  "${UNSHARE[@]}" scripts/node.sh "$@"
+else
+  [ $$ = 1 ] || die "the node is already running"
+  mkdir -p "$LOGS"
+  set_up_mounts
+  set_up_network
+  start_runtime
+  import_images
+  start_control_plane
+  start_node
+  say "The node is ready after $SECONDS s"
+  # No exec: as process 1, the shell must reap the processes of stopped containers.
+  "$@"
+fi
