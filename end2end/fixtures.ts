@@ -29,14 +29,12 @@ export const test = base.extend<Test, Worker>({
 
   // The console reports hydration errors, blocked scripts and missing files.
   failOnConsoleMessages: [
-    async ({ page, expectedMessages, javaScriptEnabled }, use) => {
+    async ({ page, expectedMessages }, use) => {
       const messages: string[] = [];
       page.on("console", (message) => messages.push(`${message.type()}: ${message.text()}`));
       page.on("pageerror", (error) => messages.push(`uncaught: ${error.message}`));
       await use();
-      // Without JavaScript, the browser does not use the preloaded bundle.
-      const expected = javaScriptEnabled ? expectedMessages : [...expectedMessages, /preloaded using link preload but not used/];
-      expect(messages.filter((message) => !expected.some((one) => one.test(message)))).toEqual([]);
+      expect(messages.filter((message) => !expectedMessages.some((one) => one.test(message)))).toEqual([]);
     },
     { auto: true },
   ],

@@ -25,8 +25,8 @@ mkdir -p "$ROOT/target"
 cp -R public "$new"
 wasm-bindgen --target web --no-typescript --out-dir "$new" --out-name app \
   "$TARGET/wasm32-unknown-unknown/wasm-release/opsdeck-app.wasm"
-# Similar functions compress best if they are neither inlined nor merged, and next to each other.
-wasm-opt -Oz --one-caller-inline-max-function-size=0 --skip-pass=merge-similar-functions --reorder-functions-by-name \
+# Similar functions compress better if they are next to each other.
+wasm-opt -Oz --reorder-functions-by-name \
   --enable-bulk-memory --enable-nontrapping-float-to-int --enable-sign-ext \
   --enable-mutable-globals --enable-reference-types --enable-multivalue \
   "$new/app_bg.wasm" -o "$new/app_bg.wasm"

@@ -3,6 +3,7 @@
 import "./editor.js";
 import "./focus.js";
 import "./history.js";
+import "./hydrate.js";
 import "./menus.js";
 import "./notifications.js";
 import "./shortcuts.js";

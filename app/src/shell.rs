@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[cfg(feature = "ssr")]
 use {
     crate::{App, Language, RunbookEditor},
-    leptos::{config::LeptosOptions, nonce::use_nonce, prelude::*},
+    leptos::{nonce::use_nonce, prelude::*},
     leptos_meta::MetaTags,
     std::sync::{
         Arc,
@@ -77,14 +77,10 @@ pub fn shell() -> impl IntoView {
     let Assets(assets) = expect_context();
     let language = Language::current();
     let translations = (language != Language::English).then(|| format!("{base}/{assets}/{}.js", language.tag()));
-    let is_hydrated = use_context::<RunbookEditor>().is_none();
-    let options = LeptosOptions::builder()
-        .output_name("app")
-        .site_pkg_dir(Arc::clone(&assets))
-        .build();
+    let server_only = use_context::<RunbookEditor>().map(|_| "true");
     view! {
         <!DOCTYPE html>
-        <html lang=language.tag() data-theme=theme.attribute()>
+        <html lang=language.tag() data-theme=theme.attribute() data-server-only=server_only>
             <head>
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
@@ -94,7 +90,6 @@ pub fn shell() -> impl IntoView {
                 <link rel="stylesheet" href=format!("{base}/{assets}/main.css") />
                 {translations.map(|src| view! { <script type="module" nonce=use_nonce() src=src></script> })}
                 <script type="module" nonce=use_nonce() src=format!("{base}/{assets}/page.js")></script>
-                {is_hydrated.then(|| view! { <HydrationScripts options=options root=base /> })}
                 <MetaTags />
             </head>
             <body>

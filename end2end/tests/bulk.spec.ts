@@ -5,7 +5,7 @@ import { startServer } from "../server.ts";
 
 const OBJECTS = ["a", "b", "c", "d"].map((name) => ({ ...incident(name), status: { state: "Detected" } }));
 
-test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401|preloaded using link preload/] });
+test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401/] });
 
 test("selected incidents are snoozed together", async ({ page }) => {
   await using server = await startServer({ keys: KEYS, objects: OBJECTS });

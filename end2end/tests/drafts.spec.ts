@@ -6,7 +6,7 @@ import type { Page } from "@playwright/test";
 
 const WITHOUT_MIRA = "\n- {key: key-of-tomasz, role: admin, name: sre-tomasz}\n";
 
-test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (401|404|409|422|503)|preloaded using link preload/] });
+test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (401|404|409|422|503)/] });
 
 const notSent = (page: Page, what: string) => page.getByRole("heading", { name: `Not sent: ${what}` });
 

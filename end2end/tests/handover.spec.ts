@@ -3,7 +3,7 @@ import { expect, SIGNED_OUT, test } from "../fixtures.ts";
 import { button, field, formToggle, incident, KEYS, openSignedIn } from "../approval-fixtures.ts";
 import { startServer } from "../server.ts";
 
-test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401|preloaded using link preload/] });
+test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401/] });
 
 test("assignee and comments are in the timeline", async ({ page }) => {
   await using server = await startServer({ keys: KEYS, objects: [incident("api-latency")] });

@@ -77,7 +77,7 @@ test("shortcuts of one key can be turned off", async ({ page }) => {
 });
 
 test.describe("with its own server", () => {
-  test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401|preloaded using link preload/] });
+  test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401/] });
   const objects = ["a", "b", "c"].map((name) => ({ ...incident(name), status: { state: "Detected" } }));
 
   test("selected rows are acknowledged and snoozed", async ({ page }) => {

@@ -3,7 +3,7 @@ import { expect, SIGNED_OUT, test } from "../fixtures.ts";
 import { KEYS, OBJECTS, OTHER, other, openSignedIn } from "../approval-fixtures.ts";
 import { startServer } from "../server.ts";
 
-test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401|preloaded using link preload/] });
+test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401/] });
 
 test("a new approval is announced with a link and a sound", async ({ page }) => {
   await page.addInitScript(() => {

@@ -3,7 +3,7 @@ import { expect, open, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { APPROVAL, button, delay, formToggle, INCIDENT, KEYS, OBJECTS, openSignedIn, result } from "../approval-fixtures.ts";
 import { startServer } from "../server.ts";
 
-test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (400|401|409|413|429|503)|preloaded using link preload/] });
+test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (400|401|409|413|429|503)/] });
 
 test("acknowledging moves the focus to the result", async ({ page }) => {
   await using server = await startServer({ keys: KEYS, objects: OBJECTS });

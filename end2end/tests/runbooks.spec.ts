@@ -5,7 +5,7 @@ import { expect, findViolations, PHONE, SIGNED_OUT, signIn, test } from "../fixt
 import { BIN, startServer } from "../server.ts";
 import { execFileSync } from "node:child_process";
 
-test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 40[0139]|preloaded using link preload/] });
+test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 40[0139]/] });
 
 const EDITOR = "/runbooks/shop/rotate/edit";
 const runbook = (description: string) => ({

@@ -4,7 +4,7 @@ import { APPROVAL, button, field, formToggle, KEYS, OBJECTS, openSignedIn, resul
 import { startServer, type TestServer } from "../server.ts";
 import type { Page } from "@playwright/test";
 
-test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (401|403)|preloaded using link preload/] });
+test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (401|403)/] });
 
 /** Signs in as another browser tab would. All tabs share the cookies. */
 async function signInFromOtherTab(page: Page, server: TestServer, key: string) {

@@ -20,7 +20,7 @@ for (const theme of ["light", "dark"]) {
 }
 
 test.describe("with its own server", () => {
-  test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401|ERR_FAILED|preloaded using link preload/] });
+  test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401|ERR_FAILED/] });
 
   test("wallboard shows new incidents and marks old data", async ({ page }) => {
     await using server = await startServer({ keys: KEYS, objects: [detected("api-latency")] });

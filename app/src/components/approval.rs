@@ -125,7 +125,7 @@ pub(crate) fn ApprovalTable(items: Vec<ApprovalItem>, caption: &'static str) -> 
                 <tr>
                     <th scope="col">{tr("State")}</th>
                     <th scope="col">{tr("Request")}</th>
-                    <th scope="col">{tr("Incident")}</th>
+                    <th scope="col" class="c-wide">{tr("Incident")}</th>
                     <th scope="col">{tr("Blast radius")}</th>
                     <th scope="col">{tr("Decision")}</th>
                     <th scope="col" class="num">{tr("Age")}</th>
@@ -164,7 +164,7 @@ fn row(item: ApprovalItem) -> AnyView {
                 <a href=href>{title(&item)}</a>
                 <p>{policy.join(" / ")} {tr(" in ")} {item.namespace.clone()}</p>
             </td>
-            <td class="c-for">
+            <td class="c-for c-wide">
                 {match &item.issue {
                     Some(issue) => {
                         view! { <a class="mono clip" href=object_href("/incidents", &issue.namespace, &issue.name)>{issue.name.clone()}</a> }

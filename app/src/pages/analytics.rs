@@ -50,10 +50,10 @@ pub(crate) fn Analytics() -> impl IntoView {
         {section("Summary", "summary", |report: Single<AnalyticsSummary>| summary(&report.spec))}
         {section("New incidents", "trends", |list: List<TrendPoint>| new_incidents(list.items))}
         <div class="two">
-            {section("Time to detect (MTTD)", "mttd", |list: List<MeanPoint>| mean_times(&list.items))}
             {section("Time to resolve (MTTR)", "mttr", |list: List<MeanPoint>| {
                 view! { {mean_times(&list.items)} {weekly_chart(&list.items)} }
             })}
+            {section("Time to detect (MTTD)", "mttd", |list: List<MeanPoint>| mean_times(&list.items))}
         </div>
         {section("Most affected resources", "top-resources", |list: List<TopResource>| top_resources(&list.items))}
         {section("Remediation actions", "remediation-stats", |list: List<RemediationStat>| {
