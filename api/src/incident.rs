@@ -88,6 +88,8 @@ pub static INCIDENTS: KindInfo = KindInfo {
         "labels",
         "annotations",
         "cause",
+        "assigned",
+        "comments",
     ],
     search: SearchFields {
         title: "/description",

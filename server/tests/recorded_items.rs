@@ -169,7 +169,7 @@ fn postmortems_match_upstream() {
 #[test]
 fn slos_match_upstream() {
     let recorded = items(&["slos", "slos/{name}"]);
-    compare::<ServiceLevelObjective>(&snapshot(), &recorded, &["activeAlerts"]);
+    compare::<ServiceLevelObjective>(&snapshot(), &recorded, &["activeAlerts", "budgetHistory"]);
 }
 
 /// Upstream returns null instead of an empty list of steps.

@@ -1,6 +1,6 @@
 //! The changes that an approval request makes to its workload.
 
-use crate::test_app::{OPERATOR, TestApp, VIEWER};
+use crate::test_app::{ADMIN, TestApp, VIEWER};
 use http::Method;
 use serde_json::{Value, json};
 
@@ -56,8 +56,8 @@ async fn diff_has_new_entity_tag_after_decision() {
     let app = TestApp::with_sample_data().await;
     let before = app.get(DIFF).key(VIEWER).expect_ok().await;
     let path = DIFF.replace("/diff", "/reject");
-    let vote = json!({"approver": "mira", "reason": "not during the sale"});
-    let vote = app.request(Method::POST, &path).key(OPERATOR).body(vote.to_string());
+    let vote = json!({"approver": "tomasz", "reason": "not during the sale"});
+    let vote = app.request(Method::POST, &path).key(ADMIN).body(vote.to_string());
     vote.expect_ok().await;
     let after = app.get(DIFF).key(VIEWER).expect_ok().await;
     assert_ne!(before.headers["etag"], after.headers["etag"]);

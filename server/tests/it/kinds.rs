@@ -41,7 +41,8 @@ impl Source for RecordingSource {
 /// Returns a path for each route that returns objects, and for each kind of policy.
 fn object_paths() -> Vec<String> {
     let reads = readable_paths().into_iter();
-    let reads = reads.filter(|path| !SERVER_ROUTES.contains(path));
+    // Namespaces are only suggestions, so they do not have to be current.
+    let reads = reads.filter(|path| !SERVER_ROUTES.contains(path) && *path != "/namespaces");
     let paths = reads.flat_map(|path| match path.strip_prefix("/policies/{kind}") {
         Some(rest) => {
             let policies = Kind::POLICIES.into_iter().filter_map(Kind::info);

@@ -45,7 +45,10 @@ impl Project for AuditEvent {
 
     /// Reads the exact time from the name, `audit-<nanoseconds>-<suffix>`.
     fn nanosecond(&self) -> u32 {
-        let nanoseconds = self.name().split('-').nth(1).and_then(|text| text.parse::<u64>().ok());
+        let nanoseconds = self
+            .name()
+            .strip_prefix("audit-")
+            .and_then(|rest| rest.split('-').next()?.parse::<u64>().ok());
         (nanoseconds.unwrap_or_default() % 1_000_000_000) as u32
     }
 
