@@ -23,3 +23,12 @@ function restoreFocus() {
 
 const changes = { childList: true, subtree: true, attributeFilter: ["href"] };
 new MutationObserver(restoreFocus).observe(document.documentElement, changes);
+
+// Opening a form with the mouse moves the focus into its first field.
+addEventListener("click", (event) => {
+  const details = event.target.closest(".act:not([open]) > summary")?.parentElement;
+  if (!details || event.pointerType !== "mouse") return;
+  event.preventDefault();
+  details.open = true;
+  details.querySelector("input:not([type=hidden]), select, textarea")?.focus();
+});

@@ -87,7 +87,8 @@ addEventListener("keydown", (event) => {
     if (find(".rail")) openSearch({ [tr("Keyboard shortcuts")]: showHelp });
     return;
   }
-  const isTyping = event.target.matches?.("input:not([type=checkbox]), select, textarea");
+  // Text for an open form must not start an action, even if its field has no focus yet.
+  const isTyping = event.target.matches?.("input:not([type=checkbox]), select, textarea, .act[open] *");
   if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
   const shortcut = KEYS[event.key.toLowerCase()];
   if (!shortcut || (localStorage.getItem(DISABLED) && event.key !== "?")) return;

@@ -15,8 +15,9 @@ test("assignee and comments are in the timeline", async ({ page }) => {
   await expect(main.locator(".events")).toContainText("Assigned to Tomasz by sre-mira");
 
   await formToggle(page, "Comment").click();
-  await field(page, "Comment").fill("The database team looks into it");
+  await page.keyboard.type("The database team looks into it");
   await button(page, "Add comment").click();
   await expect(main.locator(".events")).toContainText("Comment by sre-mira");
   await expect(main.locator(".events")).toContainText("The database team looks into it");
+  await expect(main.locator(".events")).not.toContainText("Acknowledged");
 });
