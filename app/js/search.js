@@ -3,6 +3,9 @@ import { BASE, element, getList, press, tr, visible } from "./dom.js";
 
 const MAX_RESULTS = 12;
 
+/** Removes case and accents. */
+const normalize = (text) => text.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "");
+
 /** Opens the dialog. `commands` are functions by label. */
 export function openSearch(commands) {
   const dialog = element(`
@@ -52,15 +55,15 @@ export function openSearch(commands) {
     search.abort();
     search = new AbortController();
     const { signal } = search;
-    const words = input.value.toLowerCase().split(/\s+/).filter(Boolean);
-    const matches = [...actions, ...pages].filter(({ label }) => words.every((word) => label.toLowerCase().includes(word)));
+    const words = normalize(input.value).split(/\s+/).filter(Boolean);
+    const matches = [...actions, ...pages].filter(({ label }) => words.every((word) => normalize(label).includes(word)));
     if (words.length === 0) return show(matches, "");
     try {
       const query = new URLSearchParams({ q: input.value, limit: MAX_RESULTS });
       const objects = (await getList(`search?${query}`, { signal })).map((result) => describe(result, pages));
       const count = matches.length + objects.length;
       // A page or action whose name starts with the text is more likely than an object that contains it.
-      const isPrefix = ({ label }) => label.toLowerCase().startsWith(words[0]);
+      const isPrefix = ({ label }) => normalize(label).startsWith(words[0]);
       show([...matches.filter(isPrefix), ...objects, ...matches.filter((match) => !isPrefix(match))], count ? "" : tr("Nothing found."));
     } catch {
       if (!signal.aborted) show(matches, tr("The search failed. Objects are missing."));

@@ -53,7 +53,9 @@ test("an incident shows all plans with their parameters", async ({ page, api }) 
   await expect(page.getByRole("heading", { name: "Timeline" })).toBeVisible();
 });
 
-test("an incident is found by its number", async ({ page }) => {
+test("an incident is found by number and title", async ({ page }) => {
   await open(page, "/incidents?q=INC-1051-shop");
   await expect(rows(page)).toHaveText([/INC-1051-shop/]);
+  await open(page, "/incidents?q=Latency+on+transcoder");
+  await expect(rows(page)).toHaveText([/Latency on transcoder/]);
 });

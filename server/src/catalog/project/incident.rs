@@ -115,6 +115,8 @@ impl Project for Issue {
             .text([
                 &*item.description,
                 &format!("{}/{}", item.resource.kind, item.resource.name),
+                // The title on pages, such as "Memory high on payout-worker".
+                &format!("{} on {}", item.signal_type.replace('_', " "), item.resource.name),
                 &item.number().unwrap_or_default(),
                 self.annotation(ASSIGNED_TO).unwrap_or_default(),
             ])
