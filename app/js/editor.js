@@ -1,4 +1,5 @@
-// The runbook editor: shows the parameters of the selected action without reloading the page.
+// The runbook editor: shows the parameters of the selected action without reloading the page, and
+// warns before unsaved changes are lost.
 import { TIMEOUT_MS } from "./dom.js";
 
 async function showParameters(select, button) {
@@ -16,4 +17,14 @@ for (const button of document.querySelectorAll(".editor .show-parameters")) {
   // The button does the same without this script, so it is only needed after an error.
   button.hidden = true;
   select.addEventListener("change", () => showParameters(select, button).catch(() => (button.hidden = false)));
+}
+
+const form = document.querySelector(".editor");
+if (form) {
+  let isChanged = form.hasAttribute("data-changed");
+  form.addEventListener("input", () => (isChanged = true));
+  form.addEventListener("submit", () => (isChanged = false));
+  addEventListener("beforeunload", (event) => {
+    if (isChanged) event.preventDefault();
+  });
 }

@@ -66,9 +66,9 @@ struct EditorField<'a> {
 
 #[derive(Clone, Copy)]
 enum Control<'a> {
-    /// With a placeholder.
+    /// A text field with this placeholder.
     Text(&'a str),
-    /// With the values, and a function that returns their labels.
+    /// A menu of these values. The function returns the label of a value.
     Select(&'a [&'a str], fn(&str) -> String),
 }
 
@@ -88,7 +88,7 @@ impl RunbookEditor {
             (editor.draft.runbook.namespace, editor.draft.runbook.name) = object;
             match api.get::<Single<RunbookItem>>(&editor.api_path()).await {
                 Ok(response) => {
-                    editor.draft.version = version(&response.spec);
+                    editor.draft.version = content_hash(&response.spec);
                     editor.draft.runbook = response.spec;
                 }
                 Err(error) => editor.failure = Some(EditorFailure::NotLoaded(error)),
@@ -98,7 +98,7 @@ impl RunbookEditor {
     }
 
     /// Applies a posted form. Returns true if the runbook is to be saved now.
-    pub fn submit(&mut self, fields: &[(String, String)]) -> bool {
+    pub fn apply_form(&mut self, fields: &[(String, String)]) -> bool {
         let (mut draft, button) = Draft::from_form(fields);
         if !self.is_new {
             draft.runbook.namespace.clone_from(&self.draft.runbook.namespace);
@@ -190,13 +190,14 @@ impl RunbookEditor {
         let (trigger, max_attempts) = (&runbook.trigger, runbook.max_attempts.to_string());
         let steps = runbook.steps.iter().enumerate();
         let session = expect_context::<RwSignal<Session>>().get_untracked();
+        let is_changed = self.failure.is_some() || !self.focus.is_empty();
         let back = match self.is_new {
             true => href("/runbooks"),
             false => object_href("/runbooks", &runbook.namespace, &runbook.name),
         };
         view! {
-            // The empty fragment replaces that of a link to an error, which would disable `autofocus`.
-            <form class="editor" method="post" action="#">
+            // Browsers ignore `autofocus` if the URL points to a field. `#` removes such a target.
+            <form class="editor" method="post" action="#" data-changed=is_changed.then_some("true")>
                 // The Enter key presses the first button.
                 <button type="submit" name="button" value="save" hidden></button>
                 <input type="hidden" name="version" value=self.draft.version.clone() />
@@ -237,10 +238,10 @@ impl RunbookEditor {
             }
             .view(errors, &self.focus)
         };
-        let mut others = step.params.clone();
+        let mut other_parameters = step.params.clone();
         let parameters = parameters_of(&step.action).into_iter().map(|parameter| {
             let name = format!("param.{}", parameter.name);
-            let value = others.remove(parameter.name).unwrap_or_default();
+            let value = other_parameters.remove(parameter.name).unwrap_or_default();
             let label = match parameter.is_required {
                 true => tr_format!("{} (required)", parameter.name),
                 false => parameter.name.to_owned(),
@@ -253,8 +254,8 @@ impl RunbookEditor {
         });
         let parameters = parameters.collect_view();
         let accepts_any = accepts_any_parameter(&step.action);
-        let others = others.into_iter().chain(accepts_any.then(Default::default));
-        let others = others.enumerate().map(|(row, (key, value))| {
+        let other_parameters = other_parameters.into_iter().chain(accepts_any.then(Default::default));
+        let other_parameters = other_parameters.enumerate().map(|(row, (key, value))| {
             view! {
                 <div class="pair">
                     {field(&format!("key-{row}"), "other.key", tr("Other parameter"), &key, Control::Text(""))}
@@ -272,7 +273,7 @@ impl RunbookEditor {
                 {field("name", "step.name", tr("Step name"), &step.name, Control::Text(""))}
                 {field("description", "step.description", tr("Description"), &step.description, Control::Text(""))}
                 <div class="parameters">
-                    {parameters} {others.collect_view()}
+                    {parameters} {other_parameters.collect_view()}
                     {accepts_any.then(|| view! { <div class="buttons">{button("show", "btn", tr("Add parameter"))}</div> })}
                 </div>
                 <div class="buttons">
@@ -286,7 +287,7 @@ impl RunbookEditor {
 }
 
 /// Returns a hash of a runbook, to notice that somebody else has changed it.
-fn version(runbook: &RunbookItem) -> String {
+fn content_hash(runbook: &RunbookItem) -> String {
     let mut hasher = DefaultHasher::new();
     serde_json::json!(runbook).to_string().hash(&mut hasher);
     hasher.finish().to_string()
@@ -326,7 +327,7 @@ impl EditorField<'_> {
         let error_id = error.is_some().then(|| format!("{id}-error"));
         let invalid = error.is_some().then_some("true");
         let control = match self.control {
-            // An input would remove the line breaks. Browsers ignore the first one in a textarea.
+            // Only a textarea keeps line breaks. Browsers drop a leading one, so one is added.
             Control::Text(_) if value.contains('\n') => view! {
                 <textarea id=id name=name rows="4" aria-invalid=invalid aria-describedby=error_id.clone()
                     inner_html=format!("\n{}", escape_html(&value))></textarea>
@@ -336,7 +337,7 @@ impl EditorField<'_> {
                     autocapitalize="off" aria-invalid=invalid aria-describedby=error_id.clone() />
             },
             Control::Select(choices, label) => {
-                // A value that only a newer operator knows stays selected.
+                // A value that only a newer ChatCLI operator knows stays selected.
                 let unknown = Some(self.value).filter(|value| !value.is_empty() && !choices.contains(value));
                 let options = choices.iter().copied().chain(unknown).map(|choice| {
                     view! { <option value=choice.to_owned() selected={choice == value}>{label(choice)}</option> }

@@ -93,6 +93,16 @@ test("an ended session shows the unsent runbook", async ({ page, context }) => {
   await expect(page.getByLabel("Runbook")).toHaveValue(/an hour of work/);
 });
 
+test("leaving with unsaved changes needs confirmation", async ({ page }) => {
+  await using server = await startServer({ keys: KEYS, objects: [runbook("old")] });
+  await openAs(page, server.url + EDITOR);
+  await page.getByLabel("Description").first().pressSequentially("new");
+  const dialog = page.waitForEvent("dialog");
+  await page.close({ runBeforeUnload: true });
+  expect((await dialog).type()).toBe("beforeunload");
+  await (await dialog).accept();
+});
+
 test("viewers cannot edit", async ({ page }) => {
   await using server = await startServer({ keys: KEYS });
   await openAs(page, `${server.url}/runbooks/new`, "key-of-ana");

@@ -1,6 +1,6 @@
 //! The content of the editor's form, and its validation.
 
-use super::parameters::parameter_errors;
+use super::parameters::{parameter_errors, parameters_of};
 use crate::tr;
 use opsdeck_api::{
     StringMap,
@@ -65,7 +65,9 @@ impl Draft {
                     step.params.insert(other_key.clone(), value);
                 }
                 (name, Some(step)) if !value.trim().is_empty() => {
-                    let parameter = name.strip_prefix("param.");
+                    // After a change of the action, the form still has the fields of the old one.
+                    let is_known = |name: &&str| parameters_of(&step.action).iter().any(|known| known.name == *name);
+                    let parameter = name.strip_prefix("param.").filter(is_known);
                     step.params.extend(parameter.map(|name| (name.to_owned(), value)));
                 }
                 _ => {}
@@ -77,7 +79,7 @@ impl Draft {
         (draft, button)
     }
 
-    /// Adds, removes or moves a step. Returns the index of the step to continue with.
+    /// Adds, removes or moves a step. Returns the index of the step that gets the focus.
     pub(super) fn edit_steps(&mut self, button: EditorButton) -> usize {
         let steps = &mut self.runbook.steps;
         match button {
@@ -129,7 +131,7 @@ impl Draft {
                 &id("name"),
                 tr("Enter a name for the step."),
             );
-            // The parameter without a name is sorted first.
+            // Parameters are sorted, so an empty name is in the first row, `key-0`.
             check(
                 !step.params.contains_key(""),
                 &id("key-0"),
@@ -143,7 +145,7 @@ impl Draft {
     }
 }
 
-/// Checks the characters. The API checks the length.
+/// Returns true if Kubernetes allows these characters in a name. The API checks the length.
 fn is_dns_label(text: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     !text.is_empty() && text.chars().all(is_allowed) && text.trim_matches('-') == text
@@ -161,5 +163,24 @@ impl EditorButton {
             ("up", Ok(index)) => Self::MoveUp(index),
             (_, index) => Self::ShowParameters(index.unwrap_or_default()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parameters_of_previous_action_are_removed() {
+        let fields = [
+            ("step.action", "PatchConfig"),
+            ("param.replicas", "0"),
+            ("param.configmap", "app"),
+        ];
+        let (draft, _) = Draft::from_form(&fields.map(|(name, value)| (name.into(), value.into())));
+        assert_eq!(
+            draft.runbook.steps[0].params,
+            [("configmap".into(), "app".into())].into()
+        );
     }
 }

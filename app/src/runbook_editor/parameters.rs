@@ -3,7 +3,7 @@
 use crate::{tr, tr_format};
 use opsdeck_api::runbook::RunbookStep;
 
-const RESOURCES: [&str; 4] = ["memory_limit", "memory_request", "cpu_limit", "cpu_request"];
+const LIMITS_AND_REQUESTS: [&str; 4] = ["memory_limit", "memory_request", "cpu_limit", "cpu_request"];
 const QUANTITY_SUFFIXES: [&str; 14] = [
     "", "m", "k", "M", "G", "T", "P", "E", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei",
 ];
@@ -12,37 +12,37 @@ const QUANTITY_SUFFIXES: [&str; 14] = [
 pub(super) struct ActionParameter {
     pub(super) name: &'static str,
     pub(super) is_required: bool,
-    value: ParameterValue,
+    value_type: ParameterType,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum ParameterValue {
+enum ParameterType {
     Text,
-    Count,
-    /// A quantity of Kubernetes, with an example.
+    WholeNumber,
+    /// An amount of memory, storage or CPU. The text is an example, such as `512Mi`.
     Quantity(&'static str),
     Revision,
     OneOf(&'static [&'static str]),
 }
 
 pub(super) fn parameters_of(action: &str) -> Vec<ActionParameter> {
-    use ParameterValue::{Count, OneOf, Quantity, Revision, Text};
+    use ParameterType::{OneOf, Quantity, Revision, Text, WholeNumber};
 
-    let optional = |name, value| ActionParameter {
+    let optional = |name, value_type| ActionParameter {
         name,
         is_required: false,
-        value,
+        value_type,
     };
-    let required = |name, value| ActionParameter {
+    let required = |name, value_type| ActionParameter {
         name,
         is_required: true,
-        value,
+        value_type,
     };
     let strategy = required("type", OneOf(&["RollingUpdate", "OnDelete"]));
     match action {
         "ScaleDeployment" | "ScaleStatefulSet" => {
             vec![
-                required("replicas", Count),
+                required("replicas", WholeNumber),
                 optional("containment", OneOf(&["true", "false"])),
             ]
         }
@@ -61,9 +61,9 @@ pub(super) fn parameters_of(action: &str) -> Vec<ActionParameter> {
         "HelmRollback" | "ArgoSyncApp" => vec![optional("revision", Text)],
         "AdjustHPA" => vec![
             optional("hpa", Text),
-            optional("minReplicas", Count),
-            optional("maxReplicas", Count),
-            optional("targetCPUUtilization", Count),
+            optional("minReplicas", WholeNumber),
+            optional("maxReplicas", WholeNumber),
+            optional("targetCPUUtilization", WholeNumber),
         ],
         "CordonNode" | "UncordonNode" | "CordonAndDeleteDaemonSetPod" => vec![required("node", Text)],
         "DrainNode" => vec![required("node", Text), optional("timeout", Text)],
@@ -73,11 +73,11 @@ pub(super) fn parameters_of(action: &str) -> Vec<ActionParameter> {
         "UpdateIngress" => vec![
             optional("ingress", Text),
             optional("backendService", Text),
-            optional("backendPort", Count),
+            optional("backendPort", WholeNumber),
         ],
         "PatchNetworkPolicy" => vec![
             required("networkPolicy", Text),
-            optional("allowPort", Count),
+            optional("allowPort", WholeNumber),
             optional("protocol", OneOf(&["TCP", "UDP", "SCTP"])),
             optional("patch", Text),
         ],
@@ -89,15 +89,15 @@ pub(super) fn parameters_of(action: &str) -> Vec<ActionParameter> {
         ],
         "UpdateStatefulSetStrategy" => vec![strategy, optional("maxUnavailable", Text)],
         "UpdateDaemonSetStrategy" => vec![strategy, optional("maxUnavailable", Text), optional("maxSurge", Text)],
-        "PartitionStatefulSetUpdate" => vec![required("partition", Count)],
-        "AdjustJobParallelism" => vec![required("parallelism", Count)],
-        "AdjustJobDeadline" => vec![required("activeDeadlineSeconds", Count)],
-        "AdjustJobBackoffLimit" => vec![required("backoffLimit", Count)],
+        "PartitionStatefulSetUpdate" => vec![required("partition", WholeNumber)],
+        "AdjustJobParallelism" => vec![required("parallelism", WholeNumber)],
+        "AdjustJobDeadline" => vec![required("activeDeadlineSeconds", WholeNumber)],
+        "AdjustJobBackoffLimit" => vec![required("backoffLimit", WholeNumber)],
         "AdjustCronJobSchedule" => vec![required("schedule", Text)],
-        "AdjustCronJobDeadline" => vec![required("startingDeadlineSeconds", Count)],
+        "AdjustCronJobDeadline" => vec![required("startingDeadlineSeconds", WholeNumber)],
         "AdjustCronJobHistory" => vec![
-            optional("successfulJobsHistoryLimit", Count),
-            optional("failedJobsHistoryLimit", Count),
+            optional("successfulJobsHistoryLimit", WholeNumber),
+            optional("failedJobsHistoryLimit", WholeNumber),
         ],
         "AdjustCronJobConcurrency" => vec![required("concurrencyPolicy", OneOf(&["Allow", "Forbid", "Replace"]))],
         _ => Vec::new(),
@@ -120,8 +120,11 @@ pub(super) fn parameter_errors(step: &RunbookStep) -> Vec<(&'static str, String)
         .into_iter()
         .filter_map(|parameter| Some((parameter.name, parameter.error(value(parameter.name))?)))
         .collect();
-    if changes_resources(&step.action) && RESOURCES.iter().all(|name| value(name).is_none()) {
-        errors.push((RESOURCES[0], tr("Set at least one limit or request.").to_owned()));
+    if changes_resources(&step.action) && LIMITS_AND_REQUESTS.iter().all(|name| value(name).is_none()) {
+        errors.push((
+            LIMITS_AND_REQUESTS[0],
+            tr("Set at least one limit or request.").to_owned(),
+        ));
     }
     let scales_to_zero = step.action.starts_with("Scale") && value("replicas").map(str::parse) == Some(Ok(0));
     if scales_to_zero && value("containment") != Some("true") {
@@ -138,16 +141,16 @@ pub(super) fn parameter_errors(step: &RunbookStep) -> Vec<(&'static str, String)
 impl ActionParameter {
     /// Returns the allowed values, or none if the user types the value.
     pub(super) fn choices(self) -> &'static [&'static str] {
-        match self.value {
-            ParameterValue::OneOf(choices) => choices,
+        match self.value_type {
+            ParameterType::OneOf(choices) => choices,
             _ => &[],
         }
     }
 
     pub(super) fn example(self) -> &'static str {
-        match self.value {
-            ParameterValue::Quantity(example) => example,
-            ParameterValue::Revision => "previous",
+        match self.value_type {
+            ParameterType::Quantity(example) => example,
+            ParameterType::Revision => "previous",
             _ => "",
         }
     }
@@ -157,16 +160,16 @@ impl ActionParameter {
         let Some(value) = value else {
             return self.is_required.then(|| tr_format!("Enter a value for {}.", name));
         };
-        let is_count = value.parse::<u32>().is_ok();
-        match self.value {
-            ParameterValue::Count if !is_count => Some(tr_format!("{} must be a whole number.", name)),
-            ParameterValue::Quantity(example) if !is_quantity(value) => {
+        let is_number = value.parse::<u32>().is_ok();
+        match self.value_type {
+            ParameterType::WholeNumber if !is_number => Some(tr_format!("{} must be a whole number.", name)),
+            ParameterType::Quantity(example) if !is_quantity(value) => {
                 Some(tr_format!("{} must be a quantity such as {}.", name, example))
             }
-            ParameterValue::Revision if !is_count && !matches!(value, "previous" | "healthy") => {
+            ParameterType::Revision if !is_number && !matches!(value, "previous" | "healthy") => {
                 Some(tr_format!("{} must be previous, healthy or a number.", name))
             }
-            ParameterValue::OneOf(choices) if !choices.contains(&value) => {
+            ParameterType::OneOf(choices) if !choices.contains(&value) => {
                 Some(tr_format!("{} must be one of: {}.", name, choices.join(", ")))
             }
             _ => None,

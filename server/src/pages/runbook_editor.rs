@@ -15,7 +15,7 @@ const CHOICES: EditorChoices = EditorChoices {
     actions: ActionType::KNOWN,
 };
 
-/// Limits the size of the response, which is much larger than the form.
+/// Maximum number of form fields. Each step adds several kilobytes to the response.
 const MAX_FIELDS: usize = 1000;
 
 /// Namespace and name of the runbook, or `None` for a new one.
@@ -44,7 +44,7 @@ pub(super) async fn submit(State(pages): State<Pages>, object: RunbookPath, form
     let method = if object.is_some() { Method::PUT } else { Method::POST };
     let api = pages.api_client(form.auth.clone());
     let mut editor = RunbookEditor::open(&api, object.map(|path| path.0), CHOICES).await;
-    let should_save = editor.submit(&form.fields);
+    let should_save = editor.apply_form(&form.fields);
     let runbook = json!(editor.runbook());
     if should_save {
         match form.send(&pages, method, &editor.api_path(), &runbook).await {
