@@ -18,7 +18,7 @@ pub enum Language {
 static PORTUGUESE: LazyLock<StringMap> = LazyLock::new(|| {
     #[cfg(feature = "ssr")]
     let json = include_str!("../locales/pt-BR.json");
-    // Set by a script that only translated pages load, so that English pages stay small.
+    // `pt-BR.js` sets this variable. English pages do not load the file, to stay small.
     #[cfg(not(feature = "ssr"))]
     let json = &js_sys::Reflect::get(&js_sys::global(), &"translations".into())
         .ok()
@@ -64,6 +64,7 @@ impl Language {
         if cfg!(feature = "ssr") {
             leptos::context::use_context().unwrap_or_default()
         } else if PORTUGUESE.is_empty() {
+            // The page has not loaded `pt-BR.js`.
             Self::English
         } else {
             Self::Portuguese

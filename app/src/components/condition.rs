@@ -96,7 +96,7 @@ pub(crate) fn Conditions(
                         {condition_name(&condition.kind)} " " <span class="faint mono small">{condition.kind}</span>
                         {is_first_problem.then(|| view! { " " <span class="tag">{tr("start here")}</span> })}
                     </h3>
-                    <p class="dim">{tr(explanation.description)}</p>
+                    <p class="dim">{(condition.status == "True").then(|| tr(explanation.description))}</p>
                     <p>{condition.message} " " <span class="faint mono small">{condition.reason}</span></p>
                     {(!advice.is_empty()).then(|| view! { <p class="advice">{tr(advice)}</p> })}
                     {is_first_problem

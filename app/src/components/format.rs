@@ -33,6 +33,7 @@ pub(crate) fn format_number(number: f64) -> String {
     let decimals = decimals.trim_end_matches('0');
     let is_zero = whole == "0" && decimals.is_empty();
     let sign = if number < 0.0 && !is_zero { "\u{2212}" } else { "" };
+    // Some languages use a decimal comma.
     let point = if decimals.is_empty() { "" } else { tr(".") };
     format!("{sign}{}{point}{decimals}", group_digits(whole))
 }

@@ -18,8 +18,8 @@ use opsdeck_api::approval::{ApprovalDiff, LineChange};
 use revisions::Revisions;
 use serde_json::Value;
 
-/// Returns the changes of the requested actions. `replica_sets` can contain those of other
-/// workloads.
+/// Returns the changes of the requested actions. `replica_sets` may include ReplicaSets of other
+/// workloads, which are ignored.
 pub fn diff<'a>(
     request: &ApprovalRequest,
     context: &ApprovalContext<'_>,
@@ -40,6 +40,7 @@ pub fn diff<'a>(
         return diff;
     }
     let plan = context.plan.and_then(|plan| plan.status.as_ref());
+    // After the plan has started, the Deployment no longer shows the state before the change.
     let deployment = context.deployment.filter(|_| !has_started(plan));
     let revisions = deployment.map_or_else(Revisions::default, |deployment| Revisions::of(deployment, replica_sets));
     let before = match deployment {

@@ -21,7 +21,7 @@ pub(super) fn absent<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Keeps a field with a schema default when writing, because its empty value is not the default.
+/// Never skips a field when writing. Kubernetes would replace a missing 0 or false by the default.
 pub(super) fn never<T>(_: &T) -> bool {
     false
 }
@@ -31,7 +31,7 @@ pub(super) fn number<const N: i32>() -> i32 {
     N
 }
 
-/// Schema default of an enabled switch.
+/// Schema default of a boolean that is true unless it is set.
 pub(super) fn yes() -> bool {
     true
 }
