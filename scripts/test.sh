@@ -35,7 +35,7 @@ lint() {
 }
 
 rust() {
-  INSTA_SNAPSHOT_REFERENCES_FILE=$log/snapshots cargo test --workspace --locked 2>&1 | tee "$log/rust"
+  INSTA_SNAPSHOT_REFERENCES_FILE=$log/snapshots cargo test --workspace --locked --no-fail-fast 2>&1 | tee "$log/rust"
   find "$ROOT/api" "$ROOT/app" "$ROOT/server" -name '*.snap' | sort >"$log/stored"
   [ -s "$log/stored" ] || return 0
   sort -u "$log/snapshots" | comm -13 - "$log/stored" >"$log/unreferenced"
