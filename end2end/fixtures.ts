@@ -1,6 +1,7 @@
 // Fixtures and helpers for all tests. The browser is signed in as an admin of the preview.
 import { AxeBuilder } from "@axe-core/playwright";
 import { test as base, expect, type BrowserContextOptions, type Page } from "@playwright/test";
+import { stoppedServers } from "./server.ts";
 
 export { expect };
 
@@ -31,8 +32,13 @@ export const test = base.extend<Test, Worker>({
   failOnConsoleMessages: [
     async ({ page, expectedMessages }, use) => {
       const messages: string[] = [];
-      page.on("console", (message) => messages.push(`${message.type()}: ${message.text()}`));
-      page.on("pageerror", (error) => messages.push(`uncaught: ${error.message}`));
+      stoppedServers.clear();
+      // A server stops at the end of its test, while the page is still open and tries to reconnect.
+      const record = (message: string) => {
+        if (!stoppedServers.has(new URL(page.url()).origin)) messages.push(message);
+      };
+      page.on("console", (message) => record(`${message.type()}: ${message.text()}`));
+      page.on("pageerror", (error) => record(`uncaught: ${error.message}`));
       await use();
       expect(messages.filter((message) => !expectedMessages.some((one) => one.test(message)))).toEqual([]);
     },

@@ -9,6 +9,9 @@ import { join } from "node:path";
 
 export const BIN = process.env["OPSDECK_BIN"] ?? "../target/debug/opsdeck";
 
+/** URLs of the servers that the current test has stopped. */
+export const stoppedServers = new Set<string>();
+
 export type TestServer = AsyncDisposable & {
   url: string;
   /** Folder of the embedded store. */
@@ -62,6 +65,7 @@ export async function startServer({ keys, objects = [], args = [] }: { keys: str
       return response.status;
     },
     [Symbol.asyncDispose]: async () => {
+      stoppedServers.add(url);
       child.kill();
       await ended;
       rmSync(directory, { recursive: true });
