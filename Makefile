@@ -16,7 +16,7 @@ server:
 	@cargo build --quiet --locked --package opsdeck
 
 build: bundle ## Build the release binary target/release/opsdeck
-	@echo "== Building the release binary (first time: about 6 minutes)"
+	@echo "== Building the release binary (first time: about 15 minutes)"
 	@cargo build --quiet --release --locked --package opsdeck
 
 test: ## Run all checks and tests; CI runs this
