@@ -5,8 +5,8 @@ mod compliance;
 
 pub use capacity::{CapacityForecast, Compute, Forecast, IncidentCorrelation, Trend, UsagePercentage};
 pub use compliance::{
-    ActionOutcome, ApprovalMetrics, AuditSummary, ComplianceReport, IncidentMetrics, IncidentSla, Period,
-    RemediationMetrics, SlaMetrics,
+    ActionOutcome, ApprovalMetrics, AuditSummary, ComplianceReport, IncidentMetrics, IncidentSla, RemediationMetrics,
+    ReportPeriod, SlaMetrics,
 };
 
 use crate::Number;

@@ -140,8 +140,8 @@ impl Listener {
         drop(self.socket);
         connections.close();
         let closed = async {
-            // Closing an idle HTTP/1 connection loses a request that is already on its way (RFC 9112,
-            // section 9.5). Busy clients get a response with `Connection: close` first.
+            // Closing an idle HTTP/1 connection loses a request that is already on its way
+            // (RFC 9112, section 9.5). Busy clients get a response with `Connection: close` first.
             let _ = timeout(self.limits.close_delay, connections.wait()).await;
             graceful.shutdown().await;
         };

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "PascalCase")]
 pub struct ComplianceReport {
-    pub period: Period,
+    pub period: ReportPeriod,
     pub incident_metrics: IncidentMetrics,
     pub remediation_metrics: RemediationMetrics,
     #[serde(rename = "SLAMetrics")]
@@ -22,7 +22,7 @@ pub struct ComplianceReport {
 /// A period, including both ends.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "PascalCase")]
-pub struct Period {
+pub struct ReportPeriod {
     #[schema(format = DateTime)]
     pub start: String,
     #[schema(format = DateTime)]

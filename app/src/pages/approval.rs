@@ -46,7 +46,7 @@ const CHAOS_SAFETY: &str = "chaos-safety";
 
 /// An approval request with its related objects, if they still exist.
 #[derive(Deserialize)]
-struct Review {
+struct ApprovalDetails {
     approval: ApprovalItem,
     diff: Option<ApprovalDiff>,
     incident: Option<IncidentItem>,
@@ -57,7 +57,7 @@ struct Review {
 #[component]
 pub(crate) fn Approval() -> impl IntoView {
     let object = use_object_name();
-    let review: ApiResource<Review> = use_api_with(
+    let details: ApiResource<ApprovalDetails> = use_api_with(
         move || object.with(|(namespace, name)| format!("{namespace}/{name}")),
         move |api, _, _| {
             let (namespace, name) = object.get_untracked();
@@ -67,8 +67,8 @@ pub(crate) fn Approval() -> impl IntoView {
     view! {
         <Title text=move || object.with(|(_, name)| name.clone()) />
         {transition(move || async move {
-            match review.get().await {
-                Ok(review) => page(review),
+            match details.get().await {
+                Ok(details) => page(details),
                 Err(error) => {
                     view! {
                         <div class="title">
@@ -86,50 +86,50 @@ pub(crate) fn Approval() -> impl IntoView {
     }
 }
 
-/// Loads a [`Review`].
+/// Loads [`ApprovalDetails`].
 async fn load_review(api: Api, namespace: String, name: String) -> Result<Value, ApiError> {
     let path = format!("{PATH}/{}", encode_segment(&name));
     let approval = load_spec(&api, &path, &namespace).await?;
     let diff = load_spec(&api, &format!("{path}/diff"), &namespace).await.ok();
-    let mut review = json!({"approval": approval, "diff": diff});
+    let mut details = json!({"approval": approval, "diff": diff});
     // Requests for chaos experiments name the experiment instead of an incident and a plan.
     if text(&approval, "/policy") == CHAOS_SAFETY {
-        return Ok(review);
+        return Ok(details);
     }
     let (issue_namespace, issue) = (text(&approval, "/issue/namespace"), text(&approval, "/issue/name"));
     if !issue.is_empty() {
         let incident = format!("/incidents/{}", encode_segment(issue));
-        review["incident"] = json!(load_spec(&api, &incident, issue_namespace).await.ok());
+        details["incident"] = json!(load_spec(&api, &incident, issue_namespace).await.ok());
         let insights = issue_query(issue_namespace, issue).on("/aiinsights");
         let insights = api.get::<Value>(&insights).await.unwrap_or_default();
-        review["insight"] = list(&insights, "/items").first().cloned().into();
+        details["insight"] = list(&insights, "/items").first().cloned().into();
     }
     let plan = text(&approval, "/plan");
     if !plan.is_empty() {
         let plan = format!("/remediations/{}", encode_segment(plan));
-        review["plan"] = json!(load_spec(&api, &plan, &namespace).await.ok());
+        details["plan"] = json!(load_spec(&api, &plan, &namespace).await.ok());
     }
-    Ok(review)
+    Ok(details)
 }
 
-fn page(mut review: Review) -> AnyView {
-    let diff = review.diff.take().map(changes);
+fn page(mut details: ApprovalDetails) -> AnyView {
+    let diff = details.diff.take().map(changes);
     view! {
-        {head(&review)}
-        {progress(&review)}
+        {head(&details)}
+        {progress(&details)}
         <div class="two review">
             <div class="stack">
-                {diff} {actions(&review.approval)} {reasons(&review)}
+                {diff} {actions(&details.approval)} {reasons(&details)}
                 <section class="panel">
                     <header>
                         <h2>{tr("Timeline")}</h2>
                     </header>
                     <div class="body">
-                        <Timeline events=timeline(&review) />
+                        <Timeline events=timeline(&details) />
                     </div>
                 </section>
             </div>
-            <aside>{decision(&review.approval)}</aside>
+            <aside>{decision(&details.approval)}</aside>
         </div>
     }
 }
@@ -155,10 +155,10 @@ fn actions(approval: &ApprovalItem) -> AnyView {
     }
 }
 
-fn head(review: &Review) -> AnyView {
-    let approval = &review.approval;
+fn head(details: &ApprovalDetails) -> AnyView {
+    let approval = &details.approval;
     let issue = approval.issue.clone().map(|issue| {
-        let title = review.incident.as_ref().map_or_else(|| issue.name.clone(), headline);
+        let title = details.incident.as_ref().map_or_else(|| issue.name.clone(), headline);
         view! { {tr(" for ")} <a class="go" href=object_href("/incidents", &issue.namespace, &issue.name)>{title}</a> }
     });
     view! {
@@ -178,13 +178,13 @@ fn head(review: &Review) -> AnyView {
     }
 }
 
-fn timeline(review: &Review) -> Vec<TimelineEvent> {
+fn timeline(details: &ApprovalDetails) -> Vec<TimelineEvent> {
     let mut timeline = TimelineBuilder::default();
-    if let Some(incident) = &review.incident {
+    if let Some(incident) = &details.incident {
         let at = incident.detected_at.as_deref().unwrap_or(&incident.creation_timestamp);
         timeline.add(Some(at), EventTone::Bad, tr("Incident detected"), "");
     }
-    if let Some(insight) = &review.insight {
+    if let Some(insight) = &details.insight {
         timeline.add(
             insight.generated_at.as_deref(),
             EventTone::Automation,
@@ -192,7 +192,7 @@ fn timeline(review: &Review) -> Vec<TimelineEvent> {
             format_percent(insight.confidence.0),
         );
     }
-    let approvals = slice::from_ref(&review.approval);
-    add_plans(&mut timeline, review.plan.as_slice(), approvals);
+    let approvals = slice::from_ref(&details.approval);
+    add_plans(&mut timeline, details.plan.as_slice(), approvals);
     timeline.build()
 }

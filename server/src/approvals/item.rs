@@ -58,9 +58,9 @@ pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, n
             namespace: issue.namespace().to_owned(),
             name: issue.name().to_owned(),
         }),
-        plan: wire::text(&spec.remediation_plan_ref),
-        policy: wire::text(&spec.policy_ref),
-        rule: wire::text(&spec.rule_name),
+        plan: wire::non_empty(&spec.remediation_plan_ref),
+        policy: wire::non_empty(&spec.policy_ref),
+        rule: wire::non_empty(&spec.rule_name),
         actions: actions::requested_actions(spec, context.target(), context.deployment),
         blast_radius: spec.blast_radius.as_deref().map(|radius| BlastRadius {
             affected_pods: radius.affected_pods,
@@ -83,7 +83,7 @@ pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, n
             .map(|vote| Vote {
                 approver: vote.approver.clone(),
                 decision: vote.decision.clone(),
-                reason: wire::text(&vote.reason),
+                reason: wire::non_empty(&vote.reason),
                 at: text(vote.timestamp.as_ref()),
             })
             .collect(),

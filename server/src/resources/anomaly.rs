@@ -1,7 +1,7 @@
 //! Anomaly: a single signal, before it is correlated into an incident.
 
 use super::{
-    shared::{IssueRef, ResourceRef, absent},
+    shared::{IssueRef, ResourceRef, is_default},
     vocabulary::{Signal, SignalSource},
 };
 use kube::CustomResource;
@@ -35,7 +35,7 @@ pub struct AnomalySpec {
     /// Threshold that was exceeded.
     pub threshold: String,
     /// Additional details.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub description: String,
 }
 
@@ -46,6 +46,6 @@ pub struct AnomalyStatus {
     /// The signal belongs to an incident, or was suppressed.
     pub correlated: bool,
     /// The incident. Unset for `suppressed:<reason>`.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub issue_ref: Option<IssueRef>,
 }

@@ -1,7 +1,7 @@
 //! ApprovalPolicy: rules for the approval of remediation plans.
 
 use super::{
-    shared::{Condition, Stored, absent, never, number, weekdays, yes},
+    shared::{Condition, Stored, default_true, is_default, never, number, weekdays},
     vocabulary::{ActionType, ApprovalMode, Severity},
 };
 use kube::CustomResource;
@@ -31,7 +31,7 @@ use serde::{Deserialize, Serialize};
 #[serde(default, rename_all = "camelCase")]
 pub struct ApprovalPolicySpec {
     /// The policy is active.
-    #[serde(default = "yes")]
+    #[serde(default = "default_true")]
     pub enabled: bool,
     /// For information only: plans without a matching rule need no approval.
     #[serde(default = "manual_text", skip_serializing_if = "never")]
@@ -62,10 +62,10 @@ pub struct ApprovalRule {
     #[serde(default = "number::<30>", skip_serializing_if = "never")]
     pub timeout_minutes: i32,
     /// Times at which an approved plan may run.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub change_window: Option<Box<ChangeWindow>>,
     /// Conditions for automatic approval.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub auto_approve_conditions: Option<AutoApproveConditions>,
 }
 
@@ -74,16 +74,16 @@ pub struct ApprovalRule {
 #[serde(default, rename_all = "camelCase")]
 pub struct ApprovalMatch {
     /// Severities of the incident.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub severities: Vec<Severity>,
     /// Action types. One matching action is enough.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub action_types: Vec<ActionType>,
     /// Namespaces of the affected resource.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub namespaces: Vec<String>,
     /// Kinds of the affected resource, case-insensitive.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub resource_kinds: Vec<String>,
 }
 
@@ -130,7 +130,7 @@ pub struct ApprovalPolicyStatus {
     /// Requests approved automatically.
     pub total_auto_approved: i64,
     /// Conditions of the policy.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub conditions: Vec<Condition>,
 }
 

@@ -1,7 +1,7 @@
 //! ApprovalRequest: a remediation plan that waits for approval.
 
 use super::{
-    shared::{Action, Condition, IssueRef, TimeText, absent, number},
+    shared::{Action, Condition, IssueRef, TimeText, is_default, number},
     vocabulary::ApprovalState,
 };
 use kube::CustomResource;
@@ -43,10 +43,10 @@ pub struct ApprovalRequestSpec {
     /// Name of the requester.
     pub requester: String,
     /// Affected resources.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub blast_radius: Option<Box<BlastRadius>>,
     /// Reasons for the plan.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub evidence: Option<Box<ApprovalEvidence>>,
     /// Minutes until the request expires.
     #[serde(default = "number::<30>")]
@@ -65,7 +65,7 @@ pub struct BlastRadius {
     /// Number of affected services.
     pub affected_services: i32,
     /// Affected namespaces.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub affected_namespaces: Vec<String>,
     /// `low`, `medium`, `high`, `critical` or `unknown`.
     pub risk_level: String,
@@ -80,14 +80,14 @@ pub struct ApprovalEvidence {
     /// Confidence of the analysis, from 0 to 1.
     pub ai_confidence: f64,
     /// Analysis of the incident.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub ai_analysis: String,
     /// Success rate of similar plans, from 0 to 1.
     pub historical_success_rate: f64,
     /// Number of similar plans.
     pub previous_attempts: i32,
     /// Unused.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub preflight_snapshot: String,
 }
 
@@ -98,21 +98,21 @@ pub struct ApprovalRequestStatus {
     /// Current state.
     pub state: ApprovalState,
     /// Recorded votes.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub decisions: Vec<ApprovalDecision>,
     /// Time of the approval.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub approved_at: Option<TimeText>,
     /// Time of the rejection.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub rejected_at: Option<TimeText>,
     /// Time of the expiry.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub expired_at: Option<TimeText>,
     /// The request was approved by a rule, without a vote.
     pub auto_approved: bool,
     /// Conditions of the request.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub conditions: Vec<Condition>,
 }
 
@@ -125,7 +125,7 @@ pub struct ApprovalDecision {
     /// `approved` or `rejected`.
     pub decision: String,
     /// Reason for the vote.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub reason: String,
     /// Time of the vote.
     pub timestamp: Option<TimeText>,

@@ -1,6 +1,6 @@
 //! AuditEvent: an action, its author and the affected object.
 
-use super::shared::{StringMap, TimeText, absent};
+use super::shared::{StringMap, TimeText, is_default};
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -29,13 +29,13 @@ pub struct AuditEventSpec {
     /// Affected object.
     pub resource: AuditedResource,
     /// Additional details. The keys depend on the event type.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub details: StringMap,
     /// `info`, `warning` or `critical`.
     #[serde(default = "info")]
     pub severity: String,
     /// Name of the related incident.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub correlation_id: String,
     /// Time of the action.
     pub timestamp: Option<TimeText>,
@@ -51,7 +51,7 @@ pub struct Actor {
     /// Name of the author.
     pub name: String,
     /// Controller that acted on behalf of the author.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub controller: String,
 }
 
@@ -66,7 +66,7 @@ pub struct AuditedResource {
     /// Namespace of the object.
     pub namespace: String,
     /// Uid of the object.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub uid: String,
 }
 

@@ -1,7 +1,7 @@
 //! ClusterRegistration: another monitored cluster.
 
 use super::{
-    shared::{Condition, SecretRef, StringMap, TimeText, absent, never, number},
+    shared::{Condition, SecretRef, StringMap, TimeText, is_default, never, number},
     vocabulary::{Environment, Tier},
 };
 use kube::CustomResource;
@@ -36,7 +36,7 @@ pub struct ClusterRegistrationSpec {
     /// Secret with the entry `kubeconfig`.
     pub kubeconfig_secret_ref: SecretRef,
     /// Region of the cluster.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub region: String,
     /// Environment of the cluster.
     #[serde(default = "dev")]
@@ -45,13 +45,13 @@ pub struct ClusterRegistrationSpec {
     #[serde(default = "standard")]
     pub tier: Tier,
     /// Labels for filtering.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub labels: StringMap,
     /// Interval of the health checks.
     #[serde(default = "thirty_seconds", skip_serializing_if = "never")]
     pub health_check_interval: String,
     /// For information only.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub capabilities: Vec<String>,
     /// For information only.
     #[serde(default = "number::<3>", skip_serializing_if = "never")]
@@ -65,10 +65,10 @@ pub struct ClusterRegistrationStatus {
     /// The last health check succeeded.
     pub connected: bool,
     /// Time of the last health check.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub last_health_check: Option<TimeText>,
     /// Kubernetes version.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub kubernetes_version: String,
     /// Number of nodes.
     pub node_count: i32,
@@ -79,7 +79,7 @@ pub struct ClusterRegistrationStatus {
     /// Number of running remediations.
     pub active_remediations: i32,
     /// Conditions of the cluster.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub conditions: Vec<Condition>,
 }
 

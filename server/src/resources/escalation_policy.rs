@@ -1,7 +1,7 @@
 //! EscalationPolicy: notification levels for incidents without a response.
 
 use super::{
-    shared::{Condition, Stored, absent, never, number, yes},
+    shared::{Condition, Stored, default_true, is_default, never, number},
     vocabulary::{Severity, TargetType},
 };
 use jiff::Timestamp;
@@ -30,13 +30,13 @@ use serde::{Deserialize, Serialize};
 #[serde(default, rename_all = "camelCase")]
 pub struct EscalationPolicySpec {
     /// The policy is active.
-    #[serde(default = "yes")]
+    #[serde(default = "default_true")]
     pub enabled: bool,
     /// Applies to incidents without a matching policy.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub default_policy: bool,
     /// Severities that the policy applies to.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub severities: Vec<Severity>,
     /// Levels in order.
     pub levels: Vec<EscalationLevel>,
@@ -57,7 +57,7 @@ pub struct EscalationLevel {
     /// Recipients.
     pub targets: Vec<EscalationTarget>,
     /// Names of notification channels.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub notify_channels: Vec<String>,
     /// Minutes between repeated notifications. 0 disables them.
     #[schemars(extend("x-default" = 0))]
@@ -81,12 +81,12 @@ pub struct EscalationTarget {
 #[serde(default, rename_all = "camelCase")]
 pub struct EscalationPolicyStatus {
     /// Incidents with a running escalation.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub active_escalations: Vec<ActiveEscalation>,
     /// Number of escalations so far.
     pub total_escalations: i64,
     /// Conditions of the policy.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub conditions: Vec<Condition>,
 }
 
@@ -101,9 +101,9 @@ pub struct ActiveEscalation {
     /// Time at which the level was reached.
     pub escalated_at: Option<Timestamp>,
     /// Time of the acknowledgement.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub acknowledged_at: Option<Timestamp>,
     /// Name of the person who acknowledged.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub acknowledged_by: String,
 }

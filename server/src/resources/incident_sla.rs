@@ -1,7 +1,7 @@
 //! IncidentSLA: response and resolution times for incidents of a severity.
 
 use super::{
-    shared::{Condition, Stored, absent, number, weekdays},
+    shared::{Condition, Stored, is_default, number, weekdays},
     vocabulary::Severity,
 };
 use jiff::Timestamp;
@@ -38,16 +38,16 @@ pub struct IncidentSLASpec {
     #[schemars(length(min = 2), regex(pattern = DURATION))]
     pub resolution_time: String,
     /// Count business hours only.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub business_hours_only: bool,
     /// Business hours.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub business_hours: Option<Box<BusinessHours>>,
     /// Reserved.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub escalation_policy_ref: String,
     /// Reserved.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub notification_policy_ref: String,
     /// The policy as it is stored, for API responses.
     #[serde(skip)]
@@ -87,19 +87,19 @@ pub struct IncidentSLAStatus {
     /// Percentage of incidents without a violation.
     pub compliance_percentage: f64,
     /// Average time until the acknowledgement.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub average_response_time: String,
     /// Average time until the resolution.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub average_resolution_time: String,
     /// Recent violations.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub recent_violations: Vec<SlaViolation>,
     /// Time of the last violation.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub last_violation_at: Option<Timestamp>,
     /// Conditions of the SLA.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub conditions: Vec<Condition>,
 }
 

@@ -1,7 +1,7 @@
 //! Instance settings of the incident pipeline: monitoring, models, tools and limits.
 
 use super::{
-    shared::{StringMap, absent, never, number, yes},
+    shared::{StringMap, default_true, is_default, never, number},
     vocabulary::{FallbackProviderName, Transport, WatchedKind},
 };
 use schemars::JsonSchema;
@@ -12,16 +12,16 @@ use serde::{Deserialize, Serialize};
 #[serde(default, rename_all = "camelCase")]
 pub struct Watcher {
     /// Monitoring is enabled.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub enabled: bool,
     /// Deprecated: name of the only monitored deployment.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub deployment: String,
     /// Deprecated: namespace of the deployment.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub namespace: String,
     /// Monitored workloads.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub targets: Vec<WatchTarget>,
     /// Interval of the checks.
     #[serde(default = "thirty_seconds", skip_serializing_if = "never")]
@@ -42,10 +42,10 @@ pub struct Watcher {
 #[serde(default, rename_all = "camelCase")]
 pub struct WatchTarget {
     /// Name of the workload.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub name: String,
     /// Deprecated: name of the workload.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub deployment: String,
     /// Kind of the workload.
     #[serde(default = "deployment", skip_serializing_if = "never")]
@@ -53,13 +53,13 @@ pub struct WatchTarget {
     /// Namespace of the workload.
     pub namespace: String,
     /// Port of the metrics.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub metrics_port: i32,
     /// Path of the metrics.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub metrics_path: String,
     /// Patterns of the relevant metrics.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub metrics_filter: Vec<String>,
 }
 
@@ -90,7 +90,7 @@ pub struct FallbackProvider {
     /// Name of the provider.
     pub name: FallbackProviderName,
     /// Name of the model.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub model: String,
 }
 
@@ -112,7 +112,7 @@ pub struct Aiops {
     #[serde(default = "number::<30>", skip_serializing_if = "never")]
     pub dedup_ttl_minutes: i32,
     /// Resolve escalated incidents when the symptoms end.
-    #[serde(default = "yes", skip_serializing_if = "never")]
+    #[serde(default = "default_true", skip_serializing_if = "never")]
     pub enable_auto_resolve: bool,
     /// Maximum number of steps in agentic mode.
     #[schemars(range(min = 3, max = 30))]
@@ -128,10 +128,10 @@ pub struct Mcp {
     #[schemars(extend("x-default" = false))]
     pub enabled: bool,
     /// The MCP servers.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub servers: Vec<McpServer>,
     /// Existing ConfigMap with the configuration.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub existing_config_map: String,
 }
 
@@ -144,22 +144,22 @@ pub struct McpServer {
     /// Transport protocol.
     pub transport: Transport,
     /// Command that starts the server.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub command: String,
     /// Arguments of the command.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub args: Vec<String>,
     /// Environment variables of the command. May contain secrets.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub env: StringMap,
     /// URL of the server.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub url: String,
     /// The server is enabled.
-    #[serde(default = "yes")]
+    #[serde(default = "default_true")]
     pub enabled: bool,
     /// Built-in tools that the server replaces.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub overrides: Vec<String>,
 }
 

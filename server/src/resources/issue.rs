@@ -1,7 +1,7 @@
 //! Issue: an incident on a resource.
 
 use super::{
-    shared::{Condition, ResourceRef, absent, number},
+    shared::{Condition, ResourceRef, is_default, number},
     vocabulary::{IssueState, Severity, SignalSource},
 };
 use jiff::Timestamp;
@@ -56,17 +56,17 @@ pub struct IssueSpec {
     /// Source of the first signal.
     pub source: SignalSource,
     /// Type of the first signal. `slo_violation` for violated objectives.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub signal_type: String,
     /// The affected object.
     pub resource: ResourceRef,
     /// Short description.
     pub description: String,
     /// Groups related incidents.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub correlation_id: String,
     /// Sum of the signal weights.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     #[schemars(range(min = 0, max = 100))]
     pub risk_score: i32,
 }
@@ -78,13 +78,13 @@ pub struct IssueStatus {
     /// Current state.
     pub state: IssueState,
     /// Time of the detection.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub detected_at: Option<Timestamp>,
     /// Resolution. Starts with `CONTAINED` if only the symptoms were removed.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub resolution: String,
     /// Time of the resolution.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub resolved_at: Option<Timestamp>,
     /// Number of remediation attempts.
     pub remediation_attempts: i32,
@@ -92,12 +92,12 @@ pub struct IssueStatus {
     #[serde(default = "number::<3>")]
     pub max_remediation_attempts: i32,
     /// A person must act.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub requires_human_action: bool,
     /// Required action.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub required_action: String,
     /// Conditions of the incident.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub conditions: Vec<Condition>,
 }

@@ -1,7 +1,7 @@
 //! NotificationPolicy: rules for notifications.
 
 use super::{
-    shared::{Condition, SecretRef, Stored, StringMap, absent, never, number, yes},
+    shared::{Condition, SecretRef, Stored, StringMap, default_true, is_default, never, number},
     vocabulary::{ChannelType, IssueState, Severity},
 };
 use jiff::Timestamp;
@@ -31,17 +31,17 @@ use serde::{Deserialize, Serialize};
 #[serde(default, rename_all = "camelCase")]
 pub struct NotificationPolicySpec {
     /// The policy is active.
-    #[serde(default = "yes")]
+    #[serde(default = "default_true")]
     pub enabled: bool,
     /// Notification channels.
     pub channels: Vec<NotificationChannel>,
     /// Rules that select channels.
     pub rules: Vec<NotificationRule>,
     /// Limits for notifications.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub throttle: Option<Throttle>,
     /// Message templates by event.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub templates: StringMap,
     /// The policy as it is stored, for API responses.
     #[serde(skip)]
@@ -60,7 +60,7 @@ pub struct NotificationChannel {
     /// Settings of the channel. May contain secrets.
     pub config: StringMap,
     /// Secret with settings. Its entries override `config`.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub secret_ref: Option<SecretRef>,
 }
 
@@ -71,19 +71,19 @@ pub struct NotificationRule {
     /// Name of the rule.
     pub name: String,
     /// Severities of the incident.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub severities: Vec<Severity>,
     /// Signal types of the incident.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub signal_types: Vec<String>,
     /// Namespaces of the incident.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub namespaces: Vec<String>,
     /// Kinds of the affected resource.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub resource_kinds: Vec<String>,
     /// States of the incident.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub states: Vec<IssueState>,
     /// Names of channels.
     pub channels: Vec<String>,
@@ -109,17 +109,17 @@ pub struct Throttle {
 #[serde(default, rename_all = "camelCase")]
 pub struct NotificationPolicyStatus {
     /// Time of the last notification.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub last_notified_at: Option<Timestamp>,
     /// Number of sent notifications.
     pub total_sent: i64,
     /// Number of failed notifications.
     pub failed_count: i64,
     /// Recent notifications.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub recent_deliveries: Vec<Delivery>,
     /// Conditions of the policy.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub conditions: Vec<Condition>,
 }
 
@@ -134,7 +134,7 @@ pub struct Delivery {
     /// The notification was delivered.
     pub success: bool,
     /// Error message. May contain a secret URL.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub error: String,
 }
 

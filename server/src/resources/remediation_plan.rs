@@ -1,7 +1,7 @@
 //! RemediationPlan: an attempt to resolve an incident.
 
 use super::{
-    shared::{Action, IssueRef, StringMap, absent, never, number},
+    shared::{Action, IssueRef, StringMap, is_default, never, number},
     vocabulary::{ActionType, PlanState},
 };
 use jiff::Timestamp;
@@ -38,16 +38,16 @@ pub struct RemediationPlanSpec {
     /// Reason for the plan.
     pub strategy: String,
     /// Actions in order. Empty in agentic mode.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub actions: Vec<Action>,
     /// Limits of the plan.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub safety_constraints: Vec<String>,
     /// The model chooses each action based on the previous results.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub agentic_mode: bool,
     /// Steps in agentic mode.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub agentic_history: Vec<AgenticStep>,
     /// Maximum number of steps in agentic mode.
     #[serde(default = "number::<10>", skip_serializing_if = "never")]
@@ -63,10 +63,10 @@ pub struct AgenticStep {
     /// Message of the model.
     pub ai_message: String,
     /// Chosen action.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub action: Option<Action>,
     /// Result. Starts with `SUCCESS:` or `FAILED:`.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub observation: String,
     /// Time of the step.
     pub timestamp: Option<Timestamp>,
@@ -79,40 +79,40 @@ pub struct RemediationPlanStatus {
     /// Current state.
     pub state: PlanState,
     /// Start of the first action.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub started_at: Option<Timestamp>,
     /// End of the last action.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub actions_completed_at: Option<Timestamp>,
     /// Time of the final result.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub completed_at: Option<Timestamp>,
     /// Summary of the result.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub result: String,
     /// Collected evidence.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub evidence: Vec<PlanEvidence>,
     /// Number of steps in agentic mode.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub agentic_step_count: i32,
     /// Start of agentic mode.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub agentic_started_at: Option<Timestamp>,
     /// State of the resource before the first action.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub preflight_snapshot: Option<Box<ResourceSnapshot>>,
     /// State of the resource before each action, for the rollback.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub action_checkpoints: Vec<ActionCheckpoint>,
     /// The actions were rolled back.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub rollback_performed: bool,
     /// Result of the rollback.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub rollback_result: String,
     /// The resource was healthy after the rollback.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub post_failure_healthy: bool,
 }
 
@@ -141,7 +141,7 @@ pub struct ActionCheckpoint {
     /// The action succeeded.
     pub success: bool,
     /// State of the resource before the action.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub snapshot_before: Option<Box<ResourceSnapshot>>,
     /// Time of the snapshot.
     pub timestamp: Option<Timestamp>,
@@ -160,64 +160,64 @@ pub struct ResourceSnapshot {
     /// Time of the snapshot.
     pub captured_at: Option<Timestamp>,
     /// Desired replicas.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub replicas: i32,
     /// Image by container.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub container_images: StringMap,
     /// Resources by container.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub container_resources: BTreeMap<String, ContainerResources>,
     /// Minimum replicas of the HorizontalPodAutoscaler.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub hpa_min_replicas: i32,
     /// Maximum replicas of the HorizontalPodAutoscaler.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub hpa_max_replicas: i32,
     /// The node is cordoned.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub node_unschedulable: bool,
     /// Annotations of the object.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub annotations: StringMap,
     /// The job is suspended.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub suspend: bool,
     /// Active deadline of the job in seconds.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub active_deadline_seconds: i64,
     /// Backoff limit of the job.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub backoff_limit: i32,
     /// Parallelism of the job.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub parallelism: i32,
     /// Schedule of the cron job.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub schedule: String,
     /// Concurrency policy of the cron job.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub concurrency_policy: String,
     /// Starting deadline of the cron job in seconds.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub starting_deadline_seconds: i64,
     /// History limit for successful jobs.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub successful_jobs_history_limit: i32,
     /// History limit for failed jobs.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub failed_jobs_history_limit: i32,
     /// Update strategy of the workload.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub update_strategy_type: String,
     /// Partition of the rolling update.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub partition: i32,
     /// Maximum number of unavailable pods during an update.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub max_unavailable: String,
     /// The complete spec as JSON.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub full_spec: String,
 }
 
@@ -226,15 +226,15 @@ pub struct ResourceSnapshot {
 #[serde(default, rename_all = "camelCase")]
 pub struct ContainerResources {
     /// CPU request.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub cpu_request: String,
     /// CPU limit.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub cpu_limit: String,
     /// Memory request.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub memory_request: String,
     /// Memory limit.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub memory_limit: String,
 }

@@ -1,7 +1,7 @@
 //! Runbook: a reusable procedure for incidents.
 
 use super::{
-    shared::{NamedStep, absent, never, number},
+    shared::{NamedStep, is_default, never, number},
     vocabulary::{Severity, Signal},
 };
 use kube::CustomResource;
@@ -25,7 +25,7 @@ use serde::{Deserialize, Serialize};
 #[serde(default, rename_all = "camelCase")]
 pub struct RunbookSpec {
     /// Purpose of the runbook.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub description: String,
     /// Incidents that the runbook applies to.
     pub trigger: RunbookTrigger,

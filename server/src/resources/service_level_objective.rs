@@ -1,7 +1,7 @@
 //! ServiceLevelObjective: a reliability target for a service.
 
 use super::{
-    shared::{Condition, ResourceRef, absent, yes},
+    shared::{Condition, ResourceRef, default_true, is_default},
     vocabulary::{IndicatorType, MetricSource, Severity},
 };
 use jiff::Timestamp;
@@ -39,17 +39,17 @@ pub struct ServiceLevelObjectiveSpec {
     /// The service.
     pub service_name: String,
     /// Description of the objective.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub description: String,
     /// The objective is evaluated.
-    #[serde(default = "yes")]
+    #[serde(default = "default_true")]
     pub enabled: bool,
     /// Measured indicator.
     pub indicator: Indicator,
     /// Target value.
     pub target: Target,
     /// Rules for alerts.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub alert_policy: Option<AlertPolicy>,
 }
 
@@ -64,16 +64,16 @@ pub struct Indicator {
     #[serde(default = "issues")]
     pub metric_source: MetricSource,
     /// Limits the indicator to a resource.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub resource: Option<ResourceRef>,
     /// Reserved.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub prometheus_query: String,
     /// Reserved; `p50`, `p95` or `p99`.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub latency_percentile: String,
     /// Reserved.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub latency_threshold_ms: i64,
 }
 
@@ -93,13 +93,13 @@ pub struct Target {
 #[serde(default, rename_all = "camelCase")]
 pub struct AlertPolicy {
     /// Burn rates that raise an alert.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub burn_rate_windows: Vec<BurnRateWindow>,
     /// Raise a critical incident when the error budget is used up.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub page_on_budget_exhausted: bool,
     /// Reserved.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub notification_policy_ref: String,
 }
 
@@ -130,7 +130,7 @@ pub struct ServiceLevelObjectiveStatus {
     /// Remaining part of the error budget, from 0 to 1.
     pub error_budget_remaining: f64,
     /// Remaining part of the error budget in percent.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub error_budget_remaining_percentage: f64,
     /// Used part of the error budget in percent. May exceed 100.
     pub error_budget_consumed_percentage: f64,
@@ -147,13 +147,13 @@ pub struct ServiceLevelObjectiveStatus {
     #[serde(rename = "burnRate72h")]
     pub burn_rate_72h: f64,
     /// Time of the last calculation.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub last_calculated_at: Option<Timestamp>,
     /// Active alerts.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub active_alerts: Vec<BurnRateAlert>,
     /// Conditions of the objective.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub conditions: Vec<Condition>,
 }
 

@@ -13,11 +13,11 @@ use std::borrow::Cow;
 pub use opsdeck_api::StringMap;
 
 // All resource structs use `#[serde(default)]`, so that objects of older releases can be parsed.
-// Optional fields use `skip_serializing_if` with [`absent`], or with [`never`] if the schema has
+// Optional fields use `skip_serializing_if` with [`is_default`], or with [`never`] if the schema has
 // a default for them. All other fields are required in the schema.
 
 /// Returns whether an optional field has its empty value.
-pub(super) fn absent<T: Default + PartialEq>(value: &T) -> bool {
+pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
@@ -32,7 +32,7 @@ pub(super) fn number<const N: i32>() -> i32 {
 }
 
 /// Schema default of a boolean that is true unless it is set.
-pub(super) fn yes() -> bool {
+pub(super) fn default_true() -> bool {
     true
 }
 
@@ -102,7 +102,7 @@ pub struct Action {
     #[serde(rename = "type")]
     pub action: ActionType,
     /// Parameters. The keys depend on the type.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub params: StringMap,
 }
 
@@ -115,10 +115,10 @@ pub struct NamedStep {
     /// Type of the action.
     pub action: String,
     /// Purpose of the step.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub description: String,
     /// Parameters of the action.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub params: StringMap,
 }
 
@@ -133,7 +133,7 @@ pub struct Condition {
     /// Status of the condition.
     pub status: ConditionStatus,
     /// Generation of the object that was observed.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     #[schemars(range(min = 0))]
     pub observed_generation: i64,
     /// When the status last changed.

@@ -1,7 +1,7 @@
 //! SourceRepository: the source code of a workload.
 
 use super::{
-    shared::{ResourceRef, absent, never, number},
+    shared::{ResourceRef, is_default, never, number},
     vocabulary::{AuthType, HostKeyPolicy},
 };
 use jiff::Timestamp;
@@ -39,21 +39,21 @@ pub struct SourceRepositorySpec {
     #[serde(default = "none", skip_serializing_if = "never")]
     pub auth_type: AuthType,
     /// Secret with the credentials.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub secret_ref: String,
     /// Verification of the SSH host key.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub ssh_host_key_policy: Option<HostKeyPolicy>,
     /// The workload.
     pub resource: ResourceRef,
     /// Relevant folders.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub paths: Vec<String>,
     /// Path of the Dockerfile.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub dockerfile: String,
     /// Programming language.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub language: String,
     /// Minutes between synchronizations.
     #[schemars(range(min = 5))]
@@ -68,28 +68,28 @@ pub struct SourceRepositoryStatus {
     /// The repository is available.
     pub ready: bool,
     /// Time of the last synchronization.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub last_synced_at: Option<Timestamp>,
     /// Latest commit.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub head_commit: Option<Box<Commit>>,
     /// Previous commits.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub recent_commits: Vec<Commit>,
     /// Path of the local copy.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub local_path: String,
     /// Error message.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub error: String,
     /// Detected programming languages.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub detected_languages: Vec<String>,
     /// Entry points of the programs.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub entrypoint_files: Vec<String>,
     /// Configuration files.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub config_files: Vec<String>,
 }
 
@@ -106,7 +106,7 @@ pub struct Commit {
     /// Time of the commit.
     pub timestamp: Option<Timestamp>,
     /// Changed files.
-    #[serde(skip_serializing_if = "absent")]
+    #[serde(skip_serializing_if = "is_default")]
     pub files_changed: Vec<String>,
 }
 

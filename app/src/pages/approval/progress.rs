@@ -1,6 +1,6 @@
 //! Steps of a remediation from detection to verification, with the current one marked.
 
-use super::Review;
+use super::ApprovalDetails;
 use crate::{
     components::{
         approval::is_open,
@@ -16,13 +16,13 @@ use opsdeck_api::approval::ApprovalItem;
 /// Label, time and CSS class: `done`, `now`, `stopped`, `failed`, or empty.
 type ProgressStep<'a> = (String, Option<&'a str>, &'static str);
 
-pub(super) fn progress(review: &Review) -> AnyView {
-    let approval = &review.approval;
-    let incident = review.incident.as_ref();
+pub(super) fn progress(details: &ApprovalDetails) -> AnyView {
+    let approval = &details.approval;
+    let incident = details.incident.as_ref();
     let detected = incident.map(|incident| incident.detected_at.as_deref().unwrap_or(&incident.creation_timestamp));
-    let insight = review.insight.as_ref();
+    let insight = details.insight.as_ref();
     let analyzed = insight.and_then(|insight| insight.generated_at.as_deref());
-    let [run, verify] = execution(review);
+    let [run, verify] = execution(details);
     let steps = [
         (tr("Detected").to_owned(), detected, "done"),
         (tr("Analyzed").to_owned(), analyzed, "done"),
@@ -67,8 +67,8 @@ fn decision(approval: &ApprovalItem) -> ProgressStep<'_> {
     (label, approval.decided_at.as_deref(), class)
 }
 
-fn execution(review: &Review) -> [ProgressStep<'_>; 2] {
-    let plan = review.plan.as_ref().map(|plan| &plan.item);
+fn execution(details: &ApprovalDetails) -> [ProgressStep<'_>; 2] {
+    let plan = details.plan.as_ref().map(|plan| &plan.item);
     let started = plan.and_then(|plan| plan.started_at.as_deref());
     let completed = plan.and_then(|plan| plan.completed_at.as_deref());
     let result = match plan {

@@ -1,6 +1,6 @@
 //! Panel with the reasons for a request: analysis, blast radius, rollback and history.
 
-use super::Review;
+use super::ApprovalDetails;
 use crate::{
     components::{
         approval::change_window,
@@ -11,14 +11,14 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::approval::{ApprovalEvidence, ApprovalItem, BlastRadius};
 
-pub(super) fn reasons(review: &Review) -> AnyView {
-    let approval = &review.approval;
+pub(super) fn reasons(details: &ApprovalDetails) -> AnyView {
+    let approval = &details.approval;
     let evidence = approval.evidence.clone().unwrap_or_default();
     let confidence = approval
         .confidence
         .map(|confidence| tr_format!("confidence {}", format_percent(confidence.0)));
-    let model = review.insight.as_ref().map(|insight| insight.model.clone());
-    let incident = review.incident.as_ref();
+    let model = details.insight.as_ref().map(|insight| insight.model.clone());
+    let incident = details.incident.as_ref();
     view! {
         <section class="panel">
             <header>
@@ -27,14 +27,14 @@ pub(super) fn reasons(review: &Review) -> AnyView {
             </header>
             <div class="body prose">
                 {incident.map(|incident| view! { <p class="dim">{incident.description.clone()}</p> })}
-                {analysis(review, &evidence)} {facts(approval, &evidence)} {strategy(review)}
+                {analysis(details, &evidence)} {facts(approval, &evidence)} {strategy(details)}
             </div>
         </section>
     }
 }
 
-fn analysis(review: &Review, evidence: &ApprovalEvidence) -> AnyView {
-    let insight_analysis = review.insight.as_ref().map(|insight| &insight.analysis);
+fn analysis(details: &ApprovalDetails, evidence: &ApprovalEvidence) -> AnyView {
+    let insight_analysis = details.insight.as_ref().map(|insight| &insight.analysis);
     let analysis = Some(&evidence.ai_analysis)
         .filter(|text| !text.is_empty())
         .or(insight_analysis);
@@ -80,8 +80,8 @@ fn history(evidence: &ApprovalEvidence) -> String {
     }
 }
 
-fn strategy(review: &Review) -> Option<AnyView> {
-    let plan = review.plan.as_ref().filter(|plan| !plan.item.strategy.is_empty())?;
+fn strategy(details: &ApprovalDetails) -> Option<AnyView> {
+    let plan = details.plan.as_ref().filter(|plan| !plan.item.strategy.is_empty())?;
     Some(view! {
         <details class="more">
             <summary>{tr("Full plan")}</summary>

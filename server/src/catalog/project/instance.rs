@@ -46,8 +46,8 @@ pub fn instance_item(instance: &Instance, active_instance: &ActiveInstance) -> I
         replicas: status.map_or(spec.replicas, |status| status.replicas),
         ready_replicas: status.map_or(0, |status| status.ready_replicas),
         provider: spec.provider.clone(),
-        model: wire::text(&spec.model),
-        version: status.and_then(|status| wire::text(&status.server_version)),
+        model: wire::non_empty(&spec.model),
+        version: status.and_then(|status| wire::non_empty(&status.server_version)),
         server_reachable: reachable(instance),
         conditions: CONDITIONS.iter().map(|type_| condition(instance, type_)).collect(),
         first_failed: first_failed(instance).map(str::to_owned),
@@ -77,8 +77,8 @@ pub fn instance_detail(instance: &Instance, item: InstanceItem) -> InstanceDetai
         ),
         tls: Tls {
             enabled: tls.enabled,
-            secret_name: wire::text(&tls.secret_name),
-            client_ca_secret_name: wire::text(&tls.client_ca_secret_name),
+            secret_name: wire::non_empty(&tls.secret_name),
+            client_ca_secret_name: wire::non_empty(&tls.client_ca_secret_name),
         },
         probed_at: status.and_then(|status| status.server_probe_time).map(moment::format),
         observed_generation: status
@@ -224,8 +224,8 @@ fn condition(instance: &Instance, type_: &str) -> Condition {
         Some(condition) => Condition {
             kind: type_.to_owned(),
             status: condition.status.to_string(),
-            reason: wire::text(&condition.reason),
-            message: wire::text(&condition.message),
+            reason: wire::non_empty(&condition.reason),
+            message: wire::non_empty(&condition.message),
             last_transition_time: condition.last_transition_time.map(moment::format),
         },
         None => {

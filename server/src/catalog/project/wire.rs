@@ -66,7 +66,7 @@ pub(crate) fn resource(resource: &shared::ResourceRef) -> ResourceRef {
 }
 
 /// Returns `None` for an empty text.
-pub(crate) fn text(text: &str) -> Option<String> {
+pub(crate) fn non_empty(text: &str) -> Option<String> {
     Some(text).filter(|text| !text.is_empty()).map(str::to_owned)
 }
 

@@ -97,8 +97,8 @@ impl Period {
     }
 
     /// Returns exact timestamps. Requesting them returns the same report.
-    pub(super) fn api_period(&self) -> analytics::Period {
-        analytics::Period {
+    pub(super) fn api_period(&self) -> analytics::ReportPeriod {
+        analytics::ReportPeriod {
             start: format_exact(self.start),
             end: format_exact(self.end),
         }
