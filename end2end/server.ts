@@ -9,6 +9,8 @@ import { join } from "node:path";
 
 export const BIN = process.env["OPSDECK_BIN"] ?? "../target/debug/opsdeck";
 
+const STARTED = /server started address=(\S+) /;
+
 /** URLs of the servers that the current test has stopped. */
 export const stoppedServers = new Set<string>();
 
@@ -41,14 +43,17 @@ export async function startServer({ keys, objects = [], args = [] }: { keys: str
     execFileSync(BIN, ["import", "--data-dir", directory, "-f", "-"], { input });
   };
   if (objects.length > 0) importObjects(objects);
-  const [port, metrics] = [await freePort(), await freePort()];
-  const url = `http://127.0.0.1:${port}`;
+  // The server selects its ports, because another process could take a port that was free before.
   const child = spawn(
     BIN,
-    ["serve", "--source", "embedded", "--data-dir", directory, "--api-keys-file", file, "--listen", `127.0.0.1:${port}`, "--metrics-listen", `127.0.0.1:${metrics}`, ...args],
-    { stdio: "ignore" },
+    ["serve", "--source", "embedded", "--data-dir", directory, "--api-keys-file", file, "--listen", "127.0.0.1:0", "--metrics-listen", "127.0.0.1:0", ...args],
+    { stdio: ["ignore", "ignore", "pipe"], env: { ...process.env, OPSDECK_LOG: "text" } },
   );
   const ended = once(child, "exit");
+  let log = "";
+  child.stderr.on("data", (chunk) => (log += chunk));
+  await expect.poll(() => log, { timeout: 20_000, intervals: [50] }).toMatch(STARTED);
+  const url = `http://${STARTED.exec(log)![1]}`;
   await expect(async () => expect((await fetch(`${url}/readyz`)).ok).toBe(true)).toPass({ timeout: 30_000 });
   return {
     url,

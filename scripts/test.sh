@@ -91,8 +91,12 @@ count() {
 
 summary() {
   local status=$?
-  [ $status = 0 ] || say "$stage FAILED after $((SECONDS - start)) s"
   printf '%s\n' "${durations[@]}"
+  if [ $status != 0 ]; then
+    say "$stage FAILED after $((SECONDS - start)) s"
+    # Repeats the first error, so that the end of the output explains the failure.
+    cat "$log/rust" "$log/e2e" 2>/dev/null | grep . | grep -E -m 1 -A 14 '^---- .* ----$|^  1\) ' || true
+  fi
   echo "$(count passed) passed, $(count failed) failed"
   exit $status
 }

@@ -82,6 +82,7 @@ test("cross-origin write is rejected", async ({ page, context }) => {
   await using server = await startServer({ keys: MIRA, objects: [ISSUE] });
   await open(page, server.url);
   await signIn(page, "key-of-mira");
+  await hydrated(page);
 
   // Another port is another origin on the same site, so the browser sends the cookie.
   const write = `${server.url}/api/v1/incidents/api-latency/acknowledge?namespace=shop`;
@@ -93,15 +94,12 @@ test("cross-origin write is rejected", async ({ page, context }) => {
   const attackerPage = await context.newPage();
   await attackerPage.goto(`http://127.0.0.1:${(attacker.address() as AddressInfo).port}/`);
 
-  const submitted = attackerPage.waitForResponse(write);
-  await attackerPage.getByRole("button").click();
-  const request = (await submitted).request();
-  expect((await request.allHeaders())["cookie"]).toContain("opsdeck_session=");
-  expect((await submitted).status()).toBe(403);
-  await attackerPage.goBack();
   // The Cross-Origin-Resource-Policy header hides the response from the script.
   const sent = attackerPage.evaluate((address) => fetch(address, { method: "POST", mode: "no-cors", credentials: "include" }), write);
   await expect(sent).rejects.toThrow("Failed to fetch");
+  await attackerPage.getByRole("button").click();
+  // Without the cookie, the status would be 401.
+  await expect(attackerPage.locator("body")).toContainText('"code":403');
   attacker.close();
 
   const response = await page.request.get(`${server.url}/api/v1/incidents/api-latency?namespace=shop`);
