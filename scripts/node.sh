@@ -88,6 +88,10 @@ END
 start_control_plane() {
   local certificate=$STATE/apiserver.crt key=$STATE/service-accounts.key
   openssl genrsa -out $key 2048 2>/dev/null
+  # For this name, the API server uses a certificate that pods do not trust, as a proxy would.
+  export PROXY_HOST=kubernetes.default.svc.cluster.local PROXY_CERTIFICATE=$STATE/proxy.crt
+  openssl req -x509 -newkey rsa:2048 -noenc -keyout $STATE/proxy.key -out $PROXY_CERTIFICATE -subj /CN=proxy \
+    -addext subjectAltName=DNS:$PROXY_HOST -addext basicConstraints=CA:FALSE 2>/dev/null
   echo admin-token,admin,admin,system:masters >$STATE/tokens.csv
   export KUBECONFIG=$STATE/kubeconfig KUBECACHEDIR=$STATE/cache
   install --mode 600 /dev/stdin $KUBECONFIG <<END
@@ -102,6 +106,7 @@ END
   start kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address $NODE_IP --bind-address $NODE_IP \
     --cert-dir $STATE --token-auth-file $STATE/tokens.csv --authorization-mode RBAC \
     --service-cluster-ip-range $SERVICE_NETWORK --kubelet-preferred-address-types InternalIP \
+    --tls-sni-cert-key $PROXY_CERTIFICATE,$STATE/proxy.key:$PROXY_HOST \
     --service-account-issuer https://kubernetes.default.svc \
     --service-account-key-file $key --service-account-signing-key-file $key
   wait_for "the API server" kubectl get --raw /readyz

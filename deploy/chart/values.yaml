@@ -23,6 +23,8 @@ trustedProxies: []
 watchNamespaces: []
 # Other settings, as environment variables of `opsdeck serve --help`, such as {OPSDECK_LOG: text}.
 env: {}
+# PEM certificates of additional authorities, for a proxy in front of the Kubernetes API server.
+extraCaBundle: ""
 
 apiKeys:
   # Secret with the list `api-keys` [default: a Secret of the release, with a generated admin key].

@@ -58,6 +58,10 @@ class Release:
     def pods(self):
         return set(self.kubectl("get pods --selector app.kubernetes.io/name=opsdeck --output name").split())
 
+    def logs(self):
+        """Returns the logs of the pods that have started."""
+        return self.kubectl("logs --selector app.kubernetes.io/name=opsdeck --tail -1 --ignore-errors")
+
     def wait_for_rollout(self):
         self.kubectl("rollout status deployment/opsdeck")
 

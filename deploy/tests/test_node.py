@@ -107,6 +107,16 @@ def test_incidents_follow_failures_and_fixes(release, broken_workloads):
     wait_for(lambda: browser.open_incidents("shop"), set())
 
 
+def test_proxy_needs_extra_ca_bundle(release):
+    host, certificate = os.environ["PROXY_HOST"], os.environ["PROXY_CERTIFICATE"]
+    upgrade = f"upgrade opsdeck deploy/chart --set image.repository={IMAGE},env.KUBERNETES_SERVICE_HOST={host}"
+    release.helm(upgrade)
+    wait_for(lambda: "UnknownIssuer" in release.logs(), True)
+
+    release.replace_pods(f"helm {upgrade} --set-file extraCaBundle={certificate}")
+    release.sign_in().create_runbook("through-proxy")
+
+
 def test_release_survives_uninstall_of_another(release):
     run("kubectl create namespace second")
     run("kubectl label namespace second pod-security.kubernetes.io/enforce=restricted")

@@ -54,6 +54,9 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{- if eq .Values.image.tag "latest" }}
 {{- fail "image.tag is latest: set a version, so that all pods run the same one." }}
 {{- end }}
+{{- if and .Values.extraCaBundle (not (contains "-----BEGIN CERTIFICATE-----" .Values.extraCaBundle)) }}
+{{- fail "extraCaBundle has no PEM certificate: set it to the content of the file, with --set-file extraCaBundle=ca.crt." }}
+{{- end }}
 {{- $publicPath := (urlParse .Values.publicUrl).path | trimSuffix "/" }}
 {{- if and .Values.publicUrl (ne $publicPath (include "opsdeck.basePath" .)) }}
 {{- fail (printf "basePath is %q, but the path of publicUrl is %q: set only publicUrl." .Values.basePath $publicPath) }}

@@ -17,7 +17,12 @@ spec:
   template:
     metadata:
       labels: {{- merge (include "opsdeck.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
-      {{- with .Values.podAnnotations }}
+      {{- /* A change of the checksum restarts the pods. They reload API keys and TLS certificates themselves. */}}
+      {{- $checksums := dict }}
+      {{- with .Values.extraCaBundle }}
+      {{- $_ := set $checksums "checksum/ca-bundle" (sha256sum .) }}
+      {{- end }}
+      {{- with merge $checksums .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
@@ -78,6 +83,9 @@ spec:
             {{- $_ := set $env "CHATCLI_AIOPS_TLS_CERT" "/etc/opsdeck/tls/tls.crt" }}
             {{- $_ := set $env "CHATCLI_AIOPS_TLS_KEY" "/etc/opsdeck/tls/tls.key" }}
             {{- end }}
+            {{- if .Values.extraCaBundle }}
+            {{- $_ := set $env "OPSDECK_EXTRA_CA_FILE" "/etc/opsdeck/ca/ca.crt" }}
+            {{- end }}
             {{- range $name, $value := mergeOverwrite $env .Values.env }}
             {{- if ne (toString $value) "" }}
             {{- /* toString would print 1000000 as 1e+06. */}}
@@ -108,12 +116,21 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-          {{- if $tlsSecret }}
+      {{- if or $tlsSecret .Values.extraCaBundle }}
           volumeMounts:
+            {{- if $tlsSecret }}
             - {name: tls, mountPath: /etc/opsdeck/tls, readOnly: true}
-          {{- end }}
-      {{- if $tlsSecret }}
+            {{- end }}
+            {{- if .Values.extraCaBundle }}
+            - {name: ca, mountPath: /etc/opsdeck/ca, readOnly: true}
+            {{- end }}
       volumes:
+        {{- if $tlsSecret }}
         - name: tls
           secret: {secretName: {{ $tlsSecret }}, defaultMode: 288} # 0440
+        {{- end }}
+        {{- if .Values.extraCaBundle }}
+        - name: ca
+          configMap: {name: {{ include "opsdeck.name" . }}-ca}
+        {{- end }}
       {{- end }}

@@ -71,6 +71,17 @@ fn environment_variables_exist() {
 }
 
 #[test]
+fn changed_ca_bundle_restarts_pods() {
+    let pod = |content: &str| {
+        let objects = objects(&format!("extraCaBundle: '-----BEGIN CERTIFICATE-----{content}'"))?;
+        Some(of_kind(&objects, "Deployment")["spec"]["template"].clone())
+    };
+    let Some(first) = pod("a") else { return };
+    assert_eq!(pod("a").unwrap(), first);
+    assert_ne!(pod("b").unwrap(), first);
+}
+
+#[test]
 fn selectors_and_ports_match_the_pods() {
     let Some(objects) = objects(EVERYTHING) else { return };
     let template = &of_kind(&objects, "Deployment")["spec"]["template"];

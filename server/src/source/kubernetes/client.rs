@@ -8,8 +8,21 @@ use kube::{
     client::{AuthError, Body},
     config::{KubeConfigOptions, Kubeconfig, KubeconfigError},
 };
-use std::{io, path::PathBuf, sync::Arc, time::Duration};
+use rustls::pki_types::{
+    CertificateDer,
+    pem::{self, PemObject as _},
+};
+use std::{
+    io,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
 use tokio::time::{sleep, timeout};
+
+/// Environment variable with a PEM file of certificate authorities. A pod trusts them in addition
+/// to that of its service account.
+const EXTRA_CA_FILE: &str = "OPSDECK_EXTRA_CA_FILE";
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Longer than a watch, so that an idle watch is not interrupted.
@@ -34,6 +47,8 @@ pub enum ClusterConfigError {
     Default(#[source] Box<KubeconfigError>),
     #[error("invalid service account of this pod: {0}")]
     Pod(#[source] Box<kube::config::InClusterError>),
+    #[error("${EXTRA_CA_FILE} must be a file with PEM certificates. Cannot read {0}: {1}")]
+    ExtraCa(PathBuf, #[source] pem::Error),
     #[error("the kubeconfig has no context {name}. It has: {known}")]
     UnknownContext { name: String, known: String },
     #[error("there is no kubeconfig at {0}. Select one with --kubeconfig or $KUBECONFIG")]
@@ -61,7 +76,11 @@ impl ClusterAccess {
         let is_explicit =
             self.kubeconfig.is_some() || self.context.is_some() || std::env::var_os("KUBECONFIG").is_some();
         if !is_explicit && runs_in_pod() {
-            let config = Config::incluster().map_err(|error| ClusterConfigError::Pod(Box::new(error)))?;
+            let mut config = Config::incluster().map_err(|error| ClusterConfigError::Pod(Box::new(error)))?;
+            if let Some(file) = std::env::var_os(EXTRA_CA_FILE) {
+                trust_certificates(&mut config, file.as_ref())
+                    .map_err(|error| ClusterConfigError::ExtraCa(file.into(), error))?;
+            }
             return Ok((config, None));
         }
         let invalid = |error| match (error, &self.kubeconfig) {
@@ -105,6 +124,18 @@ impl ClusterAccess {
     }
 }
 
+fn trust_certificates(config: &mut Config, file: &Path) -> Result<(), pem::Error> {
+    let certificates: Vec<_> = CertificateDer::pem_file_iter(file)?.collect::<Result<_, _>>()?;
+    if certificates.is_empty() {
+        return Err(pem::Error::NoItemsFound);
+    }
+    let trusted = config.root_cert.get_or_insert_default();
+    trusted.extend(certificates.iter().map(|certificate| certificate.to_vec()));
+    // kube ignores `root_cert` if this is set.
+    config.root_cert_file = None;
+    Ok(())
+}
+
 /// Returns whether the API server serves the custom resources. Assumes so if it cannot be reached.
 pub async fn serves_custom_resources(access: &ClusterAccess) -> Result<bool, ClusterConfigError> {
     let (config, _) = access.config().await?;
@@ -137,21 +168,30 @@ pub(super) fn client(mut config: Config) -> Result<Client, ClusterConfigError> {
     })
 }
 
+/// Returns the innermost cause of an error, which says more than "client error".
+pub(super) fn root_cause(mut error: &dyn std::error::Error) -> String {
+    while let Some(source) = error.source() {
+        error = source;
+    }
+    error.to_string()
+}
+
 /// Probes the API server periodically, because an idle watch does not notice an outage.
 pub(super) async fn probe_loop(client: Client, status: Arc<WatchStatus>) {
     let mut last_success = Timestamp::now();
     let mut was_reachable = true;
     loop {
         let started = Timestamp::now();
-        let is_reachable = is_reachable(&client).await;
+        let result = probe(&client).await;
+        let is_reachable = result.is_ok();
         if is_reachable {
             last_success = started;
         } else {
             status.set_disconnected(last_success, started);
         }
-        match (was_reachable, is_reachable) {
-            (true, false) => tracing::warn!(%last_success, "API server unreachable, serving cached data"),
-            (false, true) => tracing::info!("API server reachable again"),
+        match (was_reachable, result) {
+            (true, Err(error)) => tracing::warn!(%error, %last_success, "API server unreachable, serving cached data"),
+            (false, Ok(())) => tracing::info!("API server reachable again"),
             _ => {}
         }
         was_reachable = is_reachable;
@@ -164,13 +204,15 @@ pub(super) async fn probe_loop(client: Client, status: Arc<WatchStatus>) {
     }
 }
 
-/// Returns whether the API server responds. Any status below 500 counts, also a missing permission.
-async fn is_reachable(client: &Client) -> bool {
-    let Ok(request) = Request::get("/readyz").body(Body::empty()) else {
-        return false;
-    };
-    let response = timeout(PROBE_TIMEOUT, client.send(request)).await;
-    matches!(response, Ok(Ok(response)) if !response.status().is_server_error())
+/// Checks that the API server responds. Any status below 500 counts, also a missing permission.
+async fn probe(client: &Client) -> Result<(), String> {
+    let request = Request::get("/readyz").body(Body::empty()).expect("the path is valid");
+    match timeout(PROBE_TIMEOUT, client.send(request)).await {
+        Ok(Ok(response)) if response.status().is_server_error() => Err(response.status().to_string()),
+        Ok(Ok(_)) => Ok(()),
+        Ok(Err(error)) => Err(root_cause(&error)),
+        Err(_) => Err("timeout".to_owned()),
+    }
 }
 
 #[cfg(test)]

@@ -143,7 +143,7 @@ impl ObjectWatches {
                 Err(self.unreachable(&format!("it responds with {}", response.status())))
             }
             Ok(Ok(_)) => Ok(()),
-            Ok(Err(error)) => Err(self.unreachable(&root_cause(&error))),
+            Ok(Err(error)) => Err(self.unreachable(&cause_with_advice(&error))),
             Err(_) => Err(self.unreachable(&"it does not respond")),
         }
     }
@@ -400,7 +400,7 @@ impl ListState {
     /// Returns the state of a list that could not be read.
     fn of_error(error: &kube::Error) -> Self {
         let kube::Error::Api(status) = error else {
-            return Self::Failed(root_cause(error));
+            return Self::Failed(cause_with_advice(error));
         };
         match StatusCode::from_u16(status.code) {
             Ok(StatusCode::FORBIDDEN) => Self::Forbidden,
@@ -413,13 +413,8 @@ impl ListState {
     }
 }
 
-/// Returns the first cause of an error, which says more than "client error".
-fn root_cause(error: &kube::Error) -> String {
-    let mut cause: &dyn std::error::Error = error;
-    while let Some(source) = cause.source() {
-        cause = source;
-    }
-    let cause = cause.to_string();
+fn cause_with_advice(error: &kube::Error) -> String {
+    let cause = client::root_cause(error);
     let advice = if cause.contains("certificate") {
         "Check the certificate-authority in the kubeconfig"
     } else {
