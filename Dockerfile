@@ -14,12 +14,12 @@ RUN scripts/tools.sh build
 COPY . .
 RUN --mount=type=cache,target=/root/.cargo/registry \
     --mount=type=cache,target=/src/target \
-    make build \
+    make build-static \
  && install -D target/release/opsdeck /image/opsdeck \
  && install -d /image/data
 
-# glibc of the same Debian release and CA certificates. No shell, no package manager.
-FROM gcr.io/distroless/cc-debian13:nonroot
+FROM scratch
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /image/opsdeck /opsdeck
 # Data directory of the embedded store, used without a cluster. Mount a volume to keep the data.
 COPY --from=build --chown=65532:65532 /image/data /data

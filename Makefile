@@ -1,6 +1,6 @@
 SHELL := bash
 .DEFAULT_GOAL := help
-.PHONY: help run server build test test-rust test-e2e test-node conformance contract cluster soak measure bench lint fmt deny bundle shots
+.PHONY: help run server build build-static test test-rust test-e2e test-node conformance contract cluster soak measure bench lint fmt deny bundle shots
 
 help: ## List all targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-12s %s\n", $$1, $$2 }' Makefile
@@ -18,6 +18,10 @@ server:
 build: bundle ## Build the release binary target/release/opsdeck
 	@echo "== Building the release binary (first time: about 15 minutes)"
 	@cargo build --quiet --release --locked --package opsdeck
+
+# For the image. On a host, a static binary can fail to load the host's modules for name resolution.
+build-static: bundle
+	@cargo rustc --quiet --release --locked --package opsdeck --bin opsdeck -- -C target-feature=+crt-static
 
 test: ## Run all checks and tests; CI runs this
 	@scripts/test.sh format chart bundle lint rust conformance contract e2e real_node
