@@ -255,7 +255,12 @@ impl RunbookEditor {
         let parameters = parameters.collect_view();
         let accepts_any = accepts_any_parameter(&step.action);
         let other_parameters = other_parameters.into_iter().chain(accepts_any.then(Default::default));
-        let other_parameters = other_parameters.enumerate().map(|(row, (key, value))| {
+        let other_parameters = other_parameters.enumerate().map(|(row, pair)| (row.to_string(), pair));
+        let duplicates = self.draft.duplicates.get(index).into_iter().flatten().cloned();
+        let duplicates = duplicates
+            .enumerate()
+            .map(|(row, pair)| (format!("duplicate-{row}"), pair));
+        let other_parameters = other_parameters.chain(duplicates).map(|(row, (key, value))| {
             view! {
                 <div class="pair">
                     {field(&format!("key-{row}"), "other.key", tr("Other parameter"), &key, Control::Text(""))}

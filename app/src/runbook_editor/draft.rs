@@ -12,6 +12,8 @@ pub(super) struct Draft {
     pub(super) runbook: RunbookItem,
     /// Hash of the runbook that the user opened. Empty for a new runbook.
     pub(super) version: String,
+    /// For each step, the parameters whose name the step already has. The user must rename them.
+    pub(super) duplicates: Vec<Vec<(String, String)>>,
 }
 
 /// The button that sent the form, with the index of its step.
@@ -54,15 +56,22 @@ impl Draft {
                 ("signalType", _) => runbook.trigger.signal_type = value,
                 ("severity", _) => runbook.trigger.severity = value,
                 ("resourceKind", _) => runbook.trigger.resource_kind = value,
-                ("step.action", _) => runbook.steps.push(RunbookStep {
-                    action: value,
-                    ..RunbookStep::default()
-                }),
+                ("step.action", _) => {
+                    runbook.steps.push(RunbookStep {
+                        action: value,
+                        ..RunbookStep::default()
+                    });
+                    draft.duplicates.push(Vec::new());
+                }
                 ("step.name", Some(step)) => step.name = value,
                 ("step.description", Some(step)) => step.description = value,
                 ("other.key", _) => other_key = value.trim().to_owned(),
                 ("other.value", Some(step)) if !(other_key.is_empty() && value.is_empty()) => {
-                    step.params.insert(other_key.clone(), value);
+                    if !step.params.contains_key(&other_key) {
+                        step.params.insert(other_key.clone(), value);
+                    } else if let Some(duplicates) = draft.duplicates.last_mut() {
+                        duplicates.push((other_key.clone(), value));
+                    }
                 }
                 (name, Some(step)) if !value.trim().is_empty() => {
                     // After a change of the action, the form still has the fields of the old one.
@@ -75,6 +84,7 @@ impl Draft {
         }
         if runbook.steps.is_empty() {
             runbook.steps.push(RunbookStep::default());
+            draft.duplicates.push(Vec::new());
         }
         (draft, button)
     }
@@ -89,10 +99,12 @@ impl Draft {
             }
             EditorButton::RemoveStep(index) if index < steps.len() => {
                 steps.remove(index);
+                self.duplicates.remove(index);
                 index.saturating_sub(1)
             }
             EditorButton::MoveUp(index) if (1..steps.len()).contains(&index) => {
                 steps.swap(index - 1, index);
+                self.duplicates.swap(index - 1, index);
                 index - 1
             }
             EditorButton::ShowParameters(index) => index,
@@ -137,6 +149,13 @@ impl Draft {
                 &id("key-0"),
                 tr("Name the parameter, or clear its value."),
             );
+            for row in 0..self.duplicates.get(index).map_or(0, Vec::len) {
+                check(
+                    false,
+                    &id(&format!("key-duplicate-{row}")),
+                    tr("The step already has this parameter. Rename it, or clear both fields."),
+                );
+            }
             for (name, message) in parameter_errors(step) {
                 check(false, &id(&format!("param.{name}")), &message);
             }
@@ -169,6 +188,20 @@ impl EditorButton {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn duplicate_parameter_is_an_error() {
+        let fields = [
+            ("step.action", "PatchConfig"),
+            ("param.configmap", "app"),
+            ("other.key", "configmap"),
+            ("other.value", "other"),
+        ];
+        let (draft, _) = Draft::from_form(&fields.map(|(name, value)| (name.into(), value.into())));
+        assert_eq!(draft.runbook.steps[0].params["configmap"], "app");
+        assert_eq!(draft.duplicates, [[("configmap".into(), "other".into())]]);
+        assert!(draft.errors(false).contains_key("step-0-key-duplicate-0"));
+    }
 
     #[test]
     fn parameters_of_previous_action_are_removed() {

@@ -133,6 +133,14 @@ pub(super) fn parameter_errors(step: &RunbookStep) -> Vec<(&'static str, String)
             tr("Set containment to true to allow 0 replicas.").to_owned(),
         ));
     }
+    let number = |name| value(name)?.parse::<u32>().ok();
+    let replicas = number("minReplicas").zip(number("maxReplicas"));
+    if step.action == "AdjustHPA" && replicas.is_some_and(|(min, max)| min > max) {
+        errors.push((
+            "maxReplicas",
+            tr("maxReplicas must be at least minReplicas.").to_owned(),
+        ));
+    }
     errors
 }
 
@@ -211,6 +219,13 @@ mod tests {
         let resources = [("memory_limit", "1GB"), ("cpu_limit", "0.5"), ("cpu_request", "250m")];
         assert_eq!(invalid("AdjustResources", &resources), ["memory_limit"]);
         assert_eq!(invalid("RollbackDeployment", &[("toRevision", "last")]), ["toRevision"]);
+    }
+
+    #[test]
+    fn minimum_above_maximum_is_invalid() {
+        let replicas = |min| invalid("AdjustHPA", &[("minReplicas", min), ("maxReplicas", "9")]);
+        assert_eq!(replicas("10"), ["maxReplicas"]);
+        assert!(replicas("9").is_empty());
     }
 
     #[test]
