@@ -51,6 +51,7 @@ test("a resolved incident can be reopened", async ({ page }) => {
   await button(page, "Reopen incident").click();
   await expect(result(page)).toHaveText("Reopened.");
   await expect(main).toContainText("Users still see errors");
+  await expect(main.locator(".events")).toContainText(/Resolved[\d:]+Reopened by/);
   await expect(formToggle(page, "Resolve")).toBeVisible();
 });
 

@@ -15,7 +15,7 @@ use crate::{
 use opsdeck_api::{
     Query,
     approval::ApprovalItem,
-    incident::IncidentItem,
+    incident::{IncidentItem, StatePeriod},
     insight::{InsightItem, RULES_PROVIDER},
     postmortem::PostMortemItem,
     remediation::{RemediationDetail, RemediationItem},
@@ -50,6 +50,7 @@ pub(crate) async fn load_spec(api: &Api, path: &str, namespace: &str) -> Result<
 
 pub(crate) fn incident_timeline(
     incident: &IncidentItem,
+    history: &[StatePeriod],
     insights: &[InsightItem],
     plans: &[RemediationDetail],
     approvals: &[ApprovalItem],
@@ -58,6 +59,7 @@ pub(crate) fn incident_timeline(
     let mut timeline = TimelineBuilder::default();
     // Events of the same second stay in this order: cause, decision, effect.
     add_incident(&mut timeline, incident);
+    add_reopenings(&mut timeline, incident, history);
     for insight in insights {
         // The diagnosis updates its insights.
         let (at, title) = if insight.provider == RULES_PROVIDER {
@@ -96,9 +98,20 @@ fn add_incident(timeline: &mut TimelineBuilder, incident: &IncidentItem) {
         let title = tr_format!("Comment by {}", comment.by);
         timeline.add(Some(&comment.at), EventTone::Person, title, comment.text.clone());
     }
+}
+
+/// Adds earlier resolutions. The incident itself only tells who reopened it last.
+fn add_reopenings(timeline: &mut TimelineBuilder, incident: &IncidentItem, history: &[StatePeriod]) {
+    let reopened_at = annotation(incident, "reopened-at");
+    let resolutions = history.iter().filter(|period| period.state == "Resolved");
+    for resolution in resolutions.filter(|period| period.to.is_some()) {
+        timeline.add(Some(&resolution.from), EventTone::Good, tr("Resolved"), "");
+        if resolution.to.as_deref() != reopened_at {
+            timeline.add(resolution.to.as_deref(), EventTone::Bad, tr("Reopened"), "");
+        }
+    }
     if let Some(by) = annotation(incident, "reopened-by") {
         let reason = annotation(incident, "reopen-reason").unwrap_or_default();
-        let reopened_at = annotation(incident, "reopened-at");
         timeline.add(reopened_at, EventTone::Person, tr_format!("Reopened by {}", by), reason);
     }
 }

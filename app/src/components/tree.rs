@@ -2,7 +2,7 @@
 
 use crate::components::{
     format::{field_label, format_number},
-    time::{format_utc, parse_time},
+    time::{DateTime, format_utc, parse_time},
 };
 use crate::{tr, view};
 use leptos::prelude::*;
@@ -71,9 +71,13 @@ fn rows(object: &Value, is_shown: &dyn Fn(&str, &Value) -> bool) -> AnyView {
     members
         .filter(|(name, value)| is_shown(name, value))
         .map(|(name, value)| {
+            let value = match value.as_str().filter(|text| parse_time(text).is_some()) {
+                Some(at) => view! { <DateTime at=at /> },
+                None => inline(name, value).into_any(),
+            };
             view! {
                 <dt>{field_label(name)}</dt>
-                <dd>{inline(name, value)}</dd>
+                <dd>{value}</dd>
             }
         })
         .collect_view()

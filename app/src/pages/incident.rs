@@ -131,7 +131,7 @@ fn details_view(details: IncidentDetails) -> AnyView {
         history,
         errors,
     } = details;
-    let timeline = incident_timeline(&incident, &insights, &plans, &approvals, &post_mortems);
+    let timeline = incident_timeline(&incident, &history, &insights, &plans, &approvals, &post_mortems);
     let plan_items: Vec<_> = plans.iter().map(|plan| plan.item.clone()).collect();
     let fix = insights.iter().find(|insight| insight.provider == RULES_PROVIDER);
     let fix = fix.and_then(|insight| insight.recommendations.first()?.lines().next());

@@ -28,6 +28,9 @@ pub fn state_history<'a>(
         changes.extend(failed.and_then(|status| Some((status.completed_at?, IssueState::Analyzing))));
     }
     let mut severities = Vec::new();
+    // Times have whole seconds. Within one second, a resolution comes before its reopening.
+    let mut events: Vec<_> = events.collect();
+    events.sort_by_key(|event| event.spec.event_type == "issue_reopened");
     for event in events {
         let time = event.spec.timestamp.as_ref().and_then(TimeText::parse);
         let time = time.unwrap_or_else(|| event.created_or_zero());
@@ -118,6 +121,20 @@ mod tests {
                 "low Remediating 12:05-12:10",
                 "low Analyzing 12:10-12:12",
                 "low Remediating 12:12-now",
+            ]
+        );
+    }
+
+    #[test]
+    fn immediate_reopening_keeps_resolution() {
+        let events = ["issue_reopened", "issue_resolved"]
+            .map(|kind| event(kind).with(|event| event.spec.timestamp = Some("2026-09-23T12:30:00Z".into())));
+        assert_eq!(
+            history(&incident(), &[], &events),
+            [
+                "low Detected 12:00-12:30",
+                "low Resolved 12:30-12:30",
+                "low Detected 12:30-now"
             ]
         );
     }

@@ -1,6 +1,6 @@
 //! Steps of a remediation from detection to verification, with the current one marked.
 
-use super::ApprovalDetails;
+use super::{ApprovalDetails, CHAOS_SAFETY};
 use crate::{
     components::{
         approval::is_open,
@@ -23,9 +23,13 @@ pub(super) fn progress(details: &ApprovalDetails) -> AnyView {
     let insight = details.insight.as_ref();
     let analyzed = insight.and_then(|insight| insight.generated_at.as_deref());
     let [run, verify] = execution(details);
-    let steps = [
+    let analysis = [
         (tr("Detected").to_owned(), detected, "done"),
         (tr("Analyzed").to_owned(), analyzed, "done"),
+    ];
+    // A chaos experiment has no incident.
+    let analysis = (approval.policy.as_deref() != Some(CHAOS_SAFETY)).then_some(analysis);
+    let steps = [
         (
             tr("Planned").to_owned(),
             Some(approval.creation_timestamp.as_str()),
@@ -35,7 +39,8 @@ pub(super) fn progress(details: &ApprovalDetails) -> AnyView {
         run,
         verify,
     ];
-    view! { <ol class="track">{steps.into_iter().map(step).collect_view()}</ol> }
+    let steps = analysis.into_iter().flatten().chain(steps);
+    view! { <ol class="track">{steps.map(step).collect_view()}</ol> }
 }
 
 fn step((label, at, class): ProgressStep) -> AnyView {
