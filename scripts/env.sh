@@ -13,6 +13,7 @@ ESBUILD=0.28.2
 ETCD=3.4.16
 HELM=3.19.0
 KUBERNETES=1.34.3
+LIGHTHOUSE=12.8.2
 RUST=$(awk -F'"' '$1 ~ /^channel/ { print $2 }' rust-toolchain.toml)
 # The command must have the same version as the crate.
 WASM_BINDGEN=$(awk -F'"' '/^name = / { name = $2 } /^version = / && name == "wasm-bindgen" { print $2 }' Cargo.lock)

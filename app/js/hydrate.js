@@ -3,7 +3,19 @@
 async function hydrate() {
   const app = await import(new URL("app.js", import.meta.url));
   await app.default({ module_or_path: fetch(new URL("app_bg.wasm", import.meta.url), { priority: "low" }) });
-  app.hydrate();
+
+  // The router must not navigate before the whole page is hydrated. Until then, links and forms load
+  // a new page, as without JavaScript. These listeners run before those of the bundle.
+  const hydration = new AbortController();
+  const { signal } = hydration;
+  const hideFromBundle = (event) => event.stopImmediatePropagation();
+  addEventListener("click", hideFromBundle, { signal });
+  addEventListener("submit", hideFromBundle, { signal, capture: true });
+  addEventListener("popstate", () => location.reload(), { signal });
+  await app.hydrate();
+  hydration.abort();
+  // The browser tests wait for this attribute.
+  document.documentElement.setAttribute("data-hydrated", "");
 }
 
 // Only the server renders the runbook editor.

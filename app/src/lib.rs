@@ -18,6 +18,7 @@ pub(crate) use language::{tr, tr_format};
 
 mod client;
 mod components;
+mod hydration;
 mod language;
 mod live;
 mod pages;
@@ -46,15 +47,3 @@ pub use {
     shell::{Assets, PageStatus, shell},
     wallboard::wallboard,
 };
-
-/// Starts the dashboard in the browser.
-#[cfg(all(feature = "hydrate", not(feature = "ssr")))]
-#[wasm_bindgen::prelude::wasm_bindgen]
-pub fn hydrate() {
-    console_error_panic_hook::set_once();
-    leptos::mount::hydrate_body(App);
-    // The browser tests wait for this attribute.
-    if let Some(root) = leptos::prelude::document().document_element() {
-        let _ = root.set_attribute("data-hydrated", "");
-    }
-}

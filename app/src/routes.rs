@@ -3,6 +3,7 @@
 use crate::{
     Session, Theme,
     components::{frame::Frame, refresh::Refresh, time::Clock},
+    hydration::with_cleanup,
     live::Live,
     pages::{
         analytics::Analytics, approval::Approval, approvals::Approvals, incident::Incident, list::ListPage,
@@ -44,7 +45,7 @@ pub fn App() -> impl IntoView {
         <Title formatter=|title| format!("{title} · Opsdeck") text="Console" />
         <Router base=base>
             {move || match session.get() {
-                Ok(user) => view! { <Frame user=user>{pages()}</Frame> },
+                Ok(user) => with_cleanup(|| view! { <Frame user=user>{pages()}</Frame> }),
                 Err(error) if error.status == 401 => view! { <SignIn /> },
                 Err(error) => view! { <Unavailable error=error /> },
             }}

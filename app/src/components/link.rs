@@ -10,7 +10,7 @@ const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remo
 
 /// Returns the URL of a page.
 pub(crate) fn href(path: &str) -> String {
-    format!("{}{path}", expect_context::<PageContext>().base)
+    with_context(|page: &PageContext| format!("{}{path}", page.base)).expect("`App` provides the context")
 }
 
 /// Returns the URL of an object: `/incidents/shop/checkout`.

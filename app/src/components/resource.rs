@@ -9,6 +9,7 @@ use crate::{
         refresh::{RETRY_DELAY, Refresh},
         time::Clock,
     },
+    hydration::hydration_section,
     live::{Connection, Live},
     tr, view,
 };
@@ -251,5 +252,5 @@ where
 }
 
 fn render_transition(fallback: fn() -> AnyView, view: Arc<dyn Fn() -> BoxFuture<AnyView> + Send + Sync>) -> AnyView {
-    view! { <Transition fallback=fallback>{move || Suspend::new(view())}</Transition> }
+    hydration_section(view! { <Transition fallback=fallback>{move || Suspend::new(view())}</Transition> })
 }

@@ -21,6 +21,7 @@ use crate::{
         sort::SortHeader,
         time::{Clock, format_rfc3339},
     },
+    hydration::with_cleanup,
     pages::{
         kinds::{Column, KindView, use_kind},
         not_found::NotFound,
@@ -36,7 +37,7 @@ use serde_json::Value;
 pub(crate) fn ListPage() -> impl IntoView {
     let kind = use_kind();
     move || match kind.get() {
-        Some(kind) => list_page(kind),
+        Some(kind) => with_cleanup(|| list_page(kind)),
         None => view! { <NotFound /> },
     }
 }

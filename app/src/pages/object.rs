@@ -8,6 +8,7 @@ use crate::{
         notice::ErrorNotice,
         resource::{ApiResource, transition, use_api},
     },
+    hydration::with_cleanup,
     pages::{
         kinds::{KindView, use_kind},
         not_found::NotFound,
@@ -23,7 +24,7 @@ use serde_json::Value;
 pub(crate) fn ObjectPage() -> impl IntoView {
     let kind = use_kind();
     move || match kind.get() {
-        Some(kind) => object_page(kind),
+        Some(kind) => with_cleanup(|| object_page(kind)),
         None => view! { <NotFound /> },
     }
 }
