@@ -7,7 +7,7 @@ help: ## List all targets
 
 run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--calm'
 	@scripts/tools.sh rust
-	@$(MAKE) --no-print-directory --jobs 2 bundle server
+	@$(MAKE) --no-print-directory --jobs 2 bundle server BUNDLE_PROFILE=dev
 	@cargo run --quiet --locked --package opsdeck -- preview $(ARGS)
 
 # Needs no bundle, so `make run` builds both at the same time.
@@ -71,7 +71,7 @@ deny: ## Check licenses and sources of the dependencies; CHECK=advisories needs 
 	@source scripts/env.sh && cargo deny check $(or $(CHECK),bans licenses sources)
 
 bundle: ## Build the dashboard for the browser into target/site
-	@scripts/bundle.sh
+	@scripts/bundle.sh $(BUNDLE_PROFILE)
 
 shots: ## Write screenshots of all pages to shots/
 	@scripts/test.sh shots

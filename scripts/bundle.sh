@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds target/site: the dashboard's WebAssembly and JavaScript, its styles and the static files,
 # each also compressed with brotli and gzip. Does nothing if no input has changed.
+# `bundle.sh dev` builds faster, without optimization and compression.
 # shellcheck source=scripts/env.sh
 source "$(dirname "$0")/env.sh"
 
@@ -9,14 +10,15 @@ inputs() {
   printf '%s\0' .cargo/config.toml Cargo.toml Cargo.lock rust-toolchain.toml scripts/bundle.sh scripts/compress.mjs
 }
 
+profile=${1:-wasm-release}
 stamp=$ROOT/target/site.stamp
-checksum=$(inputs | xargs -0 sha256sum | sha256sum)
+checksum="$profile $(inputs | xargs -0 sha256sum | sha256sum)"
 [ -d "$SITE" ] && [ "$(cat "$stamp" 2>/dev/null)" = "$checksum" ] && exit
 
 "$ROOT/scripts/tools.sh" build
 say "Building the dashboard for the browser (first time: about 3 minutes)"
 cargo build --quiet --locked --package opsdeck-app --bin opsdeck-app --features hydrate \
-  --target wasm32-unknown-unknown --profile wasm-release
+  --target wasm32-unknown-unknown --profile "$profile"
 
 # The new folder replaces the old one at the end, so that a running server never sees half of it.
 new=$ROOT/target/site.new
@@ -24,9 +26,9 @@ rm -rf "$new"
 mkdir -p "$ROOT/target"
 cp -R public "$new"
 wasm-bindgen --target web --no-typescript --out-dir "$new" --out-name app \
-  "$TARGET/wasm32-unknown-unknown/wasm-release/opsdeck-app.wasm"
+  "$TARGET/wasm32-unknown-unknown/${profile/dev/debug}/opsdeck-app.wasm"
 # Similar functions compress better if they are next to each other.
-wasm-opt -Oz --reorder-functions-by-name \
+[ "$profile" = dev ] || wasm-opt -Oz --reorder-functions-by-name \
   --enable-bulk-memory --enable-nontrapping-float-to-int --enable-sign-ext \
   --enable-mutable-globals --enable-reference-types --enable-multivalue \
   "$new/app_bg.wasm" -o "$new/app_bg.wasm"
@@ -40,7 +42,7 @@ esbuild --log-level=warning --minify --bundle --format=esm --outdir="$new" app/j
 # A JSON text, because both Rust and JavaScript parse it.
 node --print '"globalThis.translations=" + JSON.stringify(JSON.stringify(require("./app/locales/pt-BR.json")))' |
   esbuild --minify --charset=utf8 >"$new/pt-BR.js"
-node scripts/compress.mjs "$new"
+[ "$profile" = dev ] || node scripts/compress.mjs "$new"
 
 rm -rf "$SITE"
 mv "$new" "$SITE"
