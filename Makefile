@@ -5,7 +5,7 @@ SHELL := bash
 help: ## List all targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-12s %s\n", $$1, $$2 }' Makefile
 
-run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--calm'
+run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--no-simulation'
 	@scripts/tools.sh rust
 	@$(MAKE) --no-print-directory --jobs 2 bundle server BUNDLE_PROFILE=dev
 	@cargo run --quiet --locked --package opsdeck -- preview $(ARGS)
@@ -19,7 +19,7 @@ build: bundle ## Build the release binary target/release/opsdeck
 	@echo "== Building the release binary (first time: about 15 minutes)"
 	@cargo build --quiet --release --locked --package opsdeck
 
-# For the image. On a host, a static binary can fail to load the host's modules for name resolution.
+# Only for the container image: static glibc can fail to load a host's NSS modules.
 build-static: bundle
 	@cargo rustc --quiet --release --locked --package opsdeck --bin opsdeck -- -C target-feature=+crt-static
 

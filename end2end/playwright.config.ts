@@ -39,7 +39,7 @@ export default defineConfig({
     { name: "shots", testDir: "shots", testMatch: "*.shots.ts" },
   ],
   webServer: {
-    command: `"${BIN}" preview --calm --listen 127.0.0.1:${port} --rate-limit-key 100000`,
+    command: `"${BIN}" preview --no-simulation --listen 127.0.0.1:${port} --rate-limit-key 100000`,
     url: `${baseURL}/readyz`,
     timeout: 30_000,
     stderr: "pipe",

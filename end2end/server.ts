@@ -43,7 +43,7 @@ export async function startServer({ keys, objects = [], args = [] }: { keys: str
     execFileSync(BIN, ["import", "--data-dir", directory, "-f", "-"], { input });
   };
   if (objects.length > 0) importObjects(objects);
-  // The server selects its ports, because another process could take a port that was free before.
+  // Port 0 avoids a race with other processes for a free port.
   const child = spawn(
     BIN,
     ["serve", "--source", "embedded", "--data-dir", directory, "--api-keys-file", file, "--listen", "127.0.0.1:0", "--metrics-listen", "127.0.0.1:0", ...args],

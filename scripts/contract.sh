@@ -9,7 +9,7 @@ source "$ROOT/scripts/server.sh"
 export PYTHONPATH=$TOOLS/contract-$CONTRACT PYTHONDONTWRITEBYTECODE=1
 
 start_preview() {
-  start_server preview --calm --rate-limit-host 1000000 --rate-limit-key 1000000
+  start_server preview --no-simulation --rate-limit-host 1000000 --rate-limit-key 1000000
 }
 
 # fuzz KEY FLAG…: fuzzes a new server with fresh data. Uses one worker, because schemathesis crashes

@@ -11,7 +11,9 @@ async function hydrate() {
   const hideFromBundle = (event) => event.stopImmediatePropagation();
   addEventListener("click", hideFromBundle, { signal });
   addEventListener("submit", hideFromBundle, { signal, capture: true });
-  addEventListener("popstate", () => location.reload(), { signal });
+  const page = () => location.pathname + location.search;
+  const initialPage = page();
+  addEventListener("popstate", () => page() !== initialPage && location.reload(), { signal });
   await app.hydrate();
   hydration.abort();
   // The browser tests wait for this attribute.

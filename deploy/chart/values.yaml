@@ -23,7 +23,7 @@ trustedProxies: []
 watchNamespaces: []
 # Other settings, as environment variables of `opsdeck serve --help`, such as {OPSDECK_LOG: text}.
 env: {}
-# PEM certificates of additional authorities, for a proxy in front of the Kubernetes API server.
+# Additional CA certificates (PEM), for a proxy in front of the Kubernetes API server.
 extraCaBundle: ""
 
 apiKeys:

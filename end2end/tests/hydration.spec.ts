@@ -3,7 +3,7 @@ import type { Page } from "@playwright/test";
 import { expect, hydrated, open, test } from "../fixtures.ts";
 
 /** Opens a page, and stops its hydration after the first section of the navigation. */
-async function openPartly(page: Page, address: string) {
+async function openPartlyHydrated(page: Page, address: string) {
   await page.addInitScript(() => {
     if (sessionStorage["stopped"]) return;
     const original = window.setTimeout;
@@ -20,13 +20,13 @@ async function openPartly(page: Page, address: string) {
 }
 
 test("link works during hydration", async ({ page }) => {
-  await openPartly(page, "/incidents");
+  await openPartlyHydrated(page, "/incidents");
   await page.getByRole("link", { name: "Runbooks" }).click();
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("Runbooks");
   await hydrated(page);
 });
 
-test("replaced list stops loading", async ({ page }) => {
+test("previous list is not refetched", async ({ page }) => {
   await open(page, "/slos");
   await page.getByRole("link", { name: "Runbooks" }).click();
   await expect(page.getByRole("table", { name: "Runbooks" })).toBeVisible();

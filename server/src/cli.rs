@@ -42,7 +42,7 @@ impl Cli {
     }
 }
 
-/// Treats empty environment variables as not set, because Helm charts set them so.
+/// Treats empty environment variables as not set, because Helm charts often render them.
 fn ignore_empty_variables(command: ClapCommand) -> ClapCommand {
     let reset_if_empty = |arg: Arg| {
         let value = arg.get_env().and_then(std::env::var_os);
@@ -88,10 +88,10 @@ pub struct ServeArgs {
     /// Address to listen on [default: port 8090 on all interfaces].
     #[arg(long, env = "OPSDECK_LISTEN")]
     pub listen: Option<SocketAddr>,
-    /// Port to listen on, with the variable of upstream's operator. --listen takes precedence.
+    /// Port to listen on, for compatibility with the ChatCLI operator. --listen takes precedence.
     #[arg(long, env = "CHATCLI_AIOPS_PORT", hide = true, value_name = "CHATCLI_AIOPS_PORT")]
     pub port: Option<u16>,
-    /// Store of the objects.
+    /// Storage backend of the custom resources.
     #[arg(long, env = "OPSDECK_SOURCE", value_enum, default_value_t = SourceChoice::Auto)]
     pub source: SourceChoice,
     #[command(flatten)]
@@ -109,7 +109,7 @@ pub struct ServeArgs {
     pub api_keys_file: Option<PathBuf>,
     #[command(flatten)]
     pub key_secret: KeySecretArgs,
-    /// Create an admin key in this Secret if there are no API keys.
+    /// Create an admin key in --api-keys-secret if there are no API keys.
     #[arg(long, env = "OPSDECK_CREATE_ADMIN_KEY", value_parser = BoolishValueParser::new())]
     pub create_admin_key: bool,
     /// File with at least 32 random bytes that sign browser sessions. Required to share sessions
@@ -133,7 +133,7 @@ const DEFAULT_METRICS_LISTEN: &str = "127.0.0.1:8080";
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum SourceChoice {
-    /// The cluster in a pod or with a kubeconfig (--kubeconfig, --context, $KUBECONFIG), otherwise
+    /// Kubernetes if in a pod or given a kubeconfig (--kubeconfig, --context, $KUBECONFIG), otherwise
     /// the embedded store.
     Auto,
     Kubernetes,
@@ -176,8 +176,8 @@ pub struct PreviewArgs {
     #[arg(long, env = "OPSDECK_LISTEN", default_value = "127.0.0.1:8085")]
     pub listen: SocketAddr,
     /// Do not simulate new incidents and the execution of remediation plans.
-    #[arg(long)]
-    pub calm: bool,
+    #[arg(long, alias = "calm")]
+    pub no_simulation: bool,
     /// Number of additional resolved incidents, for load tests.
     #[arg(long, default_value_t = 0)]
     pub objects: u32,
@@ -228,7 +228,7 @@ pub enum DiagnoseFormat {
 /// The address at which browsers reach the server.
 #[derive(Clone, Debug, Args)]
 pub struct UrlArgs {
-    /// Path at which browsers reach the dashboard, such as /opsdeck. A proxy may remove it.
+    /// Path at which browsers reach the dashboard, such as /opsdeck. A proxy may strip it.
     #[arg(long, env = "OPSDECK_BASE_PATH", default_value = "", value_parser = parse_base_path)]
     pub base_path: String,
     /// URL of the dashboard in browsers, if the server is behind a proxy. Only its origin is used.
@@ -267,10 +267,10 @@ pub struct AccessArgs {
         value_delimiter = ','
     )]
     pub cors_allowed_origins: Vec<String>,
-    /// Another origin, with the variable of upstream's chart.
+    /// Additional CORS origin, for compatibility with the ChatCLI chart.
     #[arg(long, env = "CHATCLI_CORS_ORIGIN", hide = true)]
     pub cors_origin: Option<String>,
-    /// Methods that pages of these origins may use [default: GET, POST, PUT, DELETE, OPTIONS].
+    /// Methods allowed in CORS requests [default: GET, POST, PUT, DELETE, OPTIONS].
     #[arg(
         long,
         env = "CHATCLI_CORS_ALLOWED_METHODS",
@@ -278,7 +278,7 @@ pub struct AccessArgs {
         value_delimiter = ','
     )]
     pub cors_allowed_methods: Vec<String>,
-    /// Allow pages of these origins to send credentials.
+    /// Allow credentials in CORS requests.
     #[arg(
         long,
         env = "CHATCLI_CORS_ALLOW_CREDENTIALS",

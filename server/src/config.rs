@@ -186,7 +186,7 @@ impl TryFrom<PreviewArgs> for Config {
             key_file: None,
             sign_in_token: None,
             source: SourceConfig::Sample {
-                simulate: !args.calm,
+                simulate: !args.no_simulation,
                 generated: args.objects,
             },
         })

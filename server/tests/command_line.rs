@@ -198,7 +198,7 @@ fn rbac_can_be_limited_to_namespaces() {
 
 #[test]
 fn healthcheck_fails_without_server() {
-    let mut server = RunningServer::start(&["preview", "--calm", "--base-path", "/ops"]);
+    let mut server = RunningServer::start(&["preview", "--no-simulation", "--base-path", "/ops"]);
     for args in [&[][..], &["--ready"]] {
         let output = server.healthcheck(args);
         assert!(output.status.success(), "{output:?}");

@@ -47,7 +47,7 @@ fn explain(condition: &str) -> Explanation {
         "ServerReachable" => Explanation {
             name: "Connection",
             description: "The server responds to the operator.",
-            when_false: "The last probe failed. Check the certificate, the credential and the key of the provider.",
+            when_false: "The last probe failed. Check the certificate, the credential and the API key of the LLM provider.",
             when_unknown: "Not probed yet. The operator probes the server when all pods are ready.",
         },
         _ => Explanation::default(),
@@ -71,7 +71,7 @@ pub(crate) fn first_problem(instance: &InstanceItem) -> Option<&Condition> {
     })
 }
 
-/// `commands` fix the first problem.
+/// Lists the conditions of an instance. Shows `commands` under the first problem.
 #[component]
 pub(crate) fn Conditions(
     conditions: Vec<Condition>,

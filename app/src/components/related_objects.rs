@@ -59,7 +59,6 @@ pub(crate) fn incident_timeline(
     let mut timeline = TimelineBuilder::default();
     // Events of the same second stay in this order: cause, decision, effect.
     add_incident(&mut timeline, incident);
-    add_reopenings(&mut timeline, incident, history);
     for insight in insights {
         // The diagnosis updates its insights.
         let (at, title) = if insight.provider == RULES_PROVIDER {
@@ -72,6 +71,7 @@ pub(crate) fn incident_timeline(
         timeline.add(at, EventTone::Automation, title, confidence);
     }
     add_plans(&mut timeline, plans, approvals);
+    add_reopenings(&mut timeline, incident, history);
     add_end(&mut timeline, incident);
     for post_mortem in post_mortems {
         add_post_mortem(&mut timeline, post_mortem);
@@ -100,7 +100,7 @@ fn add_incident(timeline: &mut TimelineBuilder, incident: &IncidentItem) {
     }
 }
 
-/// Adds earlier resolutions. The incident itself only tells who reopened it last.
+/// Adds each reopening and the resolution before it. Only the latest has a user and a reason.
 fn add_reopenings(timeline: &mut TimelineBuilder, incident: &IncidentItem, history: &[StatePeriod]) {
     let reopened_at = annotation(incident, "reopened-at");
     let resolutions = history.iter().filter(|period| period.state == "Resolved");

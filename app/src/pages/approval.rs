@@ -61,7 +61,7 @@ pub(crate) fn Approval() -> impl IntoView {
         move || object.with(|(namespace, name)| format!("{namespace}/{name}")),
         move |api, _, _| {
             let (namespace, name) = object.get_untracked();
-            load_review(api, namespace, name)
+            load_details(api, namespace, name)
         },
     );
     view! {
@@ -87,7 +87,7 @@ pub(crate) fn Approval() -> impl IntoView {
 }
 
 /// Loads [`ApprovalDetails`].
-async fn load_review(api: Api, namespace: String, name: String) -> Result<Value, ApiError> {
+async fn load_details(api: Api, namespace: String, name: String) -> Result<Value, ApiError> {
     let path = format!("{PATH}/{}", encode_segment(&name));
     let approval = load_spec(&api, &path, &namespace).await?;
     let diff = load_spec(&api, &format!("{path}/diff"), &namespace).await.ok();

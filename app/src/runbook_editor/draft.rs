@@ -12,7 +12,7 @@ pub(super) struct Draft {
     pub(super) runbook: RunbookItem,
     /// Hash of the runbook that the user opened. Empty for a new runbook.
     pub(super) version: String,
-    /// For each step, the parameters whose name the step already has. The user must rename them.
+    /// Parameters with a duplicate name, indexed by step. The user must rename them.
     pub(super) duplicates: Vec<Vec<(String, String)>>,
 }
 
@@ -84,7 +84,6 @@ impl Draft {
         }
         if runbook.steps.is_empty() {
             runbook.steps.push(RunbookStep::default());
-            draft.duplicates.push(Vec::new());
         }
         (draft, button)
     }
@@ -92,6 +91,7 @@ impl Draft {
     /// Adds, removes or moves a step. Returns the index of the step that gets the focus.
     pub(super) fn edit_steps(&mut self, button: EditorButton) -> usize {
         let steps = &mut self.runbook.steps;
+        self.duplicates.resize(steps.len(), Vec::new());
         match button {
             EditorButton::AddStep => {
                 steps.push(RunbookStep::default());

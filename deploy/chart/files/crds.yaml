@@ -1959,7 +1959,7 @@ spec:
                     type: integer
                   resolutionCooldownMinutes:
                     default: 10
-                    description: Minutes without new incidents after a resolution. 0 disables the pause.
+                    description: Minutes without new incidents after a resolution. 0 disables the cooldown.
                     format: int32
                     maximum: 120
                     minimum: 0
@@ -2982,7 +2982,7 @@ spec:
                     type: string
                   maxContextChars:
                     default: 32000
-                    description: Maximum number of characters for the model.
+                    description: Maximum size of the context sent to the model, in characters.
                     format: int32
                     type: integer
                   maxLogLines:
@@ -3035,7 +3035,7 @@ spec:
                     type: array
                   window:
                     default: 2h
-                    description: Time range of the checks.
+                    description: Lookback window of each check.
                     type: string
                 type: object
             required:
@@ -5045,7 +5045,7 @@ spec:
                 description: Programming language.
                 type: string
               paths:
-                description: Relevant folders.
+                description: Directories with the code of the workload.
                 items:
                   type: string
                 type: array

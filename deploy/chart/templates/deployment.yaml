@@ -17,7 +17,7 @@ spec:
   template:
     metadata:
       labels: {{- merge (include "opsdeck.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
-      {{- /* A change of the checksum restarts the pods. They reload API keys and TLS certificates themselves. */}}
+      {{- /* A change of the checksum restarts the pods. API keys and TLS certificates are reloaded without one. */}}
       {{- $checksums := dict }}
       {{- with .Values.extraCaBundle }}
       {{- $_ := set $checksums "checksum/ca-bundle" (sha256sum .) }}

@@ -26,13 +26,13 @@ pub struct Watcher {
     /// Interval of the checks.
     #[serde(default = "thirty_seconds", skip_serializing_if = "never")]
     pub interval: String,
-    /// Time range of the checks.
+    /// Lookback window of each check.
     #[serde(default = "two_hours", skip_serializing_if = "never")]
     pub window: String,
     /// Maximum number of log lines.
     #[serde(default = "number::<100>", skip_serializing_if = "never")]
     pub max_log_lines: i32,
-    /// Maximum number of characters for the model.
+    /// Maximum size of the context sent to the model, in characters.
     #[serde(default = "number::<32000>", skip_serializing_if = "never")]
     pub max_context_chars: i32,
 }
@@ -102,7 +102,7 @@ pub struct Aiops {
     #[schemars(range(min = 1, max = 10))]
     #[serde(default = "number::<5>", skip_serializing_if = "never")]
     pub max_remediation_attempts: i32,
-    /// Minutes without new incidents after a resolution. 0 disables the pause.
+    /// Minutes without new incidents after a resolution. 0 disables the cooldown.
     #[schemars(range(min = 0, max = 120))]
     #[serde(default = "number::<10>", skip_serializing_if = "never")]
     pub resolution_cooldown_minutes: i32,

@@ -33,10 +33,10 @@ pub struct SourceRepositorySpec {
     /// URL of the repository.
     pub url: String,
     /// Branch.
-    #[serde(default = "main", skip_serializing_if = "never")]
+    #[serde(default = "default_branch", skip_serializing_if = "never")]
     pub branch: String,
     /// Type of authentication.
-    #[serde(default = "none", skip_serializing_if = "never")]
+    #[serde(default = "default_auth_type", skip_serializing_if = "never")]
     pub auth_type: AuthType,
     /// Secret with the credentials.
     #[serde(skip_serializing_if = "is_default")]
@@ -46,7 +46,7 @@ pub struct SourceRepositorySpec {
     pub ssh_host_key_policy: Option<HostKeyPolicy>,
     /// The workload.
     pub resource: ResourceRef,
-    /// Relevant folders.
+    /// Directories with the code of the workload.
     #[serde(skip_serializing_if = "is_default")]
     pub paths: Vec<String>,
     /// Path of the Dockerfile.
@@ -110,10 +110,10 @@ pub struct Commit {
     pub files_changed: Vec<String>,
 }
 
-fn main() -> String {
+fn default_branch() -> String {
     "main".into()
 }
 
-fn none() -> AuthType {
+fn default_auth_type() -> AuthType {
     AuthType::None
 }

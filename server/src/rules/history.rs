@@ -28,7 +28,7 @@ pub fn state_history<'a>(
         changes.extend(failed.and_then(|status| Some((status.completed_at?, IssueState::Analyzing))));
     }
     let mut severities = Vec::new();
-    // Times have whole seconds. Within one second, a resolution comes before its reopening.
+    // If their timestamps are equal, a resolution comes before its reopening.
     let mut events: Vec<_> = events.collect();
     events.sort_by_key(|event| event.spec.event_type == "issue_reopened");
     for event in events {

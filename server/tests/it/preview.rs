@@ -30,7 +30,7 @@ impl Preview {
         let [address, metrics_address] = free_addresses();
         let binary = env::var_os("OPSDECK_BIN").unwrap_or_else(|| OsString::from(env!("CARGO_BIN_EXE_opsdeck")));
         let process = Command::new(binary)
-            .args(["preview", "--calm"])
+            .args(["preview", "--no-simulation"])
             .args(["--listen", &address.to_string()])
             .args(["--metrics-listen", &metrics_address.to_string()])
             .args(args)

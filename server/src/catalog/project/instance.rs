@@ -31,8 +31,8 @@ const CONDITIONS: [&str; 5] = [
     "ServerReachable",
 ];
 
-const INSTANCE: &str = "platform.chatcli.io/instance";
-const INSTANCE_NAMESPACE: &str = "platform.chatcli.io/instance-namespace";
+const INSTANCE_LABEL: &str = "platform.chatcli.io/instance";
+const INSTANCE_NAMESPACE_LABEL: &str = "platform.chatcli.io/instance-namespace";
 const DEFAULT_PORT: i32 = 50051;
 
 pub fn instance_item(instance: &Instance, active_instance: &ActiveInstance) -> InstanceItem {
@@ -59,7 +59,7 @@ pub fn instance_item(instance: &Instance, active_instance: &ActiveInstance) -> I
     }
 }
 
-/// Returns the item with the fields that only the response with one instance contains.
+/// Extends a list item with the fields of the detail response.
 pub fn instance_detail(instance: &Instance, item: InstanceItem) -> InstanceDetail {
     let (spec, status) = (&instance.spec, instance.status.as_ref());
     let server = spec.server.as_deref();
@@ -88,7 +88,7 @@ pub fn instance_detail(instance: &Instance, item: InstanceItem) -> InstanceDetai
         env: spec
             .extra_env
             .iter()
-            .map(|variable| (variable.name.clone(), environment(variable)))
+            .map(|variable| (variable.name.clone(), describe_env_var(variable)))
             .collect(),
         settings: settings(instance),
         fix_commands: (item.conditions.iter())
@@ -99,7 +99,7 @@ pub fn instance_detail(instance: &Instance, item: InstanceItem) -> InstanceDetai
     }
 }
 
-/// Returns the commands that fix a condition. `TOKEN` stands for a secret of the user.
+/// Returns the commands that fix a condition. `TOKEN` is a placeholder that the user replaces.
 fn fix_commands(condition: &str, namespace: &str, name: &str) -> Vec<String> {
     // Imported objects can have names that a shell would execute.
     let is_name = |text: &str| {
@@ -143,7 +143,7 @@ fn fix_commands(condition: &str, namespace: &str, name: &str) -> Vec<String> {
 
 /// Returns the instance that drives the AIOps pipeline.
 fn active_instance<'a>(context: &'a Context<'_>) -> &'a ActiveInstance {
-    // Every row depends on these objects, even if another row has found the active instance.
+    // Read outside `get_or_init`, so that every row records its dependency on these kinds.
     let instances = context.all::<Instance>();
     let issues = context.newest_first::<Issue>();
     let insights = context.newest_first::<AIInsight>();
@@ -173,9 +173,9 @@ fn newest_labelled<'a, K: Typed>(
                 object: format!("{kind} {}/{}", object.namespace(), object.name()),
                 at: created,
                 instance: InstanceName {
-                    name: object.label(INSTANCE)?.to_owned(),
+                    name: object.label(INSTANCE_LABEL)?.to_owned(),
                     namespace: object
-                        .label(INSTANCE_NAMESPACE)
+                        .label(INSTANCE_NAMESPACE_LABEL)
                         .unwrap_or(object.namespace())
                         .to_owned(),
                 },
@@ -194,7 +194,7 @@ fn is_ready(instance: &Instance) -> bool {
     instance.status.as_ref().is_some_and(|status| status.ready)
 }
 
-fn stored<'a>(instance: &'a Instance, type_: &str) -> Option<&'a StoredCondition> {
+fn stored_condition<'a>(instance: &'a Instance, type_: &str) -> Option<&'a StoredCondition> {
     instance
         .status
         .as_ref()?
@@ -205,22 +205,23 @@ fn stored<'a>(instance: &'a Instance, type_: &str) -> Option<&'a StoredCondition
 
 /// Returns whether the server is reachable, or `None` if it was not probed.
 fn reachable(instance: &Instance) -> Option<bool> {
-    match stored(instance, "ServerReachable")?.status {
+    match stored_condition(instance, "ServerReachable")?.status {
         ConditionStatus::True => Some(true),
         ConditionStatus::False => Some(false),
         _ => None,
     }
 }
 
-/// Returns the first condition that is not true or missing.
+/// Returns the first condition that is missing or not `True`.
 fn first_failed(instance: &Instance) -> Option<&'static str> {
-    let holds =
-        |type_: &str| stored(instance, type_).is_some_and(|condition| condition.status == ConditionStatus::True);
+    let holds = |type_: &str| {
+        stored_condition(instance, type_).is_some_and(|condition| condition.status == ConditionStatus::True)
+    };
     CONDITIONS.into_iter().find(|type_| !holds(type_))
 }
 
 fn condition(instance: &Instance, type_: &str) -> Condition {
-    match stored(instance, type_) {
+    match stored_condition(instance, type_) {
         Some(condition) => Condition {
             kind: type_.to_owned(),
             status: condition.status.to_string(),
@@ -230,12 +231,12 @@ fn condition(instance: &Instance, type_: &str) -> Condition {
         },
         None => {
             // The operator removes this condition if TLS is disabled.
-            let off = type_ == CONDITIONS[0] && !tls_enabled(instance);
+            let is_tls_disabled = type_ == CONDITIONS[0] && !tls_enabled(instance);
             Condition {
                 kind: type_.to_owned(),
                 status: "Unknown".into(),
-                reason: off.then(|| "TLSDisabled".into()),
-                message: off.then(|| "TLS is disabled for this instance".into()),
+                reason: is_tls_disabled.then(|| "TLSDisabled".into()),
+                message: is_tls_disabled.then(|| "TLS is disabled for this instance".into()),
                 last_transition_time: None,
             }
         }
@@ -265,7 +266,7 @@ fn resources(resources: &ResourceRequirements) -> StringMap {
 }
 
 /// Describes the source of an environment variable. Its value can be a secret and is masked.
-fn environment(variable: &EnvVar) -> String {
+fn describe_env_var(variable: &EnvVar) -> String {
     let Some(source) = &variable.value_from else {
         return variable
             .value
@@ -319,7 +320,7 @@ fn flatten(path: &str, name: &str, value: &Value, lines: &mut StringMap) {
             }
         },
         Value::Array(elements) if elements.iter().all(|element| !element.is_object()) => {
-            let words: Vec<String> = elements.iter().map(|element| shown(name, element)).collect();
+            let words: Vec<String> = elements.iter().map(|element| format_masked(name, element)).collect();
             if !words.is_empty() {
                 lines.insert(path.to_owned(), words.join(", "));
             }
@@ -331,7 +332,7 @@ fn flatten(path: &str, name: &str, value: &Value, lines: &mut StringMap) {
         }
         Value::Null => {}
         scalar => {
-            lines.insert(path.to_owned(), shown(name, scalar));
+            lines.insert(path.to_owned(), format_masked(name, scalar));
         }
     }
 }
@@ -343,7 +344,7 @@ fn secret_reference(members: &serde_json::Map<String, Value>) -> Option<String> 
 }
 
 /// Formats a value. Environment variables, arguments and URLs can contain secrets and are masked.
-fn shown(name: &str, value: &Value) -> String {
+fn format_masked(name: &str, value: &Value) -> String {
     let hidden = matches!(name, "env" | "args") || masking::is_sensitive_name(name);
     match value {
         _ if hidden => masking::MASK.into(),

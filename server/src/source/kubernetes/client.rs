@@ -20,8 +20,8 @@ use std::{
 };
 use tokio::time::{sleep, timeout};
 
-/// Environment variable with a PEM file of certificate authorities. A pod trusts them in addition
-/// to that of its service account.
+/// Environment variable with the path of a CA bundle (PEM). A pod trusts it in addition to the
+/// cluster's CA.
 const EXTRA_CA_FILE: &str = "OPSDECK_EXTRA_CA_FILE";
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -77,7 +77,7 @@ impl ClusterAccess {
             self.kubeconfig.is_some() || self.context.is_some() || std::env::var_os("KUBECONFIG").is_some();
         if !is_explicit && runs_in_pod() {
             let mut config = Config::incluster().map_err(|error| ClusterConfigError::Pod(Box::new(error)))?;
-            if let Some(file) = std::env::var_os(EXTRA_CA_FILE) {
+            if let Some(file) = std::env::var_os(EXTRA_CA_FILE).filter(|file| !file.is_empty()) {
                 trust_certificates(&mut config, file.as_ref())
                     .map_err(|error| ClusterConfigError::ExtraCa(file.into(), error))?;
             }
@@ -204,7 +204,7 @@ pub(super) async fn probe_loop(client: Client, status: Arc<WatchStatus>) {
     }
 }
 
-/// Checks that the API server responds. Any status below 500 counts, also a missing permission.
+/// Checks that the API server responds. Any status below 500 is a success, including 403.
 async fn probe(client: &Client) -> Result<(), String> {
     let request = Request::get("/readyz").body(Body::empty()).expect("the path is valid");
     match timeout(PROBE_TIMEOUT, client.send(request)).await {

@@ -416,7 +416,7 @@ impl ListState {
 fn cause_with_advice(error: &kube::Error) -> String {
     let cause = client::root_cause(error);
     let advice = if cause.contains("certificate") {
-        "Check the certificate-authority in the kubeconfig"
+        "Check the certificate-authority in the kubeconfig or, in a pod, the chart's extraCaBundle"
     } else {
         "Check that the cluster runs, and whether you need a VPN"
     };
