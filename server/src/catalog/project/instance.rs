@@ -308,7 +308,7 @@ fn settings(instance: &Instance) -> StringMap {
 /// Adds a value and its nested fields to `lines`. `name` decides whether the value is masked.
 fn flatten(path: &str, name: &str, value: &Value, lines: &mut StringMap) {
     match value {
-        Value::Object(members) => match secret_reference(members) {
+        Value::Object(members) => match secret_reference(members).filter(|_| name != "env") {
             Some(reference) => {
                 lines.insert(path.to_owned(), reference);
             }

@@ -177,6 +177,13 @@ fn environment_values_are_masked() {
 }
 
 #[test]
+fn variable_called_key_is_masked() {
+    let mut lines = Default::default();
+    super::flatten("env", "env", &json!({"name": "github", "key": "s3cr3t"}), &mut lines);
+    assert_eq!(json!(lines), json!({"env.name": "***", "env.key": "***"}));
+}
+
+#[test]
 fn settings_are_masked() {
     let main = instance("main").with(|instance| {
         instance.spec.api_keys = Some(SecretRef {
