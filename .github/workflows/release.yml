@@ -5,6 +5,10 @@ on:
   push:
     tags: ["v*"]
 permissions: {}
+# Enables pipefail.
+defaults:
+  run:
+    shell: bash
 env:
   VERSION: ${{ github.ref_name }}
   GH_TOKEN: ${{ github.token }}
@@ -19,7 +23,16 @@ jobs:
           persist-credentials: false
       - name: Compare the tag with the version
         run: grep --line-regexp --fixed-strings "version = \"${VERSION#v}\"" Cargo.toml
-      - run: gh release create "$VERSION" --draft --verify-tag --generate-notes
+      - name: Create the release, with its installation commands
+        run: |
+          image=ghcr.io/${GITHUB_REPOSITORY,,}
+          gh release create "$VERSION" --draft --verify-tag --generate-notes --notes-file - <<END
+          ~~~
+          curl --fail --location https://github.com/$GITHUB_REPOSITORY/releases/download/$VERSION/opsdeck-linux-amd64.tar.gz | tar xz opsdeck
+          docker run --rm --publish 127.0.0.1:8085:8085 $image:${VERSION#v} preview --listen 0.0.0.0:8085
+          helm install opsdeck oci://$(dirname "$image")/charts/opsdeck --version ${VERSION#v} --namespace opsdeck --create-namespace
+          ~~~
+          END
 
   binary:
     needs: draft
@@ -92,14 +105,14 @@ jobs:
         run: |
           tag=$IMAGE:${VERSION#v}
           docker buildx imagetools create --tag "$tag" "$tag-amd64" "$tag-arm64"
-          digest=$(docker buildx imagetools inspect "$tag" --format '{{.Manifest.Digest}}')
+          digest=$(docker buildx imagetools inspect "$tag" --format '{{json .Manifest}}' | jq --raw-output .digest)
           ~/go/bin/cosign sign --yes --recursive "$IMAGE@$digest"
           echo "DIGEST=$digest" >>"$GITHUB_ENV"
       - name: Publish the chart, which installs this image
         run: |
           sed --in-place "s|^  repository: opsdeck$|  repository: $IMAGE|; s|^  digest: \"\"$|  digest: $DIGEST|" deploy/chart/values.yaml
           helm package deploy/chart
-          digest=$(helm push opsdeck-*.tgz "oci://$(dirname "$IMAGE")/charts" 2>&1 | awk '/^Digest:/ { print $2 }')
+          digest=$(helm push opsdeck-*.tgz "oci://$(dirname "$IMAGE")/charts" 2>&1 | tee /dev/stderr | awk '/^Digest:/ { print $2 }')
           ~/go/bin/cosign sign --yes "$(dirname "$IMAGE")/charts/opsdeck@$digest"
       - name: Publish checksums and the kubectl plugin
         run: |
