@@ -23,7 +23,7 @@ COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /image/opsdeck /opsdeck
 # Data directory of the embedded store, used without a cluster. Mount a volume to keep the data.
 COPY --from=build --chown=65532:65532 /image/data /data
-ENV OPSDECK_DATA_DIR=/data
+ENV OPSDECK_DATA_DIR=/data SQLITE_TMPDIR=/data
 # The health check uses the metrics listener, which `opsdeck preview` does not have by default.
 ENV OPSDECK_METRICS_LISTEN=127.0.0.1:8080
 USER 65532:65532

@@ -6,7 +6,7 @@ image:
   repository: opsdeck
   # Tag of the image [default: the version of the chart].
   tag: ""
-  # Digest of the image, such as sha256:…. Takes precedence over the tag.
+  # Digest of the image, such as sha256:…. Set either this or the tag.
   digest: ""
   # When the kubelet pulls the image: IfNotPresent, Always or Never.
   pullPolicy: IfNotPresent
@@ -81,6 +81,8 @@ networkPolicy:
   clients: [{namespaceSelector: {}}, {ipBlock: {cidr: 0.0.0.0/0}}, {ipBlock: {cidr: "::/0"}}]
   # Peers that may read the metrics, which need no key. An empty list means nobody.
   metrics: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
+  # Ports of the Kubernetes API server, as in `kubectl get endpointslice kubernetes`. Pods reach only these and DNS.
+  apiServerPorts: [443, 6443, 8443, 16443]
 
 monitoring:
   # Create a PodMonitor for the Prometheus operator.

@@ -98,10 +98,11 @@ def test_incidents_follow_failures_and_fixes(release, broken_workloads):
 
     containers = [{"name": "app", "image": BUSYBOX}]
     patch = json.dumps({"spec": {"template": {"spec": {"containers": containers}}}})
-    for resource, _ in FAILURES:
+    run("kubectl --namespace shop create configmap settings")
+    for resource, cause in FAILURES:
         if resource.startswith("Deployment/"):
             run(f"kubectl --namespace shop patch {resource} --type merge --patch '{patch}'")
-        else:
+        elif cause != "ConfigMapMissing":
             # The specification of the other kinds is immutable.
             run(f"kubectl --namespace shop delete {resource} --now --wait=false")
     wait_for(lambda: browser.open_incidents("shop"), set())

@@ -101,6 +101,14 @@ pub struct ServeArgs {
     /// Open incidents for the problems of the cluster.
     #[arg(long, env = "OPSDECK_DETECT", value_enum, default_value_t = DetectMode::Auto)]
     pub detect: DetectMode,
+    /// Lease that elects the replica that opens incidents, in the namespace of the server.
+    #[arg(
+        long,
+        env = "OPSDECK_LEASE",
+        value_name = "NAME",
+        default_value = "opsdeck-diagnosis"
+    )]
+    pub lease: String,
     /// Do not evaluate approvals in the embedded store.
     #[arg(long, env = "OPSDECK_NO_APPROVAL_CONTROLLER", value_parser = BoolishValueParser::new())]
     pub no_approval_controller: bool,

@@ -66,6 +66,7 @@ pub enum SourceConfig {
         access: ClusterAccess,
         namespaces: Vec<String>,
         detect: DetectMode,
+        lease_name: String,
         key_secret: KeySecretConfig,
         /// The directory of embedded stores for clusters without the custom resources.
         fallback: Result<PathBuf, ConfigError>,
@@ -142,6 +143,7 @@ impl TryFrom<ServeArgs> for Config {
                     context: args.cluster.context,
                 },
                 detect: args.detect,
+                lease_name: args.lease,
                 key_secret: KeySecretConfig {
                     name: args.key_secret.api_keys_secret,
                     create_admin_key: args.create_admin_key,

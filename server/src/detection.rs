@@ -9,7 +9,7 @@ use crate::{
     source::{
         Source, WriteError,
         embedded::Embedded,
-        kubernetes::{ClusterAccess, ObjectWatches, Unreachable},
+        kubernetes::{ClusterAccess, LeaseRef, ObjectWatches, Unreachable},
         recording::Recording,
     },
 };
@@ -78,8 +78,8 @@ pub enum DetectMode {
 pub struct Detector {
     pub watches: ObjectWatches,
     pub mode: DetectMode,
-    /// Namespace of the operator and of the Lease. None if no other replica writes to the store.
-    pub namespace: Option<String>,
+    /// In the namespace of the operator. None if no other replica writes to the store.
+    pub lease: Option<LeaseRef>,
     pub status: watch::Sender<DiagnosisStatus>,
 }
 
@@ -91,8 +91,7 @@ impl Detector {
         source: Arc<dyn Source>,
         clock: impl Fn() -> Timestamp + Send + Sync,
     ) {
-        let namespace = self.namespace.as_deref();
-        let mut leader = namespace.map(|namespace| self.watches.elect_leader(namespace));
+        let mut leader = self.lease.as_ref().map(|lease| self.watches.elect_leader(lease));
         let mut controller = IncidentController::new(source.default_namespace().to_owned());
         loop {
             let next_check = Instant::now() + RESYNC_INTERVAL;
@@ -141,9 +140,9 @@ impl Detector {
         catalog: &Catalog,
         source: &dyn Source,
     ) -> Result<(), Notice> {
-        match (self.mode, &self.namespace) {
+        match (self.mode, &self.lease) {
             (DetectMode::Off, _) => return Ok(()),
-            (DetectMode::Auto, Some(namespace)) => match self.watches.is_operator_active(namespace).await {
+            (DetectMode::Auto, Some(lease)) => match self.watches.is_operator_active(&lease.namespace).await {
                 Ok(false) => {}
                 Ok(true) => return Err((OPERATOR_RUNS, String::new())),
                 Err(error) => return Err((UNREACHABLE, error.to_string())),

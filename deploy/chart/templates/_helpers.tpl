@@ -5,7 +5,7 @@
 
 {{- define "opsdeck.selector" -}}
 app.kubernetes.io/name: opsdeck
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ quote .Release.Name }}
 {{- end }}
 
 {{- define "opsdeck.labels" -}}
@@ -16,7 +16,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{- define "opsdeck.metadata" -}}
 name: {{ include "opsdeck.name" . }}
-namespace: {{ .Release.Namespace }}
+namespace: {{ quote .Release.Namespace }}
 labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{- end }}
 
@@ -42,7 +42,7 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{- end }}
 
 {{- define "opsdeck.host" -}}
-{{ regexReplaceAll ":[0-9]+$" (urlParse .Values.publicUrl).host "" }}
+{{ regexReplaceAll ":[0-9]+$" (urlParse .Values.publicUrl).host "" | lower }}
 {{- end }}
 
 {{- define "opsdeck.basePath" -}}
@@ -54,6 +54,9 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{- if eq .Values.image.tag "latest" }}
 {{- fail "image.tag is latest: set a version, so that all pods run the same one." }}
 {{- end }}
+{{- if and .Values.image.tag .Values.image.digest }}
+{{- fail "image.tag has no effect with image.digest: set image.digest to an empty text, or remove the tag." }}
+{{- end }}
 {{- if and .Values.extraCaBundle (not (contains "-----BEGIN CERTIFICATE-----" .Values.extraCaBundle)) }}
 {{- fail "extraCaBundle has no PEM certificate: set it to the content of the file, with --set-file extraCaBundle=ca.crt." }}
 {{- end }}
@@ -64,11 +67,17 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{- if and (or .Values.ingress.enabled .Values.httpRoute.enabled) (not .Values.publicUrl) }}
 {{- fail "The host is missing: set publicUrl, such as https://ops.example.com, for the Ingress or HTTPRoute." }}
 {{- end }}
+{{- if and (or .Values.ingress.enabled .Values.httpRoute.enabled) (regexMatch `^([0-9.]+|\[.*)$` (include "opsdeck.host" .)) }}
+{{- fail "The host of publicUrl is an IP address: an Ingress or HTTPRoute needs a DNS name." }}
+{{- end }}
 {{- if and .Values.httpRoute.enabled (not .Values.httpRoute.parentRefs) }}
 {{- fail "The gateway is missing: set httpRoute.parentRefs, such as [{name: public, namespace: gateways}]." }}
 {{- end }}
 {{- if and .Values.autoscaling.enabled (lt (int .Values.replicas) 2) }}
 {{- fail "autoscaling needs at least 2 replicas: set replicas to 2 or more." }}
+{{- end }}
+{{- if and .Values.autoscaling.enabled (gt (int .Values.replicas) (int .Values.autoscaling.maxReplicas)) }}
+{{- fail "autoscaling.maxReplicas must be at least replicas." }}
 {{- end }}
 {{- if and .Values.monitoring.podMonitor .Values.monitoring.serviceMonitor }}
 {{- fail "Prometheus would count every request twice: set only one of monitoring.podMonitor and monitoring.serviceMonitor." }}

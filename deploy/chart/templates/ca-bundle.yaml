@@ -3,7 +3,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "opsdeck.name" . }}-ca
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "opsdeck.labels" . | nindent 4 }}
 data:
   ca.crt: {{ .Values.extraCaBundle | quote }}

@@ -4,7 +4,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ include "opsdeck.keySecret" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "opsdeck.labels" . | nindent 4 }}
 type: Opaque
 {{- end }}

@@ -18,7 +18,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "opsdeck.name" . }}-metrics
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels:
     {{- include "opsdeck.labels" . | nindent 4 }}
     app.kubernetes.io/component: metrics
@@ -57,9 +57,9 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "opsdeck.name" . }}-dashboard
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- merge (dict "grafana_dashboard" "1") $metadata.labels | toYaml | nindent 4 }}
 data:
   {{ include "opsdeck.name" . }}.json: |
-    {{- .Files.Get "files/dashboard.json" | nindent 4 }}
+    {{- .Files.Get "files/dashboard.json" | replace `"uid": "opsdeck"` (printf `"uid": %q` (sha1sum $job)) | nindent 4 }}
 {{- end }}

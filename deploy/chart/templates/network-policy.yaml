@@ -14,11 +14,19 @@ spec:
       from: {{- toYaml $peers | nindent 8 }}
     {{- end }}
     {{- end }}
+    {{- if .Values.networkPolicy.clients }}
+    # The pod of `helm test`.
+    - ports: [{port: http, protocol: TCP}]
+      from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/instance: {{ quote .Release.Name }}, app.kubernetes.io/component: test}
+    {{- end }}
   egress:
     # API server and DNS. They may run outside of pods, so only ports can be matched.
     - ports:
-        - {port: 443, protocol: TCP}
-        - {port: 6443, protocol: TCP}
+        {{- range .Values.networkPolicy.apiServerPorts }}
+        - {port: {{ . }}, protocol: TCP}
+        {{- end }}
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
 {{- end }}

@@ -23,7 +23,7 @@ rules:
     verbs: [create]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: [opsdeck-diagnosis]
+    resourceNames: [{{ $name }}-diagnosis]
     verbs: [get, patch]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -36,7 +36,7 @@ kind: RoleBinding
 metadata: {{- include "opsdeck.metadata" . | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote .Release.Namespace }}}
 {{- range $permission, $granted := .Values.permissions }}
 {{- if $granted }}
 {{- $role := printf "%s:%s" (include "opsdeck.clusterName" $) $permission }}
@@ -55,12 +55,12 @@ kind: {{ empty . | ternary "ClusterRoleBinding" "RoleBinding" }}
 metadata:
   name: {{ $role }}
   {{- with . }}
-  namespace: {{ . }}
+  namespace: {{ quote . }}
   {{- end }}
   labels: {{- include "opsdeck.labels" $ | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $role | quote }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ $.Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote $.Release.Namespace }}}
 {{- end }}
 {{- end }}
 {{- end }}

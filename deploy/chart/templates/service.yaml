@@ -9,4 +9,4 @@ spec:
   type: {{ .Values.service.type }}
   selector: {{- include "opsdeck.selector" . | nindent 4 }}
   ports:
-    - {name: http, port: {{ .Values.service.port }}, targetPort: http}
+    - {name: http, port: {{ .Values.service.port }}, targetPort: http{{ if include "opsdeck.tlsSecret" . }}, appProtocol: https{{ end }}}

@@ -12,7 +12,8 @@ use crate::{
         Source,
         embedded::Embedded,
         kubernetes::{
-            ClusterAccess, ClusterConfigError, Kubernetes, ObjectWatches, operator_namespace, serves_custom_resources,
+            ClusterAccess, ClusterConfigError, Kubernetes, LeaseRef, ObjectWatches, operator_namespace,
+            serves_custom_resources,
         },
         sample,
     },
@@ -51,7 +52,7 @@ impl Opened {
         mut self,
         watches: ObjectWatches,
         mode: DetectMode,
-        operator_namespace: Option<String>,
+        lease: Option<LeaseRef>,
         catalog: &Arc<Catalog>,
     ) -> Self {
         self.about.context = watches.context.clone();
@@ -60,7 +61,7 @@ impl Opened {
         let detector = Detector {
             watches,
             mode,
-            namespace: operator_namespace,
+            lease,
             status: sender,
         };
         tokio::spawn(detector.run(catalog.clone(), self.source.clone(), Timestamp::now));
@@ -74,6 +75,7 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
             access,
             namespaces,
             detect,
+            lease_name,
             key_secret,
             fallback,
         } => {
@@ -84,7 +86,11 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
                 if *detect == DetectMode::Off {
                     return Ok(opened);
                 }
-                return Ok(opened.detect(watch().await?, *detect, Some(operator_namespace()), catalog));
+                let lease = LeaseRef {
+                    namespace: operator_namespace(),
+                    name: lease_name.clone(),
+                };
+                return Ok(opened.detect(watch().await?, *detect, Some(lease), catalog));
             }
             let directory = fallback.as_deref().map_err(|error| ConfigError(error.to_string()))?;
             // The incidents of another cluster would seem to have recovered.

@@ -11,6 +11,7 @@ mod write;
 
 pub use api_keys::{KeySecret, StoredKeys, operator_namespace};
 pub use client::{ClusterAccess, ClusterConfigError, runs_in_pod, serves_custom_resources};
+pub use leader::LeaseRef;
 pub use objects::{ObjectWatches, Unreachable};
 pub use rbac::rbac_manifests;
 

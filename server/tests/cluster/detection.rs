@@ -25,7 +25,7 @@ use opsdeck::{
     rules::triage::Triage,
     source::{
         Change, Source as _,
-        kubernetes::{Kubernetes, ObjectWatches},
+        kubernetes::{Kubernetes, LeaseRef, ObjectWatches},
     },
 };
 use opsdeck_api::diagnosis::DiagnosisStatus;
@@ -63,7 +63,10 @@ impl DetectingReplica {
         let detector = Detector {
             watches: ObjectWatches::connect(&access, &[]).await.unwrap(),
             mode: DetectMode::Auto,
-            namespace: Some("default".into()),
+            lease: Some(LeaseRef {
+                namespace: "default".into(),
+                name: "opsdeck-diagnosis".into(),
+            }),
             status: watch::channel(DiagnosisStatus::default()).0,
         };
         let minutes_ahead = Arc::new(AtomicI64::new(0));

@@ -165,6 +165,19 @@ fn conflicting_values_are_refused() {
             "autoscaling needs at least 2 replicas",
         ),
         ("monitoring: {podMonitor: true, serviceMonitor: true}", "set only one"),
+        (
+            "{replicas: 6, autoscaling: {enabled: true}}",
+            "must be at least replicas",
+        ),
+        (
+            "{publicUrl: 'https://192.0.2.1', ingress: {enabled: true}}",
+            "needs a DNS name",
+        ),
+        (
+            &format!("image: {{tag: v1, digest: 'sha256:{:064}'}}", 0),
+            "image.tag has no effect",
+        ),
+        ("extraCaBundle: ca.crt", "extraCaBundle has no PEM certificate"),
         ("drainSeconds: 20", "terminationGracePeriodSeconds must be at least 37"),
     ] {
         let Some(rendered) = render("opsdeck", "ops", values) else {
@@ -246,6 +259,20 @@ fn releases_share_no_objects() {
             "{release} in {namespace}"
         );
     }
+}
+
+#[test]
+fn lease_is_named_after_release() {
+    let Some(objects) = objects("fullnameOverride: edge") else {
+        return;
+    };
+    assert!(environment(&objects).contains(&("OPSDECK_LEASE", "edge-diagnosis")));
+    let rules = of_kind(&objects, "Role")["rules"].as_array().unwrap();
+    assert!(
+        rules
+            .iter()
+            .any(|rule| rule["resourceNames"] == json!(["edge-diagnosis"]))
+    );
 }
 
 #[test]

@@ -4,8 +4,10 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "opsdeck.name" . }}-test
-  namespace: {{ .Release.Namespace }}
-  labels: {{- omit (include "opsdeck.labels" . | fromYaml) "app.kubernetes.io/name" | toYaml | nindent 4 }}
+  namespace: {{ quote .Release.Namespace }}
+  labels:
+    app.kubernetes.io/component: test
+    {{- omit (include "opsdeck.labels" . | fromYaml) "app.kubernetes.io/name" | toYaml | nindent 4 }}
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

@@ -8,21 +8,27 @@ use kube_lease_manager::{
 use std::time::Duration;
 use tokio::{sync::watch, time::sleep};
 
-const LEASE: &str = "opsdeck-diagnosis";
 /// The Lease of the ChatCLI operator.
 const OPERATOR_LEASE: &str = "chatcli-operator-lock";
 /// Another replica takes over after this time, as with the controllers of Kubernetes.
 const LEASE_SECONDS: u64 = 15;
 const RETRY_INTERVAL: Duration = Duration::from_secs(15);
 
+/// The Lease with which the replicas of an installation elect their leader.
+#[derive(Clone, Debug)]
+pub struct LeaseRef {
+    pub namespace: String,
+    pub name: String,
+}
+
 /// Takes part in the election until the channel is dropped. The channel tells whether this replica
 /// is the leader.
-pub(super) fn elect(client: Client, namespace: String) -> watch::Receiver<bool> {
+pub(super) fn elect(client: Client, lease: LeaseRef) -> watch::Receiver<bool> {
     let (sender, receiver) = watch::channel(false);
     tokio::spawn(async move {
         let mut is_reported = false;
         while !sender.is_closed() {
-            match manager(client.clone(), &namespace).await {
+            match manager(client.clone(), &lease).await {
                 Ok(manager) => {
                     let (mut is_leader, _task) = manager.watch().await;
                     tokio::select! {
@@ -32,7 +38,7 @@ pub(super) fn elect(client: Client, namespace: String) -> watch::Receiver<bool> 
                 }
                 Err(error) if !is_reported => {
                     is_reported = true;
-                    tracing::warn!(%error, %namespace, "this server opens no incidents, because it cannot use the Lease {LEASE}");
+                    tracing::warn!(%error, lease.namespace, lease.name, "this server opens no incidents, because it cannot use the Lease");
                 }
                 Err(_) => {}
             }
@@ -42,12 +48,12 @@ pub(super) fn elect(client: Client, namespace: String) -> watch::Receiver<bool> 
     receiver
 }
 
-async fn manager(client: Client, namespace: &str) -> Result<LeaseManager, LeaseManagerError> {
+async fn manager(client: Client, lease: &LeaseRef) -> Result<LeaseManager, LeaseManagerError> {
     // `kubectl get lease` shows which pod is the leader.
     let host = std::env::var("HOSTNAME").unwrap_or_default();
     let identity = format!("{host}_{:016x}", getrandom::u64().unwrap_or_default());
     let params = LeaseParams::new(identity, LEASE_SECONDS, DEFAULT_LEASE_GRACE_SECONDS);
-    let builder = LeaseManagerBuilder::new(client, LEASE).with_namespace(namespace);
+    let builder = LeaseManagerBuilder::new(client, &lease.name).with_namespace(&lease.namespace);
     builder.with_parameters(params).build().await
 }
 

@@ -190,8 +190,8 @@ impl ObjectWatches {
 
     /// Takes part in the election of the replica that writes incidents. The channel tells whether
     /// this replica is the leader.
-    pub fn elect_leader(&self, namespace: &str) -> watch::Receiver<bool> {
-        leader::elect(self.client.clone(), namespace.to_owned())
+    pub fn elect_leader(&self, lease: &leader::LeaseRef) -> watch::Receiver<bool> {
+        leader::elect(self.client.clone(), lease.clone())
     }
 
     /// Returns whether the ChatCLI operator runs, which opens incidents itself.
