@@ -59,7 +59,7 @@ fn ignore_empty_variables(command: ClapCommand) -> ClapCommand {
 pub enum Command {
     /// Serve the dashboard and the REST API.
     Serve(ServeArgs),
-    /// Serve the dashboard with sample data, in memory.
+    /// Serve the dashboard with sample data. Changes are not kept.
     Preview(PreviewArgs),
     /// Print the problems of a cluster and their causes.
     Diagnose(DiagnoseArgs),

@@ -71,11 +71,11 @@ pub enum SourceConfig {
         /// The directory of embedded stores for clusters without the custom resources.
         fallback: Result<PathBuf, ConfigError>,
     },
-    /// The problems of a cluster or recording, in memory.
+    /// The problems of a cluster or recording, in a temporary store.
     Diagnosed(DiagnosisInput),
     /// The embedded store in this file.
     Stored { file: PathBuf, approval_controller: bool },
-    /// Sample data in memory, with a number of additional generated incidents.
+    /// Sample data, with a number of additional generated incidents.
     Sample { simulate: bool, generated: u32 },
 }
 

@@ -166,7 +166,7 @@ mod tests {
     #[tokio::test]
     async fn new_incident_is_resolved_after_its_plan() {
         let catalog = Arc::new(Catalog::new(0));
-        let store = Embedded::in_memory(catalog.clone()).expect("a store");
+        let store = Embedded::temporary(catalog.clone()).expect("a store");
         let templates = Template::all();
         let without_approval = &templates[2];
         store
@@ -190,7 +190,7 @@ mod tests {
     #[tokio::test]
     async fn approved_plan_is_started() {
         let catalog = Arc::new(Catalog::new(0));
-        let store = Embedded::in_memory(catalog.clone()).expect("a store");
+        let store = Embedded::temporary(catalog.clone()).expect("a store");
         let mut objects = new_incident(&Template::all()[0], 1, noon());
         store.load(objects.clone()).await.expect("valid objects");
         assert!(

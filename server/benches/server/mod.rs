@@ -20,7 +20,7 @@ pub(crate) const KEYS: [&str; 5] = ["k", "l", "m", "n", "o"];
 /// Starts a server with these objects. Returns its address and catalog.
 pub(crate) async fn serve(objects: Vec<Value>) -> (SocketAddr, Arc<Catalog>) {
     let catalog = Arc::new(Catalog::new(1));
-    let source = Embedded::in_memory(catalog.clone()).expect("a store in memory");
+    let source = Embedded::temporary(catalog.clone()).expect("a temporary store");
     source.load(objects).await.expect("objects that are valid");
     let keys = KEYS.map(|key| format!("- {{key: {key}, role: viewer}}\n")).concat();
     let keys = KeySet::parse(&keys, None).expect("a list of keys");

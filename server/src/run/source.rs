@@ -26,7 +26,7 @@ use std::sync::Arc;
 use tokio::sync::watch;
 
 /// Number of sample objects that are loaded at a time. Limits the memory.
-const SAMPLE_CHUNK: usize = 20_000;
+const SAMPLE_CHUNK: usize = 500;
 
 /// An open source, its description and the state of its diagnosis.
 pub(super) struct Opened {
@@ -114,7 +114,7 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
             Ok(Opened::new(store, "embedded"))
         }
         SourceConfig::Diagnosed(input) => {
-            let store = Arc::new(Embedded::in_memory(catalog.clone())?);
+            let store = Arc::new(Embedded::temporary(catalog.clone())?);
             controller::start(catalog, &store);
             let opened = Opened::new(store.clone(), "embedded");
             match input {
@@ -132,7 +132,7 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
             }
         }
         SourceConfig::Sample { simulate, generated } => {
-            let store = Arc::new(Embedded::in_memory(catalog.clone())?);
+            let store = Arc::new(Embedded::temporary(catalog.clone())?);
             let now = Timestamp::now();
             let mut objects = sample::history(*generated, now).chain(sample::objects(now));
             loop {

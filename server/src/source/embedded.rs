@@ -1,4 +1,4 @@
-//! The embedded store: objects in a SQLite file or in memory.
+//! The embedded store: objects in a SQLite database.
 
 mod schema;
 mod semantics;
@@ -47,7 +47,7 @@ pub trait StatusHook: Send {
 
 pub struct Embedded {
     synced: Arc<Mutex<SyncedStore>>,
-    /// None for a store in memory.
+    /// None for a temporary store.
     file: Option<Arc<DatabaseFile>>,
 }
 
@@ -96,9 +96,9 @@ impl Embedded {
         Ok(embedded)
     }
 
-    pub fn in_memory(catalog: Arc<Catalog>) -> Result<Embedded, OpenError> {
-        let unreadable = |error: StoreError| schema::unreadable(Path::new(":memory:"), error);
-        Embedded::new(Store::in_memory()?, catalog).map_err(unreadable)
+    pub fn temporary(catalog: Arc<Catalog>) -> Result<Embedded, OpenError> {
+        let unreadable = |error: StoreError| schema::unreadable(Path::new("the temporary store"), error);
+        Embedded::new(Store::temporary()?, catalog).map_err(unreadable)
     }
 
     fn new(store: Store, catalog: Arc<Catalog>) -> Result<Embedded, StoreError> {

@@ -28,7 +28,7 @@ impl Test {
     fn new() -> Self {
         let catalog = Arc::new(Catalog::new(1));
         Self {
-            store: Embedded::in_memory(catalog.clone()).unwrap(),
+            store: Embedded::temporary(catalog.clone()).unwrap(),
             catalog,
             controller: IncidentController::new("default".into()),
             cluster: Cluster::default(),

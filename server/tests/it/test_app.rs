@@ -207,7 +207,7 @@ pub(crate) fn names(list: &Value) -> Vec<&str> {
 
 async fn load(objects: Vec<Value>) -> (Arc<Catalog>, Embedded) {
     let catalog = Arc::new(Catalog::new(1));
-    let store = Embedded::in_memory(catalog.clone()).expect("a store in memory");
+    let store = Embedded::temporary(catalog.clone()).expect("a temporary store");
     store.load(objects).await.expect("objects that are valid");
     (catalog, store)
 }

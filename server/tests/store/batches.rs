@@ -34,7 +34,7 @@ fn set_risk(name: &str, score: i32) -> Change {
 #[tokio::test]
 async fn follow_ups_use_stored_object() {
     let catalog = new_catalog();
-    let source = Embedded::in_memory(catalog.clone()).unwrap();
+    let source = Embedded::temporary(catalog.clone()).unwrap();
     let batch = Batch {
         first: create("one"),
         then: Box::new(|stored: &Value| {
@@ -162,7 +162,7 @@ impl StatusHook for HookWithFollowUps {
 #[tokio::test]
 async fn hook_follow_ups_are_part_of_batch() {
     let catalog = new_catalog();
-    let source = Embedded::in_memory(catalog.clone()).unwrap();
+    let source = Embedded::temporary(catalog.clone()).unwrap();
     source.write(create("one")).await.unwrap();
     // The first two cannot be written and are skipped.
     source.set_status_hook(HookWithFollowUps(vec![

@@ -16,7 +16,7 @@ fn import_all(store: &mut Store, dump: impl AsRef<[u8]>) -> ImportReport {
 }
 
 fn store_with(dump: impl AsRef<[u8]>) -> Store {
-    let mut store = Store::in_memory().unwrap();
+    let mut store = Store::temporary().unwrap();
     import_all(&mut store, dump);
     store
 }
@@ -56,7 +56,7 @@ fn issue(name: &str) -> Value {
 
 #[test]
 fn export_returns_the_imported_objects() {
-    let mut store = Store::in_memory().unwrap();
+    let mut store = Store::temporary().unwrap();
     let report = import_all(&mut store, ALL);
     assert_eq!(report.updated + report.unchanged, 0);
     assert_eq!(report.invalid.count, 0);
@@ -213,7 +213,7 @@ fn object_over_1_mib_is_refused() {
     let mut large = issue("large");
     large["spec"]["description"] = "x".repeat(1 << 20).into();
     let dump = json!([issue("one"), large]).to_string();
-    let mut store = Store::in_memory().unwrap();
+    let mut store = Store::temporary().unwrap();
     let error = import(&mut store, dump.as_bytes(), Options::default()).unwrap_err();
     let error = error.to_string();
     assert!(error.contains("Issue shop/large: object: is larger"), "{error}");
@@ -230,7 +230,7 @@ fn unsupported_kinds_are_skipped() {
         {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "chatcli-cost-ledger", "namespace": "shop"}},
         {"apiVersion": "other.io/v1", "kind": "Issue", "metadata": {"name": "theirs"}},
     ]);
-    let mut store = Store::in_memory().unwrap();
+    let mut store = Store::temporary().unwrap();
     let report = import_all(&mut store, dump.to_string());
     assert_eq!(report.created, 2);
     let skipped = [("ConfigMap (v1)", 1), ("Issue (other.io/v1)", 1), ("Pod (v1)", 2)]
@@ -263,7 +263,7 @@ fn invalid_object_prevents_import() {
     .collect::<Vec<_>>()
     .join("---\n");
 
-    let mut store = Store::in_memory().unwrap();
+    let mut store = Store::temporary().unwrap();
     let Err(ImportError::Invalid(invalid)) = import(&mut store, dump.as_bytes(), Options::default()) else {
         panic!("the import succeeded")
     };
@@ -305,7 +305,7 @@ fn unknown_fields_are_kept_with_warnings() {
     let mut newer = issue("newer");
     newer["spec"]["severity"] = "catastrophic".into();
     newer["spec"]["blame"] = json!({"nobody": [1, null, "x"]});
-    let mut store = Store::in_memory().unwrap();
+    let mut store = Store::temporary().unwrap();
     let report = import_all(&mut store, newer.to_string());
     assert_eq!(report.warnings.len(), 2, "{:?}", report.warnings);
     let stored = objects(&store).remove(0);
@@ -326,13 +326,13 @@ fn syntax_errors_have_a_position() {
         ("a: *b\n", "line 1"),
         ("a: &b 1\nc: *b\n", "line 2, column 4: aliases are not supported"),
     ] {
-        let mut store = Store::in_memory().unwrap();
+        let mut store = Store::temporary().unwrap();
         let error = import(&mut store, dump.as_bytes(), Options::default())
             .unwrap_err()
             .to_string();
         assert!(error.starts_with(expected), "{dump:?}: {error}");
     }
-    let mut store = Store::in_memory().unwrap();
+    let mut store = Store::temporary().unwrap();
     assert!(
         import(&mut store, &b"\xff\xff"[..], Options::default())
             .unwrap_err()
@@ -350,7 +350,7 @@ fn syntax_errors_have_a_position() {
 
 #[test]
 fn empty_store_exports_an_empty_list() {
-    let store = Store::in_memory().unwrap();
+    let store = Store::temporary().unwrap();
     for format in [ExportFormat::Yaml, ExportFormat::Json] {
         let text = exported(&store, format);
         assert_eq!(objects(&store_with(&text)), [] as [Value; 0]);

@@ -21,7 +21,7 @@ impl TestStore {
     fn new() -> TestStore {
         let catalog = new_catalog();
         TestStore {
-            source: Embedded::in_memory(catalog.clone()).unwrap(),
+            source: Embedded::temporary(catalog.clone()).unwrap(),
             catalog,
         }
     }

@@ -126,7 +126,7 @@ fn object(kind: Kind, name: &str, spec: Value) -> Value {
 /// A store with the hook and two pending requests that need two approvals.
 async fn store() -> (Arc<Catalog>, Embedded) {
     let catalog = Arc::new(Catalog::new(1));
-    let store = Embedded::in_memory(catalog.clone()).unwrap();
+    let store = Embedded::temporary(catalog.clone()).unwrap();
     store.set_status_hook(ApprovalHook::new(catalog.clone(), || at(WHEN)));
     let rule = json!({"name": "two", "mode": "quorum", "requiredApprovers": 2, "timeoutMinutes": 30, "match": {}});
     let request = json!({

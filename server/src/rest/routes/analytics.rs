@@ -267,7 +267,7 @@ mod tests {
             Object::parse(Kind::ConfigMap, ledger).unwrap(),
         ];
         let catalog = Arc::new(Catalog::new(1));
-        let store = Embedded::in_memory(catalog.clone()).unwrap();
+        let store = Embedded::temporary(catalog.clone()).unwrap();
         catalog.apply(objects, at(born));
         let access = AccessControl::new(KeySet::parse("[]", None).unwrap());
         let about = About {

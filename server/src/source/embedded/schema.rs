@@ -82,10 +82,17 @@ pub(super) fn open_existing(path: &Path, migrations: &[&str]) -> Result<Connecti
     Ok(connection)
 }
 
-pub(super) fn in_memory(migrations: &[&str]) -> Result<Connection, OpenError> {
-    Connection::open_in_memory()
+/// Opens a temporary database. Above 8 MB, SQLite moves it to an unnamed file, because the catalog
+/// already holds all objects in memory.
+pub(super) fn temporary(migrations: &[&str]) -> Result<Connection, OpenError> {
+    Connection::open("")
+        .and_then(|connection| {
+            connection
+                .execute_batch("PRAGMA cache_size = -8000")
+                .map(|()| connection)
+        })
         .and_then(|mut connection| migrate(&mut connection, migrations).map(|()| connection))
-        .map_err(|cause| unreadable(Path::new(":memory:"), cause))
+        .map_err(|cause| unreadable(Path::new("the temporary store"), cause))
 }
 
 /// Creates the file readable by its owner only, because notification policies contain secrets.

@@ -64,8 +64,8 @@ impl Store {
         Ok(Store { connection })
     }
 
-    pub fn in_memory() -> Result<Store, OpenError> {
-        let connection = schema::in_memory(schema::MIGRATIONS)?;
+    pub fn temporary() -> Result<Store, OpenError> {
+        let connection = schema::temporary(schema::MIGRATIONS)?;
         Ok(Store { connection })
     }
 
