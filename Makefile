@@ -12,7 +12,7 @@ run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--no-s
 
 # Needs no bundle, so `make run` builds both at the same time.
 server:
-	@echo "== Building the server (first time: about 8 minutes)"
+	@echo "== Building the server (first time: about 6 minutes)"
 	@cargo build --quiet --locked --package opsdeck
 
 build: bundle ## Build the release binary target/release/opsdeck
@@ -30,7 +30,7 @@ test-rust: ## Run the Rust tests
 	@scripts/test.sh rust
 
 test-e2e: ## Run the browser tests; select some with ARGS='-g approval'
-	@scripts/test.sh e2e
+	@scripts/test.sh bundle e2e
 
 test-node: ## Test the Helm chart on a real Kubernetes node; needs root
 	@scripts/test.sh real_node
@@ -74,4 +74,4 @@ bundle: ## Build the dashboard for the browser into target/site
 	@scripts/bundle.sh $(BUNDLE_PROFILE)
 
 shots: ## Write screenshots of all pages to shots/
-	@scripts/test.sh shots
+	@scripts/test.sh bundle shots

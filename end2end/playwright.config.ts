@@ -13,7 +13,9 @@ export default defineConfig({
   forbidOnly: !!process.env["CI"],
   fullyParallel: true,
   workers: 2,
-  timeout: 30_000,
+  // Two browsers and their servers share two cores.
+  timeout: 60_000,
+  expect: { timeout: 10_000 },
   reporter: [["list"]],
   use: {
     baseURL,
@@ -42,6 +44,7 @@ export default defineConfig({
     command: `"${BIN}" preview --no-simulation --listen 127.0.0.1:${port} --rate-limit-key 100000`,
     url: `${baseURL}/readyz`,
     timeout: 30_000,
+    env: { RUST_LOG: "warn" },
     stderr: "pipe",
   },
 });
