@@ -141,8 +141,8 @@ const DEFAULT_METRICS_LISTEN: &str = "127.0.0.1:8080";
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum SourceChoice {
-    /// Kubernetes if in a pod or given a kubeconfig (--kubeconfig, --context, $KUBECONFIG), otherwise
-    /// the embedded store.
+    /// Kubernetes if in a pod or given a kubeconfig (--kubeconfig, --context, $KUBECONFIG),
+    /// otherwise the embedded store.
     Auto,
     Kubernetes,
     Embedded,

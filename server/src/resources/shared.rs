@@ -13,8 +13,8 @@ use std::borrow::Cow;
 pub use opsdeck_api::StringMap;
 
 // All resource structs use `#[serde(default)]`, so that objects of older releases can be parsed.
-// Optional fields use `skip_serializing_if` with [`is_default`], or with [`never`] if the schema has
-// a default for them. All other fields are required in the schema.
+// Optional fields use `skip_serializing_if` with [`is_default`], or with [`never`] if the
+// schema has a default for them. All other fields are required in the schema.
 
 /// Returns whether an optional field has its empty value.
 pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
