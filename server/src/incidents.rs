@@ -102,7 +102,7 @@ impl IncidentController {
             let since = self.recovering.get(&address).copied().unwrap_or(now);
             recovering.insert(address, since);
             if now.duration_since(since) >= RECOVERY_TIME {
-                changes.push(resolve(issue, observation.cluster, since, now));
+                changes.push(resolve(issue, observation, since));
             }
         }
         self.recovering = recovering;
@@ -264,11 +264,11 @@ fn reopen(issue: &Issue) -> Change {
     change(issue, Verb::PatchStatus(json!({ "status": status })))
 }
 
-fn resolve(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp, now: Timestamp) -> Change {
+fn resolve(issue: &Issue, observation: Observation<'_>, recovered_at: Timestamp) -> Change {
     let status = json!({
         "state": "Resolved",
-        "resolvedAt": moment::format(now),
-        "resolution": recovery::describe(issue, cluster, recovered_at),
+        "resolvedAt": moment::format(observation.time),
+        "resolution": recovery::describe(issue, observation, recovered_at),
     });
     change(issue, Verb::PatchStatus(json!({ "status": status })))
 }
@@ -287,7 +287,7 @@ fn change(issue: &Issue, verb: Verb) -> Change {
 /// stays closed until the problem has ended and returns.
 fn problem_ended_at(issue: &Issue) -> Option<Timestamp> {
     let status = issue.status.as_ref()?;
-    if status.resolution.starts_with(recovery::PREFIX) {
+    if recovery::is_automatic(&status.resolution) {
         return status.resolved_at;
     }
     issue.annotation(annotation::RECOVERED_AT).and_then(moment::parse)

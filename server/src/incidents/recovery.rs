@@ -1,19 +1,31 @@
 //! Describes how the problem of an incident ended.
 
-use super::CAUSE_LABEL;
+use super::{CAUSE_LABEL, Observation, problem_of_finding};
 use crate::resources::{Issue, ResourceRef, Typed as _};
 use jiff::Timestamp;
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 use opsdeck_diagnosis::{BuiltInKind, Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Visitor, visit_kinds};
 
-/// Start of the resolutions of incidents whose problem is gone.
-pub(super) const PREFIX: &str = "recovered: ";
+/// Start of a resolution if the object has no problem left.
+const RECOVERED: &str = "recovered: ";
+/// Start of a resolution if the object has a problem with another cause.
+const SUPERSEDED: &str = "superseded: ";
 /// Annotation of an Issue with the revision of the Deployment that had the problem.
 pub(super) const BROKEN_REVISION: &str = "opsdeck.io/revision";
 
+/// Returns whether [`describe`] has written the resolution.
+pub(super) fn is_automatic(resolution: &str) -> bool {
+    resolution.starts_with(RECOVERED) || resolution.starts_with(SUPERSEDED)
+}
+
 /// Returns a resolution such as "recovered: new revision 49 at 14:20 UTC".
-pub(super) fn describe(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp) -> String {
+pub(super) fn describe(issue: &Issue, observation: Observation<'_>, recovered_at: Timestamp) -> String {
+    let Observation { cluster, findings, .. } = observation;
     let resource = &issue.spec.resource;
+    let mut problems = findings.iter().filter(|finding| finding.is_relevant());
+    if let Some(other) = problems.find(|finding| problem_of_finding(finding).0 == *resource) {
+        return format!("{SUPERSEDED}another problem remains ({})", other.title());
+    }
     let namespace = ResourceRef {
         kind: "Namespace".into(),
         name: resource.namespace.clone(),
@@ -34,7 +46,7 @@ pub(super) fn describe(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp
         (Some(broken), Some(revision)) if broken != revision => format!("new revision {revision}"),
         _ => "healthy again".to_owned(),
     };
-    format!("{PREFIX}{how} at {}", recovered_at.strftime("%H:%M UTC"))
+    format!("{RECOVERED}{how} at {}", recovered_at.strftime("%H:%M UTC"))
 }
 
 /// Returns whether the value of [`IGNORE_ANNOTATION`] contains the cause of the incident.

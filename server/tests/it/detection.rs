@@ -165,6 +165,24 @@ async fn recovery_resolves_incident_after_two_minutes() {
 }
 
 #[tokio::test]
+async fn new_cause_supersedes_incident() {
+    let mut test = Test::new();
+    let image = missing_image("checkout", test.now);
+    let mut memory = image.clone();
+    memory[0].cause = Cause::OutOfMemory;
+    test.after(1, &image).await;
+    test.after(1, &memory).await;
+    test.after(2, &memory).await;
+    let statuses = test.incidents().into_iter().filter_map(|issue| issue.status);
+    let mut resolutions: Vec<_> = statuses.map(|status| status.resolution).collect();
+    resolutions.sort();
+    assert_eq!(resolutions, ["", "superseded: another problem remains (out of memory)"]);
+
+    test.after(1, &image).await;
+    assert_eq!(test.states(), [IssueState::Detected, IssueState::Detected]);
+}
+
+#[tokio::test]
 async fn resolution_names_the_recovery() {
     for (revision, resolution) in [
         (Some("49"), "recovered: new revision 49 at 12:02 UTC"),
