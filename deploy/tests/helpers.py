@@ -45,7 +45,8 @@ class Release:
         notes = run(install_command).splitlines()
         self.key = run(next(line for line in notes if "get secret" in line))
         [service] = objects(f"services --namespace {namespace}")
-        self.url = f"http://{service['spec']['clusterIP']}:8090"
+        self.ip = service["spec"]["clusterIP"]
+        self.url = f"http://{self.ip}:8090"
         self.wait_for_rollout()
         wait_for(self.is_reachable, True)
 

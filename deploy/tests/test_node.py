@@ -108,6 +108,18 @@ def test_incidents_follow_failures_and_fixes(release, broken_workloads):
     wait_for(lambda: browser.open_incidents("shop"), set())
 
 
+def test_pods_serve_https(release, tmp_path):
+    certificate, key = tmp_path / "tls.crt", tmp_path / "tls.key"
+    subject = f"-subj /CN=opsdeck -addext subjectAltName=IP:{release.ip}"
+    run(f"openssl req -x509 -newkey rsa:2048 -noenc -keyout {key} -out {certificate} {subject}")
+    release.kubectl(f"create secret tls serving --cert {certificate} --key {key}")
+    release.replace_pods("helm upgrade opsdeck deploy/chart --reuse-values --set tls.secretName=serving")
+
+    release.helm("test opsdeck")
+    url = f"https://{release.ip}:8090/api/v1/incidents"
+    run(f"curl --fail --cacert {certificate} --header 'X-API-Key: {release.key.strip()}' {url}")
+
+
 def test_proxy_needs_extra_ca_bundle(release):
     host, certificate = os.environ["PROXY_HOST"], os.environ["PROXY_CERTIFICATE"]
     upgrade = f"upgrade opsdeck deploy/chart --set image.repository={IMAGE},env.KUBERNETES_SERVICE_HOST={host}"

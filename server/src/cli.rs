@@ -304,7 +304,7 @@ pub struct HealthcheckArgs {
     /// Check whether the server is ready instead of alive.
     #[arg(long)]
     pub ready: bool,
-    /// Request this URL instead, such as http://opsdeck:8090/readyz.
+    /// Request this URL instead, such as http://opsdeck:8090/readyz. Certificates are not verified.
     #[arg(long, conflicts_with = "ready")]
     pub url: Option<Uri>,
 }

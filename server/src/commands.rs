@@ -18,6 +18,7 @@ use crate::{
 use axum::{BoxError, body::Body};
 use http_body_util::BodyExt as _;
 use hyper_util::{client::legacy::Client, rt::TokioExecutor};
+use kube::client::ConfigExt as _;
 use std::{
     io::{self, Write as _},
     path::Path,
@@ -144,7 +145,11 @@ pub fn healthcheck(args: &HealthcheckArgs) -> Result<(), BoxError> {
         None => format!("http://{}{path}", args.metrics_listen),
     };
     let request = async {
-        let client = Client::builder(TokioExecutor::new()).build_http::<Body>();
+        // Like a probe of the kubelet, this sends no credentials and accepts any certificate.
+        let mut tls = kube::Config::new(url.parse()?);
+        tls.accept_invalid_certs = true;
+        tls.root_cert = Some(Vec::new());
+        let client = Client::builder(TokioExecutor::new()).build::<_, Body>(tls.rustls_https_connector()?);
         let response = client.get(url.parse()?).await?;
         let status = response.status();
         let body = response.into_body().collect().await?.to_bytes();

@@ -1,5 +1,4 @@
-{{- /* `opsdeck healthcheck` does not speak HTTPS. */}}
-{{- if not (include "opsdeck.tlsSecret" .) }}
+{{- $scheme := empty (include "opsdeck.tlsSecret" .) | ternary "http" "https" }}
 apiVersion: v1
 kind: Pod
 metadata:
@@ -32,9 +31,8 @@ spec:
     - name: healthcheck
       image: {{ include "opsdeck.image" . }}
       imagePullPolicy: {{ .Values.image.pullPolicy }}
-      args: [healthcheck, --url, "http://{{ include "opsdeck.name" . }}:{{ .Values.service.port }}/readyz"]
+      args: [healthcheck, --url, "{{ $scheme }}://{{ include "opsdeck.name" . }}:{{ .Values.service.port }}/readyz"]
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
         capabilities: {drop: [ALL]}
-{{- end }}
