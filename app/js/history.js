@@ -1,11 +1,12 @@
 // Keeps the place in a page after Back. Browsers restore the scroll position as soon as the address
 // changes, but the router has to load the content first.
 
-const LOAD_TIMEOUT_MS = 5_000;
+const LOAD_TIMEOUT_MS = 10_000;
 
 /** The last link that was followed on each page, and its distance from the top of the window. */
 const followed = new Map();
 let observer;
+let timer;
 
 addEventListener(
   "click",
@@ -32,5 +33,6 @@ addEventListener("popstate", () => {
   };
   observer = new MutationObserver(restore);
   observer.observe(document.body, { childList: true, subtree: true });
-  setTimeout(() => observer.disconnect(), LOAD_TIMEOUT_MS);
+  clearTimeout(timer);
+  timer = setTimeout(() => observer.disconnect(), LOAD_TIMEOUT_MS);
 });

@@ -1,8 +1,20 @@
 // Loads the WebAssembly bundle after the first paint, so that it never delays the content.
 
+/** Returns the bundle, or nothing after a network error. The page also works without it. */
+async function loadBundle() {
+  try {
+    const app = await import(new URL("app.js", import.meta.url));
+    await app.default({ module_or_path: fetch(new URL("app_bg.wasm", import.meta.url), { priority: "low" }) });
+    return app;
+  } catch (error) {
+    // Network errors have this type. Leaving the page during the download causes one.
+    if (!(error instanceof TypeError)) throw error;
+  }
+}
+
 async function hydrate() {
-  const app = await import(new URL("app.js", import.meta.url));
-  await app.default({ module_or_path: fetch(new URL("app_bg.wasm", import.meta.url), { priority: "low" }) });
+  const app = await loadBundle();
+  if (!app) return;
 
   // The router must not navigate before the whole page is hydrated. Until then, links and forms load
   // a new page, as without JavaScript. These listeners run before those of the bundle.

@@ -74,7 +74,6 @@ class NotificationSettings extends HTMLElement {
       notify.checked = isOn() && Notification.permission === "granted";
       sound.checked = hasSound();
       sound.disabled = !notify.checked;
-      start();
     };
     this.addEventListener("change", async ({ target }) => {
       const status = this.querySelector("p");
@@ -93,8 +92,10 @@ class NotificationSettings extends HTMLElement {
       if (notify.checked) localStorage.setItem(SETTING, sound.checked ? "sound" : "silent");
       else localStorage.removeItem(SETTING);
       show();
+      if (target === notify) start();
     });
     show();
+    start();
   }
 }
 customElements.define("notification-settings", NotificationSettings);

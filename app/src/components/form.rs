@@ -402,10 +402,12 @@ fn operation_view(state: FormState, object: &ObjectRef, operation: Operation) ->
         });
     };
     let on_keydown = move |event: ev::KeyboardEvent| {
-        if event.key() == "Escape" {
-            state.open.set(None);
-            let details = event_target::<Element>(&event).closest("details").ok().flatten();
-            focus(details.and_then(|details| details.query_selector("summary").ok().flatten()));
+        if event.key() == "Escape"
+            && let Ok(Some(details)) = event_target::<Element>(&event).closest("details")
+        {
+            // `state.open` may not be set yet, because browsers send the toggle event later.
+            let _ = details.remove_attribute("open");
+            focus(details.query_selector("summary").ok().flatten());
         }
     };
     let has_draft = {
