@@ -41,10 +41,12 @@ const postMortem = object("PostMortem", "api-review", { issueRef: { name: "api-l
 export const other = request("5", "restart-web");
 export const OBJECTS = [incident("api-latency"), plan("5"), request("5"), postMortem];
 
+/** Signs in and waits for the event stream, so that later cookies and routes do not affect it. */
 export async function openSignedIn(page: Page, address: string, key = "key-of-mira") {
   await open(page, address);
   await signIn(page, key);
   await hydrated(page);
+  await page.locator(".fresh .live").waitFor({ state: "attached" });
 }
 
 export const result = (page: Page) => page.getByRole("main").locator(".outcome").first();

@@ -80,6 +80,7 @@ export async function signIn(page: Page, key: string) {
   await page.getByLabel("API key").fill(key);
   await page.getByRole("button", { name: "Sign in" }).click();
   await expect(page.getByLabel("API key")).toBeHidden();
+  await page.waitForLoadState();
 }
 
 /** Opens a page and waits for hydration. */
@@ -103,7 +104,7 @@ export async function findViolations(page: Page, within: string[] = ["html"]): P
 export async function pages(api: Api): Promise<{ name: string; address: string; texts: string[] }[]> {
   const incidents = await api.list("incidents?chaos=false&snoozed=false");
   const approvals = await api.list("approvals");
-  const pending = approvals.filter(({ state }) => state === "Pending");
+  const pending = approvals.filter(({ state, expired }) => state === "Pending" && !expired);
   const instances = await api.list("instances");
   const incident = findByPrefix(incidents, "payout-worker-memory-");
   const [slos, insights, plans, runbooks, postMortems, clusters, events] = await Promise.all(

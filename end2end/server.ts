@@ -1,8 +1,8 @@
 // Starts a separate server with an embedded store for one test.
 import { expect } from "@playwright/test";
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,7 +34,9 @@ export async function freePort(): Promise<string> {
   return String(port);
 }
 
-export async function startServer({ keys, objects = [], args = [] }: { keys: string; objects?: object[]; args?: string[] }): Promise<TestServer> {
+type ServerOptions = { keys: string; objects?: object[]; args?: string[]; env?: Record<string, string> };
+
+export async function startServer({ keys, objects = [], args = [], env }: ServerOptions): Promise<TestServer> {
   const directory = mkdtempSync(join(tmpdir(), "opsdeck-"));
   const file = join(directory, "keys.yaml");
   writeFileSync(file, keys);
@@ -47,9 +49,8 @@ export async function startServer({ keys, objects = [], args = [] }: { keys: str
   const child = spawn(
     BIN,
     ["serve", "--source", "embedded", "--data-dir", directory, "--api-keys-file", file, "--listen", "127.0.0.1:0", "--metrics-listen", "127.0.0.1:0", ...args],
-    { stdio: ["ignore", "ignore", "pipe"], env: { ...process.env, OPSDECK_LOG: "text" } },
+    { stdio: ["ignore", "ignore", "pipe"], env: { ...process.env, ...env, OPSDECK_LOG: "text" } },
   );
-  const ended = once(child, "exit");
   let log = "";
   child.stderr.on("data", (chunk) => (log += chunk));
   await expect.poll(() => log, { timeout: 20_000, intervals: [50] }).toMatch(STARTED);
@@ -59,7 +60,9 @@ export async function startServer({ keys, objects = [], args = [] }: { keys: str
     url,
     directory,
     setKeys: async (yaml, key, status) => {
-      writeFileSync(file, yaml);
+      // The server must not read a partly written file.
+      writeFileSync(`${file}.new`, yaml);
+      renameSync(`${file}.new`, file);
       const request = () => fetch(`${url}/api/v1/whoami`, { headers: { "X-API-Key": key } });
       await expect(async () => expect((await request()).status).toBe(status)).toPass({ timeout: 20_000 });
     },
@@ -69,11 +72,13 @@ export async function startServer({ keys, objects = [], args = [] }: { keys: str
       const response = await fetch(`${url}/api/v1${path}`, { method: "POST", headers, body: JSON.stringify(body) });
       return response.status;
     },
-    [Symbol.asyncDispose]: async () => {
-      stoppedServers.add(url);
-      child.kill();
-      await ended;
-      rmSync(directory, { recursive: true });
-    },
+    [Symbol.asyncDispose]: () => stopServer(child, url, directory),
   };
+}
+
+/** Stops a server and removes its files. */
+export async function stopServer(child: ChildProcess, url: string, directory: string) {
+  stoppedServers.add(new URL(url).origin);
+  if (child.kill()) await once(child, "exit");
+  rmSync(directory, { recursive: true });
 }

@@ -25,6 +25,8 @@ test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (401|403|404|
 
 test("removed key shows the sign-in form", async ({ page }) => {
   await using server = await startServer({ keys: MIRA, objects: [ISSUE] });
+  // Blocks the live updates, which could notice the removal before the click.
+  await page.route(/\/api\/v1\/(events|whoami)/, () => {});
   await open(page, `${server.url}/incidents?severity=critical`);
   await signIn(page, "key-of-mira");
   await hydrated(page);
@@ -107,9 +109,7 @@ test("cross-origin write is rejected", async ({ page, context }) => {
 });
 
 test("dev mode is announced on every page", async ({ page }) => {
-  process.env["CHATCLI_OPERATOR_DEV_MODE"] = "true";
-  await using server = await startServer({ keys: "[]", objects: [ISSUE] });
-  delete process.env["CHATCLI_OPERATOR_DEV_MODE"];
+  await using server = await startServer({ keys: "[]", objects: [ISSUE], env: { CHATCLI_OPERATOR_DEV_MODE: "true" } });
   for (const path of ["/", "/incidents", "/incidents/shop/api-latency", "/approvals", "/instances", "/no-such-page"]) {
     await page.goto(`${server.url}${path}`);
     await expect(page.getByText("everyone who can reach this page is an admin")).toBeVisible();

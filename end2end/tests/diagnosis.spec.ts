@@ -1,11 +1,11 @@
 // `opsdeck diagnose --web` shows the problems of a recorded cluster.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, findViolations, hydrated, PHONE, SIGNED_OUT, test } from "../fixtures.ts";
-import { BIN } from "../server.ts";
+import { BIN, stopServer } from "../server.ts";
 
 test.use({ storageState: SIGNED_OUT });
 
@@ -38,16 +38,9 @@ async function diagnose(objects: object[]): Promise<AsyncDisposable & { link: st
   const file = join(directory, "recording.json");
   writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }));
   const child = spawn(BIN, ["diagnose", "--web", "-f", file], { stdio: ["ignore", "pipe", "ignore"] });
-  const ended = once(child, "exit");
   const [output] = await once(child.stdout, "data");
-  return {
-    link: /http:\S+/.exec(String(output))![0],
-    [Symbol.asyncDispose]: async () => {
-      child.kill();
-      await ended;
-      rmSync(directory, { recursive: true });
-    },
-  };
+  const link = /http:\S+/.exec(String(output))![0];
+  return { link, [Symbol.asyncDispose]: () => stopServer(child, link, directory) };
 }
 
 test("healthy cluster shows what was checked", async ({ page }) => {

@@ -181,6 +181,7 @@ test("draft belongs to one user and ends with sign-out", async ({ page }) => {
   await expect(resolution).toHaveValue("Rolled back");
   await page.locator(".menu.who > summary").click();
   await page.getByRole("button", { name: "Sign out" }).click();
+  await expect(page.getByLabel("API key")).toBeVisible();
   await openSignedIn(page, server.url + INCIDENT);
   await expect(resolution).toHaveValue("");
 });

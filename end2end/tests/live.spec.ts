@@ -43,8 +43,8 @@ async function startProxy(target: string) {
     url: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
     interrupt: () => { isInterrupted = true; sockets.forEach((socket) => socket.destroy()); },
     restore: () => { isInterrupted = false; },
-    /** Stops all open connections without closing them. New connections work. */
-    freeze: () => sockets.forEach((socket) => socket.unpipe().pause()),
+    /** Stops all open connections without closing them. Refuses new ones until `restore`. */
+    freeze: () => { isInterrupted = true; sockets.forEach((socket) => socket.unpipe().pause()); },
     [Symbol.dispose]: () => { sockets.forEach((socket) => socket.destroy()); proxy.close(); },
   };
 }
@@ -65,7 +65,7 @@ test.describe("an open page", () => {
 
     await write(server, "/incidents/checkout-oom/acknowledge");
     const row = page.getByRole("row").filter({ hasText: "checkout-oom" });
-    await expect(row).toContainText("Acknowledged by bot", { timeout: 5_000 });
+    await expect(row).toContainText("Acknowledged by bot");
 
     await write(server, "/incidents/cart-latency/snooze", { duration: "1h" });
     await expect(page.getByRole("row").filter({ hasText: "cart-latency" })).toHaveCount(0);
@@ -158,9 +158,11 @@ test.describe("an open page", () => {
 
       proxy.freeze();
       await write(server, "/incidents/checkout-oom/acknowledge");
-      await expect(page.getByRole("status").filter({ hasText: "Not live since" })).toBeVisible({ timeout: 20_000 });
-      await expect(live(page)).toBeVisible({ timeout: 15_000 });
-      await expect(page.getByText(/bot/).first()).toBeVisible({ timeout: 15_000 });
+      // The page waits 18 seconds for a heartbeat, and 10 seconds for a response.
+      await expect(page.getByRole("status").filter({ hasText: "Not live since" })).toBeVisible({ timeout: 30_000 });
+      proxy.restore();
+      await expect(live(page)).toBeVisible({ timeout: 30_000 });
+      await expect(page.getByText(/bot/).first()).toBeVisible({ timeout: 30_000 });
     });
   });
 

@@ -62,10 +62,14 @@ test("editing keeps masked values and line breaks", async ({ page }) => {
   await openAs(page, `${server.url}/runbooks/shop/rotate`);
   await page.getByRole("link", { name: "Edit runbook" }).click();
   await expect(step(page, 1).getByLabel("Value").first()).toHaveValue("***");
+  // Each button sends the whole form, so the page must be complete.
+  await page.waitForLoadState();
   await step(page, 2).getByRole("button", { name: "Remove step" }).click();
+  await page.waitForLoadState();
   await expect(step(page, 3)).toBeHidden();
   await step(page, 2).getByRole("button", { name: "Move up" }).click();
   await expect(step(page, 1).getByLabel("Step name")).toHaveValue("Patch");
+  await page.waitForLoadState();
   await button(page, "Save runbook").click();
   await expect(page.locator(".steps h3")).toHaveText([/^Patch/, /^Rotate/]);
   expect(await page.locator(".params dd").allTextContents()).toContain("one\n</textarea>two");
@@ -120,6 +124,7 @@ test("the editor is accessible on a phone", async ({ page }) => {
   await expect(step(page, 4).getByLabel("Action")).toBeFocused();
   await button(page, "Save runbook").click();
   await expect(page.getByRole("alert")).toContainText("Choose an action.");
+  await page.waitForLoadState();
   for (const colorScheme of ["light", "dark"] as const) {
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     expect(await findViolations(page)).toEqual([]);

@@ -9,6 +9,9 @@ for (const theme of ["light", "dark"]) {
   test(`wallboard can be read from a distance, ${theme}`, async ({ page }) => {
     await page.setViewportSize({ width: 3840, height: 2160 });
     await page.goto(`/wallboard?theme=${theme}`);
+    // The content must not be replaced or fade while it is checked.
+    await page.route("**/wallboard?*", () => {});
+    await page.evaluate(() => document.getAnimations().forEach((animation) => animation.pause()));
     const titles = page.locator(".entries b");
     await expect(titles.first()).toBeVisible();
     const fontSize = await titles.first().evaluate((title) => parseFloat(getComputedStyle(title).fontSize));
