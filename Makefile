@@ -16,7 +16,7 @@ server:
 	@cargo build --quiet --locked --package opsdeck
 
 build: bundle ## Build the release binary target/release/opsdeck
-	@echo "== Building the release binary (first time: about 15 minutes)"
+	@echo "== Building the release binary (first time: about 20 minutes)"
 	@cargo build --quiet --release --locked --package opsdeck
 
 # Only for the container image: static glibc can fail to load a host's NSS modules.

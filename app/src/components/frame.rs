@@ -419,7 +419,7 @@ pub(crate) fn source_label(user: &WhoAmI) -> String {
         ("kubernetes", Some(context)) => format!("Cluster {context}"),
         ("kubernetes", None) => "Kubernetes".into(),
         ("embedded", _) => tr("Embedded store").into(),
-        ("preview", _) => tr("Preview, in memory").into(),
+        ("preview", _) => tr("Preview").into(),
         (other, _) => other.into(),
     }
 }

@@ -172,7 +172,7 @@ fn describe(pod: &PodContext<'_, '_>, cause: Option<Cause>, image: &str, message
         Some(Cause::RegistryUnreachable) => format!("The node {node} cannot reach the registry of {image}."),
         _ if contains(PLATFORM_ERRORS) => format!("The image {image} does not exist for the processor of the node."),
         _ if contains(&["pull policy of never"]) => {
-            format!("The image {image} is not on the node {node}, and the pull policy forbids to download it.")
+            format!("The image {image} is not on the node {node}, and the pull policy forbids pulling it.")
         }
         _ => format!("The image {image} does not exist."),
     }
