@@ -8,6 +8,8 @@ use utoipa::ToSchema;
 
 /// Label with the number of an incident.
 pub const NUMBER_LABEL: &str = "platform.chatcli.io/inc-id";
+/// Prefix of a resolution if the cause is gone, but the object has another problem.
+pub const SUPERSEDED_PREFIX: &str = "superseded: ";
 
 pub static INCIDENTS: KindInfo = KindInfo {
     kind: "Issue",

@@ -6,7 +6,11 @@ use crate::components::{
     time::{format_duration, parse_time},
 };
 use crate::{tr, tr_format};
-use opsdeck_api::{approval::ApprovalItem, incident::IncidentItem, remediation::RemediationItem};
+use opsdeck_api::{
+    approval::ApprovalItem,
+    incident::{IncidentItem, SUPERSEDED_PREFIX},
+    remediation::RemediationItem,
+};
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct IncidentSummary {
@@ -74,6 +78,9 @@ fn status(incident: &IncidentItem) -> String {
             // A person can resolve an incident although the service is still down.
             match annotation(incident, "manual-resolution").and_then(|_| annotation(incident, "resolved-by")) {
                 Some(by) => tr_format!("Resolved by {}{}.", by, duration),
+                None if incident.resolution.starts_with(SUPERSEDED_PREFIX) => {
+                    tr_format!("This problem ended{}, but {} had another one.", duration, what)
+                }
                 None => tr_format!("{} has recovered{}.", what, duration),
             }
         }
@@ -249,6 +256,16 @@ mod tests {
             resolved.annotations.insert(name, value.into());
         }
         assert_eq!(summarize(&resolved, &[], &[], "").status, "Resolved by mira.");
+    }
+
+    #[test]
+    fn superseded_incident_does_not_claim_recovery() {
+        let mut resolved = incident("Resolved");
+        resolved.resolution = "superseded: another problem remains (out of memory)".into();
+        assert_eq!(
+            summarize(&resolved, &[], &[], "").status,
+            "This problem ended, but Deployment web in shop had another one."
+        );
     }
 
     #[test]

@@ -4,28 +4,23 @@ use super::{CAUSE_LABEL, Observation, problem_of_finding};
 use crate::resources::{Issue, ResourceRef, Typed as _};
 use jiff::Timestamp;
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope, apimachinery::pkg::apis::meta::v1::ObjectMeta};
+use opsdeck_api::incident::SUPERSEDED_PREFIX;
 use opsdeck_diagnosis::{BuiltInKind, Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Visitor, visit_kinds};
 
-/// Start of a resolution if the object has no problem left.
-const RECOVERED: &str = "recovered: ";
-/// Start of a resolution if the object has a problem with another cause.
-const SUPERSEDED: &str = "superseded: ";
+/// Prefix of a resolution if the object has no problem left.
+const RECOVERED_PREFIX: &str = "recovered: ";
 /// Annotation of an Issue with the revision of the Deployment that had the problem.
 pub(super) const BROKEN_REVISION: &str = "opsdeck.io/revision";
 
 /// Returns whether [`describe`] has written the resolution.
 pub(super) fn is_automatic(resolution: &str) -> bool {
-    resolution.starts_with(RECOVERED) || resolution.starts_with(SUPERSEDED)
+    resolution.starts_with(RECOVERED_PREFIX) || resolution.starts_with(SUPERSEDED_PREFIX)
 }
 
 /// Returns a resolution such as "recovered: new revision 49 at 14:20 UTC".
 pub(super) fn describe(issue: &Issue, observation: Observation<'_>, recovered_at: Timestamp) -> String {
     let Observation { cluster, findings, .. } = observation;
     let resource = &issue.spec.resource;
-    let mut problems = findings.iter().filter(|finding| finding.is_relevant());
-    if let Some(other) = problems.find(|finding| problem_of_finding(finding).0 == *resource) {
-        return format!("{SUPERSEDED}another problem remains ({})", other.title());
-    }
     let namespace = ResourceRef {
         kind: "Namespace".into(),
         name: resource.namespace.clone(),
@@ -36,6 +31,13 @@ pub(super) fn describe(issue: &Issue, observation: Observation<'_>, recovered_at
             .annotation(IGNORE_ANNOTATION)
             .is_some_and(|value| excludes(value, issue))
     });
+    let other_problem = findings.iter().find(|finding| {
+        let (object, _cause) = problem_of_finding(finding);
+        finding.is_relevant() && object == *resource
+    });
+    if !is_excluded && let Some(other) = other_problem {
+        return format!("{SUPERSEDED_PREFIX}another problem remains ({})", other.title());
+    }
     let object = find(cluster, resource);
     let how = match (
         issue.annotation(BROKEN_REVISION),
@@ -46,7 +48,7 @@ pub(super) fn describe(issue: &Issue, observation: Observation<'_>, recovered_at
         (Some(broken), Some(revision)) if broken != revision => format!("new revision {revision}"),
         _ => "healthy again".to_owned(),
     };
-    format!("{RECOVERED}{how} at {}", recovered_at.strftime("%H:%M UTC"))
+    format!("{RECOVERED_PREFIX}{how} at {}", recovered_at.strftime("%H:%M UTC"))
 }
 
 /// Returns whether the value of [`IGNORE_ANNOTATION`] contains the cause of the incident.
