@@ -41,7 +41,7 @@ const postMortem = object("PostMortem", "api-review", { issueRef: { name: "api-l
 export const other = request("5", "restart-web");
 export const OBJECTS = [incident("api-latency"), plan("5"), request("5"), postMortem];
 
-/** Signs in and waits for the event stream, so that later cookies and routes do not affect it. */
+/** Signs in, and waits until the event stream is connected. */
 export async function openSignedIn(page: Page, address: string, key = "key-of-mira") {
   await open(page, address);
   await signIn(page, key);

@@ -107,7 +107,7 @@ autoscaling:
 # Requests and limits of a pod. The default suits 100 000 objects. A CPU limit would slow down the start.
 resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 768Mi}}
 # Seconds for which a stopping pod serves requests, until load balancers have noticed.
-drainSeconds: 3
+drainSeconds: 5
 # Seconds after which a stopping pod is killed.
 terminationGracePeriodSeconds: 30
 # Priority class of the pods.

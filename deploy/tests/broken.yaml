@@ -15,7 +15,7 @@ spec:
         - name: web
           image: localhost/busybox:1
           command: [sh, -c, 'mkdir -p /www; hostname > /www/index.html; exec httpd -f -p 8080 -h /www']
-          readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1}
+          readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
           resources: {requests: {cpu: 50m, memory: 16Mi}, limits: {memory: 32Mi}}
 ---
 # Exceeds its memory limit.
@@ -96,7 +96,7 @@ spec:
         - name: app
           image: localhost/busybox:1
           command: [sleep, "100000"]
-          livenessProbe: {exec: {command: [test, -e, /tmp/alive]}, periodSeconds: 2, failureThreshold: 2}
+          livenessProbe: {exec: {command: [test, -e, /tmp/alive]}, periodSeconds: 2, failureThreshold: 2, timeoutSeconds: 10}
 ---
 # Requests more CPU than the node has.
 apiVersion: apps/v1

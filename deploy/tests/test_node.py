@@ -72,7 +72,7 @@ def test_installation_shows_first_incident(release, broken_workloads):
 
 
 def test_upgrades_lose_no_requests(release, previous_chart):
-    values = f"--set image.repository={IMAGE},env.OPSDECK_RATE_LIMIT_KEY=100000"
+    values = f"--set image.repository={IMAGE},env.OPSDECK_RATE_LIMIT_KEY=100000,drainSeconds=5"
     release.replace_pods(f"helm upgrade opsdeck {previous_chart} {values},image.tag=previous")
 
     with load(release) as created:
@@ -91,7 +91,7 @@ def test_incidents_follow_failures_and_fixes(release, broken_workloads):
     browser = release.sign_in()
     wait_for(lambda: FAILURES - browser.open_incidents("shop"), set())
     # A broken workload can have a second incident for an earlier symptom. A healthy one has none.
-    assert dict(browser.open_incidents("shop")).keys() == dict(FAILURES).keys()
+    assert dict(browser.open_incidents("shop")).keys() <= dict(FAILURES).keys()
     run("kubectl cordon node-1")
     wait_for(lambda: BLOCKED_DRAIN in browser.open_incidents("shop"), True)
     run("kubectl uncordon node-1")

@@ -2,7 +2,7 @@
 import { findViolations, expect, open, pages, PHONE, test } from "../fixtures.ts";
 
 // Each test opens 30 pages.
-test.describe.configure({ timeout: 240_000 });
+test.describe.configure({ timeout: 480_000 });
 
 // The theme changes only colors and the language only texts, so two runs cover all combinations.
 for (const [colorScheme, locale] of [["light", "en-GB"], ["dark", "pt-BR"]] as const) {

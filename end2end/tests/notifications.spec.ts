@@ -35,13 +35,14 @@ test("a new approval is announced with a link and a sound", async ({ page }) => 
   await page.clock.resume();
   await openSignedIn(page, `${server.url}/incidents`);
   await page.locator(".who summary").click();
-  // Only requests that are created after this response are announced.
+  // Only approvals that are created after this response are announced.
   const pending = page.waitForResponse(/\/approvals\?.*sort=-creationTimestamp/);
   await page.getByLabel("Notify me of new approvals").check();
   await (await pending).finished();
   await page.evaluate(() => (document.hasFocus = () => false));
 
   server.importObjects([other]);
+  // A change of this setting must not drop the new approval.
   await page.getByLabel("With a sound").check();
   const shown = () => page.evaluate(() => (window as any).shown.map(({ title, body }: any) => `${title}: ${body}`));
   await expect(async () => {

@@ -62,7 +62,7 @@ test("editing keeps masked values and line breaks", async ({ page }) => {
   await openAs(page, `${server.url}/runbooks/shop/rotate`);
   await page.getByRole("link", { name: "Edit runbook" }).click();
   await expect(step(page, 1).getByLabel("Value").first()).toHaveValue("***");
-  // Each button sends the whole form, so the page must be complete.
+  // Each button sends the whole form, so the page must be fully loaded.
   await page.waitForLoadState();
   await step(page, 2).getByRole("button", { name: "Remove step" }).click();
   await page.waitForLoadState();

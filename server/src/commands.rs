@@ -148,6 +148,7 @@ pub fn healthcheck(args: &HealthcheckArgs) -> Result<(), BoxError> {
         // Like a probe of the kubelet, this sends no credentials and accepts any certificate.
         let mut tls = kube::Config::new(url.parse()?);
         tls.accept_invalid_certs = true;
+        // Skips the system's CA certificates, which an image may lack.
         tls.root_cert = Some(Vec::new());
         let client = Client::builder(TokioExecutor::new()).build::<_, Body>(tls.rustls_https_connector()?);
         let response = client.get(url.parse()?).await?;
