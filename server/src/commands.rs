@@ -20,7 +20,7 @@ use http_body_util::BodyExt as _;
 use hyper_util::{client::legacy::Client, rt::TokioExecutor};
 use kube::client::ConfigExt as _;
 use std::{
-    io::{self, Write as _},
+    io::{self, IsTerminal as _, Write as _},
     path::Path,
     sync::Arc,
     time::Duration,
@@ -34,6 +34,9 @@ pub fn import(args: &ImportArgs) -> Result<(), BoxError> {
     let store_file = config::store_file(&args.store)?;
     let input = Input::open(&args.file).map_err(|error| ConfigError(format!("--file: {error}")))?;
     match input {
+        Input::Manifest(manifest) if manifest.trim_ascii().is_empty() => {
+            Err(ConfigError("--file: the input is empty. Check the command that wrote it".into()).into())
+        }
         Input::Manifest(manifest) if !recording::is_recording(&manifest) => {
             let options = import::Options {
                 skip_invalid: args.skip_invalid,
@@ -77,18 +80,23 @@ fn import_manifest(manifest: &[u8], options: import::Options, store_file: &Path)
 
 pub fn export(args: &ExportArgs) -> Result<(), BoxError> {
     let store = Store::open_existing(&config::store_file(&args.store)?)?;
-    export::export(&store, args.output, io::BufWriter::new(io::stdout().lock()))?;
-    Ok(())
+    match export::export(&store, args.output, io::BufWriter::new(io::stdout().lock())) {
+        // The reader, such as `head`, has exited.
+        Err(export::ExportError::Output(error)) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        result => Ok(result?),
+    }
 }
 
-/// Prints the key and its entry to standard output, and the explanations to standard error.
+/// Prints the key and its entry for the list of keys. Only a terminal gets headings.
 pub fn generate_key(args: &GenerateKeyArgs) -> Result<(), BoxError> {
     let GeneratedKey { key, entry } = GeneratedKey::new(args.role, &args.name, args.plain);
     let mut stdout = io::stdout().lock();
-    eprintln!("API key, which is not shown again:");
-    writeln!(stdout, "{key}")?;
-    eprintln!("\nEntry for the list of API keys:");
-    write!(stdout, "{entry}")?;
+    if stdout.is_terminal() {
+        writeln!(stdout, "API key, which is not shown again:\n{key}\n")?;
+        write!(stdout, "Entry for the list of API keys:\n{entry}")?;
+    } else {
+        write!(stdout, "{key}\n{entry}")?;
+    }
     Ok(())
 }
 
@@ -105,9 +113,9 @@ pub fn reset_admin_key(args: ResetAdminKeyArgs) -> Result<(), BoxError> {
         .block_on(KeySecret::set_admin_key(&access, &name, &key))
         .map_err(|error| format!("cannot change the Secret {name}: {error}"))?;
     writeln!(io::stdout(), "{key}")?;
-    // Servers ignore the whole Secret if its list is invalid.
-    KeySet::parse(&stored.yaml, None)
-        .map_err(|error| format!("the key works when the entry `api-keys` of the Secret {name} is valid: {error}"))?;
+    if let Err(error) = KeySet::parse(&stored.yaml, stored.session_secret.as_deref()) {
+        eprintln!("warning: the entry `api-keys` of the Secret {name} is invalid: {error}");
+    }
     Ok(())
 }
 

@@ -176,6 +176,13 @@ fn generated_entry_is_a_valid_key_list() {
 }
 
 #[test]
+fn empty_import_is_rejected() {
+    let directory = TempDir::new().unwrap();
+    let output = run(&["import", "--data-dir", directory.path().to_str().unwrap(), "-f", "-"]);
+    assert!(usage_error(&output).contains("the input is empty"));
+}
+
+#[test]
 fn unknown_role_lists_valid_roles() {
     let output = run(&["keys", "generate", "--role", "root", "--name", "x"]);
     assert!(usage_error(&output).contains("viewer, operator or admin"));

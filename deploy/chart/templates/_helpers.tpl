@@ -54,6 +54,9 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{- if eq .Values.image.tag "latest" }}
 {{- fail "image.tag is latest: set a version, so that all pods run the same one." }}
 {{- end }}
+{{- if contains ":" (base .Values.image.repository) }}
+{{- fail "image.repository contains a tag or digest: move it to image.tag or image.digest." }}
+{{- end }}
 {{- if and .Values.image.tag .Values.image.digest }}
 {{- fail "image.tag has no effect with image.digest: set image.digest to an empty text, or remove the tag." }}
 {{- end }}

@@ -324,7 +324,7 @@ impl AuthError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{access::key_reload::replace_by_cluster_keys, telemetry::metrics::KeyMetrics};
+    use crate::{access::key_reload::cluster_key_updater, telemetry::metrics::KeyMetrics};
 
     const NOW: Timestamp = Timestamp::UNIX_EPOCH;
 
@@ -376,7 +376,8 @@ mod tests {
         let access = access("- {key: a, role: operator}", true);
         // The second reload starts from an empty list.
         for _ in 0..2 {
-            replace_by_cluster_keys(&access.keys, None, None, &KeyMetrics::default());
+            let mut update = cluster_key_updater(access.keys.clone(), None, KeyMetrics::default());
+            update(None);
             let error = authenticate(&access, Method::GET, &[]).unwrap_err();
             assert_eq!(error, AuthError::NoKeysConfigured);
         }
@@ -391,7 +392,8 @@ mod tests {
         };
         let error = authenticate(&access, Method::GET, &[]).unwrap_err();
         assert_eq!(error, AuthError::NoKeysConfigured);
-        replace_by_cluster_keys(&access.keys, None, None, &KeyMetrics::default());
+        let mut update = cluster_key_updater(access.keys.clone(), None, KeyMetrics::default());
+        update(None);
         authenticate(&access, Method::GET, &[]).unwrap();
     }
 

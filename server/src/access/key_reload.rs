@@ -42,7 +42,10 @@ impl KeyFile {
     pub async fn follow(mut self, keys: Arc<ArcSwap<KeySet>>, metrics: KeyMetrics) {
         loop {
             self.watch.changed().await;
-            replace_keys(&keys, self.read(), &metrics);
+            match self.read() {
+                Ok(set) => replace_keys(&keys, set, &metrics),
+                Err(error) => report_failure(error, &metrics),
+            }
         }
     }
 }
@@ -56,46 +59,57 @@ pub fn first_keys() -> StoredKeys {
     }
 }
 
-/// Replaces the keys by those of the cluster. Without a list, all keys are revoked.
+/// Returns a callback that replaces the keys by those of the cluster. `None` revokes all keys.
+///
+/// If the list is invalid, the last valid list applies. The admin key is updated even then, so that
+/// a typo cannot lock everybody out.
 ///
 /// `session_secret` signs browser sessions if the cluster does not provide a secret for that.
-pub fn replace_by_cluster_keys(
-    keys: &ArcSwap<KeySet>,
-    stored: Option<StoredKeys>,
-    session_secret: Option<&[u8]>,
-    metrics: &KeyMetrics,
-) {
-    let parsed = match stored {
-        Some(stored) => {
-            let secret = stored.session_secret.as_deref().or(session_secret);
-            KeySet::parse(&stored.yaml, secret).map(|keys| match &stored.admin_key {
-                Some(admin_key) => keys.with_admin_key(admin_key, secret),
-                None => keys,
-            })
-        }
-        None => Ok(KeySet::default()),
-    };
-    replace_keys(keys, parsed, metrics);
+pub fn cluster_key_updater(
+    keys: Arc<ArcSwap<KeySet>>,
+    session_secret: Option<Arc<[u8]>>,
+    metrics: KeyMetrics,
+) -> impl FnMut(Option<StoredKeys>) {
+    let mut last_valid_yaml = String::new();
+    move |stored| {
+        let stored = stored.unwrap_or_default();
+        let secret = stored.session_secret.as_deref().or(session_secret.as_deref());
+        let list = match KeySet::parse(&stored.yaml, secret) {
+            Ok(list) => {
+                last_valid_yaml = stored.yaml;
+                list
+            }
+            Err(error) => {
+                report_failure(error, &metrics);
+                // In dev mode, an empty set would make everybody an admin.
+                if stored.admin_key.is_none() && keys.load().is_empty() {
+                    return;
+                }
+                KeySet::parse(&last_valid_yaml, secret).unwrap_or_default()
+            }
+        };
+        let set = match &stored.admin_key {
+            Some(admin_key) => list.with_admin_key(admin_key, secret),
+            None => list,
+        };
+        replace_keys(&keys, set, &metrics);
+    }
 }
 
-/// Keeps the previous keys if the new ones are invalid.
-fn replace_keys(keys: &ArcSwap<KeySet>, new: Result<KeySet, impl fmt::Display>, metrics: &KeyMetrics) {
-    match new {
-        Ok(set) => {
-            let set = set.replacing(&keys.load());
-            if set.is_empty() {
-                tracing::warn!("API keys reloaded: there are none");
-            } else {
-                tracing::info!(keys = set.len(), "API keys reloaded");
-            }
-            metrics.set_loaded(set.len());
-            keys.store(Arc::new(set));
-        }
-        Err(error) => {
-            metrics.failures.inc();
-            tracing::error!(%error, "API keys not reloaded, the previous ones stay valid");
-        }
+fn replace_keys(keys: &ArcSwap<KeySet>, new: KeySet, metrics: &KeyMetrics) {
+    let set = new.replacing(&keys.load());
+    if set.is_empty() {
+        tracing::warn!("API keys reloaded: there are none");
+    } else {
+        tracing::info!(keys = set.len(), "API keys reloaded");
     }
+    metrics.set_loaded(set.len());
+    keys.store(Arc::new(set));
+}
+
+fn report_failure(error: impl fmt::Display, metrics: &KeyMetrics) {
+    metrics.failures.inc();
+    tracing::error!(%error, "cannot load the list of API keys, keeping the previous list if there is one");
 }
 
 #[cfg(test)]
@@ -165,22 +179,48 @@ mod tests {
         wait_until(|| contains(&keys, "b")).await;
     }
 
+    const VALID_LIST: &str = "- {key: a, role: viewer}";
+    const INVALID_LIST: &str = "- {key: [";
+
+    fn stored(yaml: &str, admin_key: Option<&str>) -> StoredKeys {
+        StoredKeys {
+            yaml: yaml.into(),
+            admin_key: admin_key.map(Into::into),
+            session_secret: None,
+        }
+    }
+
     #[test]
     fn cluster_without_keys_revokes_all() {
-        let keys = ArcSwap::<KeySet>::default();
+        let keys = Arc::new(ArcSwap::from_pointee(KeySet::unknown()));
         let metrics = KeyMetrics::default();
-        let replace = |yaml: Option<&str>| {
-            let list = yaml.map(|yaml| StoredKeys {
-                yaml: yaml.into(),
-                ..StoredKeys::default()
-            });
-            replace_by_cluster_keys(&keys, list, None, &metrics);
-        };
-        replace(Some("- {key: a, role: viewer}"));
-        replace(Some("- {key: ["));
+        let mut update = cluster_key_updater(keys.clone(), None, metrics.clone());
+        update(Some(stored(VALID_LIST, None)));
+        update(Some(stored(INVALID_LIST, None)));
         assert!(contains(&keys, "a"));
-        replace(None);
+        update(None);
         assert!(keys.load().is_empty());
         assert_eq!((metrics.loaded.get(), metrics.failures.get()), (0, 1));
+    }
+
+    #[test]
+    fn admin_key_changes_despite_invalid_list() {
+        let keys = Arc::new(ArcSwap::from_pointee(KeySet::unknown()));
+        let mut update = cluster_key_updater(keys.clone(), None, KeyMetrics::default());
+        update(Some(stored(INVALID_LIST, Some("first"))));
+        assert!(contains(&keys, "first"));
+        update(Some(stored(VALID_LIST, Some("first"))));
+        update(Some(stored(INVALID_LIST, Some("second"))));
+        assert!(contains(&keys, "a") && contains(&keys, "second") && !contains(&keys, "first"));
+        update(Some(stored(INVALID_LIST, None)));
+        assert!(contains(&keys, "a") && !contains(&keys, "second"));
+    }
+
+    #[test]
+    fn invalid_list_keeps_dev_mode_closed() {
+        let keys = Arc::new(ArcSwap::from_pointee(KeySet::unknown()));
+        let mut update = cluster_key_updater(keys.clone(), None, KeyMetrics::default());
+        update(Some(stored(INVALID_LIST, None)));
+        assert!(!keys.load().was_always_empty());
     }
 }

@@ -168,8 +168,7 @@ async fn open_cluster(
         let session_secret = config.session_secret.clone();
         keys.store(Arc::new(KeySet::unknown()));
         let initial = key_secret.create_admin_key.then(key_reload::first_keys);
-        let on_change =
-            move |stored| key_reload::replace_by_cluster_keys(&keys, stored, session_secret.as_deref(), &metrics);
+        let on_change = key_reload::cluster_key_updater(keys, session_secret, metrics);
         cluster
             .watch_keys(&operator_namespace(), &key_secret.name, initial, on_change)
             .await;

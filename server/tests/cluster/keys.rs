@@ -21,7 +21,7 @@ use kube::{
 };
 use opsdeck::{
     access::{
-        key_reload::{first_keys, replace_by_cluster_keys},
+        key_reload::{cluster_key_updater, first_keys},
         keys::KeySet,
     },
     resources::Kind,
@@ -44,8 +44,7 @@ impl KeyWatchingReplica {
         let access = access(cluster.kubeconfig(token));
         let mut source = Kubernetes::connect(&access, Vec::new(), new_catalog()).await.unwrap();
         let keys: Arc<ArcSwap<KeySet>> = Arc::default();
-        let updated = keys.clone();
-        let on_change = move |stored| replace_by_cluster_keys(&updated, stored, None, &KeyMetrics::default());
+        let on_change = cluster_key_updater(keys.clone(), None, KeyMetrics::default());
         source.watch_keys(NAMESPACE, secret, initial, on_change).await;
         Self { keys, _source: source }
     }
@@ -166,6 +165,9 @@ async fn replicas_share_the_first_admin_key() {
         assert!(replica.has_only(&[&first]), "valid as soon as the replica has started");
     }
 
+    // The reset works even if the list is invalid.
+    let typo = Patch::Merge(json!({"stringData": {"api-keys": "- {key: ["}}));
+    secrets.patch(SECRET, &PatchParams::default(), &typo).await.unwrap();
     let reset = Command::new(env!("CARGO_BIN_EXE_opsdeck"))
         .args(["keys", "reset-admin", "--api-keys-secret", SECRET, "--kubeconfig"])
         .arg(cluster.kubeconfig(ADMIN))

@@ -177,6 +177,7 @@ fn conflicting_values_are_refused() {
             &format!("image: {{tag: v1, digest: 'sha256:{:064}'}}", 0),
             "image.tag has no effect",
         ),
+        ("image: {repository: 'opsdeck:1'}", "image.repository contains a tag"),
         ("extraCaBundle: ca.crt", "extraCaBundle has no PEM certificate"),
         ("drainSeconds: 20", "terminationGracePeriodSeconds must be at least 37"),
     ] {

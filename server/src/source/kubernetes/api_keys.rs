@@ -168,7 +168,7 @@ impl fmt::Debug for KeySecret {
 
 // === impl KeyWatch ===
 
-impl<F: Fn(Option<StoredKeys>)> KeyWatch<F> {
+impl<F: FnMut(Option<StoredKeys>)> KeyWatch<F> {
     async fn update(&mut self) {
         let mut keys = self.secret.read(self.initial.as_ref()).await;
         if matches!(&keys, Err(kube::Error::Api(status)) if status.is_conflict()) {
@@ -203,7 +203,7 @@ impl Kubernetes {
         namespace: &str,
         secret: &str,
         initial: Option<StoredKeys>,
-        on_change: impl Fn(Option<StoredKeys>) + Send + 'static,
+        on_change: impl FnMut(Option<StoredKeys>) + Send + 'static,
     ) {
         let mut watch = KeyWatch {
             secret: KeySecret::new(&self.client, namespace, secret),
