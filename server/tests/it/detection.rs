@@ -170,6 +170,7 @@ async fn new_cause_supersedes_incident() {
     let image = missing_image("checkout", test.now);
     let mut memory = image.clone();
     memory[0].cause = Cause::OutOfMemory;
+    memory[0].summary = "out of memory".into();
     test.after(1, &image).await;
     test.after(1, &memory).await;
     test.after(2, &memory).await;
