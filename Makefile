@@ -6,7 +6,7 @@ SHELL := bash
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),$(CURDIR)/target)
 # A selection of packages would change the features of dependencies, and compile them again.
 CARGO_TEST := cargo test --workspace --locked
-LINTS := format lint_shell lint_workflows lint_python lint_js chart clippy
+LINTS := format lint_shell lint_workflows lint_python lint_js chart
 
 help: ## List all targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-12s %s\n", $$1, $$2 }' Makefile
@@ -34,10 +34,10 @@ dist: build ## Write the release archive to target/dist
 	@scripts/dist.sh "$(TARGET_DIR)/release/opsdeck" "$(TARGET_DIR)/dist"
 
 test: ## Run the lints and the Rust, cluster, conformance and browser tests
-	@scripts/test.sh $(LINTS) bundle build rust cluster conformance e2e
+	@scripts/test.sh $(LINTS) bundle build rust +conformance,e2e cluster clippy
 
-test-system: ## Test the archive, the release bundle, every page, the API contract and a real node; needs root
-	@scripts/test.sh embed archive size every_page contract in_pod real_node
+test-system: ## Test the archive, the release bundle, every page, the API contract, alerting and a real node; needs root
+	@scripts/test.sh embed archive size in_pod +alerting,every_page,contract real_node
 
 test-rust: ## Run the Rust tests that need no other programs
 	@scripts/test.sh rust
@@ -85,7 +85,7 @@ bench: ## Run the benchmarks
 	@cargo bench --locked --workspace --bench '*'
 
 lint: ## Check formatting and lints of all languages, the workflows and the chart
-	@scripts/test.sh $(LINTS)
+	@scripts/test.sh $(LINTS) clippy
 
 fmt: ## Format the Rust code
 	@cargo fmt --all

@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
 # test.sh STAGE…: runs the stages in order and stops at the first failure. Prints durations, skipped
 # stages and test counts. Stages that start a server use the binary of `build` or `embed`.
+#
+# +STAGE,STAGE… runs these stages in the background, beside the following ones, because many tests
+# mostly wait for timers. Their output and their failure come at the end.
 # shellcheck source=scripts/env.sh
 source "$(dirname "$0")/env.sh"
 
@@ -29,8 +32,13 @@ can() {
   [ $status = 0 ] || die "$* failed: $error"
 }
 
+# The lock keeps a stage in the background from using apt at the same time.
 need() {
-  can scripts/tools.sh "$1"
+  if command -v flock >/dev/null; then
+    can flock --close "$log/tools.lock" scripts/tools.sh "$1"
+  else
+    can scripts/tools.sh "$1"
+  fi
 }
 
 # --- Lints
@@ -78,10 +86,11 @@ chart() {
 }
 
 # Two commands, because the features of the server build and the browser build exclude each other.
+# With a low priority, because `make test` runs the browser tests at the same time.
 clippy() {
   need lint_rust || return 0
-  cargo clippy --workspace --all-targets --locked -- -D warnings
-  cargo clippy --package opsdeck-app --features hydrate --target wasm32-unknown-unknown --locked -- -D warnings
+  nice cargo clippy --workspace --all-targets --locked -- -D warnings
+  nice cargo clippy --package opsdeck-app --features hydrate --target wasm32-unknown-unknown --locked -- -D warnings
 }
 
 # --- Builds
@@ -134,7 +143,13 @@ cluster_tests() {
 
 # More threads than cores, because most of these tests wait for timers.
 cluster() {
-  cluster_tests --skip soak --skip measure --skip interactive --skip in_pod --test-threads 4 ${arguments[@]+"${arguments[@]}"}
+  cluster_tests --skip soak --skip measure --skip interactive --skip in_pod --skip alerting:: --test-threads 4 \
+    ${arguments[@]+"${arguments[@]}"}
+}
+
+alerting() {
+  need alerting || true
+  cluster_tests alerting:: --skip soak --skip measure --test-threads 8 ${arguments[@]+"${arguments[@]}"}
 }
 
 in_pod() {
@@ -196,33 +211,75 @@ count() {
 }
 
 summary() {
-  local status=$? totals
-  printf '\n%s' "$report"
+  local status=$? totals skipped_stages
+  [ -z "$background" ] || kill -- "-$background" 2>/dev/null || true
+  echo
+  cat "$log/report"
   if [ $status != 0 ]; then
-    say "$stage FAILED after $((SECONDS - start)) s"
+    stage=$(cat "$log/$lane.stage")
+    say "$stage FAILED"
     # Repeats the first error, so that the end of the output explains the failure.
     grep . "$log/$stage.log" 2>/dev/null | grep -E -m 1 -A 14 '^---- .* ----$|^  1\) ' || true
   fi
   totals="$(count passed "$log"/*.log) passed, $(count failed "$log"/*.log) failed"
+  skipped_stages=$(awk '$5 == "SKIPPED" { printf " %s", $2 }' "$log/report")
   [ "$skipped_stages" = "" ] || totals+=", SKIPPED:$skipped_stages"
   printf '== %-14s %4d s\n%s\n' total $SECONDS "$totals"
   exit $status
 }
 
-[ $# -gt 0 ] || die "usage: test.sh STAGE…"
-for stage in "$@"; do declare -F "$stage" >/dev/null || die "unknown stage $stage: see scripts/test.sh"; done
+# --- Running the stages
 
-report='' skipped_stages=''
-trap summary EXIT
-for stage in "$@"; do
-  start=$SECONDS skipped='' result=''
+run_stage() {
+  local start=$SECONDS result=''
+  stage=$1 skipped=''
+  echo "$stage" >"$log/$lane.stage"
   say "$stage"
   "$stage"
   if [ -n "$skipped" ]; then
     result="  SKIPPED $skipped"
-    skipped_stages+=" $stage"
   elif [ -f "$log/$stage.log" ]; then
     result="  $(count passed "$log/$stage.log") tests"
   fi
-  report+=$(printf '== %-14s %4d s%s' "$stage" $((SECONDS - start)) "$result")$'\n'
+  printf '== %-14s %4d s%s\n' "$stage" $((SECONDS - start)) "$result" >>"$log/report"
+}
+
+start_in_background() {
+  # Job control gives the stages a process group, by which `summary` can stop them with their servers.
+  set -m
+  (
+    lane=background
+    for name in "$@"; do run_stage "$name"; done
+  ) >"$log/background.out" 2>&1 </dev/null &
+  background=$!
+  set +m
+}
+
+finish_background() {
+  [ -n "$background" ] || return 0
+  local status=0
+  say "Waiting for the stages in the background"
+  wait "$background" || status=$?
+  background=''
+  cat "$log/background.out"
+  [ $status = 0 ] || { lane=background && exit $status; }
+}
+
+[ $# -gt 0 ] || die "usage: test.sh STAGE…"
+for name in $(tr '+,' '  ' <<<"$*"); do
+  declare -F "$name" >/dev/null || die "unknown stage $name: see scripts/test.sh"
 done
+
+lane=foreground background=''
+touch "$log/report"
+trap summary EXIT
+for argument in "$@"; do
+  if [[ $argument = +* ]]; then
+    finish_background
+    IFS=, read -r -a names <<<"${argument#+}"
+    start_in_background "${names[@]}"
+  else
+    run_stage "$argument"
+  fi
+done
+finish_background
