@@ -3,7 +3,7 @@
 pub(super) mod report;
 
 use self::report::{Report, format_time, printable};
-use super::progress::show_progress;
+use super::{connection::ConnectionArgs, progress::show_progress};
 use crate::config::{Config, ConfigError, DiagnosisInput, parse_namespace};
 use axum::BoxError;
 use clap::{Args, ValueEnum};
@@ -38,12 +38,8 @@ pub struct DiagnoseArgs {
     /// Namespace to check [default: all].
     #[arg(short, long)]
     pub namespace: Option<String>,
-    /// Path of the kubeconfig [default: $KUBECONFIG or ~/.kube/config].
-    #[arg(long, value_name = "FILE")]
-    pub kubeconfig: Option<PathBuf>,
-    /// Context of the kubeconfig [default: the current context].
-    #[arg(long)]
-    pub context: Option<String>,
+    #[command(flatten)]
+    pub connection: ConnectionArgs,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = DiagnoseFormat::Text)]
     pub output: DiagnoseFormat,
@@ -70,7 +66,10 @@ pub fn run(args: &DiagnoseArgs) -> ExitCode {
     let result = match &args.file {
         _ if args.web => serve(args).map(|()| false),
         Some(path) => diagnose_recording(args, path),
-        None => tokio::runtime::Runtime::new()
+        // The allocator keeps freed memory for each thread, and the API server sets the pace.
+        None => tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
             .map_err(Into::into)
             .and_then(|runtime| runtime.block_on(diagnose_cluster(args))),
     };
@@ -136,12 +135,8 @@ async fn wait_with_progress(watches: &mut ObjectWatches) -> Result<(), Unreachab
 
 /// Returns the selected cluster and its namespaces.
 fn cluster(args: &DiagnoseArgs) -> Result<(ClusterAccess, Vec<String>), ConfigError> {
-    let access = ClusterAccess {
-        kubeconfig: args.kubeconfig.clone(),
-        context: args.context.clone(),
-    };
     let namespaces = args.namespace.iter().map(|name| parse_namespace(name, "--namespace"));
-    Ok((access, namespaces.collect::<Result<_, _>>()?))
+    Ok((args.connection.access(), namespaces.collect::<Result<_, _>>()?))
 }
 
 fn read_recording(args: &DiagnoseArgs, path: &Path) -> Result<Recording, RecordingError> {
