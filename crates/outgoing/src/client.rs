@@ -1,7 +1,8 @@
 //! Sends requests with a deadline and a limit on the size of the response.
 
 use crate::{
-    guard,
+    dialer::Dialer,
+    guard::{Guard, Refusal},
     proxy::{self, Connector, InvalidProxy},
     root_cause,
     trust::{self, ExtraCaError},
@@ -9,33 +10,28 @@ use crate::{
 use bytes::Bytes;
 use http::{HeaderValue, Request, Response, Uri, header};
 use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder, MaybeHttpsStream};
-use hyper_util::{
-    client::legacy,
-    rt::{TokioExecutor, TokioIo},
+use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
+use hyper_util::{client::legacy, rt::TokioExecutor};
+use ipnet::IpNet;
+use rustls::{
+    ClientConfig, RootCertStore,
+    crypto::ring,
+    pki_types::{CertificateDer, ServerName},
 };
-use rustls::{ClientConfig, RootCertStore, crypto::ring, pki_types::CertificateDer};
-use std::{
-    fmt, io,
-    net::{IpAddr, SocketAddr},
-    sync::Arc,
-    time::Duration,
-};
-use tokio::{
-    net::{TcpStream, lookup_host},
-    time::timeout,
-};
-use tower::{BoxError, ServiceExt as _, service_fn};
+use std::{fmt, io, net::IpAddr, sync::Arc, time::Duration};
+use tokio::{net::TcpStream, time::timeout};
+use tokio_rustls::{TlsConnector, client::TlsStream};
+use tower::{BoxError, service_fn};
 
+const NETWORK_POLICY: &str = "the NetworkPolicy (chart values notifications.ports, gitops.ports, prometheus.ports)";
 const USER_AGENT: &str = concat!("opsdeck/", env!("CARGO_PKG_VERSION"));
-/// Applies to each address of a host, so that a dead address leaves time for the next one.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-
-type ProxySelector = Arc<dyn Fn(&Uri) -> Result<Option<Uri>, InvalidProxy> + Send + Sync>;
 
 /// Clones share their connections.
 #[derive(Clone)]
-pub struct Client(legacy::Client<HttpsConnector<Connector>, Full<Bytes>>);
+pub struct Client {
+    pool: legacy::Client<HttpsConnector<Connector>, Full<Bytes>>,
+    dialer: Arc<Dialer>,
+}
 
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
@@ -54,21 +50,22 @@ pub enum Error {
     #[error("{host} has the address {address}. Opsdeck never calls link-local and metadata addresses")]
     Refused { host: String, address: IpAddr },
     #[error(
+        "{host} has the private address {address}. To allow it, add its network to --allowed-networks or the chart \
+         value notifications.allowedNetworks"
+    )]
+    NotAllowed { host: String, address: IpAddr },
+    #[error(
         "the certificate of {host} is not valid: {cause}. For a private CA, set $OPSDECK_EXTRA_CA_FILE or the chart \
          value extraCaBundle"
     )]
     Certificate { host: String, cause: String },
-    #[error("cannot reach {host}: {cause}. Check the address, $HTTPS_PROXY and the NetworkPolicy")]
+    #[error("cannot reach {host}: {cause}. Check the address, $HTTPS_PROXY and {NETWORK_POLICY}")]
     Unreachable { host: String, cause: String },
-    #[error("{host} did not respond within {timeout:?}. Check the server, $HTTPS_PROXY and the NetworkPolicy")]
+    #[error("{host} did not respond within {timeout:?}. Check the server, $HTTPS_PROXY and {NETWORK_POLICY}")]
     Timeout { host: String, timeout: Duration },
     #[error("the response of {host} is larger than {limit} bytes")]
     TooLarge { host: String, limit: usize },
 }
-
-#[derive(Debug, thiserror::Error)]
-#[error("the address {0} is refused")]
-struct RefusedAddress(IpAddr);
 
 // === impl Client ===
 
@@ -84,21 +81,62 @@ impl Client {
         extra_roots: Vec<CertificateDer<'static>>,
         select_proxy: impl Fn(&Uri) -> Result<Option<Uri>, InvalidProxy> + Send + Sync + 'static,
     ) -> Result<Self, Error> {
-        let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        extra_roots.into_iter().try_for_each(|root| roots.add(root))?;
+        let mut store = RootCertStore::empty();
+        let mut roots = rustls_native_certs::load_native_certs().certs;
+        roots.retain(|root| store.add(root.clone()).is_ok());
+        extra_roots.iter().try_for_each(|root| store.add(root.clone()))?;
+        roots.extend(extra_roots);
         let tls = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()?
-            .with_root_certificates(roots)
+            .with_root_certificates(store)
             .with_no_client_auth();
-        let https = HttpsConnectorBuilder::new().with_tls_config(tls.clone());
-        let select_proxy: ProxySelector = Arc::new(select_proxy);
-        let guarded = service_fn(move |target| connect(target, select_proxy.clone(), tls.clone()));
-        let connector = https
+        Ok(Self::with_dialer(Dialer {
+            guard: Guard::Unrestricted,
+            select_proxy: Arc::new(select_proxy),
+            tls,
+            roots,
+        }))
+    }
+
+    /// Returns a client that refuses loopback and private addresses outside of `allowed`. It has
+    /// its own connections, because the guard checks a connection only when it is opened.
+    pub fn restricted_to(&self, allowed: Vec<IpNet>) -> Self {
+        Self::with_dialer(Dialer {
+            guard: Guard::Restricted(allowed),
+            ..Dialer::clone(&self.dialer)
+        })
+    }
+
+    fn with_dialer(dialer: Dialer) -> Self {
+        let dialer = Arc::new(dialer);
+        let shared = dialer.clone();
+        let guarded = service_fn(move |target| shared.clone().connect_for_http(target));
+        let connector = HttpsConnectorBuilder::new()
+            .with_tls_config(dialer.tls.clone())
             .https_or_http()
             .enable_http1()
             .wrap_connector(Connector::new(guarded));
-        Ok(Self(legacy::Client::builder(TokioExecutor::new()).build(connector)))
+        let pool = legacy::Client::builder(TokioExecutor::new()).build(connector);
+        Self { pool, dialer }
+    }
+
+    /// Opens a guarded connection for another protocol than HTTP, and therefore without a proxy.
+    pub async fn connect(&self, host: &str, port: u16) -> Result<TcpStream, Error> {
+        let stream = self.dialer.connect(host, port).await;
+        stream.map_err(|error| Error::from_cause(host, &*error))
+    }
+
+    /// Opens a connection like [`Self::connect`], with TLS from the first byte.
+    pub async fn connect_tls(&self, host: &str, port: u16) -> Result<TlsStream<TcpStream>, Error> {
+        let name = ServerName::try_from(host.to_owned()).map_err(|error| Error::from_cause(host, &error))?;
+        let connector = TlsConnector::from(Arc::new(self.dialer.tls.clone()));
+        let stream = connector.connect(name, self.connect(host, port).await?).await;
+        stream.map_err(|error| Error::from_cause(host, &error))
+    }
+
+    /// Returns the trusted authorities, for a protocol that starts TLS by itself.
+    pub fn roots(&self) -> &[CertificateDer<'static>] {
+        &self.dialer.roots
     }
 
     /// Returns the response, whatever its status is.
@@ -107,7 +145,13 @@ impl Client {
         let user_agent = HeaderValue::from_static(USER_AGENT);
         request.headers_mut().insert(header::USER_AGENT, user_agent);
         match timeout(limits.timeout, self.exchange(request, limits)).await {
-            Ok(response) => response.map_err(|error| Error::new(host, &*error, limits)),
+            Ok(response) => response.map_err(|error| match find_cause::<LengthLimitError>(&*error) {
+                Some(_) => Error::TooLarge {
+                    host,
+                    limit: limits.max_response_bytes,
+                },
+                None => Error::from_cause(&host, &*error),
+            }),
             Err(_) => Err(Error::Timeout {
                 host,
                 timeout: limits.timeout,
@@ -116,7 +160,7 @@ impl Client {
     }
 
     async fn exchange(&self, request: Request<Bytes>, limits: Limits) -> Result<Response<Bytes>, BoxError> {
-        let (head, body) = self.0.request(request.map(Full::new)).await?.into_parts();
+        let (head, body) = self.pool.request(request.map(Full::new)).await?.into_parts();
         let body = Limited::new(body, limits.max_response_bytes).collect().await?;
         Ok(Response::from_parts(head, body.to_bytes()))
     }
@@ -128,50 +172,17 @@ impl fmt::Debug for Client {
     }
 }
 
-/// Connects to the addresses that were checked, so a second DNS answer cannot bypass the guard.
-async fn connect(target: Uri, select_proxy: ProxySelector, tls: ClientConfig) -> Result<proxy::Stream, BoxError> {
-    let (host, port) = proxy::host_and_port(&target);
-    let resolved: io::Result<Vec<SocketAddr>> = lookup_host((host, port)).await.map(Iterator::collect);
-    let refused = resolved
-        .iter()
-        .flatten()
-        .map(SocketAddr::ip)
-        .find(|ip| guard::is_refused(*ip));
-    if let Some(address) = refused {
-        return Err(RefusedAddress(address).into());
-    }
-    // Behind a proxy, often only the proxy can resolve outside names.
-    if let Some(url) = select_proxy(&target)? {
-        return proxy::connector(Some(&url), &target, tls)?.oneshot(target).await;
-    }
-    let mut last_error = io::Error::other("the name has no address");
-    for address in resolved? {
-        match timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await {
-            Ok(Ok(stream)) => {
-                stream.set_nodelay(true)?;
-                return Ok(MaybeHttpsStream::Http(TokioIo::new(stream)));
-            }
-            Ok(Err(error)) => last_error = error,
-            Err(elapsed) => last_error = elapsed.into(),
-        }
-    }
-    Err(last_error.into())
-}
-
 // === impl Error ===
 
 impl Error {
-    fn new(host: String, error: &(dyn std::error::Error + 'static), limits: Limits) -> Self {
-        let cause = root_cause(error);
-        if let Some(&RefusedAddress(address)) = find_cause(error) {
-            Self::Refused { host, address }
-        } else if find_cause::<LengthLimitError>(error).is_some() {
-            let limit = limits.max_response_bytes;
-            Self::TooLarge { host, limit }
-        } else if let Some(rustls::Error::InvalidCertificate(_)) = find_cause(error) {
-            Self::Certificate { host, cause }
-        } else {
-            Self::Unreachable { host, cause }
+    /// Explains why a connection to `host` has failed.
+    pub fn from_cause(host: &str, error: &(dyn std::error::Error + 'static)) -> Self {
+        let (host, cause) = (host.to_owned(), root_cause(error));
+        match (find_cause(error), find_cause(error)) {
+            (Some(&Refusal::Always(address)), _) => Self::Refused { host, address },
+            (Some(&Refusal::Private(address)), _) => Self::NotAllowed { host, address },
+            (None, Some(rustls::Error::InvalidCertificate(_))) => Self::Certificate { host, cause },
+            (None, _) => Self::Unreachable { host, cause },
         }
     }
 }

@@ -5,6 +5,7 @@
 #![forbid(unsafe_code)]
 
 mod client;
+mod dialer;
 pub mod guard;
 pub mod proxy;
 pub mod trust;

@@ -88,7 +88,7 @@ fn select(target: &Uri, environment: impl Fn(&str) -> Option<String>) -> Result<
     proxy.transpose()
 }
 
-fn is_plain_http(target: &Uri) -> bool {
+pub(crate) fn is_plain_http(target: &Uri) -> bool {
     target.scheme_str() == Some("http")
 }
 

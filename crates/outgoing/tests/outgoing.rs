@@ -4,7 +4,11 @@
 
 use bytes::Bytes;
 use http::{Request, Response, Uri};
-use opsdeck_outgoing::{Client, Error, Limits, guard};
+use ipnet::IpNet;
+use opsdeck_outgoing::{
+    Client, Error, Limits,
+    guard::{Guard, Refusal},
+};
 use rustls::{
     ServerConfig,
     pki_types::{CertificateDer, PrivateKeyDer},
@@ -13,6 +17,7 @@ use std::{net::SocketAddr, sync::Arc, time::Duration};
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, copy_bidirectional},
     net::{TcpListener, TcpStream},
+    task::JoinHandle,
 };
 use tokio_rustls::TlsAcceptor;
 
@@ -76,16 +81,120 @@ async fn get(client: &Client, url: &str, limits: Limits) -> Result<Response<Byte
     client.send(Request::get(url).body(Bytes::new()).unwrap(), limits).await
 }
 
+fn networks(list: &str) -> Vec<IpNet> {
+    list.split_whitespace().map(|text| text.parse().unwrap()).collect()
+}
+
+/// Returns a proxy that answers one request itself, and the head of the request for the tunnel.
+async fn answering_proxy() -> (Client, JoinHandle<String>) {
+    let (listener, proxy) = listen().await;
+    let head = tokio::spawn(async move {
+        let mut client = listener.accept().await.unwrap().0;
+        let head = respond(&mut client, "HTTP/1.1 200 OK\r\n\r\n").await;
+        respond(&mut client, HELLO).await;
+        head
+    });
+    let proxy: Uri = format!("http://{proxy}").parse().unwrap();
+    (Client::new(Vec::new(), move |_| Ok(Some(proxy.clone()))).unwrap(), head)
+}
+
 #[test]
-fn guard_refuses_link_local_and_metadata() {
-    let refused = "169.254.169.254 169.254.0.1 fe80::1 fd00:ec2::254 100.100.100.200 168.63.129.16 0.0.0.0 :: \
-                   ::ffff:169.254.169.254 64:ff9b::a9fe:a9fe";
-    let allowed = "192.0.2.7 10.0.0.1 127.0.0.1 ::1 169.253.255.255 2001:db8::1 fd00::1 64:ff9b::c000:207";
-    for (addresses, expected) in [(refused, true), (allowed, false)] {
+fn guard_always_refuses_link_local_and_metadata() {
+    let addresses = "169.254.169.254 169.254.0.1 fe80::1 fd00:ec2::254 100.100.100.200 168.63.129.16 0.0.0.0 :: \
+                     ::ffff:169.254.169.254 ::169.254.169.254 64:ff9b::a9fe:a9fe 64:ff9b:1::a9fe:a9fe 2002:a9fe:a9fe::1";
+    for guard in [Guard::Unrestricted, Guard::Restricted(networks("0.0.0.0/0 ::/0"))] {
         for address in addresses.split(' ') {
-            assert_eq!(guard::is_refused(address.parse().unwrap()), expected, "{address}");
+            let result = guard.check(address.parse().unwrap());
+            assert!(matches!(result, Err(Refusal::Always(_))), "{address}: {result:?}");
         }
     }
+}
+
+#[test]
+fn guard_restricts_only_private_addresses() {
+    let private = "127.0.0.1 127.255.0.1 ::1 10.0.0.1 172.16.0.1 172.31.255.255 192.168.1.1 100.64.0.1 198.19.0.1 \
+                   240.0.0.1 fd00::1 fc00::1 fec0::1 ::ffff:127.0.0.1 ::ffff:0:10.0.0.1 ::10.0.0.1 64:ff9b::a00:1 \
+                   64:ff9b:1:a00:0:100:: 2002:c0a8:101::1 2001::1";
+    let public = "192.0.2.7 172.15.255.255 172.32.0.0 100.128.0.0 169.253.255.255 2001:db8::1 ::ffff:192.0.2.7 \
+                  64:ff9b::c000:207 2002:c000:207::1";
+    for (addresses, expected) in [(private, true), (public, false)] {
+        for address in addresses.split(' ').map(|text| text.parse().unwrap()) {
+            assert_eq!(Guard::Unrestricted.check(address), Ok(()));
+            let result = Guard::Restricted(Vec::new()).check(address);
+            assert_eq!(result.is_err(), expected, "{address}");
+        }
+    }
+}
+
+#[test]
+fn guard_permits_the_allowed_networks() {
+    let guard = Guard::Restricted(networks("10.1.0.0/16 ::/0"));
+    for (address, expected) in [
+        ("10.1.2.3", true),
+        ("::ffff:10.1.2.3", true),
+        ("fd00::1", true),
+        ("10.2.0.1", false),
+        ("::ffff:10.2.0.1", false),
+    ] {
+        assert_eq!(guard.check(address.parse().unwrap()).is_ok(), expected, "{address}");
+    }
+}
+
+#[test]
+fn guard_selects_among_several_addresses() {
+    let addresses = |list: &str| -> Vec<SocketAddr> { list.split(' ').map(|text| text.parse().unwrap()).collect() };
+    let select = |list| Guard::Restricted(networks("10.0.0.0/8")).select(addresses(list));
+    assert_eq!(select("[fd00::1]:25 10.0.0.1:25"), Ok(addresses("10.0.0.1:25")));
+    assert!(matches!(select("[fd00::1]:25 127.0.0.1:25"), Err(Refusal::Private(_))));
+    assert!(matches!(select("10.0.0.1:25 169.254.0.1:25"), Err(Refusal::Always(_))));
+}
+
+#[tokio::test]
+async fn restricted_client_reuses_no_other_connection() {
+    let (url, client) = (server(HELLO).await, direct(Vec::new()));
+    get(&client, &url, LIMITS).await.unwrap();
+    let error = get(&client.restricted_to(Vec::new()), &url, LIMITS).await.unwrap_err();
+    assert_eq!(
+        error.to_string(),
+        "127.0.0.1 has the private address 127.0.0.1. To allow it, add its network to --allowed-networks or the \
+         chart value notifications.allowedNetworks"
+    );
+}
+
+#[tokio::test]
+async fn guard_checks_the_resolved_address() {
+    let (_listener, address) = listen().await;
+    let connect = async |allowed| {
+        let client = direct(Vec::new()).restricted_to(networks(allowed));
+        client.connect("localhost", address.port()).await
+    };
+    assert!(matches!(connect("10.0.0.0/8").await, Err(Error::NotAllowed { .. })));
+    assert_eq!(connect("127.0.0.1/32").await.unwrap().peer_addr().unwrap(), address);
+}
+
+#[tokio::test]
+async fn proxy_gets_only_checked_addresses() {
+    let (client, head) = answering_proxy().await;
+    let (_listener, address) = listen().await;
+    let url = format!("http://localhost:{}/", address.port());
+    let refused = get(&client.restricted_to(Vec::new()), &url, LIMITS).await;
+    assert!(matches!(refused, Err(Error::NotAllowed { .. })), "{refused:?}");
+    let allowed = client.restricted_to(networks("127.0.0.1/32"));
+    assert_eq!(get(&allowed, &url, LIMITS).await.unwrap().body(), "hello");
+    assert!(head.await.unwrap().starts_with(&format!("CONNECT {address} ")));
+}
+
+/// Only Linux has a second loopback address by default.
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn private_proxy_needs_no_allowed_network() {
+    let (client, head) = answering_proxy().await;
+    let listener = TcpListener::bind("127.0.0.2:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    let client = client.restricted_to(networks("127.0.0.2/32"));
+    let response = get(&client, &format!("http://{address}/"), LIMITS).await;
+    assert_eq!(response.unwrap().body(), "hello");
+    assert!(head.await.unwrap().starts_with(&format!("CONNECT {address} ")));
 }
 
 #[tokio::test]
