@@ -6,6 +6,8 @@ ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cd "$ROOT"
 
 ACTIONLINT=1.7.12
+# Only apt has Alertmanager, in one version per distribution: 0.25 in Debian 12.
+ALERTMANAGER=apt
 BINARYEN=132.0.0
 CARGO_DENY=0.20.2
 COREDNS=1.8.4
@@ -15,8 +17,11 @@ GITEA=1.25.5
 HELM=3.19.0
 KUBERNETES=1.34.3
 LIGHTHOUSE=12.8.2
+MAILPIT=1.30.1
 OXLINT=1.99.0
+PROMETHEUS=2.34.0
 SHELLCHECK=0.11.0
+STANDARD_WEBHOOKS=1.4.2
 RUST=$(awk -F'"' '$1 ~ /^channel/ { print $2 }' rust-toolchain.toml)
 # The command must have the same version as the crate.
 WASM_BINDGEN=$(awk -F'"' '/^name = / { name = $2 } /^version = / && name == "wasm-bindgen" { print $2 }' Cargo.lock)

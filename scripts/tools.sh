@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # tools.sh GROUP: installs the missing tools of a group. Exits with $UNAVAILABLE and names what to
-# install if that is not possible. Only the groups `browser` and `node` may need root.
+# install if that is not possible. Only the groups `alerting`, `browser` and `node` may need root.
 #
 # The groups `rust` and `build` also run on macOS: use only Bash 3.2 and POSIX tools.
 # shellcheck source=scripts/env.sh
@@ -16,16 +16,21 @@ as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
 }
 
+# apt_update PACKAGE…: loads the package lists, or names the packages if apt cannot be used.
+apt_update() {
+  command -v apt-get >/dev/null || unavailable "missing: $*: install them with your system's package manager"
+  [ "$(id -u)" = 0 ] || command -v sudo >/dev/null || unavailable "missing: $*: run as root: apt-get install $*"
+  as_root apt-get update -qq
+}
+
 # apt_install COMMAND[:PACKAGE]…: installs the packages of missing commands. By default, a package has
 # the name of its command.
 apt_install() {
   local missing=()
   for entry in "$@"; do command -v "${entry%:*}" >/dev/null || missing+=("${entry#*:}"); done
   [ ${#missing[@]} -gt 0 ] || return 0
-  command -v apt-get >/dev/null || unavailable "missing: ${missing[*]}: install them with your system's package manager"
-  [ "$(id -u)" = 0 ] || command -v sudo >/dev/null || unavailable "missing: ${missing[*]}: run as root: apt-get install ${missing[*]}"
+  apt_update "${missing[@]}"
   say "Installing ${missing[*]}"
-  as_root apt-get update -qq
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install -qq --yes --no-install-recommends "${missing[@]}" >/dev/null
 }
 
@@ -54,6 +59,12 @@ install_crate() {
     -u CARGO_ENCODED_RUSTFLAGS -u RUSTFLAGS -u RUSTC_WORKSPACE_WRAPPER CARGO_PROFILE_DEV_DEBUG=0 \
     CARGO_RESOLVER_INCOMPATIBLE_RUST_VERSIONS=fallback \
     "${CARGO:-cargo}" install --quiet --debug "$name" --version "$version" "${@:3:$#-3}" --root "$root"
+}
+
+# unpack_apt_package PACKAGE ROOT. An installation would also start the service of the package.
+unpack_apt_package() {
+  apt_update "$1"
+  (cd "$2" && apt-get download -qq "$1" && dpkg-deb --extract ./*.deb . && rm ./*.deb)
 }
 
 install_npm_package() {
@@ -187,6 +198,19 @@ for_cluster() {
   from_conda "cluster-$KUBERNETES" kubernetes-{client,node,server}"=$KUBERNETES" "etcd=$ETCD" "coredns=$COREDNS"
   for_helm
   for_gitea
+}
+
+for_alerting() {
+  require_nodejs
+  require dpkg-deb "Alertmanager comes from apt, so use Debian or Ubuntu"
+  from_conda "mailpit-$MAILPIT" "mailpit=$MAILPIT"
+  from_conda "prometheus-$PROMETHEUS" "prometheus=$PROMETHEUS"
+  cached "standardwebhooks-$STANDARD_WEBHOOKS" install_npm_package "standardwebhooks@$STANDARD_WEBHOOKS"
+  cached "alertmanager-$ALERTMANAGER" unpack_apt_package prometheus-alertmanager
+  # This build of Alertmanager reads its templates only from their installed place.
+  local templates=/usr/share/prometheus/alertmanager
+  [ -f $templates/default.tmpl ] ||
+    as_root install -D --mode 644 --target-directory $templates "$TOOLS/alertmanager-$ALERTMANAGER$templates"/*.tmpl
 }
 
 for_node() {

@@ -227,7 +227,7 @@ pub fn tool_directory(tool: &str, variable: &str) -> PathBuf {
     let directory = cache.join(format!("opsdeck/tools/{tool}-{}", version.unwrap()));
     assert!(
         directory.is_dir(),
-        "{} is missing: run scripts/tools.sh cluster",
+        "{} is missing: install it with scripts/tools.sh",
         directory.display()
     );
     directory
