@@ -16,6 +16,8 @@ pub mod process;
 #[cfg(feature = "system")]
 pub mod proxy;
 #[cfg(feature = "system")]
+pub mod receivers;
+#[cfg(feature = "system")]
 pub mod testbed;
 #[cfg(feature = "system")]
 pub mod wait;
