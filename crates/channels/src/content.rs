@@ -1,0 +1,163 @@
+//! The parts of a message that every channel shows, without control characters and of bounded size.
+
+use crate::text::{cut, json_width, one_line, printable};
+use opsdeck_domain::notifications::message::{IncidentFacts, Message, Subject, SummaryLine};
+use opsdeck_resources::Severity;
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
+
+// Sizes in bytes of JSON. Their sum keeps a card of Teams, the smallest format, below its limit.
+const MAX_TITLE_BYTES: usize = 400;
+const MAX_FACT_BYTES: usize = 280;
+const MAX_DETAIL_BYTES: usize = 1200;
+const MAX_LINK_BYTES: usize = 1000;
+const MAX_SUMMARY_BYTES: usize = 6000;
+const MAX_SUMMARY_LINES: usize = 20;
+
+pub(crate) const LINK_LABEL: &str = "Open in Opsdeck";
+
+/// A label and its value, which is never empty.
+pub(crate) type Field = (&'static str, String);
+
+#[derive(Debug, Default)]
+pub(crate) struct Content {
+    /// One line, never empty.
+    pub(crate) title: String,
+    pub(crate) text: String,
+    /// Values of one short line.
+    pub(crate) facts: Vec<Field>,
+    /// Values that can have several lines.
+    pub(crate) details: Vec<Field>,
+    pub(crate) lines: Vec<SummaryLine>,
+    /// The last line of a summary, such as `and 5 more`.
+    pub(crate) omitted: Option<String>,
+    pub(crate) link: Option<String>,
+}
+
+impl Content {
+    pub(crate) fn new(message: &Message) -> Self {
+        Self::escaped(message, str::to_owned)
+    }
+
+    /// Applies `escape` before the texts are cut, so that the limits hold for the result.
+    pub(crate) fn escaped(message: &Message, escape: fn(&str) -> String) -> Self {
+        let line = |text: &str, max| cut(&escape(&one_line(text)), max, json_width);
+        let paragraph = |text: &str| cut(&escape(&printable(text)), MAX_DETAIL_BYTES, json_width);
+        let title = Some(line(&message.title, MAX_TITLE_BYTES)).filter(|title| !title.is_empty());
+        let mut content = Self {
+            title: title.unwrap_or_else(|| "Opsdeck".into()),
+            text: paragraph(&message.text),
+            facts: vec![("Cluster", message.cluster.clone())],
+            link: link(message.link.as_deref()),
+            ..Self::default()
+        };
+        match &message.subject {
+            Subject::Incident(_, incident) => {
+                content.facts.extend(facts(incident));
+                content.details.extend(details(incident, message));
+            }
+            Subject::Summary(summary) => {
+                let lines = summary.lines.iter().map(|given| SummaryLine {
+                    severity: given.severity.clone(),
+                    text: line(&format!("[{}] {}", given.severity, given.text), MAX_FACT_BYTES),
+                    link: link(given.link.as_deref()),
+                });
+                content.lines = lines_that_fit(lines);
+                let omitted = summary.omitted + summary.lines.len() - content.lines.len();
+                content.omitted = (omitted > 0).then(|| format!("and {omitted} more"));
+            }
+            Subject::Test => {}
+        }
+        clean(&mut content.facts, |value| line(value, MAX_FACT_BYTES));
+        clean(&mut content.details, paragraph);
+        content
+    }
+
+    /// Returns everything but the title, in paragraphs.
+    pub(crate) fn plain_text(&self) -> String {
+        let lines = self.lines.iter().map(|line| match &line.link {
+            Some(link) => format!("{} {link}", line.text),
+            None => line.text.clone(),
+        });
+        let mut paragraphs = vec![
+            self.text.clone(),
+            self.facts.iter().map(labeled).collect::<Vec<_>>().join("\n"),
+            lines.chain(self.omitted.clone()).collect::<Vec<_>>().join("\n"),
+        ];
+        paragraphs.extend(self.details.iter().map(labeled).chain(self.link.clone()));
+        paragraphs.retain(|paragraph| !paragraph.is_empty());
+        paragraphs.join("\n\n")
+    }
+}
+
+pub(crate) fn labeled((label, value): &Field) -> String {
+    format!("{label}: {value}")
+}
+
+/// Returns the color that the ChatCLI operator uses for a severity.
+pub(crate) fn color(severity: &Severity) -> &'static str {
+    match severity {
+        Severity::Critical => "#FF0000",
+        Severity::High => "#FF8C00",
+        Severity::Medium => "#FFD700",
+        Severity::Low => "#00CC00",
+        Severity::Other(_) => "#808080",
+    }
+}
+
+/// Returns `Kind/name` of the affected object.
+pub(crate) fn resource(incident: &IncidentFacts) -> String {
+    let name = format!("{}/{}", incident.resource.kind, incident.resource.name);
+    name.trim_matches('/').to_owned()
+}
+
+fn facts(incident: &IncidentFacts) -> [Field; 6] {
+    let id = if incident.number.is_empty() {
+        &incident.name
+    } else {
+        &incident.number
+    };
+    [
+        ("Severity", incident.severity.to_string()),
+        ("Namespace", incident.resource.namespace.clone()),
+        ("Resource", resource(incident)),
+        ("Incident", id.clone()),
+        ("State", incident.state.to_string()),
+        ("Acknowledged by", incident.acknowledged_by.clone()),
+    ]
+}
+
+fn details(incident: &IncidentFacts, message: &Message) -> [Field; 5] {
+    let shown = [&message.title, &message.text, &incident.cause];
+    let is_repeated = shown.iter().any(|text| text.contains(&incident.description));
+    let description = if is_repeated { "" } else { &incident.description };
+    [
+        ("Description", description.to_owned()),
+        ("Impact", incident.impact.clone()),
+        ("Cause", incident.cause.clone()),
+        ("What changed", incident.changes.join("\n")),
+        ("Proposed fix", incident.fix.clone()),
+    ]
+}
+
+fn clean(fields: &mut Vec<Field>, clean: impl Fn(&str) -> String) {
+    fields.retain_mut(|(_, value)| {
+        *value = clean(value);
+        !value.is_empty()
+    });
+}
+
+fn lines_that_fit(lines: impl Iterator<Item = SummaryLine>) -> Vec<SummaryLine> {
+    let mut bytes = 0;
+    let fits = |line: &SummaryLine| {
+        bytes += line.text.chars().map(json_width).sum::<usize>() + line.link.as_ref().map_or(0, String::len);
+        bytes <= MAX_SUMMARY_BYTES
+    };
+    lines.take(MAX_SUMMARY_LINES).take_while(fits).collect()
+}
+
+/// Encodes the characters that end a link in some format. A link that is too long is left out,
+/// because a part of it would lead nowhere.
+fn link(url: Option<&str>) -> Option<String> {
+    const ENCODED: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>').add(b'\\').add(b'|');
+    Some(utf8_percent_encode(url?, ENCODED).to_string()).filter(|url| url.len() <= MAX_LINK_BYTES)
+}

@@ -1,0 +1,160 @@
+//! Sends a notification in the format of its receiver, and tells whether to try again.
+
+#![forbid(unsafe_code)]
+
+mod content;
+mod email;
+mod endpoint;
+mod opsgenie;
+mod pager;
+mod pagerduty;
+mod redaction;
+mod response;
+mod settings;
+mod slack;
+mod teams;
+mod text;
+mod webhook;
+
+use crate::{
+    email::Email, opsgenie::Opsgenie, pagerduty::PagerDuty, settings::Settings, slack::Slack, teams::Teams,
+    webhook::Webhook,
+};
+use jiff::Timestamp;
+use opsdeck_domain::notifications::message::Message;
+use opsdeck_outgoing::Client;
+use opsdeck_resources::{ChannelType, StringMap};
+use std::{fmt, sync::Arc, time::Duration};
+
+const KEYS: [(ChannelType, &[&str]); 6] = [
+    (ChannelType::Slack, slack::KEYS),
+    (ChannelType::Teams, teams::KEYS),
+    (ChannelType::Pagerduty, pagerduty::KEYS),
+    (ChannelType::Opsgenie, opsgenie::KEYS),
+    (ChannelType::Email, email::KEYS),
+    (ChannelType::Webhook, webhook::KEYS),
+];
+
+/// A receiver with its credentials. `Debug` shows none of them.
+#[derive(Clone)]
+pub struct Channel(Arc<Vendor>);
+
+enum Vendor {
+    Slack(Slack),
+    Teams(Teams),
+    PagerDuty(PagerDuty),
+    Opsgenie(Opsgenie),
+    Email(Email),
+    Webhook(Webhook),
+}
+
+/// Names the setting and how to correct it, but never its value.
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[error("{0}")]
+pub struct InvalidSettings(pub String);
+
+/// The result of one attempt.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Outcome {
+    pub verdict: Verdict,
+    /// The response, such as `200 ok`, or the reason why there is none. One short line without the
+    /// credentials of the channel.
+    pub answer: String,
+}
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Verdict {
+    /// `reference` identifies the message at the receiver, for later messages of the incident.
+    Accepted { reference: Option<String> },
+    /// A later attempt can succeed. `after` is the pause that the receiver asks for.
+    Retry { after: Option<Duration> },
+    /// No later attempt can succeed.
+    Refused,
+    /// The message is not meant for this type of channel, and no request was made.
+    Skipped,
+}
+
+// === impl Channel ===
+
+impl Channel {
+    /// Reads the `config` of a channel, merged with the entries of its Secret.
+    pub fn new(kind: &ChannelType, settings: &StringMap) -> Result<Self, InvalidSettings> {
+        let reader = Settings(settings);
+        if let Some((_, own)) = KEYS.iter().find(|(other, _)| other == kind) {
+            // Channels of several types can share a Secret.
+            reader.reject_unknown(own, |key| KEYS.iter().any(|(_, keys)| keys.contains(&key)))?;
+        }
+        let vendor = match kind {
+            ChannelType::Slack => Vendor::Slack(Slack::new(reader)?),
+            ChannelType::Teams => Vendor::Teams(Teams::new(reader)?),
+            ChannelType::Pagerduty => Vendor::PagerDuty(PagerDuty::new(reader)?),
+            ChannelType::Opsgenie => Vendor::Opsgenie(Opsgenie::new(reader)?),
+            ChannelType::Email => Vendor::Email(Email::new(reader)?),
+            ChannelType::Webhook => Vendor::Webhook(Webhook::new(reader)?),
+            ChannelType::Other(_) => {
+                let known = ChannelType::KNOWN.join(", ");
+                return Err(InvalidSettings(format!("type must be one of {known}")));
+            }
+        };
+        Ok(Self(Arc::new(vendor)))
+    }
+
+    /// Returns the host of the receiver.
+    pub fn destination(&self) -> String {
+        match &*self.0 {
+            Vendor::Slack(Slack { endpoint, .. })
+            | Vendor::Teams(Teams { endpoint })
+            | Vendor::PagerDuty(PagerDuty { endpoint, .. })
+            | Vendor::Opsgenie(Opsgenie { endpoint, .. })
+            | Vendor::Webhook(Webhook { endpoint, .. }) => endpoint.host.clone(),
+            Vendor::Email(email) => email.destination(),
+        }
+    }
+
+    /// Returns the shortest time between two requests that the receiver accepts.
+    pub fn min_interval(&self) -> Duration {
+        match &*self.0 {
+            Vendor::Slack(_) => slack::MIN_INTERVAL,
+            Vendor::Teams(_) => teams::MIN_INTERVAL,
+            // Pagers allow bursts, and a page must not wait for a limit that is rarely reached.
+            _ => Duration::ZERO,
+        }
+    }
+
+    /// Returns whether later messages of an incident update its first message.
+    pub fn updates_messages(&self) -> bool {
+        matches!(&*self.0, Vendor::Slack(slack) if slack.is_bot)
+    }
+
+    /// Makes one attempt, with a deadline. `reference` is from an earlier message of the incident.
+    pub async fn send(&self, client: &Client, message: &Message, reference: Option<&str>, now: Timestamp) -> Outcome {
+        match &*self.0 {
+            Vendor::Slack(slack) => slack.send(client, message, reference, now).await,
+            Vendor::Teams(teams) => teams.send(client, message, now).await,
+            Vendor::PagerDuty(pagerduty) => pager::send(pagerduty, client, message, now).await,
+            Vendor::Opsgenie(opsgenie) => pager::send(opsgenie, client, message, now).await,
+            Vendor::Email(email) => email.send(client, message, now).await,
+            Vendor::Webhook(webhook) => webhook.send(client, message, now).await,
+        }
+    }
+}
+
+impl fmt::Debug for Channel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Channel").field(&self.destination()).finish()
+    }
+}
+
+// === impl Outcome ===
+
+impl Outcome {
+    pub fn is_accepted(&self) -> bool {
+        matches!(self.verdict, Verdict::Accepted { .. })
+    }
+
+    /// Adds a sentence to the answer.
+    fn with_hint(mut self, hint: &str) -> Self {
+        self.answer = format!("{}. {hint}", self.answer.trim_end_matches('.'));
+        self
+    }
+}

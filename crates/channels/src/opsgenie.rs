@@ -1,0 +1,127 @@
+//! The Alert API of Opsgenie and Jira Service Management: <https://docs.opsgenie.com/docs/alert-api>.
+
+use crate::{
+    InvalidSettings, Outcome, Verdict,
+    content::Content,
+    endpoint::Endpoint,
+    pager::{self, Action, Page, Pager},
+    response,
+    settings::{Settings, invalid},
+    text::{break_markup, cut},
+};
+use bytes::Bytes;
+use http::{Method, Request};
+use jiff::Timestamp;
+use opsdeck_api::notification::EventKind;
+use opsdeck_domain::notifications::message::Subject;
+use opsdeck_outgoing::Client;
+use opsdeck_resources::{Severity, StringMap};
+use serde_json::{Map, Value, json};
+
+pub(crate) const KEYS: &[&str] = &["api_key", "base_url", "api_url", "tags", "responders", "dedup_prefix"];
+
+const API_URL: &str = "https://api.opsgenie.com";
+const PATH: &str = "/v2/alerts";
+const SOURCE: &str = "Opsdeck";
+const MAX_MESSAGE_CHARS: usize = 130;
+const MAX_TAGS: usize = 20;
+const MAX_TAG_CHARS: usize = 50;
+
+pub(crate) struct Opsgenie {
+    pub(crate) endpoint: Endpoint,
+    prefix: String,
+    tags: Vec<String>,
+    responders: Vec<StringMap>,
+}
+
+impl Opsgenie {
+    pub(crate) fn new(settings: Settings<'_>) -> Result<Self, InvalidSettings> {
+        let mut endpoint = Endpoint::api(settings, API_URL, PATH)?;
+        endpoint.authorize("api_key", "GenieKey", settings.required("api_key")?)?;
+        let tags = settings.optional("tags").unwrap_or_default().split(',').map(str::trim);
+        let tags: Vec<_> = tags.filter(|tag| !tag.is_empty()).map(str::to_owned).collect();
+        if tags.len() > MAX_TAGS || tags.iter().any(|tag| tag.chars().count() > MAX_TAG_CHARS) {
+            let problem = format!("must have at most {MAX_TAGS} tags of at most {MAX_TAG_CHARS} characters");
+            return Err(invalid("tags", &problem));
+        }
+        Ok(Self {
+            endpoint,
+            prefix: pager::prefix(settings)?,
+            tags,
+            responders: settings.json("responders", r#"[{"type": "team", "name": "sre"}]"#)?,
+        })
+    }
+
+    fn request(&self, page: &Page<'_>) -> Request<Bytes> {
+        // Opsgenie renders HTML in descriptions and notes.
+        let content = Content::escaped(page.message, break_markup);
+        let operation = match page.action {
+            Action::Trigger => return self.endpoint.request(Method::POST, PATH, &self.alert(page, &content)),
+            Action::Acknowledge => "acknowledge",
+            Action::Resolve => "close",
+        };
+        let note = format!("{}\n{}", content.title, content.text);
+        let body = json!({"source": SOURCE, "note": note.trim_end()});
+        self.endpoint.request(Method::POST, &path(page, operation), &body)
+    }
+
+    fn alert(&self, page: &Page<'_>, content: &Content) -> Value {
+        let facts = content.facts.iter();
+        let details: Map<_, _> = facts
+            .map(|(label, value)| (label.to_lowercase(), json!(value)))
+            .collect();
+        let mut alert = json!({
+            "alias": page.key,
+            "message": cut(&content.title, MAX_MESSAGE_CHARS, char::len_utf16),
+            "description": format!("{}\n\n{}", content.title, content.plain_text()),
+            "priority": priority(page.severity()),
+            "source": SOURCE,
+            "details": details,
+        });
+        if let Some(resource) = details.get("resource") {
+            alert["entity"] = resource.clone();
+        }
+        if !self.tags.is_empty() {
+            alert["tags"] = json!(self.tags);
+        }
+        if !self.responders.is_empty() {
+            alert["responders"] = json!(self.responders);
+        }
+        alert
+    }
+}
+
+impl Pager for Opsgenie {
+    fn prefix(&self) -> &str {
+        &self.prefix
+    }
+
+    async fn page(&self, client: &Client, page: &Page<'_>, now: Timestamp) -> Outcome {
+        let judge = |response: &_| response::judge(response, &self.endpoint, "api_key and base_url", now);
+        let outcome = self.endpoint.call(client, self.request(page), judge).await;
+        if !outcome.is_accepted() || !matches!(page.message.subject, Subject::Incident(EventKind::MoreSevere, _)) {
+            return outcome;
+        }
+        // A repeated alert only increases the count of the open one.
+        let body = json!({"priority": priority(page.severity())});
+        let request = self.endpoint.request(Method::PUT, &path(page, "priority"), &body);
+        let raised = self.endpoint.call(client, request, judge).await;
+        match raised.verdict {
+            Verdict::Refused => outcome.with_hint("The receiver has refused to raise the priority"),
+            _ => raised,
+        }
+    }
+}
+
+fn path(page: &Page<'_>, operation: &str) -> String {
+    format!("{PATH}/{}/{operation}?identifierType=alias", page.key)
+}
+
+fn priority(severity: &Severity) -> &'static str {
+    match severity {
+        Severity::Critical => "P1",
+        Severity::High => "P2",
+        Severity::Medium | Severity::Other(_) => "P3",
+        Severity::Low => "P4",
+    }
+}

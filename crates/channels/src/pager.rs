@@ -1,0 +1,143 @@
+//! The behavior that PagerDuty and Opsgenie share: one alert per incident.
+
+use crate::{
+    InvalidSettings, Outcome, Verdict,
+    settings::{Settings, invalid},
+};
+use jiff::Timestamp;
+use opsdeck_api::notification::EventKind;
+use opsdeck_domain::notifications::message::{IncidentFacts, Message, Subject};
+use opsdeck_outgoing::Client;
+use opsdeck_resources::{IssueState, Severity};
+use sha2::{Digest as _, Sha256};
+use std::time::Duration;
+
+/// The prefix of the ChatCLI operator, so that either can resolve the alerts of the other.
+const DEFAULT_PREFIX: &str = "chatcli";
+const MAX_PREFIX_LENGTH: usize = 63;
+/// The limit of PagerDuty. That of Opsgenie is higher.
+const MAX_KEY_LENGTH: usize = 255;
+/// Both vendors process requests asynchronously, and drop a resolve that overtakes its trigger.
+const TEST_ALERT_DURATION: Duration = Duration::from_secs(1);
+
+pub(crate) trait Pager {
+    fn prefix(&self) -> &str;
+
+    fn page(&self, client: &Client, page: &Page<'_>, now: Timestamp) -> impl Future<Output = Outcome> + Send;
+}
+
+/// A change of one alert.
+pub(crate) struct Page<'a> {
+    pub(crate) action: Action,
+    /// Identifies the alert. It needs no encoding in a URL.
+    pub(crate) key: String,
+    pub(crate) message: &'a Message,
+}
+
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(crate) enum Action {
+    Trigger,
+    Acknowledge,
+    Resolve,
+}
+
+impl Page<'_> {
+    /// Returns None for a test.
+    pub(crate) fn incident(&self) -> Option<&IncidentFacts> {
+        match &self.message.subject {
+            Subject::Incident(_, incident) => Some(incident),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn severity(&self) -> &Severity {
+        self.incident().map_or(&Severity::Low, |incident| &incident.severity)
+    }
+}
+
+pub(crate) fn prefix(settings: Settings<'_>) -> Result<String, InvalidSettings> {
+    let prefix = settings.optional("dedup_prefix").unwrap_or(DEFAULT_PREFIX);
+    if prefix.len() > MAX_PREFIX_LENGTH || !prefix.chars().all(is_key_character) {
+        let problem = format!("must have at most {MAX_PREFIX_LENGTH} letters, digits, dots, dashes and underscores");
+        return Err(invalid("dedup_prefix", &problem));
+    }
+    Ok(prefix.to_owned())
+}
+
+pub(crate) async fn send(pager: &impl Pager, client: &Client, message: &Message, now: Timestamp) -> Outcome {
+    let page = |action, namespace: &str, name: &str| Page {
+        action,
+        key: key(pager.prefix(), namespace, name),
+        message,
+    };
+    match &message.subject {
+        Subject::Incident(event, incident) => match action(*event, &incident.state) {
+            Ok(action) => {
+                let page = page(action, &incident.namespace, &incident.name);
+                pager.page(client, &page, now).await
+            }
+            Err(reason) => skipped(reason),
+        },
+        Subject::Summary(_) => skipped("A pager gets no summaries"),
+        Subject::Test => {
+            let opened = pager
+                .page(client, &page(Action::Trigger, "test", &message.id), now)
+                .await;
+            if !opened.is_accepted() {
+                return opened;
+            }
+            tokio::time::sleep(TEST_ALERT_DURATION).await;
+            let closed = pager
+                .page(client, &page(Action::Resolve, "test", &message.id), now)
+                .await;
+            if closed.is_accepted() {
+                closed
+            } else {
+                closed.with_hint("The test alert is still open. Close it by hand")
+            }
+        }
+    }
+}
+
+/// Returns the action for an event, or the reason why there is none. A trigger opens a new alert if
+/// the last one is resolved, also if somebody has resolved it in the pager.
+fn action(event: EventKind, state: &IssueState) -> Result<Action, &'static str> {
+    match event {
+        // If the incident is resolved by now, the resolve follows this message.
+        EventKind::Opened | EventKind::Reopened | EventKind::MoreSevere => Ok(Action::Trigger),
+        EventKind::Escalated | EventKind::SlaBreached | EventKind::FixFailed => match state {
+            IssueState::Resolved => Err("The incident is resolved"),
+            _ => Ok(Action::Trigger),
+        },
+        EventKind::Acknowledged => Ok(Action::Acknowledge),
+        EventKind::Resolved => Ok(Action::Resolve),
+        EventKind::ApprovalWaiting
+        | EventKind::ApprovalExpiring
+        | EventKind::FixSucceeded
+        | EventKind::FixUndone
+        | EventKind::SlaWarning => Err("This event pages nobody"),
+    }
+}
+
+/// Returns `PREFIX-NAMESPACE-NAME`. A hash replaces the end of a key that a pager would not take.
+fn key(prefix: &str, namespace: &str, name: &str) -> String {
+    let mut key = format!("{prefix}-{namespace}-{name}");
+    if key.len() > MAX_KEY_LENGTH || !key.chars().all(is_key_character) {
+        let hash = hex::encode(&Sha256::digest(format!("{namespace}/{name}"))[..8]);
+        key.retain(is_key_character);
+        key.truncate(MAX_KEY_LENGTH - hash.len() - 1);
+        key = format!("{key}-{hash}");
+    }
+    key
+}
+
+fn is_key_character(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "-._".contains(c)
+}
+
+fn skipped(reason: &str) -> Outcome {
+    Outcome {
+        verdict: Verdict::Skipped,
+        answer: reason.to_owned(),
+    }
+}

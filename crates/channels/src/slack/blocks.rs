@@ -1,0 +1,75 @@
+//! The body of a message: <https://docs.slack.dev/reference/block-kit/blocks>.
+//!
+//! Text from the cluster is always `plain_text`, because `mrkdwn` cannot escape `*` or a backtick.
+
+use crate::{
+    content::{Content, LINK_LABEL, labeled},
+    text::cut,
+};
+use serde_json::{Value, json};
+
+const MAX_HEADER_CHARS: usize = 150;
+/// The limit of a field. That of a section is higher.
+const MAX_TEXT_CHARS: usize = 2000;
+
+pub(super) fn message(content: &Content) -> Value {
+    let mut blocks = vec![json!({"type": "header", "text": plain(&content.title, MAX_HEADER_CHARS)})];
+    blocks.extend(section(&content.text));
+    if !content.facts.is_empty() {
+        let fields = content.facts.iter().map(|fact| plain(&labeled(fact), MAX_TEXT_CHARS));
+        blocks.push(json!({"type": "section", "fields": fields.collect::<Value>()}));
+    }
+    blocks.extend(content.details.iter().filter_map(|detail| section(&labeled(detail))));
+    blocks.extend(content.lines.iter().map(|line| {
+        let mut elements = vec![plain(&line.text, MAX_TEXT_CHARS)];
+        elements.extend(line.link.as_deref().map(|url| link(url, "Open")));
+        json!({"type": "context", "elements": elements})
+    }));
+    blocks.extend(content.omitted.as_deref().and_then(section));
+    body(content, blocks)
+}
+
+/// Returns a short message for the thread of an incident.
+pub(super) fn reply(content: &Content) -> Value {
+    let blocks = section(&content.title).into_iter().chain(section(&content.text));
+    body(content, blocks.collect())
+}
+
+fn body(content: &Content, mut blocks: Vec<Value>) -> Value {
+    let link = content.link.as_deref().map(|url| link(url, LINK_LABEL));
+    blocks.extend(link.map(|link| json!({"type": "section", "text": link})));
+    json!({
+        // Notifications on phones and screen readers use this text.
+        "text": escape(&content.title, MAX_TEXT_CHARS),
+        "blocks": blocks,
+        "mrkdwn": false,
+        "parse": "none",
+        "link_names": false,
+        "unfurl_links": false,
+        "unfurl_media": false,
+    })
+}
+
+fn section(text: &str) -> Option<Value> {
+    (!text.is_empty()).then(|| json!({"type": "section", "text": plain(text, MAX_TEXT_CHARS)}))
+}
+
+fn plain(text: &str, max_chars: usize) -> Value {
+    json!({"type": "plain_text", "text": escape(text, max_chars), "emoji": false})
+}
+
+/// A button would send a click to the app, and Slack shows a warning if nobody receives it.
+fn link(url: &str, label: &str) -> Value {
+    json!({"type": "mrkdwn", "text": format!("<{}|{label}>", escape(url, MAX_TEXT_CHARS)), "verbatim": true})
+}
+
+/// Cuts before it escapes, so that no entity is cut in half.
+fn escape(text: &str, max_chars: usize) -> String {
+    let width = |c: char| match c {
+        '&' => "&amp;".len(),
+        '<' | '>' => "&lt;".len(),
+        c => c.len_utf16(),
+    };
+    let text = cut(text, max_chars, width);
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+}

@@ -1,0 +1,199 @@
+//! A webhook with the payload and the signature of the ChatCLI operator, which also follows
+//! <https://www.standardwebhooks.com>.
+
+use crate::{
+    InvalidSettings, Outcome,
+    content::{self, Content},
+    endpoint::Endpoint,
+    response,
+    settings::{Settings, invalid},
+    text::{cut, json_width, printable},
+};
+use base64::{
+    Engine as _,
+    prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD},
+};
+use bytes::Bytes;
+use hmac::{Hmac, KeyInit as _, Mac as _};
+use http::{HeaderName, HeaderValue, Method, Request, Response};
+use jiff::Timestamp;
+use opsdeck_api::notification::EventKind;
+use opsdeck_domain::notifications::message::{IncidentFacts, Message, Subject};
+use opsdeck_outgoing::Client;
+use opsdeck_resources::StringMap;
+use serde_json::{Value, json};
+use sha2::Sha256;
+
+pub(crate) const KEYS: &[&str] = &["url", "secret", "method", "headers"];
+
+/// These headers decide where a request goes and where it ends.
+const RESERVED_HEADERS: [&str; 5] = ["connection", "content-length", "host", "transfer-encoding", "upgrade"];
+// Sizes in bytes of JSON. Their sum stays below the 20 KB that the specification recommends.
+const MAX_NAME_BYTES: usize = 320;
+const MAX_TEXT_BYTES: usize = 1500;
+const MAX_CHANGE_BYTES: usize = 400;
+const MAX_CHANGES: usize = 10;
+
+pub(crate) struct Webhook {
+    pub(crate) endpoint: Endpoint,
+    method: Method,
+    keys: Option<SigningKeys>,
+}
+
+struct SigningKeys {
+    standard: Vec<u8>,
+    /// The secret as it is stored, even with a line break at its end.
+    operator: Vec<u8>,
+}
+
+// === impl Webhook ===
+
+impl Webhook {
+    pub(crate) fn new(settings: Settings<'_>) -> Result<Self, InvalidSettings> {
+        let mut endpoint = Endpoint::new(settings, "url")?;
+        for (name, value) in settings.json::<StringMap>("headers", r#"{"Authorization": "Bearer TOKEN"}"#)? {
+            let name = HeaderName::try_from(name).map_err(|_| invalid("headers", "has an invalid header name"))?;
+            if RESERVED_HEADERS.contains(&name.as_str()) {
+                return Err(invalid("headers", &format!("must not set {name}")));
+            }
+            endpoint.set_header("headers", name, &value)?;
+        }
+        let method = match settings.optional("method").unwrap_or("POST").to_uppercase().as_str() {
+            "POST" => Method::POST,
+            "PUT" => Method::PUT,
+            "PATCH" => Method::PATCH,
+            _ => return Err(invalid("method", "must be POST, PUT or PATCH")),
+        };
+        let secret = settings.0.get("secret").filter(|secret| !secret.trim().is_empty());
+        endpoint.secrets.add(settings.optional("secret").unwrap_or_default());
+        let keys = secret.map(|secret| SigningKeys::new(secret)).transpose()?;
+        Ok(Self { endpoint, method, keys })
+    }
+
+    pub(crate) async fn send(&self, client: &Client, message: &Message, now: Timestamp) -> Outcome {
+        let judge = |response: &_| self.judge(response, now);
+        self.endpoint.call(client, self.request(message, now), judge).await
+    }
+
+    fn request(&self, message: &Message, now: Timestamp) -> Request<Bytes> {
+        let mut request = self.endpoint.request(self.method.clone(), "", &payload(message));
+        let (id, time, body) = (&message.id, now.as_second(), request.body());
+        let mut headers = vec![("webhook-id", id.clone()), ("webhook-timestamp", time.to_string())];
+        if let Some(keys) = &self.keys {
+            let standard = BASE64_STANDARD.encode(sign(&keys.standard, &format!("{id}.{time}."), body));
+            let operator = hex::encode(sign(&keys.operator, "", body));
+            headers.push(("webhook-signature", format!("v1,{standard}")));
+            headers.push(("x-signature-256", format!("sha256={operator}")));
+        }
+        for (name, value) in headers {
+            if let Ok(value) = HeaderValue::try_from(value) {
+                request.headers_mut().insert(name, value);
+            }
+        }
+        request
+    }
+
+    fn judge(&self, response: &Response<Bytes>, now: Timestamp) -> Outcome {
+        let mut outcome = response::judge(response, &self.endpoint, "secret and headers", now);
+        // These are typical while a receiver is deployed or its credentials are rotated.
+        if matches!(response.status().as_u16(), 401 | 403 | 404 | 409 | 425) {
+            outcome.verdict = response::retry(response, now);
+        }
+        outcome
+    }
+}
+
+// === impl SigningKeys ===
+
+impl SigningKeys {
+    fn new(secret: &str) -> Result<Self, InvalidSettings> {
+        let standard = match secret.trim().strip_prefix("whsec_") {
+            Some(encoded) => {
+                let key = BASE64_STANDARD_NO_PAD.decode(encoded.trim_end_matches('=')).ok();
+                let key = key.filter(|key| !key.is_empty());
+                key.ok_or_else(|| invalid("secret", "must continue with base64 after whsec_"))?
+            }
+            None => secret.into(),
+        };
+        let operator = secret.into();
+        Ok(Self { standard, operator })
+    }
+}
+
+fn sign(key: &[u8], prefix: &str, body: &[u8]) -> Vec<u8> {
+    let mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes a key of any length");
+    mac.chain_update(prefix)
+        .chain_update(body)
+        .finalize()
+        .into_bytes()
+        .to_vec()
+}
+
+/// Every member of the operator is present in every message, so that its receivers can parse it.
+fn payload(message: &Message) -> Value {
+    let content = Content::new(message);
+    let none = IncidentFacts::default();
+    let (event, incident, body) = match &message.subject {
+        Subject::Incident(event, incident) if content.text.is_empty() => {
+            (json!(event), &**incident, text(&incident.description))
+        }
+        Subject::Incident(event, incident) => (json!(event), &**incident, content.text.clone()),
+        Subject::Summary(_) => (json!("summary"), &none, content.plain_text()),
+        Subject::Test => (json!("test"), &none, content.text.clone()),
+    };
+    let changes = incident.changes.iter().take(MAX_CHANGES);
+    let mut payload = json!({
+        "title": content.title,
+        "body": body,
+        "severity": name(incident.severity.as_str()),
+        "issueName": name(&incident.name),
+        "namespace": name(&incident.resource.namespace),
+        "resource": name(&content::resource(incident)),
+        "state": name(incident.state.as_str()),
+        "timestamp": message.at,
+        "color": content::color(&incident.severity),
+        "event": event,
+        "id": message.id,
+        "cluster": name(&message.cluster),
+        "issueNamespace": name(&incident.namespace),
+        "number": name(&incident.number),
+        "impact": text(&incident.impact),
+        "cause": text(&incident.cause),
+        "changes": changes.map(|change| fit(change, MAX_CHANGE_BYTES)).collect::<Value>(),
+        "fix": text(&incident.fix),
+    });
+    if let Subject::Incident(event, _) = message.subject {
+        payload["fields"] = fields(event, incident, &content);
+    }
+    if let Some(url) = content.link {
+        payload["url"] = json!(url);
+    }
+    payload
+}
+
+fn fields(event: EventKind, incident: &IncidentFacts, content: &Content) -> Value {
+    let mut fields = json!({
+        "Source": name(&incident.source),
+        "SignalType": name(&incident.signal),
+        "RiskScore": incident.risk_score.to_string(),
+    });
+    if !incident.correlation_id.is_empty() {
+        fields["CorrelationID"] = json!(name(&incident.correlation_id));
+    }
+    if event == EventKind::Resolved && !content.text.is_empty() {
+        fields["Resolution"] = json!(content.text);
+    }
+    fields
+}
+
+fn name(name: &str) -> String {
+    fit(name, MAX_NAME_BYTES)
+}
+
+fn text(text: &str) -> String {
+    fit(text, MAX_TEXT_BYTES)
+}
+
+fn fit(text: &str, max_bytes: usize) -> String {
+    cut(&printable(text), max_bytes, json_width)
+}
