@@ -1,4 +1,5 @@
-//! The Alert API of Opsgenie and Jira Service Management: <https://docs.opsgenie.com/docs/alert-api>.
+//! The Alert API of Opsgenie, which Jira Service Management also has:
+//! <https://docs.opsgenie.com/docs/alert-api>.
 
 use crate::{
     InvalidSettings, Outcome, Verdict,
