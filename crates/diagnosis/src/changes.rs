@@ -12,27 +12,30 @@ mod objects;
 mod observed;
 mod path;
 mod period;
+mod recent;
 mod related;
 mod relevance;
 mod restore;
 mod revert;
 mod revisions;
 mod rollback;
+mod timeline;
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::{Deserialize, Serialize};
 
-pub use self::observed::changes_between;
 pub(crate) use self::{
     config::writes_data,
     managers::last_write,
     observed::trim_managers,
+    recent::RecentChanges,
     related::attach,
     revisions::{
         ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template, old_revision, trim_controller_revision,
     },
 };
+pub use self::{diff::is_map, observed::changes_between, recent::SuspectRollout};
 use crate::ResourceRef;
 
 /// The fields of the changes that stand for the creation and the deletion of an object.

@@ -160,7 +160,7 @@ impl ResourceRef {
 
     /// Returns the object as an argument of kubectl: `-n shop deployment/checkout`. Custom
     /// resources get their API group, because several groups can have the same kind.
-    pub(crate) fn kubectl(&self) -> String {
+    pub fn kubectl(&self) -> String {
         let separator = if self.group.is_empty() { "" } else { "." };
         let object = format!("{}{separator}{}/{}", self.kind.to_lowercase(), self.group, self.name);
         if self.namespace.is_empty() {

@@ -17,6 +17,7 @@ mod event;
 mod finding;
 mod groups;
 mod index;
+mod inspection;
 mod job;
 mod load;
 mod metadata;
@@ -42,11 +43,12 @@ use jiff::Timestamp;
 
 pub use crate::{
     cause::Cause,
-    changes::{Change, changes_between},
+    changes::{Change, SuspectRollout, changes_between, is_map},
     cluster::{BuiltInKind, Cluster, ContainerRef, Logs, ObjectList, Visitor, visit_kinds},
     dependents::dependents,
     dynamic::{DynamicObject, WELL_KNOWN_GROUPS},
     finding::{Evidence, Finding, Fix, ResourceRef, Severity},
+    inspection::{Inspection, inspect},
     load::InvalidField,
     metadata::{IGNORE_ANNOTATION, REVISION_ANNOTATION},
     remedy::{FIELD_MANAGER, Remedy},

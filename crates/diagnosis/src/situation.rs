@@ -57,15 +57,15 @@ pub struct EventSummary {
 
 pub(crate) fn attach(index: &Index<'_>, findings: &mut [Finding]) {
     for finding in findings.iter_mut().filter(|finding| finding.is_relevant()) {
-        finding.situation = situation(index, finding);
+        finding.situation = of(index, &finding.resource, &finding.affected);
     }
 }
 
-fn situation(index: &Index<'_>, finding: &Finding) -> Situation {
-    let own = index.workload(&finding.resource);
+pub(crate) fn of(index: &Index<'_>, resource: &ResourceRef, affected: &[ResourceRef]) -> Situation {
+    let own = index.workload(resource);
     let workloads: Vec<&Workload<'_>> = match own {
         Some(workload) => vec![workload],
-        None => (finding.affected.iter())
+        None => (affected.iter())
             .filter_map(|resource| index.workload(resource))
             .take(MAX_WORKLOADS)
             .collect(),
@@ -80,7 +80,7 @@ fn situation(index: &Index<'_>, finding: &Finding) -> Situation {
         replicas: own
             .filter(|workload| !workload.is_batch())
             .map(|workload| (workload.ready, workload.desired)),
-        events: events(index, &finding.resource, &pods),
+        events: events(index, resource, &pods),
         logs: logs.filter(|log| index.cluster.logs.runs(log).is_some()).collect(),
         pods: pods.into_iter().map(pod_state).collect(),
     }

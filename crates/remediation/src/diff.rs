@@ -1,6 +1,7 @@
 //! Compares two versions of an object, line by line.
 
-use crate::{DiffLine, LineChange, fields};
+use crate::{DiffLine, LineChange};
+use opsdeck_diagnosis::is_map;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 
@@ -46,7 +47,7 @@ fn by_name(value: &Value) -> Value {
         Value::Object(fields) => {
             let fields = fields.iter().map(|(name, field)| (name, by_name(field)));
             let is_set = |name: &str, field: &Value| match field {
-                Value::Object(members) => !(members.is_empty() && (fields::is_map(name) || name == "securityContext")),
+                Value::Object(members) => !(members.is_empty() && (is_map(name) || name == "securityContext")),
                 other => !other.is_null(),
             };
             let fields = fields.filter(|(name, field)| is_set(name, field));

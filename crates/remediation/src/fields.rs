@@ -1,28 +1,12 @@
 //! Reads, writes and compares the fields of an object by their paths.
 
 use crate::{FieldChange, PathSegment};
+use opsdeck_diagnosis::is_map;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 
-/// Maps for which the API server makes no difference between empty and absent.
-const MAPS: [&str; 10] = [
-    "annotations",
-    "data",
-    "hard",
-    "labels",
-    "limits",
-    "matchLabels",
-    "metadata",
-    "nodeSelector",
-    "requests",
-    "resources",
-];
 /// Fields that identify the items of a list.
 const ITEM_KEYS: [&str; 2] = ["name", "key"];
-
-pub(crate) fn is_map(name: &str) -> bool {
-    MAPS.contains(&name)
-}
 
 /// Returns the value at a path. None if the field is not set.
 pub fn get<'a>(object: &'a Value, path: &[PathSegment]) -> Option<&'a Value> {

@@ -76,6 +76,13 @@ pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
     proposals
 }
 
+/// Returns the proposal to restore a revision. None if the kind of the workload has no rollback.
+pub fn rollback(workload: &ResourceRef, revision: i64, reason: String) -> Option<Proposal> {
+    let [action, ..] = workload_actions(workload)?;
+    let revision = revision.to_string();
+    Some(Proposal::new(workload, action?, [("toRevision", &revision)], reason))
+}
+
 fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Proposal> {
     let began = |subject: &str| format!("The problem began after the change of the {subject}");
     Some(match remedy {
@@ -84,9 +91,7 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
             revision,
             subject,
         } => {
-            let [rollback, ..] = workload_actions(workload)?;
-            let reason = format!("{}.", began(subject));
-            let mut proposal = Proposal::new(workload, rollback?, [("toRevision", &revision.to_string())], reason);
+            let mut proposal = rollback(workload, *revision, format!("{}.", began(subject)))?;
             // A paused Deployment keeps the pods of the broken revision.
             if is_paused(workload, cluster) {
                 proposal.actions.push(set_field("spec.paused", &Value::Null));

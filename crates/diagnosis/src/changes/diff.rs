@@ -9,9 +9,9 @@ use crate::ResourceRef;
 
 /// Longer values count as unknown. A shortened value could neither be masked nor restored.
 const MAX_VALUE_LENGTH: usize = 512;
-/// Objects whose entries are reported one by one, even if the whole object is new.
 const MAPS: &[&str] = &[
     "annotations",
+    "data",
     "hard",
     "labels",
     "limits",
@@ -20,13 +20,19 @@ const MAPS: &[&str] = &[
     "nodeSelector",
     "requests",
     "resources",
-    "securityContext",
-    "selector",
 ];
+/// Objects whose entries are reported one by one even if the whole object is new, as for a map.
+const OPTIONAL_OBJECTS: &[&str] = &["securityContext", "selector"];
 /// Lists whose items are not identified by `name`.
 const LIST_KEYS: &[(&str, &str)] = &[("taints", "key"), ("tolerations", "key"), ("volumeMounts", "mountPath")];
 /// Fields that identify items without a name, if items were added or removed.
 const OTHER_KEYS: &[&str] = &["port", "containerPort", "host", "path"];
+
+/// Returns whether a field is a map for which the API server makes no difference between empty and
+/// absent.
+pub fn is_map(field: &str) -> bool {
+    MAPS.contains(&field)
+}
 
 /// Returns the changes between two values at a path, without time and manager.
 pub(super) fn diff(resource: &ResourceRef, path: &str, old: &Value, new: &Value) -> Vec<Change> {
@@ -49,7 +55,9 @@ impl Diff<'_> {
         let name = path::field_names(path).last().unwrap_or_default();
         match (old, new) {
             (Value::Object(_), Value::Object(_)) => self.compare_fields(path, old, new),
-            (Value::Object(_), Value::Null) | (Value::Null, Value::Object(_)) if MAPS.contains(&name) => {
+            (Value::Object(_), Value::Null) | (Value::Null, Value::Object(_))
+                if is_map(name) || OPTIONAL_OBJECTS.contains(&name) =>
+            {
                 self.compare_fields(path, old, new);
             }
             (Value::Array(_) | Value::Null, Value::Array(_) | Value::Null) => self.compare_lists(path, name, old, new),

@@ -1,16 +1,15 @@
 //! Compares the pod template of a failing workload with its earlier revisions.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Pod;
-use serde_json::Value;
 
 use super::{
     Change,
     diff::diff,
-    managers::{self, Manager},
-    period::{MAX_DELAY, Onset, TIME_TOLERANCE},
+    period::{MAX_DELAY, Onset},
     relevance::{Relevance, relevance},
     revisions::{self, Revision},
+    timeline::{Rollout, Timeline},
 };
 use crate::{Cause, Finding, index::Index, pod::is_ready, workload::Workload};
 
@@ -45,14 +44,6 @@ pub(super) enum Verdict {
     Certain,
 }
 
-/// The rollout of a revision.
-#[derive(Clone, Copy, Debug)]
-struct Rollout {
-    time: Option<Timestamp>,
-    /// A rollback takes up an old revision again, with its old creation time.
-    is_rollback: bool,
-}
-
 /// Returns what has changed since the last revision that probably worked.
 pub(super) fn compare<'a>(
     index: &Index<'a>,
@@ -62,15 +53,11 @@ pub(super) fn compare<'a>(
 ) -> Option<Comparison<'a>> {
     let revisions = revisions::of(index, workload);
     let (current, earlier) = revisions.split_first().filter(|(_, earlier)| !earlier.is_empty())?;
-    let managers = workload
-        .metadata
-        .map(|metadata| managers::managers(&workload.resource.kind, metadata));
     let history = History {
-        workload,
         finding,
         onset,
         revisions: &revisions,
-        managers: managers.unwrap_or_default(),
+        timeline: Timeline::new(workload, &revisions),
     };
     // If only pods of earlier revisions fail, the newest change is not the reason.
     let has_failing_pods = |revision: &Revision<'_>| !revision.failing_pods.is_empty();
@@ -104,12 +91,11 @@ pub(super) fn outdated_pod<'a>(index: &Index<'a>, workload: &Workload<'a>, findi
 }
 
 struct History<'h, 'a> {
-    workload: &'h Workload<'a>,
     finding: &'h Finding,
     onset: Onset,
     /// Newest first.
     revisions: &'h [Revision<'a>],
-    managers: Vec<Manager<'a>>,
+    timeline: Timeline<'h, 'a>,
 }
 
 impl<'a> History<'_, 'a> {
@@ -125,15 +111,16 @@ impl<'a> History<'_, 'a> {
         let mut nearest = None;
         for (position, revision) in self.revisions.iter().enumerate().skip(1) {
             let older = revision.template()?;
-            let mut step = self.diff(&older, &newer);
-            let rollout = self.rollout(position - 1, &step);
+            let mut step = self.timeline.diff(&older, &newer);
+            let rollout = self.timeline.rollout(position - 1, &step);
             if working.is_none() && rollout.time.is_some_and(|time| time < self.onset.minus(MAX_DELAY)) {
                 break;
             }
-            step.iter_mut().for_each(|change| self.attribute(change, rollout));
+            step.iter_mut()
+                .for_each(|change| self.timeline.attribute(change, rollout));
             is_restart.get_or_insert(!step.is_empty() && step.iter().all(Change::is_restart));
             steps.extend(step);
-            let changes = with_origins(self.diff(&older, &template), &steps);
+            let changes = with_origins(self.timeline.diff(&older, &template), &steps);
             newer = older;
             if working.is_some_and(|working| position < working) {
                 continue;
@@ -186,58 +173,6 @@ impl<'a> History<'_, 'a> {
             _ if position > 1 => Verdict::IfConfigIsUnchanged,
             _ => Verdict::Likely,
         }
-    }
-
-    fn diff(&self, old: &Value, new: &Value) -> Vec<Change> {
-        let path = match self.workload.resource.kind.as_str() {
-            "CronJob" => "spec.jobTemplate.spec.template",
-            _ => "spec.template",
-        };
-        diff(&self.workload.resource, path, old, new)
-    }
-
-    /// Returns the rollout of the revision at a position, which brought the given changes.
-    fn rollout(&self, position: usize, changes: &[Change]) -> Rollout {
-        let revision = &self.revisions[position];
-        let earlier = self.revisions[position + 1..].iter();
-        let last_creation = earlier.filter_map(|earlier| earlier.created).max();
-        let is_rollback = revision.created.is_some() && revision.created < last_creation;
-        let written = || {
-            let owners = changes
-                .iter()
-                .filter_map(|change| managers::owner(&self.managers, &change.field, last_creation));
-            owners.filter_map(|manager| manager.time).max()
-        };
-        let time = if is_rollback {
-            // The manager can have written other fields since, and pods can have been replaced.
-            let first_pod = revision.first_pod.filter(|_| revision.first_pod >= last_creation);
-            written().into_iter().chain(first_pod).min()
-        } else {
-            revision.created
-        };
-        Rollout { time, is_rollback }
-    }
-
-    /// Sets the time and the manager of a change.
-    fn attribute(&self, change: &mut Change, rollout: Rollout) {
-        change.time = rollout.time;
-        let is_near = |manager: &&Manager<'_>| {
-            let times = manager.time.zip(rollout.time);
-            times.is_some_and(|(written, time)| written.duration_since(time).abs() <= TIME_TOLERANCE)
-        };
-        let manager = if self.workload.is_batch() {
-            // A Job is created at the next scheduled time after the change.
-            let owner = managers::owner(&self.managers, &change.field, None);
-            let owner = owner.filter(|owner| change.to.is_some() && owner.time <= rollout.time);
-            change.time = owner.and_then(|owner| owner.time).or(rollout.time);
-            owner
-        } else {
-            let earliest = rollout.time.and_then(|time| time.checked_sub(TIME_TOLERANCE).ok());
-            // A removed field has no owner.
-            let nearest = || self.managers.iter().filter(is_near).max_by_key(|manager| manager.time);
-            managers::owner(&self.managers, &change.field, earliest).or_else(nearest)
-        };
-        change.manager = manager.map(|manager| manager.name.into());
     }
 }
 

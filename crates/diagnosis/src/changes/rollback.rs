@@ -142,7 +142,7 @@ fn join<const N: usize>(sentences: [String; N]) -> String {
 
 /// Returns whether `kubectl rollout undo` works and lasts. An operator would write its own template
 /// again, and kubectl refuses a paused Deployment.
-fn can_roll_back(index: &Index<'_>, workload: &Workload<'_>) -> bool {
+pub(super) fn can_roll_back(index: &Index<'_>, workload: &Workload<'_>) -> bool {
     let ResourceRef {
         kind,
         namespace,

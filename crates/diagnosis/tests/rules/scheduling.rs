@@ -1,3 +1,6 @@
+mod messages;
+mod neighbors;
+
 use crate::{assert_cause, assert_healthy, assert_not_cause, assert_says, findings, fixtures::event};
 use opsdeck_diagnosis::{Cause, Severity};
 
@@ -60,69 +63,12 @@ pub(crate) fn nodes() -> String {
     node("main", CONTROL_PLANE, CONTROL_PLANE_TAINT) + &node("one", "disk: hdd", "") + &node("two", "disk: hdd", "")
 }
 
-#[test]
-fn scheduler_reasons_are_understood() {
-    for (reason, cause) in [
-        ("Insufficient cpu", Cause::InsufficientCPU),
-        ("Insufficient memory", Cause::InsufficientMemory),
-        ("Insufficient ephemeral-storage", Cause::InsufficientResource),
-        ("node(s) exceed max volume count", Cause::InsufficientResource),
-        ("Too many pods", Cause::TooManyPods),
-        (
-            "node(s) didn't have free ports for the requested pod ports",
-            Cause::HostPortConflict,
-        ),
-        ("node(s) didn't match pod affinity rules", Cause::PodAffinityMismatch),
-        (
-            "node(s) didn't match pod anti-affinity rules",
-            Cause::PodAntiAffinityConflict,
-        ),
-        (
-            "node(s) didn't satisfy existing pods anti-affinity rules",
-            Cause::PodAntiAffinityConflict,
-        ),
-        (
-            "node(s) didn't match pod topology spread constraints",
-            Cause::TopologySpreadConflict,
-        ),
-        (
-            "node(s) had volume node affinity conflict",
-            Cause::VolumeNodeAffinityConflict,
-        ),
-        (
-            "node(s) didn't match PersistentVolume's node affinity",
-            Cause::VolumeNodeAffinityConflict,
-        ),
-    ] {
-        // Kubernetes 1.19, 1.31 and 1.34
-        for message in [
-            format!(
-                "0/3 nodes are available: 1 node(s) had taint {{node-role.kubernetes.io/control-plane: }}, that the pod \
-                 didn't tolerate, 2 {reason}."
-            ),
-            format!(
-                "0/3 nodes are available: 1 node(s) had untolerated taint {{node-role.kubernetes.io/control-plane: }}, 2 \
-                 {reason}. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling."
-            ),
-            format!(
-                "0/3 nodes are available: 1 node(s) had untolerated taint(s), 2 {reason}. no new claims to deallocate, \
-                 preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling."
-            ),
-        ] {
-            assert_cause(&(pending("", &message) + &nodes()), "checkout", cause);
-        }
-    }
-}
-
-#[test]
-fn old_pod_affinity_message_is_understood() {
-    let message = "0/2 nodes are available: 2 node(s) didn't match pod affinity rules, 2 node(s) didn't match pod \
-                   affinity/anti-affinity.";
-    assert_cause(
-        &(pending("", message) + &nodes()),
-        "checkout",
-        Cause::PodAffinityMismatch,
-    );
+/// A message in which the control plane is tainted and the two workers have another reason.
+fn workers(reason: &str) -> String {
+    format!(
+        "0/3 nodes are available: 1 node(s) had untolerated taint {{node-role.kubernetes.io/control-plane: }}, 2 \
+         {reason}. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling."
+    )
 }
 
 #[test]
@@ -369,82 +315,6 @@ fn pod_refused_by_node_is_reported() {
     );
 }
 
-/// A message in which the control plane is tainted and the two workers have another reason.
-fn workers(reason: &str) -> String {
-    format!(
-        "0/3 nodes are available: 1 node(s) had untolerated taint {{node-role.kubernetes.io/control-plane: }}, 2 \
-         {reason}. preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling."
-    )
-}
-
-#[test]
-fn control_plane_taint_hides_no_reason() {
-    for (reason, cause, text) in [
-        (
-            "node(s) lack a licence",
-            Cause::Unschedulable,
-            "\"node(s) lack a licence\"",
-        ),
-        (
-            "node(s) didn't match Pod's required features",
-            Cause::Unschedulable,
-            "Upgrade the nodes",
-        ),
-        ("cannot allocate all claims", Cause::DeviceUnavailable, "resourceslices"),
-        (
-            "node(s) did not have enough free storage",
-            Cause::InsufficientResource,
-            "smaller volume",
-        ),
-        (
-            "node(s) had no available volume zone",
-            Cause::VolumeNodeAffinityConflict,
-            "zone",
-        ),
-        (
-            "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode",
-            Cause::VolumeAlreadyBound,
-            "only one pod",
-        ),
-        ("node(s) were unschedulable", Cause::NodeCordoned, "Uncordon"),
-        (
-            "node(s) had untolerated taint {team: data}",
-            Cause::TaintNotTolerated,
-            "toleration for team=data",
-        ),
-    ] {
-        let finding = assert_cause(&pending("", &workers(reason)), "checkout", cause);
-        assert_says(&finding, &[text]);
-        assert_eq!(finding.evidence[0].text, workers(reason));
-    }
-    let unknown = pending("", &workers("node(s) lack a licence")) + &nodes();
-    assert_cause(&unknown, "checkout", Cause::Unschedulable);
-}
-
-#[test]
-fn messages_without_counts_are_reported() {
-    for (message, cause, text) in [
-        (
-            "0/3 nodes are available: request gpu: device class fast.example.com does not exist. still not \
-             schedulable, preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.",
-            Cause::DeviceUnavailable,
-            "device class fast.example.com",
-        ),
-        (
-            "pod group is not ready, 2 Pending, 3 minAvailable",
-            Cause::Unschedulable,
-            "pod group is not ready",
-        ),
-        (
-            "no nodes available to schedule pods",
-            Cause::InsufficientResource,
-            "no nodes",
-        ),
-    ] {
-        assert_says(&assert_cause(&pending("", message), "checkout", cause), &[text]);
-    }
-}
-
 #[test]
 fn request_includes_sidecars_and_overhead() {
     let init = |name: &str, cpu: u8, policy: &str| {
@@ -521,86 +391,4 @@ fn missing_resource_claim_blames_no_scheduler() {
     let pod = pending_with("resourceClaims: [{name: gpu, resourceClaimName: shared-gpu}]", "");
     let finding = assert_cause(&(pod + &nodes()), "checkout", Cause::DeviceUnavailable);
     assert_says(&finding, &["ResourceClaim shared-gpu"]);
-}
-
-/// A ready pod on the node `one`. `metadata` has its name.
-fn running_pod(metadata: &str, container: &str) -> String {
-    format!(
-        "
----
-kind: Pod
-metadata: {{{metadata}}}
-spec: {{nodeName: one, containers: [{container}]}}
-status: {{phase: Running, conditions: [{{type: Ready, status: 'True'}}]}}
-"
-    )
-}
-
-#[test]
-fn holder_of_host_port_is_named() {
-    let ports = "name: app, ports: [{containerPort: 80, hostPort: 80}, {containerPort: 53, hostPort: 53}],";
-    let message = "0/1 nodes are available: 1 node(s) didn't have free ports for the requested pod ports.";
-    let holder =
-        "{name: app, ports: [{containerPort: 8080, hostPort: 80}, {containerPort: 53, hostPort: 53, protocol: UDP}]}";
-    let pod = pending("", message).replace("name: app,", ports) + &node("one", "", "");
-    let yaml = pod.clone() + &running_pod("name: proxy, namespace: edge", holder);
-    let finding = assert_cause(&yaml, "checkout", Cause::HostPortConflict);
-    assert_says(
-        &finding,
-        &["Pod edge/proxy already uses the host port 80 on the node one"],
-    );
-
-    let labels = "labels: {svccontroller.k3s.cattle.io/svcname: web, svccontroller.k3s.cattle.io/svcnamespace: shop, ";
-    let finding = assert_cause(
-        &yaml.replace("labels: {pod-", &format!("{labels}pod-")),
-        "checkout",
-        Cause::HostPortConflict,
-    );
-    assert_says(&finding, &["kubectl edit -n shop service/web"]);
-    // The other pod is unknown, and the version of k3s is old.
-    let alone = pod.replace(
-        "labels: {pod-",
-        "labels: {svccontroller.k3s.cattle.io/svcname: web, pod-",
-    );
-    let finding = assert_cause(&alone, "checkout", Cause::HostPortConflict);
-    assert_says(&finding, &["kubectl edit -n shop service/web"]);
-
-    let old = running_pod(
-        "name: checkout-5c9d-k8s2p, namespace: shop, labels: {pod-template-hash: 5c9d}",
-        holder,
-    );
-    let rollout = pod.replace("status: {replicas: 1}", "status: {replicas: 2, readyReplicas: 1}") + &old;
-    assert_says(
-        &assert_cause(&rollout, "checkout", Cause::HostPortConflict),
-        &["\"maxSurge\":0"],
-    );
-}
-
-#[test]
-fn rules_about_other_pods_are_quoted() {
-    let term = "requiredDuringSchedulingIgnoredDuringExecution: \
-                [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: cache}}}]";
-    for (spec, reason, cause, text) in [
-        (
-            format!("affinity: {{podAffinity: {{{term}}}}}"),
-            "node(s) didn't match pod affinity rules",
-            Cause::PodAffinityMismatch,
-            "must share its zone with a pod with app=cache",
-        ),
-        (
-            format!("affinity: {{podAntiAffinity: {{{term}}}}}"),
-            "node(s) didn't match pod anti-affinity rules",
-            Cause::PodAntiAffinityConflict,
-            "must not share its zone with a pod with app=cache",
-        ),
-        (
-            "topologySpreadConstraints: [{maxSkew: 1, topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]".into(),
-            "node(s) didn't match pod topology spread constraints (missing required label)",
-            Cause::TopologySpreadConflict,
-            "lack a topology label of the spread constraints (rack)",
-        ),
-    ] {
-        let yaml = pending(&spec, &workers(reason)) + &nodes();
-        assert_says(&assert_cause(&yaml, "checkout", cause), &[text]);
-    }
 }

@@ -1,0 +1,120 @@
+//! The changes of a workload before a given time, for a problem that no rule has found.
+
+use std::{cmp::Reverse, collections::BTreeSet};
+
+use jiff::Timestamp;
+
+use super::{
+    Change,
+    config::Configs,
+    objects::ObjectChanges,
+    period::{MAX_CHANGE_AGE, MAX_DELAY},
+    revisions::{self, Revision},
+    rollback::can_roll_back,
+    timeline::{Rollout, Timeline},
+};
+use crate::{Cause, FIELD_MANAGER, ResourceRef, index::Index, workload::Workload};
+
+const MAX_CHANGES: usize = 5;
+
+/// The latest rollout of a workload, which came shortly before a problem and can be rolled back.
+#[derive(Clone, Debug, PartialEq)]
+pub struct SuspectRollout {
+    pub time: Timestamp,
+    /// A short name of a changed field, such as "image".
+    pub subject: String,
+    /// The number of the revision from before the rollout.
+    pub earlier_revision: i64,
+}
+
+/// The changes of the objects of some namespaces.
+pub(crate) struct RecentChanges<'r, 'a> {
+    index: &'r Index<'a>,
+    objects: ObjectChanges,
+    configs: Configs<'a>,
+}
+
+/// The difference between a revision and the one before it.
+struct Step<'s, 'a> {
+    rollout: Rollout,
+    changes: Vec<Change>,
+    earlier: &'s Revision<'a>,
+}
+
+impl<'r, 'a> RecentChanges<'r, 'a> {
+    /// Prepares the search for the given workloads, each with the start of its problem.
+    pub(crate) fn new(index: &'r Index<'a>, problems: &[(&ResourceRef, Timestamp)]) -> Self {
+        let namespaces: BTreeSet<_> = problems.iter().map(|(object, _)| object.namespace.clone()).collect();
+        let first = problems.iter().map(|(_, since)| *since).min().unwrap_or(index.now);
+        let earliest = first.checked_sub(MAX_CHANGE_AGE).unwrap_or(Timestamp::MIN);
+        Self {
+            index,
+            objects: ObjectChanges::new(index.cluster, &namespaces, earliest),
+            configs: Configs::new(index.cluster, &namespaces),
+        }
+    }
+
+    /// Returns the changes of the day before `since`, newest first, and the rollout to undo.
+    pub(crate) fn before(&self, workload: &Workload<'a>, since: Timestamp) -> (Vec<Change>, Option<SuspectRollout>) {
+        let revisions = revisions::of(self.index, workload);
+        let timeline = Timeline::new(workload, &revisions);
+        let is_too_old = |time: Timestamp| since.duration_since(time) > MAX_CHANGE_AGE;
+        let steps: Vec<_> = (1..revisions.len())
+            .map_while(|position| Step::new(&timeline, &revisions, position))
+            .take_while(|step| !step.rollout.time.is_some_and(is_too_old))
+            .collect();
+        let last = steps.iter().find(|step| !step.changes.iter().all(Change::is_restart));
+        let suspect = last.filter(|_| can_roll_back(self.index, workload));
+        let suspect = suspect.and_then(|step| step.suspect(since));
+
+        let is_recent = |change: &Change| change.time.is_some_and(|time| time <= since && !is_too_old(time));
+        let config = self.configs.used_by(workload, Cause::UnknownCause).changes;
+        let template = steps.into_iter().flat_map(|step| step.changes);
+        let mut changes: Vec<_> = template.chain(config).filter(is_recent).collect();
+        changes.sort_by_key(|change| Reverse((change.time, is_image(change))));
+        // An autoscaler changes the replicas all the time, so only the last change counts.
+        let own = self.objects.of(&workload.resource).find(|change| is_recent(change));
+        changes.extend(own.cloned());
+        changes.truncate(MAX_CHANGES);
+        changes.iter_mut().for_each(|change| change.earlier = None);
+        (changes, suspect)
+    }
+}
+
+impl<'s, 'a> Step<'s, 'a> {
+    /// Compares the revision at a position with the one that has replaced it.
+    fn new(timeline: &Timeline<'_, 'a>, revisions: &'s [Revision<'a>], position: usize) -> Option<Self> {
+        let earlier = &revisions[position];
+        let mut changes = timeline.diff(&earlier.template()?, &revisions[position - 1].template()?);
+        let rollout = timeline.rollout(position - 1, &changes);
+        changes
+            .iter_mut()
+            .for_each(|change| timeline.attribute(change, rollout));
+        Some(Self {
+            rollout,
+            changes,
+            earlier,
+        })
+    }
+
+    fn suspect(&self, since: Timestamp) -> Option<SuspectRollout> {
+        let is_shortly_before = |time: &Timestamp| *time <= since && since.duration_since(*time) <= MAX_DELAY;
+        let time = self.rollout.time.filter(is_shortly_before)?;
+        let is_own = |change: &Change| change.manager.as_deref() == Some(FIELD_MANAGER);
+        // Somebody had a reason to leave the revision before a rollback or a fix.
+        if self.rollout.is_rollback || self.changes.iter().any(is_own) || !self.earlier.failing_pods.is_empty() {
+            return None;
+        }
+        let changes = self.changes.iter().filter(|change| !change.is_restart());
+        Some(SuspectRollout {
+            time,
+            subject: changes.min_by_key(|change| !is_image(change))?.subject(),
+            earlier_revision: self.earlier.number?,
+        })
+    }
+}
+
+/// A release also changes labels with its version, which say less than the image.
+fn is_image(change: &Change) -> bool {
+    change.field.ends_with(".image")
+}

@@ -1,0 +1,94 @@
+//! Tells when each revision of a workload was rolled out, and by whom.
+
+use jiff::Timestamp;
+use serde_json::Value;
+
+use super::{
+    Change,
+    diff::diff,
+    managers::{self, Manager},
+    period::TIME_TOLERANCE,
+    revisions::Revision,
+};
+use crate::workload::Workload;
+
+/// The rollout of a revision.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Rollout {
+    pub time: Option<Timestamp>,
+    /// A rollback takes up an old revision again, with its old creation time.
+    pub is_rollback: bool,
+}
+
+/// The revisions of a workload with its field managers.
+pub(super) struct Timeline<'t, 'a> {
+    workload: &'t Workload<'a>,
+    /// Newest first.
+    revisions: &'t [Revision<'a>],
+    managers: Vec<Manager<'a>>,
+}
+
+impl<'t, 'a> Timeline<'t, 'a> {
+    pub(super) fn new(workload: &'t Workload<'a>, revisions: &'t [Revision<'a>]) -> Self {
+        let managers = workload
+            .metadata
+            .map(|metadata| managers::managers(&workload.resource.kind, metadata));
+        Self {
+            workload,
+            revisions,
+            managers: managers.unwrap_or_default(),
+        }
+    }
+
+    pub(super) fn diff(&self, old: &Value, new: &Value) -> Vec<Change> {
+        let path = match self.workload.resource.kind.as_str() {
+            "CronJob" => "spec.jobTemplate.spec.template",
+            _ => "spec.template",
+        };
+        diff(&self.workload.resource, path, old, new)
+    }
+
+    /// Returns the rollout of the revision at a position, which brought the given changes.
+    pub(super) fn rollout(&self, position: usize, changes: &[Change]) -> Rollout {
+        let revision = &self.revisions[position];
+        let earlier = self.revisions[position + 1..].iter();
+        let last_creation = earlier.filter_map(|earlier| earlier.created).max();
+        let is_rollback = revision.created.is_some() && revision.created < last_creation;
+        let written = || {
+            let owners = changes
+                .iter()
+                .filter_map(|change| managers::owner(&self.managers, &change.field, last_creation));
+            owners.filter_map(|manager| manager.time).max()
+        };
+        let time = if is_rollback {
+            // The manager can have written other fields since, and pods can have been replaced.
+            let first_pod = revision.first_pod.filter(|_| revision.first_pod >= last_creation);
+            written().into_iter().chain(first_pod).min()
+        } else {
+            revision.created
+        };
+        Rollout { time, is_rollback }
+    }
+
+    /// Sets the time and the manager of a change.
+    pub(super) fn attribute(&self, change: &mut Change, rollout: Rollout) {
+        change.time = rollout.time;
+        let is_near = |manager: &&Manager<'_>| {
+            let times = manager.time.zip(rollout.time);
+            times.is_some_and(|(written, time)| written.duration_since(time).abs() <= TIME_TOLERANCE)
+        };
+        let manager = if self.workload.is_batch() {
+            // A Job is created at the next scheduled time after the change.
+            let owner = managers::owner(&self.managers, &change.field, None);
+            let owner = owner.filter(|owner| change.to.is_some() && owner.time <= rollout.time);
+            change.time = owner.and_then(|owner| owner.time).or(rollout.time);
+            owner
+        } else {
+            let earliest = rollout.time.and_then(|time| time.checked_sub(TIME_TOLERANCE).ok());
+            // A removed field has no owner.
+            let nearest = || self.managers.iter().filter(is_near).max_by_key(|manager| manager.time);
+            managers::owner(&self.managers, &change.field, earliest).or_else(nearest)
+        };
+        change.manager = manager.map(|manager| manager.name.into());
+    }
+}
