@@ -16,11 +16,13 @@ them. See [operations](../../docs/operations.md) for installation, API keys and 
 END
 awk '
   /^ *#/ { sub(/^ *# /, ""); purpose = $0; next }
-  /^[a-zA-Z]+:$/ { section = $1; sub(/:$/, ".", section); next }
   /^[a-zA-Z]/ { section = "" }
+  /^ ? ?[a-zA-Z]/ { group = "" }
+  /^[a-zA-Z]+:$/ { section = $1; sub(/:$/, ".", section); next }
+  /^  [a-zA-Z]+:$/ { group = $1; sub(/:$/, ".", group); next }
   /: / {
     split($0, parts, ": ")
     name = parts[1]; sub(/^ */, "", name)
     value = $0; sub(/^[^:]*: /, "", value)
-    printf "| `%s%s` | `%s` | %s |\n", section, name, value, purpose
+    printf "| `%s%s%s` | `%s` | %s |\n", section, group, name, value, purpose
   }' values.yaml

@@ -13,7 +13,9 @@ image:
   # Secrets with the credentials of the registry, such as [{name: registry}].
   pullSecrets: []
 
-# URL of the dashboard in browsers, such as https://ops.example.com/opsdeck.
+# Name of the cluster in notifications [default: the host of publicUrl].
+clusterName: ""
+# URL of the dashboard in browsers and in notifications, such as https://ops.example.com/opsdeck.
 publicUrl: ""
 # Path of the dashboard in browsers [default: the path of publicUrl].
 basePath: ""
@@ -23,7 +25,7 @@ trustedProxies: []
 watchNamespaces: []
 # Other settings, as environment variables of `opsdeck serve --help`, such as {OPSDECK_LOG: text}.
 env: {}
-# Additional CA certificates (PEM), for Git servers, or a proxy in front of the Kubernetes API server.
+# Additional CA certificates (PEM), for notification channels, Prometheus, Git servers, or a proxy in front of the Kubernetes API server.
 extraCaBundle: ""
 # Run on OpenShift: let it assign the user and group IDs, and allow its DNS port.
 openshift: false
@@ -33,7 +35,7 @@ apiKeys:
   existingSecret: ""
 
 permissions:
-  # Let Opsdeck read the custom resources, and store what people do in the dashboard.
+  # Let Opsdeck read the custom resources, and store what people do in the dashboard, incidents from alerts, and the status of policies and SLOs.
   console: true
   # Let Opsdeck read built-in objects, logs and well-known custom resources, and open incidents.
   diagnosis: true
@@ -63,6 +65,25 @@ gitops:
   secrets: []
   # Ports of the Git servers, or of their proxy. With `secrets`, the NetworkPolicy opens them.
   ports: [443]
+
+notifications:
+  slack:
+    # Secret with the URL of a Slack webhook, which gets all incidents but those of low severity. Pods read it when they start.
+    secretName: ""
+    # Entry of that Secret with the URL.
+    key: webhook_url
+  # Secrets that NotificationPolicies name: NAME in the namespace of the release, or NAMESPACE/NAME. Opsdeck may read only these.
+  secrets: []
+  # Private networks that channels may reach, such as [10.96.0.0/12] for receivers in the cluster.
+  allowedNetworks: []
+  # Ports of the receivers, or of their proxy, that the NetworkPolicy opens. For a Service, that is the port of its pods.
+  ports: [443, 25, 465, 587]
+
+prometheus:
+  # URL of the Prometheus that answers the queries of SLOs, such as http://prometheus.monitoring:9090.
+  url: ""
+  # Ports of its pods. With `url`, the NetworkPolicy opens these and the port of the URL.
+  ports: [9090]
 
 crds:
   # Install the custom resources. Disable this if the ChatCLI operator or another release has installed them.

@@ -6,6 +6,8 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler
+from socketserver import TCPServer
 
 import requests
 
@@ -128,6 +130,27 @@ class Browser:
         trigger = {"signalType": "oom_kill", "severity": "high", "resourceKind": "Deployment"}
         steps = [{"name": "Restart", "action": "RestartDeployment"}]
         self.request("POST", "/api/v1/runbooks", json={"name": name, "trigger": trigger, "steps": steps})
+
+
+class Receiver(TCPServer):
+    """Accepts the messages of a Slack webhook, at an address of the node that pods can reach."""
+
+    def __init__(self):
+        [node] = objects("nodes")
+        self.ip = next(entry["address"] for entry in node["status"]["addresses"] if entry["type"] == "InternalIP")
+        super().__init__((self.ip, 0), ReceiverHandler)
+        self.url = f"http://{self.ip}:{self.server_address[1]}/services/secret-path"
+        self.messages = []
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
+class ReceiverHandler(BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.server.messages.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
+        self.send_response(200)
+        self.send_header("Content-Length", "2")
+        self.end_headers()
+        self.wfile.write(b"ok")
 
 
 @contextmanager

@@ -9,7 +9,7 @@ import re
 from pathlib import Path
 
 import pytest
-from helpers import Release, load, objects, reset_cluster, run, wait_for
+from helpers import Receiver, Release, load, objects, reset_cluster, run, wait_for
 
 assert "NODE_CGROUP" in os.environ, "These tests change the cluster. Run them with: make test-node"
 
@@ -53,6 +53,13 @@ def broken_workloads(release):
     run("kubectl create namespace shop")
     run("kubectl --namespace shop wait --for create serviceaccount/default --timeout 5m")
     run("kubectl apply --filename deploy/tests/broken.yaml")
+
+
+@pytest.fixture
+def slack():
+    with Receiver() as receiver:
+        yield receiver
+        receiver.shutdown()
 
 
 @pytest.fixture
@@ -149,10 +156,12 @@ def test_proxy_needs_extra_ca_bundle(release):
     release.sign_in().create_runbook("through-proxy")
 
 
-def test_release_survives_uninstall_of_another(release):
+def test_release_survives_uninstall_of_another(release, slack):
     run("kubectl create namespace second")
     run("kubectl label namespace second pod-security.kubernetes.io/enforce=restricted")
-    values = f"--set image.repository={IMAGE},crds.install=false"
+    run(f"kubectl --namespace second create secret generic slack --from-literal webhook_url={slack.url}")
+    values = f"--set image.repository={IMAGE},crds.install=false,clusterName=test-node"
+    values += f",notifications.slack.secretName=slack,notifications.allowedNetworks[0]={slack.ip}"
     second = Release("second", f"helm install opsdeck deploy/chart --namespace second --wait {values}")
     assert second.key != release.key
     release.sign_in().create_runbook("before-uninstall")
@@ -168,3 +177,5 @@ def test_release_survives_uninstall_of_another(release):
     run("kubectl auth can-i watch pods --all-namespaces --as system:serviceaccount:second:opsdeck")
     run("kubectl run late --image localhost/missing:1 --image-pull-policy Never")
     wait_for(lambda: ("Pod/late", "ImageNotFound") in browser.open_incidents("default"), True)
+    wait_for(lambda: any("Pod/late" in text and "test-node" in text for text in slack.messages), True)
+    assert "secret-path" not in second.logs()

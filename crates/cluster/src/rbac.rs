@@ -10,12 +10,6 @@ const ALL_GROUPS_RULES: &str = include_str!("../../../deploy/chart/files/all-gro
 const WORKLOAD_RULES: &str = include_str!("../../../deploy/chart/files/remediation-workloads-rules.yaml");
 const CONFIGURATION_RULES: &str = include_str!("../../../deploy/chart/files/remediation-all-rules.yaml");
 const NODE_RULES: &str = include_str!("../../../deploy/chart/files/remediation-nodes-rules.yaml");
-/// The key that signs fixes, and the freezes.
-const FIX_RULES: &str = r#"- apiGroups: [""]
-  resources: [secrets]
-  resourceNames: [opsdeck-fixes]
-  verbs: [get, patch]
-"#;
 /// API keys, in the namespace of the server.
 const KEY_RULES: &str = r#"- apiGroups: [""]
   resources: [secrets]
@@ -58,10 +52,17 @@ pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissi
         "apiVersion: v1\nkind: ServiceAccount\nmetadata:\n  name: opsdeck\n  namespace: {namespace}\n"
     )];
     let mut own_rules = [KEY_RULES, LEADER_RULES].concat();
-    if permissions.diagnosis {
-        own_rules.push_str(FIX_RULES);
+    // The state of the notification channels; the key that signs fixes, and the freezes.
+    let secrets = [
+        ("opsdeck-notifications", true),
+        ("opsdeck-fixes", permissions.diagnosis),
+    ];
+    for (name, _) in secrets.into_iter().filter(|(_, is_needed)| *is_needed) {
+        own_rules.push_str(&format!(
+            "- apiGroups: [\"\"]\n  resources: [secrets]\n  resourceNames: [{name}]\n  verbs: [get, patch]\n"
+        ));
         documents.push(format!(
-            "apiVersion: v1\nkind: Secret\nmetadata:\n  name: opsdeck-fixes\n  namespace: {namespace}\n"
+            "apiVersion: v1\nkind: Secret\nmetadata:\n  name: {name}\n  namespace: {namespace}\n"
         ));
     }
     documents.push(role("Role", "opsdeck", Some(namespace), &own_rules));

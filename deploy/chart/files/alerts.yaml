@@ -66,6 +66,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.controller }} controller in {{ $labels.pod }} is {{ $labels.state }}; see its log"
+      - alert: OpsdeckNotificationsFailing
+        expr: max by (job) (opsdeck_notification_channels_failing{job="$JOB"}) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "Opsdeck cannot deliver to {{ $value }} of its notification channels; see Settings → Notifications"
       - alert: OpsdeckConnectionLimit
         expr: increase(opsdeck_connections_refused_total{job="$JOB"}[5m]) > 0
         labels: { severity: warning }

@@ -26,7 +26,7 @@
     - servicelevelobjectives
     - sourcerepositories
   verbs: [get, list, watch]
-# Acknowledge, snooze, probe: annotations.
+# Acknowledge, snooze, probe, deliveries, escalations, alerts: annotations.
 - apiGroups: [platform.chatcli.io]
   resources: [instances, issues, postmortems]
   verbs: [patch]
@@ -42,3 +42,18 @@
 - apiGroups: [platform.chatcli.io]
   resources: [auditevents, postmortems]
   verbs: [create]
+# Incidents from the diagnosis, from alerts and from SLOs.
+- apiGroups: [platform.chatcli.io]
+  resources: [aiinsights, issues]
+  verbs: [create]
+- apiGroups: [platform.chatcli.io]
+  resources: [aiinsights, aiinsights/status]
+  verbs: [patch]
+# The results of notifications, escalations, SLAs and SLOs.
+- apiGroups: [platform.chatcli.io]
+  resources:
+    - escalationpolicies/status
+    - incidentslas/status
+    - notificationpolicies/status
+    - servicelevelobjectives/status
+  verbs: [patch]

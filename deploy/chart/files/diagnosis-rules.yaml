@@ -48,13 +48,6 @@
     - source.toolkit.fluxcd.io
   resources: ["*"]
   verbs: [list, watch]
-# Incidents.
-- apiGroups: [platform.chatcli.io]
-  resources: [aiinsights, issues]
-  verbs: [create]
-- apiGroups: [platform.chatcli.io]
-  resources: [aiinsights, aiinsights/status]
-  verbs: [patch]
 # Proposed fixes. The rights to apply them have roles of their own.
 - apiGroups: [platform.chatcli.io]
   resources: [approvalrequests, remediationplans]

@@ -40,6 +40,16 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{ .Values.permissions.remediation | default "none" }}
 {{- end }}
 
+{{- /* The names in notifications.secrets by namespace, as JSON. */}}
+{{- define "opsdeck.channelSecrets" -}}
+{{- $secrets := dict }}
+{{- range (.Values.notifications).secrets }}
+{{- $namespace := contains "/" . | ternary (dir .) $.Release.Namespace }}
+{{- $_ := set $secrets $namespace (append (get $secrets $namespace | default list) (base .)) }}
+{{- end }}
+{{- toJson $secrets }}
+{{- end }}
+
 {{- define "opsdeck.tlsSecret" -}}
 {{- if or .Values.tls.secretName .Values.tls.issuerRef -}}
 {{ .Values.tls.secretName | default (printf "%s-tls" (include "opsdeck.name" .)) }}
@@ -92,6 +102,14 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{- end }}
 {{- if and (.Values.gitops).secrets .Values.watchNamespaces (not (has .Release.Namespace .Values.watchNamespaces)) }}
 {{- fail (printf "gitops.secrets needs the SourceRepositories in %s: add that namespace to watchNamespaces." .Release.Namespace) }}
+{{- end }}
+{{- range $namespace, $_ := include "opsdeck.channelSecrets" . | fromJson }}
+{{- if and $.Values.watchNamespaces (not (has $namespace $.Values.watchNamespaces)) }}
+{{- fail (printf "notifications.secrets needs the NotificationPolicies in %s: add that namespace to watchNamespaces." $namespace) }}
+{{- end }}
+{{- end }}
+{{- if and ((.Values.notifications).slack).secretName .Values.env.OPSDECK_SLACK_WEBHOOK_URL }}
+{{- fail "The Slack URL is set twice: remove env.OPSDECK_SLACK_WEBHOOK_URL, and keep notifications.slack.secretName." }}
 {{- end }}
 {{- with .Values.permissions }}
 {{- if and (ne (include "opsdeck.remediation" $) "none") (not (and .console .diagnosis)) }}

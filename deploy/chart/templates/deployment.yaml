@@ -70,6 +70,7 @@ spec:
           args: [serve]
           env:
             {{- $remediation := .Values.remediation | default dict }}
+            {{- $notifications := .Values.notifications | default dict }}
             {{- $env := dict
               "OPSDECK_SOURCE" "kubernetes"
               "OPSDECK_METRICS_LISTEN" "0.0.0.0:8080"
@@ -86,6 +87,10 @@ spec:
               "OPSDECK_PROOF_TIMEOUT" (get $remediation "proofTimeout")
               "OPSDECK_MAX_AUTOMATIC_FIXES" (get $remediation "maxAutomaticPerHour")
               "OPSDECK_FIXES_SECRET" (printf "%s-fixes" (include "opsdeck.name" .))
+              "OPSDECK_NOTIFICATIONS_SECRET" (printf "%s-notifications" (include "opsdeck.name" .))
+              "OPSDECK_ALLOWED_NETWORKS" (join "," $notifications.allowedNetworks)
+              "OPSDECK_CLUSTER_NAME" (.Values.clusterName | default "")
+              "OPSDECK_PROMETHEUS_URL" ((.Values.prometheus).url | default "")
               "OPSDECK_PUBLIC_URL" .Values.publicUrl
               "OPSDECK_BASE_PATH" (include "opsdeck.basePath" .)
               "OPSDECK_TRUSTED_PROXIES" (join "," .Values.trustedProxies)
@@ -103,6 +108,11 @@ spec:
             {{- /* toString would print 1000000 as 1e+06. */}}
             - {name: {{ $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}}
             {{- end }}
+            {{- end }}
+            {{- with ($notifications.slack).secretName }}
+            - name: OPSDECK_SLACK_WEBHOOK_URL
+              valueFrom:
+                secretKeyRef: {name: {{ quote . }}, key: {{ $notifications.slack.key | default "webhook_url" | quote }}}
             {{- end }}
           ports:
             - {name: http, containerPort: 8090}

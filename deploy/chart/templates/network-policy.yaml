@@ -22,9 +22,17 @@ spec:
             matchLabels: {app.kubernetes.io/instance: {{ quote .Release.Name }}, app.kubernetes.io/component: test}
     {{- end }}
   egress:
-    # API server and DNS. They may run outside of pods, so only ports can be matched.
+    {{- /* The defaults are missing after `helm upgrade --reuse-values` from a chart without notifications. */}}
+    {{- $ports := concat .Values.networkPolicy.apiServerPorts (dig "ports" (list 443 25 465 587) (.Values.notifications | default dict)) }}
+    {{- with (.Values.prometheus).url }}
+    {{- $url := urlParse . }}
+    {{- $port := regexFind ":[0-9]+$" $url.host | trimPrefix ":" | default (eq $url.scheme "https" | ternary 443 80) }}
+    {{- $ports = concat $ports (list $port) (dig "ports" (list 9090) $.Values.prometheus) }}
+    {{- end }}
+    # API server, notification channels, Prometheus and DNS. They may run outside of pods, so only
+    # ports can be matched.
     - ports:
-        {{- range .Values.networkPolicy.apiServerPorts }}
+        {{- range toStrings $ports | uniq }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
         - {port: 53, protocol: UDP}

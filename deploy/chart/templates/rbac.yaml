@@ -28,6 +28,11 @@ rules:
     resources: [leases]
     resourceNames: [chatcli-operator-lock]
     verbs: [get]
+  # The state of the notification channels.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ $name }}-notifications]
+    verbs: [get, patch]
   {{- if .Values.permissions.diagnosis }}
   # The key that signs fixes, and the freezes.
   - apiGroups: [""]

@@ -17,6 +17,9 @@ httpRoute: {enabled: true, parentRefs: [{name: public}]}
 tls: {issuerRef: {kind: ClusterIssuer, name: internal}}
 monitoring: {podMonitor: true, alerts: true, dashboard: true, labels: {release: prometheus}}
 autoscaling: {enabled: true}
+clusterName: production
+notifications: {slack: {secretName: slack}, allowedNetworks: [10.96.0.0/12, 'fd00::/8']}
+prometheus: {url: 'http://prometheus.monitoring'}
 podLabels: {team: ops}
 podAnnotations: {note: a}
 priorityClassName: high
@@ -40,12 +43,16 @@ fn has_kind(objects: &[Value], kind: &str) -> bool {
     objects.iter().any(|object| object["kind"] == kind)
 }
 
-/// Returns the environment variables of the container.
+/// Returns the environment variables of the container. One from a Secret has its name as the value.
 fn environment(objects: &[Value]) -> Vec<(&str, &str)> {
     let container = &of_kind(objects, "Deployment")["spec"]["template"]["spec"]["containers"][0];
     let variables = container["env"].as_array().unwrap().iter();
     variables
-        .map(|variable| (variable["name"].as_str().unwrap(), variable["value"].as_str().unwrap()))
+        .map(|variable| {
+            let secret = &variable["valueFrom"]["secretKeyRef"]["name"];
+            let value = variable["value"].as_str().or(secret.as_str());
+            (variable["name"].as_str().unwrap(), value.unwrap())
+        })
         .collect()
 }
 
@@ -67,6 +74,10 @@ fn environment_variables_exist() {
         ("OPSDECK_BASE_PATH", "/opsdeck"),
         ("OPSDECK_TRUSTED_PROXIES", "10.0.0.0/8,192.0.2.1"),
         ("OPSDECK_LOG", "text"),
+        ("OPSDECK_CLUSTER_NAME", "production"),
+        ("OPSDECK_SLACK_WEBHOOK_URL", "slack"),
+        ("OPSDECK_ALLOWED_NETWORKS", "10.96.0.0/12,fd00::/8"),
+        ("OPSDECK_PROMETHEUS_URL", "http://prometheus.monitoring"),
         ("OPSDECK_RATE_LIMIT_KEY", "1000000"),
     ] {
         assert!(environment.contains(&expected), "{expected:?} in {environment:?}");
@@ -191,6 +202,11 @@ fn conflicting_values_are_refused() {
             "{permissions: {remediationNamespaces: [shop]}, watchNamespaces: [edge]}",
             "add it to watchNamespaces",
         ),
+        (
+            "{notifications: {secrets: [edge/pager]}, watchNamespaces: [shop]}",
+            "NotificationPolicies in edge",
+        ),
+        ("notifications: {allowedNetworks: [all]}", "allowedNetworks"),
         ("drainSeconds: 20", "terminationGracePeriodSeconds must be at least 37"),
     ] {
         let rendered = render("opsdeck", "ops", values);
@@ -380,7 +396,9 @@ fn empty_peer_list_allows_nobody() {
 #[ignore = "needs helm"]
 fn existing_secret_is_only_read() {
     let objects = objects("apiKeys: {existingSecret: team-keys}");
-    assert_eq!(of_kind(&objects, "Secret")["metadata"]["name"], "opsdeck-fixes");
+    let secrets = objects.iter().filter(|object| object["kind"] == "Secret");
+    let names: Vec<_> = secrets.map(|secret| &secret["metadata"]["name"]).collect();
+    assert_eq!(names, ["opsdeck-fixes", "opsdeck-notifications"]);
     let environment = environment(&objects);
     assert!(environment.contains(&("OPSDECK_API_KEYS_SECRET", "team-keys")));
     assert!(environment.contains(&("OPSDECK_CREATE_ADMIN_KEY", "false")));
@@ -402,11 +420,49 @@ fn git_secrets_open_the_git_ports() {
     assert!(error.contains("add that namespace to watchNamespaces"), "{error}");
 }
 
+#[test]
+#[ignore = "needs helm"]
+fn ports_of_receivers_are_open() {
+    for (values, expected) in [
+        ("notifications: null", &[6443, 443, 25, 465, 587, 53, 53][..]),
+        ("notifications: {ports: []}", &[6443, 53, 53]),
+        (
+            "notifications: {ports: [8080]}\nprometheus: {url: 'https://prometheus/a:1'}",
+            &[6443, 8080, 443, 9090, 53, 53],
+        ),
+    ] {
+        let objects = objects(&format!("{values}\nnetworkPolicy: {{apiServerPorts: [6443]}}"));
+        let ports = of_kind(&objects, "NetworkPolicy")["spec"]["egress"][0]["ports"].as_array();
+        let ports: Vec<_> = ports.unwrap().iter().map(|port| port["port"].clone()).collect();
+        assert_eq!(ports, expected, "{values}");
+    }
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn channel_secrets_are_granted_by_name() {
+    let objects = objects("notifications: {secrets: [pager, shop/mail, ops/teams]}");
+    let is_for_channels = |object: &&Value| object["metadata"]["name"] == "ops:opsdeck:channel-secrets";
+    let describe = |object: &Value| {
+        let (kind, names) = (&object["kind"], &object["rules"][0]["resourceNames"]);
+        json!([kind, object["metadata"]["namespace"], names])
+    };
+    let found: Value = objects.iter().filter(is_for_channels).map(describe).collect();
+    let expected = json!([
+        ["Role", "ops", ["pager", "teams"]],
+        ["Role", "shop", ["mail"]],
+        ["RoleBinding", "ops", null],
+        ["RoleBinding", "shop", null],
+    ]);
+    assert_eq!(found, expected);
+}
+
 /// `helm upgrade --reuse-values` does not add the defaults of new values.
 #[test]
 #[ignore = "needs helm"]
 fn values_of_earlier_releases_still_render() {
-    let unset = "{openshift: null, remediation: null, gitops: null, permissions: \
+    let unset = "{openshift: null, remediation: null, gitops: null, \
+        clusterName: null, notifications: null, prometheus: null, permissions: \
         {approvals: null, secretMetadata: null, allGroups: null, remediation: null, remediationNamespaces: null}}";
     assert_eq!(of_kind(&objects(unset), "Service"), of_kind(&objects("{}"), "Service"));
 }

@@ -124,7 +124,7 @@ async fn permissions_are_sufficient_and_minimal() {
             "{kind} {verb:?}: {result:?}"
         );
     }
-    for kind in [Kind::Runbook, Kind::AuditEvent] {
+    for kind in [Kind::Runbook, Kind::AuditEvent, Kind::Issue] {
         let result = write(kind, "new", Verb::Create(json!({"spec": {}}))).await;
         assert!(
             matches!(result, Ok(_) | Err(WriteError::Rejected(_))),
@@ -133,7 +133,7 @@ async fn permissions_are_sufficient_and_minimal() {
     }
 
     for (kind, name, verb) in [
-        (Kind::Issue, "two", Verb::Create(issue())),
+        (Kind::NotificationPolicy, "missing", annotate()),
         (Kind::Issue, "one", Verb::Delete),
         (Kind::ApprovalRequest, "new", Verb::Create(json!({"spec": {}}))),
         (Kind::ApprovalPolicy, "missing", annotate()),
