@@ -2,6 +2,7 @@
 
 pub mod completions;
 pub mod config_check;
+pub mod connection;
 pub mod diagnose;
 pub mod export;
 pub mod fix;
@@ -9,6 +10,8 @@ pub mod healthcheck;
 pub mod import;
 pub mod keys;
 pub mod manifests;
+pub mod notifications;
+pub mod prometheus;
 mod progress;
 pub mod remediation;
 pub mod serve;

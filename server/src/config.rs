@@ -14,8 +14,10 @@ use crate::{
     },
 };
 use axum::BoxError;
+use ipnet::IpNet;
+use opsdeck_channels::Channel;
 use opsdeck_cluster::{ClusterAccess, ClusterConfigError, recording::Recording, runs_in_pod};
-use opsdeck_controllers::Name;
+use opsdeck_controllers::{Name, slos::Prometheus};
 use opsdeck_domain::fixes::Settings;
 use opsdeck_remediation::proof::ProofTimes;
 use std::{
@@ -62,12 +64,24 @@ pub struct Config {
     pub source: SourceConfig,
     pub controllers: BTreeSet<Name>,
     pub fixes: FixConfig,
+    pub notifications: NotificationConfig,
+    pub prometheus: Option<Prometheus>,
 }
 
 #[derive(Debug, Default)]
 pub struct FixConfig {
     pub settings: Settings,
     /// Name of the Secret with the signing key and the freezes.
+    pub secret: String,
+}
+
+#[derive(Debug, Default)]
+pub struct NotificationConfig {
+    /// The channel of `--slack-webhook-url`.
+    pub slack: Option<Channel>,
+    pub cluster_name: Option<String>,
+    pub allowed_networks: Vec<IpNet>,
+    /// Name of the Secret with the state of the channels.
     pub secret: String,
 }
 
@@ -136,6 +150,8 @@ impl Config {
             sign_in_token: Some(key),
             source: SourceConfig::Diagnosed(input),
             fixes: FixConfig::default(),
+            notifications: NotificationConfig::default(),
+            prometheus: None,
             controllers: [Name::Incidents, Name::PostMortems, Name::Approvals].into(),
         })
     }
@@ -199,6 +215,8 @@ impl TryFrom<ServeArgs> for Config {
             sign_in_token: None,
             source,
             fixes: fix_config(args.remediation)?,
+            notifications: args.notifications.try_into()?,
+            prometheus: args.prometheus.prometheus()?,
             controllers,
         })
     }
@@ -221,13 +239,15 @@ impl TryFrom<PreviewArgs> for Config {
             key_file: None,
             sign_in_token: None,
             fixes: FixConfig::default(),
+            notifications: NotificationConfig::default(),
+            prometheus: None,
             source: SourceConfig::Sample {
                 generated: args.objects,
             },
             controllers: simulator
                 .into_iter()
                 .flatten()
-                .chain([Name::PostMortems, Name::Approvals])
+                .chain([Name::PostMortems, Name::Approvals, Name::Alerts])
                 .collect(),
         })
     }

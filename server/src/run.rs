@@ -2,6 +2,7 @@
 
 mod controllers;
 mod fixes;
+mod notifications;
 mod source;
 
 use crate::{
@@ -51,6 +52,7 @@ async fn serve(config: Config) -> Result<(), BoxError> {
         tracing::warn!(%error, "failed to raise the limit of open files");
     }
 
+    let started = Timestamp::now();
     let metrics = Metrics::default();
     metrics.keys.set_loaded(config.access.keys.load().len());
     // The random epoch makes entity tags and event ids of different processes differ.
@@ -63,13 +65,16 @@ async fn serve(config: Config) -> Result<(), BoxError> {
         None => None,
     };
     let fixes = fixes::open(&config, &opened).await?;
-    let (controllers, diagnosis) = controllers::start(&config, &catalog, &opened, &fixes).await?;
+    let notifications = Arc::new(notifications::open(&config, &opened, started).await?);
+    let (controllers, diagnosis, alerts) = controllers::start(&config, &catalog, &opened, &fixes, &notifications, &metrics).await?;
     let app = Arc::new(App {
         base_path: config.base_path,
         controllers: controllers.statuses(),
         fixes: fixes.store,
         executor: fixes.executor,
+        notifications,
         diagnosis,
+        alerts: (!matches!(config.source, SourceConfig::Diagnosed(_))).then(|| Arc::new(alerts)),
         sign_in_token: Mutex::new(config.sign_in_token),
         sign_in_hint: matches!(config.source, SourceConfig::Sample { .. }).then_some(PREVIEW_HINT),
         ..App::new(

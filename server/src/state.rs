@@ -12,7 +12,7 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_cluster::executor::Executor;
-use opsdeck_controllers::runtime::Statuses;
+use opsdeck_controllers::{alerts::Intake, notifications::Directory, runtime::Statuses};
 use opsdeck_store::{
     catalog::Catalog,
     fixes::FixStore,
@@ -35,8 +35,11 @@ pub struct App {
     pub writer: Writer,
     pub controllers: Statuses,
     pub fixes: Arc<FixStore>,
+    /// None if this server takes no alerts.
+    pub alerts: Option<Arc<Intake>>,
     /// None if this server changes no cluster.
     pub executor: Option<Executor>,
+    pub notifications: Arc<Directory>,
     pub access: AccessControl,
     pub metrics: Metrics,
     /// Event streams of open pages.
@@ -99,6 +102,7 @@ impl App {
         metrics: Metrics,
         about: About,
     ) -> Self {
+        let alerts = Intake::new(catalog.clone(), source.clone(), watch::channel(None).1);
         Self {
             access: AccessControl {
                 catalog: catalog.clone(),
@@ -109,7 +113,9 @@ impl App {
             source,
             controllers: Statuses::default(),
             fixes: Arc::default(),
+            alerts: Some(Arc::new(alerts)),
             executor: None,
+            notifications: Arc::default(),
             events: EventRelay::default(),
             load_limits: LoadLimits::default(),
             metrics,

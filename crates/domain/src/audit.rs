@@ -34,6 +34,10 @@ pub enum AuditAction {
     IssueCauseChanged,
     IssueAssigned,
     IssueCommented,
+    EscalationLevelReached,
+    SlaBreached,
+    NotificationPolicyEnabled,
+    NotificationPolicyDisabled,
 }
 
 /// The author of a change.
@@ -92,11 +96,16 @@ impl AuditAction {
             Self::IssueCauseChanged => ("issue_cause_changed", "change the cause"),
             Self::IssueAssigned => ("issue_assigned", "assign"),
             Self::IssueCommented => ("issue_commented", "comment"),
+            Self::EscalationLevelReached => ("escalation_level_reached", "escalate"),
+            Self::SlaBreached => ("sla_breach", "record the breach"),
+            Self::NotificationPolicyEnabled => ("notification_policy_enabled", "enable the policy"),
+            Self::NotificationPolicyDisabled => ("notification_policy_disabled", "disable the policy"),
         }
     }
 
     fn severity(self) -> &'static str {
         match self {
+            Self::SlaBreached => "critical",
             Self::RunbookDeleted => "warning",
             _ => "info",
         }

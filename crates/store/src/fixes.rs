@@ -2,10 +2,11 @@
 
 mod control;
 
-pub use control::{Control, ControlLocation};
+pub use control::Control;
 
 use crate::{
     catalog::{Indexed, Selection, Snapshot},
+    document::Location,
     lock,
     source::{BoxError, WriteError},
     writer::Writer,
@@ -28,7 +29,9 @@ pub struct FixStore {
     pub settings: Settings,
     /// Tells why this server has no controller for fixes.
     pub off_reason: Option<&'static str>,
-    location: ControlLocation,
+    /// In the preview, the only namespace that has objects to change.
+    pub simulated_namespace: Option<&'static str>,
+    location: Location<Control>,
     /// The control as last read.
     control: Mutex<Option<Control>>,
     verified: Mutex<Verified>,
@@ -43,10 +46,11 @@ struct Verified {
 }
 
 impl FixStore {
-    pub fn new(settings: Settings, location: ControlLocation) -> Self {
+    pub fn new(settings: Settings, location: Location<Control>) -> Self {
         Self {
             settings,
             off_reason: None,
+            simulated_namespace: None,
             location,
             control: Mutex::default(),
             verified: Mutex::default(),
@@ -57,8 +61,16 @@ impl FixStore {
     pub fn off(reason: &'static str) -> Self {
         Self {
             off_reason: Some(reason),
-            ..Self::new(Settings::default(), ControlLocation::memory())
+            ..Self::new(Settings::default(), Location::default())
         }
+    }
+
+    /// Tells why the preview accepts no proposals in a namespace.
+    pub fn why_not_simulated(&self, namespace: &str) -> Option<String> {
+        let simulated = self.simulated_namespace.filter(|simulated| *simulated != namespace)?;
+        Some(format!(
+            "The preview accepts proposals only in the namespace {simulated}."
+        ))
     }
 
     /// Returns the control as last read. None until it has been read once.
@@ -73,7 +85,7 @@ impl FixStore {
 
     /// Changes the control conditionally. `change` is called again after a conflict.
     pub async fn change_control(&self, change: impl Fn(&mut Control) + Sync) -> Result<Control, BoxError> {
-        let control = self.location.update(change).await?;
+        let control = Control::update(&self.location, change).await?;
         *lock(&self.control) = Some(control.clone());
         Ok(control)
     }

@@ -2,8 +2,10 @@
 //! write that handlers and controllers share.
 
 pub mod catalog;
+pub mod document;
 pub mod fixes;
 pub mod json;
+pub mod notifications;
 pub mod source;
 pub mod writer;
 

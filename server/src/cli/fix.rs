@@ -13,6 +13,7 @@ use self::{
     session::Session,
 };
 use super::{
+    connection::ConnectionArgs,
     diagnose::{NOT_CHECKED, PROBLEMS_FOUND, check_namespace, read_cluster, report::printable},
     values::{parse_proof_timeout, parse_soak_time},
 };
@@ -20,10 +21,9 @@ use crate::config::parse_namespace;
 use axum::BoxError;
 use clap::{Args, ValueEnum};
 use jiff::SignedDuration;
-use opsdeck_cluster::{ClusterAccess, ReadMode, executor::Executor};
+use opsdeck_cluster::{ReadMode, executor::Executor};
 use std::{
     io::{self, Write as _},
-    path::PathBuf,
     process::ExitCode,
 };
 use tokio::signal::unix::{SignalKind, signal};
@@ -37,12 +37,8 @@ pub struct FixArgs {
     /// Namespace to fix [default: all, or that of the context for KIND/NAME].
     #[arg(short, long)]
     pub namespace: Option<String>,
-    /// Path of the kubeconfig [default: $KUBECONFIG or ~/.kube/config].
-    #[arg(long, value_name = "FILE")]
-    pub kubeconfig: Option<PathBuf>,
-    /// Context of the kubeconfig [default: the current context].
-    #[arg(long)]
-    pub context: Option<String>,
+    #[command(flatten)]
+    pub connection: ConnectionArgs,
     /// Apply the fixes without asking. Leaves out high-risk fixes and objects that Argo CD, Flux or
     /// Helm manage, unless KIND/NAME names the object.
     #[arg(short, long)]
@@ -103,10 +99,7 @@ async fn connect<'a>(
     output: Output,
     interrupted: &CancellationToken,
 ) -> Result<Session<'a>, BoxError> {
-    let access = ClusterAccess {
-        kubeconfig: args.kubeconfig.clone(),
-        context: args.context.clone(),
-    };
+    let access = args.connection.access();
     let selected = args.namespace.as_ref().map(|name| parse_namespace(name, "--namespace"));
     let selected = selected.transpose()?;
     let executor = Executor::connect(&access).await?;

@@ -19,6 +19,10 @@ use std::{
     sync::Arc,
 };
 
+const POLICIES_ARE_OFF: &str = "An imported NotificationPolicy sends nothing until an admin enables it, and again \
+                                after its channels have changed. Enable it in Settings → Notifications, or with POST \
+                                /api/v1/notifications/policies/NAME/enable.";
+
 #[derive(Debug, Args)]
 pub struct ImportArgs {
     /// Output of `kubectl get … -o yaml`, support bundle, must-gather or folder. - stands for
@@ -80,5 +84,8 @@ fn import_manifest(manifest: &[u8], options: import::Options, store_file: &Path)
         eprintln!("skipped: {object}");
     }
     println!("{report}");
+    if report.notification_policies > 0 {
+        eprintln!("{POLICIES_ARE_OFF}");
+    }
     Ok(())
 }

@@ -1,6 +1,8 @@
 //! The flags of `opsdeck serve` and `opsdeck preview`. The module `config` checks them.
 
 use super::{
+    notifications::NotificationArgs,
+    prometheus::PrometheusArgs,
     remediation::RemediationArgs,
     values::{ControllerParser, parse_base_path, parse_duration, parse_network, parse_port, parse_public_url},
 };
@@ -18,7 +20,7 @@ pub enum ControllerChoice {
     Named(Name),
 }
 
-/// One value of `--trusted-proxies`. None stands for a blank entry, as after a final comma.
+/// One entry in a list of networks. None stands for a blank entry, as after a final comma.
 pub type NetworkEntry = Option<IpNet>;
 
 #[derive(Debug, Args)]
@@ -59,6 +61,10 @@ pub struct ServeArgs {
     pub no_settler: bool,
     #[command(flatten)]
     pub remediation: RemediationArgs,
+    #[command(flatten)]
+    pub notifications: NotificationArgs,
+    #[command(flatten)]
+    pub prometheus: PrometheusArgs,
     /// YAML list of API keys. Reloaded when it changes.
     #[arg(long, env = "OPSDECK_API_KEYS_FILE", value_name = "FILE")]
     pub api_keys_file: Option<PathBuf>,
@@ -167,7 +173,8 @@ pub struct UrlArgs {
     /// Path at which browsers reach the dashboard, such as /opsdeck. A proxy may strip it.
     #[arg(long, env = "OPSDECK_BASE_PATH", default_value = "", value_parser = parse_base_path)]
     pub base_path: String,
-    /// URL of the dashboard in browsers, if the server is behind a proxy. Only its origin is used.
+    /// URL of the dashboard in browsers, for links in notifications and if the server is behind a
+    /// proxy. Only its origin is used.
     #[arg(long, env = "OPSDECK_PUBLIC_URL", value_name = "URL", value_parser = parse_public_url)]
     pub public_url: Option<String>,
 }

@@ -4,6 +4,7 @@ use super::{fixes::Fixes, source::Opened};
 use crate::{
     cli::diagnose::read_cluster,
     config::{Config, ConfigError, DiagnosisInput, SourceConfig},
+    telemetry::metrics::Metrics,
 };
 use axum::BoxError;
 use jiff::Timestamp;
@@ -14,7 +15,9 @@ use opsdeck_cluster::{
 };
 use opsdeck_controllers::{
     Name, Setup, SimulatedCluster,
+    alerts::Intake,
     incidents::Detector,
+    notifications::Directory,
     remediation::{FixCluster, Latest, Remediation},
     runtime::{Clock, Environment, Runtime},
 };
@@ -22,15 +25,18 @@ use opsdeck_store::{catalog::Catalog, source::kubernetes::operator_namespace};
 use std::sync::Arc;
 use tokio::sync::watch;
 
-/// Returns the running controllers, and the latest result of the diagnosis.
+/// Returns the running controllers, the latest result of the diagnosis, and the intake of alerts.
 pub(super) async fn start(
     config: &Config,
     catalog: &Arc<Catalog>,
     opened: &Opened,
     fixes: &Fixes,
-) -> Result<(Runtime, watch::Receiver<DiagnosisStatus>), BoxError> {
+    directory: &Arc<Directory>,
+    metrics: &Metrics,
+) -> Result<(Runtime, watch::Receiver<DiagnosisStatus>, Intake), BoxError> {
     let (status, diagnosis) = watch::channel(opened.recorded.clone().unwrap_or_default());
     let (latest, diagnoses) = watch::channel(None);
+    let alerts = Intake::new(catalog.clone(), opened.source.clone(), diagnoses.clone());
     let simulated = (config.controllers.contains(&Name::Simulator))
         .then(|| Arc::new(SimulatedCluster::new(latest.clone(), Timestamp::now())));
     let cluster = match &simulated {
@@ -49,6 +55,8 @@ pub(super) async fn start(
         remediation,
         simulated,
         embedded: opened.embedded.clone(),
+        directory: directory.clone(),
+        prometheus: config.prometheus.clone(),
         clock: Clock::system(),
     };
     let environment = Environment {
@@ -56,8 +64,9 @@ pub(super) async fn start(
         source: opened.source.clone(),
         candidate: candidate(config, opened).await?,
         clock: Clock::system(),
+        metrics: metrics.operator.clone(),
     };
-    Ok((Runtime::start(environment, setup.controllers()), diagnosis))
+    Ok((Runtime::start(environment, setup.controllers()), diagnosis, alerts))
 }
 
 /// Returns None if there is no cluster to diagnose.

@@ -8,8 +8,9 @@ use opsdeck_controllers::Name;
 use opsdeck_domain::fixes::Settings;
 use opsdeck_remediation::{Rights, proof::ProofTimes};
 use opsdeck_store::{
-    fixes::{ControlLocation, FixStore},
-    source::kubernetes::operator_namespace,
+    document::Location,
+    fixes::FixStore,
+    source::{kubernetes::operator_namespace, sample},
 };
 use std::sync::Arc;
 
@@ -32,8 +33,8 @@ pub(super) async fn open(config: &Config, opened: &Opened) -> Result<Fixes, Conf
         store: Arc::new(store),
         executor: None,
     };
-    let (access, fallback) = match &config.source {
-        SourceConfig::Cluster { access, fallback, .. } => (access, fallback),
+    let access = match &config.source {
+        SourceConfig::Cluster { access, .. } => access,
         SourceConfig::Diagnosed(_) => return Ok(without_cluster(FixStore::off(READ_ONLY))),
         SourceConfig::Sample { .. } if config.controllers.contains(&Name::Simulator) => {
             return Ok(without_cluster(of_preview()));
@@ -47,9 +48,9 @@ pub(super) async fn open(config: &Config, opened: &Opened) -> Result<Fixes, Conf
         return Ok(without_cluster(FixStore::off(CONTROLLER_OFF)));
     }
     let executor = Executor::connect(access).await?;
-    let location = match fallback.as_ref().ok().filter(|_| opened.embedded.is_some()) {
-        Some(directory) => ControlLocation::file(directory.join(access.server_name().await?).join(CONTROL_FILE)),
-        None => ControlLocation::secret(executor.client.clone(), &operator_namespace(), &config.fixes.secret),
+    let location = match &opened.file {
+        Some(file) => Location::file(file.with_file_name(CONTROL_FILE)),
+        None => Location::secret(executor.client.clone(), &operator_namespace(), &config.fixes.secret),
     };
     Ok(Fixes {
         store: Arc::new(FixStore::new(config.fixes.settings.clone(), location)),
@@ -67,5 +68,7 @@ fn of_preview() -> FixStore {
         },
         ..Settings::default()
     };
-    FixStore::new(settings, ControlLocation::memory())
+    let mut store = FixStore::new(settings, Location::default());
+    store.simulated_namespace = Some(sample::RECORDED_NAMESPACE);
+    store
 }

@@ -21,7 +21,7 @@ use opsdeck_store::{
         sample,
     },
 };
-use std::sync::Arc;
+use std::{path::PathBuf, sync::Arc};
 
 /// Number of sample objects that are loaded at a time. Limits the memory.
 const SAMPLE_CHUNK: usize = 500;
@@ -30,6 +30,8 @@ pub(super) struct Opened {
     pub source: Arc<dyn Source>,
     /// The source, unless it is a cluster.
     pub embedded: Option<Arc<Embedded>>,
+    /// The file of the embedded store, unless it is temporary.
+    pub file: Option<PathBuf>,
     pub about: About,
     /// The result of the diagnosis of the sample recording.
     pub recorded: Option<DiagnosisStatus>,
@@ -40,9 +42,18 @@ impl Opened {
         Self {
             source: store.clone(),
             embedded: Some(store),
+            file: None,
             about: About { source, context },
             recorded: None,
         }
+    }
+
+    fn stored(file: PathBuf, catalog: &Arc<Catalog>, context: Option<String>) -> Result<Self, BoxError> {
+        let store = Arc::new(Embedded::open(&file, catalog.clone())?);
+        Ok(Self {
+            file: Some(file),
+            ..Self::embedded(store, "embedded", context)
+        })
     }
 }
 
@@ -65,13 +76,9 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
                 .join(access.server_name().await.map_err(ConfigError::from)?)
                 .join(STORE_FILE);
             tracing::info!(file = %file.display(), "the cluster has no custom resources, so the incidents are in a file");
-            let store = Arc::new(Embedded::open(&file, catalog.clone())?);
-            Ok(Opened::embedded(store, "embedded", access.config().await?.context))
+            Opened::stored(file, catalog, access.config().await?.context)
         }
-        SourceConfig::Stored { file } => {
-            let store = Arc::new(Embedded::open(file, catalog.clone())?);
-            Ok(Opened::embedded(store, "embedded", None))
-        }
+        SourceConfig::Stored { file } => Opened::stored(file.clone(), catalog, None),
         SourceConfig::Diagnosed(DiagnosisInput::Cluster(access, _)) => Ok(Opened::embedded(
             temporary()?,
             "embedded",
@@ -129,6 +136,7 @@ async fn open_cluster(
     Ok(Opened {
         source: Arc::new(cluster),
         embedded: None,
+        file: None,
         about: About {
             source: "kubernetes",
             context,

@@ -25,6 +25,7 @@ const REQUEST_BODIES: &[(&str, &str, &str)] = &[
         "/postmortems/{name}/feedback",
         r#"{"providedBy":"mira","remediationAccuracy":4}"#,
     ),
+    ("POST", "/alerts", r#"{"alerts":[{"labels":{"alertname":"Slow"}}]}"#),
     ("POST", "/runbooks", RUNBOOK),
     ("PUT", "/runbooks/{name}", RUNBOOK),
 ];
@@ -40,6 +41,9 @@ const FIX_ROUTES: [&str; 7] = [
     "/freeze",
     "/unfreeze",
 ];
+
+/// Ends of the routes that need a receiver or an imported policy. `channels.rs` calls them.
+const CHANNEL_ROUTES: [&str; 3] = ["/notifications/test", "/enable", "/disable"];
 
 const RUNBOOK: &str = r#"{
     "name": "restart-it", "steps": [{"name": "Restart", "action": "RestartDeployment"}],
@@ -99,7 +103,7 @@ async fn every_route_has_cluster_permissions() {
         .as_object()
         .unwrap()
         .iter()
-        .filter(|(path, _)| !FIX_ROUTES.iter().any(|end| path.ends_with(end)))
+        .filter(|(path, _)| !FIX_ROUTES.iter().chain(&CHANNEL_ROUTES).any(|end| path.ends_with(end)))
         .flat_map(|(path, methods)| {
             let methods = methods.as_object().unwrap().keys();
             methods.map(move |method| (method.to_uppercase(), path.as_str()))
@@ -126,7 +130,7 @@ async fn every_route_has_cluster_permissions() {
             has_succeeded
         });
         assert!(has_succeeded, "{method} {path} fails for all sample objects: {last:?}");
-        writes += usize::from(method != "GET" && path != "/session");
+        writes += usize::from(method != "GET" && !["/session", "/alerts"].contains(&path));
     }
     let events = cluster.versions(Kind::AuditEvent).await.len();
     assert!(events >= events_before + writes, "a write has no audit event");

@@ -17,8 +17,16 @@ use opsdeck::{
     state::{About, App, AppState},
     telemetry::metrics::Metrics,
 };
-use opsdeck_controllers::{approvals::ApprovalHook, runtime::Clock};
-use opsdeck_resources::{AuditEvent, AuditEventSpec};
+use opsdeck_channels::Channel;
+use opsdeck_controllers::{
+    Name, Setup,
+    approvals::ApprovalHook,
+    notifications::{Activity, Directory},
+    runtime::{Clock, Environment, Runtime},
+};
+use opsdeck_domain::notifications::channels::Installation;
+use opsdeck_outgoing::Client;
+use opsdeck_resources::{AuditEvent, AuditEventSpec, ChannelType};
 use opsdeck_store::{
     catalog::{Catalog, Indexed},
     source::{Source, embedded::Embedded, sample},
@@ -40,9 +48,16 @@ pub(crate) const KEYS: &str = "
 - {key: key-of-nobody, role: auditor, name: odd}
 ";
 
+const ABOUT: About = About {
+    source: "embedded",
+    context: None,
+};
+
 pub(crate) struct TestApp {
     pub(crate) state: AppState,
     pub(crate) router: Router,
+    /// The controllers end with the app.
+    _runtime: Option<Runtime>,
 }
 
 /// A request builder.
@@ -108,6 +123,38 @@ impl TestApp {
         Self::from_parts(catalog, access_control(keys, ""), "", Arc::new(store))
     }
 
+    /// Starts the app with controllers, and with channels that may reach loopback addresses.
+    pub(crate) async fn with_notifications(objects: Vec<Value>, slack_url: Option<&str>, controllers: &[Name]) -> Self {
+        let (catalog, store) = load(objects).await;
+        let (store, directory) = (Arc::new(store), Arc::new(directory(slack_url)));
+        let setup = Setup {
+            selected: controllers.iter().copied().collect(),
+            catalog: catalog.clone(),
+            detector: None,
+            remediation: None,
+            simulated: None,
+            embedded: Some(store.clone()),
+            directory: directory.clone(),
+            prometheus: None,
+            clock: Clock::system(),
+        };
+        let metrics = Metrics::default();
+        let environment = Environment {
+            catalog: catalog.clone(),
+            source: store.clone(),
+            candidate: None,
+            clock: Clock::system(),
+            metrics: metrics.operator.clone(),
+        };
+        let runtime = Runtime::start(environment, setup.controllers());
+        let app = App {
+            controllers: runtime.statuses(),
+            notifications: directory,
+            ..App::new(catalog, store, access_control(KEYS, ""), metrics, ABOUT)
+        };
+        Self::from_app(app, Some(runtime))
+    }
+
     async fn build<S: Source + 'static>(
         access: AccessControl,
         objects: Vec<Value>,
@@ -119,16 +166,21 @@ impl TestApp {
     }
 
     fn from_parts(catalog: Arc<Catalog>, access: AccessControl, base_path: &str, source: Arc<dyn Source>) -> Self {
-        let about = About {
-            source: "embedded",
-            context: None,
-        };
-        let app = Arc::new(App {
+        let app = App {
             base_path: base_path.to_owned(),
-            ..App::new(catalog, source, access, Metrics::default(), about)
-        });
-        let router = router(app.clone());
-        Self { state: app, router }
+            ..App::new(catalog, source, access, Metrics::default(), ABOUT)
+        };
+        Self::from_app(app, None)
+    }
+
+    fn from_app(app: App, _runtime: Option<Runtime>) -> Self {
+        let state = Arc::new(app);
+        let router = router(state.clone());
+        Self {
+            state,
+            router,
+            _runtime,
+        }
     }
 
     pub(crate) fn catalog(&self) -> &Catalog {
@@ -212,6 +264,24 @@ async fn load(objects: Vec<Value>) -> (Arc<Catalog>, Embedded) {
     let store = Embedded::temporary(catalog.clone()).expect("a temporary store");
     store.load(objects).await.expect("objects that are valid");
     (catalog, store)
+}
+
+/// Policies in the namespaces `default` and `chatcli-system` cover all namespaces.
+fn directory(slack_url: Option<&str>) -> Directory {
+    let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
+    let settings = slack_url.map(|url| [("webhook_url".to_owned(), url.to_owned())]);
+    Directory {
+        client: Ok(client.restricted_to(vec!["127.0.0.0/8".parse().unwrap()])),
+        cluster: "test".into(),
+        dashboard_url: Some("https://ops.example.com".into()),
+        installation: Installation {
+            own_namespaces: vec!["default".into(), "chatcli-system".into()],
+            is_embedded: true,
+        },
+        slack: settings.map(|settings| Channel::new(&ChannelType::Slack, &settings.into()).unwrap()),
+        activity: Activity::since(Timestamp::now()),
+        ..Directory::default()
+    }
 }
 
 /// Access control with these keys and without rate limits.

@@ -4,8 +4,10 @@ use super::{
     WriteError,
     embedded::{Store, StoreError, Upserted},
 };
+use jiff::Timestamp;
+use opsdeck_domain::notifications::imported;
 use opsdeck_resources::{
-    self, Address, Invalid, Object,
+    self, Address, Invalid, Kind, Object,
     manifest::{self, ParseError, Position, Rejection},
 };
 use serde_json::Value;
@@ -34,6 +36,8 @@ pub struct ImportReport {
     pub created: usize,
     pub updated: usize,
     pub unchanged: usize,
+    /// Number of NotificationPolicies among the imported objects.
+    pub notification_policies: usize,
     /// Number of skipped objects by unsupported kind.
     pub skipped_kinds: BTreeMap<String, usize>,
     pub invalid: InvalidObjects,
@@ -93,7 +97,12 @@ pub fn import(store: &mut Store, input: impl Read, options: Options) -> Result<I
         return Err(ImportError::Invalid(report.invalid));
     }
     store.transact(|transaction| {
-        for (address, object) in valid {
+        for (address, mut object) in valid {
+            if address.kind == Kind::Issue {
+                let stored = transaction.get(&address).ok().flatten();
+                imported::prepare(&mut object, stored.as_ref(), Timestamp::now());
+            }
+            report.notification_policies += usize::from(address.kind == Kind::NotificationPolicy);
             match transaction.upsert(&address, object)? {
                 Upserted::Created(_) => report.created += 1,
                 Upserted::Updated(_) => report.updated += 1,

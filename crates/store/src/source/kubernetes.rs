@@ -114,6 +114,12 @@ fn manifest(kind: Kind, object: DynamicObject) -> Value {
         let managers = fields.map(|fields| json!({"manager": fields.manager}));
         manifest["metadata"]["managedFields"] = managers.collect();
     }
+    if kind == Kind::NotificationPolicy {
+        // A new channel gets the events from the last change of its policy on.
+        let fields = object.metadata.managed_fields.iter().flatten();
+        let writes = fields.map(|fields| json!({"time": fields.time, "subresource": fields.subresource}));
+        manifest["metadata"]["managedFields"] = writes.collect();
+    }
     address.apply_to(&mut manifest);
     manifest
 }

@@ -42,7 +42,14 @@ fn metrics(app: &App) -> Response {
         let age = age(app.source.sync_state(kind), now);
         app.metrics.set_data_age(kind.as_str(), age);
     }
-    app.metrics.controllers.set(&app.controllers.report());
+    let report = app.controllers.report();
+    app.metrics.controllers.set(&report);
+    let is_acting = report.leader && !report.operator_active;
+    app.metrics.operator.refresh(&app.catalog.snapshot(), is_acting);
+    let failing = is_acting.then(|| app.notifications.activity.failing_channels());
+    app.metrics
+        .failing_channels
+        .set(failing.unwrap_or(0).try_into().unwrap_or(i64::MAX));
     let freezes = app.fixes.control().map_or(0, |control| control.freezes.len());
     app.metrics
         .fixes

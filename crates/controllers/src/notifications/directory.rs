@@ -1,0 +1,314 @@
+//! The channels of a server, from its flags and from the NotificationPolicies. The controller and
+//! the REST API share it.
+
+mod secret_errors;
+
+use futures_util::future::join_all;
+use jiff::Timestamp;
+use opsdeck_api::notification::{Attempt, NotificationSettings};
+use opsdeck_channels::{Channel, InvalidSettings, Outcome, Verdict};
+use opsdeck_domain::notifications::{
+    channels::{self, Definition, Installation, SharedState},
+    message::{Message, Subject},
+    route::Route,
+};
+use opsdeck_outgoing::Client;
+use opsdeck_resources::{NotificationPolicy, Typed as _, moment};
+use opsdeck_store::{
+    catalog::Snapshot,
+    lock,
+    notifications::{ATTEMPT_INTERVAL, ChannelStore, SecretCache},
+    source::BoxError,
+};
+use std::{sync::Mutex, time::Duration};
+use tokio::{sync::Notify, time::sleep};
+
+/// A rotated Secret is used after this time.
+const SECRET_MAX_AGE: Duration = Duration::from_secs(5);
+/// A slow read of one Secret must not delay the other channels.
+const FOR_CONTROLLER: SecretRead = SecretRead {
+    max_age: SECRET_MAX_AGE,
+    max_wait: Duration::from_millis(200),
+};
+const FOR_PAGE: SecretRead = SecretRead {
+    max_age: SECRET_MAX_AGE,
+    max_wait: Duration::from_secs(2),
+};
+/// A test often follows a correction of the Secret.
+const FOR_TEST: SecretRead = SecretRead {
+    max_age: Duration::ZERO,
+    max_wait: Duration::from_secs(5),
+};
+
+/// The default sends nothing.
+#[derive(Debug)]
+pub struct Directory {
+    /// Refuses the addresses that `--allowed-networks` does not allow. The error tells why this
+    /// server sends nothing.
+    pub client: Result<Client, &'static str>,
+    /// The name of the cluster in messages.
+    pub cluster: String,
+    /// URL of the dashboard with its base path, without a slash at the end.
+    pub dashboard_url: Option<String>,
+    pub installation: Installation,
+    /// The channel of `--slack-webhook-url`.
+    pub slack: Option<Channel>,
+    pub store: ChannelStore,
+    pub secrets: SecretCache,
+    pub activity: Activity,
+}
+
+/// The part of a directory that changes without being stored.
+#[derive(Debug, Default)]
+pub struct Activity {
+    /// Start of the process, or of its first round after a pause. None during a pause.
+    able_since: Mutex<Option<Timestamp>>,
+    /// Number of failing and invalid channels in the last round.
+    failing: Mutex<usize>,
+    policy_enabled: Notify,
+}
+
+/// A channel that is turned on.
+#[derive(Clone, Debug)]
+pub struct Destination {
+    pub route: Route,
+    /// The deliveries of a channel with invalid settings wait until somebody corrects them.
+    pub channel: Result<Channel, InvalidSettings>,
+}
+
+#[derive(Debug)]
+pub enum TestError {
+    UnknownChannel,
+    /// The policy was imported, and no admin has enabled it.
+    NotEnabled,
+    Invalid(InvalidSettings),
+}
+
+#[derive(Clone, Copy)]
+struct SecretRead {
+    max_age: Duration,
+    max_wait: Duration,
+}
+
+// === impl Directory ===
+
+impl Directory {
+    /// Returns the channels that are turned on, and stores since when. For the leader, which calls
+    /// it in every round, so it answers from memory unless something has changed.
+    pub async fn destinations(&self, snapshot: &Snapshot, now: Timestamp) -> Vec<Destination> {
+        let definitions = self.definitions(snapshot);
+        let able_since = *lock(&self.activity.able_since).get_or_insert(now);
+        let reconcile = |state: &mut SharedState| self.installation.reconcile(state, &definitions, able_since, now);
+        let state = self.store.reconcile(reconcile).await;
+        let mut destinations = Vec::new();
+        for definition in &definitions {
+            if let Some(route) = self.installation.route(*definition, &state) {
+                destinations.push(async move {
+                    let channel = self.channel(*definition, FOR_CONTROLLER).await;
+                    Destination { route, channel }
+                });
+            }
+        }
+        let destinations = join_all(destinations).await;
+        let is_failing = |other: &&Destination| other.channel.is_err() || state.is_failing(&other.route.id);
+        *lock(&self.activity.failing) = destinations.iter().filter(is_failing).count();
+        destinations
+    }
+
+    /// Returns the channels that are turned on, in any replica.
+    pub async fn routes(&self, snapshot: &Snapshot, now: Timestamp) -> Vec<Route> {
+        let definitions = self.definitions(snapshot);
+        if definitions.is_empty() {
+            return Vec::new();
+        }
+        let (mut state, _) = self.store.read().await;
+        let able_since = lock(&self.activity.able_since).unwrap_or(now);
+        self.installation.reconcile(&mut state, &definitions, able_since, now);
+        let route = |definition| self.installation.route(definition, &state);
+        definitions.into_iter().filter_map(route).collect()
+    }
+
+    /// Notes that the ChatCLI operator sends. Each channel starts again when Opsdeck takes over.
+    pub async fn pause(&self) {
+        *lock(&self.activity.able_since) = None;
+        self.store.reconcile(SharedState::pause).await;
+    }
+
+    /// Resolves when `destinations` is due although no policy has changed.
+    pub async fn changed(&self) {
+        let wait = match self.store.has_unsaved_attempts() {
+            true => ATTEMPT_INTERVAL,
+            false => SECRET_MAX_AGE,
+        };
+        tokio::select! {
+            () = self.secrets.changed() => {}
+            () = self.activity.policy_enabled.notified() => {}
+            () = sleep(wait) => {}
+        }
+    }
+
+    /// Makes one attempt. `reference` is from an earlier message of the incident.
+    pub async fn send(&self, channel: &Channel, message: &Message, reference: Option<&str>, now: Timestamp) -> Outcome {
+        match &self.client {
+            Ok(client) => channel.send(client, message, reference, now).await,
+            Err(reason) => Outcome {
+                verdict: Verdict::Refused,
+                answer: (*reason).to_owned(),
+            },
+        }
+    }
+
+    /// Notes the last attempt of a channel. A later call of `destinations` stores it for all
+    /// replicas.
+    pub fn record(&self, channel: &str, attempt: Attempt) {
+        self.store.add_attempt(channel, attempt);
+    }
+
+    /// Returns all channels with their state. Leaves `notice` empty.
+    pub async fn settings(&self, snapshot: &Snapshot) -> NotificationSettings {
+        let mut settings = NotificationSettings {
+            imported: self.installation.is_embedded,
+            ..NotificationSettings::default()
+        };
+        for row in snapshot.table::<NotificationPolicy>().iter() {
+            let with_policy = |warning| format!("NotificationPolicy {}: {warning}", channels::policy_id(&row.object));
+            settings
+                .warnings
+                .extend(channels::warnings(&row.object).into_iter().map(with_policy));
+        }
+        let definitions = self.definitions(snapshot);
+        if definitions.is_empty() {
+            return settings;
+        }
+        let mut reads = Vec::new();
+        for definition in &definitions {
+            reads.push(self.channel(*definition, FOR_PAGE));
+        }
+        let ((state, failure), channels) = tokio::join!(self.store.read(), join_all(reads));
+        for (definition, channel) in definitions.into_iter().zip(channels) {
+            let destination = channel.map(|channel| channel.destination()).map_err(|error| error.0);
+            settings
+                .channels
+                .push(self.installation.status(definition, destination, &state));
+        }
+        settings
+            .warnings
+            .extend(failure.map(|failure| self.store_warning(&failure)));
+        settings
+    }
+
+    /// Sends a test message in the name of `by`, and stores the result as the last attempt.
+    pub async fn test(&self, snapshot: &Snapshot, id: &str, by: &str, now: Timestamp) -> Result<Attempt, TestError> {
+        let definition = self.definitions(snapshot).into_iter().find(|other| other.id() == id);
+        let definition = definition.ok_or(TestError::UnknownChannel)?;
+        if let Some(policy) = definition.policy()
+            && self.installation.awaits_admin(policy, &self.store.read().await.0)
+        {
+            return Err(TestError::NotEnabled);
+        }
+        let channel = self.channel(definition, FOR_TEST).await.map_err(TestError::Invalid)?;
+        let message = Message {
+            id: format!("test_{}", now.as_nanosecond()),
+            cluster: self.cluster.clone(),
+            at: now,
+            title: "Test message from Opsdeck".into(),
+            text: format!("{by} has tested the channel {id}. No action is needed."),
+            link: self.dashboard_url.as_ref().map(|url| format!("{url}/")),
+            subject: Subject::Test,
+        };
+        let outcome = self.send(&channel, &message, None, now).await;
+        let attempt = Attempt {
+            at: moment::format(now),
+            accepted: outcome.is_accepted(),
+            answer: outcome.answer,
+        };
+        self.record(id, attempt.clone());
+        // After a failure, the attempt stays in memory, and `settings` has a warning.
+        let _ = self.store.update(|_| {}).await;
+        Ok(attempt)
+    }
+
+    /// Enables or disables an imported policy. Returns whether that has changed anything.
+    pub async fn set_enabled(
+        &self,
+        policy: &NotificationPolicy,
+        is_enabled: bool,
+        now: Timestamp,
+    ) -> Result<bool, BoxError> {
+        let was_enabled = !self.installation.awaits_admin(policy, &self.store.read().await.0);
+        let change = |state: &mut SharedState| match is_enabled {
+            true => state.enable(policy, now),
+            false => state.disable(policy),
+        };
+        self.store.update(change).await?;
+        self.activity.policy_enabled.notify_one();
+        Ok(was_enabled != is_enabled)
+    }
+
+    /// Returns the channel of the flag, and then the policies in the order of their names.
+    fn definitions<'a>(&self, snapshot: &'a Snapshot) -> Vec<Definition<'a>> {
+        let rows = snapshot.table::<NotificationPolicy>().iter();
+        let mut policies: Vec<&NotificationPolicy> = rows.map(|row| &*row.object).collect();
+        policies.sort_by_key(|policy| (policy.namespace(), policy.name()));
+        let flag = self.slack.iter().map(|_| Definition::Flag);
+        flag.chain(policies.into_iter().flat_map(Definition::of_policy))
+            .collect()
+    }
+
+    async fn channel(&self, definition: Definition<'_>, read: SecretRead) -> Result<Channel, InvalidSettings> {
+        let Definition::Policy(policy, channel) = definition else {
+            return (self.slack.clone()).ok_or_else(|| InvalidSettings("Set --slack-webhook-url.".into()));
+        };
+        let mut settings = channel.config.clone();
+        if let Some(secret) = channel.secret_ref.as_ref().filter(|secret| !secret.name.is_empty()) {
+            let (namespace, name) = (policy.namespace(), secret.name.as_str());
+            let entries = self.secrets.get(namespace, name, read.max_age, read.max_wait).await;
+            let describe = |error| secret_errors::describe(error, namespace, name, &self.installation);
+            settings.extend(entries.map_err(describe)?);
+        }
+        Channel::new(&channel.kind, &settings)
+    }
+
+    fn store_warning(&self, failure: &str) -> String {
+        let consequence = match self.installation.is_embedded {
+            true => "Imported policies cannot be enabled. Check the data directory.",
+            false => {
+                "It sends anyway, but misses the events during a restart, and only the leader knows the last \
+                 deliveries. Upgrade the Helm chart, or apply the output of `opsdeck rbac`."
+            }
+        };
+        format!("Opsdeck cannot use {}: {failure}. {consequence}", self.store.location)
+    }
+}
+
+impl Default for Directory {
+    fn default() -> Self {
+        Self {
+            client: Err("This server sends no notifications."),
+            cluster: String::new(),
+            dashboard_url: None,
+            installation: Installation::default(),
+            slack: None,
+            store: ChannelStore::default(),
+            secrets: SecretCache::default(),
+            activity: Activity::default(),
+        }
+    }
+}
+
+// === impl Activity ===
+
+impl Activity {
+    /// The channels of a first leader get the events from `started` on.
+    pub fn since(started: Timestamp) -> Self {
+        Self {
+            able_since: Mutex::new(Some(started)),
+            ..Self::default()
+        }
+    }
+
+    /// Returns the number of channels that are on, but invalid or failing. Only the leader knows.
+    pub fn failing_channels(&self) -> usize {
+        *lock(&self.failing)
+    }
+}

@@ -1,0 +1,41 @@
+//! Tells why the Secret of a channel cannot be used, and what to do.
+
+use opsdeck_channels::InvalidSettings;
+use opsdeck_domain::notifications::channels::Installation;
+use opsdeck_store::notifications::SecretError;
+
+pub(super) fn describe(
+    error: SecretError,
+    namespace: &str,
+    name: &str,
+    installation: &Installation,
+) -> InvalidSettings {
+    InvalidSettings(match error {
+        SecretError::NoCluster => "This server has no cluster from which it could read a Secret. Remove secretRef, \
+                                   put the settings into config, and import the policy again."
+            .to_owned(),
+        // The name is left out, because it can be a credential in the wrong place.
+        SecretError::InvalidName => "secretRef.name must be the name of a Secret, such as slack-webhook.".to_owned(),
+        SecretError::Reserved => {
+            format!("The Secret {name} belongs to Opsdeck itself. Create another Secret for the channel.")
+        }
+        SecretError::Missing => format!(
+            "The Secret {namespace}/{name} does not exist. Create it with the settings of the channel as its keys."
+        ),
+        SecretError::Forbidden => {
+            let entry = match installation.scope_of(namespace) {
+                Some(_) => format!("{namespace}/{name}"),
+                None => name.to_owned(),
+            };
+            format!(
+                "Opsdeck may not read the Secret {namespace}/{name}. Add {entry} to the chart value \
+                 notifications.secrets. Without the chart, bind this Role to the service account of Opsdeck: \
+                 `kubectl -n {namespace} create role opsdeck-{name} --verb get --resource secrets \
+                 --resource-name {name}`"
+            )
+        }
+        SecretError::Unavailable => {
+            format!("The API server has not returned the Secret {namespace}/{name} yet. Opsdeck keeps trying.")
+        }
+    })
+}

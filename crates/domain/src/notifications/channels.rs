@@ -1,0 +1,323 @@
+//! Decides which channels a server has, which of them are on, and since when.
+
+use super::route::Route;
+use crate::{
+    audit::{AuditAction, AuditEntry, Author},
+    masking::mask_urls,
+    status::whole_second,
+};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::notification::{Attempt, ChannelState, ChannelStatus, PolicyRef};
+use opsdeck_resources::{
+    Change, ChannelType, NotificationPolicy, Severity, StringMap, Typed as _,
+    notification_policy::{NotificationChannel, NotificationRule},
+};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Id and name of the channel of `--slack-webhook-url`.
+pub const FLAG_CHANNEL: &str = "slack";
+/// A new channel gets no events that are older than this when a leader first sees the channel.
+/// Covers a change of leader and a rolling update.
+const MAX_CATCH_UP: SignedDuration = SignedDuration::from_mins(10);
+
+const IMPORTED: &str = "The policy was imported, and sends nothing until an admin enables it.";
+const DISABLED: &str = "The policy has enabled: false.";
+const WITHOUT_RULE: &str = "No rule names this channel, so it gets only escalations that name it.";
+
+/// The facts about a server that decide about its channels.
+#[derive(Clone, Debug, Default)]
+pub struct Installation {
+    /// Policies in these namespaces cover the whole cluster.
+    pub own_namespaces: Vec<String>,
+    /// The policies came by `import`.
+    pub is_embedded: bool,
+}
+
+/// A channel as it is configured, whether or not it is on.
+#[derive(Clone, Copy, Debug)]
+pub enum Definition<'a> {
+    Flag,
+    Policy(&'a NotificationPolicy, &'a NotificationChannel),
+}
+
+/// The state of the channels that all replicas share. It has no credentials.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct SharedState {
+    /// Time at which Opsdeck took over the notifications of a cluster.
+    acting_since: Option<Timestamp>,
+    /// The channels that are on, by id. In whole seconds like the times of objects, or an event
+    /// just after that time could seem to be earlier.
+    since: BTreeMap<String, Timestamp>,
+    last_attempts: BTreeMap<String, Attempt>,
+    /// The imported policies that an admin has enabled, with a hash of their channels at that time.
+    enabled_imports: BTreeMap<String, String>,
+}
+
+// === impl Installation ===
+
+impl Installation {
+    /// Returns the only namespace that a policy in `namespace` covers, or None for all.
+    pub fn scope_of(&self, namespace: &str) -> Option<String> {
+        (!self.own_namespaces.iter().any(|own| own == namespace)).then(|| namespace.to_owned())
+    }
+
+    /// Returns the state and the reason for a channel that is off.
+    fn why_off(&self, channel: Definition<'_>, state: &SharedState) -> Option<(ChannelState, &'static str)> {
+        match channel.policy()? {
+            policy if self.awaits_admin(policy, state) => Some((ChannelState::Imported, IMPORTED)),
+            policy if !policy.spec.enabled => Some((ChannelState::Disabled, DISABLED)),
+            _ => None,
+        }
+    }
+
+    /// Returns whether a policy was imported, and no admin has enabled its present channels.
+    pub fn awaits_admin(&self, policy: &NotificationPolicy, state: &SharedState) -> bool {
+        self.is_embedded && state.enabled_imports.get(&policy_id(policy)) != Some(&hash_of_channels(policy))
+    }
+
+    /// Notes since when each channel is on, and forgets the channels that are gone. `able_since` is
+    /// the time from which this process could have sent.
+    pub fn reconcile(
+        &self,
+        state: &mut SharedState,
+        channels: &[Definition<'_>],
+        able_since: Timestamp,
+        now: Timestamp,
+    ) {
+        let able_since = whole_second(able_since);
+        let acting_since = match self.is_embedded {
+            true => able_since,
+            false => *state.acting_since.get_or_insert(able_since),
+        };
+        let since = |channel: &Definition<'_>| {
+            let turned_on = match channel.policy() {
+                None => able_since,
+                // An imported policy has the times of the cluster that it came from.
+                Some(_) if self.is_embedded => now,
+                Some(policy) => last_change(policy).unwrap_or(now),
+            };
+            let earliest = acting_since.max(now - MAX_CATCH_UP);
+            let id = channel.id();
+            let since = state.since.get(&id).copied();
+            (id, since.unwrap_or(whole_second(turned_on.max(earliest).min(now))))
+        };
+        let on = channels
+            .iter()
+            .filter(|channel| self.why_off(**channel, state).is_none());
+        state.since = on.map(since).collect();
+        let ids: BTreeSet<_> = channels.iter().map(|channel| channel.id()).collect();
+        state.last_attempts.retain(|id, _| ids.contains(id));
+    }
+
+    /// Returns None for a channel that is off in the reconciled `state`.
+    pub fn route(&self, channel: Definition<'_>, state: &SharedState) -> Option<Route> {
+        let (id, policy) = (channel.id(), channel.policy());
+        Some(Route {
+            since: *state.since.get(&id)?,
+            id,
+            name: channel.name().to_owned(),
+            kind: channel.kind(),
+            policy: policy.map(reference),
+            namespace: policy.and_then(|policy| self.scope_of(policy.namespace())),
+            rules: channel.rules(),
+            throttle: policy.and_then(|policy| policy.spec.throttle.clone()),
+            templates: policy.map(|policy| policy.spec.templates.clone()).unwrap_or_default(),
+        })
+    }
+
+    /// `destination` is the host of the receiver, or the reason why the settings are invalid.
+    pub fn status(
+        &self,
+        channel: Definition<'_>,
+        destination: Result<String, String>,
+        state: &SharedState,
+    ) -> ChannelStatus {
+        let (id, policy) = (channel.id(), channel.policy());
+        let last_delivery = state.last_attempts.get(&id).cloned();
+        let (state, message) = match (self.why_off(channel, state), &destination, &last_delivery) {
+            (Some(off), ..) => off,
+            (_, Err(reason), _) => (ChannelState::Invalid, reason.as_str()),
+            (.., Some(last)) if !last.accepted => (ChannelState::Failing, last.answer.as_str()),
+            _ if channel.rules().is_empty() => (ChannelState::Ready, WITHOUT_RULE),
+            _ => (ChannelState::Ready, ""),
+        };
+        ChannelStatus {
+            id,
+            name: channel.name().to_owned(),
+            kind: channel.kind().to_string(),
+            policy: policy.map(reference),
+            namespace: policy.and_then(|policy| self.scope_of(policy.namespace())),
+            state,
+            message: message.to_owned(),
+            destination: destination.unwrap_or_default(),
+            last_delivery,
+        }
+    }
+}
+
+// === impl Definition ===
+
+impl<'a> Definition<'a> {
+    /// Returns the channels of a policy. Of several with the same name, the first one counts.
+    pub fn of_policy(policy: &'a NotificationPolicy) -> impl Iterator<Item = Self> {
+        let mut names = BTreeSet::new();
+        let channels = policy.spec.channels.iter();
+        channels
+            .filter(move |channel| names.insert(channel.name.clone()))
+            .map(move |channel| Self::Policy(policy, channel))
+    }
+
+    pub fn id(self) -> String {
+        match self {
+            Self::Flag => FLAG_CHANNEL.to_owned(),
+            Self::Policy(policy, channel) => format!("{}/{}", policy_id(policy), channel.name),
+        }
+    }
+
+    pub fn policy(self) -> Option<&'a NotificationPolicy> {
+        match self {
+            Self::Flag => None,
+            Self::Policy(policy, _) => Some(policy),
+        }
+    }
+
+    fn name(self) -> &'a str {
+        match self {
+            Self::Flag => FLAG_CHANNEL,
+            Self::Policy(_, channel) => &channel.name,
+        }
+    }
+
+    fn kind(self) -> ChannelType {
+        match self {
+            Self::Flag => ChannelType::Slack,
+            Self::Policy(_, channel) => channel.kind.clone(),
+        }
+    }
+
+    fn rules(self) -> Vec<NotificationRule> {
+        let Self::Policy(policy, channel) = self else {
+            // An incident of low severity has no effect on users.
+            return vec![NotificationRule {
+                name: "default".into(),
+                severities: vec![Severity::Critical, Severity::High, Severity::Medium],
+                channels: vec![FLAG_CHANNEL.into()],
+                ..NotificationRule::default()
+            }];
+        };
+        let rules = policy.spec.rules.iter();
+        rules
+            .filter(|rule| rule.channels.contains(&channel.name))
+            .cloned()
+            .collect()
+    }
+}
+
+// === impl SharedState ===
+
+impl SharedState {
+    pub fn has_channels(&self) -> bool {
+        !self.since.is_empty()
+    }
+
+    pub fn is_failing(&self, channel: &str) -> bool {
+        self.last_attempts.get(channel).is_some_and(|last| !last.accepted)
+    }
+
+    /// Turns all channels off while the ChatCLI operator sends, so that Opsdeck repeats nothing.
+    pub fn pause(&mut self) {
+        self.acting_since = None;
+        self.since.clear();
+    }
+
+    /// Keeps a later attempt that another replica has made.
+    pub fn add_attempt(&mut self, channel: &str, attempt: &Attempt) {
+        if self.last_attempts.get(channel).is_none_or(|last| last.at <= attempt.at) {
+            self.last_attempts.insert(channel.to_owned(), attempt.clone());
+        }
+    }
+
+    /// Enables an imported policy with its present channels.
+    pub fn enable(&mut self, policy: &NotificationPolicy, now: Timestamp) {
+        let hash = hash_of_channels(policy);
+        if self.enabled_imports.insert(policy_id(policy), hash.clone()) != Some(hash) {
+            let channels = Definition::of_policy(policy);
+            self.since
+                .extend(channels.map(|channel| (channel.id(), whole_second(now))));
+        }
+    }
+
+    pub fn disable(&mut self, policy: &NotificationPolicy) {
+        self.enabled_imports.remove(&policy_id(policy));
+    }
+}
+
+/// Returns the mistakes of a policy that belong to none of its working channels.
+pub fn warnings(policy: &NotificationPolicy) -> Vec<String> {
+    let (mut names, mut warnings) = (BTreeSet::new(), Vec::new());
+    for NotificationChannel { name, .. } in &policy.spec.channels {
+        if !names.insert(name) {
+            warnings.push(format!(
+                "Several channels have the name {name:?}, and only the first is used. Rename the others."
+            ));
+        }
+    }
+    for rule in &policy.spec.rules {
+        for name in rule.channels.iter().filter(|name| !names.contains(name)) {
+            warnings.push(format!(
+                "The rule {:?} names the channel {name:?}, which the policy does not have. Add it to spec.channels.",
+                rule.name
+            ));
+        }
+    }
+    warnings.dedup();
+    // A webhook URL can stand where a name belongs.
+    warnings.iter().map(|warning| mask_urls(warning)).collect()
+}
+
+/// Returns the audit event for enabling or disabling an imported policy.
+pub fn enabling_event(policy: &NotificationPolicy, is_enabled: bool, by: Author, now: Timestamp) -> Change {
+    let names: Vec<_> = Definition::of_policy(policy).map(Definition::name).collect();
+    let entry = AuditEntry {
+        action: match is_enabled {
+            true => AuditAction::NotificationPolicyEnabled,
+            false => AuditAction::NotificationPolicyDisabled,
+        },
+        by,
+        at: now,
+        on: policy.address(),
+        uid: policy.meta().uid.clone().unwrap_or_default(),
+        incident: None,
+        details: StringMap::from([("channels".to_owned(), names.join(", "))]),
+    };
+    entry.change("policy")
+}
+
+pub fn policy_id(policy: &NotificationPolicy) -> String {
+    format!("{}/{}", policy.namespace(), policy.name())
+}
+
+fn reference(policy: &NotificationPolicy) -> PolicyRef {
+    PolicyRef {
+        namespace: policy.namespace().to_owned(),
+        name: policy.name().to_owned(),
+    }
+}
+
+fn hash_of_channels(policy: &NotificationPolicy) -> String {
+    hex::encode(Sha256::digest(json!(policy.spec.channels).to_string()))
+}
+
+/// Returns when the API server last stored the specification, if the policy tells.
+fn last_change(policy: &NotificationPolicy) -> Option<Timestamp> {
+    if policy.meta().generation.unwrap_or_default() <= 1 {
+        return policy.created();
+    }
+    let writes = policy.meta().managed_fields.iter().flatten();
+    let of_spec = writes.filter(|write| write.subresource.is_none());
+    of_spec.filter_map(|write| Some(write.time.as_ref()?.0)).max()
+}

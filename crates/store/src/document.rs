@@ -1,0 +1,184 @@
+//! A JSON document that only Opsdeck may read and write. It is not in a custom resource, because
+//! others can write those.
+
+use crate::{lock, source::BoxError};
+use k8s_openapi::{ByteString, api::core::v1::Secret};
+use kube::{
+    Api, Client,
+    api::{Patch, PatchParams, PostParams},
+};
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::json;
+use std::{
+    fmt,
+    fs::{self, File},
+    io::{self, Write as _},
+    os::unix::fs::OpenOptionsExt as _,
+    path::{Path, PathBuf},
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::{task::spawn_blocking, time::timeout};
+
+const UPDATE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A document that is missing has its default value.
+pub trait Document: Clone + Default + DeserializeOwned + PartialEq + Send + Serialize + Sync + 'static {
+    /// The entry of the Secret.
+    const ENTRY: &str;
+}
+
+/// The place of a document. The default keeps it in memory.
+pub struct Location<D>(Place<D>);
+
+enum Place<D> {
+    Secret {
+        api: Box<Api<Secret>>,
+        name: String,
+    },
+    /// The file is None if the document ends with the process.
+    Local {
+        file: Option<PathBuf>,
+        /// None until the first write.
+        written: Arc<Mutex<Option<D>>>,
+    },
+}
+
+impl<D: Document> Location<D> {
+    /// A Secret that all replicas share. It is created if it is missing and that is allowed.
+    pub fn secret(client: Client, namespace: &str, name: &str) -> Self {
+        Self(Place::Secret {
+            api: Box::new(Api::namespaced(client, namespace)),
+            name: name.to_owned(),
+        })
+    }
+
+    /// A file beside the embedded store, which belongs to one server.
+    pub fn file(path: PathBuf) -> Self {
+        Self(Place::Local {
+            file: Some(path),
+            written: Arc::default(),
+        })
+    }
+
+    /// Reads the document, and writes it if `change` changes it. `change` is called again after a
+    /// conflict.
+    pub(crate) async fn update(&self, change: impl Fn(&mut D) + Sync) -> Result<D, BoxError> {
+        match &self.0 {
+            Place::Secret { api, name } => timeout(UPDATE_TIMEOUT, update_secret(api, name, &change))
+                .await
+                .map_err(|_| "the API server does not respond")?,
+            Place::Local { file, written } => update_local(file.as_deref(), written, &change).await,
+        }
+    }
+}
+
+impl<D> Default for Location<D> {
+    fn default() -> Self {
+        Self(Place::Local {
+            file: None,
+            written: Arc::default(),
+        })
+    }
+}
+
+impl<D> fmt::Display for Location<D> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0 {
+            Place::Secret { name, .. } => write!(f, "the Secret {name}"),
+            Place::Local { file: Some(file), .. } => write!(f, "the file {}", file.display()),
+            Place::Local { file: None, .. } => f.write_str("the memory"),
+        }
+    }
+}
+
+impl<D> fmt::Debug for Location<D> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+async fn update_secret<D: Document>(api: &Api<Secret>, name: &str, change: impl Fn(&mut D)) -> Result<D, BoxError> {
+    loop {
+        let secret = api.get_opt(name).await?;
+        let entry = secret.as_ref().and_then(|secret| secret.data.as_ref()?.get(D::ENTRY));
+        let old: D = entry.map_or(Ok(D::default()), |json| serde_json::from_slice(&json.0))?;
+        let mut new = old.clone();
+        change(&mut new);
+        if new == old {
+            return Ok(new);
+        }
+        let version = secret.as_ref().map(|secret| &secret.metadata.resource_version);
+        let content = json!({
+            "metadata": {"name": name, "resourceVersion": version},
+            "data": {(D::ENTRY): ByteString(serde_json::to_vec(&new)?)},
+        });
+        let written = match secret {
+            Some(_) => api.patch(name, &PatchParams::default(), &Patch::Merge(content)).await,
+            None => {
+                api.create(&PostParams::default(), &serde_json::from_value(content)?)
+                    .await
+            }
+        };
+        match written {
+            Ok(_) => return Ok(new),
+            // Another replica was faster.
+            Err(kube::Error::Api(status)) if status.code == 409 => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+}
+
+async fn update_local<D: Document>(
+    file: Option<&Path>,
+    written: &Arc<Mutex<Option<D>>>,
+    change: impl Fn(&mut D),
+) -> Result<D, BoxError> {
+    loop {
+        let seen = lock(written).clone();
+        let old = match (&seen, file) {
+            (None, Some(file)) => read_file(file)?,
+            _ => seen.clone().unwrap_or_default(),
+        };
+        let mut new = old.clone();
+        change(&mut new);
+        if new == old {
+            return Ok(new);
+        }
+        let (file, written, stored) = (file.map(Path::to_owned), written.clone(), new.clone());
+        let replace = move || {
+            let mut written = lock(&written);
+            if *written != seen {
+                return Ok(false);
+            }
+            file.map_or(Ok(()), |file| write_file(&file, &stored))?;
+            *written = Some(stored);
+            io::Result::Ok(true)
+        };
+        if spawn_blocking(replace).await?? {
+            return Ok(new);
+        }
+    }
+}
+
+fn read_file<D: Document>(path: &Path) -> Result<D, BoxError> {
+    match fs::read(path) {
+        Ok(json) => Ok(serde_json::from_slice(&json)?),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(D::default()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn write_file(path: &Path, document: &impl Serialize) -> io::Result<()> {
+    let temporary = path.with_extension("new");
+    let mut options = File::options();
+    let mut file = options
+        .write(true)
+        .create(true)
+        .truncate(true)
+        .mode(0o600)
+        .open(&temporary)?;
+    file.write_all(&serde_json::to_vec(document)?)?;
+    file.sync_all()?;
+    fs::rename(temporary, path)
+}

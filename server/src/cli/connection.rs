@@ -1,0 +1,24 @@
+//! The flags that select the cluster of `opsdeck diagnose` and `opsdeck fix`.
+
+use clap::Args;
+use opsdeck_cluster::ClusterAccess;
+use std::path::PathBuf;
+
+#[derive(Clone, Debug, Args)]
+pub struct ConnectionArgs {
+    /// Path of the kubeconfig [default: $KUBECONFIG or ~/.kube/config].
+    #[arg(long, value_name = "FILE")]
+    kubeconfig: Option<PathBuf>,
+    /// Context of the kubeconfig [default: the current context].
+    #[arg(long)]
+    context: Option<String>,
+}
+
+impl ConnectionArgs {
+    pub(super) fn access(&self) -> ClusterAccess {
+        ClusterAccess {
+            kubeconfig: self.kubeconfig.clone(),
+            context: self.context.clone(),
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! The flags for notifications.
+
+use super::{serve::NetworkEntry, values::parse_network};
+use crate::config::{ConfigError, NotificationConfig};
+use clap::Args;
+use opsdeck_channels::Channel;
+use opsdeck_resources::ChannelType;
+use secrecy::{ExposeSecret as _, SecretString};
+use std::convert::Infallible;
+
+#[derive(Debug, Args)]
+pub struct NotificationArgs {
+    /// Incoming webhook of Slack that gets all incidents but those of low severity. Prefer the
+    /// variable, because other users of the machine can read flags.
+    // Checked later, because the errors of clap quote the value.
+    #[arg(
+        long,
+        env = "OPSDECK_SLACK_WEBHOOK_URL",
+        hide_env_values = true,
+        value_name = "URL",
+        value_parser = |text: &str| Ok::<_, Infallible>(SecretString::from(text.trim()))
+    )]
+    pub slack_webhook_url: Option<SecretString>,
+    /// Name of the cluster in notifications [default: the context of the kubeconfig, or the host of
+    /// --public-url].
+    #[arg(long, env = "OPSDECK_CLUSTER_NAME", value_name = "NAME")]
+    pub cluster_name: Option<String>,
+    /// Name of the cluster, for compatibility with the ChatCLI operator.
+    #[arg(long, env = "CHATCLI_OPERATOR_CLUSTER_NAME", hide = true)]
+    pub operator_cluster_name: Option<String>,
+    /// Loopback and private networks that notification channels may reach [default: none].
+    #[arg(
+        long,
+        env = "OPSDECK_ALLOWED_NETWORKS",
+        value_name = "CIDR,…",
+        value_delimiter = ',',
+        value_parser = parse_network
+    )]
+    pub allowed_networks: Vec<NetworkEntry>,
+    /// Secret with the state of the notification channels, in the namespace of the server.
+    #[arg(
+        long,
+        env = "OPSDECK_NOTIFICATIONS_SECRET",
+        value_name = "NAME",
+        default_value = "opsdeck-notifications"
+    )]
+    pub notifications_secret: String,
+}
+
+impl TryFrom<NotificationArgs> for NotificationConfig {
+    type Error = ConfigError;
+
+    fn try_from(args: NotificationArgs) -> Result<Self, ConfigError> {
+        let slack = args.slack_webhook_url.map(|url| {
+            let settings = [("webhook_url".to_owned(), url.expose_secret().to_owned())];
+            Channel::new(&ChannelType::Slack, &settings.into())
+        });
+        let invalid = |_| {
+            ConfigError(
+                "--slack-webhook-url: expected a URL such as https://hooks.slack.com/services/T000/B000/XXXX".into(),
+            )
+        };
+        let names = [args.cluster_name, args.operator_cluster_name].into_iter().flatten();
+        Ok(Self {
+            slack: slack.transpose().map_err(invalid)?,
+            cluster_name: names.map(|name| name.trim().to_owned()).find(|name| !name.is_empty()),
+            allowed_networks: args.allowed_networks.into_iter().flatten().collect(),
+            secret: args.notifications_secret,
+        })
+    }
+}

@@ -1,0 +1,140 @@
+//! The notification channels, their test, and the enabling of imported policies.
+
+use crate::rest::{Error, freshness::Freshness, json::Json, request::ApiRequest, response::json};
+use axum::{extract::Path, response::Response};
+use opsdeck_api::{
+    Single,
+    controller::ControllerState,
+    notification::{Attempt, NotificationSettings, TestBody},
+};
+use opsdeck_controllers::{Name, notifications::TestError};
+use opsdeck_domain::{audit::Author, notifications::channels::enabling_event};
+use opsdeck_resources::{Kind, NotificationPolicy};
+use opsdeck_store::source::WriteError;
+
+const OPERATOR_RUNS: &str = "The ChatCLI operator runs in this cluster and sends the notifications. Opsdeck sends \
+                             none until it takes over.";
+const NOT_IMPORTED: &str = "Only imported policies are enabled here. On a cluster, set spec.enabled of the policy.";
+
+/// List the notification channels
+///
+/// Returns the channels from the flags of the server and from all NotificationPolicies, each with
+/// its state and its last delivery. Credentials are left out.
+#[utoipa::path(
+    get,
+    path = "/notifications/channels",
+    responses((status = 200, body = Single<NotificationSettings>)),
+)]
+pub(crate) async fn list_channels(request: ApiRequest) -> Result<Response, Error> {
+    // The channel of the flag works without the right to read policies.
+    let freshness = Freshness::of(&[Kind::Issue, Kind::NotificationPolicy], &*request.app.source)?;
+    let mut response = request.channels_response().await?;
+    freshness.add_headers(&mut response);
+    Ok(response)
+}
+
+/// Send a test message
+///
+/// Returns the answer of the receiver, with status 200 also if it has refused the message. A pager
+/// opens an alert and closes it again.
+#[utoipa::path(post, path = "/notifications/test", responses((status = 200, body = Single<Attempt>)))]
+pub(crate) async fn test_channel(request: ApiRequest, Json(body): Json<TestBody>) -> Result<Response, Error> {
+    request.require_notifications()?;
+    // The task continues if the client disconnects, so that the alert of a pager is closed.
+    let test = tokio::spawn(async move {
+        let (app, by) = (&request.app, &request.caller.identity);
+        let snapshot = app.catalog.snapshot();
+        app.notifications.test(&snapshot, &body.channel, by, request.now).await
+    });
+    let attempt = test.await.map_err(Error::internal)??;
+    json(&Single::<_, ()>::report("Attempt", attempt))
+}
+
+/// Enable an imported NotificationPolicy
+///
+/// The policy sends the events from now on, until an import changes its channels. Only for the
+/// embedded store.
+#[utoipa::path(
+    post,
+    path = "/notifications/policies/{name}/enable",
+    responses((status = 200, body = Single<NotificationSettings>)),
+)]
+pub(crate) async fn enable_policy(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    request.set_policy_enabled(&name, true).await?;
+    request.channels_response().await
+}
+
+/// Disable an imported NotificationPolicy
+///
+/// The policy sends nothing until an admin enables it again. Only for the embedded store.
+#[utoipa::path(
+    post,
+    path = "/notifications/policies/{name}/disable",
+    responses((status = 200, body = Single<NotificationSettings>)),
+)]
+pub(crate) async fn disable_policy(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    request.set_policy_enabled(&name, false).await?;
+    request.channels_response().await
+}
+
+impl ApiRequest {
+    /// Returns why this installation sends nothing, and what to do.
+    pub(super) fn why_no_notifications(&self) -> Option<String> {
+        if let Err(reason) = self.app.notifications.client {
+            return Some(reason.to_owned());
+        }
+        let mut controllers = self.app.controllers.report().controllers.into_iter();
+        let status = controllers.find(|status| status.name == Name::Notifications.as_str())?;
+        match status.state {
+            ControllerState::Paused => Some(OPERATOR_RUNS.to_owned()),
+            ControllerState::Blocked => Some(status.message),
+            _ => None,
+        }
+    }
+
+    fn require_notifications(&self) -> Result<(), Error> {
+        (self.why_no_notifications()).map_or(Ok(()), |reason| Err(Error::not_possible(reason)))
+    }
+
+    async fn channels_response(&self) -> Result<Response, Error> {
+        let snapshot = self.app.catalog.snapshot();
+        let settings = NotificationSettings {
+            notice: self.why_no_notifications().unwrap_or_default(),
+            ..self.app.notifications.settings(&snapshot).await
+        };
+        json(&Single::<_, ()>::report("NotificationSettings", settings))
+    }
+
+    /// Continues if the client disconnects, so that the change gets its audit event.
+    async fn set_policy_enabled(&self, name: &str, is_enabled: bool) -> Result<(), Error> {
+        let snapshot = self.app.catalog.snapshot();
+        let policy = self.find::<NotificationPolicy>(&snapshot, name)?.object.clone();
+        self.require_notifications()?;
+        if !self.app.notifications.installation.is_embedded {
+            return Err(Error::not_possible(NOT_IMPORTED));
+        }
+        let (app, by, now) = (self.app.clone(), Author::User(self.caller.identity.clone()), self.now);
+        let stored = tokio::spawn(async move {
+            let is_changed = app.notifications.set_enabled(&policy, is_enabled, now).await;
+            if is_changed.map_err(WriteError::Unavailable)?
+                && let Err(error) = app.writer.write(enabling_event(&policy, is_enabled, by, now)).await
+            {
+                tracing::error!(%error, is_enabled, "policy changed, but writing its audit event failed");
+            }
+            Ok::<_, WriteError>(())
+        });
+        Ok(stored.await.map_err(Error::internal)??)
+    }
+}
+
+impl From<TestError> for Error {
+    fn from(error: TestError) -> Self {
+        match error {
+            TestError::UnknownChannel => {
+                Self::not_found("channel not found: use an id from GET /api/v1/notifications/channels")
+            }
+            TestError::NotEnabled => Self::not_possible("The policy was imported. Enable it before you test it."),
+            TestError::Invalid(reason) => Self::not_possible(reason.0),
+        }
+    }
+}

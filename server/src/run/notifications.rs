@@ -1,0 +1,79 @@
+//! Opens the directory of notification channels.
+
+use super::source::Opened;
+use crate::config::{Config, ConfigError, SourceConfig};
+use http::Uri;
+use jiff::Timestamp;
+use opsdeck_controllers::{
+    Name,
+    notifications::{Activity, Directory},
+};
+use opsdeck_domain::notifications::channels::Installation;
+use opsdeck_outgoing::Client;
+use opsdeck_store::{
+    document::Location,
+    notifications::{ChannelStore, SecretCache},
+    source::kubernetes::operator_namespace,
+};
+
+/// File name of the state of the channels, beside the embedded store.
+const STATE_FILE: &str = "notifications.json";
+/// Without a namespace of its own, Opsdeck counts those in which people put their first policy.
+const EMBEDDED_NAMESPACES: [&str; 2] = ["default", "opsdeck"];
+/// Has the operator's API keys, also if Opsdeck uses others.
+const OPERATOR_SECRET: &str = "chatcli-operator-secrets";
+const UNNAMED_CLUSTER: &str = "Kubernetes";
+
+const PREVIEW: &str = "The preview sends no notifications. Start `opsdeck serve` with --slack-webhook-url.";
+const READ_ONLY: &str = "`opsdeck diagnose` sends no notifications. Start `opsdeck serve` with --slack-webhook-url.";
+const CONTROLLER_OFF: &str = "Opsdeck sends no notifications, because its controller notifications is off. Add it to \
+                              --controllers.";
+
+pub(super) async fn open(config: &Config, opened: &Opened, started: Timestamp) -> Result<Directory, ConfigError> {
+    let (location, secrets) = match &config.source {
+        SourceConfig::Cluster { access, key_secret, .. } => {
+            let (client, namespace) = (access.config().await?.client().await?, operator_namespace());
+            let state = &config.notifications.secret;
+            let reserved = [&*key_secret.name, OPERATOR_SECRET, &config.fixes.secret, state].map(str::to_owned);
+            let secrets = SecretCache::new(client.clone(), &namespace, &reserved);
+            (Location::secret(client, &namespace, state), secrets)
+        }
+        _ => Default::default(),
+    };
+    let file = opened.file.as_ref().map(|file| file.with_file_name(STATE_FILE));
+    let is_embedded = opened.embedded.is_some();
+    let usual_namespaces = EMBEDDED_NAMESPACES
+        .iter()
+        .filter(|_| is_embedded)
+        .map(ToString::to_string);
+    let origin = config.access.public_origin.as_ref();
+    let host = origin.and_then(|origin| Some(origin.parse::<Uri>().ok()?.host()?.to_owned()));
+    let names = [
+        config.notifications.cluster_name.clone(),
+        opened.about.context.clone(),
+        host,
+    ];
+    Ok(Directory {
+        client: match &config.source {
+            SourceConfig::Sample { .. } => Err(PREVIEW),
+            SourceConfig::Diagnosed(_) => Err(READ_ONLY),
+            _ if !config.controllers.contains(&Name::Notifications) => Err(CONTROLLER_OFF),
+            _ => Ok(guarded_client(config)?),
+        },
+        cluster: (names.into_iter().flatten().next()).unwrap_or_else(|| UNNAMED_CLUSTER.to_owned()),
+        dashboard_url: origin.map(|origin| format!("{origin}{}", config.base_path)),
+        installation: Installation {
+            own_namespaces: usual_namespaces.chain([operator_namespace()]).collect(),
+            is_embedded,
+        },
+        slack: config.notifications.slack.clone(),
+        store: ChannelStore::new(file.map_or(location, Location::file)),
+        secrets,
+        activity: Activity::since(started),
+    })
+}
+
+fn guarded_client(config: &Config) -> Result<Client, ConfigError> {
+    let client = Client::from_environment().map_err(|error| ConfigError(error.to_string()))?;
+    Ok(client.restricted_to(config.notifications.allowed_networks.clone()))
+}
