@@ -1,5 +1,6 @@
 //! Diagnoses a cluster while the server runs, and keeps its incidents up to date.
 
+mod alerts;
 mod recording;
 mod writes;
 
@@ -14,13 +15,14 @@ use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_cluster::{ObjectWatches, Unreachable};
 use opsdeck_diagnosis::{Cluster, Diagnosis};
-use opsdeck_domain::fixes::Observed;
 use opsdeck_domain::incidents::{
     findings::{find_problems, status},
     lifecycle::{IncidentTracker, Observation},
     manifest::IncidentNamespaces,
 };
-use opsdeck_store::source::BoxError;
+use opsdeck_domain::{alerts::evidence::AlertEvidence, fixes::Observed};
+use opsdeck_resources::Issue;
+use opsdeck_store::{catalog::Snapshot, source::BoxError};
 use std::{mem, sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
@@ -55,6 +57,14 @@ pub struct Detector {
     pub latest: watch::Sender<Latest>,
 }
 
+/// The objects of the cluster, their problems, and the duration of the diagnosis.
+struct Diagnosed {
+    cluster: Cluster,
+    diagnosis: Diagnosis,
+    alerts: AlertEvidence,
+    took: Duration,
+}
+
 impl Controller for Detector {
     fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
         Box::pin(async move {
@@ -63,9 +73,11 @@ impl Controller for Detector {
             let mut tracker = IncidentTracker::new(IncidentNamespaces { default, own });
             loop {
                 let next_check = Instant::now() + RESYNC_INTERVAL;
-                let pause = self.check(context, &mut tracker).await?;
+                let (catalog, snapshot) = (context.catalog.clone(), context.catalog.snapshot());
+                let pause = self.check(context, &mut tracker, snapshot.clone()).await?;
                 tokio::select! {
                     () = self.watches.changed() => sleep(pause).await,
+                    () = alerts::new_incident(&catalog, &snapshot) => sleep(pause).await,
                     () = context.permission_changed() => {}
                     () = sleep_until(next_check) => {}
                 }
@@ -81,7 +93,12 @@ impl Controller for Detector {
 impl Detector {
     /// Diagnoses the cluster once and updates its incidents. Returns the pause until the next
     /// check.
-    async fn check(&mut self, context: &Context, tracker: &mut IncidentTracker) -> Result<Duration, BoxError> {
+    async fn check(
+        &mut self,
+        context: &Context,
+        tracker: &mut IncidentTracker,
+        snapshot: Arc<Snapshot>,
+    ) -> Result<Duration, BoxError> {
         if let Err(problem) = self.check_access().await {
             self.latest.send_replace(None);
             self.report(context, Some(problem));
@@ -89,8 +106,13 @@ impl Detector {
         }
         let now = context.now();
         let unread_kinds = self.watches.unread_kinds();
-        let diagnosed = self.diagnose(now).await;
-        let (cluster, diagnosis, took) = diagnosed.inspect_err(|_| self.set_notice(DIAGNOSIS_FAILED))?;
+        let diagnosed = self.diagnose(snapshot, now).await;
+        let Diagnosed {
+            cluster,
+            diagnosis,
+            alerts,
+            took,
+        } = diagnosed.inspect_err(|_| self.set_notice(DIAGNOSIS_FAILED))?;
         let observation = Observation {
             cluster: &cluster,
             findings: &diagnosis.findings,
@@ -101,7 +123,8 @@ impl Detector {
         let mut problem = None;
         if context.may_write() {
             let written = write_incidents(tracker, observation, &context.catalog, &context.writer).await;
-            problem = written.err().map(|error| Problem {
+            let of_alerts = alerts::write_evidence(&alerts, now, &context.catalog, &context.writer).await;
+            problem = written.and(of_alerts).err().map(|error| Problem {
                 message: NOT_WRITTEN,
                 detail: error.to_string(),
             });
@@ -111,7 +134,8 @@ impl Detector {
         }
         self.report(context, problem);
         if !self.latest.is_closed() {
-            let observed = spawn_blocking(move || Observed::new(cluster, diagnosis, unread_kinds, now)).await?;
+            let mut observed = spawn_blocking(move || Observed::new(cluster, diagnosis, unread_kinds, now)).await?;
+            observed.alerts = alerts;
             self.latest.send_replace(Some(Arc::new(observed)));
         }
         Ok(CHANGE_DELAY.max(took * PAUSE_FACTOR))
@@ -133,22 +157,28 @@ impl Detector {
         Ok(())
     }
 
-    /// Returns the objects, their problems, and the duration of the diagnosis.
-    async fn diagnose(&mut self, now: Timestamp) -> Result<(Cluster, Diagnosis, Duration), BoxError> {
+    async fn diagnose(&mut self, snapshot: Arc<Snapshot>, now: Timestamp) -> Result<Diagnosed, BoxError> {
         let mut cluster = self.watches.cluster();
         self.watches.add_logs(&mut cluster, now).await;
         let diagnosed = spawn_blocking(move || {
             let started = Instant::now();
             let diagnosis = find_problems(&cluster, now);
-            (cluster, diagnosis, started.elapsed())
+            let issues = snapshot.table::<Issue>().iter().map(|row| &*row.object);
+            let alerts = AlertEvidence::collect(issues, &cluster, now);
+            Diagnosed {
+                cluster,
+                diagnosis,
+                alerts,
+                took: started.elapsed(),
+            }
         });
-        let (cluster, diagnosis, took) = diagnosed.await?;
-        let new = status(&cluster, &diagnosis, now, self.watches.unchecked());
+        let diagnosed = diagnosed.await?;
+        let new = status(&diagnosed.cluster, &diagnosed.diagnosis, now, self.watches.unchecked());
         self.status.send_modify(|status| {
             let notice = mem::take(&mut status.notice);
             *status = DiagnosisStatus { notice, ..new };
         });
-        Ok((cluster, diagnosis, took))
+        Ok(diagnosed)
     }
 
     /// Tells on the pages why incidents are missing.

@@ -2,7 +2,7 @@
 
 use crate::{
     Name,
-    runtime::{Context, Controller, Problem, Run},
+    runtime::{ChangeFeed, Context, Controller, Problem, Run},
 };
 use jiff::Timestamp;
 use opsdeck_domain::{
@@ -13,15 +13,15 @@ use opsdeck_domain::{
         writing::{self, PostMortemWrite},
     },
 };
-use opsdeck_resources::{AIInsight, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
+use opsdeck_resources::{AIInsight, Address, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::{
     catalog::{Selection, Snapshot},
     source::{SyncState, WriteError},
 };
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 use tokio::time::sleep;
 
-/// Each round reads all incidents, so one round covers the changes of this time.
+/// One round covers the changes of this time.
 const PAUSE: Duration = Duration::from_millis(250);
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 const INPUTS: [Kind; 3] = [Kind::Issue, Kind::RemediationPlan, Kind::PostMortem];
@@ -43,10 +43,11 @@ impl Controller for PostMortems {
         Box::pin(async move {
             let catalog = context.catalog.clone();
             let mut revisions = catalog.subscribe();
+            let mut feed = None;
             let input_revisions = || INPUTS.map(|kind| catalog.snapshot().revision_of(kind));
             loop {
                 let seen = input_revisions();
-                let failure = self.reconcile(context).await.err();
+                let failure = self.reconcile(context, &mut feed).await.err();
                 let pause = if failure.is_some() { RETRY_DELAY } else { PAUSE };
                 context.report(failure.map(|error| Problem {
                     message: NOT_WRITTEN,
@@ -71,7 +72,10 @@ impl PostMortems {
     }
 
     /// An incident whose post-mortem cannot be written does not stop the others.
-    async fn reconcile(&mut self, context: &Context) -> Result<(), WriteError> {
+    ///
+    /// `feed` is kept only after a complete round. Without it, a round reads all incidents.
+    async fn reconcile(&mut self, context: &Context, feed: &mut Option<ChangeFeed>) -> Result<(), WriteError> {
+        let mut changes = feed.take().unwrap_or_else(|| ChangeFeed::new(context.catalog.clone()));
         if context.is_paused() {
             self.responsible_since = context.now();
         }
@@ -82,12 +86,14 @@ impl PostMortems {
         {
             return Ok(());
         }
-        let snapshot = context.catalog.snapshot();
+        let (snapshot, changed) = changes.read().await;
         let since = self.since(&snapshot);
-        let issues = snapshot.table::<Issue>().iter().map(|row| &*row.object);
-        let ended: Vec<_> = issues
-            .filter(|issue| writing::resolved_at(issue) >= Some(since))
-            .collect();
+        let mut ended: Vec<_> = match changed {
+            Some(changed) => changed.iter().filter_map(|at| incident_of(at, &snapshot)).collect(),
+            None => snapshot.table::<Issue>().iter().map(|row| &*row.object).collect(),
+        };
+        let mut seen = BTreeSet::new();
+        ended.retain(|issue| writing::resolved_at(issue) >= Some(since) && seen.insert(issue.address()));
         let mut result = Ok(());
         for issue in ended {
             match write_postmortem(context, issue, since).await {
@@ -97,6 +103,7 @@ impl PostMortems {
                 other => result = result.and(other),
             }
         }
+        *feed = result.is_ok().then_some(changes);
         result
     }
 
@@ -113,6 +120,34 @@ impl PostMortems {
         let resolved_at = issue.and_then(|row| writing::resolved_at(&row.object));
         resolved_at.map_or(self.responsible_since, |at| at.min(self.responsible_since))
     }
+}
+
+/// Returns the incident that one of the [`INPUTS`] belongs to.
+fn incident_of<'a>(object: &Address, snapshot: &'a Snapshot) -> Option<&'a Issue> {
+    let Address { kind, namespace, name } = object;
+    let incident = match kind {
+        Kind::Issue => name,
+        Kind::RemediationPlan => {
+            &snapshot
+                .table::<RemediationPlan>()
+                .get(namespace, name)?
+                .object
+                .spec
+                .issue_ref
+                .name
+        }
+        Kind::PostMortem => {
+            &snapshot
+                .table::<PostMortem>()
+                .get(namespace, name)?
+                .object
+                .spec
+                .issue_ref
+                .name
+        }
+        _ => return None,
+    };
+    Some(&snapshot.table::<Issue>().get(namespace, incident)?.object)
 }
 
 async fn write_postmortem(context: &Context, issue: &Issue, since: Timestamp) -> Result<(), WriteError> {

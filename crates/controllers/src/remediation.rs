@@ -158,7 +158,7 @@ async fn dispatch(worker: &Worker<'_>, has_control: &AtomicBool) -> Infallible {
                 queue.finish(key, delay);
             }
             _ = revisions.changed() => {}
-            () = next_diagnosis => queue.add_open(&context.catalog.snapshot()),
+            () = next_diagnosis => queue.add_diagnosed(&context.catalog.snapshot(), worker.latest.borrow().as_deref()),
             () = sleep_until(queue.next_due(Instant::now() + MAX_SLEEP)) => {}
         }
     }

@@ -3,6 +3,7 @@
 //! The state of a fix is one signed [`FixRecord`] in its RemediationPlan. The status of the plan,
 //! its ApprovalRequest and its audit events are derived from the record, and never read back.
 
+mod alert_proof;
 pub mod approval;
 mod execution;
 pub mod incident;
@@ -10,6 +11,7 @@ mod masked_diff;
 pub mod mirror;
 pub mod names;
 mod observed;
+mod proof;
 pub mod proposal;
 pub mod pull_request;
 mod record;

@@ -7,6 +7,8 @@ pub mod imports;
 mod insight;
 pub mod lifecycle;
 pub mod manifest;
+pub mod numbers;
+pub mod origin;
 pub mod recovery;
 pub mod report;
 pub mod triage;

@@ -1,5 +1,6 @@
 //! The life cycle of incidents that the diagnosis finds.
 
+mod alerts;
 mod reports;
 
 use jiff::{SignedDuration, Timestamp};

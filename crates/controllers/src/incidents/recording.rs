@@ -5,21 +5,36 @@ use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_cluster::recording::Recording;
 use opsdeck_diagnosis::Diagnosis;
-use opsdeck_domain::incidents::{
-    findings::{find_problems, status},
-    imports,
-    lifecycle::{IncidentTracker, Observation},
-    manifest::IncidentNamespaces,
+use opsdeck_domain::{
+    incidents::{
+        findings::{find_problems, status},
+        imports,
+        lifecycle::{IncidentTracker, Observation},
+        manifest::IncidentNamespaces,
+    },
+    notifications::imported,
 };
-use opsdeck_resources::{AIInsight, Issue, moment};
+use opsdeck_resources::{AIInsight, Issue, Kind, Verb, moment};
 use opsdeck_store::{
     catalog::{Catalog, Indexed, Snapshot},
-    source::{Source as _, WriteError, embedded::Embedded},
+    source::{Batch, CommitFuture, Source, WriteError, embedded::Embedded},
     writer::Writer,
 };
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::sync::Arc;
+
+/// A store that marks its new Issues as imported, so that a running server tells nobody about them.
+struct Marking(Arc<Embedded>);
+
+impl Source for Marking {
+    fn commit(&self, mut batch: Batch) -> CommitFuture<'_> {
+        if let (Kind::Issue, Verb::Create(manifest)) = (batch.first.address.kind, &mut batch.first.verb) {
+            imported::mark(manifest, Timestamp::now());
+        }
+        self.0.commit(batch)
+    }
+}
 
 /// Writes the incidents of a recording, and notes what was checked in it.
 pub async fn import_recording(
@@ -54,7 +69,13 @@ pub async fn write_recorded_incidents(
         unread_kinds: &[],
         time: recording.time,
     };
-    write_incidents(&mut tracker, observation, catalog, &Writer::new(store.clone())).await?;
+    write_incidents(
+        &mut tracker,
+        observation,
+        catalog,
+        &Writer::new(Arc::new(Marking(store.clone()))),
+    )
+    .await?;
     let after = catalog.snapshot();
     let issues = new_objects::<Issue>(&before, &after, recording.time);
     let insights = new_objects::<AIInsight>(&before, &after, recording.time);

@@ -3,12 +3,13 @@
 use crate::Name;
 use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
+use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_domain::{
     audit::{AuditAction, Author},
     fixes,
     incidents::lifecycle::{IncidentTracker, IncidentWrite, Observation, StoredIncidents},
 };
-use opsdeck_resources::{AIInsight, Address, Issue, RemediationPlan, Typed as _};
+use opsdeck_resources::{AIInsight, Address, Issue, Kind, RemediationPlan, Typed as _, Verb};
 use opsdeck_store::{
     catalog::{Catalog, Snapshot},
     fixes::of_incident,
@@ -31,17 +32,28 @@ pub async fn write_incidents(
     catalog: &Catalog,
     writer: &Writer,
 ) -> Result<(), WriteError> {
+    let next = |snapshot: &Snapshot| next_writes(tracker, observation, snapshot);
+    write_until_done(next, observation.time, catalog, writer).await
+}
+
+/// Writes what `next` returns for the catalog, until it returns nothing.
+pub(super) async fn write_until_done(
+    mut next: impl FnMut(&Snapshot) -> Vec<IncidentWrite>,
+    now: Timestamp,
+    catalog: &Catalog,
+    writer: &Writer,
+) -> Result<(), WriteError> {
     let mut failed = BTreeSet::new();
     let mut first_error = None;
     for _ in 0..MAX_WRITE_ROUNDS {
-        let mut changes = next_writes(tracker, observation, &catalog.snapshot());
+        let mut changes = next(&catalog.snapshot());
         changes.retain(|change| !failed.contains(&change.address()));
         if changes.is_empty() {
             break;
         }
         let writes = changes.into_iter().map(|change| async {
             let address = change.address();
-            (address, write(writer, change, observation.time).await)
+            (address, write(catalog, writer, change, now).await)
         });
         let mut results = stream::iter(writes).buffer_unordered(PARALLEL_WRITES);
         while let Some((address, result)) = results.next().await {
@@ -81,9 +93,14 @@ pub(super) fn next_writes(
     writes
 }
 
-async fn write(writer: &Writer, write: IncidentWrite, now: Timestamp) -> Result<Value, WriteError> {
+async fn write(catalog: &Catalog, writer: &Writer, write: IncidentWrite, now: Timestamp) -> Result<Value, WriteError> {
     match write {
-        IncidentWrite::Update(change) => writer.write(change).await,
+        IncidentWrite::Update(mut change) => {
+            if let (Kind::Issue, Verb::Create(manifest)) = (change.address.kind, &mut change.verb) {
+                manifest["metadata"]["labels"][NUMBER_LABEL] = catalog.next_incident_number(now).into();
+            }
+            writer.write(change).await
+        }
         IncidentWrite::Transition(issue, action, plan) => {
             let by = Author::Controller(Name::Incidents.as_str());
             writer.apply(issue, by, action, plan, now).await

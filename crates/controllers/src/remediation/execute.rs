@@ -4,7 +4,7 @@ use super::reconcile::{Interruption, Worker, claims_of};
 use jiff::SignedDuration;
 use opsdeck_cluster::executor::ExecutorError;
 use opsdeck_domain::fixes::{FixRecord, FixState, Plan, incident::Incident, uid, waiting};
-use opsdeck_remediation::{Progress, Request, proof::Proof};
+use opsdeck_remediation::{Progress, Request};
 use opsdeck_resources::Typed as _;
 
 /// Time between two checks whether the objects of a waiting fix have changed.
@@ -44,9 +44,7 @@ impl Worker<'_> {
     }
 
     async fn start(&self, plan: &Plan, mut record: FixRecord, incident: &Incident<'_>) -> Result<(), Interruption> {
-        let before = plan.record.fix().zip(incident.observed);
-        let problem = &record.incident.problem;
-        record.proof = before.map(|(fix, observed)| Proof::start(problem, fix, observed.diagnosed(), incident.now));
+        incident.start_proof(&mut record);
         let is_ready = self.is_ready(&mut record).await;
         record.set_sending(is_ready);
         let claim = self.claim(claims_of(&record), incident.all_plans)?;
@@ -93,7 +91,7 @@ impl Worker<'_> {
 
     pub(super) async fn prove(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
         let mut record = FixRecord::clone(&plan.record);
-        let (Some(fix), Some(proof)) = (plan.record.fix(), &mut record.proof) else {
+        let Some(fix) = plan.record.fix().filter(|_| record.proof.is_some()) else {
             record.end(
                 FixState::Inconclusive,
                 "The effect of the change was not checked.",
@@ -102,11 +100,7 @@ impl Worker<'_> {
             return self.save(plan, record).await.map(drop);
         };
         let progress = self.cluster.progress(fix).await.ok();
-        let observed = progress
-            .as_ref()
-            .zip(incident.observed.map(|observed| observed.diagnosed()));
-        let verdict = proof.check(observed, self.store.settings.times, incident.now);
-        record.set_verdict(verdict, incident.now);
+        incident.check_proof(&mut record, progress.as_ref());
         self.save(plan, record).await.map(drop)
     }
 

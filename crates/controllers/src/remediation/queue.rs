@@ -1,6 +1,9 @@
 //! The incidents to reconcile. No incident is reconciled twice at the same time.
 
-use opsdeck_domain::{fixes, fixes::Plan, incidents::lifecycle::is_open};
+use opsdeck_domain::{
+    fixes::{self, Observed, Plan},
+    incidents::{lifecycle::is_open, origin::is_from_alert},
+};
 use opsdeck_resources::{ApprovalRequest, Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::catalog::{Catalog, RowChange, Since, Snapshot};
 use std::{
@@ -25,7 +28,7 @@ impl Queue {
     pub(super) fn add_changed(&mut self, catalog: &Catalog, snapshot: &Snapshot, plans: &[Plan]) {
         let previous = self.revision.replace(snapshot.revision());
         let Some(Since::Changes(changes)) = previous.map(|revision| catalog.changes_since(revision)) else {
-            self.add_open(snapshot);
+            self.add_open(snapshot, |_| true);
             let all = snapshot.table::<RemediationPlan>().iter().map(|row| &*row.object);
             // The plans that have ended can still lack their audit events.
             for plan in all.filter(|plan| fixes::is_managed(*plan)) {
@@ -46,9 +49,18 @@ impl Queue {
         }
     }
 
-    pub(super) fn add_open(&mut self, snapshot: &Snapshot) {
+    /// Adds the incidents that a new diagnosis can concern. There can be thousands of alerts.
+    pub(super) fn add_diagnosed(&mut self, snapshot: &Snapshot, observed: Option<&Observed>) {
+        let has_rollback = |issue: &Issue| {
+            let workload = observed.and_then(|observed| observed.alerts.of(issue));
+            workload.is_some_and(|workload| workload.rollback.is_some())
+        };
+        self.add_open(snapshot, |issue| !is_from_alert(issue) || has_rollback(issue));
+    }
+
+    fn add_open(&mut self, snapshot: &Snapshot, is_wanted: impl Fn(&Issue) -> bool) {
         let issues = snapshot.table::<Issue>().iter().map(|row| &*row.object);
-        for issue in issues.filter(|issue| is_open(issue)) {
+        for issue in issues.filter(|issue| is_open(issue) && is_wanted(issue)) {
             self.add(issue.namespace(), issue.name());
         }
     }

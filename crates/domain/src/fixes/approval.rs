@@ -135,14 +135,15 @@ fn terms_of_rule(policy: &ApprovalPolicy, rule: &ApprovalRule, case: &Case<'_>) 
     }
 }
 
-/// Argo CD and Flux would revert the fix, so a person chooses between it and a pull request.
+/// Argo CD and Flux would revert the fix, so a person chooses between it and a pull request. For
+/// an alert, only the time speaks for the fix.
 fn may_be_automatic(case: &Case<'_>) -> bool {
     let is_reverted = case
         .fix
         .manager
         .as_ref()
         .is_some_and(|manager| manager.tool != Tool::Helm);
-    case.record.proposal.origin == Origin::Rules && !is_reverted
+    case.record.proposal.origin == Origin::Rules && !is_reverted && !case.record.incident.is_from_alert()
 }
 
 /// Returns the record with one more vote. `policy` is the one that the terms name.

@@ -1,9 +1,10 @@
 //! The fixes of one incident as a whole: what to propose next, and when to stop.
 
-use super::{
-    FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings, is_managed, names::plan_name, view,
+use super::{FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings, names::plan_name, view};
+use crate::{
+    alerts::evidence::{AlertedWorkload, is_firing},
+    incidents::{findings::printable, lifecycle::is_open, origin},
 };
-use crate::incidents::lifecycle::is_open;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::fix::Freeze;
 use opsdeck_diagnosis::{Finding, ResourceRef};
@@ -73,7 +74,7 @@ impl<'a> Incident<'a> {
         let state = self.issue.and_then(|issue| Some(&issue.status.as_ref()?.state));
         let is_present_after = |ended_at| {
             let is_found = self.finding().is_some() && self.observed.is_some_and(|observed| observed.time > ended_at);
-            is_found || state == Some(&IssueState::Escalated)
+            is_found || state == Some(&IssueState::Escalated) || self.rests_on_firing_alert()
         };
         let without_effect = self.earlier().filter(|record| match record.state {
             _ if !record.is_attempt() => false,
@@ -100,12 +101,18 @@ impl<'a> Incident<'a> {
         let last_end = self.plans().filter_map(|plan| plan.record.ended_at()).max();
         let is_current = self.observed.is_some_and(|observed| Some(observed.time) > last_end);
         let is_detected = |issue: &Issue| issue.status.as_ref().is_some_and(|status| status.detected_at.is_some());
-        let is_ours = (self.issue).is_some_and(|issue| is_managed(issue) && is_detected(issue) && is_open(issue));
-        if !is_current || !is_ours || self.is_escalated() {
+        let is_ready = (self.issue).is_some_and(|issue| is_detected(issue) && is_open(issue));
+        if !is_current || !is_ready || self.is_escalated() {
             return Vec::new();
         }
         let found = self.finding_with_proposals().into_iter();
-        let all = found.flat_map(|(_, proposals)| proposals).map(from_rules);
+        let found = found.filter(|_| self.issue.is_some_and(origin::is_diagnosed));
+        let rollback = self.alerted_workload().and_then(|workload| workload.rollback.as_ref());
+        let rollback = rollback.filter(|_| self.rests_on_firing_alert());
+        let all = found
+            .flat_map(|(_, proposals)| proposals)
+            .chain(rollback)
+            .map(from_rules);
         all.filter(|proposal| self.is_in_scope(proposal) && !self.is_ruled_out(proposal))
             .collect()
     }
@@ -157,7 +164,7 @@ impl<'a> Incident<'a> {
             origin: Origin::Manifest,
             target: incident.problem.clone(),
             actions: plan.spec.actions.clone(),
-            reason: format!("{}{ignored}", plan.spec.strategy),
+            reason: printable(&format!("{}{ignored}", plan.spec.strategy)).into_owned(),
             undoes: None,
         };
         Some(FixRecord::new(incident, proposal, self.now))
@@ -194,14 +201,31 @@ impl<'a> Incident<'a> {
     }
 
     pub(super) fn is_open(&self, record: &FixRecord) -> bool {
-        let is_same = |issue: &Issue| issue.metadata.uid.as_ref() == Some(&record.incident.uid);
-        self.issue.is_some_and(|issue| is_same(issue) && is_open(issue))
+        self.issue_of(record).is_some_and(is_open)
+    }
+
+    /// Returns the Issue, unless it has replaced that of the record.
+    pub(super) fn issue_of(&self, record: &FixRecord) -> Option<&'a Issue> {
+        (self.issue).filter(|issue| issue.metadata.uid.as_ref() == Some(&record.incident.uid))
+    }
+
+    /// Returns whether only alerts have shown the problem, and all of them have ended.
+    pub(super) fn have_alerts_ended(&self) -> bool {
+        (self.issue).is_some_and(|issue| origin::is_from_alert(issue) && !is_firing(issue))
     }
 
     pub(super) fn presence(&self, record: &FixRecord) -> Presence {
         let Some(observed) = self.observed.filter(|_| record.proposal.origin == Origin::Rules) else {
             return Presence::Unknown;
         };
+        if self.issue.is_some_and(origin::is_from_alert) {
+            let is_same = |rollback: &Proposal| from_rules(rollback).is_same(&record.proposal);
+            return match self.alerted_workload() {
+                Some(workload) if workload.rollback.as_ref().is_some_and(is_same) => Presence::Confirmed,
+                Some(_) => Presence::OtherRemedy,
+                None => Presence::Unknown,
+            };
+        }
         let mut proposals = observed
             .about(record.incident.clone())
             .flat_map(|(_, proposals)| proposals);
@@ -221,12 +245,15 @@ impl<'a> Incident<'a> {
         }
     }
 
-    /// Returns a later proposal of a change that has passed its dry run.
+    /// Returns a later proposal of a change that has passed its dry run. One that cannot run does
+    /// not replace one that can.
     pub(super) fn replacement_of(&self, plan: &Plan) -> Option<&'a Plan> {
         self.plans().find(|other| {
             let record = &other.record;
             let is_change = record.change.as_ref().is_some_and(|change| !change.is_diagnostic());
-            record.proposed_at > plan.record.proposed_at && is_change && record.proposal.undoes.is_none()
+            let can_run = |record: &FixRecord| record.approval.is_some() || record.pull_request.is_some();
+            let is_later = record.proposed_at > plan.record.proposed_at;
+            is_later && is_change && record.proposal.undoes.is_none() && (can_run(record) || !can_run(&plan.record))
         })
     }
 
@@ -287,6 +314,14 @@ impl<'a> Incident<'a> {
         let ended = (self.all_plans.iter()).filter(|plan| plan.record.is_attempt() && plan.record.has_ended());
         let is_undo = proposal.undoes.is_some();
         ended.filter(move |plan| !is_undo && types(&plan.record.proposal) == own)
+    }
+
+    fn rests_on_firing_alert(&self) -> bool {
+        (self.issue).is_some_and(|issue| origin::is_from_alert(issue) && is_firing(issue))
+    }
+
+    fn alerted_workload(&self) -> Option<&'a AlertedWorkload> {
+        self.observed?.alerts.of(self.issue?)
     }
 
     fn finding_with_proposals(&self) -> Option<(&'a Finding, &'a Vec<Proposal>)> {

@@ -8,6 +8,7 @@ use super::{
     waiting::CHANGED_BY_OTHERS,
 };
 use crate::{
+    alerts::evidence::is_firing,
     approvals::decision::decided,
     audit::{self, Author},
     incidents::{
@@ -69,13 +70,13 @@ pub fn request(plan: &Plan) -> Option<ApprovalRequest> {
         ..ApprovalRequestSpec::default()
     };
     // The schema has no state for a withdrawn request.
-    let is_withdrawn = approval.state == ApprovalState::Pending && !record.is_waiting();
-    let state = if is_withdrawn {
+    let state = if record.is_request_withdrawn() {
         ApprovalState::Expired
     } else {
         approval.state.clone()
     };
-    let decided_at = approval.decided_at.or(record.ended_at());
+    let replaced_at = record.pull_request.as_ref().map(|pull_request| pull_request.opened_at);
+    let decided_at = approval.decided_at.or(replaced_at).or(record.ended_at());
     let time_if = |other| Some(moment::format(decided_at.filter(|_| state == other)?).as_str().into());
     let status = ApprovalRequestStatus {
         decisions: approval.votes.clone(),
@@ -162,6 +163,8 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
     let own = || incident.plans().filter(|plan| incident.is_open(&plan.record));
     let is_reopened = issue.annotation(annotation::REOPENED_BY).is_some();
     let proven = own().find(|plan| plan.record.state == FixState::Fixed && is_unsettled(plan) && !is_reopened);
+    // The controller `incidents` resolves the incident when its alerts have ended, too.
+    let proven = proven.filter(|_| !is_firing(issue));
     let state = match &old.state {
         _ if proven.is_some() => IssueState::Resolved,
         _ if own().any(|plan| plan.record.is_running()) => IssueState::Remediating,

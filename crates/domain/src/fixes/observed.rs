@@ -1,6 +1,7 @@
 //! The latest diagnosis, as the decisions about fixes see it.
 
 use super::IncidentRef;
+use crate::alerts::evidence::AlertEvidence;
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Cluster, Diagnosis, Finding};
 use opsdeck_remediation::{
@@ -17,6 +18,8 @@ pub struct Observed {
     pub time: Timestamp,
     /// Kinds whose objects could not be read, such as `Node`.
     pub unread_kinds: Vec<String>,
+    /// The workloads of the incidents that alerts have opened.
+    pub alerts: AlertEvidence,
     /// The proposals for each finding, in the order of the findings.
     proposals: Vec<Vec<Proposal>>,
 }
@@ -33,6 +36,7 @@ impl Observed {
             diagnosis,
             time,
             unread_kinds,
+            alerts: AlertEvidence::default(),
         }
     }
 

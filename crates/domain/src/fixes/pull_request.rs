@@ -2,7 +2,7 @@
 
 use super::{Execution, FixRecord, FixState, Plan, StepKind, incident::Incident};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_remediation::{PreparedFix, proof::Proof};
+use opsdeck_remediation::PreparedFix;
 use opsdeck_resources::Typed as _;
 use serde::{Deserialize, Serialize};
 
@@ -81,9 +81,9 @@ impl FixRecord {
 /// cluster has it.
 pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, incident: &Incident<'_>) -> FixRecord {
     let (mut record, now) = (FixRecord::clone(&plan.record), incident.now);
-    if let (None, Some(fix), Some(observed)) = (&record.proof, record.fix(), incident.observed) {
+    if record.proof.is_none() {
         // The proof needs the problems from before the change.
-        record.proof = Some(Proof::start(&record.incident.problem, fix, observed.diagnosed(), now));
+        incident.start_proof(&mut record);
     }
     let is_open = review == Some(Review::Open);
     match review {

@@ -1,12 +1,12 @@
 //! The record of a fix, which is stored as JSON in its RemediationPlan.
 
-use super::{FixState, is_managed, pull_request::PullRequest};
+use super::{FixState, pull_request::PullRequest};
+use crate::incidents::origin::{ALERT_CAUSE, SLO_CAUSE, cause};
 use jiff::Timestamp;
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{PreparedFix, Request, Rights, proof::Proof};
 use opsdeck_resources::{
     Action, ApprovalState, Issue, RemediationPlan, StringMap, Typed as _, approval_request::ApprovalDecision,
-    issue::CAUSE_LABEL,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -64,7 +64,7 @@ pub struct IncidentRef {
     pub uid: String,
     /// The object that has the problem.
     pub problem: ResourceRef,
-    /// None unless the diagnosis has opened the incident.
+    /// None unless the diagnosis or an alert has opened the incident.
     pub cause: Option<String>,
 }
 
@@ -81,7 +81,7 @@ pub struct Proposed {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Origin {
-    /// The rules, for a finding. Only such proposals can be approved automatically.
+    /// The rules, for a finding or an alert. Only the former can be approved automatically.
     Rules,
     /// The identity of an API key.
     Person(String),
@@ -203,6 +203,21 @@ impl FixRecord {
         matches!(self.state, Suggested | WaitingForApproval | Approved)
     }
 
+    /// Returns whether the request has ended without a decision, and before its time limit.
+    pub fn is_request_withdrawn(&self) -> bool {
+        let is_undecided = |approval: &Approval| approval.state == ApprovalState::Pending;
+        self.approval.as_ref().is_some_and(is_undecided) && !self.is_waiting()
+    }
+
+    /// Tells how the fix is undone, or why it cannot be. Empty before the dry run.
+    pub fn undo_text(&self) -> &str {
+        match self.fix() {
+            Some(_) if self.proposal.undoes.is_some() => "An undo cannot be undone. Propose the fix again instead.",
+            Some(fix) => &fix.undo,
+            None => "",
+        }
+    }
+
     pub fn is_running(&self) -> bool {
         matches!(self.state, FixState::Applying | FixState::Verifying | FixState::Undoing)
     }
@@ -267,11 +282,13 @@ impl IncidentRef {
                 name: resource.name,
                 group: String::new(),
             },
-            cause: issue
-                .label(CAUSE_LABEL)
-                .filter(|_| is_managed(issue))
-                .map(str::to_owned),
+            cause: cause(issue).filter(|cause| *cause != SLO_CAUSE).map(str::to_owned),
         }
+    }
+
+    /// Returns whether only alerts show the problem.
+    pub fn is_from_alert(&self) -> bool {
+        self.cause.as_deref() == Some(ALERT_CAUSE)
     }
 
     /// Returns whether the incident is about this object. An Issue has no API group.

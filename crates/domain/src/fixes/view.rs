@@ -54,10 +54,13 @@ pub fn fix(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &str) -> Fix {
         fix.availability.clone_from(&prepared.availability);
         fix.success.clone_from(&prepared.success);
         if record.proposal.undoes.is_none() && record.change.as_ref().is_some_and(|change| !change.is_diagnostic()) {
-            let proof = "For the soak time, the diagnosis finds neither this problem nor a new one.";
+            let proof = match record.incident.is_from_alert() {
+                true => "The alert ends, and the diagnosis finds no problem for the soak time.",
+                false => "For the soak time, the diagnosis finds neither this problem nor a new one.",
+            };
             fix.success.push(proof.into());
         }
-        fix.undo.clone_from(&prepared.undo);
+        fix.undo = record.undo_text().to_owned();
         fix.warnings.clone_from(&prepared.warnings);
         fix.commands = usable_commands(prepared, &prepared.commands);
         fix.gitops = prepared.manager.as_ref().map(gitops);

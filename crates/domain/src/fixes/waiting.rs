@@ -142,6 +142,8 @@ fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Optio
         None
     } else if let Some(newer) = incident.replacement_of(plan) {
         Some(format!("Replaced by {}.", newer.object.name()))
+    } else if incident.have_alerts_ended() {
+        Some("The alert has ended.".into())
     } else if !incident.is_open(record) {
         Some("The incident is resolved.".into())
     } else if record.unsupported_since.is_some_and(is_unsupported) {
@@ -179,7 +181,8 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
     let current =
         (record.fix()).map(|fix| approval::terms(&case(record, fix, incident), &incident.policies, incident.settings));
     // The finding is missing for a moment, so the terms cannot be compared.
-    let is_comparable = incident.finding().is_some() || record.proposal.origin != Origin::Rules;
+    let is_comparable =
+        incident.finding().is_some() || record.proposal.origin != Origin::Rules || record.incident.is_from_alert();
     if let Some((approval, current)) = record.approval.as_mut().zip(current).filter(|_| is_comparable)
         && approval.state == ApprovalState::Pending
     {

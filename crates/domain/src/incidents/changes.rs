@@ -1,6 +1,6 @@
 //! Stores with an incident the changes that preceded its problem.
 
-use opsdeck_diagnosis::{Change, Finding};
+use opsdeck_diagnosis::Change;
 use opsdeck_resources::{Issue, Typed as _};
 use serde_json::json;
 
@@ -16,14 +16,14 @@ pub fn stored(issue: &Issue) -> Vec<Change> {
     stored
 }
 
-/// Returns the new value of the annotation, or None if the finding adds nothing.
+/// Returns the new value of the annotation, or None if `found` adds nothing.
 ///
 /// Stored changes remain, because a finding can lose them or their values: the watches forget what
 /// they saw when the server restarts.
-pub(super) fn updated(issue: &Issue, finding: &Finding) -> Option<String> {
+pub(crate) fn updated(issue: &Issue, found: &[Change]) -> Option<String> {
     let stored = stored(issue);
     let is_new = |change: &&Change| !stored.iter().any(|known| covers(known, change));
-    let new = finding.changes.iter().filter(is_new);
+    let new = found.iter().filter(is_new);
     // A full list stays as it is, so that the first changes are never lost.
     let all: Vec<_> = stored.iter().chain(new).take(MAX_CHANGES).collect();
     (all.len() > stored.len()).then(|| json!(all).to_string())

@@ -7,7 +7,7 @@ use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_diagnosis::{BuiltInKind, Change, Cluster, Diagnosis, Finding, Visitor, diagnose, visit_kinds};
 use opsdeck_resources::moment;
 use regex::Regex;
-use std::{collections::BTreeMap, sync::LazyLock};
+use std::{borrow::Cow, collections::BTreeMap, sync::LazyLock};
 
 /// Colors of a terminal, and control characters other than line breaks and tabs.
 static CONTROL_CHARACTERS: LazyLock<Regex> = LazyLock::new(|| {
@@ -48,12 +48,17 @@ fn mask(text: &mut String) {
 }
 
 /// Returns a text without credentials and control characters.
-pub(super) fn clean(text: &str) -> String {
+pub(crate) fn clean(text: &str) -> String {
     // Colors can separate the name of a credential from its value.
-    masking::text(&CONTROL_CHARACTERS.replace_all(text, "")).into_owned()
+    masking::text(&printable(text)).into_owned()
 }
 
-fn mask_change(change: &mut Change) {
+/// Returns a text without colors and control characters. Line breaks and tabs stay.
+pub fn printable(text: &str) -> Cow<'_, str> {
+    CONTROL_CHARACTERS.replace_all(text, "")
+}
+
+pub(crate) fn mask_change(change: &mut Change) {
     // In `containers[app].env[DB_PASSWORD].value`, the variable's name tells what the value is.
     let field = change.field.strip_suffix(".value").unwrap_or(&change.field);
     let name = match field.strip_suffix(']') {

@@ -7,9 +7,10 @@
 use super::{
     changes, insight,
     manifest::{self, IncidentNamespaces, MANAGED_BY_LABEL, MANAGER, NewIncidents},
-    recovery, report,
+    origin, recovery, report,
 };
 use crate::{
+    alerts::evidence::is_firing,
     audit::AuditAction,
     incidents::triage,
     planned_write::{PlannedWrite, annotations_patch},
@@ -39,7 +40,7 @@ const MIN_CAUSE_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// A problem must be gone for this long before its incident is resolved.
 const RECOVERY_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// A problem that returns within this time reopens its incident.
-const REOPEN_TIME: SignedDuration = SignedDuration::from_mins(10);
+pub(crate) const REOPEN_TIME: SignedDuration = SignedDuration::from_mins(10);
 
 /// A cluster at one time, and the problems that the diagnosis has found in it.
 #[derive(Clone, Copy, Debug)]
@@ -110,7 +111,8 @@ impl IncidentTracker {
         findings.retain(|finding| finding.is_relevant() && present.insert(problem_of_finding(finding)));
         let mut absent = latest.clone();
         absent.retain(|problem, issue| !present.contains(problem) && !is_unverifiable(issue, observation));
-        let mut new_incidents = NewIncidents::new(&stored.issues, &self.namespaces, observation);
+        let new_incidents = NewIncidents::new(&stored.issues, &self.namespaces, observation);
+        let mut alerted = open_alert_incidents(&stored.issues);
         let mut writes = Vec::new();
         for finding in findings {
             let previous = latest.get(&problem_of_finding(finding)).copied();
@@ -123,7 +125,8 @@ impl IncidentTracker {
             if ended_at.is_some_and(|ended_at| ended_at.is_none_or(|ended_at| now < ended_at)) {
                 continue;
             }
-            if let Some(issue) = take_open_incident(&mut absent, finding) {
+            let open = take_open_incident(&mut absent, finding);
+            if let Some(issue) = open.or_else(|| alerted.remove(&problem_of_finding(finding).0)) {
                 writes.extend(change_cause(issue, finding, now));
                 continue;
             }
@@ -164,7 +167,7 @@ impl IncidentTracker {
             let address = issue.address();
             let since = self.recovering.get(&address).copied().unwrap_or(now);
             recovering.insert(address, since);
-            if now.duration_since(since) >= RECOVERY_TIME {
+            if now.duration_since(since) >= RECOVERY_TIME && !is_firing(issue) {
                 writes.push(resolve(issue, observation, since));
             } else if let Some(insight) = (stored.insight_at)(&insight_address(issue)) {
                 let annotations = report::mark_gone(insight, since, now);
@@ -180,10 +183,7 @@ impl IncidentTracker {
 /// Returns the latest incident of each problem that the diagnosis has found.
 fn latest_incidents<'a>(issues: &[&'a Issue]) -> Incidents<'a> {
     let mut latest = Incidents::new();
-    for issue in issues
-        .iter()
-        .filter(|issue| issue.label(MANAGED_BY_LABEL) == Some(MANAGER))
-    {
+    for issue in issues.iter().filter(|issue| origin::is_diagnosed(issue)) {
         let problem = (
             issue.spec.resource.clone(),
             issue.label(CAUSE_LABEL).unwrap_or_default().to_owned(),
@@ -195,6 +195,12 @@ fn latest_incidents<'a>(issues: &[&'a Issue]) -> Incidents<'a> {
         }
     }
     latest
+}
+
+/// Returns the open incidents of alerts by their object. They continue with the cause of a finding.
+fn open_alert_incidents<'a>(issues: &[&'a Issue]) -> BTreeMap<&'a ResourceRef, &'a Issue> {
+    let open = (issues.iter().copied()).filter(|issue| origin::is_from_alert(issue) && is_open(issue));
+    open.map(|issue| (&issue.spec.resource, issue)).collect()
 }
 
 /// Removes and returns an open incident of the finding's object.
@@ -233,7 +239,7 @@ fn update(
     if leftovers.iter().any(|key| issue.annotation(key).is_some()) {
         return Some(annotate(issue, triage::without_resolution()));
     }
-    if let Some(changes) = changes::updated(issue, finding) {
+    if let Some(changes) = changes::updated(issue, &finding.changes) {
         return Some(annotate(issue, json!({ changes::ANNOTATION: changes })));
     }
     if is_unverifiable(issue, observation) {
@@ -267,7 +273,7 @@ fn update_insight(
     report::is_outdated(current, finding, cause_changed_at(issue), now).then(|| annotate_insight(issue, annotations()))
 }
 
-fn insight_address(issue: &Issue) -> Address {
+pub(crate) fn insight_address(issue: &Issue) -> Address {
     Address {
         kind: Kind::AIInsight,
         namespace: issue.namespace().to_owned(),
@@ -275,7 +281,7 @@ fn insight_address(issue: &Issue) -> Address {
     }
 }
 
-fn annotate_insight(issue: &Issue, annotations: Value) -> Change {
+pub(crate) fn annotate_insight(issue: &Issue, annotations: Value) -> Change {
     Change {
         address: insight_address(issue),
         precondition: None,
@@ -299,7 +305,7 @@ fn severity_rank(severity: &str) -> usize {
         .unwrap_or(0)
 }
 
-fn create_insight(issue: &Issue, address: Address, annotations: &Value) -> Change {
+pub(crate) fn create_insight(issue: &Issue, address: Address, annotations: &Value) -> Change {
     let owner = json!({
         "apiVersion": "platform.chatcli.io/v1alpha1", "kind": "Issue", "controller": true,
         "name": issue.name(), "uid": issue.metadata.uid,
@@ -356,7 +362,7 @@ fn resolve(issue: &Issue, observation: Observation<'_>, recovered_at: Timestamp)
     IncidentWrite::Transition(Arc::new(issue.clone()), AuditAction::IssueResolved, plan)
 }
 
-fn annotate(issue: &Issue, annotations: Value) -> Change {
+pub(crate) fn annotate(issue: &Issue, annotations: Value) -> Change {
     change(issue, Verb::Patch(annotations_patch(annotations)))
 }
 

@@ -6,7 +6,8 @@
 mod legacy;
 mod log;
 
-use super::{changes, findings::clean};
+use super::{changes, findings::clean, origin};
+use crate::alerts::{self, evidence as alert_evidence};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     ResourceRef,
@@ -14,7 +15,7 @@ use opsdeck_api::{
         IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentEvidence, IncidentPod, ReplicaCount, SuggestedFix,
     },
 };
-use opsdeck_diagnosis::{Change, Cluster, EventSummary, Evidence, Finding, PodState};
+use opsdeck_diagnosis::{Change, Cluster, EventSummary, Evidence, Finding, PodState, Situation};
 use opsdeck_resources::{AIInsight, Issue, Typed as _, moment};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
@@ -40,9 +41,16 @@ pub fn insight_name(issue: &Issue) -> String {
 
 /// Returns the report of an incident with its changes. Empty for incidents of the operator.
 pub fn of(issue: &Issue, insight: Option<&AIInsight>) -> IncidentDiagnosis {
+    let mut report = insight.map(stored).unwrap_or_default();
+    // An alert without a workload has no insight.
+    if origin::is_from_alert(issue) {
+        report.cause = alert_evidence::text(issue);
+    }
     IncidentDiagnosis {
         changes: changes::stored(issue).iter().map(change).collect(),
-        ..insight.map(stored).unwrap_or_default()
+        alerts: alerts::stored::alerts(issue),
+        alert_count: alerts::stored::count(issue),
+        ..report
     }
 }
 
@@ -68,6 +76,11 @@ pub(super) fn is_outdated(
     (has_old_cause || may_update(insight, now)) && insight.annotation(DIGEST) != Some(digest(finding).as_str())
 }
 
+/// Returns whether the stored report has another digest, and may be written already.
+pub(crate) fn is_due(insight: &AIInsight, digest: &str, now: Timestamp) -> bool {
+    may_update(insight, now) && insight.annotation(DIGEST) != Some(digest)
+}
+
 /// Returns the annotations that note the end of the problem, or None if nothing is to be written.
 pub(super) fn mark_gone(insight: &AIInsight, since: Timestamp, now: Timestamp) -> Option<Value> {
     if insight.annotation(DIGEST)? == GONE || !may_update(insight, now) {
@@ -80,7 +93,7 @@ pub(super) fn mark_gone(insight: &AIInsight, since: Timestamp, now: Timestamp) -
     Some(to_annotations(&report, GONE, now))
 }
 
-fn to_annotations(report: &IncidentDiagnosis, digest: &str, now: Timestamp) -> Value {
+pub(crate) fn to_annotations(report: &IncidentDiagnosis, digest: &str, now: Timestamp) -> Value {
     json!({ANNOTATION: json!(report).to_string(), DIGEST: digest, WRITTEN_AT: moment::format(now)})
 }
 
@@ -92,28 +105,37 @@ fn may_update(insight: &AIInsight, now: Timestamp) -> bool {
     written_at(insight).is_none_or(|written_at| now.duration_since(written_at) >= MIN_UPDATE_INTERVAL)
 }
 
-/// Identifies what a finding says. New log lines and repeated events are no reason to write,
-/// because there are always more of them.
 fn digest(finding: &Finding) -> String {
-    let situation = &finding.situation;
+    let conclusion = json!([finding.cause, finding.detail, finding.fix, finding.affected]);
+    digest_of(&conclusion, &finding.situation)
+}
+
+/// Identifies what a report says. New log lines and repeated events are no reason to write,
+/// because there are always more of them.
+pub(crate) fn digest_of(conclusion: &Value, situation: &Situation) -> String {
     let pods: Vec<_> = situation.pods.iter().map(|pod| (&pod.name, pod.restarts)).collect();
     let has_warning = situation.events.iter().any(|event| event.is_warning);
-    let conclusion = json!([finding.cause, finding.detail, finding.fix, finding.affected]);
     let facts = json!([conclusion, situation.replicas, pods, has_warning, situation.logs.len()]);
     hex::encode(&Sha256::digest(facts.to_string())[..8])
 }
 
-fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagnosis {
-    let situation = &finding.situation;
-    let facts = finding.evidence.iter().filter(|fact| !fact.text.trim().is_empty());
+/// Returns a report with only the replicas, pods and events.
+pub(crate) fn of_situation(situation: &Situation, now: Timestamp) -> IncidentDiagnosis {
     IncidentDiagnosis {
         checked_at: Some(moment::format(now)),
-        gone_since: None,
         replicas: (situation.replicas).map(|(ready, desired)| ReplicaCount { ready, desired }),
+        pods: situation.pods.iter().map(pod).collect(),
+        events: situation.events.iter().map(event).collect(),
+        ..IncidentDiagnosis::default()
+    }
+}
+
+fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagnosis {
+    let facts = finding.evidence.iter().filter(|fact| !fact.text.trim().is_empty());
+    IncidentDiagnosis {
         cause: shorten(finding.detail.trim(), MAX_TEXT_CHARS),
         confidence: ((f64::from(finding.confidence) * 100.0).round() / 100.0).into(),
         revision: finding.revision,
-        changes: Vec::new(),
         fix: finding.fix.as_ref().map(|fix| SuggestedFix {
             text: shorten(&fix.text, MAX_TEXT_CHARS),
             // A part of a command is of no use.
@@ -123,9 +145,8 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
         evidence: facts.take(MAX_EVIDENCE).map(evidence).collect(),
         affected: finding.affected.iter().take(MAX_AFFECTED).map(resource).collect(),
         affected_count: finding.affected.len(),
-        pods: situation.pods.iter().map(pod).collect(),
-        events: situation.events.iter().map(event).collect(),
         log: log::excerpt(finding, &cluster.logs),
+        ..of_situation(&finding.situation, now)
     }
 }
 

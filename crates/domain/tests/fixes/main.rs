@@ -2,6 +2,9 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod alerts;
+mod texts;
+
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::fix::Freeze;
 use opsdeck_diagnosis::{Cluster, Diagnosis};
@@ -12,7 +15,7 @@ use opsdeck_domain::fixes::{
     names::request_name,
     pull_request::{self, PullRequest, Review},
     signature::Signer,
-    view, waiting,
+    waiting,
 };
 use opsdeck_remediation::{
     DiffLine, LineChange, Manager, Operation, PreparedFix, Request, Rights, Risk, Tool, proof::Verdict,
@@ -194,45 +197,21 @@ fn request_names_are_valid_and_distinct() {
     assert!(one != other && one.len() <= 253 && !one.contains(".-"), "{one}");
 }
 
-#[test]
-fn diff_masks_credentials() {
-    let container = |secret: &str| {
-        let env = [
-            ("DB_PASSWORD", secret.to_owned()),
-            ("DB", format!("Tr0ub4dor&3{secret}")),
-            ("HOST", secret[..1].to_owned()),
-        ];
-        let env = env.map(|(name, value)| serde_json::json!({"name": name, "value": value}));
-        serde_json::json!({
-            "args": ["--password", secret],
-            "env": env,
-            "pem": format!("-----BEGIN PRIVATE KEY-----\n{secret}\n"),
-            "secretName": &secret[..1],
-            "token": format!("{secret}\n"),
-        })
-    };
-    let diff = opsdeck_remediation::diff::lines(&container("old"), &container("new"), |_| {});
-    let masked: Vec<_> = view::masked_diff(&diff).into_iter().map(|line| line.text).collect();
-    let text = masked.join("\n");
-    assert!(!text.contains("old") && !text.contains("new"), "{text}");
-    assert!(
-        text.contains("  HOST: o\n  HOST: n\n") && text.contains("secretName: n"),
-        "{text}"
-    );
+fn opened_at_noon() -> PullRequest {
+    PullRequest {
+        repository: "https://git.test/acme/deploy".into(),
+        number: 1,
+        url: "https://git.test/acme/deploy/pulls/1".into(),
+        opened_at: noon(),
+        merged_at: None,
+    }
 }
 
 #[test]
 fn wait_for_merge_always_ends() {
     let allowed = settings(Rights::Workloads, Mode::Approve);
     let [mut opened, _] = waited(&allowed, &allowed, noon());
-    let pull_request = PullRequest {
-        repository: "https://git.test/acme/deploy".into(),
-        number: 1,
-        url: "https://git.test/acme/deploy/pulls/1".into(),
-        opened_at: noon(),
-        merged_at: None,
-    };
-    opened.add_pull_request(pull_request, "mira", noon());
+    opened.add_pull_request(opened_at_noon(), "mira", noon());
     let issue = fixtures::incident().with(|issue| issue.metadata.uid = Some(String::new()));
     let next = |record: &FixRecord, review, is_synced: bool, is_open: bool, hours| {
         let plan = Plan {
@@ -377,6 +356,32 @@ fn diagnostic_command_replaces_no_proposal() {
             let mut later = FixRecord::clone(&approved(later, &incident).record);
             later.proposed_at += SignedDuration::from_secs(1);
             let all_plans = &[approved(fix(Risk::Low), &incident), stored(later, 2)];
+            let incident = Incident {
+                all_plans,
+                policies: Vec::new(),
+                freezes: Vec::new(),
+                ..incident
+            };
+            assert_eq!(waiting::next(&all_plans[0], &incident).state, state);
+        }
+    });
+}
+
+#[test]
+fn suggestion_replaces_only_suggestion() {
+    with_incident(&[], |incident| {
+        let unchecked = PreparedFix {
+            is_checked_by_server: false,
+            ..fix(Risk::Low)
+        };
+        let proposed = |fix| waiting::prepared(&record(Origin::Manifest), Ok(fix), "a".into(), &incident);
+        let mut suggestion = proposed(unchecked.clone());
+        suggestion.proposed_at += SignedDuration::from_secs(1);
+        for (first, state) in [
+            (fix(Risk::Low), FixState::WaitingForApproval),
+            (unchecked, FixState::Withdrawn),
+        ] {
+            let all_plans = &[stored(proposed(first), 1), stored(suggestion.clone(), 2)];
             let incident = Incident {
                 all_plans,
                 policies: Vec::new(),

@@ -1,0 +1,50 @@
+//! Adds the facts of the cluster to the incidents that alerts have opened.
+
+use super::writes::write_until_done;
+use jiff::Timestamp;
+use opsdeck_domain::{
+    alerts::evidence::{AlertEvidence, is_wanted},
+    incidents::{lifecycle::IncidentWrite, report::insight_name},
+};
+use opsdeck_resources::{AIInsight, Issue, Kind};
+use opsdeck_store::{
+    catalog::{Catalog, RowChange, Since, Snapshot},
+    source::WriteError,
+    writer::Writer,
+};
+
+/// Writes until the changes and the reports of the inspected incidents are up to date.
+pub(super) async fn write_evidence(
+    evidence: &AlertEvidence,
+    now: Timestamp,
+    catalog: &Catalog,
+    writer: &Writer,
+) -> Result<(), WriteError> {
+    let next = |snapshot: &Snapshot| {
+        let changes = evidence.incidents().filter_map(|at| {
+            let issue = &*snapshot.table::<Issue>().get(&at.namespace, &at.name)?.object;
+            let insight = snapshot.table::<AIInsight>().get(&at.namespace, &insight_name(issue));
+            evidence.of(issue)?.next_write(issue, insight.map(|row| &*row.object))
+        });
+        changes.map(IncidentWrite::Update).collect()
+    };
+    write_until_done(next, now, catalog, writer).await
+}
+
+/// Waits until an alert opens or reopens an incident after the snapshot `before`.
+pub(super) async fn new_incident(catalog: &Catalog, before: &Snapshot) {
+    let (mut revisions, mut seen) = (catalog.subscribe(), before.revision());
+    let is_wanted_in = |snapshot: &Snapshot, change: &RowChange| {
+        let row = snapshot.table::<Issue>().get(&change.namespace, &change.name);
+        change.kind == Kind::Issue && row.is_some_and(|row| is_wanted(&row.object))
+    };
+    while let Since::Changes(changes) = catalog.changes_since(seen) {
+        let snapshot = catalog.snapshot();
+        if (changes.iter()).any(|change| is_wanted_in(&snapshot, change) && !is_wanted_in(before, change)) {
+            return;
+        }
+        seen = changes.last().map_or(seen, |change| change.revision);
+        // The sender lives as long as the catalog.
+        let _ = revisions.changed().await;
+    }
+}

@@ -1,0 +1,41 @@
+//! Starts and checks the proof of a fix.
+
+use super::{
+    FixRecord, IncidentRef,
+    alert_proof::{self, AlertProof},
+    incident::Incident,
+};
+use crate::alerts::stored;
+use opsdeck_remediation::{Progress, proof::Proof};
+
+impl Incident<'_> {
+    /// Records the problems that exist before the change.
+    pub fn start_proof(&self, record: &mut FixRecord) {
+        // The diagnosis can have found the cause of the alerts since the proposal.
+        if let Some(issue) = self.issue_of(record).filter(|_| record.incident.is_from_alert()) {
+            record.incident.cause = IncidentRef::of(issue).cause;
+        }
+        let before = record.fix().zip(self.observed);
+        let problem = &record.incident.problem;
+        record.proof = before.map(|(fix, observed)| Proof::start(problem, fix, observed.diagnosed(), self.now));
+    }
+
+    /// Stores the next verdict of the proof. `progress` is None if the cluster has not responded.
+    pub fn check_proof(&self, record: &mut FixRecord, progress: Option<&Progress>) {
+        let (issue, is_incident_open) = (self.issue_of(record), self.is_open(record));
+        let Some(proof) = &mut record.proof else { return };
+        let observed = progress.zip(self.observed.map(|observed| observed.diagnosed()));
+        let verdict = if record.incident.is_from_alert() {
+            let of_alerts = AlertProof {
+                alerts: issue.and_then(stored::state),
+                is_incident_open,
+                applied_at: proof.started_at,
+                times: alert_proof::times(self.settings.times),
+            };
+            of_alerts.verdict(proof.check(observed, of_alerts.times, self.now), self.now)
+        } else {
+            proof.check(observed, self.settings.times, self.now)
+        };
+        record.set_verdict(verdict, self.now);
+    }
+}

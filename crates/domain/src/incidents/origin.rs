@@ -1,0 +1,27 @@
+//! Tells from the labels of an incident which controller is responsible for its end.
+
+use super::manifest::{MANAGED_BY_LABEL, MANAGER};
+use opsdeck_resources::{Issue, Typed as _, issue::CAUSE_LABEL};
+
+pub use opsdeck_api::incident::{ALERT_CAUSE, SLO_CAUSE};
+
+/// Returns the cause of an incident that Opsdeck has opened.
+pub fn cause(issue: &Issue) -> Option<&str> {
+    let is_own = issue.label(MANAGED_BY_LABEL) == Some(MANAGER);
+    issue.label(CAUSE_LABEL).filter(|_| is_own)
+}
+
+/// Returns whether the incident rests on a finding of the diagnosis.
+pub fn is_diagnosed(issue: &Issue) -> bool {
+    cause(issue).is_some_and(|cause| !matches!(cause, ALERT_CAUSE | SLO_CAUSE))
+}
+
+/// Returns whether the incident rests on alerts alone.
+pub fn is_from_alert(issue: &Issue) -> bool {
+    cause(issue) == Some(ALERT_CAUSE)
+}
+
+/// Returns whether a chaos experiment has caused the incident.
+pub fn is_chaos(issue: &Issue) -> bool {
+    issue.label("platform.chatcli.io/source") == Some("chaos-experiment")
+}

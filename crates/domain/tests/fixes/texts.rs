@@ -1,0 +1,137 @@
+//! The texts that people read about a fix.
+
+use crate::{approved, fix, opened_at_noon, record, stored, with_incident};
+use jiff::SignedDuration;
+use opsdeck_domain::{
+    approvals::{ApprovalContext, item::approval_item},
+    fixes::{FixRecord, FixState, Origin, mirror, signature::RECORD, view, waiting},
+    postmortem::{
+        content::Facts,
+        writing::{PostMortemWrite, next_write},
+    },
+};
+use opsdeck_remediation::{PreparedFix, Risk};
+use opsdeck_resources::{ActionType, PlanState, RemediationPlan, Verb, moment};
+use opsdeck_testkit::fixtures::{self, action, noon};
+use serde_json::json;
+
+fn plan_with(record: &FixRecord) -> RemediationPlan {
+    let plan = fixtures::plan().state(PlanState::Completed);
+    let mut plan = RemediationPlan::clone(&plan.annotated(RECORD, &json!(record).to_string()));
+    plan.spec.actions = vec![action(ActionType::RestartDeployment, &[])];
+    plan.status.as_mut().unwrap().started_at = Some(noon());
+    plan
+}
+
+#[test]
+fn diff_masks_credentials() {
+    let container = |secret: &str| {
+        let env = [
+            ("DB_PASSWORD", secret.to_owned()),
+            ("DB", format!("Tr0ub4dor&3{secret}")),
+            ("HOST", secret[..1].to_owned()),
+        ];
+        let env = env.map(|(name, value)| serde_json::json!({"name": name, "value": value}));
+        serde_json::json!({
+            "args": ["--password", secret],
+            "env": env,
+            "pem": format!("-----BEGIN PRIVATE KEY-----\n{secret}\n"),
+            "secretName": &secret[..1],
+            "token": format!("{secret}\n"),
+        })
+    };
+    let diff = opsdeck_remediation::diff::lines(&container("old"), &container("new"), |_| {});
+    let masked: Vec<_> = view::masked_diff(&diff).into_iter().map(|line| line.text).collect();
+    let text = masked.join("\n");
+    assert!(!text.contains("old") && !text.contains("new"), "{text}");
+    assert!(
+        text.contains("  HOST: o\n  HOST: n\n") && text.contains("secretName: n"),
+        "{text}"
+    );
+}
+
+#[test]
+fn postmortem_names_approvers_and_undo() {
+    let issue = fixtures::incident().critical().resolved().with(|issue| {
+        issue.spec.description = "checkout: hangs".into();
+        let status = issue.status.as_mut().unwrap();
+        (status.resolved_at, status.resolution) = (Some(noon()), "fixed: Restart".into());
+    });
+    let postmortem = fixtures::postmortem().labelled("app.kubernetes.io/managed-by", "opsdeck");
+    let content = |record: &FixRecord| {
+        let plan = plan_with(record);
+        let facts = Facts {
+            issue: &issue,
+            insight: None,
+            plans: vec![&plan],
+        };
+        let Some(PostMortemWrite::Content(_, write)) = next_write(&facts, Some(&postmortem), noon(), noon()) else {
+            panic!("the content is not written");
+        };
+        let Verb::PatchStatus(mut patch) = write.verb else {
+            panic!("not a status");
+        };
+        patch["status"].take()
+    };
+    with_incident(&[], |incident| {
+        let restart = PreparedFix {
+            title: "Restart".into(),
+            ..fix(Risk::Low)
+        };
+        let mut record = FixRecord::clone(&approved(restart, &incident).record);
+        record.end(FixState::Fixed, "It has helped.", noon());
+        let fixed = content(&record);
+        assert_eq!(
+            fixed["summary"],
+            "checkout: hangs. Fix: Restart. Approved by ines, tomasz."
+        );
+        assert_eq!(fixed["actionsExecuted"][0]["result"], "success");
+
+        record.end(FixState::Undone, "Undone at the request of mira.", noon());
+        let undone = content(&record);
+        assert_eq!(
+            undone["summary"],
+            "checkout: hangs. Undone fix: Restart. Approved by ines, tomasz. Undone at the request of mira."
+        );
+        assert_eq!(undone["actionsExecuted"][0]["result"], "failed");
+    });
+}
+
+#[test]
+fn pull_request_withdraws_the_request() {
+    with_incident(&[], |incident| {
+        let item = |record: &FixRecord| {
+            let (request, plan) = (mirror::request(&stored(record.clone(), 1)).unwrap(), plan_with(record));
+            let context = ApprovalContext {
+                plan: Some(&plan),
+                ..ApprovalContext::default()
+            };
+            approval_item(&request, &context, noon())
+        };
+        let mut record = waiting::prepared(&record(Origin::Manifest), Ok(fix(Risk::Low)), "a".into(), &incident);
+        assert!(!item(&record).withdrawn);
+        record.add_pull_request(opened_at_noon(), "mira", noon());
+        record.end(
+            FixState::Fixed,
+            "It has helped.",
+            noon() + SignedDuration::from_hours(1),
+        );
+        let item = item(&record);
+        assert_eq!((item.withdrawn, item.decided_at), (true, Some(moment::format(noon()))));
+    });
+}
+
+#[test]
+fn undo_promises_no_further_undo() {
+    with_incident(&[], |incident| {
+        let reversible = PreparedFix {
+            undo: "An undo restores the old values.".into(),
+            ..fix(Risk::Low)
+        };
+        let mut record = FixRecord::clone(&approved(reversible, &incident).record);
+        let text = |record: &FixRecord| view::fix(&stored(record.clone(), 1), None, "mira").undo;
+        assert!(text(&record).starts_with("An undo restores"));
+        record.proposal.undoes = Some("checkout-oom-plan-0".into());
+        assert!(text(&record).starts_with("An undo cannot be undone"));
+    });
+}
