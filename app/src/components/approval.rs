@@ -172,7 +172,7 @@ fn row(item: ApprovalItem) -> AnyView {
     view! {
         <tr>
             <td class="c-state">
-                <State label=StateLabel::approval(&item.state, item.expired) />
+                <State label=StateLabel::approval(&item) />
                 {plan_state.map(|state| view! { <p><State label=StateLabel::plan(state) /></p> })}
             </td>
             <td class="c-name">

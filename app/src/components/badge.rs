@@ -3,6 +3,7 @@
 use crate::components::{format::signal_label, icon::Icon};
 use crate::{tr, view};
 use leptos::prelude::*;
+use opsdeck_api::approval::ApprovalItem;
 use std::borrow::Cow;
 
 /// The color of a state.
@@ -91,9 +92,10 @@ impl StateLabel {
     }
 
     /// An expired request stays `Pending` until the operator updates it.
-    pub(crate) fn approval(state: &str, expired: bool) -> Self {
-        match state {
-            "" | "Pending" if !expired => Self::new(Tone::Waiting, Icon::Clock, "Pending"),
+    pub(crate) fn approval(item: &ApprovalItem) -> Self {
+        match item.state.as_str() {
+            "Expired" if item.withdrawn => Self::new(Tone::Neutral, Icon::Ban, "Withdrawn"),
+            "" | "Pending" if !item.expired => Self::new(Tone::Waiting, Icon::Clock, "Pending"),
             "" | "Pending" | "Expired" => Self::new(Tone::Neutral, Icon::Ban, "Expired"),
             "Approved" => Self::new(Tone::Good, Icon::Check, "Approved"),
             "Rejected" => Self::new(Tone::Neutral, Icon::Cross, "Rejected"),
@@ -110,7 +112,7 @@ impl StateLabel {
         }
     }
 
-    /// The state is empty until the operator has calculated the error budget.
+    /// The state is empty until the error budget is calculated.
     pub(crate) fn slo(state: &str) -> Self {
         match state {
             "" => Self::new(Tone::Neutral, Icon::Question, "Not calculated"),

@@ -69,7 +69,7 @@ fn strategy(text: &str) -> Option<AnyView> {
 fn approval_status(approval: &ApprovalItem) -> AnyView {
     view! {
         <a class="go" href=object_href(approval::PATH, &approval.namespace, &approval.name)>
-            <State label=StateLabel::approval(&approval.state, approval.expired) />
+            <State label=StateLabel::approval(approval) />
         </a>
         ", "
         {outcome(approval)}

@@ -195,7 +195,7 @@ fn head(details: &ApprovalDetails) -> AnyView {
             </p>
             <div class="title">
                 <h1>{title(approval)}</h1>
-                <State label=StateLabel::approval(&approval.state, approval.expired) />
+                <State label=StateLabel::approval(approval) />
                 {approval.policy.clone().map(|policy| view! { <span class="tag">{policy}</span> })}
             </div>
             <p class="dim">{tr("Requested by ")} {approval.requested_by.clone()} " " <Ago at=approval.creation_timestamp.clone() /> {issue}</p>

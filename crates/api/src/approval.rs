@@ -75,6 +75,7 @@ pub static APPROVALS: KindInfo = KindInfo {
         "labels",
         "annotations",
         "planState",
+        "withdrawn",
     ],
     search: SearchFields {
         title: "/action",
@@ -138,6 +139,9 @@ pub struct ApprovalItem {
     #[schema(format = DateTime)]
     pub expires_at: Option<String>,
     pub expired: bool,
+    /// The fix was withdrawn, or has become a pull request. `state` is then `Expired`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub withdrawn: bool,
     pub votes: Vec<Vote>,
     /// Number of approvals that the request needs.
     pub required: i32,

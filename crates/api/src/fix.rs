@@ -179,7 +179,9 @@ pub struct Freeze {
     pub since: Option<String>,
 }
 
+/// Unknown members are an error, because a misspelled `namespace` would affect the whole cluster.
 #[derive(Clone, Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
 pub struct FreezeBody {
     /// The default is the query parameter `namespace`, or else the whole cluster.
     pub namespace: Option<String>,

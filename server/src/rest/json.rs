@@ -6,6 +6,7 @@ use axum::{
     body::Bytes,
     extract::{FromRequest, Request},
 };
+use opsdeck_domain::incidents::findings::printable;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
@@ -55,6 +56,13 @@ pub(super) fn check_length(field: &str, text: &str) -> Result<(), Error> {
     }
 }
 
+/// Returns the member `reason` without control characters, which a terminal would interpret.
+pub(super) fn reason(text: Option<&str>) -> Result<String, Error> {
+    let text = text.unwrap_or_default().trim();
+    check_length("reason", text)?;
+    Ok(printable(text).trim().to_owned())
+}
+
 fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
     let mut members = match serde_json::from_slice(body) {
         _ if body.trim_ascii().is_empty() => Map::new(),
@@ -65,9 +73,12 @@ fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
     };
     members.retain(|_, value| !value.is_null());
     serde_path_to_error::deserialize(Value::Object(members)).map_err(|error| {
-        // The error of serde contains the value, which may be a secret.
-        let field = error.path().to_string();
-        invalid(&field, &format!("{field} has the wrong type, see the API reference"))
+        let (field, cause) = (error.path().to_string(), error.inner().to_string());
+        match cause.starts_with("unknown field") {
+            true => invalid(&field, &cause),
+            // The error of serde contains the value, which may be a secret.
+            false => invalid(&field, &format!("{field} has the wrong type, see the API reference")),
+        }
     })
 }
 

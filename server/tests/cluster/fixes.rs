@@ -1,5 +1,6 @@
 //! Fixes from the proposal to the undo, with the permissions of `opsdeck rbac --remediation`.
 
+mod alerts;
 mod failover;
 mod forgery;
 mod lab;
@@ -10,6 +11,10 @@ use crate::{
     leadership::operator_lease,
     server::{INES, MIRA, TOMASZ},
     testbed::{TestCluster, wait_until},
+};
+use alerts::{
+    end_of_alert_proves_own_proposal, end_of_alert_proves_rollback, end_of_alert_withdraws_proposal,
+    finding_continues_incident_of_alert,
 };
 use forgery::{forged_status_runs_nothing, hand_made_plan_needs_real_vote, old_record_is_not_replayed};
 use jiff::{SignedDuration, Timestamp, tz::TimeZone};
@@ -39,6 +44,10 @@ async fn approved_fixes_run_and_are_proven() {
         forged_status_runs_nothing,
         hand_made_plan_needs_real_vote,
         old_record_is_not_replayed,
+        end_of_alert_proves_rollback,
+        end_of_alert_proves_own_proposal,
+        end_of_alert_withdraws_proposal,
+        finding_continues_incident_of_alert,
     ]);
 }
 
@@ -131,7 +140,7 @@ async fn embedded_store_keeps_fixes_across_restart() {
     assert_eq!(case.web().await, ("good".into(), 3));
 }
 
-/// The ChatCLI operator makes and runs the plans while it holds its Lease.
+/// The ChatCLI operator makes and runs the plans, and writes post-mortems, while it holds its Lease.
 async fn operator_pauses_fixes(case: &Case<'_>) {
     operator_lease(&case.lab.cluster, SignedDuration::ZERO).await;
     let fixes = || case.get("/incidents/slow/fixes").body["spec"].take();
@@ -140,6 +149,22 @@ async fn operator_pauses_fixes(case: &Case<'_>) {
     let body = json!({"actions": [{"type": "RestartDeployment"}]});
     case.post(INES, "/incidents/slow/fixes", body)
         .assert_error(409, "conflict");
+
+    let resolve_critical = async |name: &str| {
+        case.report(name, "Deployment", name).await;
+        let now = format!("{:.0}", Timestamp::now());
+        let status = json!({"state": "Resolved", "resolvedAt": now, "remediationAttempts": 0});
+        let issue = json!({"metadata": {"name": name}, "spec": {"severity": "critical"}, "status": status});
+        case.apply("Issue", issue).await;
+    };
+    resolve_critical("beside").await;
+    case.wait_for_diagnoses(1).await;
+    assert_eq!(case.list("PostMortem").await, Vec::<serde_json::Value>::new());
+    operator_lease(&case.lab.cluster, SignedDuration::from_hours(1)).await;
+    wait_until("the pause has ended", async || fixes()["notice"].is_null()).await;
+    resolve_critical("alone").await;
+    case.wait_for("PostMortem", "pm-alone", "/status/state", json!("Open"))
+        .await;
 }
 
 async fn rollback_is_proven_and_undone_on_request(case: &Case<'_>) {
@@ -379,9 +404,12 @@ async fn window_delays_fix(case: &Case<'_>) {
 
 async fn freeze_holds_back_fix_and_undo(case: &Case<'_>) {
     let switch = |path: &str| {
-        let response = case.post(INES, path, json!({"reason": "release"}));
+        let response = case.post(INES, path, json!({"reason": "\u{1b}[2Jre\0lease"}));
         assert_eq!(response.status, 200, "{response:?}");
     };
+    let misspelled = case.post(INES, "/fix-settings/freeze", json!({"namespaces": "shop"}));
+    assert_eq!(misspelled.status, 400, "{misspelled:?}");
+    assert!(misspelled.text.contains("unknown field `namespaces`"), "{misspelled:?}");
     let incident = case.break_web().await;
     let fix = case.propose_image(&incident, "bad-2").await;
     switch("/fix-settings/freeze");
@@ -391,6 +419,7 @@ async fn freeze_holds_back_fix_and_undo(case: &Case<'_>) {
     case.approve(MIRA, &fix).await;
     let held = case.wait_for_state(&fix, "Approved").await;
     assert!(text(&held["message"]).starts_with("sre-ines has frozen"), "{held}");
+    assert!(text(&held["message"]).contains("(release)"), "{held}");
     assert_eq!(case.web().await.1, 2);
 
     switch("/fix-settings/unfreeze");

@@ -50,6 +50,7 @@ spec:\r
 async fn fixes_go_through_gitea() {
     let setup = Setup::start().await;
     registration_is_checked(&setup).await;
+    freeze_prevents_pull_request(&setup).await;
     tokio::join!(
         merged_fix_is_proven(&setup),
         useless_fix_fails_without_undo(&setup),
@@ -137,6 +138,22 @@ async fn useless_fix_fails_without_undo(setup: &Setup) {
         "{fix}"
     );
     assert_eq!(setup.image("unhelped"), "shop:1");
+}
+
+async fn freeze_prevents_pull_request(setup: &Setup) {
+    let fix = setup.wait_for("closed", "Suggested").await;
+    let switch = |route: &str| {
+        let target = format!("/api/v1/fix-settings/{route}?namespace=closed");
+        assert_eq!(setup.server.post(TOMASZ, &target, "{}").status, 200);
+    };
+    switch("freeze");
+    let refused = setup.open(&fix);
+    assert!(
+        refused.status == 409 && refused.text.contains("has frozen"),
+        "{refused:?}"
+    );
+    assert_eq!(setup.gitea.get("/pulls").body, json!([]));
+    switch("unfreeze");
 }
 
 async fn closed_pull_request_ends_fix(setup: &Setup) {

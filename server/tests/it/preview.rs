@@ -4,7 +4,7 @@ use opsdeck_testkit::{
     client::{self, TestResponse},
     process::ServerProcess,
 };
-use std::{env, net::SocketAddr, process::Command};
+use std::{collections::BTreeSet, env, net::SocketAddr, process::Command};
 
 /// An API key of the preview, with the role viewer.
 pub(crate) const VIEWER_KEY: &str = "preview-viewer";
@@ -38,4 +38,21 @@ async fn rules_diagnose_the_sample_recording() {
         "loyalty: database login fails",
     ];
     assert_eq!(found, expected);
+}
+
+#[tokio::test]
+async fn only_recorded_namespace_accepts_proposals() {
+    let mut command = Command::new(preview().get_program());
+    let server = ServerProcess::start(command.arg("preview")).await;
+    let incidents = get(server.address, "/api/v1/incidents?state=Detected&pageSize=100").body;
+    let mut accepted = BTreeSet::new();
+    for incident in incidents["items"].as_array().expect("a list") {
+        let [name, namespace] = ["name", "namespace"].map(|key| incident[key].as_str().expect("a text"));
+        let fixes = get(
+            server.address,
+            &format!("/api/v1/incidents/{name}/fixes?namespace={namespace}"),
+        );
+        accepted.insert((namespace == "travel", fixes.body["spec"]["acceptsProposals"] == true));
+    }
+    assert_eq!(accepted, BTreeSet::from([(false, false), (true, true)]));
 }

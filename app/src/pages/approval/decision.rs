@@ -35,7 +35,7 @@ pub(super) fn decision(details: &ApprovalDetails) -> AnyView {
                 {if is_open {
                     view! { <TimeLeft at=approval.expires_at.clone() /> }
                 } else {
-                    view! { <State label=StateLabel::approval(&approval.state, approval.expired) /> }
+                    view! { <State label=StateLabel::approval(approval) /> }
                 }}
             </header>
             <div class="body stack tight">

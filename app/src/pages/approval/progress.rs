@@ -56,6 +56,7 @@ fn step((label, at, class): ProgressStep) -> AnyView {
 
 fn decision(approval: &ApprovalItem) -> ProgressStep<'_> {
     let label = match approval.state.as_str() {
+        "Expired" if approval.withdrawn => tr("Withdrawn").to_owned(),
         state @ ("Approved" | "Rejected" | "Expired") => tr(state).to_owned(),
         _ if approval.expired => tr("Expired").to_owned(),
         _ if approval.missing <= 0 => tr("Waiting for change window").to_owned(),

@@ -24,8 +24,9 @@ pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, n
     let evaluation = Evaluation::new(request, context);
     let count = |number: usize| i32::try_from(number).unwrap_or(i32::MAX);
     let first_action = spec.requested_actions.first();
-    let fix = context.fix_record(request).and_then(|record| Some(record.change?.fix));
-    let target = fix.as_ref().map(|fix| opsdeck_resources::ResourceRef {
+    let record = context.fix_record(request);
+    let fix = record.as_ref().and_then(|record| record.fix());
+    let target = fix.map(|fix| opsdeck_resources::ResourceRef {
         kind: fix.target.kind.clone(),
         name: fix.target.name.clone(),
         namespace: fix.target.namespace.clone(),
@@ -81,11 +82,12 @@ pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, n
             previous_attempts: evidence.previous_attempts,
         }),
         confidence: confidence(request, context.insight),
-        rollback: fix
-            .map(|fix| fix.undo)
+        rollback: (record.as_ref().filter(|_| fix.is_some()))
+            .map(|record| record.undo_text().to_owned())
             .or_else(|| rollback::describe(spec, context.plan)),
         expires_at: evaluation.expires_at().map(moment::format),
         expired: is_expired(request, &evaluation, now),
+        withdrawn: record.as_ref().is_some_and(|record| record.is_request_withdrawn()),
         votes: votes(request)
             .map(|vote| Vote {
                 approver: vote.approver.clone(),

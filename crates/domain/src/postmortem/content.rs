@@ -1,13 +1,18 @@
 //! The content of a post-mortem: cause, change, fix and times of an incident.
 
 use crate::{
+    fixes::{FixRecord, FixState, StepKind, signature},
     incidents::{recovery::FIXED_PREFIX, report},
     masking,
 };
 use jiff::Timestamp;
-use opsdeck_api::diagnosis::{IncidentChange, IncidentDiagnosis};
+use opsdeck_api::{
+    approval::voter,
+    diagnosis::{IncidentChange, IncidentDiagnosis},
+};
 use opsdeck_resources::{
     AIInsight, Issue, PlanState, RemediationPlan, Typed as _,
+    approval_request::ApprovalDecision,
     issue::annotation,
     moment,
     post_mortem::{ExecutedAction, TimelineEntry},
@@ -32,6 +37,19 @@ impl<'a> Facts<'a> {
             .iter()
             .filter_map(|plan| Some((*plan, plan.status.as_ref()?)));
         plans.filter(|(_, status)| status.started_at.is_some())
+    }
+
+    /// Returns the last fix of Opsdeck that has helped, also if it was undone afterwards.
+    pub(super) fn proven_fix(&self) -> Option<FixRecord> {
+        let is_proven = |record: &FixRecord| {
+            let mut steps = record.steps.iter();
+            steps.any(|step| step.kind == StepKind::Ended(FixState::Fixed))
+        };
+        self.applied_records().filter(is_proven).last()
+    }
+
+    fn applied_records(&self) -> impl Iterator<Item = FixRecord> {
+        self.applied_plans().filter_map(|(plan, _)| signature::unverified(plan))
     }
 
     fn started_at(&self) -> Option<Timestamp> {
@@ -70,11 +88,31 @@ pub(super) fn status(facts: &Facts<'_>, resolved_at: Timestamp, now: Timestamp) 
 fn summary(facts: &Facts<'_>) -> String {
     let problem = facts.issue.spec.description.trim_end_matches('.');
     let resolution = facts.resolution();
-    match resolution.strip_prefix(FIXED_PREFIX) {
-        Some(fix) => format!("{problem}. Fix: {fix}."),
-        None if resolution.is_empty() => format!("{problem}."),
-        None => format!("{problem}. Resolution: {resolution}"),
+    let named_fix = resolution.strip_prefix(FIXED_PREFIX);
+    let fix = facts.proven_fix().map(|record| describe_fix(&record));
+    let fix = fix.or_else(|| named_fix.map(|title| format!("Fix: {title}.")));
+    let has_own_text = named_fix.is_none() && !resolution.is_empty();
+    let resolution = has_own_text.then(|| format!("Resolution: {resolution}"));
+    let sentences = [Some(format!("{problem}.")), fix, resolution];
+    sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
+}
+
+fn describe_fix(record: &FixRecord) -> String {
+    let approvers: Vec<_> = approvals(record).map(|vote| voter(&vote.approver)).collect();
+    let approval = match &record.pull_request {
+        Some(pull_request) => format!(" Merged in {}.", pull_request.url),
+        None if approvers.is_empty() => String::new(),
+        None => format!(" Approved by {}.", approvers.join(", ")),
+    };
+    match record.state {
+        FixState::Undone => format!("Undone fix: {}.{approval} {}", record.title(), record.message),
+        _ => format!("Fix: {}.{approval}", record.title()),
     }
+}
+
+fn approvals(record: &FixRecord) -> impl Iterator<Item = &ApprovalDecision> {
+    let votes = record.approval.iter().flat_map(|approval| &approval.votes);
+    votes.filter(|vote| vote.decision == "approved")
 }
 
 fn root_cause(report: &IncidentDiagnosis) -> String {
@@ -167,6 +205,12 @@ fn timeline(facts: &Facts<'_>, report: &IncidentDiagnosis, resolved_at: Timestam
         "reopened",
         by(annotation::REOPENED_BY) + reason,
     );
+    for record in facts.applied_records() {
+        for vote in approvals(&record) {
+            let at = vote.timestamp.as_ref().and_then(|at| moment::parse(at.as_str()));
+            add(at, "approval_voted", format!("Approved by {}.", voter(&vote.approver)));
+        }
+    }
     for step in facts.applied_plans().flat_map(|(_, status)| &status.evidence) {
         add(step.timestamp, &step.kind, step.data.clone());
     }
@@ -180,16 +224,20 @@ fn timeline(facts: &Facts<'_>, report: &IncidentDiagnosis, resolved_at: Timestam
 }
 
 fn executed_actions((plan, status): (&RemediationPlan, &RemediationPlanStatus)) -> Vec<ExecutedAction> {
+    let record = signature::unverified(plan);
+    let is_undone = record.as_ref().is_some_and(|record| record.state == FixState::Undone);
+    // The status of a plan follows its record a moment later.
+    let detail = record.map_or_else(|| status.result.clone(), |record| record.message);
     let actions = plan.spec.actions.iter().map(|action| ExecutedAction {
         action: action.action.to_string(),
         params: masking::params(action.action.as_str(), &action.params),
-        result: if status.state == PlanState::Completed {
+        result: if status.state == PlanState::Completed && !is_undone {
             "success"
         } else {
             "failed"
         }
         .into(),
-        detail: status.result.clone(),
+        detail: detail.clone(),
         timestamp: status.started_at,
     });
     actions.collect()

@@ -3,6 +3,7 @@
 use super::content::{Facts, status};
 use crate::{
     audit::AuditAction,
+    fixes::FixState,
     incidents::manifest::{MANAGED_BY_LABEL, MANAGER},
     planned_write::{PlannedWrite, annotations_patch},
 };
@@ -100,7 +101,14 @@ pub fn next_write(
 
 /// Changes when a reopened incident ends again, and when its fix is undone.
 fn edition(facts: &Facts<'_>, resolved_at: Timestamp) -> String {
-    format!("{}/{}", moment::format(resolved_at), facts.applied_plans().count())
+    // The plan of an undo ends before its fix is marked as undone.
+    let is_undone = facts.proven_fix().is_some_and(|fix| fix.state == FixState::Undone);
+    let undone = if is_undone { "/undone" } else { "" };
+    format!(
+        "{}/{}{undone}",
+        moment::format(resolved_at),
+        facts.applied_plans().count()
+    )
 }
 
 fn create(issue: &Issue) -> Change {

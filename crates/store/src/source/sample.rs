@@ -58,6 +58,9 @@ pub fn recorded_objects(now: Timestamp) -> Vec<Value> {
     manifests_in(folder, now)
 }
 
+/// The namespace of the objects in the sample recording.
+pub const RECORDED_NAMESPACE: &str = "travel";
+
 /// Returns `count` copies of resolved incidents from the last 30 days, oldest first.
 pub fn history(count: u32, now: Timestamp) -> impl Iterator<Item = Value> {
     let templates = Template::all();

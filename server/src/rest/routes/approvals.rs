@@ -2,7 +2,7 @@
 
 use crate::rest::{
     Error,
-    json::{Json, check_length},
+    json::{Json, reason},
     request::ApiRequest,
     response::json,
 };
@@ -100,8 +100,7 @@ pub(crate) async fn reject_approval(
 
 async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoice) -> Result<Response, Error> {
     let approver = vote::approver(&body.approver, &request.caller.identity);
-    let reason = body.reason.unwrap_or_default().trim().to_owned();
-    check_length("reason", &reason)?;
+    let reason = reason(body.reason.as_deref())?;
     let vote = NewVote {
         choice,
         approver: approver.map_err(|message| Error::invalid("approver", message))?,

@@ -3,7 +3,7 @@
 use crate::{
     rest::{
         Error,
-        json::{Json, check_length},
+        json::{Json, reason},
         request::ApiRequest,
         response::json,
     },
@@ -100,8 +100,7 @@ fn freeze_of(request: &ApiRequest, body: FreezeBody) -> Result<Freeze, Error> {
             "expected a namespace such as shop, or none for the whole cluster",
         ));
     }
-    let reason = body.reason.unwrap_or_default().trim().to_owned();
-    check_length("reason", &reason)?;
+    let reason = reason(body.reason.as_deref())?;
     if let Some(reason) = request.app.fixes.off_reason {
         return Err(Error::not_possible(reason));
     }

@@ -2,7 +2,7 @@
 
 use crate::rest::{
     Error,
-    json::{Json, check_length},
+    json::{Json, reason},
     request::ApiRequest,
     response::json,
 };
@@ -51,6 +51,7 @@ pub(crate) async fn list_fixes(Path(name): Path<String>, request: ApiRequest) ->
     let incident = request.incident(issue, &plans);
     let is_escalated = (issue.status.as_ref()).is_some_and(|status| status.state == IssueState::Escalated);
     let notice = (request.why_no_fixes())
+        .or_else(|| request.app.fixes.why_not_simulated(incident.namespace))
         .or_else(|| freeze_of(&incident.freezes, incident.namespace))
         .or_else(|| is_escalated.then(|| ESCALATED.to_owned()))
         .or_else(|| incident.settings.obstacle(&IncidentRef::of(issue).problem));
@@ -76,9 +77,9 @@ pub(crate) async fn list_fixes(Path(name): Path<String>, request: ApiRequest) ->
 pub(crate) async fn propose_fix(
     Path(name): Path<String>,
     request: ApiRequest,
-    Json(body): Json<ProposalBody>,
+    Json(mut body): Json<ProposalBody>,
 ) -> Result<Response, Error> {
-    check_length("reason", body.reason.as_deref().unwrap_or_default())?;
+    body.reason = Some(reason(body.reason.as_deref())?);
     let issue = request.find_for_write::<Issue>(&name)?;
     request.refresh_control().await;
     let create = |snapshot: &Snapshot, incident: &Incident<'_>| {
@@ -274,6 +275,7 @@ impl ApiRequest {
             running.map(|plan| format!("the fix {} is in progress; wait for its result", plan.object.name()))
         };
         self.why_no_fixes()
+            .or_else(|| self.app.fixes.why_not_simulated(incident.namespace))
             .or(refusal)
             .map_or(Ok(()), |reason| Err(Error::not_possible(reason)))
     }

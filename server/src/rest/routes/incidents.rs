@@ -2,7 +2,8 @@
 
 use crate::rest::{
     Error,
-    json::{Json, check_length},
+    freshness::Freshness,
+    json::{Json, check_length, reason},
     request::ApiRequest,
     response::json,
 };
@@ -11,12 +12,17 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     List, Reason, Single,
     incident::{IncidentItem, StatePeriod, TimelineItem},
+    notification::IncidentNotifications,
     remediation::RemediationItem,
     request::{AssignBody, CommentBody, ReopenBody, ResolveBody, SnoozeBody},
 };
-use opsdeck_domain::incidents::{
-    history::state_history,
-    triage::{self, AlreadyResolved, Triage},
+use opsdeck_domain::{
+    incidents::{
+        history::state_history,
+        triage::{self, AlreadyResolved, Triage},
+    },
+    notifications::view,
+    reminder,
 };
 use opsdeck_resources::{Address, AuditEvent, Issue, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::catalog::{Selection, project};
@@ -36,19 +42,64 @@ pub(crate) async fn get_incident(Path(name): Path<String>, request: ApiRequest) 
 
 /// Get the timeline of an incident
 ///
-/// The timeline is part of the post-mortem.
+/// The timeline has the entries of the post-mortem, and the notifications about the incident.
 #[utoipa::path(get, path = "/incidents/{name}/timeline", responses((status = 200, body = List<TimelineItem>)))]
 pub(crate) async fn get_incident_timeline(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.conditional(&[PostMortem::KIND], |snapshot| {
+    request.conditional(&[PostMortem::KIND, Issue::KIND], |snapshot| {
         let rows: Vec<_> = (snapshot.table::<PostMortem>())
             .matching(&of_incident(&request, &name))
             .collect();
         check_unambiguous(&name, rows.iter().map(|row| row.namespace()))?;
-        let row = rows
+        let issue = match rows.first() {
+            Some(row) => snapshot.table::<Issue>().get(row.namespace(), &name),
+            None => request.find::<Issue>(snapshot, &name).ok(),
+        };
+        let notifications = issue.map(|row| view::timeline(&row.object)).unwrap_or_default();
+        if rows.is_empty() && notifications.is_empty() {
+            return Err(Error::not_found(format!("no timeline found for issue: {name}")));
+        }
+        let mut items = rows
             .first()
-            .ok_or_else(|| Error::not_found(format!("no timeline found for issue: {name}")))?;
-        json(&List::whole("IncidentTimeline", project::timeline(&row.object)))
+            .map(|row| project::timeline(&row.object))
+            .unwrap_or_default();
+        // The entries of the post-mortem keep their order.
+        for item in notifications {
+            let position = items.iter().rposition(|other| other.timestamp <= item.timestamp);
+            items.insert(position.map_or(0, |position| position + 1), item);
+        }
+        json(&List::whole("IncidentTimeline", items))
     })
+}
+
+/// Get the notifications about an incident
+///
+/// Returns who was told, or why nobody was, and the progress of the escalation and of the SLA.
+#[utoipa::path(
+    get,
+    path = "/incidents/{name}/notifications",
+    responses((status = 200, body = Single<IncidentNotifications>)),
+)]
+pub(crate) async fn get_incident_notifications(
+    Path(name): Path<String>,
+    request: ApiRequest,
+) -> Result<Response, Error> {
+    let freshness = Freshness::of(&[Issue::KIND], &*request.app.source)?;
+    let (snapshot, directory) = (request.app.catalog.snapshot(), &request.app.notifications);
+    let issue = &request.find::<Issue>(&snapshot, &name)?.object;
+    let mut notice = request.why_no_notifications();
+    if notice.is_none() && !view::is_anybody_told(issue) {
+        let channels = directory.settings(&snapshot).await.channels;
+        let routes = directory.routes(&snapshot, request.now).await;
+        notice = Some(view::why_nobody(issue, &channels, &routes, request.now).to_owned());
+    }
+    let notifications = IncidentNotifications {
+        deliveries: view::deliveries(issue),
+        notice: notice.unwrap_or_default(),
+        ..reminder::progress(issue)
+    };
+    let mut response = json(&Single::<_, ()>::report("IncidentNotifications", notifications))?;
+    freshness.add_headers(&mut response);
+    Ok(response)
 }
 
 /// Get the states that an incident has had
@@ -139,7 +190,7 @@ pub(crate) async fn reopen_incident(
     request: ApiRequest,
     Json(body): Json<ReopenBody>,
 ) -> Result<Response, Error> {
-    let reason = required_text("reason", &body.reason)?;
+    let reason = required_text("reason", &reason(Some(&body.reason))?)?;
     triage_one(&request, &name, Triage::Reopen(reason)).await
 }
 
