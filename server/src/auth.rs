@@ -6,3 +6,4 @@ pub mod key_reload;
 pub mod keys;
 pub mod session;
 pub mod sign_out;
+pub mod signature;

@@ -1,6 +1,6 @@
 //! The diagnosis: its state, and what it knows about an incident.
 
-use crate::{Number, ResourceRef};
+use crate::{Number, ResourceRef, alert::IncidentAlert};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
@@ -78,6 +78,10 @@ pub struct IncidentDiagnosis {
     /// Newest first. At most 10.
     pub events: Vec<IncidentEvent>,
     pub log: Option<IncidentLog>,
+    /// Firing alerts come first. At most 10.
+    pub alerts: Vec<IncidentAlert>,
+    /// Number of all alerts.
+    pub alert_count: usize,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -4,10 +4,12 @@ use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 use utoipa::ToSchema;
 
-/// A role includes the permissions of the roles before it.
+/// A role includes the permissions of the roles before it, except that viewers send no alerts.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
+    /// May only send alerts.
+    Alerts,
     Viewer,
     Operator,
     Admin,
@@ -16,7 +18,7 @@ pub enum Role {
 // === impl Role ===
 
 impl Role {
-    pub const ALL: [Self; 3] = [Self::Viewer, Self::Operator, Self::Admin];
+    pub const ALL: [Self; 4] = [Self::Viewer, Self::Operator, Self::Admin, Self::Alerts];
 
     /// Returns the names of all roles, for messages.
     pub fn names() -> String {
@@ -25,6 +27,7 @@ impl Role {
 
     pub fn as_str(self) -> &'static str {
         match self {
+            Self::Alerts => "alerts",
             Self::Viewer => "viewer",
             Self::Operator => "operator",
             Self::Admin => "admin",
@@ -55,7 +58,7 @@ pub struct UnknownRole;
 
 impl fmt::Display for UnknownRole {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("unknown role, expected viewer, operator or admin")
+        f.write_str("unknown role, expected viewer, operator or admin, or alerts for a sender of alerts")
     }
 }
 

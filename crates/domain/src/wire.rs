@@ -60,6 +60,10 @@ pub fn annotations(meta: &ObjectMeta) -> StringMap {
     annotations.remove("kubectl.kubernetes.io/last-applied-configuration");
     annotations.remove(changes::ANNOTATION);
     annotations.remove(report::ANNOTATION);
+    annotations.remove(crate::reminder::ANNOTATION);
+    annotations.remove(crate::alerts::stored::ANNOTATION);
+    annotations.remove(crate::notifications::record::ANNOTATION);
+    annotations.remove(crate::notifications::imported::ANNOTATION);
     annotations.remove(crate::approvals::approved_diff::ANNOTATION);
     annotations.retain(|key, _| !key.starts_with(crate::fixes::signature::RECORD));
     masking::entries(&annotations)

@@ -26,7 +26,9 @@ use bytes::Bytes;
 use dependencies::{Dependencies, Dependency};
 use feed::Feed;
 use jiff::Timestamp;
-use opsdeck_resources::{Address, Kind, Object, ObjectMeta};
+use opsdeck_api::incident::NUMBER_LABEL;
+use opsdeck_domain::incidents::numbers::IncidentNumbers;
+use opsdeck_resources::{Address, Issue, Kind, Object, ObjectMeta, Typed as _};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -46,6 +48,7 @@ pub struct Catalog {
     writer: Mutex<Writer>,
     feed: Mutex<Feed>,
     published: watch::Sender<u64>,
+    numbers: Mutex<IncidentNumbers>,
 }
 
 /// The state at one revision. Cheap to keep, because unchanged parts are shared between snapshots.
@@ -87,11 +90,13 @@ impl Catalog {
             writer: Mutex::default(),
             feed: Mutex::new(Feed::new(MAX_FEED_CHANGES)),
             published: watch::Sender::new(0),
+            numbers: Mutex::default(),
         }
     }
 
     /// Adds or updates objects. Ignores objects that are not newer than the stored ones.
     pub fn apply(&self, objects: Vec<Object>, now: Timestamp) {
+        self.mark_numbers_used(&objects);
         self.edit(now, |tables| Edit {
             upserted: upsert(tables, objects),
             ..Edit::default()
@@ -115,6 +120,7 @@ impl Catalog {
 
     /// Replaces all objects of a kind in one namespace, or in all if `scope` is `None`.
     pub fn reset_namespace(&self, kind: Kind, scope: Option<&str>, objects: Vec<Object>, now: Timestamp) {
+        self.mark_numbers_used(&objects);
         self.edit(now, |tables| {
             let kept: BTreeSet<_> = (objects.iter().filter(|object| object.kind() == kind))
                 .map(|object| {
@@ -167,6 +173,21 @@ impl Catalog {
 
     pub fn changes_since(&self, revision: u64) -> Since {
         lock(&self.feed).since(revision)
+    }
+
+    /// Returns a number for a new incident. It is unique if only the leader asks for numbers.
+    pub fn next_incident_number(&self, now: Timestamp) -> String {
+        lock(&self.numbers).take(now)
+    }
+
+    fn mark_numbers_used(&self, objects: &[Object]) {
+        let mut numbers = lock(&self.numbers);
+        for number in objects
+            .iter()
+            .filter_map(|object| Issue::of(object)?.label(NUMBER_LABEL))
+        {
+            numbers.mark_used(number);
+        }
     }
 
     fn edit(&self, now: Timestamp, edit: impl FnOnce(&mut Tables) -> Edit) {

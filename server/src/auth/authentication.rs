@@ -14,7 +14,7 @@ use crate::http::{
 use arc_swap::ArcSwap;
 use axum::extract::{ConnectInfo, Request};
 use cookie::Cookie;
-use http::{HeaderMap, Method, Uri, header};
+use http::{HeaderMap, HeaderValue, Method, Uri, header};
 use jiff::Timestamp;
 use opsdeck_api::Role;
 use opsdeck_store::catalog::Catalog;
@@ -24,6 +24,8 @@ use std::{
 };
 
 pub const API_KEY: &str = "x-api-key";
+
+const ALERTS_PATH: &str = "/api/v1/alerts";
 
 /// Header with the id of the key for which the page was rendered. Another tab may have signed in
 /// with another key since.
@@ -79,6 +81,8 @@ pub enum AuthError {
     CrossSite,
     /// A write with a session cookie from a page that was rendered for another key.
     CallerChanged,
+    /// A key with the role `alerts` in any request that sends no alerts.
+    AlertsOnly,
 }
 
 // === impl AuthResult ===
@@ -126,6 +130,10 @@ impl AccessControl {
         let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();
         let peer = peer.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |ConnectInfo(peer)| peer.ip());
         let caller = self.authenticate(request.method(), request.uri(), headers, Timestamp::now());
+        let caller = match sends_alerts(request.method(), request.uri()) {
+            true => caller,
+            false => caller.and_then(Caller::unless_alerts_only),
+        };
         (caller.into(), ClientIp(self.proxies.client_ip(peer, headers)))
     }
 
@@ -140,8 +148,13 @@ impl AccessControl {
         if keys.is_empty() {
             return self.authenticate_without_keys(&keys, method, uri, headers);
         }
-        if let Some(key) = headers.get(API_KEY).filter(|key| !key.is_empty()) {
-            return find_key(&keys, key.as_bytes(), now).map(|key| Caller::new(key, AuthMethod::Key));
+        let key = headers
+            .get(API_KEY)
+            .map(HeaderValue::as_bytes)
+            .filter(|key| !key.is_empty());
+        // On other routes, `Authorization` can belong to a proxy.
+        if let Some(key) = key.or_else(|| bearer_token(headers).filter(|_| sends_alerts(method, uri))) {
+            return find_key(&keys, key, now).map(|key| Caller::new(key, AuthMethod::Key));
         }
         let session = cookies(headers)
             .filter_map(|cookie| self.cookies.read(cookie, &keys, now))
@@ -210,7 +223,7 @@ impl AccessControl {
         if keys.is_empty() {
             return Err(AuthError::NoKeysConfigured);
         }
-        find_key(&keys, key.as_bytes(), now).map(|key| Caller::new(key, AuthMethod::Key))
+        Caller::new(find_key(&keys, key.as_bytes(), now)?, AuthMethod::Key).unless_alerts_only()
     }
 
     /// Returns the cookie of a new browser session.
@@ -251,6 +264,16 @@ pub fn cookies(headers: &HeaderMap) -> impl Iterator<Item = &str> {
         .filter_map(|cookie| std::str::from_utf8(cookie.trim_ascii()).ok())
 }
 
+/// Returns whether a request is `POST /api/v1/alerts`.
+pub fn sends_alerts(method: &Method, uri: &Uri) -> bool {
+    method == Method::POST && uri.path() == ALERTS_PATH
+}
+
+fn bearer_token(headers: &HeaderMap) -> Option<&[u8]> {
+    let (scheme, token) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim().as_bytes())
+}
+
 fn find_key<'a>(keys: &'a KeySet, text: &[u8], now: Timestamp) -> Result<&'a Key, AuthError> {
     let text = std::str::from_utf8(text).map_err(|_| AuthError::Invalid)?;
     keys.find(text, now).ok_or(AuthError::Invalid)
@@ -278,6 +301,13 @@ impl Caller {
             via: AuthMethod::Dev,
             expires_at: None,
             session: None,
+        }
+    }
+
+    fn unless_alerts_only(self) -> Result<Self, AuthError> {
+        match self.role {
+            Ok(Role::Alerts) => Err(AuthError::AlertsOnly),
+            _ => Ok(self),
         }
     }
 
@@ -318,6 +348,7 @@ impl AuthError {
             Self::Missing => "missing API key in X-API-Key header",
             Self::Invalid => "invalid API key",
             Self::CrossSite => "requests with a session cookie must come from a page of this server",
+            Self::AlertsOnly => "this API key has the role alerts, and can only send alerts: use another key",
             Self::CallerChanged => "somebody else has signed in since this page was opened; reload it",
         }
     }

@@ -2,6 +2,7 @@
 
 use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use hkdf::Hkdf;
+use hmac::{Hmac, KeyInit as _};
 use jiff::Timestamp;
 use opsdeck_api::Role;
 use opsdeck_resources::moment;
@@ -30,6 +31,7 @@ pub struct Key {
     pub identity: String,
     pub expires_at: Option<Timestamp>,
     session_secret: SessionSecret,
+    signer: Option<Hmac<Sha256>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -101,6 +103,21 @@ impl GeneratedKey {
         let entry = format!("- {credential}\n  role: {role}\n  name: {name}\n");
         Self { key, entry }
     }
+
+    /// Returns the YAML list with this key at its end. Comments stay.
+    pub fn added_to(&self, yaml: &str) -> Result<String, InvalidKeyList> {
+        // The secret only prevents a warning about browser sessions.
+        let count = |yaml: &str| KeySet::parse(yaml, Some(&[])).map(|keys| keys.len());
+        let before = count(yaml)?;
+        let list = match yaml.trim_end() {
+            "" | "[]" => self.entry.clone(),
+            list => format!("{list}\n{}", self.entry),
+        };
+        match count(&list) {
+            Ok(after) if after == before + 1 => Ok(list),
+            _ => Err(InvalidKeyList("each entry must start a line with `- `".into())),
+        }
+    }
 }
 
 // === impl KeyDigest ===
@@ -139,6 +156,12 @@ impl Key {
     /// Returns the secret that signs the browser sessions of this key.
     pub fn session_secret(&self) -> &SessionSecret {
         &self.session_secret
+    }
+
+    /// Returns the HMAC for signed alerts. Only a key with the role `alerts` has one, and only if
+    /// the list has its text.
+    pub fn signer(&self) -> Option<&Hmac<Sha256>> {
+        self.signer.as_ref()
     }
 
     pub fn is_expired(&self, now: Timestamp) -> bool {
@@ -280,6 +303,8 @@ impl KeyEntry {
         let secret = match (shared_secret, &key) {
             (Some(secret), _) => secret,
             (None, Some(key)) => key.as_bytes(),
+            // Such a key has no sessions.
+            (None, None) if role == Ok(Role::Alerts) => PROCESS_SECRET.as_slice(),
             (None, None) => {
                 tracing::warn!(
                     key.id = key_id,
@@ -288,7 +313,9 @@ impl KeyEntry {
                 PROCESS_SECRET.as_slice()
             }
         };
+        let signing_key = key.as_ref().filter(|_| role == Ok(Role::Alerts));
         Ok(Some(Key {
+            signer: signing_key.and_then(|key| Hmac::new_from_slice(key.as_bytes()).ok()),
             digest,
             role,
             identity,

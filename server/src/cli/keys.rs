@@ -1,4 +1,4 @@
-//! The commands `opsdeck keys generate` and `opsdeck keys reset-admin`.
+//! The commands `opsdeck keys generate`, `opsdeck keys add` and `opsdeck keys reset-admin`.
 
 use super::serve::KeySecretArgs;
 use crate::auth::keys::{GeneratedKey, KeySet, random_key};
@@ -8,33 +8,48 @@ use opsdeck_api::Role;
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_store::source::kubernetes::KeySecret;
 use std::{
-    io::{self, IsTerminal as _, Write as _},
-    path::PathBuf,
+    fs::File,
+    io::{self, IsTerminal as _, Seek as _, Write as _},
+    os::unix::fs::OpenOptionsExt as _,
+    path::{Path, PathBuf},
 };
 
 #[derive(Debug, Subcommand)]
 pub enum KeysCommand {
     /// Generate an API key, and print it with its entry for the list of keys.
     Generate(GenerateKeyArgs),
+    /// Generate an API key, add it to the key file or the Secret of the cluster, and print it.
+    Add(AddKeyArgs),
     /// Replace the admin key in the Secret of the cluster, and print the new one.
-    ResetAdmin(ResetAdminKeyArgs),
+    ResetAdmin(ClusterKeysArgs),
 }
 
 #[derive(Debug, Args)]
 pub struct GenerateKeyArgs {
-    /// viewer, operator or admin.
+    /// viewer, operator or admin; alerts for a key that can only send alerts.
     #[arg(long)]
     pub role: Role,
     /// Holder of the key, recorded in audit events.
     #[arg(long)]
     pub name: String,
-    /// Print an entry with the key instead of its hash, for upstream's server.
+    /// Put the key into the entry instead of its hash, for upstream's server or Grafana's signature.
     #[arg(long)]
     pub plain: bool,
 }
 
 #[derive(Debug, Args)]
-pub struct ResetAdminKeyArgs {
+pub struct AddKeyArgs {
+    #[command(flatten)]
+    pub key: GenerateKeyArgs,
+    /// YAML list of API keys. Created if it is missing.
+    #[arg(long, env = "OPSDECK_API_KEYS_FILE", value_name = "FILE")]
+    pub api_keys_file: Option<PathBuf>,
+    #[command(flatten)]
+    pub cluster: ClusterKeysArgs,
+}
+
+#[derive(Debug, Args)]
+pub struct ClusterKeysArgs {
     #[command(flatten)]
     pub secret: KeySecretArgs,
     /// Path of the kubeconfig [default: $KUBECONFIG, the pod's service account or ~/.kube/config].
@@ -55,21 +70,50 @@ pub fn generate(args: &GenerateKeyArgs) -> Result<(), BoxError> {
     Ok(())
 }
 
+/// Stores a new key and prints it. Running servers accept it within seconds.
+pub fn add(args: &AddKeyArgs) -> Result<(), BoxError> {
+    let new = GeneratedKey::new(args.key.role, &args.key.name, args.key.plain);
+    if let Some(path) = &args.api_keys_file {
+        add_to_file(path, &new).map_err(|error| format!("cannot change {}: {error}", path.display()))?;
+    } else {
+        let change = |yaml: &str| Ok(new.added_to(yaml)?);
+        (args.cluster).change(async |access, name| KeySecret::change_list(access, name, change).await)?;
+    }
+    Ok(writeln!(io::stdout(), "{}", new.key)?)
+}
+
+fn add_to_file(path: &Path, new: &GeneratedKey) -> Result<(), BoxError> {
+    let mut options = File::options();
+    let mut file = options.read(true).write(true).create(true).mode(0o600).open(path)?;
+    file.lock()?;
+    let list = new.added_to(&io::read_to_string(&file)?)?;
+    // The file is never empty in between, because a running server would revoke all keys.
+    file.rewind()?;
+    file.write_all(list.as_bytes())?;
+    Ok(file.set_len(list.len() as u64)?)
+}
+
 /// Replaces the admin key of the cluster. Running servers accept the new key within seconds.
-pub fn reset_admin(args: ResetAdminKeyArgs) -> Result<(), BoxError> {
-    let access = ClusterAccess {
-        kubeconfig: args.kubeconfig,
-        context: None,
-    };
-    let name = args.secret.api_keys_secret;
-    let key = random_key();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let stored = runtime
-        .block_on(KeySecret::set_admin_key(&access, &name, &key))
-        .map_err(|error| format!("cannot change the Secret {name}: {error}"))?;
+pub fn reset_admin(args: &ClusterKeysArgs) -> Result<(), BoxError> {
+    let (name, key) = (&args.secret.api_keys_secret, random_key());
+    let stored = args.change(async |access, name| KeySecret::set_admin_key(access, name, &key).await)?;
     writeln!(io::stdout(), "{key}")?;
     if let Err(error) = KeySet::parse(&stored.yaml, stored.session_secret.as_deref()) {
         eprintln!("warning: the entry `api-keys` of the Secret {name} is invalid: {error}");
     }
     Ok(())
+}
+
+impl ClusterKeysArgs {
+    /// Runs a change of the Secret, which gets the cluster and the name of the Secret.
+    fn change<T>(&self, change: impl AsyncFnOnce(&ClusterAccess, &str) -> Result<T, BoxError>) -> Result<T, BoxError> {
+        let access = ClusterAccess {
+            kubeconfig: self.kubeconfig.clone(),
+            context: None,
+        };
+        let name = &self.secret.api_keys_secret;
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let changed = runtime.block_on(change(&access, name));
+        changed.map_err(|error| format!("cannot change the Secret {name}: {error}").into())
+    }
 }

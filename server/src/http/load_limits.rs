@@ -18,6 +18,11 @@ pub(crate) const MAX_EXPORTS_PER_KEY: usize = 4;
 const MAX_OPEN_RESPONSES_PER_KEY: usize = 32;
 /// How long a request waits for a thread for CPU-bound work, or for the end of other requests.
 pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The largest webhook, and the sum of all webhooks in progress. Enough for 10 000 alerts of
+/// Grafana.
+pub(crate) const MAX_ALERT_BYTES: usize = 32 << 20;
+/// The largest signed webhook. Twice as much can wait for the check of its signature.
+pub(crate) const MAX_SIGNED_ALERT_BYTES: usize = 16 << 20;
 
 /// The limits that all requests share.
 #[derive(Debug)]
@@ -26,6 +31,9 @@ pub struct LoadLimits {
     pub(crate) threads: Arc<Semaphore>,
     pub(crate) exports: KeyPermits,
     responses: KeyPermits,
+    /// One permit for each byte of the webhooks in progress.
+    pub(crate) alert_bytes: Arc<Semaphore>,
+    pub(crate) unverified_alert_bytes: Arc<Semaphore>,
 }
 
 /// Permit for a response. It is stored in the extensions of the response, and released when the
@@ -50,6 +58,8 @@ impl Default for LoadLimits {
             threads: Arc::new(Semaphore::new(threads)),
             exports: KeyPermits::new(MAX_EXPORTS_PER_KEY),
             responses: KeyPermits::new(MAX_OPEN_RESPONSES_PER_KEY),
+            alert_bytes: Arc::new(Semaphore::new(MAX_ALERT_BYTES)),
+            unverified_alert_bytes: Arc::new(Semaphore::new(2 * MAX_SIGNED_ALERT_BYTES)),
         }
     }
 }

@@ -44,10 +44,14 @@ pub async fn collect(request: Request, max_bytes: usize) -> Result<Request, Body
     if body.size_hint().lower() > max_bytes as u64 {
         return Err(BodyError::TooLarge(max_bytes));
     }
-    let bytes = timeout(BODY_TIMEOUT, read(body, max_bytes))
-        .await
-        .map_err(|_| BodyError::Timeout)??;
+    let bytes = read_in_time(body, max_bytes).await?;
     Ok(Request::from_parts(parts, bytes.into()))
+}
+
+/// Returns the complete body, or an error if it is too large or too slow.
+pub async fn read_in_time(body: Body, max_bytes: usize) -> Result<Bytes, BodyError> {
+    let read = timeout(BODY_TIMEOUT, read(body, max_bytes)).await;
+    read.map_err(|_| BodyError::Timeout)?
 }
 
 async fn read(body: Body, max_bytes: usize) -> Result<Bytes, BodyError> {

@@ -127,6 +127,13 @@ impl Error {
         self
     }
 
+    /// Turns the error into a 503, for clients that retry nothing else.
+    #[must_use]
+    pub fn into_retryable(mut self) -> Self {
+        (self.0.status, self.0.reason) = (StatusCode::SERVICE_UNAVAILABLE, Reason::Unavailable);
+        self.retry_after(Self::SOURCE_RETRY_SECONDS)
+    }
+
     fn with_changed_by(mut self, changed_by: Option<ChangedBy>) -> Self {
         if let Some(ChangedBy { by, at }) = changed_by {
             self.0.by = Some(by);
@@ -227,7 +234,7 @@ impl Error {
 impl From<AuthError> for Error {
     fn from(error: AuthError) -> Self {
         match error {
-            AuthError::CrossSite | AuthError::CallerChanged => Self::forbidden(error.message()),
+            AuthError::CrossSite | AuthError::CallerChanged | AuthError::AlertsOnly => Self::forbidden(error.message()),
             AuthError::NoKeysConfigured | AuthError::Missing | AuthError::Invalid => {
                 Self::unauthorized(error.message())
             }

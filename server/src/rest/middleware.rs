@@ -3,7 +3,10 @@
 
 use super::{Error, response::json};
 use crate::{
-    auth::authentication::AuthResult,
+    auth::{
+        authentication::{AuthResult, sends_alerts},
+        signature,
+    },
     http::{
         client_ip::ClientIp,
         cors,
@@ -147,6 +150,11 @@ async fn check_rate_limit(
     request: Request,
     next: Next,
 ) -> Result<Response, Error> {
+    // Alertmanager drops alerts after a 429. Their route has limits of its own, which answer 503.
+    let has_credentials = auth.caller().is_ok() || request.headers().contains_key(signature::HEADER);
+    if has_credentials && sends_alerts(request.method(), request.uri()) {
+        return Ok(next.run(request).await);
+    }
     if let Ok(caller) = auth.caller()
         && request.headers().contains_key(PAGE_RELOAD)
     {

@@ -13,6 +13,7 @@ use axum::{
 };
 use http::Method;
 use opsdeck_api::Role;
+use utoipa::openapi::path::Operation;
 use utoipa_axum::router::UtoipaMethodRouter;
 
 pub(super) const PREFIX: &str = "/api/v1";
@@ -25,6 +26,9 @@ pub(super) enum RequiredRole {
     /// Any valid API key, even with an unknown role.
     AnyKey,
     Role(Role),
+    /// The roles `alerts`, `operator` and `admin`, or a signature. A signature covers the body, so
+    /// the handler does this check and reads the body itself.
+    AlertSender,
 }
 
 // === impl RequiredRole ===
@@ -34,7 +38,10 @@ impl RequiredRole {
         match (self, caller) {
             (Self::Public, _) | (Self::AnyKey, Ok(_)) => Ok(()),
             (Self::Role(role), Ok(caller)) if caller.has_role(role) => Ok(()),
-            (Self::Role(_), Ok(caller)) => Err(match &caller.role {
+            (Self::AlertSender, Ok(caller)) if caller.role == Ok(Role::Alerts) || caller.has_role(Role::Operator) => {
+                Ok(())
+            }
+            (Self::Role(_) | Self::AlertSender, Ok(caller)) => Err(match &caller.role {
                 Ok(_) => Error::forbidden("insufficient permissions"),
                 // Clients of upstream match the text before the colon.
                 Err(role) => Error::forbidden(&format!(
@@ -58,15 +65,21 @@ pub(super) fn require(
             match role {
                 RequiredRole::Public => operation.security = Some(Vec::new()),
                 RequiredRole::AnyKey => {}
-                RequiredRole::Role(role) => {
-                    let extensions = operation.extensions.get_or_insert_default();
-                    extensions.insert("x-required-role".into(), role.as_str().into());
-                }
+                RequiredRole::Role(role) => describe_role(operation, role),
+                RequiredRole::AlertSender => describe_role(operation, Role::Alerts),
             }
         }
     }
+    if role == RequiredRole::AlertSender {
+        return (schemas, paths, handler);
+    }
     let check = from_fn(move |request, next| authorize(role, request, next));
     (schemas, paths, handler.route_layer(check))
+}
+
+fn describe_role(operation: &mut Operation, role: Role) {
+    let extensions = operation.extensions.get_or_insert_default();
+    extensions.insert("x-required-role".into(), role.as_str().into());
 }
 
 async fn authorize(role: RequiredRole, mut request: Request, next: Next) -> Response {

@@ -1,6 +1,7 @@
 //! The operations of the API. Each handler declares its method and path.
 
 pub(super) mod actions;
+pub(super) mod alerts;
 pub(super) mod analytics;
 pub(super) mod approvals;
 pub(super) mod audit;
@@ -17,6 +18,7 @@ pub(super) mod incidents;
 pub(super) mod insights;
 pub(super) mod instances;
 pub(super) mod namespaces;
+pub(super) mod notifications;
 pub(super) mod openapi;
 pub(super) mod policies;
 pub(super) mod postmortems;
@@ -46,6 +48,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(incidents::get_incident)),
         (VIEWER, routes!(incidents::get_incident_timeline)),
         (VIEWER, routes!(incidents::get_incident_history)),
+        (VIEWER, routes!(incidents::get_incident_notifications)),
         (VIEWER, routes!(diagnosis::get_incident_diagnosis)),
         (VIEWER, routes!(incidents::list_incident_remediations)),
         (OPERATOR, routes!(incidents::acknowledge_incident)),
@@ -115,12 +118,17 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(federation::list_correlations)),
         (VIEWER, routes!(policies::list_policies)),
         (VIEWER, routes!(policies::get_policy)),
+        (VIEWER, routes!(notifications::list_channels)),
+        (ADMIN, routes!(notifications::test_channel)),
+        (ADMIN, routes!(notifications::enable_policy)),
+        (ADMIN, routes!(notifications::disable_policy)),
         (VIEWER, routes!(audit::list_audit_events)),
         (VIEWER, routes!(audit::export_audit_events)),
         (VIEWER, routes!(audit::get_audit_event)),
         (VIEWER, routes!(namespaces::list_namespaces)),
         (VIEWER, routes!(search::search)),
         (VIEWER, routes!(events::watch_events)),
+        (RequiredRole::AlertSender, routes!(alerts::receive_alerts)),
         (RequiredRole::AnyKey, routes!(whoami::get_whoami)),
         (RequiredRole::AnyKey, routes!(session::create_session)),
         (RequiredRole::Public, routes!(session::delete_session)),

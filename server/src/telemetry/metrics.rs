@@ -1,12 +1,15 @@
 //! Prometheus metrics.
 
+mod alerts;
 mod controllers;
 mod fixes;
 
+pub use alerts::AlertMetrics;
 pub use controllers::ControllerMetrics;
 pub use fixes::FixMetrics;
 
 use super::dropped_lines;
+use opsdeck_controllers::metrics::{self as operator, OperatorMetrics};
 use prometheus_client::{
     collector::Collector,
     encoding::{DescriptorEncoder, EncodeLabelSet, EncodeMetric as _, text},
@@ -30,6 +33,9 @@ pub struct Metrics {
     pub events: EventStreamMetrics,
     pub controllers: ControllerMetrics,
     pub fixes: FixMetrics,
+    pub operator: OperatorMetrics,
+    pub alerts: AlertMetrics,
+    pub failing_channels: Gauge,
     /// Expiry of the TLS certificate in Unix seconds, or 0 without TLS.
     pub certificate_end: Gauge,
     pub certificate_failures: Counter,
@@ -98,6 +104,9 @@ impl Default for Metrics {
             events: EventStreamMetrics::default(),
             controllers: ControllerMetrics::default(),
             fixes: FixMetrics::default(),
+            operator: OperatorMetrics::default(),
+            alerts: AlertMetrics::default(),
+            failing_channels: Gauge::default(),
             certificate_end: Gauge::default(),
             certificate_failures: Counter::default(),
             data_age: Family::default(),
@@ -157,8 +166,14 @@ impl Default for Metrics {
             Unit::Seconds,
             metrics.data_age.clone(),
         );
+        registry.register(
+            "notification_channels_failing",
+            "Channels with invalid settings or a failed last delivery; 0 unless this replica sends",
+            metrics.failing_channels.clone(),
+        );
         metrics.controllers.register(&mut registry);
         metrics.fixes.register(&mut registry);
+        metrics.alerts.register(&mut registry);
         registry.register_collector(Box::new(DroppedLogLines));
         Self {
             registry: registry.into(),
@@ -182,7 +197,11 @@ impl Metrics {
 
     pub fn encode(&self) -> String {
         let mut text = String::new();
-        text::encode(&mut text, &self.registry).expect("writing to a string does not fail");
+        let mut of_operator = Registry::with_prefix(operator::PREFIX);
+        of_operator.register_collector(Box::new(self.operator.clone()));
+        text::encode_registry(&mut text, &self.registry)
+            .and_then(|()| text::encode(&mut text, &of_operator))
+            .expect("writing to a string does not fail");
         text
     }
 }

@@ -157,6 +157,16 @@ async fn replicas_share_the_first_admin_key() {
         assert!(replica.has_only(&[&first]), "valid as soon as the replica has started");
     }
 
+    let mut add = Command::new(env!("CARGO_BIN_EXE_opsdeck"));
+    add.args(["keys", "add", "--role", "alerts", "--name", "alertmanager"]);
+    add.args(["--api-keys-secret", SECRET, "--kubeconfig"]);
+    let added = add.arg(cluster.kubeconfig(ADMIN)).output().unwrap();
+    assert!(added.status.success(), "{added:?}");
+    let sender = String::from_utf8(added.stdout).unwrap().trim().to_owned();
+    for replica in &replicas {
+        replica.wait_for_keys(&[&first, &sender]).await;
+    }
+
     // The reset works even if the list is invalid.
     let typo = Patch::Merge(json!({"stringData": {"api-keys": "- {key: ["}}));
     secrets.patch(SECRET, &PatchParams::default(), &typo).await.unwrap();
@@ -169,7 +179,7 @@ async fn replicas_share_the_first_admin_key() {
     let second = String::from_utf8(reset.stdout).unwrap().trim().to_owned();
     assert_eq!(stored_key().await, second);
     for replica in &replicas {
-        replica.wait_for_keys(&[&second]).await;
+        replica.wait_for_keys(&[&second, &sender]).await;
     }
 
     // An empty list revokes all keys, and no new one is created.

@@ -58,7 +58,7 @@ fn sizes() -> Vec<usize> {
     sizes.split_whitespace().map(|size| size.parse().unwrap()).collect()
 }
 
-fn binary() -> PathBuf {
+pub(crate) fn binary() -> PathBuf {
     std::env::var_os("OPSDECK_BIN").map_or_else(|| env!("CARGO_BIN_EXE_opsdeck").into(), PathBuf::from)
 }
 
@@ -74,14 +74,16 @@ async fn report(size: usize, source: &str, options: &[&OsStr]) {
     let server = ServerProcess::start(Command::new(binary()).arg("serve").args(options)).await;
     server.wait_until_ready().await;
     let startup = started.elapsed().as_millis();
-    let status = fs::read_to_string(format!("/proc/{}/status", server.process.id())).unwrap();
-    let peak = status
-        .lines()
-        .find_map(|line| line.strip_prefix("VmHWM:"))
-        .unwrap()
-        .trim();
+    let peak = peak_memory(&server);
     println!(
         "{source}, {size} objects of {} bytes: ready after {startup} ms, {peak} resident",
         bytes / size
     );
+}
+
+/// Returns a text such as `81200 kB`.
+pub(crate) fn peak_memory(server: &ServerProcess) -> String {
+    let status = fs::read_to_string(format!("/proc/{}/status", server.process.id())).unwrap();
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
+    peak.unwrap().trim().to_owned()
 }

@@ -220,7 +220,7 @@ fn config_check_warns_about_unknown_role() {
     let (code, output, error) = run(&["config", "check", "--api-keys-file", &file], &[("RUST_LOG", "off")]);
     assert_eq!((code, output.as_str()), (0, "The configuration is valid.\n"));
     assert!(error.starts_with("warning: the API key \"typo\" (id "), "{error}");
-    assert!(error.ends_with("role \"Admin\" and no permissions. Valid roles: viewer, operator, admin\n"));
+    assert!(error.ends_with("role \"Admin\" and no permissions. Valid roles: viewer, operator, admin, alerts\n"));
     assert_eq!(error.lines().count(), 1, "{error}");
     assert!(!error.contains("fixture-"), "{error}");
 }
@@ -231,7 +231,7 @@ fn unknown_role_returns_403_with_roles() {
     assert_eq!(status, 403);
     assert_eq!(
         body["message"],
-        "insufficient permissions: the API key has the unknown role \"Admin\". Valid roles: viewer, operator, admin"
+        "insufficient permissions: the API key has the unknown role \"Admin\". Valid roles: viewer, operator, admin, alerts"
     );
 }
 

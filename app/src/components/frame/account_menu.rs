@@ -23,7 +23,8 @@ pub(crate) fn AccountMenu(user: WhoAmI) -> impl IntoView {
         Ok(Role::Viewer) => tr("Can read everything."),
         Ok(Role::Operator) => tr("Can read everything, handle incidents and decide on approvals."),
         Ok(Role::Admin) => tr("Can do everything."),
-        Err(_) => tr("This role is unknown and has no permissions."),
+        // A key for alerts cannot open pages.
+        Ok(Role::Alerts) | Err(_) => tr("This role is unknown and has no permissions."),
     };
     let has_session = user.via == "session";
     let forms = expect_context::<FormState>();

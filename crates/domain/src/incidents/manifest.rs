@@ -1,10 +1,9 @@
-//! The Issue of a new incident: its name, namespace, number and fields.
+//! The Issue of a new incident: its name, namespace and fields.
 
 use super::{
     lifecycle::{Observation, problem_of_finding},
     recovery,
 };
-use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_diagnosis::{Cluster, Finding};
 use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
@@ -47,14 +46,11 @@ impl IncidentNamespaces {
     }
 }
 
-/// Creates incidents whose names and numbers the stored ones do not use.
+/// Creates incidents whose names the stored ones do not use.
 pub(super) struct NewIncidents<'a> {
     stored: &'a [&'a Issue],
     namespaces: &'a IncidentNamespaces,
     cluster: &'a Cluster,
-    /// Start of the incident numbers of the day: `INC-20260923-`.
-    prefix: String,
-    last_number: u32,
 }
 
 impl<'a> NewIncidents<'a> {
@@ -63,34 +59,28 @@ impl<'a> NewIncidents<'a> {
         namespaces: &'a IncidentNamespaces,
         observation: Observation<'a>,
     ) -> Self {
-        let prefix = observation.time.strftime("INC-%Y%m%d-").to_string();
-        let number = |issue: &&Issue| issue.label(NUMBER_LABEL)?.strip_prefix(&prefix)?.parse().ok();
         Self {
-            last_number: stored.iter().filter_map(number).max().unwrap_or(0),
             stored,
             namespaces,
             cluster: observation.cluster,
-            prefix,
         }
     }
 
     /// Returns the write that opens an incident. `previous` is the last one of the same problem.
-    pub(super) fn create(&mut self, finding: &Finding, previous: Option<&Issue>) -> Change {
-        self.last_number = self.last_number.saturating_add(1);
+    pub(super) fn create(&self, finding: &Finding, previous: Option<&Issue>) -> Change {
         let (resource, _) = problem_of_finding(finding);
         let mut manifest = cause_fields(finding);
         manifest["metadata"]["labels"][MANAGED_BY_LABEL] = MANAGER.into();
-        manifest["metadata"]["labels"][NUMBER_LABEL] = format!("{}{:03}", self.prefix, self.last_number).into();
         if let Some(revision) = recovery::revision(self.cluster, &resource) {
             manifest["metadata"]["annotations"] = json!({ recovery::BROKEN_REVISION: revision });
         }
         manifest["spec"]["severity"] = finding.severity.name().into();
         manifest["spec"]["source"] = "watcher".into();
         manifest["spec"]["resource"] = json!(resource);
-        let mut name = issue_name(finding, previous.map_or("", Issue::name));
+        let mut name = name_of_problem(finding, previous.map_or("", Issue::name));
         // An incident keeps its name when its cause changes.
         while self.stored.iter().any(|issue| issue.name() == name) {
-            name = issue_name(finding, &name);
+            name = name_of_problem(finding, &name);
         }
         let namespace = self.namespaces.of(finding, self.cluster).to_owned();
         Change {
@@ -117,7 +107,7 @@ pub(super) fn cause_fields(finding: &Finding) -> Value {
 /// Returns a name that all replicas derive from the problem and its previous incident.
 ///
 /// If two replicas create the same incident, the second write fails.
-fn issue_name(finding: &Finding, previous: &str) -> String {
+fn name_of_problem(finding: &Finding, previous: &str) -> String {
     let resource = &finding.resource;
     let identity = [
         &resource.kind,
@@ -126,11 +116,17 @@ fn issue_name(finding: &Finding, previous: &str) -> String {
         finding.cause.name(),
         previous,
     ];
+    issue_name(&format!("{}-{}", resource.name, finding.cause.title()), &identity)
+}
+
+/// Returns a valid name that starts with a readable text and ends with a hash of `identity`.
+pub(crate) fn issue_name(readable: &str, identity: &[&str]) -> String {
     let hash = hex::encode(&Sha256::digest(identity.join("/"))[..4]);
-    let cause: String = finding.cause.title().to_lowercase().replace(' ', "-");
-    let mut name = format!("{}-{cause}", resource.name);
-    // The names in a recording can be invalid.
+    let mut name = readable.to_lowercase().replace(' ', "-");
+    // Names in recordings and alerts can be invalid.
     name.retain(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c));
     name.truncate(MAX_NAME_LENGTH - hash.len() - 1);
-    format!("{}-{hash}", name.trim_matches(['-', '.']))
+    let parts = name.split('.').map(|part| part.trim_matches('-'));
+    let parts: Vec<_> = parts.filter(|part| !part.is_empty()).collect();
+    format!("{}-{hash}", parts.join(".")).trim_start_matches('-').to_owned()
 }

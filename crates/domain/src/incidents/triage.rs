@@ -144,7 +144,7 @@ pub fn unsnooze(issue: &Issue, now: Timestamp) -> Result<PlannedWrite, TriageErr
 }
 
 /// The annotations of an acknowledgement and of a snooze.
-pub(super) const SILENCING_ANNOTATIONS: [&str; 5] = [
+pub(crate) const SILENCING_ANNOTATIONS: [&str; 5] = [
     annotation::ACKNOWLEDGED,
     annotation::ACKNOWLEDGED_AT,
     annotation::ACKNOWLEDGED_BY,

@@ -221,11 +221,36 @@ impl<K: Typed> Table<K> {
             match self.order.free_slot(&row.key) {
                 Some(slot) => self.insert_at(slot, row),
                 None => {
+                    let newer = self.take_newer_rows(&row.key);
                     rows.push(row);
-                    return self.rebuild(rows);
+                    if newer.is_empty() {
+                        return self.rebuild(rows);
+                    }
+                    rows.extend(newer);
+                    rows.sort_unstable_by(|a, b| a.key.cmp(&b.key));
                 }
             }
         }
+    }
+
+    /// Removes the rows before `key`, so that they can get slots with room between them. Removes
+    /// none if a rebuild is faster.
+    ///
+    /// In a storm, the rows of one second use up the free slots at the start of the list.
+    fn take_newer_rows(&mut self, key: &RowKey) -> Vec<Arc<Row<K>>> {
+        let end = self.order.partition_point(|stored| stored < key);
+        let slots: Vec<_> = self.order.slots().range(..end.unwrap_or_default()).collect();
+        if slots.len() > self.len() / 4 {
+            return Vec::new();
+        }
+        let mut rows = Vec::new();
+        for slot in slots {
+            if let Some(row) = self.order.remove(slot) {
+                self.index.remove(slot, &row.filter_values);
+                rows.push(row);
+            }
+        }
+        rows
     }
 
     /// Gives all rows new slots, after adding some rows.

@@ -50,6 +50,8 @@ pub fn document(base_path: &str) -> Value {
             "description": "Set by `POST /session`. With HTTPS, the name is `__Host-opsdeck_session` and the base path, with `+` instead of `/`.",
         },
     });
+    document["components"]["securitySchemes"]["Bearer"] = json!({ "type": "http", "scheme": "bearer" });
+    document["paths"]["/alerts"]["post"]["security"] = json!([{ "ApiKey": [] }, { "Bearer": [] }, { "Session": [] }]);
     let schemas = document["components"]["schemas"].clone();
     for schema in values_mut(&mut document["components"]["schemas"]) {
         use_references(schema, &schemas);

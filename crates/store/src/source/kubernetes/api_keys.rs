@@ -120,6 +120,26 @@ impl KeySecret {
         Ok(StoredKeys::in_secret(secret).unwrap_or_default())
     }
 
+    /// Replaces the YAML list in the Secret `name`. Fails if somebody else changes it meanwhile.
+    pub async fn change_list(
+        access: &ClusterAccess,
+        name: &str,
+        change: impl FnOnce(&str) -> Result<String, BoxError>,
+    ) -> Result<(), BoxError> {
+        let client = access.config().await?.client().await?;
+        let secrets = Self::new(&client, &operator_namespace(), name).secrets;
+        let secret = secrets.get(name).await?;
+        let version = secret.metadata.resource_version.clone();
+        // The first key in the Secret would revoke those of the ConfigMap.
+        let keys = StoredKeys::in_secret(secret)
+            .ok_or("it has no keys, so the server does not use it; see `opsdeck keys generate`")?;
+        let patch = json!({"metadata": {"resourceVersion": version}, "stringData": {KEYS_ENTRY: change(&keys.yaml)?}});
+        secrets
+            .patch(name, &PatchParams::default(), &Patch::Merge(patch))
+            .await?;
+        Ok(())
+    }
+
     /// Returns the keys. If there are none, stores and returns the `initial` ones.
     async fn read(&self, initial: Option<&StoredKeys>) -> kube::Result<Option<StoredKeys>> {
         let secret = self.secrets.get_opt(&self.name).await?;

@@ -1,0 +1,238 @@
+//! Stores received alerts in their incidents. Runs in the replica that receives them.
+
+use super::{PARALLEL_WRITES, changed_issues};
+use crate::{
+    remediation::Latest,
+    runtime::{ChangeFeed, is_outdated},
+};
+use futures_util::{StreamExt as _, stream};
+use jiff::Timestamp;
+use opsdeck_domain::alerts::{
+    Alert, AlertIndex, Inventory, Outcome,
+    intake::{self, Incidents, Plan, Step},
+};
+use opsdeck_resources::{Address, Change, Issue, ResourceRef, Verb};
+use opsdeck_store::{
+    catalog::{Catalog, Selection, Snapshot},
+    source::{Source, WriteError},
+    writer::Writer,
+};
+use std::{
+    collections::BTreeSet,
+    hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+use tokio::{
+    sync::{Mutex as AsyncMutex, MutexGuard as AsyncMutexGuard, watch},
+    task::spawn_blocking,
+    time::{Instant, sleep, timeout_at},
+};
+
+const OBJECTS_PER_BATCH: usize = 64;
+const OBJECT_LOCKS: usize = 256;
+/// Gives the watch time to deliver an incident that another replica has created.
+const CONFLICT_DELAY: Duration = Duration::from_millis(20);
+
+#[derive(Debug)]
+pub struct Intake {
+    writer: Writer,
+    /// Gets the incidents that cannot be stored beside their object.
+    default_namespace: String,
+    latest: watch::Receiver<Latest>,
+    /// The inventory of the diagnosis of this time.
+    inventory: Mutex<(Option<Timestamp>, Arc<Inventory>)>,
+    index: Arc<AsyncMutex<(ChangeFeed, AlertIndex)>>,
+    /// Each object has the lock that its hash selects.
+    object_locks: Vec<AsyncMutex<()>>,
+}
+
+/// The alerts of a request that are stored so far.
+#[derive(Debug, Default)]
+pub struct Stored {
+    pub outcomes: Vec<Outcome>,
+    pub incidents: BTreeSet<Address>,
+}
+
+#[derive(Debug)]
+pub enum IntakeError {
+    /// The deadline has passed.
+    Overloaded,
+    Write(WriteError),
+}
+
+/// The incidents of one revision.
+struct StoredIncidents<'a> {
+    snapshot: &'a Snapshot,
+    default_namespace: &'a str,
+}
+
+// === impl Intake ===
+
+impl Intake {
+    pub fn new(catalog: Arc<Catalog>, source: Arc<dyn Source>, latest: watch::Receiver<Latest>) -> Self {
+        Self {
+            default_namespace: source.default_namespace().to_owned(),
+            writer: Writer::new(source),
+            latest,
+            inventory: Mutex::default(),
+            index: Arc::new(AsyncMutex::new((ChangeFeed::new(catalog), AlertIndex::default()))),
+            object_locks: (0..OBJECT_LOCKS).map(|_| AsyncMutex::default()).collect(),
+        }
+    }
+
+    /// Returns the objects of the latest diagnosis. Blocks for a while after a new one.
+    pub fn inventory(&self) -> Arc<Inventory> {
+        let latest = self.latest.borrow().clone();
+        let mut cached = self.inventory.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(observed) = latest.filter(|observed| Some(observed.time) != cached.0) {
+            *cached = (Some(observed.time), Arc::new(Inventory::new(&observed.cluster)));
+        }
+        cached.1.clone()
+    }
+
+    /// Stores alerts and adds them to `stored`. After an error, a retry continues with the rest.
+    ///
+    /// An incident that cannot be written does not stop the others: its error is returned last.
+    pub async fn store(&self, alerts: Vec<Alert>, deadline: Instant, stored: &mut Stored) -> Result<(), IntakeError> {
+        let batches = run_blocking(|| intake::batches(alerts, OBJECTS_PER_BATCH)).await?;
+        let mut result = Ok(());
+        for batch in batches {
+            let mut outcomes = vec![None; batch.len()];
+            let written = (self.store_batch(batch.into(), deadline, &mut outcomes, &mut stored.incidents)).await;
+            stored.outcomes.extend(outcomes.into_iter().flatten());
+            match written {
+                Err(IntakeError::Write(error)) if !error.is_outage() => result = Err(IntakeError::Write(error)),
+                other => other?,
+            }
+        }
+        result
+    }
+
+    /// Plans and writes until no write conflicts. An alert keeps the outcome of its first write.
+    async fn store_batch(
+        &self,
+        alerts: Arc<[Alert]>,
+        deadline: Instant,
+        outcomes: &mut [Option<Outcome>],
+        incidents: &mut BTreeSet<Address>,
+    ) -> Result<(), IntakeError> {
+        let guards = timeout_at(deadline, self.lock_objects(&alerts)).await;
+        let _guards = guards.map_err(|_| IntakeError::Overloaded)?;
+        while Instant::now() < deadline {
+            let Plan { steps, ignored } = self.plan(alerts.clone()).await?;
+            for position in ignored {
+                outcomes[position].get_or_insert(Outcome::Ignored);
+            }
+            let mut results = stream::iter(steps)
+                .map(|step| self.write(step))
+                .buffer_unordered(PARALLEL_WRITES);
+            let (mut has_conflict, mut failure) = (false, None);
+            while let Some(result) = results.next().await {
+                match result {
+                    Ok(step) => {
+                        incidents.insert(step.incident);
+                        for (position, outcome) in step.outcomes {
+                            outcomes[position].get_or_insert(outcome);
+                        }
+                    }
+                    Err(error) if is_outdated(&error) => has_conflict = true,
+                    Err(error) if error.is_outage() => return Err(IntakeError::Write(error)),
+                    Err(error) => failure = Some(IntakeError::Write(error)),
+                }
+            }
+            if !has_conflict {
+                return failure.map_or(Ok(()), Err);
+            }
+            sleep(CONFLICT_DELAY).await;
+        }
+        Err(IntakeError::Overloaded)
+    }
+
+    /// Waits until no other request of this replica writes alerts of the same objects. Otherwise,
+    /// most writes of a storm would conflict.
+    async fn lock_objects(&self, alerts: &[Alert]) -> Vec<AsyncMutexGuard<'_, ()>> {
+        let hasher = BuildHasherDefault::<DefaultHasher>::default();
+        let hashes = alerts.iter().map(|alert| hasher.hash_one(&alert.subject.resource));
+        let mut guards = Vec::new();
+        // The fixed order prevents a deadlock.
+        for position in hashes.map(|hash| hash as usize % OBJECT_LOCKS).collect::<BTreeSet<_>>() {
+            guards.push(self.object_locks[position].lock().await);
+        }
+        guards
+    }
+
+    async fn plan(&self, alerts: Arc<[Alert]>) -> Result<Plan, IntakeError> {
+        let mut guard = self.index.clone().lock_owned().await;
+        let (snapshot, changed) = guard.0.read().await;
+        let default_namespace = self.default_namespace.clone();
+        run_blocking(move || {
+            let (index, now) = (&mut guard.1, Timestamp::now());
+            if changed.is_none() {
+                *index = AlertIndex::default();
+            }
+            for issue in changed_issues(&snapshot, changed.as_ref()) {
+                index.update(issue, now);
+            }
+            let incidents = StoredIncidents {
+                snapshot: &snapshot,
+                default_namespace: &default_namespace,
+            };
+            intake::plan(&alerts, &incidents, index, now)
+        })
+        .await
+    }
+
+    /// Returns the step with the address at which its incident is stored.
+    async fn write(&self, mut step: Step) -> Result<Step, WriteError> {
+        let Some(change) = step.change.take() else {
+            return Ok(step);
+        };
+        let may_move = matches!(change.verb, Verb::Create(_)) && change.address.namespace != self.default_namespace;
+        let verb = may_move.then(|| change.verb.clone());
+        match (self.writer.write(change).await, verb) {
+            // The namespace is missing, is not watched, or is being deleted.
+            (
+                Err(WriteError::NoNamespace(_) | WriteError::Invalid { .. } | WriteError::ForbiddenByCluster(_)),
+                Some(verb),
+            ) => {
+                step.incident.namespace.clone_from(&self.default_namespace);
+                let change = Change {
+                    address: step.incident.clone(),
+                    precondition: None,
+                    verb,
+                };
+                self.writer.write(change).await?
+            }
+            (result, _) => result?,
+        };
+        Ok(step)
+    }
+}
+
+async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, IntakeError> {
+    let result = spawn_blocking(work).await;
+    result.map_err(|error| IntakeError::Write(WriteError::Unavailable(error.into())))
+}
+
+// === impl StoredIncidents ===
+
+impl Incidents for StoredIncidents<'_> {
+    fn at(&self, address: &Address) -> Option<&Issue> {
+        let row = self.snapshot.table::<Issue>().get(&address.namespace, &address.name)?;
+        Some(&row.object)
+    }
+
+    fn about(&self, resource: &ResourceRef) -> Vec<&Issue> {
+        let selection = Selection::default()
+            .filter("resource", [&resource.name])
+            .filter("namespace", [&resource.namespace, self.default_namespace]);
+        let rows = self.snapshot.table::<Issue>().matching(&selection);
+        let issues = rows.map(|row| &*row.object);
+        issues.filter(|issue| issue.spec.resource == *resource).collect()
+    }
+
+    fn default_namespace(&self) -> &str {
+        self.default_namespace
+    }
+}

@@ -1,0 +1,316 @@
+//! Turns received alerts into at most one write for each incident.
+//!
+//! Every write is conditional, and planning the same alerts again after it gives no further write.
+
+use super::{Outcome, alert::Alert, index::AlertIndex, lifecycle, stored::Record, subject::NO_OBJECT};
+use crate::{
+    incidents::{
+        lifecycle::{REOPEN_TIME, is_open},
+        manifest::{MANAGED_BY_LABEL, MANAGER, issue_name},
+        origin::{self, ALERT_CAUSE},
+        triage::SILENCING_ANNOTATIONS,
+    },
+    planned_write::annotations_patch,
+};
+use jiff::Timestamp;
+use opsdeck_resources::{Address, Change, Issue, Kind, ResourceRef, Severity, Typed as _, Verb, issue::CAUSE_LABEL};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, HashMap};
+
+const SIGNAL: &str = "alert";
+
+/// The incidents in the store.
+pub trait Incidents {
+    fn at(&self, address: &Address) -> Option<&Issue>;
+
+    /// Returns the incidents of an object, newest first.
+    fn about(&self, resource: &ResourceRef) -> Vec<&Issue>;
+
+    /// Returns the namespace for incidents that cannot be stored beside their object.
+    fn default_namespace(&self) -> &str;
+}
+
+#[derive(Debug, Default)]
+pub struct Plan {
+    pub steps: Vec<Step>,
+    /// Positions of the alerts that belong to no incident: late ones, and unknown resolved ones.
+    pub ignored: Vec<usize>,
+}
+
+/// The effect of the alerts on one incident.
+#[derive(Debug)]
+pub struct Step {
+    pub incident: Address,
+    /// None if the incident is up to date.
+    pub change: Option<Change>,
+    /// The outcomes of the alerts at these positions, once the change is stored.
+    pub outcomes: Vec<(usize, Outcome)>,
+}
+
+/// An incident with the alerts that were applied so far.
+struct Draft<'a> {
+    /// None for a new incident.
+    issue: Option<&'a Issue>,
+    record: Record,
+    is_changed: bool,
+    /// The most severe one of the added alerts.
+    worst: Option<&'a Alert>,
+    outcomes: Vec<(usize, Outcome)>,
+}
+
+struct Planner<'a, I> {
+    incidents: &'a I,
+    index: &'a AlertIndex,
+    now: Timestamp,
+    drafts: BTreeMap<Address, Draft<'a>>,
+    /// The incident that takes the new alerts of an object.
+    targets: HashMap<&'a ResourceRef, Address>,
+}
+
+/// Splits alerts into batches of at most `max_objects` objects, most severe alerts first within
+/// each object. A plan for a small batch is still current when it is written.
+pub fn batches(mut alerts: Vec<Alert>, max_objects: usize) -> Vec<Vec<Alert>> {
+    alerts.sort_by(|a, b| (&a.subject.resource, &a.severity).cmp(&(&b.subject.resource, &b.severity)));
+    let (mut batches, mut objects) = (Vec::<Vec<Alert>>::new(), 0_usize);
+    for alert in alerts {
+        let previous = batches.last().and_then(|batch| batch.last());
+        if previous.is_none_or(|previous| previous.subject.resource != alert.subject.resource) {
+            if objects.is_multiple_of(max_objects) {
+                batches.push(Vec::new());
+            }
+            objects += 1;
+        }
+        if let Some(batch) = batches.last_mut() {
+            batch.push(alert);
+        }
+    }
+    batches
+}
+
+pub fn plan(alerts: &[Alert], incidents: &impl Incidents, index: &AlertIndex, now: Timestamp) -> Plan {
+    let mut planner = Planner {
+        incidents,
+        index,
+        now,
+        drafts: BTreeMap::new(),
+        targets: HashMap::new(),
+    };
+    // Ends come first, because they make room for other alerts.
+    let (resolved, firing): (Vec<_>, Vec<_>) = alerts.iter().enumerate().partition(|(_, alert)| alert.is_resolved);
+    let mut ignored = Vec::new();
+    for (position, alert) in resolved.into_iter().chain(firing) {
+        let has_incident = match alert.is_resolved {
+            true => planner.end(position, alert),
+            false => planner.repeat(position, alert) || planner.fire(position, alert),
+        };
+        ignored.extend((!has_incident).then_some(position));
+    }
+    let drafts = planner
+        .drafts
+        .into_iter()
+        .filter(|(_, draft)| !draft.outcomes.is_empty());
+    let steps = drafts.map(|(address, draft)| draft.into_step(address, now)).collect();
+    Plan { steps, ignored }
+}
+
+// === impl Planner ===
+
+/// The methods for an alert return whether they have assigned it to an incident.
+impl<'a, I: Incidents> Planner<'a, I> {
+    fn end(&mut self, position: usize, alert: &Alert) -> bool {
+        let (index, now, mut has_ended) = (self.index, self.now, false);
+        for address in index.incidents_of(alert) {
+            let Some(draft) = self.stored_draft(address) else {
+                continue;
+            };
+            let Some(id) = draft.record.firing_id(alert) else {
+                continue;
+            };
+            let is_earlier_end =
+                id != alert.id && (index.has_ended(alert, now) || draft.record.has_started_after(alert));
+            if !is_earlier_end {
+                draft.record.end(id, alert, now);
+                draft.outcomes.push((position, Outcome::Resolved));
+                (draft.is_changed, has_ended) = (true, true);
+            }
+        }
+        has_ended
+    }
+
+    fn repeat(&mut self, position: usize, alert: &Alert) -> bool {
+        let (index, now) = (self.index, self.now);
+        for address in index.incidents_of(alert) {
+            let Some(draft) = self.stored_draft(address) else {
+                continue;
+            };
+            if draft.has(alert) {
+                draft.is_changed |= draft.issue.is_some_and(is_open) && draft.record.needs_refresh(now);
+                draft.outcomes.push((position, Outcome::Repeated));
+                return true;
+            }
+        }
+        false
+    }
+
+    fn fire(&mut self, position: usize, alert: &'a Alert) -> bool {
+        if self.index.has_ended(alert, self.now) {
+            return false;
+        }
+        let address = self.target(alert);
+        let issue = self.incidents.at(&address);
+        let draft = self.drafts.entry(address).or_insert_with(|| Draft::new(issue));
+        let opens = !issue.is_some_and(is_open) && draft.record.firing.is_empty();
+        let outcome = draft.record.fire(alert, self.now);
+        if outcome == Outcome::Joined {
+            draft.is_changed = true;
+            draft.worst = draft
+                .worst
+                .filter(|worst| worst.severity <= alert.severity)
+                .or(Some(alert));
+        }
+        (draft.outcomes).push((position, if opens { Outcome::Opened } else { outcome }));
+        true
+    }
+
+    fn stored_draft(&mut self, address: &Address) -> Option<&mut Draft<'a>> {
+        let issue = self.incidents.at(address)?;
+        let draft = self.drafts.entry(address.clone());
+        Some(draft.or_insert_with(|| Draft::new(Some(issue))))
+    }
+
+    /// Returns the incident for a new alert: an open one, one that has just ended, or a new one.
+    fn target(&mut self, alert: &'a Alert) -> Address {
+        let (incidents, resource) = (self.incidents, &alert.subject.resource);
+        let mut related = alert.subject.related.iter().flat_map(|object| incidents.about(object));
+        if let Some(open) = related.find(|issue| is_open(issue)) {
+            return open.address();
+        }
+        let now = self.now;
+        let target = self.targets.entry(resource).or_insert_with(|| {
+            let stored = incidents.about(resource);
+            let open = stored.iter().find(|issue| is_open(issue));
+            let found = open.or_else(|| stored.iter().find(|issue| may_reopen(issue, now)));
+            found.map_or_else(|| new_address(resource, &stored, incidents), |issue| issue.address())
+        });
+        target.clone()
+    }
+}
+
+fn may_reopen(issue: &Issue, now: Timestamp) -> bool {
+    let is_recent = |at: Timestamp| now.duration_since(at) <= REOPEN_TIME;
+    origin::is_from_alert(issue) && lifecycle::has_recovered(issue) && resolved_at(issue).is_some_and(is_recent)
+}
+
+fn resolved_at(issue: &Issue) -> Option<Timestamp> {
+    issue.status.as_ref()?.resolved_at
+}
+
+/// Returns an address that all replicas derive from the object and its last incident.
+fn new_address(resource: &ResourceRef, stored: &[&Issue], incidents: &impl Incidents) -> Address {
+    let ResourceRef { kind, namespace, name } = resource;
+    let readable = format!("{name}-alert");
+    let mut address = Address {
+        kind: Kind::Issue,
+        namespace: match namespace.as_str() {
+            "" => incidents.default_namespace().to_owned(),
+            _ => namespace.clone(),
+        },
+        name: stored.first().map_or("", |issue| issue.name()).to_owned(),
+    };
+    loop {
+        address.name = issue_name(&readable, &[kind, namespace, name, ALERT_CAUSE, &address.name]);
+        if incidents.at(&address).is_none() && stored.iter().all(|issue| issue.name() != address.name) {
+            return address;
+        }
+    }
+}
+
+// === impl Draft ===
+
+impl<'a> Draft<'a> {
+    fn new(issue: Option<&'a Issue>) -> Self {
+        Self {
+            issue,
+            record: issue.and_then(Record::of).unwrap_or_default(),
+            is_changed: false,
+            worst: None,
+            outcomes: Vec::new(),
+        }
+    }
+
+    /// Returns whether this incident accounts for a firing alert.
+    fn has(&self, alert: &Alert) -> bool {
+        let Some((issue, id)) = self.issue.zip(self.record.firing_id(alert)) else {
+            return false;
+        };
+        if is_open(issue) {
+            true
+        } else if lifecycle::has_recovered(issue) {
+            // The controller is about to reopen an incident of alerts.
+            origin::is_from_alert(issue)
+        } else {
+            // A person has resolved the incident. Only a later start is news.
+            id == alert.id || alert.starts_at < resolved_at(issue)
+        }
+    }
+
+    fn into_step(mut self, incident: Address, now: Timestamp) -> Step {
+        self.record.received_at = now;
+        let verb = match (self.issue, self.worst) {
+            _ if !self.is_changed => None,
+            (Some(issue), worst) => Some(Verb::Patch(patch(issue, &self.record, worst, now))),
+            (None, worst) => worst.map(|worst| Verb::Create(manifest(&self.record, worst, now))),
+        };
+        Step {
+            change: verb.map(|verb| Change {
+                address: incident.clone(),
+                precondition: self.issue.and_then(|issue| issue.metadata.resource_version.clone()),
+                verb,
+            }),
+            incident,
+            outcomes: self.outcomes,
+        }
+    }
+}
+
+fn manifest(record: &Record, worst: &Alert, now: Timestamp) -> Value {
+    json!({
+        "metadata": {
+            "labels": {MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: ALERT_CAUSE, "platform.chatcli.io/signal": SIGNAL},
+            "annotations": record.to_annotations(),
+        },
+        "spec": {
+            "severity": worst.severity, "source": "prometheus", "signalType": SIGNAL,
+            "resource": worst.subject.resource, "description": description(&worst.subject.resource, worst, now),
+        },
+    })
+}
+
+fn patch(issue: &Issue, record: &Record, worst: Option<&Alert>, now: Timestamp) -> Value {
+    let mut patch = annotations_patch(record.to_annotations());
+    // The ChatCLI operator decides on the severity of its own incidents.
+    let raises = |alert: &&Alert| origin::cause(issue).is_some() && is_more_severe(&alert.severity, issue);
+    if let Some(worst) = worst.filter(raises) {
+        patch["spec"]["severity"] = json!(worst.severity);
+        if origin::is_from_alert(issue) {
+            patch["spec"]["description"] = description(&issue.spec.resource, worst, now).into();
+        }
+        // A snooze or acknowledgement must not hide a worse problem than the person has seen.
+        for key in SILENCING_ANNOTATIONS {
+            patch["metadata"]["annotations"][key] = Value::Null;
+        }
+    }
+    patch
+}
+
+/// Severities are ordered from critical to low.
+fn is_more_severe(severity: &Severity, issue: &Issue) -> bool {
+    *severity < issue.spec.severity
+}
+
+fn description(resource: &ResourceRef, alert: &Alert, now: Timestamp) -> String {
+    match resource.kind.as_str() {
+        NO_OBJECT => resource.name.clone(),
+        _ => format!("{}: {}", resource.name, alert.details(now).name),
+    }
+}

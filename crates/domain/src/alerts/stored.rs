@@ -1,0 +1,208 @@
+//! The alerts of an incident, which are stored in its Issue.
+
+use super::{
+    Outcome,
+    alert::Alert,
+    id::{AlertId, joined},
+};
+use crate::incidents::origin;
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::alert::IncidentAlert;
+use opsdeck_resources::{Issue, Typed as _, moment};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::collections::{BTreeSet, VecDeque};
+
+/// Annotation of an Issue with its alerts as JSON.
+pub const ANNOTATION: &str = "opsdeck.io/alerts";
+
+/// Kubernetes limits all annotations to 256 KB. These ids need 110 KB.
+pub const MAX_TRACKED: usize = 10_000;
+const MAX_DETAILS: usize = 10;
+/// No further details are added above this size.
+const MAX_DETAILS_BYTES: usize = 12_000;
+/// Alerts count as ended after this time without news. Alertmanager repeats them every 4 hours by
+/// default, and kube-prometheus every 12 hours.
+pub const EXPIRY: SignedDuration = SignedDuration::from_hours(48);
+/// A repeat is written only if the last write is older than this.
+const REFRESH_INTERVAL: SignedDuration = SignedDuration::from_hours(12);
+
+/// The state of all alerts of an incident.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct AlertState {
+    /// The incident exists because of an alert, and the diagnosis has no finding for it.
+    pub opened_incident: bool,
+    /// Start of the first alert.
+    pub started_at: Timestamp,
+    /// End of the last alert. None while an alert fires.
+    pub ended_at: Option<Timestamp>,
+}
+
+/// The content of [`ANNOTATION`].
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Record {
+    started_at: Option<Timestamp>,
+    /// The latest end of any alert.
+    last_end: Option<Timestamp>,
+    pub received_at: Timestamp,
+    /// The last alerts have ended by [`EXPIRY`].
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub expired: bool,
+    count: usize,
+    #[serde(with = "joined")]
+    pub firing: BTreeSet<AlertId>,
+    /// Oldest first.
+    #[serde(with = "joined")]
+    pub ended: VecDeque<AlertId>,
+    details: Vec<Details>,
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+struct Details {
+    id: AlertId,
+    #[serde(flatten)]
+    alert: IncidentAlert,
+}
+
+/// Returns None for an incident without alerts.
+pub fn state(issue: &Issue) -> Option<AlertState> {
+    let record = Record::of(issue)?;
+    Some(AlertState {
+        opened_incident: origin::is_from_alert(issue),
+        started_at: record.started_at(),
+        ended_at: record.ended_at(),
+    })
+}
+
+/// Returns the alerts whose details are stored, the firing ones first.
+pub fn alerts(issue: &Issue) -> Vec<IncidentAlert> {
+    let details = Record::of(issue).into_iter().flat_map(|record| record.details);
+    let mut alerts: Vec<_> = details.map(|details| details.alert).collect();
+    alerts.sort_by_key(|alert| alert.ends_at.is_some());
+    alerts
+}
+
+/// Returns the number of all alerts, with and without details.
+pub fn count(issue: &Issue) -> usize {
+    Record::of(issue).map_or(0, |record| record.count)
+}
+
+impl Record {
+    pub(super) fn of(issue: &Issue) -> Option<Self> {
+        serde_json::from_str(issue.annotation(ANNOTATION)?).ok()
+    }
+
+    pub(super) fn to_annotations(&self) -> Value {
+        json!({ ANNOTATION: json!(self).to_string() })
+    }
+
+    pub(super) fn started_at(&self) -> Timestamp {
+        self.started_at.unwrap_or(self.received_at)
+    }
+
+    pub(super) fn ended_at(&self) -> Option<Timestamp> {
+        self.last_end.filter(|_| self.firing.is_empty())
+    }
+
+    /// Returns None if no alert fires.
+    pub(super) fn expires_at(&self) -> Option<Timestamp> {
+        let at = self.received_at.checked_add(EXPIRY).ok();
+        at.filter(|_| !self.firing.is_empty())
+    }
+
+    pub(super) fn needs_refresh(&self, now: Timestamp) -> bool {
+        now.duration_since(self.received_at) >= REFRESH_INTERVAL
+    }
+
+    /// Returns the id under which the alert fires. Its start can differ, for example after a
+    /// restart of Prometheus.
+    pub(super) fn firing_id(&self, alert: &Alert) -> Option<AlertId> {
+        self.firing.range(alert.id.with_any_start()).next().copied()
+    }
+
+    /// Returns whether a resolved alert ended before the start that is stored for it.
+    pub(super) fn has_started_after(&self, alert: &Alert) -> bool {
+        let start = self.details_position(alert).map(|at| &self.details[at].alert.starts_at);
+        let start = start.and_then(|start| moment::parse(start));
+        start.zip(alert.ends_at).is_some_and(|(start, end)| end < start)
+    }
+
+    pub(super) fn fire(&mut self, alert: &Alert, now: Timestamp) -> Outcome {
+        if self.firing_id(alert).is_some() {
+            return Outcome::Repeated;
+        }
+        if self.firing.len() >= MAX_TRACKED {
+            return Outcome::Untracked;
+        }
+        self.firing.insert(alert.id);
+        self.forget_oldest_ends();
+        self.expired = false;
+        let start = alert.starts_at.unwrap_or(now);
+        self.started_at = Some(self.started_at.map_or(start, |first| first.min(start)));
+        self.add_details(alert, now);
+        Outcome::Joined
+    }
+
+    /// Ends an alert that fires under `id`.
+    pub(super) fn end(&mut self, id: AlertId, alert: &Alert, now: Timestamp) {
+        self.firing.remove(&id);
+        self.ended.push_back(id);
+        if alert.id != id {
+            self.ended.push_back(alert.id);
+        }
+        self.forget_oldest_ends();
+        let end = alert.ends_at.unwrap_or(now).max(self.started_at());
+        self.last_end = self.last_end.max(Some(end));
+        if let Some(at) = self.details_position(alert) {
+            self.details[at].alert.ends_at = Some(moment::format(end));
+        }
+    }
+
+    /// Ends all alerts. They are not remembered as ended, so a repeat fires again.
+    pub(super) fn expire(&mut self, now: Timestamp) {
+        self.firing.clear();
+        self.last_end = Some(now);
+        self.expired = true;
+        for details in &mut self.details {
+            details.alert.ends_at.get_or_insert_with(|| moment::format(now));
+        }
+    }
+
+    fn forget_oldest_ends(&mut self) {
+        let excess = (self.firing.len() + self.ended.len()).saturating_sub(MAX_TRACKED);
+        self.ended.drain(..excess.min(self.ended.len()));
+    }
+
+    fn details_position(&self, alert: &Alert) -> Option<usize> {
+        let mut ids = self.details.iter().map(|details| details.id);
+        ids.position(|id| id.fingerprint() == alert.id.fingerprint())
+    }
+
+    /// Stores the details if there is room. Those of an ended alert make room.
+    fn add_details(&mut self, alert: &Alert, now: Timestamp) {
+        match self.details_position(alert) {
+            Some(earlier) => drop(self.details.remove(earlier)),
+            None => self.count += 1,
+        }
+        while self.details.len() >= MAX_DETAILS || self.details_bytes() > MAX_DETAILS_BYTES {
+            match self.details.iter().position(|details| details.alert.ends_at.is_some()) {
+                Some(ended) => drop(self.details.remove(ended)),
+                None => return,
+            }
+        }
+        self.details.push(Details {
+            id: alert.id,
+            alert: alert.details(now),
+        });
+    }
+
+    fn details_bytes(&self) -> usize {
+        let texts = self.details.iter().flat_map(|Details { alert, .. }| {
+            let labels = alert.labels.iter().flat_map(|(name, value)| [name, value]);
+            let links = alert.url.iter().chain(&alert.runbook_url);
+            labels.chain(links).chain([&alert.name, &alert.summary])
+        });
+        texts.map(String::len).sum()
+    }
+}

@@ -1,0 +1,116 @@
+//! `POST /alerts`: the webhooks of Alertmanager and Grafana.
+//!
+//! Alertmanager retries after 5xx only, so every temporary failure is 503.
+
+mod admission;
+
+use crate::{
+    rest::{Error, freshness::Freshness, response::json},
+    state::{App, AppState},
+};
+use axum::{
+    extract::{Request, State},
+    response::Response,
+};
+use jiff::Timestamp;
+use opsdeck_api::{
+    Single,
+    alert::{AlertReceipt, AlertWebhook, IncidentName},
+    controller::ControllerState,
+};
+use opsdeck_controllers::{
+    Name,
+    alerts::{IntakeError, Stored},
+};
+use opsdeck_domain::alerts::{Outcome, payload, stored::MAX_TRACKED};
+use opsdeck_resources::Kind;
+use opsdeck_store::source::SyncState;
+use std::time::Duration;
+use tokio::{task::spawn_blocking, time::Instant};
+
+/// Grafana waits 30 seconds for a response.
+const STORE_TIMEOUT: Duration = Duration::from_secs(20);
+const MAX_NAMED_INCIDENTS: usize = 100;
+
+const REFUSED: &str = "`opsdeck diagnose --web` takes no alerts, because it keeps nothing; use `opsdeck serve`";
+const CONTROLLER_OFF: &str =
+    "the controller `alerts` is off, so no incident ends with its alert: add it to --controllers";
+
+/// Receive alerts
+///
+/// Takes the webhooks of Alertmanager and Grafana. An alert joins the open incident of its
+/// workload, or opens one. The request needs a key with the role `alerts`, `operator` or `admin`,
+/// also as `Authorization: Bearer`, or the header `X-Grafana-Alerting-Signature`.
+#[utoipa::path(
+    post,
+    path = "/alerts",
+    request_body = AlertWebhook,
+    responses((status = 200, description = "The alerts are stored", body = Single<AlertReceipt>)),
+)]
+pub(crate) async fn receive_alerts(State(app): State<AppState>, request: Request) -> Result<Response, Error> {
+    let (body, permit) = admission::read_body(&app, request).await?;
+    let intake = app.alerts.clone().ok_or_else(|| Error::not_possible(REFUSED))?;
+    require_current_incidents(&app)?;
+    let parser = intake.clone();
+    // The permit stays with the work, even if the client disconnects.
+    let parsed = spawn_blocking(move || (payload::parse(&body, &parser.inventory(), Timestamp::now()), permit));
+    let (payload, _permit) = parsed.await.map_err(Error::internal)?;
+    let payload = payload.map_err(|error| Error::invalid("alerts", error.to_string()))?;
+    let mut stored = Stored::default();
+    let deadline = Instant::now() + STORE_TIMEOUT;
+    let result = intake.store(payload.alerts, deadline, &mut stored).await;
+    stored.outcomes.extend(vec![Outcome::Ignored; payload.ignored]);
+    stored.outcomes.extend(vec![Outcome::Invalid; payload.invalid]);
+    app.metrics.alerts.count(&stored.outcomes);
+    result.map_err(not_stored)?;
+    let receipt = receipt(&app, stored, payload.warnings);
+    json(&Single::<_, ()>::report("AlertReceipt", receipt))
+}
+
+/// With outdated incidents, the end of an alert could seem to belong to none.
+fn require_current_incidents(app: &App) -> Result<(), Error> {
+    Freshness::of(&[Kind::Issue], &*app.source)?;
+    match app.source.sync_state(Kind::Issue) {
+        SyncState::Current => Ok(()),
+        _ => Err(Error::unavailable("the cluster is unreachable; send the alerts again")),
+    }
+}
+
+fn not_stored(error: IntakeError) -> Error {
+    match error {
+        IntakeError::Overloaded => Error::unavailable("not all alerts are stored yet; send them again to continue"),
+        IntakeError::Write(error) => Error::from(error).failing_to("store alerts").into_retryable(),
+    }
+}
+
+fn receipt(app: &App, stored: Stored, mut warnings: Vec<String>) -> AlertReceipt {
+    let count = |outcome| stored.outcomes.iter().filter(|other| **other == outcome).count();
+    if count(Outcome::Untracked) > 0 {
+        warnings.push(format!(
+            "an incident tracks at most {MAX_TRACKED} firing alerts: aggregate them in the rule"
+        ));
+    }
+    let mut controllers = app.controllers.report().controllers.into_iter();
+    if controllers.any(|status| status.name == Name::Alerts.as_str() && status.state == ControllerState::Off) {
+        warnings.push(CONTROLLER_OFF.to_owned());
+    }
+    let incidents = stored
+        .incidents
+        .iter()
+        .take(MAX_NAMED_INCIDENTS)
+        .map(|address| IncidentName {
+            name: address.name.clone(),
+            namespace: address.namespace.clone(),
+        });
+    AlertReceipt {
+        opened: count(Outcome::Opened),
+        joined: count(Outcome::Joined),
+        repeated: count(Outcome::Repeated),
+        resolved: count(Outcome::Resolved),
+        ignored: count(Outcome::Ignored),
+        untracked: count(Outcome::Untracked),
+        invalid: count(Outcome::Invalid),
+        incidents: incidents.collect(),
+        warnings,
+    }
+}

@@ -1,0 +1,110 @@
+//! Decides whether a request may send alerts, and reads its body within the limits of memory.
+
+use crate::{
+    auth::{
+        authentication::{AuthError, AuthResult},
+        signature,
+    },
+    http::{
+        client_ip::ClientIp,
+        load_limits::{MAX_ALERT_BYTES, MAX_SIGNED_ALERT_BYTES},
+        payload::{self, BodyError},
+    },
+    rest::{Error, route::RequiredRole},
+    state::AppState,
+};
+use axum::{body::Body, extract::Request};
+use bytes::Bytes;
+use http::request::Parts;
+use hyper::body::Body as _;
+use jiff::Timestamp;
+use std::{sync::Arc, time::Duration};
+use tokio::{
+    sync::{OwnedSemaphorePermit, Semaphore},
+    task::spawn_blocking,
+    time::timeout,
+};
+
+/// A small request counts with this size, which limits the number of requests in progress.
+const MIN_RESERVED_BYTES: usize = MAX_ALERT_BYTES / 8;
+const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
+
+const NO_KEY: &str = "missing API key: send it as `Authorization: Bearer KEY`";
+const NO_SIGNING_KEY: &str = "no API key can verify a signature: create one with `opsdeck keys add --role alerts \
+    --plain`, or send the key as `Authorization: Bearer KEY`";
+const WRONG_SIGNATURE: &str = "invalid signature: the secret must be an API key with the role alerts, and a signed \
+    timestamp must be within five minutes of the server's clock";
+
+/// Returns the body of an authorized request, and the permit for its processing.
+pub(super) async fn read_body(app: &AppState, request: Request) -> Result<(Bytes, OwnedSemaphorePermit), Error> {
+    let (parts, body) = request.into_parts();
+    let auth = parts.extensions.get::<AuthResult>().cloned().unwrap_or_default();
+    let caller = match auth.caller() {
+        Err(_) if parts.headers.contains_key(signature::HEADER) => return read_signed(app, parts, body).await,
+        Err(AuthError::Missing) => return Err(Error::unauthorized(NO_KEY)),
+        caller => caller?,
+    };
+    RequiredRole::AlertSender.check(&auth)?;
+    let permit = reserve(
+        &app.load_limits.alert_bytes,
+        size(&body, MAX_ALERT_BYTES)?.max(MIN_RESERVED_BYTES),
+    )
+    .await?;
+    let body = read(body, MAX_ALERT_BYTES).await?;
+    // The key may have been revoked while the body arrived.
+    if !app.access.is_still_valid(caller, Timestamp::now()) {
+        return Err(AuthError::Invalid.into());
+    }
+    Ok((body, permit))
+}
+
+/// Anybody can claim a signature, so such bodies wait in memory of their own until it is verified.
+async fn read_signed(app: &AppState, parts: Parts, body: Body) -> Result<(Bytes, OwnedSemaphorePermit), Error> {
+    let client = parts.extensions.get::<ClientIp>().map(|ClientIp(client)| *client);
+    let refuse = |message: &str| {
+        let limit = client.map(|client| app.access.check_rate_limit(Err(AuthError::Invalid), client));
+        (limit.and_then(Result::err)).map_or_else(|| Error::unauthorized(message), Error::from)
+    };
+    let keys = app.access.keys.load_full();
+    if !signature::is_configured(&keys) {
+        return Err(refuse(NO_SIGNING_KEY));
+    }
+    let limits = &app.load_limits;
+    let unverified = reserve(&limits.unverified_alert_bytes, size(&body, MAX_SIGNED_ALERT_BYTES)?).await?;
+    let body = read(body, MAX_SIGNED_ALERT_BYTES).await?;
+    let verified = spawn_blocking(move || {
+        let is_valid = signature::verify(&keys, &parts.headers, &body, Timestamp::now()).is_some();
+        is_valid.then_some((body, unverified))
+    });
+    let verified = verified.await.map_err(Error::internal)?;
+    let (body, _unverified) = verified.ok_or_else(|| refuse(WRONG_SIGNATURE))?;
+    let permit = reserve(&limits.alert_bytes, body.len().max(MIN_RESERVED_BYTES)).await?;
+    Ok((body, permit))
+}
+
+/// Returns the announced size of a body, or the limit if there is none.
+fn size(body: &Body, max_bytes: usize) -> Result<usize, BodyError> {
+    let announced = body.size_hint().exact();
+    let size = announced.map_or(Ok(max_bytes), usize::try_from).ok();
+    size.filter(|size| *size <= max_bytes)
+        .ok_or(BodyError::TooLarge(max_bytes))
+}
+
+async fn reserve(memory: &Arc<Semaphore>, bytes: usize) -> Result<OwnedSemaphorePermit, Error> {
+    let permit = memory
+        .clone()
+        .acquire_many_owned(u32::try_from(bytes).unwrap_or(u32::MAX));
+    match timeout(WAIT_TIMEOUT, permit).await {
+        Ok(Ok(permit)) => Ok(permit),
+        _ => Err(Error::unavailable("too many alerts at the same time; send them again")),
+    }
+}
+
+async fn read(body: Body, max_bytes: usize) -> Result<Bytes, Error> {
+    payload::read_in_time(body, max_bytes)
+        .await
+        .map_err(|error| match error {
+            BodyError::Timeout => Error::from(error).into_retryable(),
+            _ => error.into(),
+        })
+}
