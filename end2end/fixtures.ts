@@ -126,11 +126,11 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
   const all = [
     { name: "overview", address: "/", texts: pending.map(({ policy }) => policy) },
     { name: "incidents", address: "/incidents", texts: incidents.map(({ name, causeSummary }) => causeSummary?.slice(0, 40) || name) },
-    { name: "incident", address: address("incidents", incident), texts: [incident["description"]] },
+    { name: "incident", address: address("incidents", incident), texts: [incident["description"], "PayoutBacklog", "sre-main/pager", "sla-high"] },
     { name: "approvals", address: "/approvals", texts: approvalsWithIncident.map(({ issue }) => issue.name) },
     { name: "approval", address: address("approvals", pending[0]!), texts: [pending[0]!["rule"]] },
     { name: "analytics", address: "/analytics", texts: ["Most affected resources"] },
-    { name: "settings", address: "/settings", texts: names(approvalPolicies!) },
+    { name: "settings", address: "/settings", texts: [...names(approvalPolicies!), ...names(notifications!), "/api/v1/alerts"] },
     { name: "instances", address: "/instances", texts: names(instances) },
     { name: "instance", address: address("instances", instance), texts: [failedCondition(instance).message] },
     { name: "slos", address: "/slos", texts: names(slos!) },

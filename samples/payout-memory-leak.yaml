@@ -36,6 +36,28 @@ metadata:
     platform.chatcli.io/inc-id: INC-1048
     platform.chatcli.io/instance: chatcli
     platform.chatcli.io/instance-namespace: chatcli
+  annotations:
+    opsdeck.io/alerts: >-
+      {"startedAt": "now-5h52m", "receivedAt": "now-1h50m", "count": 2, "firing": "backlog0001", "details": [
+      {"id": "backlog0001", "name": "PayoutBacklog", "summary": "2 140 payouts have waited for more than 15 minutes.",
+      "labels": {"namespace": "payments", "deployment": "payout-worker", "severity": "critical"}, "startsAt": "now-5h9m",
+      "url": "https://prometheus.pay.example/alerts", "runbookUrl": "https://wiki.pay.example/runbooks/payout-backlog"},
+      {"id": "retries0001", "name": "PayoutRetriesHigh", "summary": "31 % of the payouts are retried.",
+      "labels": {"namespace": "payments", "deployment": "payout-worker", "severity": "warning"},
+      "startsAt": "now-5h52m", "endsAt": "now-5h12m", "url": "https://prometheus.pay.example/alerts"}]}
+    opsdeck.io/notifications: >-
+      {"deliveries": [
+      {"id": "1", "event": "opened", "at": "now-5h59m57s", "channel": "chatcli-system/sre-main/pager",
+      "type": "pagerduty", "state": "sent", "attempts": 1},
+      {"id": "1", "event": "opened", "at": "now-5h59m57s", "channel": "chatcli-system/sre-main/slack-incidents",
+      "type": "slack", "state": "sent", "attempts": 1},
+      {"id": "1", "event": "opened", "at": "now-5h59m57s", "channel": "payments/finance-mail/finance",
+      "type": "email", "state": "failed", "attempts": 5, "attemptedAt": "now-5h5m20s", "message": "connection refused"}]}
+    opsdeck.io/reminders: >-
+      {"sla": {"policy": {"namespace": "chatcli-system", "name": "sla-high"}, "isActive": true,
+      "response": {"dueAt": "now-5h44m58s", "state": "met"}, "resolution": {"dueAt": "now-3h59m58s", "state": "breached"}},
+      "history": [{"number": 1, "kind": "sla_breached", "topic": "resolution", "at": "now-3h59m58s",
+      "text": "Not resolved within 2 h.", "audience": "rules"}]}
 spec:
   severity: high
   signalType: memory_high

@@ -1,33 +1,102 @@
-// Notifications about new approval requests, for people who look at another tab or program.
+// Notifications about new approval requests and urgent incidents, for people who look at another
+// tab or program.
 import { BASE, element, getList, tr, visible } from "./dom.js";
 import { label } from "./hydrate.js";
 
 const CHECK_INTERVAL_MS = 30_000;
 const SETTING = "opsdeck_notifications";
-const PENDING = "approvals?state=Pending&expired=false&sort=-creationTimestamp&pageSize=20";
+const PAGE_SIZE = 100;
+/** More new objects than this become one summary. */
+const MAX_SINGLE = 3;
+const UNRESOLVED = ["Detected", "Analyzing", "Remediating", "Contained", "Escalated", "Failed"].map((state) => `state=${state}`).join("&");
 
-/** Requests at the last check. Only later ones are announced. */
-let known;
+/**
+ * @typedef {{ namespace: string, name: string, creationTimestamp: string } & Record<string, any>} Item
+ * @typedef {object} Subject
+ * @property {string} list Path of the list, in the API and in the dashboard.
+ * @property {string} query
+ * @property {(item: Item) => Promise<[title: string, body: string]>} describe
+ * @property {(count: string) => string} summary
+ */
+
+/** @type {Subject[]} */
+const SUBJECTS = [
+  {
+    list: "approvals",
+    query: "state=Pending&expired=false",
+    async describe({ namespace, resource, actions }) {
+      const steps = await Promise.all(actions.map(({ type }) => label("actionLabel", type)));
+      return [tr("Approval needed"), tr("{} for {} in {}", steps.join(", "), resource, namespace)];
+    },
+    summary: (count) => tr("{} approvals needed", count),
+  },
+  {
+    list: "incidents",
+    // Snoozed incidents are read too, so that the end of a snooze is no new incident.
+    query: `severity=critical&severity=high&chaos=false&${UNRESOLVED}`,
+    describe: async ({ namespace, severity, description }) => [
+      severity === "critical" ? tr("Critical incident in {}", namespace) : tr("Incident of high severity in {}", namespace),
+      description,
+    ],
+    summary: (count) => tr("{} new incidents", count),
+  },
+];
+
+/**
+ * The objects at the last check. Only others are announced.
+ * @type {Map<Subject, Item[]>}
+ */
+const known = new Map();
+/** @type {number | undefined} */
 let timer;
 
 const isOn = () => localStorage.getItem(SETTING) !== null;
 const hasSound = () => localStorage.getItem(SETTING) === "sound";
 
-async function check() {
-  // The server refuses marked requests first if there are too many.
-  const requests = await getList(PENDING, { headers: { "X-Opsdeck-Reload": "true" } });
-  const hrefOf = ({ namespace, name }) => `${BASE}approvals/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`;
-  const added = requests.filter((request) => known && !known.has(hrefOf(request)));
-  known = new Set(requests.map(hrefOf));
-  if (document.hasFocus() || !isOn()) return;
-  await Promise.all(added.map((request) => announce(request, hrefOf(request))));
-  if (added.length > 0 && hasSound()) playSound();
+/** @type {(item: Item) => string} */
+const pathOf = ({ namespace, name }) => `${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`;
+
+/**
+ * Returns the objects that have entered a list. Both pages start with the newest object.
+ * @type {(before: Item[], now: Item[]) => Item[]}
+ */
+function added(before, now) {
+  const paths = new Set(before.map(pathOf));
+  // Older objects move into a full page when others leave it.
+  const end = before[PAGE_SIZE - 1]?.creationTimestamp ?? "";
+  return now.filter((item) => !paths.has(pathOf(item)) && item.creationTimestamp > end && !item.snoozed);
 }
 
-async function announce({ namespace, resource, actions }, href) {
-  const steps = (await Promise.all(actions.map(({ type }) => label("actionLabel", type)))).join(", ");
+/**
+ * Announces the new objects of a subject. Returns whether there were any.
+ * @param {Subject} subject
+ */
+async function check(subject) {
+  const { list, query } = subject;
+  // The server refuses marked requests first if there are too many.
+  const items = await getList(`${list}?${query}&sort=-creationTimestamp&pageSize=${PAGE_SIZE}`, { headers: { "X-Opsdeck-Reload": "true" } });
+  const news = added(known.get(subject) ?? items, items);
+  known.set(subject, items);
+  if (document.hasFocus() || !isOn()) return false;
+  if (news.length > MAX_SINGLE) {
+    const count = `${news.length}${news.length === PAGE_SIZE ? "+" : ""}`;
+    announce(subject.summary(count), (await subject.describe(news[0]))[1], `${BASE}${list}?${query}`);
+  } else {
+    await Promise.all(news.map(async (item) => announce(...(await subject.describe(item)), `${BASE}${list}/${pathOf(item)}`)));
+  }
+  return news.length > 0;
+}
+
+async function checkAll() {
+  // A failed check is repeated after the interval.
+  const announced = await Promise.all(SUBJECTS.map((subject) => check(subject).catch(() => false)));
+  if (announced.includes(true) && hasSound()) playSound();
+}
+
+/** @type {(title: string, body: string, href: string) => void} */
+function announce(title, body, href) {
   // With the same tag, several tabs show one notification.
-  const notification = new Notification(tr("Approval needed"), { body: visible(tr("{} for {} in {}", steps, resource, namespace)), tag: href });
+  const notification = new Notification(visible(title), { body: visible(body), tag: href });
   notification.addEventListener("click", () => {
     focus();
     notification.close();
@@ -53,12 +122,10 @@ function playSound() {
 
 function start() {
   clearInterval(timer);
-  known = undefined;
+  known.clear();
   if (!isOn() || Notification.permission !== "granted") return;
-  // A failed check is repeated after the interval.
-  const run = () => check().catch(() => {});
-  run();
-  timer = setInterval(run, CHECK_INTERVAL_MS);
+  checkAll();
+  timer = setInterval(checkAll, CHECK_INTERVAL_MS);
 }
 
 /** The settings in the user menu. The page renders an empty element. */
@@ -66,7 +133,7 @@ class NotificationSettings extends HTMLElement {
   connectedCallback() {
     if (!("Notification" in window)) return;
     this.replaceChildren(
-      element(`<label class="check"><input type="checkbox"> ${tr("Notify me of new approvals")}</label>`),
+      element(`<label class="check"><input type="checkbox"> ${tr("Notify me of approvals and urgent incidents")}</label>`),
       element(`<label class="check"><input type="checkbox"> ${tr("With a sound")}</label>`),
       element('<p class="faint" role="status"></p>'),
     );
@@ -84,7 +151,7 @@ class NotificationSettings extends HTMLElement {
         notify.checked = false;
       } else if (target === notify && notify.checked) {
         try {
-          new Notification(tr("Notifications are on"), { body: tr("New approvals appear like this.") });
+          new Notification(tr("Notifications are on"), { body: tr("Approvals and urgent incidents appear like this.") });
         } catch {
           status.textContent = tr("This browser cannot show notifications of pages.");
           notify.checked = false;

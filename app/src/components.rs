@@ -3,6 +3,7 @@
 pub(crate) mod action;
 pub(crate) mod approval;
 pub(crate) mod badge;
+pub(crate) mod channels;
 pub(crate) mod chart;
 pub(crate) mod comment;
 pub(crate) mod condition;

@@ -168,10 +168,15 @@ impl FixEditor {
             Err(_) => Some(ApiError::from_response(status, body)),
         };
         let fields = serde_json::from_str::<ErrorBody>(body).map(|error| error.fields);
-        let fields = fields.unwrap_or_default().into_iter();
-        self.errors = fields
-            .filter_map(|error| Some((field_id(&error.field)?, error.message)))
-            .collect();
+        let fields = fields.unwrap_or_default();
+        let errors = fields
+            .iter()
+            .map(|error| Some((field_id(&error.field)?, error.message.clone())));
+        self.errors = errors.flatten().collect();
+        // The message of the response consists of those of its fields.
+        if !fields.is_empty() && self.errors.len() == fields.len() {
+            self.failure = Some(ApiError::new(status, tr("Correct the marked fields.")));
+        }
         self.failure.is_none()
     }
 

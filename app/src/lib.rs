@@ -57,6 +57,7 @@ pub use {
     runbook_editor::{EditorChoices, RunbookEditor},
     server_page::ServerPage,
     session::session,
+    settings::PublicUrl,
     shell::{Assets, PageStatus, shell},
     wallboard::wallboard,
 };

@@ -1,17 +1,29 @@
 //! The page that shows how this installation is set up.
 
+mod alerts;
 mod fixes;
 mod installation;
+mod notifications;
 mod rules;
 
-use crate::{tr, view};
+use crate::{
+    PageContext,
+    components::{channels, format::capitalize, link::href},
+    tr, view,
+};
 use leptos::prelude::*;
 use leptos_meta::Title;
+
+/// The scheme, host and port at which clients reach the server. The server provides it as context.
+#[derive(Clone, Debug)]
+pub struct PublicUrl(pub String);
 
 /// The id, the title and the content of a section.
 type Section = (&'static str, &'static str, fn() -> AnyView);
 
 const SECTIONS: &[Section] = &[
+    (channels::SECTION, "Notifications", notifications::section),
+    ("alerts", "Alerts", alerts::section),
     ("fixes", "Fixes", fixes::section),
     ("approval-rules", "Approval rules", rules::section),
     ("cluster", "Cluster and permissions", installation::cluster),
@@ -44,4 +56,27 @@ pub(crate) fn settings() -> AnyView {
 /// Renders a label and its value, for a `<dl>`.
 fn fact(label: &str, value: impl IntoView + 'static) -> AnyView {
     view! { <dt>{label.to_owned()}</dt> <dd>{value}</dd> }
+}
+
+/// Renders a form that the server sends to the API path. The browser then returns to the element
+/// with the id `anchor`.
+fn form(path: &str, anchor: &str, controls: AnyView) -> AnyView {
+    let caller = expect_context::<PageContext>().session.map(|user| user.key_id);
+    view! {
+        <form method="post" action=href(&format!("/act#{anchor}"))>
+            <input type="hidden" name="act" value=path.to_owned() />
+            <input type="hidden" name="next" value=href("/settings") />
+            <input type="hidden" name="caller" value=caller.unwrap_or_default() />
+            {controls}
+        </form>
+    }
+}
+
+/// Renders the error of a form whose API path starts with `prefix`.
+fn failure(prefix: &str) -> Option<AnyView> {
+    let submission = expect_context::<PageContext>().submission?;
+    let error = submission.error.filter(|_| submission.path.starts_with(prefix))?;
+    Some(
+        view! { <p class="notice bad" role="alert" tabindex="-1" autofocus><b>{tr("Not done. ")}</b> {capitalize(&error.message)}</p> },
+    )
 }

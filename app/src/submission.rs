@@ -15,22 +15,23 @@ pub struct Submission {
     pub error: Option<ApiError>,
     /// Field values, so that a rejected form keeps them.
     pub values: StringMap,
-    /// Result for each object of a bulk action.
+    /// Result for each object of a bulk action, or the one object that the API has returned.
     pub results: Vec<Value>,
 }
 
 // === impl Submission ===
 
 impl Submission {
-    /// Takes the body of the API response, which only bulk actions need.
+    /// Takes the body of the API response, which only bulk actions and test messages need.
     #[cfg(feature = "ssr")]
     pub fn succeeded(path: String, body: &str) -> Self {
-        let response = parse_json(body).unwrap_or_default();
+        let response: Value = parse_json(body).unwrap_or_default();
+        let object = response.get("spec").map(|object| vec![object.clone()]);
         Self {
             path,
             error: None,
             values: StringMap::new(),
-            results: list(&response, "/items").to_vec(),
+            results: object.unwrap_or_else(|| list(&response, "/items").to_vec()),
         }
     }
 

@@ -15,7 +15,7 @@ use opsdeck_api::{
     remediation::RemediationItem,
     whoami::{ServerInfo, WhoAmI},
 };
-use opsdeck_app::{Assets, PageContext, PageStatus, ServerApi, ServerPage, Theme, session, shell};
+use opsdeck_app::{Assets, PageContext, PageStatus, PublicUrl, ServerApi, ServerPage, Theme, session, shell};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::Arc};
@@ -30,6 +30,8 @@ mod diagnosis;
 mod fixes;
 #[path = "pages/incomplete_data.rs"]
 mod incomplete_data;
+#[path = "pages/notifications.rs"]
+mod notifications;
 #[path = "pages/operations.rs"]
 mod operations;
 #[path = "pages/wallboard.rs"]
@@ -117,6 +119,7 @@ impl MockApi {
                 provide_context(status.clone());
                 page.clone().into_iter().for_each(provide_context);
                 provide_context(Assets("pkg-0".into()));
+                provide_context(PublicUrl("https://ops.example.com".into()));
             }
         };
         let request = Request::builder().uri(path).body(Body::empty()).unwrap();

@@ -90,6 +90,7 @@ test("changed values replace the proposal", async ({ page }) => {
   await page.getByLabel("Why it should help").fill("More <capacity>");
   await button(page, "Propose fix").click();
   await expect(replicas).toHaveAttribute("aria-invalid", "true");
+  await expect(page.getByRole("alert").getByRole("paragraph")).toHaveText("Not proposed. Correct the marked fields.");
   await expect(replicas).toHaveValue("many");
   await expect(page.getByLabel("Why it should help")).toHaveValue("More <capacity>");
   expect(await findViolations(page)).toEqual([]);

@@ -1,6 +1,6 @@
 // Hostile text in objects: HTML, scripts, links, and characters that are invisible or change the text direction.
-import type { Cookie } from "@playwright/test";
-import { expect, open, signIn, SIGNED_OUT, test } from "../fixtures.ts";
+import type { Cookie, Page } from "@playwright/test";
+import { address, expect, open, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { startServer, type TestServer } from "../server.ts";
 
 const MARKUP = `<img src=x onerror="window.pwned=1"></script><script>window.pwned=1</script><b>bold</b>`;
@@ -75,6 +75,11 @@ const OBJECTS = [
   ),
   object("ClusterRegistration", "hostile-cluster", { displayName: HOSTILE, region: MARKUP, environment: "prod", tier: "critical", kubeconfigSecretRef: { name: "x" } }, { connected: true, kubernetesVersion: HOSTILE }),
   object("ApprovalPolicy", "hostile-policy", { enabled: true, rules: [{ name: HOSTILE, mode: "manual", match: { namespaces: [MARKUP, OVERRIDE] } }] }),
+  object("NotificationPolicy", "hostile-channels", {
+    enabled: true,
+    channels: [{ name: HOSTILE, type: "webhook", config: { url: LINK, [MARKUP]: HOSTILE } }],
+    rules: [{ name: HOSTILE, channels: [MARKUP] }],
+  }),
   object("AuditEvent", "hostile-event", {
     eventType: MARKUP,
     severity: "info",
@@ -85,6 +90,13 @@ const OBJECTS = [
     timestamp: "2026-01-01T00:00:00Z",
   }),
 ];
+
+const ALERT = {
+  status: "firing",
+  labels: { alertname: MARKUP, namespace: "shop", deployment: "hostile-alert", [OVERRIDE]: HOSTILE },
+  annotations: { summary: HOSTILE, runbook_url: LINK },
+  generatorURL: LINK,
+};
 
 const PAGES = [
   "/",
@@ -107,6 +119,8 @@ const PAGES = [
   "/clusters",
   "/clusters/shop/hostile-cluster",
   "/policies",
+  "/policies/shop/hostile-channels?kind=notification",
+  "/settings",
   "/policies/shop/hostile-policy",
   "/audit",
   "/audit/shop/hostile-event",
@@ -117,7 +131,8 @@ test.use({ storageState: SIGNED_OUT });
 let server: TestServer | undefined;
 let cookies: Cookie[] = [];
 test.beforeAll(async ({ browser }) => {
-  server = await startServer({ keys: "- {key: k, role: admin, name: '</script><script>window.pwned=1</script>'}\n", objects: OBJECTS });
+  server = await startServer({ keys: "- {key: k, role: admin, name: '</script><script>window.pwned=1</script>'}\n- {key: a, role: alerts, name: prometheus}\n", objects: OBJECTS });
+  expect(await server.post("a", "/alerts", { alerts: [ALERT] })).toBeLessThan(300);
   // One session for all tests saves two page loads in each.
   const page = await browser.newPage({ javaScriptEnabled: false, storageState: SIGNED_OUT });
   await page.goto(server.url);
@@ -131,20 +146,34 @@ for (const javaScriptEnabled of [true, false]) {
   test.describe(javaScriptEnabled ? "with JavaScript" : "without JavaScript", () => {
     test.use({ javaScriptEnabled });
 
+    const visit = async (page: Page, path: string) => {
+      await page.context().addCookies(cookies);
+      if (javaScriptEnabled) await open(page, server!.url + path);
+      else await page.goto(server!.url + path);
+    };
+    const expectText = async (page: Page) => {
+      await expect(page.locator(".rail")).toBeVisible();
+      const html = await page.locator("body").innerHTML();
+      expect(html).not.toMatch(/<img[^>]+onerror/);
+      expect(html).not.toContain("<b>bold</b>");
+      expect(await page.locator('[href^="javascript:" i], [src^="javascript:" i]').count()).toBe(0);
+      expect(await page.locator("body").innerText()).not.toMatch(/[\u200b\u202a-\u202e\u2066-\u2069]/);
+      if (javaScriptEnabled) expect(await page.evaluate(() => "pwned" in window)).toBe(false);
+    };
+
     for (const path of PAGES) {
       test(`${path} shows hostile text as text`, async ({ page }) => {
-        await page.context().addCookies(cookies);
-        if (javaScriptEnabled) await open(page, server!.url + path);
-        else await page.goto(server!.url + path);
-        await expect(page.locator(".rail")).toBeVisible();
-        const html = await page.locator("body").innerHTML();
-        expect(html).not.toMatch(/<img[^>]+onerror/);
-        expect(html).not.toContain("<b>bold</b>");
-        expect(await page.locator('[href^="javascript:" i], [src^="javascript:" i]').count()).toBe(0);
-        expect(await page.locator("body").innerText()).not.toMatch(/[\u200b\u202a-\u202e\u2066-\u2069]/);
-        if (javaScriptEnabled) expect(await page.evaluate(() => "pwned" in window)).toBe(false);
+        await visit(page, path);
+        await expectText(page);
         if (path.includes("hostile")) await expect(page.locator("main")).toContainText("<b>bold</b>");
       });
     }
+
+    test("an alert shows hostile text as text", async ({ page }) => {
+      const response = await fetch(`${server!.url}/api/v1/incidents?cause=Alert`, { headers: { "X-API-Key": "k" } });
+      await visit(page, address("incidents", (await response.json()).items[0]));
+      await expectText(page);
+      await expect(page.getByRole("region", { name: "Alerts" })).toContainText("<b>bold</b>");
+    });
   });
 }

@@ -24,7 +24,7 @@ use axum::{
     routing::{any, get, post},
 };
 use cookie::{Cookie, SameSite, time::Duration};
-use http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
+use http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header, uri::Authority};
 use http_body_util::BodyExt as _;
 use jiff::Timestamp;
 use leptos::{
@@ -34,7 +34,8 @@ use leptos::{
 use leptos_axum::render_app_async_with_context;
 use opsdeck_api::Query;
 use opsdeck_app::{
-    Assets, Language, PageContext, PageStatus, ServerApi, ServerPage, Submission, Theme, session, shell, wallboard,
+    Assets, Language, PageContext, PageStatus, PublicUrl, ServerApi, ServerPage, Submission, Theme, session, shell,
+    wallboard,
 };
 use std::sync::{Arc, Mutex};
 use tokio::sync::OnceCell;
@@ -216,6 +217,7 @@ impl Pages {
             .as_ref()
             .is_err_and(|error| error.status == StatusCode::UNAUTHORIZED.as_u16());
         let preference_cookies = self.preference_cookies(&request);
+        let public_url = self.public_url(&request);
         let is_home = request.uri().path() == "/";
         let page_status = PageStatus::default();
         let nonce: Arc<Mutex<Option<String>>> = Arc::default();
@@ -226,6 +228,7 @@ impl Pages {
                 provide_context(context.clone());
                 provide_context(assets.clone());
                 provide_context(language);
+                provide_context(public_url.clone());
                 provide_context(page_status.clone());
                 if let Some(page) = &page {
                     provide_context(page.clone());
@@ -249,6 +252,17 @@ impl Pages {
         }
         let nonce = nonce.lock().ok().and_then(|nonce| nonce.clone());
         page_response(response, nonce.as_deref(), permit)
+    }
+
+    /// Returns the value of `--public-url`, or else the origin of the request.
+    fn public_url(&self, request: &Request) -> PublicUrl {
+        let access = &self.app.access;
+        PublicUrl(access.public_origin.clone().unwrap_or_else(|| {
+            let header = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
+            let host = header.or(request.uri().authority().map(Authority::as_str));
+            let scheme = if access.tls { "https" } else { "http" };
+            format!("{scheme}://{}", host.unwrap_or("HOST"))
+        }))
     }
 
     /// Returns the API client of a page, with the permissions of the caller.

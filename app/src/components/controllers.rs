@@ -1,15 +1,31 @@
-//! Tells who opens incidents and decides approvals: Opsdeck, the ChatCLI operator, or nobody.
+//! Tells who does the work of each controller: Opsdeck, the ChatCLI operator, or nobody.
 
-use crate::{tr, view};
+use crate::{
+    components::{diagnosis::origin, format::join_names},
+    tr, tr_format, view,
+};
 use leptos::prelude::*;
-use opsdeck_api::controller::{ControllerReport, ControllerState, ControllerStatus};
+use opsdeck_api::{
+    controller::{ControllerReport, ControllerState, ControllerStatus},
+    diagnosis::Origin,
+};
+
+#[derive(Clone, Copy, Eq, PartialEq)]
+enum Actor {
+    Opsdeck,
+    Operator,
+    Nobody,
+}
 
 pub(crate) fn who_acts(report: ControllerReport) -> AnyView {
     let sentences = report
         .controllers
         .iter()
-        .filter_map(|status| sentence(status, report.operator_active));
-    let sentences = sentences.collect::<Vec<_>>().join(" ");
+        .filter_map(|status| sentence(&status.name, actor(status, report.operator_active)?));
+    let mut sentences: Vec<_> = sentences.map(str::to_owned).collect();
+    let actors = [Actor::Opsdeck, Actor::Operator, Actor::Nobody];
+    sentences.extend(actors.into_iter().filter_map(|actor| other_duties(&report, actor)));
+    let sentences = sentences.join(" ");
     let mut problems: Vec<_> = report
         .controllers
         .into_iter()
@@ -24,8 +40,21 @@ pub(crate) fn who_acts(report: ControllerReport) -> AnyView {
     view! { {problems.collect_view()} <p class="dim who-acts">{sentences}</p> }
 }
 
-fn sentence(status: &ControllerStatus, is_operator_active: bool) -> Option<&'static str> {
-    let [opsdeck, operator, nobody] = match status.name.as_str() {
+/// None if the message of the controller says what does not work.
+fn actor(status: &ControllerStatus, is_operator_active: bool) -> Option<Actor> {
+    match status.state {
+        ControllerState::Running | ControllerState::Standby => Some(Actor::Opsdeck),
+        ControllerState::Failing | ControllerState::Blocked => None,
+        // The operator has no route for alerts.
+        _ if is_operator_active && status.name != "alerts" => Some(Actor::Operator),
+        _ => Some(Actor::Nobody),
+    }
+}
+
+fn sentence(controller: &str, actor: Actor) -> Option<&'static str> {
+    let sentences = match controller {
+        // The import of a recording has opened its incidents.
+        "incidents" if origin() == Origin::Recording => return None,
         "incidents" => [
             tr("Opsdeck opens and resolves incidents."),
             tr("The ChatCLI operator opens and resolves incidents."),
@@ -38,13 +67,26 @@ fn sentence(status: &ControllerStatus, is_operator_active: bool) -> Option<&'sta
         ],
         _ => return None,
     };
-    match status.state {
-        ControllerState::Running | ControllerState::Standby => Some(opsdeck),
-        // The message of the controller says what does not work.
-        ControllerState::Failing | ControllerState::Blocked => None,
-        _ if is_operator_active => Some(operator),
-        _ => Some(nobody),
-    }
+    Some(sentences[actor as usize])
+}
+
+/// Names the work of the controllers that have no sentence of their own.
+fn other_duties(report: &ControllerReport, of: Actor) -> Option<String> {
+    let statuses = report.controllers.iter();
+    let statuses = statuses.filter(|status| actor(status, report.operator_active) == Some(of));
+    let duties = statuses.filter_map(|status| match status.name.as_str() {
+        "notifications" => Some(tr("notifications")),
+        "escalations" => Some(tr("escalations")),
+        "slos" => Some(tr("SLOs")),
+        "alerts" => Some(tr("alerts")),
+        _ => None,
+    });
+    let duties = Some(join_names(&duties.collect::<Vec<_>>())).filter(|duties| !duties.is_empty())?;
+    Some(match of {
+        Actor::Opsdeck => tr_format!("Opsdeck handles {}.", duties),
+        Actor::Operator => tr_format!("The ChatCLI operator handles {}.", duties),
+        Actor::Nobody => tr_format!("Off in this server: {}.", duties),
+    })
 }
 
 /// The panel of the diagnosis shows the problems of the controller `incidents`.

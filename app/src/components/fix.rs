@@ -15,10 +15,9 @@ use crate::{
     client::ApiError,
     components::{
         badge::State,
-        copy::with_code,
         field::{list, text},
-        link::{encode_segment, href},
-        notice::ErrorNotice,
+        link::encode_segment,
+        notice::{ErrorNotice, settings_notice},
         resource::{ApiResource, use_api},
     },
     tr, tr_format, view,
@@ -69,7 +68,7 @@ pub(crate) fn fix_card(incident: &IncidentItem, response: &Result<Value, ApiErro
             {current.map(fix_view)}
             <div class="body stack tight rest">
                 {advice}
-                {notice.map(|notice| settings_notice("warn", notice))}
+                {notice.map(|notice| settings_notice("warn", notice, "fixes"))}
                 {links}
             </div>
             {(!earlier.is_empty()).then(|| {
@@ -102,7 +101,7 @@ pub(crate) fn freeze_notice() -> AnyView {
     let settings: ApiResource<Value> = use_api(|| "/fix-settings".into());
     settings.view_or_empty(|settings| {
         let freezes = list(&settings, "/spec/freezes").iter();
-        let notices = freezes.map(|freeze| settings_notice("notice bad", &describe_freeze(freeze)));
+        let notices = freezes.map(|freeze| settings_notice("notice bad", &describe_freeze(freeze), "fixes"));
         notices.collect_view().into_any()
     })
 }
@@ -113,8 +112,4 @@ pub(crate) fn describe_freeze(freeze: &Value) -> String {
         "" => tr_format!("{} has frozen all fixes. {}", by, reason),
         namespace => tr_format!("{} has frozen the fixes in {}. {}", by, namespace, reason),
     }
-}
-
-fn settings_notice(class: &'static str, text: &str) -> AnyView {
-    view! { <p class=class>{with_code(text)} " " <a class="go" href=href("/settings#fixes") rel="external">{tr("Settings")}</a></p> }
 }

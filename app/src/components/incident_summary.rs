@@ -69,6 +69,8 @@ pub(crate) fn status(incident: &IncidentItem) -> String {
             // A person can resolve an incident although the service is still down.
             match annotation(incident, "manual-resolution").and_then(|_| annotation(incident, "resolved-by")) {
                 Some(by) => tr_format!("Resolved by {}{}.", by, duration),
+                // An alert also ends if its rule is deleted, or if its sender falls silent.
+                None if incident.is_symptom() => tr_format!("Resolved{}.", duration),
                 None if incident.resolution.starts_with(SUPERSEDED_PREFIX) => {
                     tr_format!("This problem ended{}, but {} had another one.", duration, what)
                 }

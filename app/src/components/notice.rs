@@ -1,6 +1,11 @@
 //! Messages for missing data: errors and empty lists.
 
-use crate::{client::ApiError, components::refresh::Refresh, shell::set_status, tr, tr_format, view};
+use crate::{
+    client::ApiError,
+    components::{copy::with_code, link::href, refresh::Refresh},
+    shell::set_status,
+    tr, tr_format, view,
+};
 use leptos::prelude::*;
 
 /// Error message for a part of the page. `what` names the part: `the incidents`.
@@ -53,6 +58,12 @@ pub(crate) fn EmptyNotice(
             <p class="dim">{children()}</p>
         </div>
     }
+}
+
+/// Renders a message with a link to a section of the settings.
+pub(crate) fn settings_notice(class: &'static str, message: &str, section: &str) -> AnyView {
+    let href = href(&format!("/settings#{section}"));
+    view! { <p class=class>{with_code(tr(message))} " " <a class="go" href=href rel="external">{tr("Settings")}</a></p> }
 }
 
 /// Returns the cause and advice.

@@ -4,6 +4,7 @@ use crate::{
     client::{Api, ApiError},
     components::{
         approval::AUTO_APPROVER,
+        channels::add_notifications,
         field::{self, text},
         format::{action_label, format_percent, person_name, plural, signal_label},
         incident_summary::annotation,
@@ -55,6 +56,7 @@ pub(crate) fn incident_timeline(
     plans: &[RemediationDetail],
     approvals: &[ApprovalItem],
     post_mortems: &[PostMortemItem],
+    notifications: &Value,
 ) -> Vec<TimelineEvent> {
     let mut timeline = TimelineBuilder::default();
     // Events of the same second stay in this order: cause, decision, effect.
@@ -62,12 +64,8 @@ pub(crate) fn incident_timeline(
     for insight in insights {
         if insight.provider == RULES_PROVIDER {
             // The diagnosis updates its insights, so only their creation has a fixed time.
-            timeline.add(
-                Some(&insight.creation_timestamp),
-                EventTone::Automation,
-                tr("Cause found"),
-                "",
-            );
+            let found_at = (!incident.is_symptom()).then_some(insight.creation_timestamp.as_str());
+            timeline.add(found_at, EventTone::Automation, tr("Cause found"), "");
             continue;
         }
         let title = tr_format!("Analysis by {} finished", insight.model);
@@ -85,6 +83,7 @@ pub(crate) fn incident_timeline(
     for post_mortem in post_mortems {
         add_post_mortem(&mut timeline, post_mortem);
     }
+    add_notifications(&mut timeline, notifications);
     timeline.build()
 }
 
@@ -206,8 +205,16 @@ fn add_approval(timeline: &mut TimelineBuilder, approval: &ApprovalItem) {
     if approval.state == "Expired" {
         timeline.add(
             approval.decided_at.as_deref(),
-            EventTone::Bad,
-            tr("Approval request expired"),
+            if approval.withdrawn {
+                EventTone::Automation
+            } else {
+                EventTone::Bad
+            },
+            tr(if approval.withdrawn {
+                "Approval request withdrawn"
+            } else {
+                "Approval request expired"
+            }),
             "",
         );
     }

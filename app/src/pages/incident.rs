@@ -1,5 +1,7 @@
-//! The page of one incident: impact, cause, changes, fix, evidence and activity.
+//! The page of one incident: impact, cause, alerts, changes, fix, evidence and activity.
 
+mod alerts;
+mod deadlines;
 mod diagnosis;
 mod facts;
 
@@ -8,14 +10,15 @@ use crate::{
     components::{
         approval,
         badge::{Severity, State, StateLabel},
+        channels,
         diagnosis::unchecked,
-        field::text,
+        field::{list, text},
         fix,
         form::{ObjectRef, bulk, current_user, unsent_drafts},
         incident_summary::{IncidentSummary, NextStep, headline, status, summarize},
         insight::insight_panel,
         link::{encode_segment, href, object_href, use_object_name},
-        notice::ErrorNotice,
+        notice::{ErrorNotice, settings_notice},
         object_actions::incident_actions,
         plan::plan_panel,
         post_mortem::post_mortem_panel,
@@ -32,7 +35,7 @@ use opsdeck_api::{
     List, Query, Single,
     approval::ApprovalItem,
     diagnosis::DiagnosisStatus,
-    incident::{IncidentItem, StatePeriod},
+    incident::{ALERT_CAUSE, IncidentItem, StatePeriod},
     insight::{InsightItem, RULES_PROVIDER},
     postmortem::PostMortemItem,
     remediation::RemediationDetail,
@@ -44,6 +47,8 @@ struct IncidentDetails {
     incident: IncidentItem,
     /// An `IncidentDiagnosis`.
     diagnosis: Value,
+    /// The `IncidentNotifications`.
+    notifications: Value,
     fixes: Result<Value, ApiError>,
     insights: Vec<InsightItem>,
     plans: Vec<RemediationDetail>,
@@ -71,6 +76,7 @@ pub(crate) fn Incident() -> impl IntoView {
     let incident: ApiResource<Single<IncidentItem>> = use_api(route(""));
     let history: ApiResource<List<StatePeriod>> = use_api(route("/history"));
     let report: ApiResource<Value> = use_api(route("/diagnosis"));
+    let notifications: ApiResource<Value> = use_api(route("/notifications"));
     let of_resource: ApiResource<u64> = use_api_with(route(""), |api, path, _| count_of_resource(api, path));
     let fixes = fix::use_fixes(object);
     let related =
@@ -93,6 +99,7 @@ pub(crate) fn Incident() -> impl IntoView {
             let details = IncidentDetails {
                 incident,
                 diagnosis: loaded(tr("the diagnosis"), report.get().await, &mut errors)["spec"].take(),
+                notifications: loaded(tr("the notifications"), notifications.get().await, &mut errors)["spec"].take(),
                 fixes: fixes.get().await,
                 insights: loaded(tr("the AI insights"), insights.get().await.map(|list| list.items), &mut errors),
                 plans: loaded(tr("the remediation plans"), plans.get().await, &mut errors),
@@ -141,6 +148,7 @@ fn details_view(details: IncidentDetails) -> AnyView {
     let IncidentDetails {
         incident,
         diagnosis,
+        notifications,
         fixes,
         mut insights,
         mut plans,
@@ -150,12 +158,26 @@ fn details_view(details: IncidentDetails) -> AnyView {
         of_resource,
         errors,
     } = details;
-    let timeline = incident_timeline(&incident, &history, &insights, &plans, &approvals, &post_mortems);
+    let timeline = incident_timeline(
+        &incident,
+        &history,
+        &insights,
+        &plans,
+        &approvals,
+        &post_mortems,
+        &notifications,
+    );
+    let untold = Some(text(&notifications, "/notice")).filter(|notice| !notice.is_empty());
+    let untold = untold.map(|notice| settings_notice("dim", notice, channels::SECTION));
     // The panels of the diagnosis and the card of the fix show these objects.
     insights.retain(|insight| insight.provider != RULES_PROVIDER);
     plans.retain(|plan| !fix::is_on_card(&fixes, &plan.item.name));
     let is_diagnosed = !incident.cause.is_empty();
-    let has_cause = !text(&diagnosis, "/cause").is_empty();
+    // The panel of the alerts shows the text that stands for the cause of their incident.
+    let has_cause = !text(&diagnosis, "/cause").is_empty() && incident.cause != ALERT_CAUSE;
+    // For a symptom, Opsdeck looks for changes only if it finds the workload.
+    let is_inspected = has_cause && !incident.is_symptom() || diagnosis["replicas"].is_object();
+    let has_changes = is_inspected || !list(&diagnosis, "/changes").is_empty();
     let plan_items: Vec<_> = plans.iter().map(|plan| plan.item.clone()).collect();
     let summary = (!is_diagnosed || !plans.is_empty()).then(|| summarize(&incident, &plan_items, &approvals));
     let no_analysis = !is_diagnosed && insights.is_empty() && plans.is_empty() && errors.is_empty();
@@ -181,15 +203,18 @@ fn details_view(details: IncidentDetails) -> AnyView {
                     .then(|| {
                         view! { <section class="panel"><p class="body dim">{tr("There is no AI analysis or remediation plan yet.")}</p></section> }
                     })}
-                {has_cause.then(|| view! { {diagnosis::cause_panel(&diagnosis)} {diagnosis::changes_panel(&incident, &diagnosis)} })}
+                {has_cause.then(|| diagnosis::cause_panel(&incident, &diagnosis))}
+                {alerts::alerts_panel(&diagnosis)}
+                {has_changes.then(|| diagnosis::changes_panel(&incident, &diagnosis))}
                 {insights.into_iter().map(insight_panel).collect_view()}
                 {fix::fix_card(&incident, &fixes, &diagnosis["fix"])}
                 {plans.collect_view()}
                 {diagnosis::evidence_panel(&diagnosis)}
                 {post_mortems.collect_view()}
-                {diagnosis::panel(tr("Activity timeline"), ().into_any(), view! { <Timeline events=timeline /> })}
+                {diagnosis::panel(tr("Activity timeline"), ().into_any(), view! { <Timeline events=timeline /> {untold} })}
             </div>
             <aside class="stack">
+                {deadlines::deadlines_panel(&notifications)}
                 {facts::facts(&incident)}
                 {may_snooze_all.then(|| bulk::workload_actions(&incident))}
                 {state_history(history)}

@@ -2,6 +2,7 @@
 
 mod audit;
 mod clusters;
+pub(crate) mod effect;
 pub(crate) mod incidents;
 mod insights;
 mod instances;
@@ -47,6 +48,8 @@ pub(crate) struct KindView {
     pub(crate) info: &'static KindInfo,
     pub(crate) singular: &'static str,
     pub(crate) plural: &'static str,
+    /// The controller without which the objects have no effect.
+    pub(crate) controller: Option<&'static str>,
 
     // === List page ===
     pub(crate) columns: &'static [Column],
@@ -122,6 +125,7 @@ impl KindView {
             info,
             singular,
             plural,
+            controller: None,
             columns: &[],
             default_sort: "",
             default_order: "Newest first",

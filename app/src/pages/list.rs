@@ -19,13 +19,13 @@ use crate::{
         pager::Pager,
         period::{PERIOD_PARAMETERS, resolve_range},
         refresh::Refresh,
-        resource::{ApiResource, transition, transition_with, use_api, use_count},
+        resource::{ApiResource, transition, transition_with, use_count},
         sort::SortHeader,
         time::{Clock, format_rfc3339},
     },
     hydration::with_cleanup,
     pages::{
-        kinds::{Column, KindView, use_kind},
+        kinds::{Column, KindView, effect, use_kind},
         not_found::NotFound,
     },
     tr, tr_format, view,
@@ -48,7 +48,7 @@ pub(crate) fn ListPage() -> impl IntoView {
 fn list_page(kind: &'static KindView) -> AnyView {
     let info = kind.info;
     let query = use_query();
-    let list: ApiResource<Value> = use_api(move || strict_query(kind, &query.get()).on(info.list));
+    let list: ApiResource<Value> = effect::use_objects(kind, move || strict_query(kind, &query.get()).on(info.list));
     let totals = list.read_as::<List<IgnoredAny>>();
     let rows = LiveRows::default();
     view! {
@@ -73,7 +73,7 @@ fn list_page(kind: &'static KindView) -> AnyView {
             {transition(move || async move {
                 let query = query.get_untracked();
                 match list.get_shared().await {
-                    Ok(list) => list_panel(kind, &list, rows, &query),
+                    Ok(list) => view! { {effect::notice(kind, &list)} {list_panel(kind, &list, rows, &query)} },
                     Err(error) => list_error(kind, error, &query),
                 }
             })}

@@ -6,11 +6,11 @@ use crate::{
         form::{ObjectRef, unsent_drafts},
         link::{encode_segment, href, use_object_name},
         notice::ErrorNotice,
-        resource::{ApiResource, transition, use_api},
+        resource::{ApiResource, transition},
     },
     hydration::with_cleanup,
     pages::{
-        kinds::{KindView, use_kind},
+        kinds::{KindView, effect, use_kind},
         not_found::NotFound,
     },
     tr, tr_format, view,
@@ -32,7 +32,7 @@ pub(crate) fn ObjectPage() -> impl IntoView {
 fn object_page(kind: &'static KindView) -> AnyView {
     let object = use_object_name();
     let name = move || object.with(|(_, name)| name.clone());
-    let response: ApiResource<Value> = use_api(move || {
+    let response: ApiResource<Value> = effect::use_objects(kind, move || {
         object.with(|(namespace, name)| {
             let query = Query::default().with("namespace", namespace);
             query.on(&format!("{}/{}", kind.info.list, encode_segment(name)))
@@ -42,7 +42,7 @@ fn object_page(kind: &'static KindView) -> AnyView {
         <Title text=name />
         {transition(move || async move {
             match response.get().await {
-                Ok(response) => item_view(kind, &read_item(kind, &response)),
+                Ok(response) => item_view(kind, &read_item(kind, &response), effect::notice(kind, &response)),
                 Err(error) => {
                     view! {
                         <div class="title">
@@ -82,7 +82,7 @@ fn read_item(kind: &KindView, response: &Value) -> Value {
     item
 }
 
-fn item_view(kind: &'static KindView, item: &Value) -> AnyView {
+fn item_view(kind: &'static KindView, item: &Value, notice: Option<AnyView>) -> AnyView {
     let namespace = text(item, "/namespace");
     let namespace_href = href(&kind.page_query().with("namespace", namespace).on(kind.info.page));
     let related = kind.related.iter().filter_map(|related| {
@@ -105,6 +105,7 @@ fn item_view(kind: &'static KindView, item: &Value) -> AnyView {
             <p class="lead">{(kind.summary)(item)}</p>
             {(kind.actions)(item)}
         </div>
+        {notice}
         <div class="two">
             <div class="stack">{(kind.body)(item)}</div>
             <aside class="stack">

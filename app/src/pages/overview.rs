@@ -6,6 +6,7 @@ use crate::{
     components::{
         approval::pending_approval,
         badge::Severity,
+        channels::{CHANNELS_PATH, channel_notices},
         chart::StackedBar,
         controllers::who_acts,
         diagnosis::{diagnosis_panel, failure, origin},
@@ -48,6 +49,7 @@ pub(crate) fn Overview() -> impl IntoView {
     });
     let diagnosis: ApiResource<Single<DiagnosisStatus>> = use_api(|| "/diagnosis".into());
     let controllers: ApiResource<Single<ControllerReport>> = use_api(|| "/controllers".into());
+    let channels: ApiResource<Value> = use_api(|| CHANNELS_PATH.into());
     view! {
         <Title text=tr("Overview") />
         <div class="title">
@@ -65,6 +67,7 @@ pub(crate) fn Overview() -> impl IntoView {
         {freeze_notice()}
         {tiles::tiles(snoozed, approvals)}
         {controllers.reload_every(STATUS_RELOAD_INTERVAL).view_or_empty(|response| who_acts(response.spec))}
+        {channels.reload_every(STATUS_RELOAD_INTERVAL).view_or_empty(|response| channel_notices(&response["spec"]))}
         {pending_approvals_panel(approvals)}
         {unresolved_panel(diagnosis, snoozed)}
         // A recording shows one moment, so it has no trend.

@@ -4,6 +4,7 @@ use crate::{
     client::{Api, ApiError},
     components::{
         form::draft_texts,
+        format::capitalize,
         frame::{LanguageSwitch, ThemeSwitch},
         icon::Icon,
     },
@@ -31,7 +32,7 @@ pub(crate) fn SignIn() -> impl IntoView {
         search if search.is_empty() => path.clone(),
         search => format!("{path}?{search}"),
     };
-    let error = RwSignal::new(sign_in_error.map(|error| tr(&error).to_owned()));
+    let error = RwSignal::new(sign_in_error.map(|error| capitalize(tr(&error))));
     // Without JavaScript, the browser does not keep the text.
     let unsent = submission
         .filter(|submission| submission.error.as_ref().is_some_and(|error| error.status == 401))
@@ -112,7 +113,9 @@ fn sign_in(key: NodeRef<Input>, remember: NodeRef<Input>, error: RwSignal<Option
 
 fn error_message(error: &ApiError) -> String {
     match error.status {
-        401 | 403 => tr("Unknown API key. Check that it is complete.").into(),
+        401 => tr("Unknown API key. Check that it is complete.").into(),
+        // For example, the key may only send alerts.
+        403 => capitalize(tr(&error.message)),
         429 => tr("Too many attempts. Wait a minute, then try again.").into(),
         0 => tr("The server did not respond. Try again.").into(),
         _ => tr_format!("The server could not check the key: {}. Try again.", error.message),

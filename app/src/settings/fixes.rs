@@ -1,14 +1,12 @@
 //! The rights, the mode and the limits of fixes, and the switch that freezes them.
 
-use super::fact;
+use super::{fact, failure, form};
 use crate::{
     PageContext,
     components::{
         copy::{Command, with_code},
         fix::describe_freeze,
         form::current_user,
-        format::capitalize,
-        link::href,
         resource::{ApiResource, use_api},
         time::{Ago, format_duration},
     },
@@ -29,7 +27,7 @@ pub(super) fn section() -> AnyView {
         let notice = spec
             .notice
             .clone()
-            .map(|notice| view! { <p class="warn">{with_code(&notice)}</p> });
+            .map(|notice| view! { <p class="warn">{with_code(tr(&notice))}</p> });
         if notice.is_some() && spec.rights == "none" {
             return notice.into_any();
         }
@@ -42,7 +40,7 @@ pub(super) fn section() -> AnyView {
             {facts(&spec)}
             <h3>{tr("Freeze")}</h3>
             <p class="dim">{tr("During a freeze, Opsdeck changes no workloads. It still finds problems.")}</p>
-            {failure()}
+            {failure("/fix-settings/")}
             {spec.freezes.into_iter().map(freeze).collect_view()}
             {controls}
         }
@@ -96,7 +94,7 @@ fn freeze(freeze: Freeze) -> AnyView {
     view! {
         <div class="notice bad freeze">
             <p>{text} " " {freeze.since.map(|at| view! { <span class="faint"><Ago at=at /></span> })}</p>
-            {current_user().1.then(|| form(UNFREEZE, controls))}
+            {current_user().1.then(|| form(UNFREEZE, "fixes", controls))}
         </div>
     }
 }
@@ -114,23 +112,5 @@ fn freeze_form() -> AnyView {
         {field("reason", tr("Reason"))}
         <button class="btn no" type="submit">{tr("Freeze fixes")}</button>
     };
-    form(FREEZE, controls)
-}
-
-/// Renders a form that the server sends to the API path.
-fn form(path: &'static str, controls: AnyView) -> AnyView {
-    let caller = expect_context::<PageContext>().session.map(|user| user.key_id);
-    view! {
-        <form method="post" action=href("/act#fixes")>
-            <input type="hidden" name="act" value=path />
-            <input type="hidden" name="next" value=href("/settings") />
-            <input type="hidden" name="caller" value=caller.unwrap_or_default() />
-            {controls}
-        </form>
-    }
-}
-
-fn failure() -> Option<AnyView> {
-    let error = expect_context::<PageContext>().submission?.error?;
-    Some(view! { <p class="notice bad" role="alert"><b>{tr("Not done. ")}</b> {capitalize(&error.message)}</p> })
+    form(FREEZE, "fixes", controls)
 }

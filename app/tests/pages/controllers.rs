@@ -25,6 +25,20 @@ async fn overview_names_who_acts() {
 }
 
 #[tokio::test]
+async fn recording_is_not_called_undiagnosed() {
+    let server = ServerInfo {
+        origin: opsdeck_api::diagnosis::Origin::Recording,
+        ..ServerInfo::default()
+    };
+    let controllers = ["incidents", "approvals"].map(|name| json!({"name": name, "state": "off", "restarts": 0}));
+    let report = json!({"leader": true, "operatorActive": false, "controllers": controllers});
+    let api = MockApi::with_server(server).with("/controllers", &Single::<_>::report("ControllerReport", report));
+    let page = api.render("/").await;
+    page.assert_contains("decides no approvals.");
+    page.assert_lacks("diagnoses no cluster");
+}
+
+#[tokio::test]
 async fn overview_shows_problem_of_controller() {
     for state in ["failing", "blocked"] {
         let page = overview(false, "running", state, "A permission is missing.").await;

@@ -10,6 +10,10 @@ use utoipa::ToSchema;
 pub const NUMBER_LABEL: &str = "platform.chatcli.io/inc-id";
 /// Prefix of a resolution if the cause is gone, but the object has another problem.
 pub const SUPERSEDED_PREFIX: &str = "superseded: ";
+/// The cause of an incident that an alert has opened, until the diagnosis finds a problem.
+pub const ALERT_CAUSE: &str = "Alert";
+/// The cause of an incident that a service level objective has opened.
+pub const SLO_CAUSE: &str = "ErrorBudget";
 
 pub static INCIDENTS: KindInfo = KindInfo {
     kind: "Issue",
@@ -230,6 +234,11 @@ pub struct TimelineItem {
 // === impl IncidentItem ===
 
 impl IncidentItem {
+    /// Returns whether an alert or an SLO has opened the incident, and its cause is unknown.
+    pub fn is_symptom(&self) -> bool {
+        matches!(self.cause.as_str(), ALERT_CAUSE | SLO_CAUSE)
+    }
+
     /// Returns a number that is unique in all namespaces. Only incidents of Opsdeck have a cause.
     /// The ChatCLI operator counts per namespace, so its numbers get the namespace as a suffix.
     pub fn number(&self) -> Option<String> {

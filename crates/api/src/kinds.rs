@@ -40,7 +40,7 @@ pub static KINDS: &[&KindInfo] = &[
 /// object of these kinds changes. Other routes depend on the kind of the list that they are below,
 /// or on every kind if there is no such list.
 pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
-    ("/incidents/{name}/timeline", &["PostMortem"]),
+    ("/incidents/{name}/timeline", &["Issue", "PostMortem"]),
     ("/incidents/{name}/remediation", &["RemediationPlan"]),
     ("/incidents/{name}/diagnosis", &["Issue", "AIInsight"]),
     ("/incidents/{name}/history", &["Issue", "RemediationPlan", "AuditEvent"]),
@@ -54,6 +54,15 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
         &["RemediationPlan", "ApprovalRequest", "AuditEvent"],
     ),
     ("/fix-settings", &["AuditEvent"]),
+    (
+        "/incidents/{name}/notifications",
+        &["Issue", "NotificationPolicy", "EscalationPolicy", "IncidentSLA"],
+    ),
+    // A delivery changes its Issue, and the switch of an imported policy is an audit event.
+    (
+        "/notifications/channels",
+        &["Issue", "NotificationPolicy", "AuditEvent"],
+    ),
     // Requests contain values of the workload, so a change of the workload also changes the request.
     ("/approvals/{name}/diff", &["ApprovalRequest", "RemediationPlan"]),
     (
@@ -151,7 +160,7 @@ mod tests {
 
     #[test]
     fn route_dependencies_override_the_list() {
-        assert_eq!(kinds("/incidents/a/timeline?namespace=b"), ["PostMortem"]);
+        assert_eq!(kinds("/incidents/a/timeline?namespace=b"), ["Issue", "PostMortem"]);
         assert_eq!(kinds("/federation/correlations"), ["Issue"]);
     }
 

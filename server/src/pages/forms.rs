@@ -18,6 +18,7 @@ use jiff::Timestamp;
 use opsdeck_api::{
     StringMap,
     bulk::{self, BULK_PATH},
+    notification::TEST_PATH,
     request,
 };
 use opsdeck_app::Submission;
@@ -126,7 +127,7 @@ pub(super) async fn sign_out(State(pages): State<Pages>, request: Request) -> Re
 /// Sends an action to the API: the field `act` is the path, `next` the page to return to, `caller`
 /// the key for which the page was rendered, and the others are the request body.
 ///
-/// Bulk actions have a result for each incident, which is too long for a cookie. The response shows
+/// The results of bulk actions and of test messages are too long for a cookie. The response shows
 /// the page with the results immediately.
 pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Response {
     let app = &pages.app;
@@ -140,7 +141,7 @@ pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Respons
     };
     let (status, response_body) = form.send(&pages, Method::POST, &path, &request_body).await;
     let is_done = (200..300).contains(&status);
-    if is_done && path != BULK_PATH {
+    if is_done && ![BULK_PATH, TEST_PATH].contains(&path.as_str()) {
         let mut response = see_other(&app.base_path, &next);
         if let Some(cookie) = pages.completed_action_cookie(&path) {
             response.headers_mut().append(header::SET_COOKIE, cookie);
@@ -148,7 +149,12 @@ pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Respons
         return response;
     }
     let submission = if is_done {
-        Submission::succeeded(path, &response_body)
+        // The form of a bulk action starts empty again. The values of a test name its channel.
+        let values = if path == TEST_PATH { body } else { StringMap::new() };
+        Submission {
+            values,
+            ..Submission::succeeded(path, &response_body)
+        }
     } else {
         Submission::failed(path, status, &response_body, body)
     };

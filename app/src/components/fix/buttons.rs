@@ -71,7 +71,7 @@ fn vote_forms(fix: &Value, is_reverted: bool) -> AnyView {
     ];
     let permission = if is_waiting { tr("approve fixes") } else { "" };
     view! {
-        {refusal.map(|reason| view! { <p class="dim">{reason.to_owned()}</p> })}
+        {refusal.map(|reason| view! { <p class="dim">{tr(reason).to_owned()}</p> })}
         {operation_forms(request, permission, operations)}
     }
 }

@@ -27,7 +27,7 @@ pub(crate) fn summary(fix: &Value) -> AnyView {
                 <p class="dim pre">{non_empty(fix, "/reason")}</p>
             </div>
             {track(fix)}
-            {non_empty(fix, "/message").map(|message| view! { <p class="message">{with_code(&message)} {until}</p> })}
+            {non_empty(fix, "/message").map(|message| view! { <p class="message">{with_code(tr(&message))} {until}</p> })}
         </div>
     }
 }
@@ -45,7 +45,7 @@ pub(crate) fn changes(fix: &Value) -> AnyView {
     warnings.dedup();
     let warnings = warnings
         .into_iter()
-        .map(|text| view! { <p class="warn">{text.to_owned()}</p> });
+        .map(|text| view! { <p class="warn">{tr(text).to_owned()}</p> });
     view! {
         {operations.iter().map(|item| operation(item, operations.len() > 1)).collect_view()}
         {(!undo.is_empty()).then(|| view! { <h4 class="operation">{tr("Automatic undo")}</h4> })}
@@ -69,10 +69,12 @@ fn operation(operation: &Value, has_title: bool) -> AnyView {
 }
 
 fn facts(fix: &Value) -> AnyView {
-    let fact = |pointer| non_empty(fix, pointer).map(IntoAny::into_any);
+    // Sentences of the server have a translation only if they contain no names or numbers.
+    let fact = |pointer| non_empty(fix, pointer).map(|text| tr(&text).to_owned().into_any());
     let time = |pointer| non_empty(fix, pointer).map(|at| view! { <Ago at=at /> });
     let risk = non_empty(fix, "/risk").map(|risk| view! { <span class="cap">{tr(&risk).to_owned()}</span> });
-    let success = Some(texts(fix, "/success").join(" ")).filter(|text| !text.is_empty());
+    let success: Vec<_> = texts(fix, "/success").into_iter().map(tr).collect();
+    let success = Some(success.join(" ")).filter(|text| !text.is_empty());
     let pull_request = non_empty(fix, "/gitops/pullRequestUrl").filter(|url| url.starts_with("http"));
     let pull_request =
         pull_request.map(|url| view! { <a class="go" href=url.clone() rel="external noreferrer">{url.clone()}</a> });
@@ -88,7 +90,7 @@ fn facts(fix: &Value) -> AnyView {
         ),
         (
             tr("Proposed"),
-            Some(view! { {tr("by ")} {fact("/proposedBy")} ", " {time("/proposedAt")} }),
+            Some(view! { {tr("by ")} {non_empty(fix, "/proposedBy")} ", " {time("/proposedAt")} }),
         ),
         (tr("Votes"), votes(fix)),
         (tr("Applied"), time("/appliedAt")),

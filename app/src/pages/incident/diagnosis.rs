@@ -14,18 +14,30 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{Query, diagnosis::Origin, incident::IncidentItem};
+use opsdeck_api::{
+    Query,
+    diagnosis::Origin,
+    incident::{ALERT_CAUSE, IncidentItem, SLO_CAUSE},
+};
 use serde_json::Value;
 
 /// Tells the effect of an unresolved incident: "0 of 1 replicas ready for 6 min".
 pub(super) fn impact(incident: &IncidentItem, diagnosis: &Value) -> AnyView {
-    if let Some(at) = diagnosis["goneSince"].as_str() {
+    let alerts = list(diagnosis, "/alerts");
+    let is_firing = alerts.iter().any(|alert| alert["endsAt"].is_null());
+    let are_all_listed = !alerts.is_empty() && count(diagnosis, "/alertCount") <= alerts.len() as u64;
+    if incident.cause == ALERT_CAUSE && are_all_listed && !is_firing {
+        return tr("The alerts have ended.").into_any();
+    }
+    if let Some(at) = diagnosis["goneSince"].as_str().filter(|_| !is_firing) {
         return view! { {tr("The problem went away ")} <Ago at=at /> "." };
     }
     let [ready, desired] = ["/replicas/ready", "/replicas/desired"].map(|pointer| count(diagnosis, pointer));
-    let effect = match ready < desired {
-        true => tr_format!("{} of {} replicas ready", ready, desired),
-        false => tr_format!("{} has had this problem", resource_label(&incident.resource)),
+    let effect = match incident.cause.as_str() {
+        _ if ready < desired => tr_format!("{} of {} replicas ready", ready, desired),
+        ALERT_CAUSE => tr("Alerts have been firing").to_owned(),
+        SLO_CAUSE => tr("The error budget has been at risk").to_owned(),
+        _ => tr_format!("{} has had this problem", resource_label(&incident.resource)),
     };
     let (clock, recorded_at) = (Clock::current(), recorded_at(diagnosis));
     let start = parse_time(incident.detected_at.as_ref().unwrap_or(&incident.creation_timestamp));
@@ -47,10 +59,14 @@ fn recorded_at(diagnosis: &Value) -> Option<i64> {
     parse_time(text(diagnosis, "/checkedAt")).filter(|_| origin() == Origin::Recording)
 }
 
-pub(super) fn cause_panel(diagnosis: &Value) -> AnyView {
-    let confidence = format_percent(diagnosis["confidence"].as_f64().unwrap_or_default());
+pub(super) fn cause_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyView {
     let deciding = list(diagnosis, "/evidence").first().map(fact);
     let body = view! { <p class="pre">{text(diagnosis, "/cause").to_owned()}</p> {deciding} };
+    // The report of an SLO has its measurements, and names no cause.
+    if incident.cause == SLO_CAUSE {
+        return panel(tr("Error budget"), ().into_any(), body);
+    }
+    let confidence = format_percent(diagnosis["confidence"].as_f64().unwrap_or_default());
     panel(
         tr("Cause"),
         format!("{}{confidence}", tr("confidence ")).into_any(),
@@ -204,7 +220,7 @@ fn time_of_day(item: &Value) -> Option<AnyView> {
     Some(view! { ", " {time_view(at, move || clock.time_of_day(at))} })
 }
 
-fn items(rows: Vec<AnyView>) -> AnyView {
+pub(super) fn items(rows: Vec<AnyView>) -> AnyView {
     view! { <ul class="found">{rows}</ul> }
 }
 

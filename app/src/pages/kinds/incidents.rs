@@ -98,9 +98,14 @@ fn identity(item: &Value) -> Option<AnyView> {
         _ => (None, text(item, "/causeSummary")),
     };
     let is_experiment = is_true(item, "/chaosInduced");
+    let separator = if name.is_none() && detail.is_empty() {
+        ""
+    } else {
+        " · "
+    };
     Some(view! {
         {is_experiment.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> " " })}
-        {number.map(|number| number + " · ")}
+        {number.map(|number| number + separator)}
         {name.map(|name| view! { <span class="mono">{name}</span> " " })}
         <span title=detail.to_owned()>{short_description(detail).to_owned()}</span>
     })

@@ -1,11 +1,12 @@
 //! Approval, notification and escalation policies, and SLAs. All of them are read-only.
 
-use super::{AGE, CREATED, Column, KindView, PERCENT};
+use super::{AGE, CREATED, Column, KindView, PERCENT, effect};
 use crate::{
     components::{
-        badge::StateLabel,
+        channels,
         field::{Field, Format, count, is_true, list, text},
         format::{format_number, join_names, plural, signal_label},
+        notice::settings_notice,
         tree,
     },
     tr, tr_format, view,
@@ -17,7 +18,7 @@ use opsdeck_api::{
 };
 use serde_json::Value;
 
-const ENABLED: Format = Format::State(|item| StateLabel::enabled(is_true(item, "/spec/enabled")));
+const ENABLED: Format = Format::State(effect::label);
 const STATE: Column = Column::new("State", "", "c-state", ENABLED);
 const NAME: Column = Column::name("Policy").with_detail("/namespace", Format::Text);
 const RULES: Column = Column::new("Rules", "/spec/rules", "c-fact num", Format::Count);
@@ -60,7 +61,15 @@ pub(super) static NOTIFICATION: KindView = KindView {
         number("Failed", "/status/failedCount"),
         AGE,
     ],
-    empty_hint: "Only the ChatCLI operator sends notifications by policy. For those of your browser, open the user menu.",
+    controller: Some("notifications"),
+    empty_hint: "Create a NotificationPolicy with kubectl or opsdeck import. For Slack alone, the settings show a shorter way.",
+    actions: |_| {
+        settings_notice(
+            "dim",
+            tr("The state of each channel, and test messages:"),
+            channels::SECTION,
+        )
+    },
     summary: |item| {
         let summary = tr_format!(
             "{} and {}. {} sent, {} failed.",
@@ -89,7 +98,8 @@ pub(super) static ESCALATION: KindView = KindView {
         number("Total", "/status/totalEscalations"),
         AGE,
     ],
-    empty_hint: "Only the ChatCLI operator escalates by policy. If it runs, create an EscalationPolicy with kubectl.",
+    controller: Some("escalations"),
+    empty_hint: "An EscalationPolicy tells more people while nobody acknowledges an incident. Create it with kubectl or opsdeck import.",
     summary: |item| {
         let default = if is_true(item, "/spec/defaultPolicy") {
             tr(" Default for incidents without a policy.")
@@ -123,7 +133,8 @@ pub(super) static SLA: KindView = KindView {
         ),
         AGE,
     ],
-    empty_hint: "Only the ChatCLI operator tracks SLAs. If it runs, create an IncidentSLA with kubectl.",
+    controller: Some("escalations"),
+    empty_hint: "An IncidentSLA sets the times for the response and the resolution. Create it with kubectl or opsdeck import.",
     badges: &[SEVERITY],
     summary: |item| {
         let compliance = match item.pointer("/status/compliancePercentage").and_then(Value::as_f64) {
@@ -158,8 +169,11 @@ const fn policy(info: &'static KindInfo, singular: &'static str, plural: &'stati
         },
         facts: &[CREATED],
         more_facts: |item| {
+            // The badge tells whether the policy has an effect, which needs more than `enabled`.
+            let mut spec = item["spec"].clone();
+            spec.as_object_mut().and_then(|members| members.remove("enabled"));
             view! {
-                <dl class="facts body">{tree::lines(&item["spec"])} {tree::lines(&item["status"])}</dl>
+                <dl class="facts body">{tree::lines(&spec)} {tree::lines(&item["status"])}</dl>
             }
         },
         ..KindView::new(info, singular, plural)

@@ -3,11 +3,13 @@
 use super::{CREATED, Column, KindView, PERCENT, RelatedList, panel};
 use crate::{
     components::{
-        badge::StateLabel,
+        badge::{StateLabel, Tone},
         chart::{StackedBar, line_chart},
+        copy::with_code,
         field::{Field, Format, count, parse, text},
         figures::{cell, table},
         format::{format_number, plural, signal_label},
+        icon::Icon,
     },
     tr, tr_format, view,
 };
@@ -15,7 +17,10 @@ use leptos::prelude::*;
 use opsdeck_api::slo::{BudgetPoint, SLOS};
 use serde_json::Value;
 
-const STATE: Format = Format::State(|item| StateLabel::slo(text(item, "/state")));
+const STATE: Format = Format::State(|item| match text(item, "/message") {
+    "" => StateLabel::slo(text(item, "/state")),
+    _ => StateLabel::new(Tone::Waiting, Icon::Question, "No data"),
+});
 
 pub(super) static VIEW: KindView = KindView {
     columns: &[
@@ -44,7 +49,8 @@ pub(super) static VIEW: KindView = KindView {
     ],
     default_sort: "errorBudgetRemaining",
     default_order: "Least error budget first",
-    empty_hint: "Only the ChatCLI operator calculates error budgets. If it runs, create a ServiceLevelObjective with kubectl.",
+    controller: Some("slos"),
+    empty_hint: "A ServiceLevelObjective has an error budget, from Prometheus or from incidents. Create it with kubectl or opsdeck import.",
     badges: &[Field::new("", "/state", STATE)],
     summary,
     body,
@@ -84,7 +90,7 @@ fn description(item: &Value) -> String {
     parts.join(", ")
 }
 
-/// The operator has not calculated anything yet, so all measurements are still 0.
+/// Returns whether the objective has no value. Its measurements then mean nothing.
 fn is_pending(item: &Value) -> bool {
     text(item, "/state").is_empty()
 }
@@ -102,11 +108,7 @@ fn number(item: &Value, pointer: &str) -> String {
 fn summary(item: &Value) -> String {
     let target = number(item, "/target");
     if is_pending(item) {
-        return tr_format!(
-            "The target is {}{}. The current value has not been calculated yet.",
-            target,
-            PERCENT
-        );
+        return tr_format!("The target is {}{}. The current value is unknown.", target, PERCENT);
     }
     let alerts = match count(item, "/activeAlerts") {
         0 => String::new(),
@@ -154,8 +156,15 @@ fn burn_down(history: Vec<BudgetPoint>, remaining: f64) -> AnyView {
 
 fn body(item: &Value) -> AnyView {
     if is_pending(item) {
-        let text = tr("Not calculated yet. The operator calculates the error budget every minute.");
-        return panel(tr("Error budget"), "", view! { <p class="body dim">{text}</p> });
+        let reason = match text(item, "/message") {
+            "" => tr("Not calculated yet."),
+            reason => reason,
+        };
+        return panel(
+            tr("Error budget"),
+            "",
+            view! { <p class="body pre">{with_code(reason)}</p> },
+        );
     }
     let remaining = item["errorBudgetRemaining"]
         .as_f64()
@@ -166,8 +175,9 @@ fn body(item: &Value) -> AnyView {
         <div class="body">
             <progress class="budget" max="100" value=remaining.to_string() aria-label=tr("Error budget left, in percent")></progress>
             <p class="dim">
-                {tr_format!("{}{} of requests may fail, {}{} failed.", percent("errorBudgetTotal"), PERCENT, percent("errorBudgetUsed"), PERCENT)}
+                {tr_format!("The budget is {}{}, and {}{} is used.", percent("errorBudgetTotal"), PERCENT, percent("errorBudgetUsed"), PERCENT)}
             </p>
+            <p class="dim">{tr(text(item, "/source")).to_owned()}</p>
         </div>
     };
     view! {

@@ -1,0 +1,65 @@
+//! The configuration with which Alertmanager and Grafana send their alerts to this server.
+
+use super::{PublicUrl, fact};
+use crate::{
+    PageContext,
+    client::API_ROOT,
+    components::copy::{Command, with_code},
+    tr, view,
+};
+use leptos::prelude::*;
+
+const ADD_KEY: &str = "opsdeck keys add --role alerts --name alertmanager";
+const IN_POD: &str = "kubectl -n NAMESPACE exec deployment/opsdeck -- /";
+
+pub(super) fn section() -> AnyView {
+    let page = expect_context::<PageContext>();
+    let source = page.session.unwrap_or_default().server.source;
+    let PublicUrl(origin) = expect_context();
+    let url = format!("{origin}{}{API_ROOT}/alerts", page.base);
+    let add_key = match source.as_str() {
+        "kubernetes" => format!("{IN_POD}{ADD_KEY}"),
+        _ => format!("{ADD_KEY} --api-keys-file FILE"),
+    };
+    view! {
+        <p>{tr("An alert joins the open incident of its workload, or opens an incident that resolves with the alert.")}</p>
+        <h3>{tr("1. Create a key that can only send alerts")}</h3>
+        <Command text=add_key />
+        <h3>{tr("2. Add a receiver to Alertmanager")}</h3>
+        <Command text=alertmanager(&url) />
+        <p class="dim">
+            {with_code(tr("Replace `KEY`. Put this route before your other routes, and end them with one that matches all alerts: the receiver of the root no longer gets any."))}
+        </p>
+        <h3>{tr("Or add a contact point to Grafana")}</h3>
+        <dl class="facts">
+            {fact("Integration", "Webhook")}
+            {fact("URL", view! { <code>{url}</code> })}
+            {fact("Scheme", view! { <code>"Bearer"</code> <p>"Optional Webhook settings → Authorization Header"</p> })}
+            {fact("Credentials", view! { <code>"KEY"</code> })}
+        </dl>
+        <p class="dim">
+            {with_code(tr("Grafana can sign instead. Create the key with `--plain`, use it as the HMAC secret, and set the timestamp header to `X-Grafana-Alerting-Timestamp`."))}
+        </p>
+        <p class="dim">
+            {with_code(tr("The sender must reach this URL. Inside the cluster, use the Service: `http://opsdeck.NAMESPACE.svc:8090`. `--public-url` sets the URL that this page shows."))}
+        </p>
+    }
+}
+
+fn alertmanager(url: &str) -> String {
+    format!(
+        "\
+route:
+  routes:
+    - receiver: opsdeck
+      continue: true
+receivers:
+  - name: opsdeck
+    webhook_configs:
+      - url: {url}
+        send_resolved: true
+        http_config:
+          authorization:
+            credentials: KEY"
+    )
+}

@@ -1,0 +1,165 @@
+//! The notification channels, with the forms that test them and enable imported policies.
+
+use super::{fact, failure, form};
+use crate::{
+    PageContext,
+    components::{
+        badge::State,
+        channels::{CHANNELS_PATH, SECTION, state_label, type_label},
+        copy::{Command, with_code},
+        field::parse,
+        link::{encode_segment, href, object_href},
+        resource::{ApiResource, use_api},
+        time::Ago,
+    },
+    tr, tr_format, view,
+};
+use leptos::prelude::*;
+use opsdeck_api::{
+    Query, Role, Single,
+    notification::{Attempt, ChannelState, ChannelStatus, NotificationSettings, PolicyRef, TEST_PATH},
+    policy::NOTIFICATION_POLICIES,
+};
+
+const CHART_COMMANDS: &str = "\
+kubectl -n NAMESPACE create secret generic opsdeck-slack --from-literal=webhook_url=URL
+helm upgrade RELEASE CHART -n NAMESPACE --reuse-values --set notifications.slack.secretName=opsdeck-slack";
+
+/// The operations that the page offers.
+#[derive(Clone, Copy)]
+struct Offer {
+    /// The server sends messages.
+    is_sending: bool,
+    is_admin: bool,
+    has_imported_policies: bool,
+}
+
+pub(super) fn section() -> AnyView {
+    let settings: ApiResource<Single<NotificationSettings>> = use_api(|| CHANNELS_PATH.into());
+    settings.view_or_error(tr("the notification channels"), |Single { spec, .. }| {
+        let user = expect_context::<PageContext>().session.unwrap_or_default();
+        let offer = Offer {
+            is_sending: spec.notice.is_empty(),
+            is_admin: user.role.parse() == Ok(Role::Admin),
+            has_imported_policies: spec.imported,
+        };
+        let permission = (offer.is_sending && !offer.is_admin && !spec.channels.is_empty())
+            .then(|| view! { <p class="dim">{tr("Only admins may send tests and enable policies, because that reaches people.")}</p> });
+        let content = match spec.channels.is_empty() {
+            true => first_step(),
+            false => channels(spec.channels, offer),
+        };
+        let policies = href(&format!("{}{}", NOTIFICATION_POLICIES.page, NOTIFICATION_POLICIES.page_query));
+        view! {
+            {(!offer.is_sending).then(|| view! { <p class="warn">{with_code(tr(&spec.notice))}</p> })}
+            {spec.warnings.iter().map(|text| view! { <p class="warn">{with_code(text)}</p> }).collect_view()}
+            {failure("/notifications/")}
+            {content}
+            {permission}
+            <p class="dim">
+                {tr("A NotificationPolicy adds rules, and channels for Slack, Teams, PagerDuty, Opsgenie, e-mail and webhooks.")}
+            </p>
+            <p><a class="go" href=policies>{tr("All notification policies")}</a></p>
+        }
+    })
+}
+
+fn first_step() -> AnyView {
+    view! {
+        <p>{tr("There is no channel, so nobody is told about incidents. To send them to Slack, give the chart the URL of an incoming webhook:")}</p>
+        <Command text=CHART_COMMANDS />
+        <p class="dim">{tr("Without the chart, use ")} <code>"opsdeck serve --slack-webhook-url URL"</code> "."</p>
+    }
+}
+
+fn channels(channels: Vec<ChannelStatus>, offer: Offer) -> AnyView {
+    let channels = channels.into_iter().zip(1..);
+    let channels = channels.map(|(status, number)| channel(status, &format!("channel-{number}"), offer));
+    view! { <ol class="channels">{channels.collect_view()}</ol> }
+}
+
+/// `anchor` is the id of the element, to which the browser returns after a test.
+fn channel(channel: ChannelStatus, anchor: &str, offer: Offer) -> AnyView {
+    let state = serde_json::json!(channel.state);
+    let label = state_label(state.as_str().unwrap_or_default(), offer.is_sending);
+    let scope = match &channel.namespace {
+        Some(namespace) => tr_format!("Incidents in {}", namespace),
+        None => tr("Incidents of the whole cluster").to_owned(),
+    };
+    let origin = match &channel.policy {
+        Some(PolicyRef { namespace, name }) => {
+            let href = object_href(NOTIFICATION_POLICIES.page, namespace, name) + NOTIFICATION_POLICIES.page_query;
+            view! { <a class="go" href=href>{format!("{namespace}/{name}")}</a> }
+        }
+        None => tr("A flag of the server").into_any(),
+    };
+    let buttons = (offer.is_admin && offer.is_sending).then(|| {
+        let switch = offer.has_imported_policies.then(|| policy_switch(&channel));
+        view! { <div class="buttons">{test_form(&channel, anchor)} {switch}</div> }
+    });
+    let test = test_result(&channel.id);
+    // The last delivery shows the error of a failing channel.
+    let has_message = !channel.message.is_empty() && channel.state != ChannelState::Failing;
+    view! {
+        <li id=anchor.to_owned() class="stack tight">
+            <h3>{channel.name} " " <span class="tag">{type_label(&channel.kind).to_owned()}</span> " " <State label=label /></h3>
+            {has_message.then(|| view! { <p class="warn">{with_code(tr(&channel.message))}</p> })}
+            <dl class="facts">
+                {(!channel.destination.is_empty()).then(|| fact(tr("Destination"), channel.destination))}
+                {fact(tr("Scope"), scope)}
+                {fact(tr("Defined by"), origin)}
+                {fact(tr("Last delivery"), last_delivery(channel.last_delivery))}
+            </dl>
+            {test}
+            {buttons}
+        </li>
+    }
+}
+
+fn last_delivery(attempt: Option<Attempt>) -> AnyView {
+    let Some(Attempt { at, accepted, answer }) = attempt else {
+        return view! { <span class="faint">{tr("none")}</span> };
+    };
+    let outcome = if accepted { tr("Accepted ") } else { tr("Failed ") };
+    view! { {outcome} <Ago at=at /> <p class="pre">{answer}</p> }
+}
+
+fn test_form(channel: &ChannelStatus, anchor: &str) -> Option<AnyView> {
+    matches!(channel.state, ChannelState::Ready | ChannelState::Failing).then(|| {
+        let controls = view! {
+            <input type="hidden" name="channel" value=channel.id.clone() />
+            <button class="btn" type="submit">{tr("Send test")}</button>
+        };
+        form(TEST_PATH, anchor, controls)
+    })
+}
+
+/// Shows the response of the receiver, if this page is the result of a test of the channel.
+fn test_result(channel: &str) -> Option<AnyView> {
+    let submission = expect_context::<PageContext>().submission?;
+    let is_tested = submission.path == TEST_PATH && submission.values.get("channel")? == channel;
+    let attempt = submission.results.first().filter(|_| is_tested)?;
+    let (class, outcome) = match parse(attempt, "/accepted") {
+        true => ("notice", tr("The receiver has accepted the test message.")),
+        false => ("notice bad", tr("The test message was not delivered.")),
+    };
+    let answer: String = parse(attempt, "/answer");
+    Some(view! { <div class=class role="status"><p><b>{outcome}</b></p> <pre class="quote">{answer}</pre></div> })
+}
+
+/// Renders the form that enables or disables all channels of an imported policy.
+fn policy_switch(channel: &ChannelStatus) -> Option<AnyView> {
+    let PolicyRef { namespace, name } = channel.policy.as_ref()?;
+    let (verb, class, label) = match channel.state {
+        ChannelState::Disabled => return None,
+        ChannelState::Imported => ("enable", "btn go", tr("Enable policy")),
+        _ => ("disable", "btn", tr("Disable policy")),
+    };
+    let path = format!("/notifications/policies/{}/{verb}", encode_segment(name));
+    let path = Query::default().with("namespace", namespace).on(&path);
+    Some(form(
+        &path,
+        SECTION,
+        view! { <button class=class type="submit">{label}</button> },
+    ))
+}
