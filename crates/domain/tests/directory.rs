@@ -1,4 +1,4 @@
-//! Which notification channels are on, and since when.
+//! The start, the scope and the state of notification channels.
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 

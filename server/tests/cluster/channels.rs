@@ -1,4 +1,4 @@
-//! The channels of a cluster: their Secrets, since when they send, and the state that replicas share.
+//! The channels of a cluster: their Secrets, their start, and the state that replicas share.
 
 use crate::{
     catalog::{address, issue},

@@ -4,14 +4,18 @@ use crate::{
     preview::preview,
     test_app::{ADMIN, KEYS, TestApp, TestResponse, VIEWER},
 };
+use jiff::Timestamp;
+use opsdeck_controllers::notifications::Directory;
+use opsdeck_store::notifications::SecretCache;
 use opsdeck_testkit::{
     client,
     process::ServerProcess,
     receivers::{Mode, Receiver, Vendor},
 };
 use serde_json::{Value, json};
-use std::{fs, process::Command};
+use std::{fs, future::pending, io, process::Command, time::Duration};
 use tempfile::TempDir;
+use tokio::time::{self, timeout};
 
 const CHANNELS: &str = "/api/v1/notifications/channels";
 const ENABLE: &str = "/notifications/policies/team/enable";
@@ -139,6 +143,28 @@ async fn mistakes_in_a_policy_are_explained() {
     assert_eq!(settings["warnings"].as_array().unwrap().len(), 2, "{settings}");
     let message = test(&app, "default/team/empty").await.assert_error(409, "conflict");
     assert!(message.contains("webhook_url"), "{message}");
+}
+
+#[tokio::test]
+async fn hanging_secret_holds_back_no_other_channel() {
+    let channels = json!([
+        {"name": "slow", "type": "webhook", "config": {}, "secretRef": {"name": "hook"}},
+        {"name": "hook", "type": "webhook", "config": {"url": "https://receiver.example"}},
+    ]);
+    let snapshot = TestApp::with_objects(vec![policy(channels)]).await.catalog().snapshot();
+    let silent = tower::service_fn(|_| pending::<io::Result<http::Response<kube::client::Body>>>());
+    let directory = Directory {
+        secrets: SecretCache::new(kube::Client::new(silent, "default"), "ops", &[]),
+        ..Directory::default()
+    };
+    time::pause();
+    let round = timeout(
+        Duration::from_secs(1),
+        directory.destinations(&snapshot, Timestamp::now()),
+    );
+    let [slow, other] = round.await.unwrap().try_into().unwrap();
+    assert!(slow.channel.unwrap_err().0.contains("keeps trying"));
+    assert_eq!(other.channel.unwrap().destination(), "receiver.example");
 }
 
 #[tokio::test]
