@@ -1,0 +1,164 @@
+//! Sends e-mail by SMTP.
+
+mod compose;
+mod smtp;
+mod transport;
+
+use crate::{
+    InvalidSettings, Outcome, Verdict,
+    redaction::Secrets,
+    settings::{Settings, invalid},
+};
+use jiff::Timestamp;
+use lettre::message::{Mailbox, Mailboxes};
+use opsdeck_domain::{duration, notifications::message::Message};
+use opsdeck_outgoing::Client;
+use secrecy::{ExposeSecret as _, SecretString};
+use smtp::{Login, Server, Tls};
+use std::{net::IpAddr, time::Duration};
+
+/// The ChatCLI operator reads `smtp_user` and `smtp_password`. Its `tls_skip_verify` has no effect.
+pub(crate) const KEYS: &[&str] = &[
+    "smtp_host",
+    "smtp_port",
+    "smtp_tls",
+    "smtp_timeout",
+    "from",
+    "to",
+    "username",
+    "password",
+    "smtp_user",
+    "smtp_password",
+    "tls_skip_verify",
+];
+
+const STARTTLS_PORT: u16 = 587;
+const IMPLICIT_TLS_PORT: u16 = 465;
+const PLAIN_PORT: u16 = 25;
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+const MAX_TIMEOUT: Duration = Duration::from_secs(300);
+
+#[derive(Clone, Debug)]
+pub(crate) struct Email {
+    server: Server,
+    from: Mailbox,
+    to: Mailboxes,
+}
+
+impl Email {
+    pub(crate) fn new(settings: Settings<'_>) -> Result<Self, InvalidSettings> {
+        let host = host(settings)?;
+        let (tls, port) = tls_and_port(settings)?;
+        let login = login(settings)?;
+        if tls == Tls::None && login.is_some() {
+            return Err(invalid(
+                "smtp_tls",
+                "must not be none with a password. Use starttls or implicit, or remove username and password",
+            ));
+        }
+        let from = mailboxes(settings.required("from")?).filter(|from| from.iter().count() == 1);
+        Ok(Self {
+            server: Server {
+                host,
+                port,
+                tls,
+                login,
+                timeout: timeout(settings)?,
+            },
+            from: (from.and_then(Mailboxes::into_single)).ok_or_else(|| {
+                invalid(
+                    "from",
+                    "must be one ASCII address, such as Opsdeck <opsdeck@example.com>",
+                )
+            })?,
+            to: mailboxes(settings.required("to")?).ok_or_else(|| {
+                invalid(
+                    "to",
+                    "must be ASCII addresses with commas between them, such as a@example.com, b@example.com",
+                )
+            })?,
+        })
+    }
+
+    pub(crate) fn destination(&self) -> String {
+        self.server.host.clone()
+    }
+
+    pub(crate) async fn send(&self, client: &Client, message: &Message, now: Timestamp) -> Outcome {
+        let (verdict, answer) = match compose::mail(&self.from, &self.to, message, now) {
+            Ok(mail) => match self.server.deliver(client, &mail).await {
+                Ok(answer) => (Verdict::Accepted { reference: None }, answer),
+                Err(failure) => (failure.verdict(), failure.to_string()),
+            },
+            Err(error) => (Verdict::Refused, format!("cannot write the mail: {error}")),
+        };
+        let mut secrets = Secrets::default();
+        for form in self.server.login.iter().flat_map(Login::transmitted_forms) {
+            secrets.add(form.expose_secret());
+        }
+        let answer = secrets.redact(&answer);
+        Outcome { verdict, answer }
+    }
+}
+
+fn host(settings: Settings<'_>) -> Result<String, InvalidSettings> {
+    let host = settings.required("smtp_host")?.trim_matches(['[', ']']);
+    let is_name = !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || "-._".contains(c));
+    (is_name || host.parse::<IpAddr>().is_ok())
+        .then(|| host.to_ascii_lowercase())
+        .ok_or_else(|| {
+            invalid(
+                "smtp_host",
+                "must be a host without scheme and port, such as smtp.example.com",
+            )
+        })
+}
+
+/// Each of the two settings has a default that follows from the other one.
+fn tls_and_port(settings: Settings<'_>) -> Result<(Tls, u16), InvalidSettings> {
+    let port = settings.optional("smtp_port").map(|text| {
+        let port = text.parse().ok().filter(|port| *port > 0);
+        port.ok_or_else(|| invalid("smtp_port", "must be a number from 1 to 65535, such as 587"))
+    });
+    let port: Option<u16> = port.transpose()?;
+    let (tls, default_port) = match settings.optional("smtp_tls").map(str::to_ascii_lowercase).as_deref() {
+        None if port == Some(IMPLICIT_TLS_PORT) => (Tls::Implicit, IMPLICIT_TLS_PORT),
+        None | Some("starttls") => (Tls::StartTls, STARTTLS_PORT),
+        Some("implicit") => (Tls::Implicit, IMPLICIT_TLS_PORT),
+        Some("none") => (Tls::None, PLAIN_PORT),
+        Some(_) => return Err(invalid("smtp_tls", "must be starttls, implicit or none")),
+    };
+    Ok((tls, port.unwrap_or(default_port)))
+}
+
+fn login(settings: Settings<'_>) -> Result<Option<Login>, InvalidSettings> {
+    let either = |key, alias| settings.optional(key).or_else(|| settings.optional(alias));
+    match (either("username", "smtp_user"), either("password", "smtp_password")) {
+        (None, None) => Ok(None),
+        (Some(username), Some(password)) => Ok(Some(Login {
+            username: SecretString::from(username),
+            password: SecretString::from(password),
+        })),
+        _ => Err(invalid("username", "and password belong together. Set both or neither")),
+    }
+}
+
+fn timeout(settings: Settings<'_>) -> Result<Duration, InvalidSettings> {
+    let Some(text) = settings.optional("smtp_timeout") else {
+        return Ok(DEFAULT_TIMEOUT);
+    };
+    let timeout = duration::parse(text)
+        .ok()
+        .and_then(|value| Duration::try_from(value).ok());
+    (timeout.filter(|timeout| !timeout.is_zero() && *timeout <= MAX_TIMEOUT))
+        .ok_or_else(|| invalid("smtp_timeout", "must be a duration up to 5m, such as 30s"))
+}
+
+/// Display names can have any letter. Other addresses than ASCII would need SMTPUTF8 on every hop.
+fn mailboxes(text: &str) -> Option<Mailboxes> {
+    let is_usable = |list: &Mailboxes| {
+        list.iter().next().is_some() && list.iter().all(|mailbox| mailbox.email.to_string().is_ascii())
+    };
+    let text = Some(text.trim_end_matches(',')).filter(|text| !text.contains(char::is_control))?;
+    text.parse().ok().filter(is_usable)
+}

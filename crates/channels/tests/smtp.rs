@@ -1,0 +1,165 @@
+//! The settings of the e-mail channel, and servers that misbehave. The tests with a real server are
+//! in `server/tests/cluster/alerting`.
+
+#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use jiff::Timestamp;
+use opsdeck_channels::{Channel, InvalidSettings, Outcome, Verdict};
+use opsdeck_domain::notifications::message::{Message, Subject};
+use opsdeck_outgoing::Client;
+use opsdeck_resources::ChannelType;
+use rustls::{ServerConfig, pki_types::PrivateKeyDer};
+use std::{future::pending, sync::Arc};
+use tokio::{
+    io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
+    net::{TcpListener, TcpStream},
+};
+use tokio_rustls::{TlsAcceptor, server::TlsStream};
+
+const LOGIN: [(&str, &str); 2] = [("smtp_user", "opsdeck"), ("smtp_password", "hunter-two")];
+const RETRY: Verdict = Verdict::Retry { after: None };
+
+type Connection = BufReader<TlsStream<TcpStream>>;
+
+fn channel(added: &[(&str, &str)]) -> Result<Channel, InvalidSettings> {
+    let required = [
+        ("smtp_host", "127.0.0.1"),
+        ("from", "a@example.test"),
+        ("to", "b@example.test"),
+    ];
+    let settings = required
+        .iter()
+        .chain(added)
+        .map(|&(key, value)| (key.into(), value.into()));
+    Channel::new(&ChannelType::Email, &settings.collect())
+}
+
+/// Sends a test message to a server with implicit TLS, which runs `script` and then stays silent.
+async fn send_to(script: impl AsyncFnOnce(&mut Connection), added: &[(&str, &str)]) -> Outcome {
+    let identity = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+    let certificates = vec![identity.cert.der().clone()];
+    let key = PrivateKeyDer::try_from(identity.signing_key.serialize_der()).unwrap();
+    let config = ServerConfig::builder().with_no_client_auth();
+    let acceptor = TlsAcceptor::from(Arc::new(config.with_single_cert(certificates.clone(), key).unwrap()));
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let port = listener.local_addr().unwrap().port().to_string();
+    let server = async {
+        let stream = acceptor.accept(listener.accept().await.unwrap().0).await;
+        let mut connection = BufReader::new(stream.unwrap());
+        script(&mut connection).await;
+        pending().await
+    };
+    let channel = channel(&[&[("smtp_port", &*port), ("smtp_tls", "Implicit")], added].concat()).unwrap();
+    let client = Client::new(certificates, |_| Ok(None)).unwrap();
+    let message = Message {
+        id: "test".into(),
+        cluster: String::new(),
+        at: Timestamp::UNIX_EPOCH,
+        title: "Test".into(),
+        text: String::new(),
+        link: None,
+        subject: Subject::Test,
+    };
+    tokio::select! {
+        outcome = channel.send(&client, &message, None, message.at) => outcome,
+        outcome = server => outcome,
+    }
+}
+
+/// Writes a reply, and returns the next line of the client.
+async fn reply(connection: &mut Connection, text: &str) -> String {
+    connection.write_all(format!("{text}\r\n").as_bytes()).await.unwrap();
+    let mut line = String::new();
+    let _ = connection.read_line(&mut line).await;
+    line.trim_end().to_owned()
+}
+
+#[test]
+fn invalid_settings_name_their_key() {
+    for (key, value) in [
+        ("smtp_host", ""),
+        ("smtp_host", "smtp://mail.example.test"),
+        ("smtp_host", "mail.example.test:587"),
+        ("smtp_port", "0"),
+        ("smtp_port", "smtp"),
+        ("smtp_tls", "true"),
+        ("smtp_timeout", "30"),
+        ("smtp_timeout", "-1s"),
+        ("smtp_timeout", "1h"),
+        ("from", "a@example.test, b@example.test"),
+        ("from", "\"A\r\nBcc: c@example.test\" <a@example.test>"),
+        ("to", ","),
+        ("to", "b@example.test; c@example.test"),
+        ("to", "joão@example.test"),
+        ("username", "without-password"),
+    ] {
+        let error = channel(&[(key, value)]).expect_err(value).0;
+        assert!(error.starts_with(&format!("{key} ")), "{value}: {error}");
+    }
+}
+
+#[test]
+fn names_and_lists_are_valid_addresses() {
+    let to = "\"Silva, João\" <j@example.test>,b@example.test , c@example.test,";
+    let channel = channel(&[
+        ("from", "Operações <a@example.test>"),
+        ("to", to),
+        ("smtp_host", "[::1]"),
+    ]);
+    assert_eq!(channel.unwrap().destination(), "::1");
+}
+
+#[test]
+fn password_needs_tls() {
+    let error = channel(&[LOGIN[0], LOGIN[1], ("smtp_tls", "none")]).unwrap_err();
+    assert!(error.0.starts_with("smtp_tls must not be none"), "{error}");
+}
+
+#[tokio::test]
+async fn repeated_password_is_masked() {
+    let script = async |connection: &mut Connection| {
+        reply(connection, "220 ready").await;
+        let command = reply(connection, "250-test\r\n250 AUTH PLAIN").await;
+        reply(connection, &format!("535 hunter-two is wrong in {command}")).await;
+    };
+    let outcome = send_to(script, &LOGIN).await;
+    let mask = opsdeck_domain::masking::MASK;
+    assert_eq!(outcome.answer, format!("535 {mask} is wrong in AUTH PLAIN {mask}"));
+    assert_eq!(outcome.verdict, Verdict::Refused);
+}
+
+#[tokio::test]
+async fn silent_server_times_out() {
+    let outcome = send_to(async |_| {}, &[("smtp_timeout", "200ms")]).await;
+    assert!(
+        outcome.verdict == RETRY && outcome.answer.contains("within 200ms"),
+        "{outcome:?}"
+    );
+}
+
+#[tokio::test]
+async fn endless_line_ends_the_attempt() {
+    let script = async |connection: &mut Connection| while connection.write_all(&[b'2'; 4096]).await.is_ok() {};
+    let outcome = send_to(script, &[]).await;
+    assert!(
+        outcome.verdict == RETRY && outcome.answer.contains("too long"),
+        "{outcome:?}"
+    );
+}
+
+#[tokio::test]
+async fn missing_goodbye_causes_no_retry() {
+    let script = async |connection: &mut Connection| {
+        for text in ["220 ready", "250 test", "250 sender", "250 recipient"] {
+            reply(connection, text).await;
+        }
+        let mut line = reply(connection, "354 continue").await;
+        while line != ".\r\n" {
+            line.clear();
+            connection.read_line(&mut line).await.unwrap();
+        }
+        assert_eq!(reply(connection, "250 queued").await, "QUIT");
+    };
+    let outcome = send_to(script, &[]).await;
+    assert!(outcome.is_accepted() && outcome.answer == "250 queued", "{outcome:?}");
+}
