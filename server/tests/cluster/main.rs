@@ -4,17 +4,21 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod actions;
+mod alerting;
+mod alerts;
 mod all_kinds;
 mod api_server_outage;
 mod api_writes;
 mod approvals;
 mod changes;
+mod channels;
 mod chart;
 mod concurrent_replicas;
 mod conformance;
 mod connection;
 mod deployment;
 mod detection;
+mod escalations;
 mod fixes;
 mod gitea;
 mod helm;

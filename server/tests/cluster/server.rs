@@ -41,9 +41,15 @@ impl TestServer {
     }
 
     pub(crate) async fn start_with(kubeconfig: &Path, keys: &str, args: &[&str]) -> Self {
-        let mut command = Command::new(OPSDECK);
-        command.args(["serve", "--kubeconfig"]).arg(kubeconfig).args(args);
+        let mut command = Self::command(kubeconfig);
+        command.args(args);
         Self::run(command, keys).await
+    }
+
+    pub(crate) fn command(kubeconfig: &Path) -> Command {
+        let mut command = Command::new(OPSDECK);
+        command.args(["serve", "--kubeconfig"]).arg(kubeconfig);
+        command
     }
 
     /// Starts a server with a host name, as in a pod.
@@ -52,12 +58,8 @@ impl TestServer {
     }
 
     pub(crate) async fn start_replica_with(kubeconfig: &Path, host: &str, args: &[&str]) -> Self {
-        let mut command = Command::new(OPSDECK);
-        command
-            .args(["serve", "--kubeconfig"])
-            .arg(kubeconfig)
-            .args(args)
-            .env("HOSTNAME", host);
+        let mut command = Self::command(kubeconfig);
+        command.args(args).env("HOSTNAME", host);
         Self::run(command, KEYS).await
     }
 
@@ -82,7 +84,7 @@ impl TestServer {
         Self::run(command, KEYS).await
     }
 
-    async fn run(mut command: Command, keys: &str) -> Self {
+    pub(crate) async fn run(mut command: Command, keys: &str) -> Self {
         let directory = TempDir::new().unwrap();
         let key_file = directory.path().join("keys.yaml");
         fs::write(&key_file, keys).unwrap();

@@ -1,0 +1,13 @@
+//! Alerts in and notifications out, with real Prometheus, Alertmanager and Mailpit. The stage
+//! `alerting` of `make test-system` runs these tests.
+
+mod alert_storm;
+mod delivery;
+mod email;
+mod mailpit;
+mod messages;
+mod objectives;
+mod pipeline;
+mod prometheus;
+mod service;
+mod signature;
