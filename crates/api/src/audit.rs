@@ -50,6 +50,7 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
             ("approval_expired", "Approval expired"),
             ("escalation_triggered", "Escalation triggered"),
             ("notification_sent", "Notification sent"),
+            ("escalation_level_reached", "Escalation level reached"),
             ("slo_violation", "SLO violation"),
             ("sla_breach", "SLA breach"),
             ("postmortem_created", "Post-mortem created"),

@@ -50,6 +50,8 @@ pub static SLOS: KindInfo = KindInfo {
         "activeAlerts",
         "state",
         "creationTimestamp",
+        "message",
+        "source",
     ],
     search: SearchFields {
         title: "/service",
@@ -89,8 +91,14 @@ pub struct SloItem {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub budget_history: Vec<BudgetPoint>,
     pub active_alerts: u64,
-    /// `Healthy`, `AtRisk` or `Breached`. Empty before the first calculation.
+    /// `Healthy`, `AtRisk` or `Breached`. Empty while the objective has no value.
     pub state: String,
+    /// Reason why the objective has no value, and what to do.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub message: String,
+    /// A sentence that tells whether Opsdeck has computed the values from Prometheus or incidents.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub source: String,
     #[schema(format = DateTime)]
     pub creation_timestamp: String,
 }

@@ -1,11 +1,16 @@
 //! The controllers, which act without a request, and the runtime that they share.
 
+pub mod alerts;
 pub mod approvals;
+mod escalations;
 pub mod incidents;
+pub mod metrics;
+pub mod notifications;
 mod postmortems;
 pub mod remediation;
 pub mod runtime;
 mod simulator;
+pub mod slos;
 
 pub use simulator::SimulatedCluster;
 
@@ -21,6 +26,10 @@ pub enum Name {
     Approvals,
     Remediation,
     PostMortems,
+    Notifications,
+    Alerts,
+    Escalations,
+    Slos,
     Simulator,
 }
 
@@ -37,15 +46,22 @@ pub struct Setup {
     pub simulated: Option<Arc<SimulatedCluster>>,
     /// None if the objects are stored in a cluster.
     pub embedded: Option<Arc<Embedded>>,
+    pub directory: Arc<notifications::Directory>,
+    /// None if all SLOs are computed from incidents.
+    pub prometheus: Option<slos::Prometheus>,
     pub clock: Clock,
 }
 
 impl Name {
-    pub const ALL: [Self; 5] = [
+    pub const ALL: [Self; 9] = [
         Self::Incidents,
         Self::Approvals,
         Self::Remediation,
         Self::PostMortems,
+        Self::Notifications,
+        Self::Alerts,
+        Self::Escalations,
+        Self::Slos,
         Self::Simulator,
     ];
 
@@ -55,6 +71,10 @@ impl Name {
             Self::Approvals => "approvals",
             Self::Remediation => "remediation",
             Self::PostMortems => "postmortems",
+            Self::Notifications => "notifications",
+            Self::Alerts => "alerts",
+            Self::Escalations => "escalations",
+            Self::Slos => "slos",
             Self::Simulator => "simulator",
         }
     }
@@ -66,6 +86,10 @@ impl Name {
             Self::Approvals => Some("Decides approval requests"),
             Self::Remediation => Some("Proposes, applies, proves and undoes fixes. Needs `incidents`"),
             Self::PostMortems => Some("Writes post-mortems of repaired and of critical incidents"),
+            Self::Notifications => Some("Sends notifications about incidents"),
+            Self::Alerts => Some("Resolves and reopens the incidents of alerts"),
+            Self::Escalations => Some("Escalates incidents that nobody acknowledges, and judges SLAs"),
+            Self::Slos => Some("Measures SLOs, and opens incidents for their burn rates"),
             Self::Simulator => None,
         }
     }
@@ -86,6 +110,12 @@ impl Setup {
             Name::Approvals => Box::new(approvals::Approvals::new(self)),
             Name::Remediation => Box::new(self.remediation.take()?),
             Name::PostMortems => Box::new(postmortems::PostMortems::new(self.clock.now())),
+            Name::Notifications => Box::new(notifications::Notifications {
+                directory: self.directory.clone(),
+            }),
+            Name::Alerts => Box::new(alerts::Alerts),
+            Name::Escalations => Box::new(escalations::Escalations::new(self)),
+            Name::Slos => Box::new(slos::Objectives::new(self)),
             Name::Simulator => Box::new(simulator::Simulator::new(
                 self.embedded.clone()?,
                 self.simulated.take()?,

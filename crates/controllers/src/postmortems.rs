@@ -2,7 +2,7 @@
 
 use crate::{
     Name,
-    runtime::{ChangeFeed, Context, Controller, Problem, Run},
+    runtime::{self, ChangeFeed, Context, Controller, Problem, Run},
 };
 use jiff::Timestamp;
 use opsdeck_domain::{
@@ -124,30 +124,8 @@ impl PostMortems {
 
 /// Returns the incident that one of the [`INPUTS`] belongs to.
 fn incident_of<'a>(object: &Address, snapshot: &'a Snapshot) -> Option<&'a Issue> {
-    let Address { kind, namespace, name } = object;
-    let incident = match kind {
-        Kind::Issue => name,
-        Kind::RemediationPlan => {
-            &snapshot
-                .table::<RemediationPlan>()
-                .get(namespace, name)?
-                .object
-                .spec
-                .issue_ref
-                .name
-        }
-        Kind::PostMortem => {
-            &snapshot
-                .table::<PostMortem>()
-                .get(namespace, name)?
-                .object
-                .spec
-                .issue_ref
-                .name
-        }
-        _ => return None,
-    };
-    Some(&snapshot.table::<Issue>().get(namespace, incident)?.object)
+    let name = runtime::incident_of(object, snapshot).filter(|_| INPUTS.contains(&object.kind))?;
+    Some(&snapshot.table::<Issue>().get(&object.namespace, name)?.object)
 }
 
 async fn write_postmortem(context: &Context, issue: &Issue, since: Timestamp) -> Result<(), WriteError> {

@@ -4,15 +4,21 @@
 //! writes reach the source.
 
 mod authority;
+mod changes;
 mod context;
 mod election;
+mod failures;
 mod status;
 #[cfg(test)]
 mod tests;
 
+pub use changes::ChangeFeed;
+pub(crate) use changes::incident_of;
 pub use context::{Clock, Context, Problem};
+pub(crate) use failures::{WriteFailures, is_outdated};
 pub use status::Statuses;
 
+use crate::metrics::{self, OperatorMetrics};
 use authority::{Authority, Permission};
 use futures_util::{
     FutureExt as _,
@@ -56,6 +62,7 @@ pub struct Environment {
     /// None if no other replica writes to the source.
     pub candidate: Option<Candidate>,
     pub clock: Clock,
+    pub metrics: OperatorMetrics,
 }
 
 /// The running controllers. They are aborted on drop.
@@ -76,6 +83,7 @@ impl Runtime {
             source,
             candidate,
             clock,
+            metrics,
         } = environment;
         let initial = if candidate.is_some() {
             Authority::FOLLOWER
@@ -84,13 +92,18 @@ impl Runtime {
         };
         let (sender, authority) = watch::channel(initial);
         let (mut tasks, mut writers, mut entries) = (JoinSet::new(), Vec::new(), Vec::new());
+        let new_context = |name, acts_beside_operator| {
+            let permission = Permission::new(authority.clone(), acts_beside_operator);
+            let (catalog, source) = (catalog.clone(), source.clone());
+            Context::new(name, catalog, source, permission, clock.clone(), metrics.clone())
+        };
+        tasks.spawn(metrics::count_changes(new_context("metrics", false)));
         for (name, controller) in controllers {
             let Some(controller) = controller else {
                 entries.push((name, None));
                 continue;
             };
-            let permission = Permission::new(authority.clone(), controller.acts_beside_operator());
-            let context = Context::new(name, catalog.clone(), source.clone(), permission, clock.clone());
+            let context = new_context(name, controller.acts_beside_operator());
             writers.push(context.writer.clone());
             entries.push((name, Some(context.health())));
             tasks.spawn(supervise(controller, context));

@@ -27,11 +27,8 @@ pub use trends::{Bucket, trends};
 
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use opsdeck_api::Number;
-use opsdeck_resources::{Issue, Typed};
+use opsdeck_resources::Typed;
 use std::collections::BTreeSet;
-
-const SOURCE: &str = "platform.chatcli.io/source";
-const CHAOS: &str = "chaos-experiment";
 
 /// Selects the objects of a report.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -57,11 +54,6 @@ fn elapsed(from: Timestamp, to: Timestamp) -> i128 {
 
 fn day(at: Timestamp) -> Date {
     at.to_zoned(TimeZone::UTC).date()
-}
-
-/// Returns whether a chaos experiment caused the incident.
-fn induced_by_chaos(issue: &Issue) -> bool {
-    issue.label(SOURCE) == Some(CHAOS)
 }
 
 // === impl Scope ===

@@ -39,6 +39,11 @@ pub fn parse(text: &str) -> Result<SignedDuration, DurationError> {
     Ok(SignedDuration::from_nanos(total))
 }
 
+/// Formats whole seconds without the units that are 0, such as `1h30m`.
+pub fn format(time: SignedDuration) -> String {
+    format!("{:#}", SignedDuration::from_secs(time.as_secs().max(0))).replace(' ', "")
+}
+
 /// Parses a number with its unit. Returns the rest of the text. Saturates instead of overflowing.
 fn term(text: &str) -> Result<(i128, &str), DurationError> {
     let (whole, rest) = digits(text);

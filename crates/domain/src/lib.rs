@@ -2,18 +2,25 @@
 //! the current time, and do no I/O.
 
 pub mod actions;
+pub mod alerts;
 pub mod analytics;
 pub mod approvals;
 pub mod audit;
 pub mod duration;
+pub mod escalation;
 pub mod federation;
 pub mod fixes;
 pub mod incidents;
 pub mod instances;
 pub mod masking;
+pub mod metrics;
+pub mod notifications;
 pub mod planned_write;
 pub mod postmortem;
+pub mod reminder;
 pub mod runbook;
 pub mod search;
+pub mod sla;
 pub mod slo;
+pub mod status;
 pub mod wire;

@@ -1,8 +1,15 @@
-//! State of service level objectives.
+//! Service level objectives: how they are measured, and their state in the API.
 
-use crate::duration;
+pub mod downtime;
+pub mod incidents;
+pub mod plan;
+pub mod query;
+mod report;
+pub mod status;
+
+use crate::status::{READY, find};
 use opsdeck_api::slo::BudgetPoint;
-use opsdeck_resources::ServiceLevelObjective;
+use opsdeck_resources::{Condition, ServiceLevelObjective};
 
 /// Numbers for the API: current value and remaining budget in percent, total and used budget as
 /// fractions.
@@ -63,11 +70,7 @@ pub fn budget_history(objective: &ServiceLevelObjective) -> Vec<BudgetPoint> {
 
 /// Parses a window such as `30d` or `12h`.
 fn hours(window: &str) -> Option<f64> {
-    let hours = match window.strip_suffix('d') {
-        Some(days) => days.parse::<f64>().ok()? * 24.0,
-        None => duration::parse(window).ok()?.as_secs_f64() / 3600.0,
-    };
-    (hours.is_finite() && hours > 0.0).then_some(hours)
+    Some(plan::parse_window(window)?.as_secs_f64() / 3600.0)
 }
 
 /// Returns the state, or an empty text before the first calculation.
@@ -86,9 +89,15 @@ pub fn state(objective: &ServiceLevelObjective) -> &'static str {
     }
 }
 
-/// Returns whether the objective is violated or may be soon.
+/// Returns the condition that tells why an objective has no value.
+pub fn missing_value(objective: &ServiceLevelObjective) -> Option<&Condition> {
+    let status = objective.status.as_ref()?;
+    find(&status.conditions, READY).filter(|_| status.last_calculated_at.is_none())
+}
+
+/// Returns whether the objective is violated or may be soon, or cannot be measured.
 pub fn at_risk(objective: &ServiceLevelObjective) -> bool {
-    matches!(state(objective), "Breached" | "AtRisk")
+    matches!(state(objective), "Breached" | "AtRisk") || (objective.spec.enabled && missing_value(objective).is_some())
 }
 
 #[cfg(test)]

@@ -39,7 +39,7 @@ async fn responses_match_upstream() {
     }
     let keys = ROLES.map(|role| format!("- {{key: conformance-{role}, role: {role}, name: {role}}}\n"));
     // The responses were recorded while no controller changed the objects.
-    let args = ["--no-approval-controller"];
+    let args = ["--controllers", "incidents,remediation,postmortems"];
     let server = TestServer::start_with(&cluster.kubeconfig(ADMIN), &keys.concat(), &args).await;
     server.wait_until_ready().await;
     let result = Command::new("python3")

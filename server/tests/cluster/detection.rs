@@ -85,6 +85,7 @@ impl DetectingReplica {
             source: source.clone(),
             candidate: Some(Candidate::connect(&access, &lease).await.unwrap()),
             clock: Clock::new(clock),
+            metrics: Default::default(),
         };
         let runtime = Runtime::start(environment, vec![("incidents", Some(Box::new(detector)))]);
         Self {

@@ -3,12 +3,14 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod alerts;
 mod analytics;
 mod approval_diff;
 mod approval_writes;
 mod audit;
 mod authorisation;
 mod bulk_writes;
+mod channels;
 mod clusters;
 mod command_line;
 mod compatibility;
@@ -29,6 +31,7 @@ mod lists;
 mod log;
 mod masked;
 mod middleware;
+mod notifications;
 mod objectives;
 mod objects;
 mod openapi;
@@ -41,6 +44,7 @@ mod preview;
 mod races;
 mod recorded_items;
 mod released_commands;
+mod reliability;
 mod runbook_writes;
 mod search;
 mod sessions;

@@ -434,6 +434,7 @@ async fn failed_expiry_is_reported_and_retried() {
         source: source.clone(),
         candidate: None,
         clock: Clock::new(overdue),
+        metrics: Default::default(),
     };
     let runtime = Runtime::start(environment, vec![("approvals", Some(Box::new(Approvals::default())))]);
     let state = || runtime.statuses().report().controllers[0].state;

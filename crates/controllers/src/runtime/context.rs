@@ -4,6 +4,7 @@ use super::{
     authority::{Guarded, Permission},
     status::Health,
 };
+use crate::metrics::OperatorMetrics;
 use jiff::Timestamp;
 use opsdeck_resources::Kind;
 use opsdeck_store::{
@@ -30,6 +31,7 @@ pub struct Context {
     pub catalog: Arc<Catalog>,
     /// Refuses writes while [`Context::may_write`] is false.
     pub writer: Writer,
+    pub metrics: OperatorMetrics,
     name: &'static str,
     source: Arc<dyn Source>,
     clock: Clock,
@@ -67,6 +69,7 @@ impl Context {
         source: Arc<dyn Source>,
         permission: Permission,
         clock: Clock,
+        metrics: OperatorMetrics,
     ) -> Self {
         let guarded = Guarded {
             source: source.clone(),
@@ -75,6 +78,7 @@ impl Context {
         Self {
             catalog,
             writer: Writer::new(Arc::new(guarded)),
+            metrics,
             name,
             source,
             clock,

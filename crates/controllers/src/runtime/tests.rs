@@ -109,6 +109,7 @@ fn start(controller: impl Controller + 'static) -> (Runtime, Arc<SlowSource>) {
         source: source.clone(),
         candidate: None,
         clock: Clock::new(noon),
+        metrics: Default::default(),
     };
     let runtime = Runtime::start(environment, vec![("test", Some(Box::new(controller))), ("other", None)]);
     (runtime, source)

@@ -5,7 +5,7 @@
 //! with a detection time.
 
 use super::{Mean, Period, Scope, elapsed};
-use crate::fixes::is_only_proposed;
+use crate::{fixes::is_only_proposed, reminder::Record, sla::Promise};
 use opsdeck_api::{
     Number,
     analytics::{
@@ -20,9 +20,6 @@ use std::collections::BTreeMap;
 
 /// Default period in days.
 pub const DEFAULT_COMPLIANCE_DAYS: i64 = 7;
-
-/// Annotation set by the operator: `response`, `resolution` or both.
-const VIOLATED: &str = "platform.chatcli.io/sla-violated";
 
 /// The objects for the report, in any order.
 #[derive(Clone, Debug)]
@@ -61,7 +58,7 @@ pub fn compliance<'a>(
     }
 }
 
-/// Counts SLA violations. With SLAs, the operator marks violations. Without SLAs, escalated
+/// Counts SLA violations. With SLAs, their controller marks violations. Without SLAs, escalated
 /// incidents count as violations.
 fn incidents<'a>(
     issues: impl IntoIterator<Item = &'a Issue>,
@@ -91,8 +88,9 @@ fn incidents<'a>(
             repair.add(elapsed(detected, resolved));
             detected_and_resolved += 1;
         }
-        let violated = if has_slas {
-            violated_slas(issue)
+        // The SLA of a judged incident can be in a namespace outside of the report.
+        let violated = if has_slas || Record::of(issue).sla.is_some() {
+            Promise::ALL.map(|promise| promise.is_violated_by(issue))
         } else {
             [false, state == Some(&IssueState::Escalated)]
         };
@@ -112,12 +110,6 @@ fn incidents<'a>(
     }
     .nanoseconds();
     (incidents, slas)
-}
-
-/// Returns whether the response time and the resolution time were violated.
-fn violated_slas(issue: &Issue) -> [bool; 2] {
-    let marks = issue.annotation(VIOLATED).unwrap_or_default();
-    ["response", "resolution"].map(|promise| marks.split(',').any(|mark| mark.trim() == promise))
 }
 
 fn remediations<'a>(plans: impl IntoIterator<Item = &'a RemediationPlan>, during: &Scope) -> RemediationMetrics {

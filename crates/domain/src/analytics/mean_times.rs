@@ -1,6 +1,7 @@
 //! Mean time to detect and mean time to resolve per day. Chaos experiments are excluded.
 
-use super::{Mean, Scope, day, elapsed, induced_by_chaos};
+use super::{Mean, Scope, day, elapsed};
+use crate::incidents::origin::is_chaos;
 use jiff::{Timestamp, civil::Date};
 use opsdeck_api::{analytics::MeanPoint, incident::SUPERSEDED_PREFIX};
 use opsdeck_resources::{Issue, IssueState, Typed as _, issue::CAUSE_LABEL};
@@ -41,7 +42,7 @@ fn by_day<'a>(
     period: impl Fn(&Issue) -> Option<(Timestamp, Timestamp)>,
 ) -> Vec<MeanPoint> {
     let mut days: BTreeMap<Date, Mean> = BTreeMap::new();
-    let counted = |issue: &&Issue| scope.matches(*issue) && !induced_by_chaos(issue);
+    let counted = |issue: &&Issue| scope.matches(*issue) && !is_chaos(issue);
     for issue in issues.into_iter().filter(counted) {
         if let Some((start, end)) = period(issue) {
             let took = elapsed(start, end).max(0);
@@ -171,7 +172,7 @@ mod tests {
         fn days_add_up_to_period(issues in generators::incidents(), scope in generators::scopes()) {
             let detections = mttd(all(&issues), &scope);
             let repairs = mttr(all(&issues), &scope);
-            let calm = issues.iter().filter(|issue| scope.matches(&***issue) && !super::induced_by_chaos(issue)).count() as u64;
+            let calm = issues.iter().filter(|issue| scope.matches(&***issue) && !super::is_chaos(issue)).count() as u64;
             let count = |points: &[MeanPoint]| points.iter().map(|point| point.count).sum::<u64>();
             prop_assert_eq!(count(&detections), calm);
             prop_assert!(count(&repairs) <= calm);

@@ -1,8 +1,7 @@
 //! The numbers on the overview page.
 
-use super::{Scope, induced_by_chaos};
-use crate::fixes::is_only_proposed;
-use crate::slo;
+use super::Scope;
+use crate::{fixes::is_only_proposed, incidents::origin::is_chaos, slo};
 use opsdeck_api::analytics::AnalyticsSummary;
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, Issue, IssueState, PlanState, PostMortem, PostMortemState, RemediationPlan,
@@ -79,7 +78,7 @@ fn count_issues<'a>(issues: impl IntoIterator<Item = &'a Issue>, scope: &Scope, 
         figures.contained_issues += u64::from(state == Some(&IssueState::Contained));
         figures.open_issues += u64::from(state != Some(&IssueState::Resolved));
         figures.critical_issues += u64::from(issue.spec.severity == Severity::Critical);
-        figures.chaos_induced_issues += u64::from(induced_by_chaos(issue));
+        figures.chaos_induced_issues += u64::from(is_chaos(issue));
         match figures.severity_breakdown.get_mut(issue.spec.severity.as_str()) {
             Some(count) => *count += 1,
             None => {

@@ -94,6 +94,14 @@ impl WindowSchedule {
         None
     }
 
+    /// Returns how long the window is open between two times.
+    pub fn open_time(&self, from: Timestamp, to: Timestamp) -> SignedDuration {
+        let openings = self.openings(from).take(MAX_OPENINGS);
+        let started = openings.take_while(|opening| opening.opens.max(from) < to);
+        let lengths = started.map(|opening| opening.closes.min(to).duration_since(opening.opens.max(from)));
+        lengths.sum()
+    }
+
     /// Returns the openings that end after `after`, in order.
     fn openings(&self, after: Timestamp) -> impl Iterator<Item = Opening> + '_ {
         // An opening that spans midnight belongs to the day on which it starts.

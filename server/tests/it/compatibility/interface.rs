@@ -137,6 +137,9 @@ pub(crate) fn metrics() -> Vec<Metric> {
     let report = json!({"leader": true, "operatorActive": false, "controllers": [controller]});
     registry.controllers.set(&serde_json::from_value(report).unwrap());
 
+    let samples = opsdeck_domain::metrics::ALL.iter();
+    (registry.operator).record(samples.map(|metric| metric.sample(metric.labels, 1.0)));
+
     let label = Regex::new(r#"(\w+)=""#).unwrap();
     let mut metrics: Vec<Metric> = Vec::new();
     for line in registry.encode().lines() {

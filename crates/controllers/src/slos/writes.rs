@@ -1,0 +1,121 @@
+//! Stores the result of a measurement: first the status, then the incidents that follow from it.
+
+use crate::{Name, runtime::Context};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::incident::{NUMBER_LABEL, UNRESOLVED};
+use opsdeck_domain::{
+    audit::{AuditAction, Author},
+    incidents::origin::SLO_CAUSE,
+    slo::{
+        incidents,
+        plan::{Failure, Measurement},
+        status,
+    },
+    status::replace,
+};
+use opsdeck_resources::{Issue, Kind, ServiceLevelObjective, Typed as _, Verb};
+use opsdeck_store::{
+    catalog::{Selection, Snapshot},
+    source::WriteError,
+};
+use std::sync::Arc;
+
+/// A little less than a minute, so that a measurement per minute is always stored.
+const MIN_WRITE_INTERVAL: SignedDuration = SignedDuration::from_secs(55);
+/// One step creates an Issue, and the next one completes it.
+const STEPS_PER_INCIDENT: usize = 2;
+
+pub(super) async fn store(
+    context: &Context,
+    objective: &ServiceLevelObjective,
+    result: &Result<Measurement, Failure>,
+    written_at: &mut Option<Timestamp>,
+) -> Result<(), WriteError> {
+    let (old, now) = (objective.status.as_ref(), context.now());
+    let new = status::after(objective, result, now);
+    let is_due = written_at.is_none_or(|at| now.duration_since(at) >= MIN_WRITE_INTERVAL)
+        || old.is_none_or(|old| status::differs_materially(old, &new));
+    if let Some(change) = replace(objective, old, &new).filter(|_| is_due) {
+        context.writer.write(change).await?;
+        *written_at = Some(now);
+    }
+    let mut objective = objective.clone();
+    objective.status = Some(new);
+    match result {
+        Ok(measurement) => open_incidents(context, &objective, measurement).await?,
+        Err(Failure::Disabled) => {}
+        // Without a value, nobody knows whether an alert has ended.
+        Err(_) => return Ok(()),
+    }
+    for issue in incidents_of(&objective, &context.catalog.snapshot()) {
+        resolve(context, issue, Some(&objective)).await?;
+    }
+    Ok(())
+}
+
+pub(super) async fn resolve_orphans(context: &Context, snapshot: &Snapshot) -> Result<(), WriteError> {
+    let open = Selection::default()
+        .filter("cause", [SLO_CAUSE])
+        .filter("state", UNRESOLVED);
+    let issues: Vec<_> = snapshot.table::<Issue>().matching(&open).collect();
+    for row in issues {
+        if incidents::objective_of(&row.object).is_some_and(|(address, _)| snapshot.metadata(&address).is_none()) {
+            resolve(context, row.object.clone(), None).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn open_incidents(
+    context: &Context,
+    objective: &ServiceLevelObjective,
+    measurement: &Measurement,
+) -> Result<(), WriteError> {
+    let alerts = objective.status.as_ref().map(|status| &status.active_alerts[..]);
+    for alert in alerts.unwrap_or_default() {
+        for _ in 0..STEPS_PER_INCIDENT {
+            let (issues, now) = (incidents_of(objective, &context.catalog.snapshot()), context.now());
+            let issues: Vec<_> = issues.iter().map(|issue| &**issue).collect();
+            for mut change in incidents::open(objective, alert, measurement, &issues, now) {
+                if let (Kind::Issue, Verb::Create(manifest)) = (change.address.kind, &mut change.verb) {
+                    manifest["metadata"]["labels"][NUMBER_LABEL] = context.catalog.next_incident_number(now).into();
+                }
+                match context.writer.write(change).await {
+                    // An earlier try has come this far.
+                    Ok(_) | Err(WriteError::Exists(_)) => {}
+                    Err(error) => return Err(error),
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+async fn resolve(
+    context: &Context,
+    issue: Arc<Issue>,
+    objective: Option<&ServiceLevelObjective>,
+) -> Result<(), WriteError> {
+    let (by, now) = (Author::Controller(Name::Slos.as_str()), context.now());
+    if let Some(plan) = incidents::resolve(&issue, objective, now) {
+        (context.writer.apply(issue, by, AuditAction::IssueResolved, plan, now)).await?;
+    }
+    Ok(())
+}
+
+/// The incidents of the ChatCLI operator have no cause, and older ones of Opsdeck can be about
+/// another resource.
+fn incidents_of(objective: &ServiceLevelObjective, snapshot: &Snapshot) -> Vec<Arc<Issue>> {
+    let of_namespace = || Selection::default().filter("namespace", [objective.namespace()]);
+    let own = of_namespace().filter("cause", [SLO_CAUSE]);
+    let others = of_namespace().filter("resource", [incidents::resource(objective).name]);
+    let table = snapshot.table::<Issue>();
+    let rows = table.matching(&own).chain(table.matching(&others));
+    let mut issues: Vec<_> = (rows.map(|row| &row.object))
+        .filter(|issue| incidents::belongs_to(issue, objective))
+        .cloned()
+        .collect();
+    issues.sort_by(|a, b| a.name().cmp(b.name()));
+    issues.dedup_by(|a, b| a.name() == b.name());
+    issues
+}

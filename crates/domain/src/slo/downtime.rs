@@ -1,0 +1,58 @@
+//! Measures an objective by the time without an open incident of its service.
+
+use super::{
+    incidents::{SERVICE_LABEL, SIGNAL},
+    plan::{Plan, Readings},
+};
+use crate::incidents::triage;
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_resources::{Issue, ServiceLevelObjectiveSpec, Signal, Typed as _, vocabulary::IndicatorType};
+
+/// `issues` are those of the objective's namespace.
+pub fn readings<'a>(
+    spec: &ServiceLevelObjectiveSpec,
+    plan: &Plan,
+    issues: impl Iterator<Item = &'a Issue>,
+    now: Timestamp,
+) -> Readings {
+    let relevant = issues.filter(|issue| counts_against(spec, issue));
+    let mut outages: Vec<_> = relevant.filter_map(|issue| outage(issue, now)).collect();
+    outages.sort();
+    let good = |window: SignedDuration| {
+        let mut counted_until = now.checked_sub(window).unwrap_or(Timestamp::MIN);
+        let mut down = SignedDuration::ZERO;
+        for (from, to) in &outages {
+            if *to > counted_until {
+                down += to.duration_since(counted_until.max(*from));
+                counted_until = *to;
+            }
+        }
+        1.0 - down.as_secs_f64() / window.as_secs_f64()
+    };
+    plan.windows()
+        .into_iter()
+        .map(|window| (window, good(window)))
+        .collect()
+}
+
+fn counts_against(spec: &ServiceLevelObjectiveSpec, issue: &Issue) -> bool {
+    let (name, signal) = (&issue.spec.resource.name, issue.spec.signal_type.as_str());
+    let is_of_service = *name == spec.service_name
+        || issue.label(SERVICE_LABEL) == Some(spec.service_name.as_str())
+        || spec.indicator.resource.iter().any(|resource| resource.name == *name);
+    is_of_service
+        && match spec.indicator.kind {
+            IndicatorType::Latency => signal == Signal::Latency.as_str(),
+            IndicatorType::ErrorRate => signal == Signal::ErrorRate.as_str(),
+            _ => signal != SIGNAL,
+        }
+}
+
+fn outage(issue: &Issue, now: Timestamp) -> Option<(Timestamp, Timestamp)> {
+    let detected_at = issue.status.as_ref().and_then(|status| status.detected_at);
+    let from = detected_at.or(issue.created())?;
+    let to = triage::resolved(issue)
+        .map_or(Some(now), |resolved| resolved.at)?
+        .min(now);
+    (from < to).then_some((from, to))
+}

@@ -1,0 +1,213 @@
+//! Opens an incident for each active alert of an objective, and resolves it when the alert ends.
+//!
+//! The alert is stored first. The name of its incident derives from its start, so a restart or
+//! another replica opens no second one.
+
+use super::{
+    plan::Measurement,
+    report::{self, description},
+    status::BUDGET_EXHAUSTED,
+};
+use crate::{
+    audit::{self, Author},
+    fixes::{is_managed, uid},
+    incidents::{
+        lifecycle::{create_insight, insight_address},
+        manifest::{MANAGED_BY_LABEL, MANAGER, issue_name},
+        origin::SLO_CAUSE,
+        recovery::RECOVERED_PREFIX,
+        triage,
+    },
+    planned_write::PlannedWrite,
+    status::conditional,
+};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_resources::{
+    Address, AuditEventSpec, Change, Issue, IssueState, Kind, ResourceRef, ServiceLevelObjective, Typed as _, Verb,
+    audit_event::AuditedResource,
+    issue::{CAUSE_LABEL, annotation},
+    moment,
+    service_level_objective::BurnRateAlert,
+};
+use serde_json::json;
+
+pub(super) const SIGNAL: &str = "slo_violation";
+// The label and the annotations of the ChatCLI operator.
+pub(super) const SERVICE_LABEL: &str = "platform.chatcli.io/service";
+const OBJECTIVE: &str = "platform.chatcli.io/slo-name";
+const WINDOW: &str = "platform.chatcli.io/slo-window";
+const BURN_RATE: &str = "platform.chatcli.io/burn-rate";
+/// Annotation with the name of the service, which need not be valid as a label.
+const SERVICE: &str = "opsdeck.io/slo-service";
+
+/// The operator creates an incident within this time of the start of its alert.
+const CREATION_TOLERANCE: SignedDuration = SignedDuration::from_secs(5);
+const MAX_LABEL_LENGTH: usize = 63;
+
+/// Returns the objective and the service of an incident that Opsdeck has opened for an objective.
+pub fn objective_of(issue: &Issue) -> Option<(Address, &str)> {
+    let objective = Address {
+        kind: Kind::ServiceLevelObjective,
+        namespace: issue.namespace().to_owned(),
+        name: issue.annotation(OBJECTIVE)?.to_owned(),
+    };
+    Some((objective, issue.annotation(SERVICE)?))
+}
+
+/// Returns whether Opsdeck or the ChatCLI operator has opened the incident for this objective.
+pub fn belongs_to(issue: &Issue, objective: &ServiceLevelObjective) -> bool {
+    issue.namespace() == objective.namespace() && issue.annotation(OBJECTIVE) == Some(objective.name())
+}
+
+/// Returns the object that the incidents of an objective are about.
+pub fn resource(objective: &ServiceLevelObjective) -> ResourceRef {
+    objective
+        .spec
+        .indicator
+        .resource
+        .clone()
+        .unwrap_or_else(|| ResourceRef {
+            kind: "Deployment".into(),
+            name: objective.spec.service_name.clone(),
+            namespace: objective.namespace().to_owned(),
+        })
+}
+
+/// Returns the next writes for an active alert. `issues` belong to the objective.
+///
+/// The first call creates the Issue, which still needs its number. The second call completes it.
+pub fn open(
+    objective: &ServiceLevelObjective,
+    alert: &BurnRateAlert,
+    measurement: &Measurement,
+    issues: &[&Issue],
+    now: Timestamp,
+) -> Vec<Change> {
+    let fired_at = alert.fired_at.unwrap_or(moment::GO_ZERO);
+    let readable = format!("slo-{}-{}", objective.name(), alert.window.replace('/', "-"));
+    let name = issue_name(&readable, &[uid(objective), &alert.window, &moment::format(fired_at)]);
+    // If a person has resolved the incident, it stays resolved until the next alert.
+    let is_of_alert = |issue: &&&Issue| {
+        let is_of_operator =
+            !is_managed(**issue) && fired_at.duration_since(issue.created_or_zero()) <= CREATION_TOLERANCE;
+        issue.annotation(WINDOW) == Some(alert.window.as_str())
+            && (issue.name() == name || is_of_operator || triage::resolved(issue).is_none())
+    };
+    match issues.iter().find(is_of_alert) {
+        None => vec![create(objective, alert, measurement, name)],
+        Some(issue) if is_managed(*issue) && issue.status.is_none() => {
+            let (address, texts) = (insight_address(issue), report::new(objective, alert, measurement, now));
+            let status = json!({
+                "state": IssueState::Detected, "detectedAt": moment::format(now),
+                "remediationAttempts": 0, "maxRemediationAttempts": 3,
+            });
+            // The status comes last, because notifications wait for it.
+            vec![
+                create_insight(issue, address.clone(), &texts.annotations),
+                Change {
+                    address,
+                    precondition: None,
+                    verb: Verb::PatchStatus(json!({"status": texts.status})),
+                },
+                audit_event(objective, alert, issue, now),
+                conditional(*issue, Verb::PatchStatus(json!({ "status": status }))),
+            ]
+        }
+        Some(_) => Vec::new(),
+    }
+}
+
+/// Returns the write that resolves an incident whose alert is not active. `objective` is None if it
+/// was deleted.
+pub fn resolve(issue: &Issue, objective: Option<&ServiceLevelObjective>, now: Timestamp) -> Option<PlannedWrite> {
+    let window = issue.annotation(WINDOW)?;
+    let status = objective.and_then(|objective| objective.status.as_ref());
+    let is_active = status.is_some_and(|status| status.active_alerts.iter().any(|alert| alert.window == window));
+    // The proof of a fix, the diagnosis or the person who has reopened it decides its end.
+    let belongs_to_others = (issue.status.iter()).any(|status| status.state == IssueState::Remediating)
+        || issue.label(CAUSE_LABEL).is_some_and(|cause| cause != SLO_CAUSE)
+        || issue.annotation(annotation::REOPENED_BY).is_some();
+    if is_active || belongs_to_others || triage::resolved(issue).is_some() {
+        return None;
+    }
+    let at = now.strftime("%H:%M UTC");
+    let resolution = match objective {
+        None => "The objective was deleted".to_owned(),
+        Some(objective) if !objective.spec.enabled => "The objective was disabled".to_owned(),
+        Some(_) if window == BUDGET_EXHAUSTED => format!("{RECOVERED_PREFIX}the alert on the budget has ended at {at}"),
+        Some(_) => format!("{RECOVERED_PREFIX}the alert on the burn rate has ended at {at}"),
+    };
+    let old = issue.status.clone().unwrap_or_default();
+    let status = json!({
+        "state": IssueState::Resolved, "resolvedAt": moment::format(now), "resolution": resolution,
+        "remediationAttempts": old.remediation_attempts, "maxRemediationAttempts": old.max_remediation_attempts,
+    });
+    Some(PlannedWrite::new(Verb::PatchStatus(json!({ "status": status }))).with_audit_detail("resolution", resolution))
+}
+
+fn create(objective: &ServiceLevelObjective, alert: &BurnRateAlert, measurement: &Measurement, name: String) -> Change {
+    let service = &objective.spec.service_name;
+    let risk_score = match measurement.consumed() {
+        1.0.. => 100,
+        0.9.. => 90,
+        0.75.. => 75,
+        _ => 50,
+    };
+    let mut manifest = json!({
+        "metadata": {
+            "labels": {MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: SLO_CAUSE, "platform.chatcli.io/signal": SIGNAL},
+            "annotations": {
+                OBJECTIVE: objective.name(), SERVICE: service, WINDOW: alert.window,
+                BURN_RATE: format!("{:.2}", alert.burn_rate),
+            },
+        },
+        "spec": {
+            "severity": alert.severity, "source": if measurement.plan.uses_query { "prometheus" } else { "watcher" },
+            "signalType": SIGNAL, "resource": resource(objective), "riskScore": risk_score,
+            "description": description(objective, alert),
+        },
+    });
+    if is_label_value(service) {
+        manifest["metadata"]["labels"][SERVICE_LABEL] = service.as_str().into();
+    }
+    Change {
+        address: Address {
+            kind: Kind::Issue,
+            namespace: objective.namespace().to_owned(),
+            name,
+        },
+        precondition: None,
+        verb: Verb::Create(manifest),
+    }
+}
+
+fn is_label_value(text: &str) -> bool {
+    let inner = ['-', '_', '.'];
+    text.len() <= MAX_LABEL_LENGTH
+        && text.trim_matches(inner) == text
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || inner.contains(&c))
+}
+
+/// The event has a fixed name, so a repeated write stores it once.
+fn audit_event(objective: &ServiceLevelObjective, alert: &BurnRateAlert, issue: &Issue, now: Timestamp) -> Change {
+    let details = [
+        ("window".to_owned(), alert.window.clone()),
+        ("burn_rate".to_owned(), format!("{:.2}", alert.burn_rate)),
+        ("issue".to_owned(), issue.name().to_owned()),
+    ];
+    let event = AuditEventSpec {
+        event_type: SIGNAL.into(),
+        actor: Author::Controller("slos").actor(),
+        resource: AuditedResource {
+            kind: Kind::ServiceLevelObjective.as_str().into(),
+            name: objective.name().into(),
+            namespace: objective.namespace().into(),
+            uid: uid(objective).into(),
+        },
+        details: details.into(),
+        severity: "warning".into(),
+        correlation_id: objective.name().into(),
+        timestamp: Some(moment::format(now).as_str().into()),
+    };
+    audit::create_event(format!("audit-{}", issue.name()), event)
+}
