@@ -106,7 +106,7 @@ fn action(event: EventKind, state: &IssueState) -> Result<Action, &'static str> 
         // If the incident is resolved by now, the resolve follows this message.
         EventKind::Opened | EventKind::Reopened | EventKind::MoreSevere => Ok(Action::Trigger),
         EventKind::Escalated | EventKind::SlaBreached | EventKind::FixFailed => match state {
-            IssueState::Resolved => Err("The incident is resolved"),
+            IssueState::Resolved | IssueState::Failed => Err("The incident is closed"),
             _ => Ok(Action::Trigger),
         },
         EventKind::Acknowledged => Ok(Action::Acknowledge),

@@ -39,7 +39,8 @@ async fn informational_and_late_events_page_nobody() {
         ];
         let late = [EventKind::Escalated, EventKind::SlaBreached, EventKind::FixFailed];
         let late = late.map(|event| incident_with(event, |facts| facts.state = IssueState::Resolved));
-        for message in informational.map(incident).iter().chain(&late) {
+        let failed = incident_with(EventKind::FixFailed, |facts| facts.state = IssueState::Failed);
+        for message in informational.map(incident).iter().chain(&late).chain([&failed]) {
             assert_eq!(fixture.send(message).await.verdict, Verdict::Skipped);
         }
         assert!(fixture.receiver.requests().is_empty());
