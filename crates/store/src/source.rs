@@ -199,8 +199,12 @@ impl CatalogUpdate {
 /// Removes metadata that is not shown and is often larger than the object itself.
 fn strip_bookkeeping(metadata: &mut Map<String, Value>) {
     metadata.remove("managedFields");
+    remove_annotation(metadata, LAST_APPLIED);
+}
+
+fn remove_annotation(metadata: &mut Map<String, Value>, key: &str) {
     if let Some(Value::Object(annotations)) = metadata.get_mut("annotations")
-        && annotations.remove(LAST_APPLIED).is_some()
+        && annotations.remove(key).is_some()
         && annotations.is_empty()
     {
         metadata.remove("annotations");

@@ -5,7 +5,8 @@ use super::{
     schema::{self, OpenError},
     semantics,
 };
-use crate::source::{Batch, CatalogUpdate, WriteError};
+use crate::source::{Batch, CatalogUpdate, WriteError, remove_annotation};
+use opsdeck_domain::notifications::imported;
 use opsdeck_resources::{Address, Change, Kind, Object, Verb, validation_errors};
 use rusqlite::{Connection, OptionalExtension, Transaction, TransactionBehavior, params};
 use serde_json::Value;
@@ -72,13 +73,18 @@ impl Store {
         self.connection.busy_timeout(timeout)
     }
 
-    /// Calls `visit` with every object, ordered by kind, namespace and name.
+    /// Calls `visit` with every object, ordered by kind, namespace and name. The mark of an import
+    /// is left out, because it only applies to this store.
     pub fn each<E: From<StoreError>>(&self, mut visit: impl FnMut(Value) -> Result<(), E>) -> Result<(), E> {
         let sql = "SELECT kind, namespace, name, object FROM objects ORDER BY kind, namespace, name";
         let mut statement = self.connection.prepare(sql).map_err(StoreError::from)?;
         let mut rows = statement.query([]).map_err(StoreError::from)?;
         while let Some(row) = rows.next().map_err(StoreError::from)? {
-            visit(read(row)?)?;
+            let mut object = read(row)?;
+            if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
+                remove_annotation(metadata, imported::ANNOTATION);
+            }
+            visit(object)?;
         }
         Ok(())
     }
@@ -158,6 +164,23 @@ impl<'a> StoreTransaction<'a> {
             }
         }
         Ok((stored, update))
+    }
+
+    /// Like [`Self::write`], but the transaction can continue after the inner error.
+    pub(super) fn write_or_undo(
+        &mut self,
+        batch: Batch,
+        hook: Option<&mut (dyn StatusHook + 'static)>,
+    ) -> Result<Result<(Value, CatalogUpdate), WriteError>, StoreError> {
+        self.transaction.execute_batch("SAVEPOINT batch")?;
+        let version = self.version;
+        let written = self.write(batch, hook);
+        if written.is_err() {
+            self.transaction.execute_batch("ROLLBACK TO batch")?;
+            self.version = version;
+        }
+        self.transaction.execute_batch("RELEASE batch")?;
+        Ok(written)
     }
 
     /// Writes one change the way the Kubernetes API server does.
@@ -247,7 +270,7 @@ impl<'a> StoreTransaction<'a> {
         })
     }
 
-    fn get(&self, Address { kind, namespace, name }: &Address) -> Result<Option<Value>, StoreError> {
+    pub(crate) fn get(&self, Address { kind, namespace, name }: &Address) -> Result<Option<Value>, StoreError> {
         let sql = "SELECT * FROM objects WHERE kind = ?1 AND namespace = ?2 AND name = ?3";
         let mut statement = self.transaction.prepare_cached(sql)?;
         let found = statement.query_row(params![kind.as_str(), namespace, name], |row| Ok(read(row)));

@@ -1,0 +1,179 @@
+//! The waiting deliveries of one channel. Channels share nothing, so none can delay another.
+
+use super::{Destination, queue::IncidentKey};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_channels::{Channel, Verdict};
+use opsdeck_domain::notifications::{
+    record::{Entry, Record},
+    timing::{Next, StormLimit, is_read_by_people, later, retry_delay, summary_interval},
+};
+use opsdeck_resources::Severity;
+use std::collections::{BTreeMap, BTreeSet};
+
+const MAX_PARALLEL_REQUESTS: usize = 8;
+
+#[derive(Debug)]
+pub(super) struct Lane {
+    pub destination: Destination,
+    waiting: BTreeMap<IncidentKey, (Position, Job)>,
+    order: BTreeMap<Position, IncidentKey>,
+    /// The incidents with a request in progress, or with a result that is not stored. They get no
+    /// further request, because a new leader would repeat the earlier message after the later one.
+    busy: BTreeSet<IncidentKey>,
+    added: u64,
+    requests: usize,
+    paused_until: Option<Timestamp>,
+    failing_since: Option<Timestamp>,
+    storm: StormLimit<IncidentKey>,
+}
+
+/// The pending entries of one incident, oldest first. There is at least one.
+#[derive(Debug)]
+pub(super) struct Job {
+    pub key: IncidentKey,
+    pub entries: Vec<Entry>,
+    pub reference: Option<String>,
+}
+
+/// The content of one request.
+#[derive(Debug)]
+pub(super) enum Load {
+    /// The first entry of the job.
+    Message(Job),
+    /// All entries of the jobs.
+    Summary(Vec<Job>),
+}
+
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+struct Position {
+    /// A message that always fails must not block the others.
+    has_failed: bool,
+    severity: Severity,
+    number: u64,
+}
+
+impl Lane {
+    pub(super) fn new(destination: Destination) -> Self {
+        Self {
+            destination,
+            waiting: BTreeMap::new(),
+            order: BTreeMap::new(),
+            busy: BTreeSet::new(),
+            added: 0,
+            requests: 0,
+            paused_until: None,
+            failing_since: None,
+            storm: StormLimit::default(),
+        }
+    }
+
+    pub(super) fn has(&self, key: &IncidentKey, id: &str) -> bool {
+        let job = self.waiting.get(key);
+        self.busy.contains(key) || job.is_some_and(|(_, job)| job.entries.iter().any(|entry| entry.id == id))
+    }
+
+    /// Takes over the pending entries of a record that has just been stored.
+    pub(super) fn set(&mut self, key: &IncidentKey, record: &Record, severity: &Severity) {
+        let former = self.waiting.remove(key).map(|(position, _)| position);
+        let former = former.filter(|position| self.order.remove(position).is_some());
+        let id = &self.destination.route.id;
+        let entries: Vec<_> = record.pending().filter(|entry| entry.channel == *id).cloned().collect();
+        let Some(first) = entries.first().filter(|_| !self.busy.contains(key)) else {
+            return;
+        };
+        self.added += 1;
+        let position = Position {
+            has_failed: first.attempts > 0,
+            severity: if first.attempts > 0 {
+                Severity::Low
+            } else {
+                severity.clone()
+            },
+            number: former.map_or(self.added, |position| position.number),
+        };
+        let job = Job {
+            key: key.clone(),
+            entries,
+            reference: record.references.get(id).cloned(),
+        };
+        self.order.insert(position.clone(), key.clone());
+        self.waiting.insert(key.clone(), (position, job));
+    }
+
+    /// Allows the next request about an incident.
+    pub(super) fn release(&mut self, key: &IncidentKey) {
+        self.busy.remove(key);
+    }
+
+    /// Returns the content of the next request. The error has the time at which there is one, unless
+    /// that depends on a new entry or on the end of a request.
+    pub(super) fn take(&mut self, now: Timestamp) -> Result<Load, Option<Timestamp>> {
+        let route = &self.destination.route;
+        let is_read = is_read_by_people(&route.kind);
+        let is_serial = is_read || self.failing_since.is_some();
+        if self.waiting.is_empty() || self.requests >= if is_serial { 1 } else { MAX_PARALLEL_REQUESTS } {
+            return Err(None);
+        }
+        if self.paused_until > Some(now) {
+            return Err(self.paused_until);
+        }
+        let next = match is_read {
+            true => self.storm.next(self.waiting.keys(), summary_interval(route), now),
+            false => Next::Message,
+        };
+        let load = match next {
+            Next::WaitUntil(at) => return Err(Some(at)),
+            Next::Summary if self.waiting.len() > 1 => Load::Summary(std::iter::from_fn(|| self.pop()).collect()),
+            Next::Summary => {
+                self.storm.sent_summary(1, now);
+                Load::Message(self.pop().ok_or(None)?)
+            }
+            Next::Message => Load::Message(self.pop().ok_or(None)?),
+        };
+        self.requests += 1;
+        Ok(load)
+    }
+
+    /// Ends a request. After a failure, returns the time of the next one.
+    pub(super) fn finish(&mut self, load: &Load, verdict: &Verdict, now: Timestamp) -> Option<Timestamp> {
+        self.requests = self.requests.saturating_sub(1);
+        let interval = self.destination.channel.as_ref().map(Channel::min_interval);
+        let interval = SignedDuration::try_from(interval.unwrap_or_default()).unwrap_or_default();
+        self.paused_until = self.paused_until.max(Some(later(now, interval)));
+        if let Verdict::Retry { after } = verdict {
+            let failing_for = now.duration_since(*self.failing_since.get_or_insert(now));
+            let delay = retry_delay(failing_for, after.and_then(|after| after.try_into().ok()));
+            self.paused_until = self.paused_until.max(Some(later(now, delay)));
+            return self.paused_until;
+        }
+        self.failing_since = None;
+        match load {
+            _ if !is_read_by_people(&self.destination.route.kind) => {}
+            Load::Message(job) => self.storm.sent_message(job.key.clone(), now),
+            Load::Summary(jobs) => self.storm.sent_summary(jobs.len(), now),
+        }
+        None
+    }
+
+    /// Puts back a job whose request has changed nothing in its record.
+    pub(super) fn put_back(&mut self, job: Job) {
+        self.release(&job.key);
+        self.added += 1;
+        let position = Position {
+            has_failed: true,
+            severity: Severity::Low,
+            number: self.added,
+        };
+        self.order.insert(position.clone(), job.key.clone());
+        if let Some((former, _)) = self.waiting.insert(job.key.clone(), (position, job)) {
+            self.order.remove(&former);
+        }
+    }
+
+    fn pop(&mut self) -> Option<Job> {
+        let (_, key) = self.order.pop_first()?;
+        let (_, job) = self.waiting.remove(&key)?;
+        self.busy.insert(key);
+        Some(job)
+    }
+}

@@ -1,0 +1,201 @@
+//! The work of one leader, from its election until it may no longer write.
+//!
+//! A lane gets its entries only from a conditional write that has succeeded. So a delivery is stored
+//! before it is sent, and a catalog that lags behind the former leader repeats nothing.
+
+mod records;
+mod requests;
+
+use super::{
+    Destination, Directory,
+    lane::{Lane, Load},
+    policy_status::PolicyStatuses,
+    queue::{IncidentKey, Queue},
+};
+use crate::runtime::{ChangeFeed, Context};
+use futures_util::{FutureExt as _, StreamExt as _, future::BoxFuture, stream::FuturesUnordered};
+use jiff::Timestamp;
+use opsdeck_api::notification::PolicyRef;
+use opsdeck_channels::Outcome;
+use opsdeck_domain::notifications::{route::Route, status::Tally};
+use opsdeck_resources::{Address, Issue, Kind};
+use opsdeck_store::{
+    catalog::Snapshot,
+    source::{SyncState, WriteError},
+};
+use records::{Memory, RecordWrite};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    convert::Infallible,
+    pin::pin,
+    sync::Arc,
+    time::Duration,
+};
+use tokio::{task::yield_now, time::sleep};
+
+const MAX_PAUSE: Duration = Duration::from_secs(1);
+
+pub(super) struct Term<'a> {
+    context: &'a Context,
+    directory: &'a Directory,
+    routes: Vec<Route>,
+    /// By the id of the channel.
+    lanes: BTreeMap<String, Lane>,
+    queue: Queue,
+    /// The last state of the catalog with current Issues. None while there is no channel.
+    previous: Option<Arc<Snapshot>>,
+    /// `previous` is from the last round.
+    is_previous_current: bool,
+    memories: BTreeMap<IncidentKey, Memory>,
+    /// The incidents with a write in progress.
+    writing: BTreeSet<IncidentKey>,
+    writes_paused_until: Option<Timestamp>,
+    statuses: PolicyStatuses,
+    /// Not spawned, so that no request outlives the term.
+    tasks: FuturesUnordered<BoxFuture<'a, Done>>,
+}
+
+enum Done {
+    Record(Box<RecordWrite>, Result<(), WriteError>),
+    Request {
+        channel: String,
+        load: Load,
+        outcome: Outcome,
+    },
+    Status(PolicyRef, Tally, Result<(), WriteError>),
+}
+
+impl<'a> Term<'a> {
+    pub(super) fn new(context: &'a Context, directory: &'a Directory) -> Self {
+        Self {
+            context,
+            directory,
+            routes: Vec::new(),
+            lanes: BTreeMap::new(),
+            queue: Queue::default(),
+            previous: None,
+            is_previous_current: false,
+            memories: BTreeMap::new(),
+            writing: BTreeSet::new(),
+            writes_paused_until: None,
+            statuses: PolicyStatuses::default(),
+            tasks: FuturesUnordered::new(),
+        }
+    }
+
+    pub(super) async fn run(mut self) -> Infallible {
+        let (context, directory) = (self.context, self.directory);
+        let mut feed = ChangeFeed::new(context.catalog.clone());
+        loop {
+            let (snapshot, changed) = feed.read().await;
+            let destinations = self.meanwhile(directory.destinations(&snapshot, context.now())).await;
+            self.follow(&snapshot, changed, destinations);
+            let next_at = self.start_work(&snapshot);
+            let pause = next_at.map(|at| at.duration_since(context.now()).try_into().unwrap_or_default());
+            yield_now().await;
+            tokio::select! {
+                Some(done) = self.tasks.next() => self.finish(done),
+                () = feed.changed() => {}
+                () = directory.changed() => {}
+                () = sleep(MAX_PAUSE.min(pause.unwrap_or(MAX_PAUSE))) => {}
+            }
+            while let Some(Some(done)) = self.tasks.next().now_or_never() {
+                self.finish(done);
+            }
+        }
+    }
+
+    /// Awaits a future while the writes and requests continue.
+    async fn meanwhile<T>(&mut self, future: impl Future<Output = T>) -> T {
+        let mut future = pin!(future);
+        loop {
+            tokio::select! {
+                biased;
+                output = &mut future => return output,
+                Some(done) = self.tasks.next() => self.finish(done),
+            }
+        }
+    }
+
+    /// Queues the incidents that the changes of objects and channels affect. `changed` is None if
+    /// the changes are unknown.
+    fn follow(&mut self, snapshot: &Arc<Snapshot>, changed: Option<BTreeSet<Address>>, destinations: Vec<Destination>) {
+        let now = self.context.now();
+        let has_other_channels = self.set_channels(destinations);
+        if has_other_channels || (changed.is_none() && !self.routes.is_empty()) {
+            self.queue.add_all(snapshot, now);
+        }
+        if self.routes.is_empty() {
+            self.previous = None;
+            return;
+        }
+        if let Some(changed) = &changed {
+            self.queue.add_changed(changed, snapshot);
+        }
+        // The catalog drops the Issues when it may not read them, and that must resolve no page.
+        let is_current = self.context.sync_state(Kind::Issue) == SyncState::Current;
+        let was_current = std::mem::replace(&mut self.is_previous_current, is_current);
+        let Some(before) = is_current.then(|| self.previous.replace(snapshot.clone())).flatten() else {
+            return;
+        };
+        let changed = changed.filter(|_| was_current);
+        let changed = changed.map_or_else(|| before.addresses(Kind::Issue), Vec::from_iter);
+        for address in changed.iter().filter(|address| address.kind == Kind::Issue) {
+            if let Some(former) = before.table::<Issue>().get(&address.namespace, &address.name) {
+                self.remember_former(&former.object, snapshot, now);
+            }
+        }
+    }
+
+    /// Starts the writes and requests that are due. Returns the time of the next one.
+    fn start_work(&mut self, snapshot: &Snapshot) -> Option<Timestamp> {
+        let now = self.context.now();
+        for (policy, tally, change) in self.statuses.take_writes(snapshot, now) {
+            let written = self.context.writer.write(change);
+            (self.tasks).push(Box::pin(
+                written.map(|result| Done::Status(policy, tally, result.map(drop))),
+            ));
+        }
+        let next_write = self.start_writes(snapshot, now);
+        self.start_requests(snapshot, now).into_iter().chain(next_write).min()
+    }
+
+    /// Returns whether a channel was turned on or off.
+    fn set_channels(&mut self, destinations: Vec<Destination>) -> bool {
+        let routes: Vec<_> = destinations
+            .iter()
+            .map(|destination| destination.route.clone())
+            .collect();
+        let is_same = |(old, new): (&Route, &Route)| old.id == new.id && old.since == new.since;
+        let is_unchanged = self.routes.len() == routes.len() && self.routes.iter().zip(&routes).all(is_same);
+        let mut former = std::mem::take(&mut self.lanes);
+        for destination in destinations {
+            let id = destination.route.id.clone();
+            let lane = match former.remove(&id) {
+                Some(mut lane) => {
+                    lane.destination = destination;
+                    lane
+                }
+                None => Lane::new(destination),
+            };
+            self.lanes.insert(id, lane);
+        }
+        self.routes = routes;
+        !is_unchanged
+    }
+
+    fn finish(&mut self, done: Done) {
+        match done {
+            Done::Record(write, result) => self.finish_write(*write, result),
+            Done::Request { channel, load, outcome } => self.finish_request(&channel, load, outcome),
+            Done::Status(_, _, Ok(())) => {}
+            Done::Status(policy, tally, Err(WriteError::Conflict(..) | WriteError::Unavailable(_))) => {
+                self.statuses.tally(&policy).merge(tally);
+            }
+            // The status is only information, and older permissions do not allow to write it.
+            Done::Status(policy, _, Err(error)) => {
+                tracing::warn!(policy.namespace, policy.name, %error, "cannot write the status of a NotificationPolicy");
+            }
+        }
+    }
+}

@@ -1,0 +1,211 @@
+//! Stores new deliveries and the results of attempts in the record of each incident.
+
+use super::{Done, Term};
+use crate::{
+    notifications::queue::{IncidentKey, key_of},
+    runtime::{Problem, is_outdated},
+};
+use futures_util::FutureExt as _;
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_domain::{
+    incidents::{lifecycle::is_open, report::insight_name},
+    notifications::{
+        events::Incident,
+        outbox,
+        record::{Attempted, Record},
+        timing::later,
+    },
+};
+use opsdeck_resources::{AIInsight, ApprovalRequest, Issue, Severity, Typed as _};
+use opsdeck_store::{
+    catalog::{Snapshot, project::approval_context},
+    fixes::of_incident,
+    source::WriteError,
+};
+use std::sync::Arc;
+
+const MAX_PARALLEL_WRITES: usize = 8;
+/// Keeps a pass over all incidents from blocking the requests.
+const MAX_INCIDENTS_PER_ROUND: usize = 100;
+/// The first message waits at most this long for the report of its incident.
+const REPORT_TIMEOUT: SignedDuration = SignedDuration::from_millis(900);
+const CONFLICT_DELAY: SignedDuration = SignedDuration::from_millis(100);
+const RETRY_DELAY: SignedDuration = SignedDuration::from_secs(2);
+
+const NOT_STORED: &str = "Some notifications are not sent, because they cannot be stored in their incident. `opsdeck \
+    rbac` prints the permissions that Opsdeck needs, and the log of the server has the reason.";
+
+/// The facts about an incident that its Issue does not have yet.
+#[derive(Debug, Default)]
+pub(super) struct Memory {
+    pub attempts: Vec<Attempted>,
+    /// Replaces a deleted Issue until its last message is sent.
+    deleted: Option<Arc<Issue>>,
+    /// The record of the last write. An Issue can be deleted before the catalog has shown it.
+    written: Option<Record>,
+    was_closed: bool,
+    report_deadline: Option<Timestamp>,
+}
+
+pub(super) struct RecordWrite {
+    key: IncidentKey,
+    record: Record,
+    severity: Severity,
+    /// The number of attempts in the memory that the record has.
+    attempts: usize,
+}
+
+pub(super) fn incident<'a>(issue: &'a Issue, snapshot: &'a Snapshot, now: Timestamp) -> Incident<'a> {
+    let requests = of_incident::<ApprovalRequest>(snapshot, issue.namespace(), issue.name());
+    let with_context = |request| (request, approval_context(request, &snapshot.context(now)));
+    Incident {
+        issue,
+        plans: of_incident(snapshot, issue.namespace(), issue.name()),
+        requests: requests.into_iter().map(with_context).collect(),
+        was_closed: false,
+    }
+}
+
+pub(super) fn insight<'a>(issue: &Issue, snapshot: &'a Snapshot) -> Option<&'a AIInsight> {
+    let row = snapshot
+        .table::<AIInsight>()
+        .get(issue.namespace(), &insight_name(issue))?;
+    Some(&row.object)
+}
+
+impl Term<'_> {
+    /// Returns the Issue of an incident, or the replacement of a deleted one.
+    pub(super) fn issue(&self, key: &IncidentKey, snapshot: &Snapshot) -> Option<Arc<Issue>> {
+        let stored = snapshot.table::<Issue>().get(&key.0, &key.1);
+        (stored.map(|row| row.object.clone())).or_else(|| self.memories.get(key)?.deleted.clone())
+    }
+
+    /// Keeps what only the former version of a changed or deleted Issue tells.
+    pub(super) fn remember_former(&mut self, former: &Issue, snapshot: &Snapshot, now: Timestamp) {
+        let key = key_of(former);
+        match snapshot.table::<Issue>().get(&key.0, &key.1) {
+            None => {
+                self.memories.entry(key.clone()).or_default().deleted = Some(Arc::new(outbox::as_deleted(former, now)));
+            }
+            Some(row) if row.object.metadata.uid == former.metadata.uid && !is_open(former) && is_open(&row.object) => {
+                self.memories.entry(key.clone()).or_default().was_closed = true;
+            }
+            Some(_) => return,
+        }
+        self.queue.add(key);
+    }
+
+    /// Returns the time of the next write, unless it waits for the end of another.
+    pub(super) fn start_writes(&mut self, snapshot: &Snapshot, now: Timestamp) -> Option<Timestamp> {
+        if self.writes_paused_until > Some(now) {
+            return self.writes_paused_until;
+        }
+        for _ in 0..MAX_INCIDENTS_PER_ROUND {
+            if self.writing.len() >= MAX_PARALLEL_WRITES {
+                return None;
+            }
+            let Some(key) = self.queue.take_due(now) else { break };
+            // The end of its write queues the incident again.
+            if !self.writing.contains(&key) {
+                self.reconcile(key, snapshot, now);
+            }
+        }
+        self.queue.next_at(now)
+    }
+
+    fn reconcile(&mut self, key: IncidentKey, snapshot: &Snapshot, now: Timestamp) {
+        let issue = self.issue(&key, snapshot);
+        let memory = self.memories.entry(key.clone()).or_default();
+        let mut write = RecordWrite {
+            key: key.clone(),
+            record: Record::default(),
+            severity: Severity::default(),
+            attempts: memory.attempts.len(),
+        };
+        let is_deleted = snapshot.table::<Issue>().get(&key.0, &key.1).is_none();
+        let written = memory.written.as_ref().filter(|_| is_deleted).cloned();
+        let stored = written
+            .or_else(|| Some(Record::of(issue.as_ref()?)))
+            .unwrap_or_default();
+        let Some(issue) = issue.filter(|_| !is_deleted || stored.is_awaited()) else {
+            // A request in progress comes back here with its result.
+            self.hand_over(write);
+            self.memories.remove(&key);
+            return;
+        };
+        if outbox::awaits_report(&issue, insight(&issue, snapshot).is_some()) {
+            let deadline = *memory.report_deadline.get_or_insert(later(now, REPORT_TIMEOUT));
+            if now < deadline {
+                return self.queue.add_at(key, deadline);
+            }
+        }
+        (write.record, write.severity) = (stored.clone(), issue.spec.severity.clone());
+        memory.attempts.iter().for_each(|attempt| write.record.apply(attempt));
+        let incident = Incident {
+            was_closed: memory.was_closed,
+            ..incident(&issue, snapshot, now)
+        };
+        if let Some(next_at) = outbox::advance(&mut write.record, &incident, &self.routes, now) {
+            self.queue.add_at(key.clone(), next_at);
+        }
+        if is_deleted {
+            if !write.record.is_awaited() {
+                self.queue.add(key);
+            }
+            return self.hand_over(write);
+        }
+        memory.deleted = None;
+        let has = |channel: &String, id: &str| self.lanes.get(channel).is_some_and(|lane| lane.has(&key, id));
+        let is_handed_over = write.record.pending().all(|entry| has(&entry.channel, &entry.id));
+        if write.record == stored && write.attempts == 0 && is_handed_over {
+            self.memories.remove(&key);
+            return;
+        }
+        self.writing.insert(key);
+        let written = self.context.writer.write(write.record.write(&issue));
+        (self.tasks).push(Box::pin(
+            written.map(|result| Done::Record(Box::new(write), result.map(drop))),
+        ));
+    }
+
+    pub(super) fn finish_write(&mut self, write: RecordWrite, result: Result<(), WriteError>) {
+        let now = self.context.now();
+        self.writing.remove(&write.key);
+        match result {
+            Ok(()) => {
+                self.context.report(None);
+                self.queue.add(write.key.clone());
+                self.hand_over(write);
+            }
+            // The update of the catalog usually queues the incident sooner.
+            Err(error) if is_outdated(&error) => {
+                self.queue.add_at(write.key, later(now, CONFLICT_DELAY));
+            }
+            Err(error) => {
+                let retry_at = later(now, RETRY_DELAY);
+                if error.is_outage() {
+                    self.writes_paused_until = Some(retry_at);
+                }
+                self.queue.add_at(write.key, later(retry_at, RETRY_DELAY));
+                self.context.report(Some(Problem {
+                    message: NOT_STORED,
+                    detail: error.to_string(),
+                }));
+            }
+        }
+    }
+
+    /// Gives the pending entries of a stored record to their lanes.
+    fn hand_over(&mut self, write: RecordWrite) {
+        let memory = self.memories.entry(write.key.clone()).or_default();
+        for attempt in memory.attempts.drain(..write.attempts) {
+            if let Some(lane) = self.lanes.get_mut(&attempt.channel) {
+                lane.release(&write.key);
+            }
+        }
+        for lane in self.lanes.values_mut() {
+            lane.set(&write.key, &write.record, &write.severity);
+        }
+        memory.written = Some(write.record);
+    }
+}

@@ -1,0 +1,14 @@
+//! Decides who is told about an incident, with which message, and when.
+
+pub mod channels;
+pub mod events;
+pub mod imported;
+pub mod message;
+pub mod outbox;
+pub mod record;
+pub mod render;
+pub mod route;
+mod routing;
+pub mod status;
+pub mod timing;
+pub mod view;

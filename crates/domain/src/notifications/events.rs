@@ -1,0 +1,339 @@
+//! Derives the events of an incident from its present state and the state that was seen last.
+
+use super::{imported, timing::MAX_AGE};
+use crate::{
+    approvals::{
+        ApprovalContext,
+        evaluate::{Evaluation, Outcome},
+    },
+    fixes::{self, FixRecord, FixState, signature},
+    incidents::{lifecycle::is_open, triage},
+    reminder::{Audience, reminders},
+    status::whole_second,
+};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::notification::EventKind;
+use opsdeck_resources::{
+    ApprovalRequest, ApprovalState, Issue, IssueState, PlanState, RemediationPlan, Severity, Typed as _,
+    issue::annotation, moment,
+};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+/// Annotation with the state about which the ChatCLI operator has last sent its notifications.
+pub(super) const OPERATOR_STATE: &str = "platform.chatcli.io/last-notified-state";
+
+/// The warning comes this long before an approval request expires, or after two thirds of its time.
+const EXPIRY_WARNING: SignedDuration = SignedDuration::from_mins(10);
+/// A fix that a policy may approve waits for a person only if it still waits after this time.
+const AUTOMATIC_APPROVAL_TIME: SignedDuration = SignedDuration::from_secs(5);
+/// Keys outlast their objects, because the catalog of a new leader can lack an object for a moment.
+const MAX_OUTDATED_KEYS: usize = 32;
+
+/// An incident with the objects that belong to it.
+#[derive(Debug)]
+pub struct Incident<'a> {
+    pub issue: &'a Issue,
+    pub plans: Vec<&'a RemediationPlan>,
+    pub requests: Vec<(&'a ApprovalRequest, ApprovalContext<'a>)>,
+    /// An earlier version of the Issue was closed. Such an incident can lack a record.
+    pub was_closed: bool,
+}
+
+/// The state of an incident for which all events are recorded.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Seen {
+    pub phase: Phase,
+    severity: Severity,
+    is_acknowledged: bool,
+    /// `Escalated` or `Contained`: the automatic repair has ended, and a person must act.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    needs_person: Option<IssueState>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    operator_state: Option<String>,
+    /// The events of plans, approval requests and reminders, which happen once each.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    keys: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Phase {
+    #[default]
+    Unseen,
+    Open,
+    Closed,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Event {
+    pub kind: EventKind,
+    pub subject: String,
+    pub at: Timestamp,
+    /// State of the incident at the event.
+    pub state: IssueState,
+    pub audience: Audience,
+    /// The ChatCLI operator has sent it.
+    pub is_sent: bool,
+    /// The first level of an escalation, which starts together with the incident.
+    pub is_first_level: bool,
+}
+
+/// The events of one comparison, in the order in which they are sent.
+struct Comparison<'a> {
+    issue: &'a Issue,
+    seen: &'a mut Seen,
+    now: Timestamp,
+    /// The time of events that have none of their own.
+    undated: Timestamp,
+    /// The events that ask for a reaction wait for the end of a snooze.
+    is_snoozed: bool,
+    events: Vec<Event>,
+    current_keys: Vec<String>,
+    next_at: Option<Timestamp>,
+}
+
+/// Brings `seen` up to date. Returns the new events, and the next time at which there can be one
+/// without a change of an object.
+pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, now: Timestamp) -> (Vec<Event>, Option<Timestamp>) {
+    let issue = incident.issue;
+    let snoozed_until = triage::snoozed_until(issue, now).filter(|_| is_open(issue));
+    if snoozed_until.is_some() && seen.phase != Phase::Open {
+        return (Vec::new(), snoozed_until);
+    }
+    let mut comparison = Comparison {
+        issue,
+        undated: if seen.phase == Phase::Unseen {
+            opened_at(issue)
+        } else {
+            now
+        },
+        seen,
+        now,
+        is_snoozed: snoozed_until.is_some(),
+        events: Vec::new(),
+        current_keys: Vec::new(),
+        next_at: snoozed_until,
+    };
+    comparison.add_start(incident.was_closed);
+    comparison.add_acknowledgement();
+    for plan in &incident.plans {
+        comparison.add_fix(plan);
+    }
+    if is_open(issue) {
+        comparison.add_worsening();
+        for (request, context) in &incident.requests {
+            comparison.add_approval(request, context);
+        }
+        comparison.add_reminders();
+    } else {
+        comparison.add_end();
+    }
+    comparison.finish()
+}
+
+/// Returns the state of an incident. One without a status is `Detected`.
+pub(super) fn state(issue: &Issue) -> IssueState {
+    let state = issue.status.as_ref().map(|status| &status.state);
+    (state.filter(|state| !state.as_str().is_empty()).cloned()).unwrap_or(IssueState::Detected)
+}
+
+/// Returns the start of an incident. A manifest can name an end that is before its creation.
+pub(super) fn opened_at(issue: &Issue) -> Timestamp {
+    let created = issue.created_or_zero();
+    resolved_at(issue).map_or(created, |resolved_at| resolved_at.min(created))
+}
+
+pub(super) fn resolved_at(issue: &Issue) -> Option<Timestamp> {
+    issue.status.as_ref()?.resolved_at.filter(|_| !is_open(issue))
+}
+
+impl Comparison<'_> {
+    fn add_start(&mut self, was_closed: bool) {
+        let issue = self.issue;
+        if self.seen.phase == Phase::Open || (self.seen.phase == Phase::Closed && !is_open(issue)) {
+            return;
+        }
+        let was_closed = was_closed || self.seen.phase == Phase::Closed;
+        let reopened_at = (was_closed.then_some(self.now)).or_else(|| self.time(annotation::REOPENED_AT));
+        let (kind, at) = match reopened_at.filter(|_| is_open(issue)) {
+            Some(at) => (EventKind::Reopened, at),
+            None => (EventKind::Opened, opened_at(issue)),
+        };
+        self.seen.phase = Phase::Open;
+        self.seen.severity = issue.spec.severity.clone();
+        self.add(kind, "", Some(at));
+    }
+
+    fn add_acknowledgement(&mut self) {
+        let is_acknowledged = triage::is_acknowledged(self.issue);
+        if is_acknowledged && !self.seen.is_acknowledged && self.seen.phase == Phase::Open {
+            self.add(EventKind::Acknowledged, "", self.time(annotation::ACKNOWLEDGED_AT));
+        }
+        self.seen.is_acknowledged = is_acknowledged;
+    }
+
+    fn add_worsening(&mut self) {
+        if self.is_snoozed {
+            return;
+        }
+        let severity = &self.issue.spec.severity;
+        if *severity < self.seen.severity {
+            self.add(EventKind::MoreSevere, severity.as_str(), None);
+        }
+        self.seen.severity = severity.clone();
+        let needs_person = Some(state(self.issue));
+        let needs_person = needs_person.filter(|state| matches!(state, IssueState::Escalated | IssueState::Contained));
+        if needs_person.is_some() && needs_person != self.seen.needs_person {
+            self.add(EventKind::Escalated, "", None);
+        }
+        self.seen.needs_person = needs_person;
+    }
+
+    fn add_end(&mut self) {
+        if self.seen.phase == Phase::Open {
+            self.add(EventKind::Resolved, "", resolved_at(self.issue));
+        }
+        (self.seen.phase, self.seen.needs_person) = (Phase::Closed, None);
+    }
+
+    fn add_fix(&mut self, plan: &RemediationPlan) {
+        let (kinds, at) = match signature::unverified(plan) {
+            Some(record) => (results_of_fix(&record), record.steps.last().map(|step| step.at)),
+            None => results_of_plan(plan),
+        };
+        for kind in kinds {
+            self.add_once(*kind, plan.name(), at);
+        }
+    }
+
+    fn add_approval(&mut self, request: &ApprovalRequest, context: &ApprovalContext<'_>) {
+        let evaluation = Evaluation::new(request, context);
+        let is_pending = request.current_state() == ApprovalState::Pending;
+        if self.is_snoozed || !is_pending || evaluation.outcome(self.now) != Outcome::Pending {
+            return;
+        }
+        if fixes::is_managed(request) {
+            let record = context.fix_record(request);
+            let record = record.filter(|record| record.state == FixState::WaitingForApproval);
+            let Some(approval) = record.and_then(|record| record.approval) else {
+                return;
+            };
+            let decided_by = approval.requested_at.saturating_add(AUTOMATIC_APPROVAL_TIME).ok();
+            if approval.terms.allows_automatic && !self.has_come(decided_by) {
+                return;
+            }
+        }
+        self.add_once(EventKind::ApprovalWaiting, request.name(), request.created());
+        let warning = EXPIRY_WARNING.min(SignedDuration::from_mins(request.spec.timeout_minutes.into()) / 3);
+        let warn_at = evaluation.expires_at().and_then(|at| at.checked_sub(warning).ok());
+        if imported::imported_at(self.issue).is_none() && self.has_come(warn_at) {
+            self.add_once(EventKind::ApprovalExpiring, request.name(), warn_at);
+        }
+    }
+
+    fn add_reminders(&mut self) {
+        // Nobody is expected to react to a copy of an incident.
+        if self.is_snoozed || imported::imported_at(self.issue).is_some() {
+            return;
+        }
+        for reminder in reminders(self.issue) {
+            if let Some(event) = self.add_once(reminder.kind, &reminder.key, Some(reminder.at)) {
+                (event.audience, event.is_first_level) = (reminder.audience, reminder.is_first_level);
+            }
+        }
+    }
+
+    fn add(&mut self, kind: EventKind, subject: &str, at: Option<Timestamp>) -> &mut Event {
+        // An incident that has ended unseen was open at its earlier events.
+        let is_before_end = !is_open(self.issue) && self.seen.phase == Phase::Open && kind != EventKind::Resolved;
+        let index = self.events.len();
+        self.events.push(Event {
+            kind,
+            subject: subject.to_owned(),
+            at: whole_second(at.unwrap_or(self.undated)),
+            state: if is_before_end {
+                IssueState::Detected
+            } else {
+                state(self.issue)
+            },
+            audience: Audience::Rules,
+            is_sent: false,
+            is_first_level: false,
+        });
+        &mut self.events[index]
+    }
+
+    fn add_once(&mut self, kind: EventKind, subject: &str, at: Option<Timestamp>) -> Option<&mut Event> {
+        if at.is_some_and(|at| self.now.duration_since(at) > MAX_AGE) {
+            return None;
+        }
+        let key = hex::encode(&Sha256::digest(format!("{kind:?}/{subject}"))[..5]);
+        self.current_keys.push(key.clone());
+        if self.seen.keys.contains(&key) {
+            return None;
+        }
+        self.seen.keys.push(key);
+        Some(self.add(kind, subject, at))
+    }
+
+    /// Returns whether a time has come, and otherwise asks for a comparison at that time.
+    fn has_come(&mut self, at: Option<Timestamp>) -> bool {
+        let future = at.filter(|at| *at > self.now);
+        self.next_at = self.next_at.into_iter().chain(future).min();
+        at.is_some() && future.is_none()
+    }
+
+    fn time(&self, annotation: &str) -> Option<Timestamp> {
+        self.issue.annotation(annotation).and_then(moment::parse)
+    }
+
+    fn finish(mut self) -> (Vec<Event>, Option<Timestamp>) {
+        let operator_state = self.issue.annotation(OPERATOR_STATE);
+        if operator_state.is_some() && operator_state != self.seen.operator_state.as_deref() {
+            let is_up_to_date = operator_state == Some(state(self.issue).as_str());
+            if is_up_to_date && !is_open(self.issue) && self.events.iter().any(|event| event.kind == EventKind::Opened)
+            {
+                self.events.clear();
+            }
+            for event in &mut self.events {
+                event.is_sent = is_up_to_date || event.kind == EventKind::Opened;
+            }
+        }
+        self.seen.operator_state = operator_state.map(str::to_owned);
+        let is_outdated = |key: &String| !self.current_keys.contains(key);
+        let outdated = self.seen.keys.iter().filter(|key| is_outdated(key)).count();
+        let excess = outdated.saturating_sub(MAX_OUTDATED_KEYS);
+        (self.seen.keys.extract_if(.., |key| is_outdated(key)).take(excess)).for_each(drop);
+        (self.events, self.next_at)
+    }
+}
+
+fn results_of_fix(record: &FixRecord) -> &'static [EventKind] {
+    let is_undone = (record.undo.as_ref()).is_some_and(|undo| undo.applied() == undo.fix.operations.len());
+    let was_approved = (record.approval.as_ref()).is_some_and(|approval| approval.state == ApprovalState::Approved);
+    match record.state {
+        FixState::Fixed => &[EventKind::FixSucceeded],
+        FixState::Failed if is_undone => &[EventKind::FixFailed, EventKind::FixUndone],
+        FixState::Failed | FixState::Undoing => &[EventKind::FixFailed],
+        FixState::Refused if was_approved => &[EventKind::FixFailed],
+        // An undo on request is a plan of its own, and both plans end in this state.
+        FixState::Undone if record.proposal.undoes.is_some() => &[EventKind::FixUndone],
+        _ => &[],
+    }
+}
+
+/// Returns the results of a plan of the ChatCLI operator, and their time.
+fn results_of_plan(plan: &RemediationPlan) -> (&'static [EventKind], Option<Timestamp>) {
+    let Some(status) = &plan.status else {
+        return (&[], None);
+    };
+    let kinds: &[_] = match status.state {
+        PlanState::Completed => &[EventKind::FixSucceeded],
+        PlanState::Failed if !status.rollback_performed => &[EventKind::FixFailed],
+        PlanState::Failed | PlanState::RolledBack => &[EventKind::FixFailed, EventKind::FixUndone],
+        _ => &[],
+    };
+    (kinds, status.completed_at.or(plan.created()))
+}

@@ -1,0 +1,53 @@
+//! Marks the incidents that were copied from elsewhere, so that their past is not sent.
+
+use super::{record, timing::later};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_resources::{Issue, Typed as _, moment};
+use serde_json::Value;
+
+/// Annotation with the time of the import. Exports and responses leave it out.
+pub const ANNOTATION: &str = "opsdeck.io/imported-at";
+
+/// A manifest with later times describes the present.
+const MIN_AGE: SignedDuration = SignedDuration::from_mins(1);
+
+/// Prepares the manifest of an Issue for an import. It is marked if it is a copy or has a past. An
+/// update keeps the mark and the record of the `stored` Issue, so that nothing is sent twice.
+pub fn prepare(manifest: &mut Value, stored: Option<&Value>, now: Timestamp) {
+    let time = |pointer| {
+        manifest
+            .pointer(pointer)
+            .and_then(Value::as_str)
+            .and_then(moment::parse)
+    };
+    let (created, resolved_at) = (time("/metadata/creationTimestamp"), time("/status/resolvedAt"));
+    let is_copy = manifest["metadata"]["uid"].is_string();
+    let is_newer_copy = |stored: &Value| {
+        let differs = |part: &str| manifest.get(part).is_some_and(|value| *value != stored[part]);
+        is_copy && stored["metadata"]["annotations"][ANNOTATION].is_string() && (differs("spec") || differs("status"))
+    };
+    if let Some(stored) = stored.filter(|stored| !is_newer_copy(stored)) {
+        for key in [ANNOTATION, record::ANNOTATION] {
+            if let Some(value) = stored["metadata"]["annotations"].get(key) {
+                manifest["metadata"]["annotations"][key] = value.clone();
+            }
+        }
+    } else if is_copy
+        || created
+            .into_iter()
+            .chain(resolved_at)
+            .any(|at| now.duration_since(at) > MIN_AGE)
+    {
+        // The times of objects have whole seconds, so the end could look like a new event.
+        let after_end = resolved_at.map(|at| later(at, SignedDuration::from_secs(1)));
+        mark(manifest, after_end.map_or(now, |at| at.max(now)));
+    }
+}
+
+pub fn mark(manifest: &mut Value, now: Timestamp) {
+    manifest["metadata"]["annotations"][ANNOTATION] = moment::format(now).into();
+}
+
+pub(super) fn imported_at(issue: &Issue) -> Option<Timestamp> {
+    issue.annotation(ANNOTATION).and_then(moment::parse)
+}

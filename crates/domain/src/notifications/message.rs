@@ -1,0 +1,72 @@
+//! The content of a notification, independent of the channel.
+//!
+//! Every text is plain and masked already. It can contain any character, so each channel escapes it
+//! for its own format.
+
+use jiff::Timestamp;
+use opsdeck_api::notification::EventKind;
+use opsdeck_resources::{IssueState, ResourceRef, Severity};
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Message {
+    /// The same for every attempt, also in another replica. Has only letters, digits and `_`.
+    pub id: String,
+    pub cluster: String,
+    /// Time of the event.
+    pub at: Timestamp,
+    /// One line, such as `Incident opened: checkout: Out of memory`.
+    pub title: String,
+    /// Explains the event: the resolution, the person who acknowledged, or the template of a
+    /// policy. Can be empty.
+    pub text: String,
+    /// None without `--public-url`.
+    pub link: Option<String>,
+    pub subject: Subject,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Subject {
+    Incident(EventKind, Box<IncidentFacts>),
+    /// Replaces the messages of a storm. Only chat channels and e-mail get it.
+    Summary(Summary),
+    /// Somebody has asked for a test. A pager opens an alert and closes it again.
+    Test,
+}
+
+/// An incident as it is when the message is sent. Unknown texts are empty.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct IncidentFacts {
+    pub namespace: String,
+    pub name: String,
+    /// Such as `INC-20260923-001`.
+    pub number: String,
+    pub description: String,
+    pub severity: Severity,
+    /// The state at the event, even if the message is sent later.
+    pub state: IssueState,
+    pub signal: String,
+    pub source: String,
+    pub risk_score: i32,
+    pub correlation_id: String,
+    pub resource: ResourceRef,
+    pub acknowledged_by: String,
+    pub impact: String,
+    pub cause: String,
+    pub changes: Vec<String>,
+    pub fix: String,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Summary {
+    /// The most severe incidents.
+    pub lines: Vec<SummaryLine>,
+    /// Number of incidents without a line.
+    pub omitted: usize,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct SummaryLine {
+    pub severity: Severity,
+    pub text: String,
+    pub link: Option<String>,
+}

@@ -1,0 +1,162 @@
+//! The record of the notifications about one incident, which is stored as JSON in its Issue.
+
+use super::events::Seen;
+use crate::{
+    planned_write::annotations_patch,
+    status::{conditional, whole_second},
+};
+use jiff::Timestamp;
+use opsdeck_api::notification::{DeliveryState, EventKind};
+use opsdeck_resources::{Change, ChannelType, Issue, IssueState, StringMap, Typed as _, Verb};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::collections::BTreeSet;
+
+pub const ANNOTATION: &str = "opsdeck.io/notifications";
+
+/// Kubernetes limits all annotations of an object to 256 KB, and alerts and comments need most.
+const MAX_BYTES: usize = 24_000;
+
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Record {
+    pub seen: Seen,
+    /// Number of events so far. It makes the ids of equal events differ.
+    pub events: u32,
+    /// Oldest first.
+    pub deliveries: Vec<Entry>,
+    /// The channels that know of the open incident, and must learn of its end.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub followers: BTreeSet<String>,
+    /// By channel, the receiver's reference to its message about the incident.
+    #[serde(skip_serializing_if = "StringMap::is_empty")]
+    pub references: StringMap,
+}
+
+/// One message to one channel. Its text is rendered when it is sent.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Entry {
+    pub id: String,
+    pub event: EventKind,
+    /// The plan, approval request, reminder or severity that the event is about.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub subject: String,
+    /// Time of the event.
+    pub at: Timestamp,
+    /// State of the incident at the event.
+    #[serde(default)]
+    pub incident_state: IssueState,
+    pub channel: String,
+    #[serde(rename = "type")]
+    pub kind: ChannelType,
+    pub state: DeliveryState,
+    #[serde(default)]
+    pub attempts: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attempted_at: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retry_at: Option<Timestamp>,
+    /// The last error, or the reason why the message was skipped.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub message: String,
+}
+
+/// The result of an attempt to send some entries to one channel.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Attempted {
+    pub channel: String,
+    pub ids: Vec<String>,
+    pub at: Timestamp,
+    pub state: DeliveryState,
+    pub retry_at: Option<Timestamp>,
+    pub message: String,
+    pub reference: Option<String>,
+}
+
+// === impl Record ===
+
+impl Record {
+    /// Returns an empty record if the incident has none, or a damaged one.
+    pub fn of(issue: &Issue) -> Self {
+        let stored = issue.annotation(ANNOTATION).map(serde_json::from_str);
+        stored.and_then(Result::ok).unwrap_or_default()
+    }
+
+    /// Returns the write that stores the record, on the condition that the Issue is unchanged.
+    pub fn write(&self, issue: &Issue) -> Change {
+        conditional(
+            issue,
+            Verb::Patch(annotations_patch(json!({ ANNOTATION: self.to_json() }))),
+        )
+    }
+
+    pub fn pending(&self) -> impl Iterator<Item = &Entry> {
+        self.deliveries.iter().filter(|entry| entry.is_pending())
+    }
+
+    /// Returns whether a channel still waits for a message, such as the end of the incident.
+    pub fn is_awaited(&self) -> bool {
+        !self.followers.is_empty() || self.pending().next().is_some()
+    }
+
+    /// Returns whether a channel gets the message about the latest start of the incident.
+    pub(super) fn has_start(&self, channel: &str) -> bool {
+        let is_start = |entry: &Entry| matches!(entry.event, EventKind::Opened | EventKind::Reopened);
+        let entries = self.deliveries.iter().rev().filter(|entry| entry.channel == channel);
+        let mut current = entries.take_while(|entry| entry.event != EventKind::Resolved);
+        current.any(|entry| is_start(entry) && entry.is_sent_or_pending())
+    }
+
+    pub fn apply(&mut self, attempted: &Attempted) {
+        let is_attempted = |entry: &&mut Entry| entry.is_pending() && attempted.ids.contains(&entry.id);
+        for entry in self.deliveries.iter_mut().filter(is_attempted) {
+            entry.state = attempted.state;
+            entry.attempts = entry.attempts.saturating_add(1);
+            entry.attempted_at = Some(whole_second(attempted.at));
+            entry.retry_at = attempted.retry_at.map(whole_second);
+            entry.message.clone_from(&attempted.message);
+        }
+        if let Some(reference) = &attempted.reference {
+            self.references.insert(attempted.channel.clone(), reference.clone());
+        }
+    }
+
+    /// Removes the oldest entries until the record fits, finished ones first. The last pending
+    /// entry of each channel stays, so that its receiver ends in the right state.
+    pub(super) fn trim(&mut self) {
+        let mut size = self.to_json().len();
+        while size > MAX_BYTES {
+            let entries = &self.deliveries;
+            let has_successor = |index: &usize| {
+                let mut later = entries[index + 1..].iter();
+                later.any(|later| later.channel == entries[*index].channel)
+            };
+            let finished = entries.iter().position(|entry| !entry.is_pending());
+            let Some(index) = finished.or_else(|| (0..entries.len()).find(has_successor)) else {
+                return;
+            };
+            size = size.saturating_sub(json!(self.deliveries.remove(index)).to_string().len());
+        }
+    }
+
+    fn to_json(&self) -> String {
+        json!(self).to_string()
+    }
+}
+
+// === impl Entry ===
+
+impl Entry {
+    pub fn is_pending(&self) -> bool {
+        self.state == DeliveryState::Pending
+    }
+
+    pub(super) fn is_sent_or_pending(&self) -> bool {
+        !matches!(self.state, DeliveryState::Skipped | DeliveryState::Failed)
+    }
+
+    pub(super) fn end(&mut self, state: DeliveryState, message: String) {
+        (self.state, self.message, self.retry_at) = (state, message, None);
+    }
+}

@@ -1,0 +1,309 @@
+//! Writes the message of a delivery, and the summary of a storm.
+
+use super::{
+    events::Incident,
+    message::{IncidentFacts, Message, Subject, Summary, SummaryLine},
+    outbox::message_id,
+    record::Entry,
+    route::Route,
+};
+use crate::{
+    approvals::evaluate::Evaluation,
+    fixes::signature,
+    incidents::{findings::clean, lifecycle::is_open, report, triage},
+    reminder::reminders,
+};
+use jiff::Timestamp;
+use opsdeck_api::{diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL, notification::EventKind};
+use opsdeck_resources::{
+    AIInsight, Issue, IssueState, PlanState, RemediationPlan, ResourceRef, Typed as _, issue::annotation,
+};
+use regex::{Captures, Regex};
+use std::sync::LazyLock;
+
+const MAX_TITLE_CHARS: usize = 200;
+const MAX_TEXT_CHARS: usize = 1500;
+const MAX_CHANGES: usize = 3;
+const MAX_SUMMARY_LINES: usize = 15;
+
+/// `{{.Name}}`, as the ChatCLI operator writes it, or `{{name}}`.
+static TOKEN: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\{\{ *\.?([A-Za-z]+) *\}\}").expect("a valid pattern"));
+
+/// The installation that sends a message.
+#[derive(Clone, Copy, Debug)]
+pub struct Sender<'a> {
+    pub cluster: &'a str,
+    /// Without a slash at the end.
+    pub dashboard_url: Option<&'a str>,
+}
+
+/// Returns the name of an event for people.
+pub(super) fn headline(entry: &Entry) -> &'static str {
+    match entry.event {
+        EventKind::Opened => "Incident opened",
+        EventKind::Reopened => "Incident reopened",
+        EventKind::MoreSevere => "Incident more severe",
+        EventKind::Acknowledged => "Incident acknowledged",
+        EventKind::Resolved if entry.incident_state == IssueState::Failed => "Incident closed as failed",
+        EventKind::Resolved => "Incident resolved",
+        EventKind::ApprovalWaiting => "Approval waiting",
+        EventKind::ApprovalExpiring => "Approval about to expire",
+        EventKind::FixSucceeded => "Fix succeeded",
+        EventKind::FixFailed => "Fix failed",
+        EventKind::FixUndone => "Fix undone",
+        EventKind::Escalated if entry.incident_state == IssueState::Contained => "Incident contained",
+        EventKind::Escalated => "Incident escalated",
+        EventKind::SlaWarning => "SLA at risk",
+        EventKind::SlaBreached => "SLA breached",
+    }
+}
+
+impl Sender<'_> {
+    pub fn message(
+        self,
+        entry: &Entry,
+        incident: &Incident<'_>,
+        insight: Option<&AIInsight>,
+        route: &Route,
+    ) -> Message {
+        let issue = incident.issue;
+        let facts = facts(entry, incident, insight);
+        let template = template_key(entry).and_then(|key| route.templates.get(key));
+        let explanation = match template.filter(|template| !template.is_empty()) {
+            Some(template) => fill(template, &facts),
+            None => explanation(entry, incident).unwrap_or_default(),
+        };
+        let link = match entry.event {
+            EventKind::ApprovalWaiting | EventKind::ApprovalExpiring => {
+                self.link(&["approvals", issue.namespace(), &entry.subject])
+            }
+            _ => self.link(&["incidents", issue.namespace(), issue.name()]),
+        };
+        Message {
+            id: entry.id.clone(),
+            cluster: self.cluster.to_owned(),
+            at: entry.at,
+            title: title(entry, issue),
+            text: text(&explanation),
+            link,
+            subject: Subject::Incident(entry.event, Box::new(facts)),
+        }
+    }
+
+    /// Returns one message for the waiting entries of many incidents. A line names the last event.
+    pub fn summary(self, waiting: &[(&Issue, &[Entry])], now: Timestamp) -> Message {
+        let entries = waiting.iter().flat_map(|(_, entries)| entries.iter());
+        let mut ids: Vec<_> = entries.map(|entry| entry.id.as_str()).collect();
+        ids.sort_unstable();
+        let last_events = waiting
+            .iter()
+            .filter_map(|(issue, entries)| Some((*issue, entries.last()?)));
+        let mut last_events: Vec<_> = last_events.collect();
+        last_events.sort_by_key(|&(issue, entry)| (!is_open(issue), &issue.spec.severity, entry.at));
+        let open = last_events.iter().filter(|(issue, _)| is_open(issue)).count();
+        let lines = last_events
+            .iter()
+            .take(MAX_SUMMARY_LINES)
+            .map(|(issue, entry)| SummaryLine {
+                severity: issue.spec.severity.clone(),
+                text: format!("{} ({})", title(entry, issue), issue.namespace()),
+                link: self.link(&["incidents", issue.namespace(), issue.name()]),
+            });
+        let total = last_events.len();
+        Message {
+            id: message_id(&ids.concat()),
+            cluster: self.cluster.to_owned(),
+            at: now,
+            title: format!("{total} incidents: {open} open, {} resolved", total - open),
+            text: format!("This summary replaces {} messages.", ids.len()),
+            link: self.link(&["incidents"]),
+            subject: Subject::Summary(Summary {
+                lines: lines.collect(),
+                omitted: total.saturating_sub(MAX_SUMMARY_LINES),
+            }),
+        }
+    }
+
+    /// The names of Kubernetes objects need no encoding.
+    fn link(self, segments: &[&str]) -> Option<String> {
+        Some(format!("{}/{}", self.dashboard_url?, segments.join("/")))
+    }
+}
+
+fn title(entry: &Entry, issue: &Issue) -> String {
+    let description = clean(&issue.spec.description);
+    let description = description.split_whitespace().collect::<Vec<_>>().join(" ");
+    let description = if description.is_empty() {
+        issue.name()
+    } else {
+        &description
+    };
+    format!("{}: {}", headline(entry), report::shorten(description, MAX_TITLE_CHARS))
+}
+
+/// Masks a text and then cuts it, because a cut credential would not be recognized.
+fn text(text: &str) -> String {
+    report::shorten(clean(text).trim(), MAX_TEXT_CHARS)
+}
+
+fn facts(entry: &Entry, incident: &Incident<'_>, insight: Option<&AIInsight>) -> IncidentFacts {
+    let (issue, spec) = (incident.issue, &incident.issue.spec);
+    let report = report::of(issue, insight);
+    // The ChatCLI operator stores the analysis of a language model instead of a report.
+    let analysis = insight.and_then(|insight| insight.status.as_ref());
+    let cause = Some(&report.cause).filter(|cause| !cause.is_empty());
+    let suggestion = report.fix.as_ref().map(|fix| fix.text.clone());
+    let suggestion = suggestion.or_else(|| analysis?.recommendations.first().cloned());
+    let acknowledged_by = issue.annotation(annotation::ACKNOWLEDGED_BY);
+    let acknowledged_by = acknowledged_by.filter(|_| triage::is_acknowledged(issue));
+    IncidentFacts {
+        namespace: issue.namespace().to_owned(),
+        name: issue.name().to_owned(),
+        number: text(issue.label(NUMBER_LABEL).unwrap_or_default()),
+        description: text(&spec.description),
+        severity: spec.severity.clone(),
+        state: entry.incident_state.clone(),
+        signal: text(&spec.signal_type),
+        source: text(spec.source.as_str()),
+        risk_score: spec.risk_score,
+        correlation_id: text(&spec.correlation_id),
+        resource: ResourceRef {
+            kind: text(&spec.resource.kind),
+            name: text(&spec.resource.name),
+            namespace: text(&spec.resource.namespace),
+        },
+        acknowledged_by: text(acknowledged_by.unwrap_or_default()),
+        impact: impact(&report),
+        cause: text(
+            cause
+                .or(analysis.map(|status| &status.analysis))
+                .map_or("", String::as_str),
+        ),
+        changes: (report.changes.iter().take(MAX_CHANGES))
+            .map(|change| text(&change.summary))
+            .collect(),
+        fix: text(
+            &plan_of(entry, incident)
+                .map(plan_title)
+                .or(suggestion)
+                .unwrap_or_default(),
+        ),
+    }
+}
+
+fn impact(report: &IncidentDiagnosis) -> String {
+    let replicas = (report.replicas).map(|count| format!("{} of {} replicas ready", count.ready, count.desired));
+    let affected = match report.affected_count {
+        0 => None,
+        1 => Some("1 other object affected".to_owned()),
+        count => Some(format!("{count} other objects affected")),
+    };
+    replicas.into_iter().chain(affected).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns the plan that an event is about, or else one that waits or runs.
+fn plan_of<'a>(entry: &Entry, incident: &Incident<'a>) -> Option<&'a RemediationPlan> {
+    let request = incident
+        .requests
+        .iter()
+        .find(|(request, _)| request.name() == entry.subject);
+    let name = request.map_or(&entry.subject, |(request, _)| &request.spec.remediation_plan_ref);
+    let is_current = |plan: &&RemediationPlan| {
+        let state = plan.status.as_ref().map(|status| &status.state);
+        !matches!(state, Some(PlanState::Failed | PlanState::RolledBack))
+    };
+    let plans = || incident.plans.iter().copied();
+    plans()
+        .find(|plan| plan.name() == name)
+        .or_else(|| plans().find(is_current))
+}
+
+fn plan_title(plan: &RemediationPlan) -> String {
+    if let Some(record) = signature::unverified(plan) {
+        return record.title();
+    }
+    let actions: Vec<_> = plan.spec.actions.iter().map(|action| action.action.as_str()).collect();
+    match actions.join(", ") {
+        actions if actions.is_empty() => plan.spec.strategy.clone(),
+        actions => format!("{actions}: {}", plan.spec.strategy),
+    }
+}
+
+/// Returns what the title does not say about an event. None if its object is gone.
+fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
+    use EventKind as E;
+    let issue = incident.issue;
+    let by = |verb: &str, key: &str| Some(format!("{verb} by {}.", issue.annotation(key)?));
+    let sentences = |parts: [Option<String>; 2]| Some(parts.into_iter().flatten().collect::<Vec<_>>().join(" "));
+    match entry.event {
+        E::Opened => None,
+        E::Reopened => match by("Reopened", annotation::REOPENED_BY) {
+            None => Some("The problem has returned.".into()),
+            by => sentences([by, issue.annotation(annotation::REOPEN_REASON).map(str::to_owned)]),
+        },
+        E::MoreSevere => Some(format!("The severity is now {}.", entry.subject)),
+        E::Acknowledged => by("Acknowledged", annotation::ACKNOWLEDGED_BY),
+        E::Resolved => {
+            let resolution = issue.status.as_ref().map(|status| status.resolution.clone());
+            sentences([by("Resolved", annotation::RESOLVED_BY), resolution])
+        }
+        E::ApprovalWaiting | E::ApprovalExpiring => {
+            let (request, context) = incident
+                .requests
+                .iter()
+                .find(|(request, _)| request.name() == entry.subject)?;
+            let evaluation = Evaluation::new(request, context);
+            let votes = format!("Approvals: {} of {}.", evaluation.given(), evaluation.required());
+            let expiry = evaluation.expires_at().map(|at| at.strftime("%Y-%m-%d %H:%M UTC"));
+            sentences([Some(votes), expiry.map(|at| format!("The request expires at {at}."))])
+        }
+        E::FixSucceeded | E::FixFailed | E::FixUndone => {
+            let plan = incident.plans.iter().find(|plan| plan.name() == entry.subject)?;
+            let message = signature::unverified(plan).map(|record| record.message);
+            message.or_else(|| Some(plan.status.as_ref()?.result.clone()))
+        }
+        E::Escalated if entry.subject.is_empty() => {
+            let action = issue.status.as_ref().map(|status| status.required_action.clone());
+            sentences([
+                Some("The automatic repair has ended, and a person must act.".into()),
+                action,
+            ])
+        }
+        E::Escalated | E::SlaWarning | E::SlaBreached => {
+            let mut reminders = reminders(issue).into_iter();
+            let reminder = reminders.find(|reminder| reminder.kind == entry.event && reminder.key == entry.subject)?;
+            Some(reminder.text)
+        }
+    }
+}
+
+/// Returns the key in `templates`, as the ChatCLI operator names it.
+fn template_key(entry: &Entry) -> Option<&'static str> {
+    match entry.event {
+        EventKind::Opened | EventKind::Reopened => Some("issue_created"),
+        EventKind::Resolved if entry.incident_state == IssueState::Failed => Some("remediation_failed"),
+        EventKind::Resolved => Some("issue_resolved"),
+        EventKind::Escalated => Some("issue_escalated"),
+        EventKind::ApprovalWaiting => Some("remediation_started"),
+        EventKind::FixSucceeded => Some("remediation_completed"),
+        EventKind::FixFailed => Some("remediation_failed"),
+        _ => None,
+    }
+}
+
+/// Replaces the known tokens in one pass, so that a value cannot contain a token.
+fn fill(template: &str, facts: &IncidentFacts) -> String {
+    let value = |token: &Captures<'_>| match token[1].to_ascii_lowercase().as_str() {
+        "name" => facts.name.clone(),
+        "namespace" => facts.resource.namespace.clone(),
+        "severity" => facts.severity.to_string(),
+        "state" => facts.state.to_string(),
+        "resource" => format!("{}/{}", facts.resource.kind, facts.resource.name),
+        "description" => facts.description.clone(),
+        "source" => facts.source.clone(),
+        "signaltype" => facts.signal.clone(),
+        "riskscore" => facts.risk_score.to_string(),
+        _ => token[0].to_owned(),
+    };
+    TOKEN.replace_all(template, value).into_owned()
+}

@@ -1,0 +1,128 @@
+//! Decides which channels get an event.
+
+use super::{
+    events::Event,
+    record::{Entry, Record},
+    route::Route,
+};
+use crate::{duration, reminder::Audience};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::notification::{DeliveryState, EventKind};
+use opsdeck_resources::{ChannelType, Issue, IssueState, Severity, Typed as _, notification_policy::NotificationRule};
+
+/// The defaults of the ChatCLI operator, for values that are missing or invalid.
+const DEDUPLICATION_WINDOW: SignedDuration = SignedDuration::from_mins(5);
+const MAX_PER_HOUR: usize = 10;
+
+/// Returns whether a channel keeps an alert open until it gets the end of the incident.
+pub(super) fn is_pager(kind: &ChannelType) -> bool {
+    matches!(kind, ChannelType::Pagerduty | ChannelType::Opsgenie)
+}
+
+/// Returns whether an incident is within the scope of a channel. Incidents about nodes or other
+/// namespaces can be stored in a namespace, and are not its own.
+pub(super) fn covers(scope: Option<&str>, issue: &Issue) -> bool {
+    let resource = &issue.spec.resource;
+    let about = match resource.kind.as_str() {
+        "Namespace" => &resource.name,
+        _ => &resource.namespace,
+    };
+    scope.is_none_or(|namespace| namespace == issue.namespace() && namespace == about)
+}
+
+/// Returns whether a rule selects an incident in one of these states.
+pub(super) fn has_rule(route: &Route, issue: &Issue, states: &[IssueState]) -> bool {
+    fn allows<T: PartialEq>(list: &[T], value: &T) -> bool {
+        list.is_empty() || list.contains(value)
+    }
+    let spec = &issue.spec;
+    route.rules.iter().any(|rule: &NotificationRule| {
+        allows(&rule.severities, &spec.severity)
+            && allows(&rule.signal_types, &spec.signal_type)
+            && allows(&rule.namespaces, &spec.resource.namespace)
+            && allows(&rule.resource_kinds, &spec.resource.kind)
+            && (rule.states.is_empty() || states.iter().any(|state| rule.states.contains(state)))
+    })
+}
+
+/// Returns the states under which the `states` of a rule select an event. The ChatCLI operator
+/// sends a message per state, and its first state is `Analyzing`.
+pub(super) fn states_of(kind: EventKind, state: &IssueState) -> Vec<IssueState> {
+    use {EventKind as E, IssueState as S};
+    match kind {
+        E::Opened | E::Reopened | E::SlaWarning => vec![S::Detected, S::Analyzing],
+        E::MoreSevere => vec![S::Detected, S::Analyzing, state.clone()],
+        E::SlaBreached => vec![S::Detected, S::Analyzing, S::Escalated],
+        E::Acknowledged => Vec::new(),
+        E::ApprovalWaiting | E::ApprovalExpiring | E::FixSucceeded | E::FixUndone => vec![S::Remediating],
+        E::FixFailed => vec![S::Remediating, S::Failed],
+        E::Escalated if *state == S::Contained => vec![S::Contained],
+        E::Escalated => vec![S::Escalated],
+        E::Resolved => vec![state.clone()],
+    }
+}
+
+/// Returns whether an event asks for a reaction to an open incident, and so opens an alert.
+pub(super) fn is_trigger(event: &Event) -> bool {
+    use EventKind as E;
+    let is_open = !matches!(event.state, IssueState::Resolved | IssueState::Failed);
+    let kinds = [
+        E::Opened,
+        E::Reopened,
+        E::MoreSevere,
+        E::Escalated,
+        E::SlaBreached,
+        E::FixFailed,
+    ];
+    is_open && kinds.contains(&event.kind)
+}
+
+pub(super) fn selects(route: &Route, event: &Event, issue: &Issue, is_follower: bool) -> bool {
+    if is_follower && matches!(event.kind, EventKind::Acknowledged | EventKind::Resolved) {
+        return true;
+    }
+    if is_pager(&route.kind) && !is_trigger(event) && event.kind != EventKind::Resolved {
+        return false;
+    }
+    match &event.audience {
+        Audience::Rules => has_rule(route, issue, &states_of(event.kind, &event.state)),
+        Audience::Channels(names) => names.contains(&route.name),
+        Audience::Policy(name) => route.policy.as_ref().is_some_and(|policy| policy.name == *name),
+    }
+}
+
+/// Returns whether a channel that gets this event must also get the acknowledgement and the end.
+/// Only the `states` of its rules can rule that out, and not for a pager.
+pub(super) fn follows(route: &Route, event: &Event, issue: &Issue) -> bool {
+    let wants_end = || has_rule(route, issue, &[IssueState::Resolved]);
+    is_trigger(event) && (is_pager(&route.kind) || event.audience != Audience::Rules || wants_end())
+}
+
+/// Returns the reason why the `throttle` of a policy holds back an event.
+pub(super) fn throttled(
+    route: &Route,
+    event: &Event,
+    issue: &Issue,
+    record: &Record,
+    now: Timestamp,
+) -> Option<String> {
+    let throttle = route.throttle.as_ref()?;
+    let is_urgent_page = is_pager(&route.kind) && (!is_trigger(event) || issue.spec.severity == Severity::Critical);
+    let is_awaited_end = event.kind == EventKind::Resolved && record.followers.contains(&route.id);
+    if is_urgent_page || is_awaited_end || event.audience != Audience::Rules {
+        return None;
+    }
+    let within = |time: SignedDuration| {
+        let is_recent = move |entry: &&Entry| now.duration_since(entry.at) < time;
+        let is_counted = |entry: &&Entry| entry.channel == route.id && entry.state != DeliveryState::Skipped;
+        record.deliveries.iter().filter(is_counted).filter(is_recent)
+    };
+    let window = duration::parse(&throttle.deduplication_window).unwrap_or(DEDUPLICATION_WINDOW);
+    if within(window).any(|entry| entry.event == event.kind && entry.subject == event.subject) {
+        return Some("The same message was sent within the deduplicationWindow of the policy.".into());
+    }
+    let limit = usize::try_from(throttle.max_per_hour).ok();
+    let limit = limit.filter(|limit| *limit > 0).unwrap_or(MAX_PER_HOUR);
+    (within(SignedDuration::from_hours(1)).count() >= limit)
+        .then(|| format!("The policy allows {limit} messages per hour about one incident (maxPerHour)."))
+}

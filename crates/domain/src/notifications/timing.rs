@@ -1,0 +1,118 @@
+//! Decides when a channel gets its next request: after a failure, and during a storm.
+
+use super::route::Route;
+use crate::duration;
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_resources::ChannelType;
+use std::collections::{BTreeSet, VecDeque};
+
+/// Older events are not sent, and the retries of a delivery end at this age.
+pub const MAX_AGE: SignedDuration = SignedDuration::from_hours(24);
+
+const MIN_RETRY_DELAY: SignedDuration = SignedDuration::from_secs(1);
+const MAX_RETRY_DELAY: SignedDuration = SignedDuration::from_secs(30);
+
+/// The time in which messages are counted, and between two summaries.
+const WINDOW: SignedDuration = SignedDuration::from_mins(1);
+const MAX_MESSAGES: usize = 5;
+/// One incident can go from its start over a fix to its end within a window, and that is no storm.
+const FEW_INCIDENTS: usize = 2;
+const MAX_MESSAGES_OF_FEW: usize = 12;
+/// A summary waits at least this long for further messages.
+const COLLECTING_TIME: SignedDuration = SignedDuration::from_secs(10);
+/// The incidents of a storm are resolved minutes after they were opened.
+const STORM_TIME: SignedDuration = SignedDuration::from_mins(5);
+
+/// Returns the pause after a failure. It grows with the time for which the channel has failed, so
+/// that a receiver is served soon after a short outage.
+pub fn retry_delay(failing_for: SignedDuration, requested: Option<SignedDuration>) -> SignedDuration {
+    let delay = (failing_for / 4).clamp(MIN_RETRY_DELAY, MAX_RETRY_DELAY);
+    requested.map_or(delay, |requested| requested.max(delay))
+}
+
+/// Returns whether people read every message of a channel, so that a storm must be summarized.
+pub fn is_read_by_people(kind: &ChannelType) -> bool {
+    matches!(kind, ChannelType::Slack | ChannelType::Teams | ChannelType::Email)
+}
+
+/// Returns the shortest time between two summaries.
+pub fn summary_interval(route: &Route) -> SignedDuration {
+    let configured = route
+        .throttle
+        .as_ref()
+        .map(|throttle| duration::parse(&throttle.grouping_window));
+    configured
+        .and_then(Result::ok)
+        .unwrap_or(WINDOW)
+        .clamp(COLLECTING_TIME, MAX_AGE)
+}
+
+/// The recent messages of a channel that people read. `K` identifies an incident.
+#[derive(Debug, Default)]
+pub struct StormLimit<K> {
+    recent: VecDeque<(Timestamp, K)>,
+    /// The time of the next summary, while messages are collected for it.
+    summary_at: Option<Timestamp>,
+    last_summary_at: Option<Timestamp>,
+    storm_until: Option<Timestamp>,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Next {
+    Message,
+    /// One message for everything that waits.
+    Summary,
+    WaitUntil(Timestamp),
+}
+
+impl<K: Ord> StormLimit<K> {
+    /// Decides what to send, given the incidents whose messages wait.
+    pub fn next<'a>(&mut self, waiting: impl Iterator<Item = &'a K>, interval: SignedDuration, now: Timestamp) -> Next
+    where
+        K: 'a,
+    {
+        self.recent.retain(|(at, _)| now.duration_since(*at) < WINDOW);
+        if self.summary_at.is_none() && self.storm_until <= Some(now) && self.recent.len() < self.limit(waiting) {
+            return Next::Message;
+        }
+        let after_last = self.last_summary_at.map(|at| later(at, interval));
+        let earliest = later(now, COLLECTING_TIME).max(after_last.unwrap_or(now));
+        match *self.summary_at.get_or_insert(earliest) {
+            at if at > now => Next::WaitUntil(at),
+            _ => Next::Summary,
+        }
+    }
+
+    /// Notes a single message that the receiver has accepted.
+    pub fn sent_message(&mut self, incident: K, now: Timestamp) {
+        self.recent.push_back((now, incident));
+    }
+
+    /// Notes the end of a summary about this number of incidents.
+    pub fn sent_summary(&mut self, incidents: usize, now: Timestamp) {
+        (self.summary_at, self.last_summary_at) = (None, Some(now));
+        if incidents > MAX_MESSAGES {
+            self.storm_until = Some(later(now, STORM_TIME));
+        }
+    }
+
+    fn limit<'a>(&self, waiting: impl Iterator<Item = &'a K>) -> usize
+    where
+        K: 'a,
+    {
+        let mut incidents: BTreeSet<_> = self.recent.iter().map(|(_, incident)| incident).collect();
+        for incident in waiting.take(FEW_INCIDENTS + 1) {
+            incidents.insert(incident);
+        }
+        if incidents.len() > FEW_INCIDENTS {
+            MAX_MESSAGES
+        } else {
+            MAX_MESSAGES_OF_FEW
+        }
+    }
+}
+
+/// Adds a duration without overflow.
+pub fn later(at: Timestamp, by: SignedDuration) -> Timestamp {
+    at.checked_add(by).unwrap_or(Timestamp::MAX)
+}

@@ -1,0 +1,97 @@
+//! Shows who was told about an incident, or why nobody was.
+
+use super::{
+    events::{self, OPERATOR_STATE, Phase},
+    imported::imported_at,
+    record::{Entry, Record},
+    render::headline,
+    route::Route,
+    routing::{covers, has_rule, states_of},
+};
+use crate::{incidents::triage, masking, status::whole_second};
+use jiff::Timestamp;
+use opsdeck_api::{
+    incident::TimelineItem,
+    notification::{ChannelState, ChannelStatus, Delivery, DeliveryState, EventKind},
+};
+use opsdeck_resources::{Issue, Typed as _, moment};
+
+/// Returns the deliveries of an incident, oldest first.
+pub fn deliveries(issue: &Issue) -> Vec<Delivery> {
+    let delivery = |entry: Entry| Delivery {
+        event: entry.event,
+        kind: entry.kind.to_string(),
+        state: entry.state,
+        at: time(&entry),
+        attempts: entry.attempts,
+        next_attempt_at: entry.retry_at.map(moment::format),
+        message: masking::text(&entry.message).into_owned(),
+        channel: entry.channel,
+    };
+    Record::of(issue).deliveries.into_iter().map(delivery).collect()
+}
+
+/// Returns the deliveries of an incident as entries of its timeline.
+pub fn timeline(issue: &Issue) -> Vec<TimelineItem> {
+    let item = |entry: &Entry| {
+        let result = match entry.state {
+            DeliveryState::Pending => "waits to be sent to",
+            DeliveryState::Sent => "was sent to",
+            DeliveryState::Summarized => "was sent in a summary to",
+            DeliveryState::Failed => "could not be sent to",
+            DeliveryState::Skipped => "was not sent to",
+        };
+        let detail = format!("\"{}\" {result} {}. {}", headline(entry), entry.channel, entry.message);
+        TimelineItem {
+            timestamp: time(entry),
+            kind: "notification".into(),
+            detail: masking::text(detail.trim_end()).into_owned(),
+        }
+    };
+    Record::of(issue).deliveries.iter().map(item).collect()
+}
+
+/// Returns whether a message about an incident was sent or is waiting.
+pub fn is_anybody_told(issue: &Issue) -> bool {
+    Record::of(issue).deliveries.iter().any(Entry::is_sent_or_pending)
+}
+
+/// Returns the reason why nobody was told about an incident. `routes` are the `channels` that are on.
+pub fn why_nobody(issue: &Issue, channels: &[ChannelStatus], routes: &[Route], now: Timestamp) -> &'static str {
+    let record = Record::of(issue);
+    let has_state = |state| {
+        let mut channels = channels.iter();
+        channels.any(|channel| channel.state == state && covers(channel.namespace.as_deref(), issue))
+    };
+    let covering = || routes.iter().filter(|route| covers(route.namespace.as_deref(), issue));
+    let start = states_of(EventKind::Opened, &events::state(issue));
+    let selecting: Vec<_> = covering().filter(|route| has_rule(route, issue, &start)).collect();
+    let was_on = |route: &&Route| whole_second(route.since) <= events::opened_at(issue);
+    if !record.deliveries.is_empty() {
+        "No message has reached a channel. Each delivery names the reason."
+    } else if issue.annotation(OPERATOR_STATE).is_some() {
+        "The ChatCLI operator was responsible for the notifications about this incident."
+    } else if selecting.is_empty() && has_state(ChannelState::Imported) {
+        "The notification policy was imported. It sends nothing until an admin enables it in Settings → Notifications."
+    } else if channels.is_empty() && routes.is_empty() {
+        "There is no notification channel. Settings → Notifications shows how to add one."
+    } else if covering().next().is_none() {
+        "No channel that is turned on covers the namespace of this incident."
+    } else if selecting.is_empty() {
+        "No rule of a channel matches this incident."
+    } else if imported_at(issue).is_some() {
+        "The incident was imported, and its past is not sent."
+    } else if !selecting.iter().any(was_on) {
+        "The incident began before the channel was turned on."
+    } else if triage::snoozed_until(issue, now).is_some() {
+        "The incident is snoozed."
+    } else if record.seen.phase == Phase::Unseen {
+        "No message has been sent yet."
+    } else {
+        "No rule of a channel matched this incident when it began."
+    }
+}
+
+fn time(entry: &Entry) -> String {
+    moment::format(entry.attempted_at.unwrap_or(entry.at))
+}

@@ -1,0 +1,133 @@
+//! The content of messages and summaries, and the status of a policy.
+
+use crate::{Case, minutes};
+use opsdeck_domain::{
+    incidents::report,
+    notifications::{
+        message::{Message, Subject},
+        render::Sender,
+        status::Tally,
+    },
+};
+use opsdeck_resources::{
+    AIInsight, ApprovalRequest, ChannelType::Slack, IssueState, NotificationPolicy, RemediationPlan, Severity, Verb,
+};
+use opsdeck_testkit::fixtures::{self, noon, texts};
+use serde_json::json;
+
+const SENDER: Sender<'static> = Sender {
+    cluster: "prod",
+    dashboard_url: Some("https://ops.example.com"),
+};
+
+fn last_message(case: &mut Case, insight: Option<&AIInsight>) -> Message {
+    case.advance();
+    let entry = case.record.deliveries.last().unwrap();
+    SENDER.message(entry, &case.incident(), insight, &case.routes[0])
+}
+
+#[test]
+fn message_has_the_masked_report() {
+    let mut case = Case::new(&[Slack]);
+    case.issue.spec.description = "checkout:\nOut of memory at postgres://app:hunter2@db".into();
+    let mut stored = report::of(&case.issue, None);
+    stored.cause = "It cannot reach postgres://app:hunter2@db.".into();
+    stored.replicas = serde_json::from_value(json!({"ready": 1, "desired": 3})).unwrap();
+    stored.fix = serde_json::from_value(json!({"text": "Raise the limit.", "readOnly": false})).unwrap();
+    stored.affected_count = 2;
+    let insight = fixtures::insight().annotated(report::ANNOTATION, &json!(stored).to_string());
+    let message = last_message(&mut case, Some(&insight));
+    assert!(!format!("{message:?}").contains("hunter2"));
+    assert!(message.title.starts_with("Incident opened: checkout: Out of memory at"));
+    assert_eq!(
+        message.link.unwrap(),
+        "https://ops.example.com/incidents/shop/checkout-oom"
+    );
+    let Subject::Incident(_, facts) = message.subject else {
+        panic!("not about an incident");
+    };
+    assert_eq!(facts.impact, "1 of 3 replicas ready, 2 other objects affected");
+    assert!(facts.cause.starts_with("It cannot reach"));
+    assert_eq!(facts.fix, "Raise the limit.");
+}
+
+#[test]
+fn approval_message_links_to_the_request() {
+    let mut case = Case::new(&[Slack]);
+    let plan = fixtures::plan().with(|plan| plan.spec.strategy = "Restart it".into());
+    case.plans.push(RemediationPlan::clone(&plan));
+    case.requests.push(ApprovalRequest::clone(&fixtures::request()));
+    let message = last_message(&mut case, None);
+    assert_eq!(
+        message.text,
+        "Approvals: 0 of 1. The request expires at 2026-09-23 12:30 UTC."
+    );
+    assert!(
+        message
+            .link
+            .unwrap()
+            .ends_with("/approvals/shop/approval-checkout-oom-plan-1")
+    );
+    assert!(matches!(message.subject, Subject::Incident(_, facts) if facts.fix == "Restart it"));
+}
+
+#[test]
+fn template_tokens_are_replaced_once() {
+    let mut case = Case::new(&[Slack]);
+    case.issue.spec.description = "{{.Name}}".into();
+    let template = "{{.Severity}} {{ resource }} {{.Description}} {{.Unknown}}";
+    case.routes[0].templates = texts(&[
+        ("issue_created", template),
+        ("issue_resolved", "{{.Name}} is {{.State}}"),
+    ]);
+    assert_eq!(
+        last_message(&mut case, None).text,
+        "low Deployment/checkout {{.Name}} {{.Unknown}}"
+    );
+    case.set_state(IssueState::Resolved);
+    assert_eq!(last_message(&mut case, None).text, "checkout-oom is Resolved");
+}
+
+#[test]
+fn summary_starts_with_open_critical_incidents() {
+    let mut cases: Vec<_> = (0..20).map(|_| Case::new(&[Slack])).collect();
+    cases[0].issue.spec.severity = Severity::Critical;
+    cases[0].set_state(IssueState::Resolved);
+    cases[19].issue.spec.severity = Severity::Critical;
+    cases.iter_mut().for_each(Case::advance);
+    let waiting: Vec<_> = cases
+        .iter()
+        .map(|case| (&case.issue, &*case.record.deliveries))
+        .collect();
+    let message = SENDER.summary(&waiting, noon());
+    assert_eq!(message.title, "20 incidents: 19 open, 1 resolved");
+    let Subject::Summary(summary) = message.subject else {
+        panic!("no summary");
+    };
+    assert_eq!((summary.lines.len(), summary.omitted), (15, 5));
+    assert_eq!(summary.lines[0].severity, Severity::Critical);
+    assert!(summary.lines[0].text.starts_with("Incident opened"));
+}
+
+#[test]
+fn failing_channel_keeps_policy_unready() {
+    let policy = json!({
+        "metadata": {"name": "team"},
+        "spec": {"channels": [{"name": "chat"}, {"name": "pager"}]},
+        "status": {"totalSent": 7},
+    });
+    let policy: NotificationPolicy = serde_json::from_value(policy).unwrap();
+    let mut tally = Tally::default();
+    for minute in 0..30 {
+        tally.add("pager", Some("503"), minute >= 3, minutes(minute));
+        tally.add("chat", None, false, minutes(minute));
+    }
+    let Verb::PatchStatus(patch) = tally.write(&policy, minutes(30)).verb else {
+        panic!("no status");
+    };
+    let status = &patch["status"];
+    assert_eq!((&status["totalSent"], &status["failedCount"]), (&json!(37), &json!(3)));
+    assert_eq!(status["recentDeliveries"].as_array().unwrap().len(), 20);
+    assert_eq!(status["conditions"][0]["status"], "False");
+    assert_eq!(status["conditions"][0]["message"], "Channel pager: 503");
+}

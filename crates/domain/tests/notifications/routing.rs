@@ -1,0 +1,163 @@
+//! The channels that get an event.
+
+use crate::{Case, minutes};
+use opsdeck_api::notification::EventKind::*;
+use opsdeck_domain::{notifications::view, reminder};
+use opsdeck_resources::{
+    ChannelType::{Pagerduty, Slack, Webhook},
+    IssueState, Severity,
+    notification_policy::Throttle,
+};
+use opsdeck_testkit::fixtures::noon;
+use serde_json::json;
+
+#[test]
+fn rule_needs_all_of_its_lists() {
+    for (rule, is_selected) in [
+        (
+            json!({"severities": ["low", "high"], "namespaces": ["shop"], "resourceKinds": ["Deployment"]}),
+            true,
+        ),
+        (json!({"severities": ["critical"], "namespaces": ["shop"]}), false),
+        (json!({"namespaces": ["bank"]}), false),
+        (json!({"resourceKinds": ["Node"]}), false),
+        (json!({"signalTypes": ["oom_kill"]}), true),
+        (json!({"signalTypes": ["latency"]}), false),
+        (json!({"states": ["Detected"]}), true),
+        (json!({"states": ["Analyzing"]}), true),
+        (json!({"states": ["Escalated", "Resolved"]}), false),
+    ] {
+        let mut case = Case::new(&[Webhook]);
+        case.issue.spec.signal_type = "oom_kill".into();
+        case.routes[0].rules = vec![serde_json::from_value(rule.clone()).unwrap()];
+        assert_eq!(case.send() == [Opened], is_selected, "{rule}");
+    }
+}
+
+#[test]
+fn namespaced_channel_gets_only_its_own() {
+    for (stored_in, kind, about, is_selected) in [
+        ("shop", "Deployment", "shop", true),
+        ("bank", "Deployment", "bank", false),
+        ("bank", "Deployment", "shop", false),
+        ("shop", "Deployment", "bank", false),
+        ("shop", "Node", "", false),
+    ] {
+        let mut case = Case::new(&[Webhook]);
+        case.routes[0].namespace = Some("shop".into());
+        case.issue.metadata.namespace = Some(stored_in.into());
+        (case.issue.spec.resource.kind, case.issue.spec.resource.namespace) = (kind.into(), about.into());
+        assert_eq!(case.send() == [Opened], is_selected, "{kind} of {about} in {stored_in}");
+    }
+}
+
+#[test]
+fn pager_gets_the_end_despite_states() {
+    let mut case = Case::new(&[Pagerduty, Webhook]);
+    for route in &mut case.routes {
+        route.rules[0].states = vec![IssueState::Escalated];
+    }
+    assert_eq!(case.send(), []);
+    assert_eq!(
+        case.set_state(IssueState::Escalated).send_all(),
+        [[Escalated], [Escalated]]
+    );
+    assert_eq!(case.acknowledge().send_all(), [vec![Acknowledged], vec![]]);
+    assert_eq!(
+        case.set_state(IssueState::Resolved).send_all(),
+        [vec![Resolved], vec![]]
+    );
+}
+
+#[test]
+fn end_follows_start_despite_severity() {
+    let mut case = Case::new(&[Slack]);
+    case.routes[0].rules[0].severities = vec![Severity::Low];
+    case.send();
+    case.issue.spec.severity = Severity::Critical;
+    assert_eq!(case.set_state(IssueState::Resolved).send(), [Resolved]);
+}
+
+fn escalate(case: &mut Case, number: u32) {
+    let reminder = json!({
+        "number": number, "kind": "escalated", "topic": "escalation", "at": case.now, "text": "Level",
+        "audience": {"channels": ["slack", "pagerduty"]}, "isFirstLevel": number == 1,
+    });
+    let escalation = json!({
+        "policy": {"namespace": "shop", "name": "ladder"}, "level": 0, "levels": 3, "name": "team", "state": "running",
+        "reachedAt": case.now, "since": case.now, "notifiedAt": case.now,
+    });
+    let record = json!({"escalation": escalation, "history": [reminder]});
+    case.annotate(reminder::ANNOTATION, &record.to_string());
+}
+
+#[test]
+fn escalation_reaches_channels_without_rules() {
+    let mut case = Case::new(&[Slack, Pagerduty, Webhook]);
+    case.routes[1].rules.clear();
+    escalate(&mut case, 1);
+    assert_eq!(case.send_all(), [[Opened], [Escalated], [Opened]]);
+    escalate(case.at(15), 2);
+    assert_eq!(case.send_all(), [vec![Escalated], vec![Escalated], vec![]]);
+    escalate(case.at(30), 3);
+    case.advance();
+    assert_eq!(
+        case.acknowledge().send_all(),
+        [[Acknowledged], [Acknowledged], [Acknowledged]]
+    );
+}
+
+#[test]
+fn throttle_drops_repeats_but_no_page() {
+    let mut case = Case::new(&[Slack, Pagerduty]);
+    case.issue.spec.severity = Severity::Critical;
+    for route in &mut case.routes {
+        route.throttle = Some(Throttle {
+            max_per_hour: 6,
+            deduplication_window: "5m".into(),
+            ..Throttle::default()
+        });
+    }
+    case.send();
+    case.set_state(IssueState::Resolved).send();
+    for (minute, is_sent) in [(1, true), (2, false), (7, true), (20, false), (70, true)] {
+        let mut sent = case.at(minute).set_state(IssueState::Detected).send_all();
+        let ends = case.set_state(IssueState::Resolved).send_all();
+        sent.iter_mut().zip(ends).for_each(|(start, end)| start.extend(end));
+        let both = vec![Reopened, Resolved];
+        assert_eq!(
+            sent,
+            [if is_sent { both.clone() } else { vec![] }, both],
+            "minute {minute}"
+        );
+    }
+}
+
+#[test]
+fn silence_has_a_reason() {
+    type Change = fn(&mut Case);
+    let cases: [(Change, &str); 5] = [
+        (|case| case.routes.clear(), "no notification channel"),
+        (
+            |case| case.routes[0].namespace = Some("bank".into()),
+            "covers the namespace",
+        ),
+        (|case| case.routes[0].rules.clear(), "No rule"),
+        (
+            |case| case.routes[0].since = minutes(1),
+            "before the channel was turned on",
+        ),
+        (
+            |case| _ = case.annotate("aiops.chatcli.io/snoozed-until", "2027-01-01T00:00:00Z"),
+            "snoozed",
+        ),
+    ];
+    for (change, expected) in cases {
+        let mut case = Case::new(&[Slack]);
+        change(&mut case);
+        case.advance();
+        assert!(!view::is_anybody_told(&case.issue));
+        let reason = view::why_nobody(&case.issue, &[], &case.routes, noon());
+        assert!(reason.contains(expected), "{reason}");
+    }
+}
