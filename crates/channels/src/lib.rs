@@ -17,7 +17,12 @@ mod text;
 mod webhook;
 
 use crate::{
-    email::Email, opsgenie::Opsgenie, pagerduty::PagerDuty, settings::Settings, slack::Slack, teams::Teams,
+    email::Email,
+    opsgenie::Opsgenie,
+    pagerduty::PagerDuty,
+    settings::{Settings, is_similar, is_typo},
+    slack::Slack,
+    teams::Teams,
     webhook::Webhook,
 };
 use jiff::Timestamp;
@@ -78,25 +83,18 @@ pub enum Verdict {
 
 impl Channel {
     /// Reads the `config` of a channel, merged with the entries of its Secret.
+    ///
+    /// Ignores unknown keys, because a Secret can have other users. A typo is an error, because it
+    /// could turn off a signature or select another receiver.
     pub fn new(kind: &ChannelType, settings: &StringMap) -> Result<Self, InvalidSettings> {
-        let reader = Settings(settings);
-        if let Some((_, own)) = KEYS.iter().find(|(other, _)| other == kind) {
-            // Channels of several types can share a Secret.
-            reader.reject_unknown(own, |key| KEYS.iter().any(|(_, keys)| keys.contains(&key)))?;
-        }
-        let vendor = match kind {
-            ChannelType::Slack => Vendor::Slack(Slack::new(reader)?),
-            ChannelType::Teams => Vendor::Teams(Teams::new(reader)?),
-            ChannelType::Pagerduty => Vendor::PagerDuty(PagerDuty::new(reader)?),
-            ChannelType::Opsgenie => Vendor::Opsgenie(Opsgenie::new(reader)?),
-            ChannelType::Email => Vendor::Email(Email::new(reader)?),
-            ChannelType::Webhook => Vendor::Webhook(Webhook::new(reader)?),
-            ChannelType::Other(_) => {
-                let known = ChannelType::KNOWN.join(", ");
-                return Err(InvalidSettings(format!("type must be one of {known}")));
-            }
-        };
-        Ok(Self(Arc::new(vendor)))
+        let settings = Settings(settings);
+        let own = KEYS.iter().find(|(other, _)| other == kind);
+        let own = own.map_or(&[][..], |(_, keys)| keys);
+        let is_known = |key: &str| KEYS.iter().any(|(_, keys)| keys.contains(&key));
+        let vendor = Vendor::new(kind, settings);
+        let resembles = if vendor.is_ok() { is_typo } else { is_similar };
+        settings.reject_misspelled(own, is_known, resembles)?;
+        Ok(Self(Arc::new(vendor?)))
     }
 
     /// Returns the host of the receiver.
@@ -121,11 +119,6 @@ impl Channel {
         }
     }
 
-    /// Returns whether later messages of an incident update its first message.
-    pub fn updates_messages(&self) -> bool {
-        matches!(&*self.0, Vendor::Slack(slack) if slack.is_bot)
-    }
-
     /// Makes one attempt, with a deadline. `reference` is from an earlier message of the incident.
     pub async fn send(&self, client: &Client, message: &Message, reference: Option<&str>, now: Timestamp) -> Outcome {
         match &*self.0 {
@@ -142,6 +135,25 @@ impl Channel {
 impl fmt::Debug for Channel {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Channel").field(&self.destination()).finish()
+    }
+}
+
+// === impl Vendor ===
+
+impl Vendor {
+    fn new(kind: &ChannelType, settings: Settings<'_>) -> Result<Self, InvalidSettings> {
+        match kind {
+            ChannelType::Slack => Slack::new(settings).map(Self::Slack),
+            ChannelType::Teams => Teams::new(settings).map(Self::Teams),
+            ChannelType::Pagerduty => PagerDuty::new(settings).map(Self::PagerDuty),
+            ChannelType::Opsgenie => Opsgenie::new(settings).map(Self::Opsgenie),
+            ChannelType::Email => Email::new(settings).map(Self::Email),
+            ChannelType::Webhook => Webhook::new(settings).map(Self::Webhook),
+            ChannelType::Other(_) => {
+                let known = ChannelType::KNOWN.join(", ");
+                Err(InvalidSettings(format!("type must be one of {known}")))
+            }
+        }
     }
 }
 

@@ -4,9 +4,6 @@ use crate::InvalidSettings;
 use opsdeck_resources::StringMap;
 use serde::de::DeserializeOwned;
 
-/// A longer key can be a credential that was pasted in the wrong place.
-const MAX_SHOWN_KEY_LENGTH: usize = 24;
-
 #[derive(Clone, Copy)]
 pub(crate) struct Settings<'a>(pub(crate) &'a StringMap);
 
@@ -28,23 +25,21 @@ impl<'a> Settings<'a> {
         Ok(parsed.unwrap_or_default())
     }
 
-    /// Fails on the first key that is not known, and suggests one of `own` keys.
-    pub(crate) fn reject_unknown(self, own: &[&str], is_known: impl Fn(&str) -> bool) -> Result<(), InvalidSettings> {
-        let Some(key) = self.0.keys().find(|key| !is_known(key)) else {
-            return Ok(());
-        };
-        let is_name = |c: char| c.is_ascii_alphanumeric() || "_-.".contains(c);
-        let is_shown = key.len() <= MAX_SHOWN_KEY_LENGTH && key.chars().all(is_name);
-        let (shown, similar) = if is_shown {
-            (key.as_str(), similar(key, own))
-        } else {
-            ("a key", None)
-        };
-        let advice = match similar {
-            Some(similar) => format!("Did you mean {similar}?"),
-            None => format!("Use {}", own.join(", ")),
-        };
-        Err(invalid(shown, &format!("is not a setting of this channel. {advice}")))
+    /// Fails if an unknown key resembles one of the `own` keys that is not set.
+    pub(crate) fn reject_misspelled(
+        self,
+        own: &[&str],
+        is_known: impl Fn(&str) -> bool,
+        resembles: fn(&str, &str) -> bool,
+    ) -> Result<(), InvalidSettings> {
+        let normalize = |key: &str| key.to_lowercase().replace(['_', '-'], "");
+        for key in self.0.keys().filter(|key| !is_known(key)) {
+            let mut missing = own.iter().filter(|own| self.optional(own).is_none());
+            if let Some(meant) = missing.find(|own| resembles(&normalize(key), &normalize(own))) {
+                return Err(invalid(key, &format!("is not a setting. Did you mean {meant}?")));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -52,10 +47,10 @@ pub(crate) fn invalid(key: &str, problem: &str) -> InvalidSettings {
     InvalidSettings(format!("{key} {problem}"))
 }
 
-fn similar<'a>(key: &str, known: &[&'a str]) -> Option<&'a str> {
-    let normalize = |key: &str| key.to_lowercase().replace(['_', '-'], "");
-    let key = normalize(key);
-    let distance = |other: &&str| strsim::osa_distance(&key, &normalize(other));
-    let is_similar = |other: &&str| distance(other) <= 2 || normalize(other).contains(&key);
-    known.iter().copied().filter(is_similar).min_by_key(distance)
+pub(crate) fn is_typo(key: &str, known: &str) -> bool {
+    strsim::osa_distance(key, known) <= 1
+}
+
+pub(crate) fn is_similar(key: &str, known: &str) -> bool {
+    strsim::osa_distance(key, known) <= 2 || known.contains(key)
 }

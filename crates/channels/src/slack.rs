@@ -56,7 +56,7 @@ const HINTS: [(&str, &str); 8] = [
 
 pub(crate) struct Slack {
     pub(crate) endpoint: Endpoint,
-    pub(crate) is_bot: bool,
+    is_bot: bool,
     /// The settings that become members of a new message.
     options: Vec<(&'static str, String)>,
 }

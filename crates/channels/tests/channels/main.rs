@@ -142,7 +142,6 @@ async fn every_channel_gets_all_facts() {
             assert!(body.contains(fact), "{vendor:?} lacks {fact}: {body}");
         }
         assert_eq!(fixture.channel.destination(), "127.0.0.1");
-        assert_eq!(fixture.channel.updates_messages(), vendor == Vendor::SlackApi);
     }
 }
 

@@ -21,12 +21,8 @@ fn errors_name_the_key_not_the_value() {
         ("slack", "webhookUrl=hush", "Did you mean webhook_url?"),
         ("slack", "token=hush", "Did you mean bot_token?"),
         ("teams", "webhook_url= ", "webhook_url is missing"),
-        (
-            "teams",
-            "colour=hush",
-            "colour is not a setting of this channel. Use webhook_url",
-        ),
-        ("teams", "https://a.test/hush=", "a key is not a setting"),
+        ("teams", "https://a.test/hush=", "webhook_url is missing"),
+        ("webhook", "url=https://a.test|secert=hush", "Did you mean secret?"),
         ("teams", "webhook_url=a.test/hush", "webhook_url must be a URL"),
         ("teams", "webhook_url=ftp://a.test/hush", "webhook_url must be a URL"),
         (
@@ -107,7 +103,8 @@ fn settings_select_the_destination() {
         ("opsgenie", "api_key=a", "api.opsgenie.com"),
         ("webhook", "url=http://user:password@a.test:8080?b", "a.test"),
         // A Secret that several channels share.
-        ("teams", "webhook_url=https://a.test|routing_key=b|password=c", "a.test"),
+        ("teams", "webhook_url=https://a.test|routing_key=b|ca.crt=c", "a.test"),
+        ("slack", "webhook_url=https://a.test|token=b|mention=c", "a.test"),
     ] {
         assert_eq!(channel(kind, settings).unwrap().destination(), expected);
     }
