@@ -77,6 +77,6 @@ fn failure(prefix: &str) -> Option<AnyView> {
     let submission = expect_context::<PageContext>().submission?;
     let error = submission.error.filter(|_| submission.path.starts_with(prefix))?;
     Some(
-        view! { <p class="notice bad" role="alert" tabindex="-1" autofocus><b>{tr("Not done. ")}</b> {capitalize(&error.message)}</p> },
+        view! { <p class="notice bad" role="alert"><b>{tr("Not done. ")}</b> {capitalize(&error.message)}</p> },
     )
 }

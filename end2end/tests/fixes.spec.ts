@@ -18,8 +18,13 @@ async function openPreview(page: Page) {
   };
   const preview = { url, [Symbol.asyncDispose]: stop };
   try {
-    const requests = () => fetch(`${url}/api/v1/approvals?q=fare-search&state=Pending`, { headers: { "X-API-Key": KEY.viewer } });
-    await expect.poll(async () => (await (await requests()).json()).items.length).toBe(1);
+    const headers = { "X-API-Key": KEY.operator };
+    const pending = async (query: string) => (await (await fetch(`${url}/api/v1/approvals?${query}&state=Pending`, { headers })).json()).items;
+    await expect.poll(() => pending("q=fare-search")).toHaveLength(1);
+    // The overview lists five of the six requests, and any of the fixes can be the last.
+    const [{ name }] = await pending("namespace=staging");
+    const body = JSON.stringify({ approver: "test", reason: "Not needed." });
+    expect((await fetch(`${url}/api/v1/approvals/${name}/reject?namespace=staging`, { method: "POST", headers, body })).status).toBe(200);
     await page.goto(url);
     await signIn(page, KEY.operator);
     return preview;
@@ -121,7 +126,7 @@ test.describe("on a phone, without JavaScript", () => {
   test("freeze holds back an approved fix", async ({ page }) => {
     await using preview = await openPreview(page);
     await page.getByText("More", { exact: true }).click();
-    await page.getByRole("link", { name: "Settings" }).click();
+    await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Settings" }).click();
     await page.getByLabel("Namespace").fill("Not a name");
     await page.getByLabel("Reason").fill("Summer sale");
     await button(page, "Freeze fixes").click();

@@ -28,7 +28,7 @@ pub(super) fn section() -> AnyView {
         <h3>{tr("2. Add a receiver to Alertmanager")}</h3>
         <Command text=alertmanager(&url) />
         <p class="dim">
-            {with_code(tr("Replace `KEY`. Put this route before your other routes, and end them with one that matches all alerts: the receiver of the root no longer gets any."))}
+            {with_code(tr("Replace `KEY`, and merge this into your configuration."))}
         </p>
         <h3>{tr("Or add a contact point to Grafana")}</h3>
         <dl class="facts">
@@ -53,6 +53,8 @@ route:
   routes:
     - receiver: opsdeck
       continue: true
+    # Your routes go here. The last one passes the rest to your default receiver.
+    - {{}}
 receivers:
   - name: opsdeck
     webhook_configs:

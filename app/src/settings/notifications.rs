@@ -2,7 +2,7 @@
 
 use super::{fact, failure, form};
 use crate::{
-    PageContext,
+    PageContext, Submission,
     components::{
         badge::State,
         channels::{CHANNELS_PATH, SECTION, state_label, type_label},
@@ -45,6 +45,9 @@ pub(super) fn section() -> AnyView {
         };
         let permission = (offer.is_sending && !offer.is_admin && !spec.channels.is_empty())
             .then(|| view! { <p class="dim">{tr("Only admins may send tests and enable policies, because that reaches people.")}</p> });
+        // The browser returns to a tested channel, so its error is shown there.
+        let is_test = spec.channels.iter().any(|channel| test_of(&channel.id).is_some());
+        let failure = failure("/notifications/").filter(|_| !is_test);
         let content = match spec.channels.is_empty() {
             true => first_step(),
             false => channels(spec.channels, offer),
@@ -53,7 +56,7 @@ pub(super) fn section() -> AnyView {
         view! {
             {(!offer.is_sending).then(|| view! { <p class="warn">{with_code(tr(&spec.notice))}</p> })}
             {spec.warnings.iter().map(|text| view! { <p class="warn">{with_code(text)}</p> }).collect_view()}
-            {failure("/notifications/")}
+            {failure}
             {content}
             {permission}
             <p class="dim">
@@ -97,7 +100,7 @@ fn channel(channel: ChannelStatus, anchor: &str, offer: Offer) -> AnyView {
         let switch = offer.has_imported_policies.then(|| policy_switch(&channel));
         view! { <div class="buttons">{test_form(&channel, anchor)} {switch}</div> }
     });
-    let test = test_result(&channel.id);
+    let test = test_of(&channel.id).as_ref().and_then(test_result);
     // The last delivery shows the error of a failing channel.
     let has_message = !channel.message.is_empty() && channel.state != ChannelState::Failing;
     view! {
@@ -134,11 +137,17 @@ fn test_form(channel: &ChannelStatus, anchor: &str) -> Option<AnyView> {
     })
 }
 
-/// Shows the response of the receiver, if this page is the result of a test of the channel.
-fn test_result(channel: &str) -> Option<AnyView> {
+/// Returns the form that has led to this page, if it is a test of the channel.
+fn test_of(channel: &str) -> Option<Submission> {
     let submission = expect_context::<PageContext>().submission?;
-    let is_tested = submission.path == TEST_PATH && submission.values.get("channel")? == channel;
-    let attempt = submission.results.first().filter(|_| is_tested)?;
+    (submission.path == TEST_PATH && submission.values.get("channel")? == channel).then_some(submission)
+}
+
+/// Shows the response of the receiver, or the reason why the server has sent no test.
+fn test_result(test: &Submission) -> Option<AnyView> {
+    let Some(attempt) = test.results.first() else {
+        return failure(TEST_PATH);
+    };
     let (class, outcome) = match parse(attempt, "/accepted") {
         true => ("notice", tr("The receiver has accepted the test message.")),
         false => ("notice bad", tr("The test message was not delivered.")),
