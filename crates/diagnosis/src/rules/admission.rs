@@ -4,7 +4,7 @@ use foldhash::HashMap;
 use jiff::Timestamp;
 use k8s_openapi::api::{batch::v1::Job, core::v1::Event};
 
-use super::explanation::look_up;
+use super::explanation::{between, look_up};
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef,
     address::is_similar,
@@ -273,11 +273,29 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<
         ),
         _ => (
             format!("The API server refuses to create the pods: {reason}."),
-            Fix::new("Correct the workload.").command(edit),
+            correct_refusal(resource, message),
         ),
     };
     let detail = format!("{detail} {}", workload.replicas());
     Some(Finding::new(*cause, resource.clone(), workload.severity(), detail).fix(fix))
+}
+
+/// Returns the fix for a refusal that has no cause of its own.
+fn correct_refusal(workload: &ResourceRef, message: &str) -> Fix {
+    if message.contains("cannot set blockOwnerDeletion") || message.contains("\" cannot create resource ") {
+        return Fix::new("Give the controller of the workload the right that the error names, in its ClusterRole.")
+            .inspect(format!("kubectl describe {}", workload.kubectl()));
+    }
+    let text = if let Some(class) = between(message, "no PriorityClass with name ", " ") {
+        format!("Create the PriorityClass {class}, or correct priorityClassName in the workload.")
+    } else if let Some(class) = between(message, "RuntimeClass \"", "\" not found") {
+        format!("Create the RuntimeClass {class}, or correct runtimeClassName in the workload.")
+    } else if let Some(webhook) = between(message, "admission webhook \"", "\"") {
+        format!("Change the workload as the webhook {webhook} demands, or exempt it from that policy.")
+    } else {
+        "Correct the workload.".into()
+    };
+    Fix::new(text).command(format!("kubectl edit {}", workload.kubectl()))
 }
 
 /// Returns a colon and the violations in an error of OpenShift, or an empty text. Most of the error

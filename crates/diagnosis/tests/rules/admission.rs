@@ -384,3 +384,25 @@ fn unusable_constraints_are_left_out() {
     let finding = assert_cause(&refused(&message), "checkout", Cause::PodSecurityViolation);
     assert_says(&finding, &[&format!("allows the pods: {violation}. ")]);
 }
+
+#[test]
+fn fix_fits_refusal() {
+    for (error, fix) in [
+        (
+            "no PriorityClass with name high was found",
+            "Create the PriorityClass high,",
+        ),
+        (
+            "pod rejected: RuntimeClass \"kata\" not found",
+            "Create the RuntimeClass kata,",
+        ),
+        (
+            "admission webhook \"labels.shop\" denied the request: no team",
+            "as the webhook labels.shop demands",
+        ),
+        ("cannot set blockOwnerDeletion", "Give the controller"),
+    ] {
+        let yaml = refused(&format!("pods \"checkout-7d4b-\" is forbidden: {error}"));
+        assert_says(&assert_cause(&yaml, "checkout", Cause::AdmissionDenied), &[fix]);
+    }
+}

@@ -512,3 +512,34 @@ fn advice_fits_the_error() {
         assert_says(&findings[0], &[advice]);
     }
 }
+
+#[test]
+fn read_only_fix_fits_volume() {
+    for (source, is_read_only, fix) in [
+        ("persistentVolumeClaim: {claimName: queue}", false, "Check the storage"),
+        (
+            "persistentVolumeClaim: {claimName: queue}",
+            true,
+            "Remove readOnly from the volume data",
+        ),
+        ("emptyDir: {}", true, "Mount a writable volume"),
+    ] {
+        let container =
+            format!("{{name: app, volumeMounts: [{{name: data, mountPath: /data, readOnly: {is_read_only}}}]}}");
+        let spec = format!("spec: {{volumes: [{{name: data, {source}}}], containers:");
+        let yaml = checkout(&container, &crashing("exitCode: 1")).replace("spec: {containers:", &spec);
+        let findings = findings(&yaml, &["open /data/queue: read-only file system"]);
+        let finding = findings
+            .iter()
+            .find(|finding| finding.cause == Cause::VolumePermissionDenied);
+        assert_says(finding.unwrap(), &[fix]);
+    }
+}
+
+#[test]
+fn locked_data_is_quoted_before_later_errors() {
+    let log = ["ERROR unable to lock /data/queue", "ERROR the store is not open"];
+    let findings = findings(&checkout("{name: app}", &crashing("exitCode: 1")), &log);
+    assert_eq!(findings[0].evidence[0].text, log[0]);
+    assert_says(&findings[0], &["Recreate"]);
+}

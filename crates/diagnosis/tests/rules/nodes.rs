@@ -360,3 +360,16 @@ fn lasting_name_reservation_blames_runtime() {
     assert_cause(&yaml, "one", Cause::ContainerRuntimeUnavailable);
     assert_healthy(&yaml.replace("T11:30:00", "T11:59:00"));
 }
+
+#[test]
+fn unsupported_user_namespace_is_named() {
+    let message = "Failed to create pod sandbox: the file system does not support idmap mounts";
+    let yaml = checkout("{name: app}", &waiting("ContainerCreating", ""))
+        + &event("FailedCreatePodSandBox", "11:59:50", message);
+    assert_cause(&yaml, "checkout", Cause::UnknownCause);
+    let yaml = yaml.replace("nodeName: one", "nodeName: one, hostUsers: false");
+    assert_says(
+        &assert_cause(&yaml, "checkout", Cause::InvalidSecurityContext),
+        &["Remove hostUsers"],
+    );
+}

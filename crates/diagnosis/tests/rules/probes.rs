@@ -418,3 +418,21 @@ fn early_kill_gets_startup_probe() {
         json!({"tcpSocket": {"port": 8080}, "periodSeconds": 10, "failureThreshold": 30})
     );
 }
+
+#[test]
+fn log_tells_whether_bad_request_lacks_tls() {
+    let container = "{name: app, readinessProbe: {httpGet: {port: 9000, path: /ready}}}";
+    let text = "Readiness probe failed: HTTP probe failed with statuscode: 400";
+    let yaml = checkout(container, &running("11:30:00", false)) + &event("Unhealthy", "11:59:00", text);
+    let with_tls = logs::findings(&yaml, &["[info] client sent plain HTTP request to HTTPS port"]);
+    assert_eq!(with_tls[0].cause, Cause::ReadinessProbeProtocol);
+    assert_says(&with_tls[0], &["to HTTPS"]);
+    assert_says(&assert_cause(&yaml, "checkout", Cause::ProbeFailed), &["Host header"]);
+}
+
+#[test]
+fn cri_o_lacks_probe_command() {
+    let container = "{name: app, readinessProbe: {exec: {command: [curl, localhost]}}}";
+    let text = "Readiness probe errored: command error: executable file `curl` not found in $PATH: No such file";
+    assert_not_ready(container, text, Cause::ProbeFailed, "does not contain the command");
+}

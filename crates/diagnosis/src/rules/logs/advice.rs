@@ -11,7 +11,11 @@ use crate::{
     Cause, Fix,
     pod::{ContainerView, is_ready, node_name},
     pod_context::PodContext,
-    rules::{dns, explanation::contains_any, patch, runtime, services},
+    rules::{
+        dns,
+        explanation::{contains_any, inspect_pod},
+        patch, runtime, services,
+    },
 };
 
 const ARCHITECTURE_LABEL: &str = "kubernetes.io/arch";
@@ -111,7 +115,7 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ca
         ),
         Cause::VolumePermissionDenied if line.to_lowercase().contains("read-only") => Advice::new(
             "It writes to a volume that is read-only.",
-            edit("Mount a writable volume at this path. Volumes of ConfigMaps and Secrets are always read-only."),
+            make_writable(pod, container, line),
         ),
         Cause::VolumePermissionDenied => Advice::new(
             "It has no permission for the files of a volume.",
@@ -203,6 +207,37 @@ fn password_source(container: &Container) -> Option<(String, Option<&str>)> {
     });
     let (_, place, secret) = variables.chain(secrets).max_by_key(|(rank, ..)| *rank)?;
     Some((place, secret))
+}
+
+/// Returns the fix for the read-only volume whose path a line names.
+fn make_writable(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &str) -> Fix {
+    let mounts = template(pod, container).and_then(|spec| spec.volume_mounts.as_deref());
+    let mounts = mounts.unwrap_or_default().iter();
+    let named = mounts.filter(|mount| line.contains(&mount.mount_path));
+    let edit = |text: &str| Fix::new(text).command(patch::edit(&pod.workload.resource));
+    let replace = "Mount a writable volume at this path. Volumes of ConfigMaps and Secrets are always read-only.";
+    let Some(mount) = named.max_by_key(|mount| mount.mount_path.len()) else {
+        return edit(replace);
+    };
+    let name = &mount.name;
+    let mut volumes = pod
+        .workload
+        .spec()
+        .into_iter()
+        .flat_map(|spec| spec.volumes.iter().flatten());
+    let claim = match volumes.find(|volume| volume.name == *name) {
+        Some(volume) if volume.persistent_volume_claim.is_none() => return edit(replace),
+        // The claim templates of a StatefulSet are not among the volumes.
+        volume => volume.and_then(|volume| volume.persistent_volume_claim.as_ref()),
+    };
+    if mount.read_only == Some(true) || claim.is_some_and(|claim| claim.read_only == Some(true)) {
+        return edit(&format!("Remove readOnly from the volume {name} and its mount."));
+    }
+    let text = format!(
+        "The pod mounts the volume {name} for writing, so the storage or the node has made it read-only, often after \
+         I/O errors. Check the storage, then delete the pod to mount the volume again."
+    );
+    inspect_pod(pod, text)
 }
 
 fn free_port(pod: &PodContext<'_, '_>) -> &'static str {

@@ -96,6 +96,16 @@ const REMEDIES: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "Check whether another process holds the lock, such as an old pod on the same volume. Give each replica its \
+         own volume, and a Deployment the strategy Recreate.",
+        &[
+            "unable to lock ",
+            "failed to obtain node locks",
+            "lock db directory",
+            "failed to acquire lock on file",
+        ],
+    ),
+    (
         "The data on the volume is damaged. Take a snapshot, then repair the data or restore a backup.",
         &[
             "bad file format reading",

@@ -7,6 +7,7 @@ use crate::{
     index::Index,
     pod::{node_name, not_ready_since},
     pod_context::PodContext,
+    rules::explanation::edit_workload,
     waiting::START_TIME,
 };
 
@@ -46,6 +47,13 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
         let fix = Fix::new("Correct runtimeClassName in the workload, or install the runtime on the node.")
             .inspect("kubectl get runtimeclasses");
         return Some(finding.evidence([event_evidence(event)]).fix(fix));
+    }
+    let has_own_users = pod.pod.spec.as_ref().and_then(|spec| spec.host_users) == Some(false);
+    if has_own_users && contains(&["idmap", "mapped mount", "user namespace"]) {
+        let detail = format!("The node {node} cannot create the user namespace that hostUsers: false asks for.");
+        let finding = pod.finding(Cause::InvalidSecurityContext, detail);
+        let fix = "Remove hostUsers, or use nodes whose kernel, file systems and runtime support ID-mapped mounts.";
+        return Some(finding.evidence([event_evidence(event)]).fix(edit_workload(pod, fix)));
     }
     // containerd says "failed to setup network for sandbox", CRI-O "failed to create pod network
     // sandbox". The kubelet gets the status Unavailable if nobody answers on the runtime's socket.

@@ -173,7 +173,12 @@ impl Failure<'_, '_, '_> {
             Mistake::Status(401 | 403) => self.edit(format!(
                 "Let the {name} probe check a path that needs no login instead of {path}."
             )),
-            Mistake::Status(400..429) => self.edit(format!(
+            // The kubelet sends the address of the pod as the host.
+            Mistake::Status(400) => self.edit(format!(
+                "Check that the scheme of the {name} probe fits port {port}. If the application accepts only certain \
+                 host names, add a Host header to the probe."
+            )),
+            Mistake::Status(402..429) => self.edit(format!(
                 "Let the {name} probe check a path that the application serves instead of {path}."
             )),
             Mistake::Timeout => {

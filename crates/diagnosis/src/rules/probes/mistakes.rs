@@ -24,6 +24,13 @@ const PLAIN_TEXT_ERRORS: &[&str] = &[
     "server gave HTTP response to HTTPS client",
     "first record does not look like a TLS handshake",
 ];
+/// Errors in the log of a TLS server that gets a request without TLS.
+const MISSING_TLS_ERRORS: &[&str] = &[
+    "HTTP request to an HTTPS server",
+    "plain HTTP request",
+    "first record does not look like a TLS handshake",
+    "not an SSL/TLS record",
+];
 /// Other errors of probes that speak another protocol than the container.
 const PROTOCOL_ERRORS: &[&str] = &[
     "malformed HTTP",
@@ -35,6 +42,8 @@ const PROTOCOL_ERRORS: &[&str] = &[
 /// Errors of probes that cannot connect. The gRPC probe gives the second one also if the container
 /// does not speak gRPC.
 const CONNECTION_ERRORS: &[&str] = &["dial tcp", "failed to connect"];
+/// Errors of container runtimes that cannot start the command of a probe.
+const EXEC_ERRORS: &[&str] = &["failed to exec", "exec failed", "command error: "];
 const TIMEOUTS: &[&str] = &[
     "deadline exceeded",
     "Client.Timeout",
@@ -109,7 +118,12 @@ pub(super) fn find(
     let cannot_connect = specified.is_some() && contains(message, CONNECTION_ERRORS);
     if cannot_connect && kind != ProbeKind::Readiness && !has_worked {
         Mistake::TooEarly
-    } else if message.contains("failed to exec") && contains(message, &["no such file", "executable file not found"]) {
+    } else if contains(message, EXEC_ERRORS)
+        && contains(
+            message,
+            &["no such file", "not found in $PATH", "executable file not found"],
+        )
+    {
         Mistake::MissingCommand
     } else if let Some(status) = status(message) {
         Mistake::Status(status)
@@ -142,9 +156,13 @@ fn compare(
     let Some(checked) = port_number(spec, probe) else {
         return Some(Mistake::UnknownPortName);
     };
+    let reference = container.reference();
     // Web servers answer 400 if a port expects TLS.
-    let is_tls = checked % 1000 == 443 || port_text(probe) == "https";
-    if is_tls && protocol(probe) == "HTTP" && status(message) == Some(400) {
+    let is_tls = || {
+        let mut log = pod.index.cluster.logs.lines(&reference);
+        checked % 1000 == 443 || port_text(probe) == "https" || log.any(|line| contains(line, MISSING_TLS_ERRORS))
+    };
+    if protocol(probe) == "HTTP" && status(message) == Some(400) && is_tls() {
         return Some(Mistake::Protocol(Some("HTTPS")));
     }
     // Istio answers these probes for the application.
