@@ -14,7 +14,11 @@ use opsdeck_testkit::receivers::{Receiver, Vendor};
 use serde_json::{Value, json};
 
 const CHANNELS: &str = "/api/v1/notifications/channels";
-const FLAGS: [&str; 2] = ["--controllers=notifications", "--allowed-networks=127.0.0.1"];
+const FLAGS: [&str; 3] = [
+    "--drain-delay=0",
+    "--controllers=notifications",
+    "--allowed-networks=127.0.0.1",
+];
 const HOOK: &str = "shop/team/hook";
 
 fn kubectl(cluster: &TestCluster, arguments: &str) -> String {
