@@ -25,7 +25,8 @@ use serde_json::json;
 use std::{collections::BTreeSet, time::Duration};
 use tokio::{task::spawn_blocking, time::sleep};
 
-const PARALLEL_WRITES: usize = 8;
+/// The embedded store commits parallel writes together.
+const PARALLEL_WRITES: usize = 16;
 /// An incident can need its number, its status, the expiry of its alerts and its resolution.
 const MAX_WRITES: usize = 4;
 const RETRY_DELAY: Duration = Duration::from_secs(3);

@@ -56,6 +56,27 @@ async fn follow_ups_use_stored_object() {
 }
 
 #[tokio::test]
+async fn failed_batch_spares_concurrent_ones() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("opsdeck.db");
+    let (catalog, reopened) = (new_catalog(), new_catalog());
+    let source = Embedded::open(&path, catalog.clone()).unwrap();
+    let batches = (0..40).map(|number| {
+        let invalid = (number % 2 == 1).then(|| create_invalid("invalid"));
+        source.commit(Batch::new(
+            create(&format!("issue-{number}")),
+            invalid.into_iter().collect(),
+        ))
+    });
+    for (number, result) in join_all(batches).await.iter().enumerate() {
+        assert_eq!(result.is_ok(), number % 2 == 0, "{result:?}");
+    }
+    Embedded::open(&path, reopened.clone()).unwrap();
+    assert_eq!(versions(&catalog).len(), 20);
+    assert_eq!(versions(&catalog), versions(&reopened));
+}
+
+#[tokio::test]
 async fn failed_batch_changes_nothing() {
     type Check = fn(&WriteError) -> bool;
 

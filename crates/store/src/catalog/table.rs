@@ -15,6 +15,8 @@ pub(super) type ObjectId = (Arc<str>, Arc<str>);
 
 /// Number of the filter for the urgency. The filters of the kind follow.
 pub(super) const URGENCY: u8 = 0;
+/// More than the incidents that a store can take in one second.
+const MAX_MOVED_ROWS: usize = 4096;
 
 #[derive(Clone, Debug)]
 pub struct Table<K> {
@@ -234,13 +236,13 @@ impl<K: Typed> Table<K> {
     }
 
     /// Removes the rows before `key`, so that they can get slots with room between them. Removes
-    /// none if a rebuild is faster.
+    /// none if there are too many.
     ///
     /// In a storm, the rows of one second use up the free slots at the start of the list.
     fn take_newer_rows(&mut self, key: &RowKey) -> Vec<Arc<Row<K>>> {
         let end = self.order.partition_point(|stored| stored < key);
         let slots: Vec<_> = self.order.slots().range(..end.unwrap_or_default()).collect();
-        if slots.len() > self.len() / 4 {
+        if slots.len() > MAX_MOVED_ROWS {
             return Vec::new();
         }
         let mut rows = Vec::new();

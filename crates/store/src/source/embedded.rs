@@ -10,16 +10,17 @@ pub use store::{Store, StoreError};
 
 use crate::{
     catalog::Catalog,
+    lock,
     source::{Batch, CatalogUpdate, CommitFuture, Committed, Source, WriteError},
 };
 use jiff::Timestamp;
 use opsdeck_resources::{Change, Kind, Object, manifest};
 use serde_json::Value;
 use std::{
-    fmt, fs, io,
+    fmt, fs, io, mem,
     os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, mpsc},
     thread,
     time::Duration,
 };
@@ -46,10 +47,15 @@ pub trait StatusHook: Send {
 }
 
 pub struct Embedded {
+    /// Poisoning is ignored: a panic rolls back the open transaction.
     synced: Arc<Mutex<SyncedStore>>,
+    waiting: Arc<Mutex<Vec<WaitingBatch>>>,
     /// None for a temporary store.
     file: Option<Arc<DatabaseFile>>,
 }
+
+/// A batch that waits for the store, and the channel for its result.
+type WaitingBatch = (Batch, mpsc::Sender<Result<Value, WriteError>>);
 
 /// The file that SQLite has opened. SQLite writes to it even after it was deleted.
 struct DatabaseFile {
@@ -111,6 +117,7 @@ impl Embedded {
         synced.reload_if_changed()?;
         Ok(Embedded {
             synced: Arc::new(Mutex::new(synced)),
+            waiting: Arc::default(),
             file: None,
         })
     }
@@ -122,20 +129,38 @@ impl Embedded {
 
     /// Creates or replaces objects in one transaction. Keeps their status, uid and timestamps.
     pub async fn load(&self, objects: Vec<Value>) -> Result<(), WriteError> {
-        self.run(|synced| synced.load(objects)).await
+        self.run(|synced| lock(synced).load(objects)).await
+    }
+
+    /// Commits a batch in one transaction with the others that wait for the store. Each transaction
+    /// waits for the disk, which would limit a storm to a few hundred writes per second.
+    async fn commit_in_group(&self, batch: Batch) -> Result<Value, WriteError> {
+        let waiting = self.waiting.clone();
+        self.run(move |synced| {
+            let (sender, receiver) = mpsc::channel();
+            lock(&waiting).push((batch, sender));
+            let mut synced = lock(synced);
+            let result = receiver.try_recv().or_else(|_| {
+                let group = mem::take(&mut *lock(&waiting));
+                synced.commit_group(group);
+                receiver.try_recv()
+            });
+            result.map_err(|_| WriteError::Unavailable("a write of the same transaction has panicked".into()))?
+        })
+        .await
     }
 
     /// Runs SQLite calls on a blocking thread. They complete even if the caller is dropped.
     async fn run<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&mut SyncedStore) -> Result<T, WriteError> + Send + 'static,
+        work: impl FnOnce(&Mutex<SyncedStore>) -> Result<T, WriteError> + Send + 'static,
     ) -> Result<T, WriteError> {
         let (synced, file) = (self.synced.clone(), self.file.clone());
         let task = spawn_blocking(move || {
             if file.is_some_and(|file| file.is_lost()) {
                 return Err(WriteError::DatabaseLost(DATABASE_LOST));
             }
-            work(&mut lock(&synced))
+            work(&synced)
         });
         task.await.map_err(|error| WriteError::Unavailable(error.into()))?
     }
@@ -144,7 +169,11 @@ impl Embedded {
 impl Source for Embedded {
     fn commit(&self, batch: Batch) -> CommitFuture<'_> {
         Box::pin(async move {
-            let stored = self.run(|synced| synced.commit(batch)).await?;
+            // For other kinds, the hook must find each earlier write in the catalog.
+            let stored = match batch.first.address.kind {
+                Kind::Issue => self.commit_in_group(batch).await?,
+                _ => self.run(|synced| lock(synced).commit(batch)).await?,
+            };
             Ok(Committed {
                 stored,
                 remaining: Vec::new(),
@@ -196,6 +225,37 @@ impl SyncedStore {
         Ok(stored)
     }
 
+    /// A batch that fails does not affect the others. Results are sent after the commit.
+    fn commit_group(&mut self, group: Vec<WaitingBatch>) {
+        let (batches, senders): (Vec<_>, Vec<_>) = group.into_iter().unzip();
+        let (hook, mut update) = (&mut self.hook, CatalogUpdate::default());
+        let committed = self.store.transact(|transaction| {
+            let mut results = Vec::new();
+            for batch in batches {
+                let written = transaction.write_or_undo(batch, hook.as_deref_mut())?;
+                results.push(written.map(|(stored, changes)| {
+                    update.0.extend(changes.0);
+                    stored
+                }));
+            }
+            Ok::<_, StoreError>(results)
+        });
+        let results = match committed {
+            Ok(results) => {
+                self.publish(update);
+                results
+            }
+            Err(error) => {
+                let failure = |_| Err(WriteError::Unavailable(error.to_string().into()));
+                senders.iter().map(failure).collect()
+            }
+        };
+        for (sender, result) in senders.into_iter().zip(results) {
+            // The receivers wait on threads that cannot be cancelled.
+            let _ = sender.send(result);
+        }
+    }
+
     fn load(&mut self, objects: Vec<Value>) -> Result<(), WriteError> {
         let update = self.store.transact(|transaction| {
             let mut update = CatalogUpdate::default();
@@ -233,9 +293,4 @@ impl SyncedStore {
         }
         Ok(())
     }
-}
-
-/// Ignores poisoning: a panic rolls back the open transaction.
-fn lock(synced: &Mutex<SyncedStore>) -> MutexGuard<'_, SyncedStore> {
-    synced.lock().unwrap_or_else(PoisonError::into_inner)
 }
