@@ -11,4 +11,5 @@ pub mod numbers;
 pub mod origin;
 pub mod recovery;
 pub mod report;
+pub(crate) mod status;
 pub mod triage;

@@ -359,11 +359,11 @@ fn only_a_new_start_reopens() {
 }
 
 #[test]
-fn old_start_fires_again_much_later() {
+fn old_start_fires_again_minutes_later() {
     let mut store = Store::new();
     store.send(&[firing("A", -9)]);
     store.send(&[resolved("A", -9)]);
-    store.wait(16);
+    store.wait(3);
     assert_eq!(store.send(&[firing("A", -9)]), [Opened]);
 }
 
@@ -400,7 +400,7 @@ fn end_does_not_resolve_joined_incident() {
     assert_eq!(store.send(&[firing("A", -9), labelled("app=checkout")]), [Joined; 2]);
     store.send(&[resolved("A", -9)]);
     assert_eq!(store.states(), ["Analyzing"]);
-    assert_eq!(store.issues[0].spec.severity, Severity::Low);
+    assert_eq!(store.issues[0].spec.severity, Severity::Medium);
     assert!(!stored::state(&store.issues[0]).unwrap().opened_incident);
 }
 
@@ -419,6 +419,31 @@ fn worse_alert_ends_the_acknowledgement() {
         (&Severity::Critical, "checkout: Slow")
     );
     assert!(!triage::is_acknowledged(issue));
+}
+
+#[test]
+fn other_alert_does_not_reopen() {
+    let mut store = Store::new();
+    store.send(&[firing("A", -9)]);
+    store.send(&[resolved("A", -9)]);
+    assert_eq!(store.send(&[firing("B", 0)]), [Opened]);
+    assert_eq!(store.states(), ["Resolved", "Detected"]);
+}
+
+#[test]
+fn chronic_warning_does_not_hold_critical_incident() {
+    let (mut store, mut critical) = (Store::new(), labelled("deployment=checkout severity=critical"));
+    store.send(&[firing("Chronic", -90), critical.clone()]);
+    critical["status"] = "resolved".into();
+    store.send(&[critical]);
+    assert_eq!(stored::state(&store.issues[0]).unwrap().ended_at, Some(noon()));
+    store.wait(29);
+    assert_eq!(store.states(), ["Detected"]);
+    store.wait(1);
+    assert_eq!(store.send(&[firing("Chronic", -90)]), [Opened]);
+    assert_eq!(store.send(&[firing("Chronic", -90)]), [Repeated]);
+    assert_eq!(store.states(), ["Resolved", "Detected"]);
+    assert_eq!(store.issues[1].spec.severity, Severity::Medium);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use opsdeck::{auth::keys::KeySet, http::rate_limits::RateLimits};
 use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_controllers::Name;
 use opsdeck_resources::Kind;
-use opsdeck_testkit::wait::wait_until;
+use opsdeck_testkit::{client, process::Process, wait::wait_until};
 use serde_json::{Value, json};
 use sha2::Sha256;
 use std::{fs, num::NonZeroU32, process::Command};
@@ -193,6 +193,34 @@ async fn alerts_key_can_do_nothing_else() {
     let response = form.body(format!("key={SENDER}&next=/")).send().await;
     assert!(response.header("set-cookie").is_none());
     assert!(response.text.contains("can only send alerts"));
+}
+
+#[tokio::test]
+async fn diagnose_web_refuses_alerts() {
+    let directory = TempDir::new().unwrap();
+    let (recording, output) = (directory.path().join("cluster.yaml"), directory.path().join("output"));
+    fs::write(
+        &recording,
+        "apiVersion: v1\nkind: Pod\nmetadata: {name: a, namespace: shop}\n",
+    )
+    .unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_opsdeck"));
+    command.args(["diagnose", "--web", "-f"]).arg(&recording);
+    let _server = Process::start(command.stdout(fs::File::create(&output).unwrap()));
+    let printed = || fs::read_to_string(&output).unwrap();
+    wait_until("the link is printed", async || printed().contains("Ctrl+C")).await;
+    let printed = printed();
+    let link = printed.lines().find_map(|line| line.strip_prefix("Open http://"));
+    let (address, key) = link.unwrap().split_once("/sign-in/").unwrap();
+    let body = webhook("firing", &["checkout"]);
+    let response = client::send(
+        address.parse().unwrap(),
+        "POST",
+        "/api/v1/alerts",
+        &[("x-api-key", key)],
+        &body,
+    );
+    response.unwrap().assert_error(409, "conflict");
 }
 
 #[test]

@@ -90,7 +90,7 @@ impl Alert {
             is_resolved: fields.status == "resolved" || (fields.status.is_empty() && is_group_resolved),
             severity: fields.severity(),
             subject: subject.unwrap_or_else(|| subject::without_object(&fields.labels, fields.name())),
-            id: AlertId::new(&fields.labels, &fields.fingerprint, starts_at),
+            id: AlertId::new(&fields.labels, &fields.fingerprint, &fields.severity(), starts_at),
             starts_at: starts_at.map(|at| at.min(now)),
             ends_at: time(&fields.ends_at).map(|at| at.min(now)),
             json: json.to_owned(),

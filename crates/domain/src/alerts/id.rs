@@ -2,15 +2,22 @@
 
 use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use jiff::Timestamp;
-use opsdeck_resources::StringMap;
+use opsdeck_resources::{Severity, StringMap};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use std::ops::RangeInclusive;
 
-const FINGERPRINT_CHARS: usize = 7;
-const ID_CHARS: usize = FINGERPRINT_CHARS + 4;
+const FINGERPRINT_CHARS: usize = 8;
+const ID_CHARS: usize = FINGERPRINT_CHARS + 3;
+/// The first character of an id.
+const SEVERITIES: [(u8, Severity); 4] = [
+    (b'C', Severity::Critical),
+    (b'H', Severity::High),
+    (b'M', Severity::Medium),
+    (b'L', Severity::Low),
+];
 
-/// A hash of the labels of an alert. It stays the same if the alert ends and fires again.
+/// The severity of an alert and a hash of its labels. Both stay if the alert fires again.
 pub(super) type Fingerprint = [u8; FINGERPRINT_CHARS];
 
 /// Identifies one period in which an alert fires: its fingerprint and a hash of its start.
@@ -19,16 +26,28 @@ pub(super) struct AlertId([u8; ID_CHARS]);
 
 impl AlertId {
     /// Grafana removes some labels after it has computed `sent_fingerprint`, so both count.
-    pub(super) fn new(labels: &StringMap, sent_fingerprint: &str, starts_at: Option<Timestamp>) -> Self {
+    pub(super) fn new(
+        labels: &StringMap,
+        sent_fingerprint: &str,
+        severity: &Severity,
+        starts_at: Option<Timestamp>,
+    ) -> Self {
         let hash = |text: String| BASE64_URL_SAFE_NO_PAD.encode(Sha256::digest(text));
         let fingerprint = hash(json!([labels, sent_fingerprint]).to_string());
         let start = hash(starts_at.map(|at| at.to_string()).unwrap_or_default());
-        let mut chars = fingerprint.bytes().take(FINGERPRINT_CHARS).chain(start.bytes());
+        let letter = SEVERITIES.into_iter().find(|(_, other)| other == severity);
+        let fingerprint = letter.map(|(letter, _)| letter).into_iter().chain(fingerprint.bytes());
+        let mut chars = fingerprint.take(FINGERPRINT_CHARS).chain(start.bytes());
         Self(std::array::from_fn(|_| chars.next().unwrap_or_default()))
     }
 
     pub(super) fn fingerprint(self) -> Fingerprint {
         std::array::from_fn(|at| self.0[at])
+    }
+
+    pub(super) fn severity(self) -> Severity {
+        let found = SEVERITIES.into_iter().find(|(letter, _)| *letter == self.0[0]);
+        found.map_or(Severity::Critical, |(_, severity)| severity)
     }
 
     /// Returns the range of all ids with the fingerprint of this one.

@@ -14,14 +14,15 @@ use std::{collections::HashMap, sync::Arc};
 
 /// A message can be this late. Afterwards, an ended alert can fire again with its old start: that
 /// happens when Prometheus could not reach Alertmanager for a while.
-const MAX_DELAY: SignedDuration = SignedDuration::from_mins(15);
+const MAX_DELAY: SignedDuration = SignedDuration::from_mins(2);
 
 #[derive(Debug, Default)]
 pub struct AlertIndex {
     /// Can name incidents that are deleted, or in which the alert has expired.
     firing: HashMap<Fingerprint, Vec<Arc<Address>>>,
-    /// The recent ends, each with the last write of its incident's alerts.
+    /// The recent ends, each with the time at which the last end of its incident has arrived.
     ended: HashMap<AlertId, Timestamp>,
+    pruned_at: Timestamp,
 }
 
 impl AlertIndex {
@@ -30,6 +31,10 @@ impl AlertIndex {
         let Some(record) = Record::of(issue) else {
             return;
         };
+        if !is_recent(self.pruned_at, now) {
+            self.ended.retain(|_, at| is_recent(*at, now));
+            self.pruned_at = now;
+        }
         let address = Arc::new(issue.address());
         for id in &record.ended {
             if let Some(incidents) = self.firing.get_mut(&id.fingerprint()) {
@@ -38,8 +43,8 @@ impl AlertIndex {
                     self.firing.remove(&id.fingerprint());
                 }
             }
-            if is_recent(record.received_at, now) {
-                self.ended.insert(*id, record.received_at);
+            if let Some(at) = record.end_received_at.filter(|at| is_recent(*at, now)) {
+                self.ended.insert(*id, at);
             }
         }
         for id in &record.firing {

@@ -2,7 +2,14 @@
 //!
 //! Every write is conditional, and planning the same alerts again after it gives no further write.
 
-use super::{Outcome, alert::Alert, index::AlertIndex, lifecycle, stored::Record, subject::NO_OBJECT};
+use super::{
+    Outcome,
+    alert::Alert,
+    index::AlertIndex,
+    lifecycle,
+    stored::{Record, is_as_severe},
+    subject::NO_OBJECT,
+};
 use crate::{
     incidents::{
         lifecycle::{REOPEN_TIME, is_open},
@@ -13,7 +20,7 @@ use crate::{
     planned_write::annotations_patch,
 };
 use jiff::Timestamp;
-use opsdeck_resources::{Address, Change, Issue, Kind, ResourceRef, Severity, Typed as _, Verb, issue::CAUSE_LABEL};
+use opsdeck_resources::{Address, Change, Issue, Kind, ResourceRef, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};
 
@@ -123,13 +130,13 @@ impl<'a, I: Incidents> Planner<'a, I> {
             let Some(draft) = self.stored_draft(address) else {
                 continue;
             };
-            let Some(id) = draft.record.firing_id(alert) else {
+            let Some((issue, id)) = draft.issue.zip(draft.record.firing_id(alert)) else {
                 continue;
             };
             let is_earlier_end =
                 id != alert.id && (index.has_ended(alert, now) || draft.record.has_started_after(alert));
             if !is_earlier_end {
-                draft.record.end(id, alert, now);
+                draft.record.end(id, alert, issue, now);
                 draft.outcomes.push((position, Outcome::Resolved));
                 (draft.is_changed, has_ended) = (true, true);
             }
@@ -159,7 +166,7 @@ impl<'a, I: Incidents> Planner<'a, I> {
         let address = self.target(alert);
         let issue = self.incidents.at(&address);
         let draft = self.drafts.entry(address).or_insert_with(|| Draft::new(issue));
-        let opens = !issue.is_some_and(is_open) && draft.record.firing.is_empty();
+        let opens = !issue.is_some_and(is_open) && draft.worst.is_none();
         let outcome = draft.record.fire(alert, self.now);
         if outcome == Outcome::Joined {
             draft.is_changed = true;
@@ -168,7 +175,14 @@ impl<'a, I: Incidents> Planner<'a, I> {
                 .filter(|worst| worst.severity <= alert.severity)
                 .or(Some(alert));
         }
-        (draft.outcomes).push((position, if opens { Outcome::Opened } else { outcome }));
+        (draft.outcomes).push((
+            position,
+            if opens && outcome == Outcome::Joined {
+                Outcome::Opened
+            } else {
+                outcome
+            },
+        ));
         true
     }
 
@@ -189,16 +203,24 @@ impl<'a, I: Incidents> Planner<'a, I> {
         let target = self.targets.entry(resource).or_insert_with(|| {
             let stored = incidents.about(resource);
             let open = stored.iter().find(|issue| is_open(issue));
-            let found = open.or_else(|| stored.iter().find(|issue| may_reopen(issue, now)));
+            let found = open.or_else(|| stored.iter().find(|issue| reopens(alert, issue, now)));
             found.map_or_else(|| new_address(resource, &stored, incidents), |issue| issue.address())
         });
         target.clone()
     }
 }
 
-fn may_reopen(issue: &Issue, now: Timestamp) -> bool {
+/// Only a return of the same problem may keep the description and the acknowledgement.
+fn reopens(alert: &Alert, issue: &Issue, now: Timestamp) -> bool {
     let is_recent = |at: Timestamp| now.duration_since(at) <= REOPEN_TIME;
-    origin::is_from_alert(issue) && lifecycle::has_recovered(issue) && resolved_at(issue).is_some_and(is_recent)
+    let is_return = |record: Record| {
+        let is_reopening = record.ended_at(issue).is_none();
+        is_reopening || (record.has_fired_before(alert) && is_as_severe(alert.id, issue))
+    };
+    origin::is_from_alert(issue)
+        && lifecycle::has_recovered(issue)
+        && resolved_at(issue).is_some_and(is_recent)
+        && Record::of(issue).is_some_and(is_return)
 }
 
 fn resolved_at(issue: &Issue) -> Option<Timestamp> {
@@ -247,7 +269,7 @@ impl<'a> Draft<'a> {
             true
         } else if lifecycle::has_recovered(issue) {
             // The controller is about to reopen an incident of alerts.
-            origin::is_from_alert(issue)
+            origin::is_from_alert(issue) && is_as_severe(id, issue)
         } else {
             // A person has resolved the incident. Only a later start is news.
             id == alert.id || alert.starts_at < resolved_at(issue)
@@ -288,9 +310,8 @@ fn manifest(record: &Record, worst: &Alert, now: Timestamp) -> Value {
 
 fn patch(issue: &Issue, record: &Record, worst: Option<&Alert>, now: Timestamp) -> Value {
     let mut patch = annotations_patch(record.to_annotations());
-    // The ChatCLI operator decides on the severity of its own incidents.
-    let raises = |alert: &&Alert| origin::cause(issue).is_some() && is_more_severe(&alert.severity, issue);
-    if let Some(worst) = worst.filter(raises) {
+    // Severities are ordered from critical to low.
+    if let Some(worst) = worst.filter(|worst| worst.severity < issue.spec.severity) {
         patch["spec"]["severity"] = json!(worst.severity);
         if origin::is_from_alert(issue) {
             patch["spec"]["description"] = description(&issue.spec.resource, worst, now).into();
@@ -301,11 +322,6 @@ fn patch(issue: &Issue, record: &Record, worst: Option<&Alert>, now: Timestamp) 
         }
     }
     patch
-}
-
-/// Severities are ordered from critical to low.
-fn is_more_severe(severity: &Severity, issue: &Issue) -> bool {
-    *severity < issue.spec.severity
 }
 
 fn description(resource: &ResourceRef, alert: &Alert, now: Timestamp) -> String {

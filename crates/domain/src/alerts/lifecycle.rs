@@ -7,13 +7,16 @@ use crate::{
         lifecycle::is_open,
         origin,
         recovery::{self, RECOVERED_PREFIX},
+        status,
     },
     planned_write::{PlannedWrite, annotations_patch},
 };
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::NUMBER_LABEL;
-use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, issue::annotation, moment};
-use serde_json::json;
+use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, issue::annotation};
+
+/// After the end of its most severe alerts, an incident waits this long for the end of the others.
+const MAX_WAIT_FOR_MINOR_ALERTS: SignedDuration = SignedDuration::from_mins(30);
 
 /// The next thing to do for an incident.
 #[derive(Debug)]
@@ -23,7 +26,7 @@ pub enum Next {
     Update(Verb),
     /// Resolves or reopens the incident, with an audit event.
     Transition(AuditAction, PlannedWrite),
-    /// Nothing is to do until the incident changes, or until its alerts expire at this time.
+    /// Nothing is to do until the incident changes, or until this time.
     WaitUntil(Timestamp),
 }
 
@@ -35,30 +38,31 @@ pub fn next(issue: &Issue, now: Timestamp) -> Option<Next> {
     if origin::cause(issue).is_some() && issue.label(NUMBER_LABEL).is_none() {
         return Some(Next::Number);
     }
+    let ended_at = record.ended_at(issue);
     if !is_open(issue) {
-        return (is_own && has_recovered(issue) && !record.firing.is_empty()).then(reopen);
+        let reopen = || Next::Transition(AuditAction::IssueReopened, status::reopened("an alert fires again"));
+        return (is_own && has_recovered(issue) && ended_at.is_none()).then(reopen);
     }
-    let status = issue.status.as_ref().filter(|status| status.detected_at.is_some());
-    if is_own && status.is_none() {
-        let status = json!({
-            "state": IssueState::Detected, "detectedAt": moment::format(record.started_at()),
-            "remediationAttempts": 0, "maxRemediationAttempts": 3,
-        });
-        return Some(Next::Update(Verb::PatchStatus(json!({ "status": status }))));
+    let stored = issue.status.as_ref().filter(|status| status.detected_at.is_some());
+    if is_own && stored.is_none() {
+        return Some(Next::Update(status::detected(record.started_at())));
     }
-    match record.expires_at() {
-        Some(at) if now < at => return Some(Next::WaitUntil(at)),
-        Some(_) => {
-            record.expire(now);
-            return Some(Next::Update(Verb::Patch(annotations_patch(record.to_annotations()))));
-        }
-        None => {}
+    if record.expires_at().is_some_and(|at| at <= now) {
+        record.expire(now);
+        return Some(Next::Update(Verb::Patch(annotations_patch(record.to_annotations()))));
     }
     // The proof of a running fix resolves the incident. After a person has reopened it, only a
     // person does.
-    let is_held = status?.state == IssueState::Remediating || issue.annotation(annotation::REOPENED_BY).is_some();
-    let ended_at = record.ended_at().filter(|_| is_own && !is_held)?;
-    Some(resolve(&record, ended_at, now))
+    let is_held = stored.is_some_and(|status| status.state == IssueState::Remediating)
+        || issue.annotation(annotation::REOPENED_BY).is_some();
+    let Some(ended_at) = ended_at.filter(|_| is_own && !is_held) else {
+        return record.expires_at().map(Next::WaitUntil);
+    };
+    let due = ended_at.checked_add(MAX_WAIT_FOR_MINOR_ALERTS).ok()?;
+    Some(match record.firing.is_empty() || due <= now {
+        true => resolve(&record, ended_at, now),
+        false => Next::WaitUntil(due),
+    })
 }
 
 /// Returns whether Opsdeck has resolved the incident because its problem was gone.
@@ -68,26 +72,16 @@ pub(super) fn has_recovered(issue: &Issue) -> bool {
 }
 
 fn resolve(record: &Record, ended_at: Timestamp, now: Timestamp) -> Next {
-    let resolution = match record.expired {
-        true => format!("expired: no news of the alert for {} hours", EXPIRY.as_hours()),
-        false => format!(
-            "{RECOVERED_PREFIX}the alert ended at {}",
-            ended_at.strftime("%H:%M UTC")
-        ),
+    let recovered = format!(
+        "{RECOVERED_PREFIX}the alert ended at {}",
+        ended_at.strftime("%H:%M UTC")
+    );
+    let resolution = if record.expired {
+        format!("expired: no news of the alert for {} hours", EXPIRY.as_hours())
+    } else if record.firing.is_empty() {
+        recovered
+    } else {
+        format!("{recovered}; less severe alerts still fire")
     };
-    let status = json!({"state": IssueState::Resolved, "resolvedAt": moment::format(now), "resolution": resolution});
-    let plan = PlannedWrite::new(Verb::PatchStatus(json!({ "status": status })));
-    Next::Transition(
-        AuditAction::IssueResolved,
-        plan.with_audit_detail("resolution", resolution),
-    )
-}
-
-fn reopen() -> Next {
-    let status = json!({"state": IssueState::Detected, "resolvedAt": null, "resolution": null});
-    let plan = PlannedWrite::new(Verb::PatchStatus(json!({ "status": status })));
-    Next::Transition(
-        AuditAction::IssueReopened,
-        plan.with_audit_detail("reason", "an alert fires again"),
-    )
+    Next::Transition(AuditAction::IssueResolved, status::resolved(resolution, now))
 }

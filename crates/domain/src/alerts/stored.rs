@@ -34,7 +34,7 @@ pub struct AlertState {
     pub opened_incident: bool,
     /// Start of the first alert.
     pub started_at: Timestamp,
-    /// End of the last alert. None while an alert fires.
+    /// End of the last alert that is as severe as the incident. None while such an alert fires.
     pub ended_at: Option<Timestamp>,
 }
 
@@ -43,8 +43,11 @@ pub struct AlertState {
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Record {
     started_at: Option<Timestamp>,
-    /// The latest end of any alert.
+    /// The latest end of an alert that is as severe as the incident.
     last_end: Option<Timestamp>,
+    /// The time at which the last end of any alert has arrived.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub end_received_at: Option<Timestamp>,
     pub received_at: Timestamp,
     /// The last alerts have ended by [`EXPIRY`].
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -71,7 +74,7 @@ pub fn state(issue: &Issue) -> Option<AlertState> {
     Some(AlertState {
         opened_incident: origin::is_from_alert(issue),
         started_at: record.started_at(),
-        ended_at: record.ended_at(),
+        ended_at: record.ended_at(issue),
     })
 }
 
@@ -88,6 +91,11 @@ pub fn count(issue: &Issue) -> usize {
     Record::of(issue).map_or(0, |record| record.count)
 }
 
+/// Severities are ordered from critical to low.
+pub(super) fn is_as_severe(id: AlertId, issue: &Issue) -> bool {
+    id.severity() <= issue.spec.severity
+}
+
 impl Record {
     pub(super) fn of(issue: &Issue) -> Option<Self> {
         serde_json::from_str(issue.annotation(ANNOTATION)?).ok()
@@ -101,8 +109,10 @@ impl Record {
         self.started_at.unwrap_or(self.received_at)
     }
 
-    pub(super) fn ended_at(&self) -> Option<Timestamp> {
-        self.last_end.filter(|_| self.firing.is_empty())
+    /// A chronic warning must not keep a critical incident open, so less severe alerts do not count.
+    pub(super) fn ended_at(&self, issue: &Issue) -> Option<Timestamp> {
+        let fires = self.firing.iter().any(|id| is_as_severe(*id, issue));
+        (!fires).then(|| self.last_end.unwrap_or(self.started_at()))
     }
 
     /// Returns None if no alert fires.
@@ -119,6 +129,10 @@ impl Record {
     /// restart of Prometheus.
     pub(super) fn firing_id(&self, alert: &Alert) -> Option<AlertId> {
         self.firing.range(alert.id.with_any_start()).next().copied()
+    }
+
+    pub(super) fn has_fired_before(&self, alert: &Alert) -> bool {
+        self.ended.iter().any(|id| id.fingerprint() == alert.id.fingerprint())
     }
 
     /// Returns whether a resolved alert ended before the start that is stored for it.
@@ -145,7 +159,8 @@ impl Record {
     }
 
     /// Ends an alert that fires under `id`.
-    pub(super) fn end(&mut self, id: AlertId, alert: &Alert, now: Timestamp) {
+    pub(super) fn end(&mut self, id: AlertId, alert: &Alert, issue: &Issue, now: Timestamp) {
+        self.end_received_at = Some(now);
         self.firing.remove(&id);
         self.ended.push_back(id);
         if alert.id != id {
@@ -153,7 +168,9 @@ impl Record {
         }
         self.forget_oldest_ends();
         let end = alert.ends_at.unwrap_or(now).max(self.started_at());
-        self.last_end = self.last_end.max(Some(end));
+        if is_as_severe(id, issue) {
+            self.last_end = self.last_end.max(Some(end));
+        }
         if let Some(at) = self.details_position(alert) {
             self.details[at].alert.ends_at = Some(moment::format(end));
         }

@@ -7,7 +7,7 @@
 use super::{
     changes, insight,
     manifest::{self, IncidentNamespaces, MANAGED_BY_LABEL, MANAGER, NewIncidents},
-    origin, recovery, report,
+    origin, recovery, report, status,
 };
 use crate::{
     alerts::evidence::is_firing,
@@ -19,7 +19,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::insight::RULES_PROVIDER;
 use opsdeck_diagnosis::{Cluster, Finding};
 use opsdeck_resources::{
-    AIInsight, Address, Change, Issue, IssueState, Kind, ResourceRef, Typed as _, Verb,
+    AIInsight, Address, Change, Issue, IssueState, Kind, ResourceRef, Severity, Typed as _, Verb,
     issue::{CAUSE_LABEL, annotation},
     moment,
 };
@@ -230,10 +230,7 @@ fn update(
     let now = observation.time;
     if issue.status.as_ref().is_none_or(|status| status.detected_at.is_none()) {
         let since = finding.since.unwrap_or(now).min(now);
-        let status = json!({
-            "state": "Detected", "detectedAt": moment::format(since), "remediationAttempts": 0, "maxRemediationAttempts": 3,
-        });
-        return Some(change(issue, Verb::PatchStatus(json!({ "status": status }))));
+        return Some(change(issue, status::detected(since)));
     }
     let leftovers = [annotation::RESOLVED_BY, annotation::RECOVERED_AT];
     if leftovers.iter().any(|key| issue.annotation(key).is_some()) {
@@ -295,14 +292,8 @@ fn is_unverifiable(issue: &Issue, observation: Observation<'_>) -> bool {
 }
 
 fn is_more_severe(finding: &Finding, issue: &Issue) -> bool {
-    severity_rank(finding.severity.name()) > severity_rank(issue.spec.severity.as_str())
-}
-
-fn severity_rank(severity: &str) -> usize {
-    ["low", "medium", "high", "critical"]
-        .iter()
-        .position(|name| *name == severity)
-        .unwrap_or(0)
+    // Severities are ordered from critical to low.
+    Severity::from(finding.severity.name()) < issue.spec.severity
 }
 
 pub(crate) fn create_insight(issue: &Issue, address: Address, annotations: &Value) -> Change {
@@ -348,17 +339,13 @@ fn change_cause(issue: &Issue, finding: &Finding, now: Timestamp) -> Option<Inci
 }
 
 fn reopen(issue: &Issue) -> IncidentWrite {
-    let status = json!({"state": "Detected", "resolvedAt": null, "resolution": null});
-    let plan = PlannedWrite::new(Verb::PatchStatus(json!({ "status": status })))
-        .with_audit_detail("reason", "the problem has returned");
+    let plan = status::reopened("the problem has returned");
     IncidentWrite::Transition(Arc::new(issue.clone()), AuditAction::IssueReopened, plan)
 }
 
 fn resolve(issue: &Issue, observation: Observation<'_>, recovered_at: Timestamp) -> IncidentWrite {
     let resolution = recovery::describe(issue, observation, recovered_at);
-    let status = json!({"state": "Resolved", "resolvedAt": moment::format(observation.time), "resolution": resolution});
-    let plan =
-        PlannedWrite::new(Verb::PatchStatus(json!({ "status": status }))).with_audit_detail("resolution", resolution);
+    let plan = status::resolved(resolution, observation.time);
     IncidentWrite::Transition(Arc::new(issue.clone()), AuditAction::IssueResolved, plan)
 }
 

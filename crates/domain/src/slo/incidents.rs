@@ -1,4 +1,5 @@
-//! Opens an incident for each active alert of an objective, and resolves it when the alert ends.
+//! Opens one incident while burn-rate alerts of an objective are active, and another one while its
+//! budget is used up.
 //!
 //! The alert is stored first. The name of its incident derives from its start, so a restart or
 //! another replica opens no second one.
@@ -9,6 +10,7 @@ use super::{
     status::BUDGET_EXHAUSTED,
 };
 use crate::{
+    alerts::evidence::is_firing,
     audit::{self, Author},
     fixes::{is_managed, uid},
     incidents::{
@@ -16,12 +18,13 @@ use crate::{
         manifest::{MANAGED_BY_LABEL, MANAGER, issue_name},
         origin::SLO_CAUSE,
         recovery::RECOVERED_PREFIX,
+        status::detected,
         triage,
     },
     planned_write::PlannedWrite,
     status::conditional,
 };
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use opsdeck_resources::{
     Address, AuditEventSpec, Change, Issue, IssueState, Kind, ResourceRef, ServiceLevelObjective, Typed as _, Verb,
     audit_event::AuditedResource,
@@ -40,8 +43,6 @@ const BURN_RATE: &str = "platform.chatcli.io/burn-rate";
 /// Annotation with the name of the service, which need not be valid as a label.
 const SERVICE: &str = "opsdeck.io/slo-service";
 
-/// The operator creates an incident within this time of the start of its alert.
-const CREATION_TOLERANCE: SignedDuration = SignedDuration::from_secs(5);
 const MAX_LABEL_LENGTH: usize = 63;
 
 /// Returns the objective and the service of an incident that Opsdeck has opened for an objective.
@@ -52,6 +53,11 @@ pub fn objective_of(issue: &Issue) -> Option<(Address, &str)> {
         name: issue.annotation(OBJECTIVE)?.to_owned(),
     };
     Some((objective, issue.annotation(SERVICE)?))
+}
+
+/// Returns the name of the alert that has opened an incident.
+pub fn alert_of(issue: &Issue) -> &str {
+    issue.annotation(WINDOW).unwrap_or_default()
 }
 
 /// Returns whether Opsdeck or the ChatCLI operator has opened the incident for this objective.
@@ -73,7 +79,25 @@ pub fn resource(objective: &ServiceLevelObjective) -> ResourceRef {
         })
 }
 
-/// Returns the next writes for an active alert. `issues` belong to the objective.
+/// Returns the alerts that need an incident. One outage makes several burn-rate alerts active, and
+/// the most severe one stands for them all.
+pub fn leading_alerts<'a>(objective: &'a ServiceLevelObjective, measurement: &Measurement) -> Vec<&'a BurnRateAlert> {
+    let active = objective.status.iter().flat_map(|status| &status.active_alerts);
+    let (of_budget, of_burn_rates): (Vec<_>, Vec<_>) = active
+        .filter(|alert| measurement.decides(&alert.window))
+        .partition(|alert| alert.window == BUDGET_EXHAUSTED);
+    // Severities are ordered from critical to low.
+    let most_severe = of_burn_rates
+        .into_iter()
+        .min_by_key(|alert| (&alert.severity, alert.fired_at));
+    most_severe.into_iter().chain(of_budget).collect()
+}
+
+fn share_incident(alert: &str, other: &str) -> bool {
+    (alert == BUDGET_EXHAUSTED) == (other == BUDGET_EXHAUSTED)
+}
+
+/// Returns the next writes for a leading alert. `issues` belong to the objective.
 ///
 /// The first call creates the Issue, which still needs its number. The second call completes it.
 pub fn open(
@@ -86,21 +110,16 @@ pub fn open(
     let fired_at = alert.fired_at.unwrap_or(moment::GO_ZERO);
     let readable = format!("slo-{}-{}", objective.name(), alert.window.replace('/', "-"));
     let name = issue_name(&readable, &[uid(objective), &alert.window, &moment::format(fired_at)]);
-    // If a person has resolved the incident, it stays resolved until the next alert.
+    // If a person has resolved the incident, it stays resolved until a worse alert starts.
     let is_of_alert = |issue: &&&Issue| {
-        let is_of_operator =
-            !is_managed(**issue) && fired_at.duration_since(issue.created_or_zero()) <= CREATION_TOLERANCE;
-        issue.annotation(WINDOW) == Some(alert.window.as_str())
-            && (issue.name() == name || is_of_operator || triage::resolved(issue).is_none())
+        let has_overlapped = triage::resolved(issue).is_none_or(|resolved| resolved.at > alert.fired_at);
+        share_incident(alert_of(issue), &alert.window) && (has_overlapped || issue.name() == name)
     };
-    match issues.iter().find(is_of_alert) {
+    let matching = issues.iter().filter(is_of_alert);
+    match matching.min_by_key(|issue| triage::resolved(issue).is_some()) {
         None => vec![create(objective, alert, measurement, name)],
         Some(issue) if is_managed(*issue) && issue.status.is_none() => {
             let (address, texts) = (insight_address(issue), report::new(objective, alert, measurement, now));
-            let status = json!({
-                "state": IssueState::Detected, "detectedAt": moment::format(now),
-                "remediationAttempts": 0, "maxRemediationAttempts": 3,
-            });
             // The status comes last, because notifications wait for it.
             vec![
                 create_insight(issue, address.clone(), &texts.annotations),
@@ -110,24 +129,35 @@ pub fn open(
                     verb: Verb::PatchStatus(json!({"status": texts.status})),
                 },
                 audit_event(objective, alert, issue, now),
-                conditional(*issue, Verb::PatchStatus(json!({ "status": status }))),
+                conditional(*issue, detected(now)),
             ]
+        }
+        Some(issue) if alert.severity < issue.spec.severity && triage::resolved(issue).is_none() => {
+            vec![conditional(
+                *issue,
+                Verb::Patch(json!({"spec": {"severity": alert.severity}})),
+            )]
         }
         Some(_) => Vec::new(),
     }
 }
 
-/// Returns the write that resolves an incident whose alert is not active. `objective` is None if it
+/// Returns the write that resolves an incident whose alerts have ended. `objective` is None if it
 /// was deleted.
 pub fn resolve(issue: &Issue, objective: Option<&ServiceLevelObjective>, now: Timestamp) -> Option<PlannedWrite> {
     let window = issue.annotation(WINDOW)?;
     let status = objective.and_then(|objective| objective.status.as_ref());
-    let is_active = status.is_some_and(|status| status.active_alerts.iter().any(|alert| alert.window == window));
+    let is_active = status.is_some_and(|status| {
+        status
+            .active_alerts
+            .iter()
+            .any(|alert| share_incident(&alert.window, window))
+    });
     // The proof of a fix, the diagnosis or the person who has reopened it decides its end.
     let belongs_to_others = (issue.status.iter()).any(|status| status.state == IssueState::Remediating)
         || issue.label(CAUSE_LABEL).is_some_and(|cause| cause != SLO_CAUSE)
         || issue.annotation(annotation::REOPENED_BY).is_some();
-    if is_active || belongs_to_others || triage::resolved(issue).is_some() {
+    if is_active || is_firing(issue) || belongs_to_others || triage::resolved(issue).is_some() {
         return None;
     }
     let at = now.strftime("%H:%M UTC");
@@ -148,6 +178,7 @@ pub fn resolve(issue: &Issue, objective: Option<&ServiceLevelObjective>, now: Ti
 fn create(objective: &ServiceLevelObjective, alert: &BurnRateAlert, measurement: &Measurement, name: String) -> Change {
     let service = &objective.spec.service_name;
     let risk_score = match measurement.consumed() {
+        _ if measurement.failure.is_some() => 50,
         1.0.. => 100,
         0.9.. => 90,
         0.75.. => 75,
