@@ -130,7 +130,7 @@ impl Objectives {
     /// A copy of another installation keeps its values, unless Prometheus can give newer ones.
     fn keeps_imported_status(&self, objective: &ServiceLevelObjective) -> bool {
         let uses_query = || Plan::new(&objective.spec, self.prometheus.is_some()).is_ok_and(|plan| plan.uses_query);
-        self.is_embedded && status::is_foreign(objective) && !uses_query()
+        self.is_embedded && status::is_imported(objective) && !uses_query()
     }
 }
 
@@ -179,8 +179,7 @@ async fn measure(
         (Err(failure), _) => Err(failure),
         (Ok(plan), Some(prometheus)) if plan.uses_query => {
             drop(snapshot);
-            let readings = prometheus.measure(&objective.spec.indicator, &plan).await;
-            readings.map(|readings| Measurement { plan, readings })
+            Ok(prometheus.measure(&objective.spec.indicator, plan).await)
         }
         (Ok(plan), _) => {
             let of_namespace = Selection::default().filter("namespace", [objective.namespace()]);
@@ -189,7 +188,7 @@ async fn measure(
                 .matching(&of_namespace)
                 .map(|row| &*row.object);
             let readings = downtime::readings(&objective.spec, &plan, issues, now);
-            Ok(Measurement { plan, readings })
+            Ok(Measurement::complete(plan, readings))
         }
     };
     Measured {

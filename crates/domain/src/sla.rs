@@ -18,7 +18,7 @@ use crate::{
     },
     status::whole_second,
 };
-use jiff::{SignedDuration, Timestamp};
+use jiff::{SignedDuration, Timestamp, Unit};
 use opsdeck_api::{
     notification::{EventKind, PolicyRef},
     reminder::{Deadline, DeadlineState, SlaProgress},
@@ -232,12 +232,13 @@ impl Case<'_> {
         let (name, limit) = (self.sla.name(), duration::format(self.terms.limit(promise)));
         let (kind, text) = match clock.state {
             DeadlineState::Warning => {
-                let due = clock.due_at.strftime("%a %H:%M UTC");
-                let text = format!("{missing} yet. The SLA {name} allows {limit}, until {due}.");
+                let left = self.terms.between(self.now, clock.due_at);
+                let left = duration::format(left.round(Unit::Second).unwrap_or(left));
+                let text = format!("{missing} yet, and {left} of the {limit} that the SLA {name:?} allows are left.");
                 (EventKind::SlaWarning, text)
             }
             DeadlineState::Breached => {
-                let text = format!("{missing} within the {limit} that the SLA {name} allows.");
+                let text = format!("{missing} within the {limit} that the SLA {name:?} allows.");
                 (EventKind::SlaBreached, text)
             }
             DeadlineState::Running | DeadlineState::Met => return,

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use http::{HeaderValue, Request, Uri, header};
 use jiff::SignedDuration;
 use opsdeck_domain::slo::{
-    plan::{Failure, Plan, Readings},
+    plan::{Failure, Measurement, Plan, Readings},
     query,
 };
 use opsdeck_outgoing::{Client, Limits};
@@ -61,13 +61,25 @@ impl FromStr for PrometheusUrl {
 }
 
 impl Prometheus {
-    /// Sends one query after the other, and stops at the first failure.
-    pub(super) async fn measure(&self, indicator: &Indicator, plan: &Plan) -> Result<Readings, Failure> {
-        let mut readings = Readings::new();
+    /// Sends one query after the other, shortest window first. After a query that fails, the longer
+    /// ones would fail too.
+    pub(super) async fn measure(&self, indicator: &Indicator, plan: Plan) -> Measurement {
+        let (mut readings, mut failure) = (Readings::new(), None);
         for window in plan.windows() {
-            readings.insert(window, self.read(indicator, window).await?);
+            match self.read(indicator, window).await {
+                Ok(good) => readings.extend([(window, good)]),
+                Err(no_data @ Failure::NoData(_)) => failure = Some(no_data),
+                Err(other) => {
+                    failure = Some(other);
+                    break;
+                }
+            }
         }
-        Ok(readings)
+        Measurement {
+            plan,
+            readings,
+            failure,
+        }
     }
 
     async fn read(&self, indicator: &Indicator, window: SignedDuration) -> Result<f64, Failure> {

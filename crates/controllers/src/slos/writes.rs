@@ -41,13 +41,16 @@ pub(super) async fn store(
     }
     let mut objective = objective.clone();
     objective.status = Some(new);
-    match result {
-        Ok(measurement) => open_incidents(context, &objective, measurement).await?,
-        Err(Failure::Disabled) => {}
-        // Without a value, nobody knows whether an alert has ended.
-        Err(_) => return Ok(()),
+    if let Ok(measurement) = result {
+        open_incidents(context, &objective, measurement).await?;
     }
-    for issue in incidents_of(&objective, &context.catalog.snapshot()) {
+    let is_decided = |issue: &Arc<Issue>| match result {
+        Ok(measurement) => measurement.decides(incidents::alert_of(issue)),
+        Err(failure) => *failure == Failure::Disabled,
+    };
+    let mut issues = incidents_of(&objective, &context.catalog.snapshot());
+    issues.retain(is_decided);
+    for issue in issues {
         resolve(context, issue, Some(&objective)).await?;
     }
     Ok(())
@@ -71,8 +74,7 @@ async fn open_incidents(
     objective: &ServiceLevelObjective,
     measurement: &Measurement,
 ) -> Result<(), WriteError> {
-    let alerts = objective.status.as_ref().map(|status| &status.active_alerts[..]);
-    for alert in alerts.unwrap_or_default() {
+    for alert in incidents::leading_alerts(objective, measurement) {
         for _ in 0..STEPS_PER_INCIDENT {
             let (issues, now) = (incidents_of(objective, &context.catalog.snapshot()), context.now());
             let issues: Vec<_> = issues.iter().map(|issue| &**issue).collect();

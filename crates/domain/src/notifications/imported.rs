@@ -11,8 +11,8 @@ pub const ANNOTATION: &str = "opsdeck.io/imported-at";
 /// A manifest with later times describes the present.
 const MIN_AGE: SignedDuration = SignedDuration::from_mins(1);
 
-/// Prepares the manifest of an Issue for an import. It is marked if it is a copy or has a past. An
-/// update keeps the mark and the record of the `stored` Issue, so that nothing is sent twice.
+/// Prepares the manifest of an Issue or an SLO for an import. It is marked if it is a copy or has a
+/// past. An update keeps the mark and the records of the `stored` one, so that nothing is sent twice.
 pub fn prepare(manifest: &mut Value, stored: Option<&Value>, now: Timestamp) {
     let time = |pointer| {
         manifest
@@ -27,7 +27,7 @@ pub fn prepare(manifest: &mut Value, stored: Option<&Value>, now: Timestamp) {
         is_copy && stored["metadata"]["annotations"][ANNOTATION].is_string() && (differs("spec") || differs("status"))
     };
     if let Some(stored) = stored.filter(|stored| !is_newer_copy(stored)) {
-        for key in [ANNOTATION, record::ANNOTATION] {
+        for key in [ANNOTATION, record::ANNOTATION, crate::reminder::ANNOTATION] {
             if let Some(value) = stored["metadata"]["annotations"].get(key) {
                 manifest["metadata"]["annotations"][key] = value.clone();
             }

@@ -4,6 +4,7 @@ use super::{
     events::Event,
     record::{Entry, Record},
     route::Route,
+    timing::later,
 };
 use crate::{duration, reminder::Audience};
 use jiff::{SignedDuration, Timestamp};
@@ -21,7 +22,7 @@ pub(super) fn is_pager(kind: &ChannelType) -> bool {
 
 /// Returns whether an incident is within the scope of a channel. Incidents about nodes or other
 /// namespaces can be stored in a namespace, and are not its own.
-pub(super) fn covers(scope: Option<&str>, issue: &Issue) -> bool {
+pub(crate) fn covers(scope: Option<&str>, issue: &Issue) -> bool {
     let resource = &issue.spec.resource;
     let about = match resource.kind.as_str() {
         "Namespace" => &resource.name,
@@ -86,26 +87,37 @@ pub(super) fn selects(route: &Route, event: &Event, issue: &Issue, is_follower: 
     }
     match &event.audience {
         Audience::Rules => has_rule(route, issue, &states_of(event.kind, &event.state)),
+        audience => is_named(route, audience),
+    }
+}
+
+/// Returns whether a channel that gets this event must also get the acknowledgement and the end.
+pub(super) fn follows(route: &Route, event: &Event, issue: &Issue) -> bool {
+    is_trigger(event) && (event.audience != Audience::Rules || wants_end(route, issue))
+}
+
+/// Only the `states` of its rules can keep the end from a channel, and not from a pager.
+pub(super) fn wants_end(route: &Route, issue: &Issue) -> bool {
+    is_pager(&route.kind) || has_rule(route, issue, &[IssueState::Resolved])
+}
+
+/// Returns whether an audience names a channel.
+pub(super) fn is_named(route: &Route, audience: &Audience) -> bool {
+    match audience {
+        Audience::Rules => false,
         Audience::Channels(names) => names.contains(&route.name),
         Audience::Policy(name) => route.policy.as_ref().is_some_and(|policy| policy.name == *name),
     }
 }
 
-/// Returns whether a channel that gets this event must also get the acknowledgement and the end.
-/// Only the `states` of its rules can rule that out, and not for a pager.
-pub(super) fn follows(route: &Route, event: &Event, issue: &Issue) -> bool {
-    let wants_end = || has_rule(route, issue, &[IssueState::Resolved]);
-    is_trigger(event) && (is_pager(&route.kind) || event.audience != Audience::Rules || wants_end())
-}
-
-/// Returns the reason why the `throttle` of a policy holds back an event.
+/// Returns the reason why the `throttle` of a policy holds back an event, and until when.
 pub(super) fn throttled(
     route: &Route,
     event: &Event,
     issue: &Issue,
     record: &Record,
     now: Timestamp,
-) -> Option<String> {
+) -> Option<(String, Timestamp)> {
     let throttle = route.throttle.as_ref()?;
     let is_urgent_page = is_pager(&route.kind) && (!is_trigger(event) || issue.spec.severity == Severity::Critical);
     let is_awaited_end = event.kind == EventKind::Resolved && record.followers.contains(&route.id);
@@ -118,11 +130,14 @@ pub(super) fn throttled(
         record.deliveries.iter().filter(is_counted).filter(is_recent)
     };
     let window = duration::parse(&throttle.deduplication_window).unwrap_or(DEDUPLICATION_WINDOW);
-    if within(window).any(|entry| entry.event == event.kind && entry.subject == event.subject) {
-        return Some("The same message was sent within the deduplicationWindow of the policy.".into());
+    if let Some(same) = within(window).rfind(|entry| entry.event == event.kind && entry.subject == event.subject) {
+        let reason = "The same message was sent within the deduplicationWindow of the policy.";
+        return Some((reason.into(), later(same.at, window)));
     }
     let limit = usize::try_from(throttle.max_per_hour).ok();
     let limit = limit.filter(|limit| *limit > 0).unwrap_or(MAX_PER_HOUR);
-    (within(SignedDuration::from_hours(1)).count() >= limit)
-        .then(|| format!("The policy allows {limit} messages per hour about one incident (maxPerHour)."))
+    let hour = SignedDuration::from_hours(1);
+    let oldest = within(hour).nth_back(limit - 1)?;
+    let reason = format!("The policy allows {limit} messages per hour about one incident (maxPerHour).");
+    Some((reason, later(oldest.at, hour)))
 }

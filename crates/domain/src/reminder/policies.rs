@@ -1,6 +1,9 @@
 //! Chooses the EscalationPolicy and the IncidentSLA of an incident.
 
-use crate::{notifications::route::Route, sla::Terms};
+use crate::{
+    notifications::{route::Route, routing::covers},
+    sla::Terms,
+};
 use opsdeck_api::notification::PolicyRef;
 use opsdeck_resources::{EscalationPolicy, IncidentSLA, Issue, Typed};
 use std::sync::Arc;
@@ -79,9 +82,9 @@ fn nearest<'a, K: Typed>(
     issue: &Issue,
     rank: impl Fn(&K) -> Option<usize>,
 ) -> Option<&'a K> {
-    let covering = objects.filter(|scoped| scoped.namespace.as_deref().is_none_or(|only| only == issue.namespace()));
+    let covering = objects.filter(|scoped| covers(scoped.namespace.as_deref(), issue));
     let ranked = covering.map(|scoped| &*scoped.object).filter_map(|object| {
-        let is_elsewhere = object.namespace() != issue.namespace();
+        let is_elsewhere = !covers(Some(object.namespace()), issue);
         Some(((is_elsewhere, rank(object)?, object.name(), object.namespace()), object))
     });
     ranked.min_by_key(|(order, _)| *order).map(|(_, object)| object)

@@ -12,7 +12,7 @@ const DEFAULT_ALERTS: [(&str, &str, f64, Severity); 2] = [
     ("5m", "1h", 14.4, Severity::Critical),
     ("30m", "6h", 6.0, Severity::High),
 ];
-/// Each alert needs two queries and can open an incident.
+/// Each alert needs two queries.
 const MAX_ALERTS: usize = 8;
 const MIN_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
 pub const MAX_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
@@ -40,12 +40,12 @@ pub(super) struct Alert {
     pub severity: Severity,
 }
 
-/// A successful measurement.
 #[derive(Clone, Debug)]
 pub struct Measurement {
     pub plan: Plan,
-    /// Has every window of the plan.
     pub readings: Readings,
+    /// The reason why `readings` lacks windows of the plan.
+    pub failure: Option<Failure>,
 }
 
 /// The reason why an objective has no value.
@@ -143,6 +143,22 @@ impl Alert {
 }
 
 impl Measurement {
+    /// Returns a measurement that has every window of the plan.
+    pub fn complete(plan: Plan, readings: Readings) -> Self {
+        Self {
+            plan,
+            readings,
+            failure: None,
+        }
+    }
+
+    /// Returns whether the readings tell if the alert with this name is active. An alert needs only
+    /// its own windows, so that a query over 30 days that fails does not hide a fast burn.
+    pub fn decides(&self, alert: &str) -> bool {
+        let has_readings = |rule: &Alert| rule.windows.iter().all(|window| self.readings.contains_key(window));
+        self.failure.is_none() || (self.plan.alerts.iter()).any(|rule| rule.name == alert && has_readings(rule))
+    }
+
     pub(super) fn good(&self, window: SignedDuration) -> f64 {
         self.readings.get(&window).copied().unwrap_or_default()
     }
@@ -155,6 +171,10 @@ impl Measurement {
         } else {
             0.0
         }
+    }
+
+    pub(super) fn remaining(&self) -> f64 {
+        (1.0 - self.consumed()).max(0.0)
     }
 
     /// Returns the used share of the budget, which can exceed 1.

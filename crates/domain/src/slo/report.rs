@@ -38,28 +38,16 @@ pub(super) fn new(
 ) -> Insight {
     let (plan, spec) = (&measurement.plan, &objective.spec);
     let rule = plan.alerts.iter().find(|rule| rule.name == alert.window);
-    let remaining = (1.0 - measurement.consumed()).max(0.0);
+    let (name, target) = (objective.name(), &spec.target);
     let mut cause = format!(
-        "The objective {} is {} % over {}, and {} is at {}. ",
-        objective.name(),
-        spec.target.percentage,
-        spec.target.window,
-        spec.service_name,
-        percent(measurement.good(plan.window)),
+        "The objective {name} is {} % over {}. ",
+        target.percentage, target.window
     );
     if let Some(rule) = rule {
         let (rate, threshold) = (alert.burn_rate, rule.threshold);
         cause += &format!("The error budget burns at {rate:.1} times the sustainable rate; the limit is {threshold}. ");
     }
-    let lasts = SignedDuration::try_from_secs_f64(plan.window.as_secs_f64() * remaining / alert.burn_rate);
-    cause += &match lasts.map(|lasts| SignedDuration::from_mins(lasts.as_mins().max(1))) {
-        Ok(lasts) if remaining > 0.0 => format!(
-            "{} of the budget is left, which lasts {} at this rate.",
-            percent(remaining),
-            duration::format(lasts)
-        ),
-        _ => "The budget is used up.".to_owned(),
-    };
+    cause += &budget(measurement, alert.burn_rate);
 
     let (source, subject) = if plan.uses_query {
         ("Prometheus", "bad")
@@ -90,6 +78,21 @@ pub(super) fn new(
     Insight {
         annotations: json!({ ANNOTATION: json!(report).to_string() }),
         status: json!({"analysis": report.cause, "confidence": 1.0, "generatedAt": moment::format(now)}),
+    }
+}
+
+fn budget(measurement: &Measurement, burn_rate: f64) -> String {
+    let (window, remaining) = (measurement.plan.window, measurement.remaining());
+    let Some(value) = measurement.readings.get(&window).copied().map(percent) else {
+        return "The remaining budget could not be measured.".to_owned();
+    };
+    match SignedDuration::try_from_secs_f64(window.as_secs_f64() * remaining / burn_rate) {
+        Ok(lasts) if remaining > 0.0 => format!(
+            "The service is at {value}. {} of the budget is left, which lasts {} at this rate.",
+            percent(remaining),
+            duration::format(SignedDuration::from_mins(lasts.as_mins().max(1)))
+        ),
+        _ => format!("The service is at {value}, and the budget is used up."),
     }
 }
 

@@ -1,11 +1,14 @@
 //! The status of an objective after a measurement.
 
 use super::plan::{Failure, Measurement, STATUS_HOURS};
-use crate::status::{self, Conditions, READY, whole_second};
+use crate::{
+    notifications::imported,
+    status::{self, Conditions, READY, whole_second},
+};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::{
-    Condition, ServiceLevelObjective, ServiceLevelObjectiveStatus, Severity, service_level_objective::BurnRateAlert,
-    vocabulary::MetricSource,
+    Condition, ServiceLevelObjective, ServiceLevelObjectiveStatus, Severity, Typed as _,
+    service_level_objective::BurnRateAlert, vocabulary::MetricSource,
 };
 
 /// The name of the alert of `pageOnBudgetExhausted`, in the place of its windows.
@@ -17,28 +20,36 @@ const SOURCE_SUPPORTED: &str = "MetricSourceSupported";
 /// must also regain this share before it can open another incident.
 const SIGNIFICANT_BUDGET: f64 = 0.01;
 
-/// Returns whether the status has values that Opsdeck has not computed.
-pub fn is_foreign(objective: &ServiceLevelObjective) -> bool {
-    let status = objective.status.as_ref();
-    status
-        .is_some_and(|status| status.last_calculated_at.is_some() && status::find(&status.conditions, SOURCE).is_none())
+/// Returns whether the status of an objective in the embedded store was computed elsewhere. Older
+/// releases have not marked their imports.
+pub fn is_imported(objective: &ServiceLevelObjective) -> bool {
+    objective.status.as_ref().is_some_and(|status| {
+        let is_of_operator = status.last_calculated_at.is_some() && status::find(&status.conditions, SOURCE).is_none();
+        is_of_operator || objective.annotation(imported::ANNOTATION).is_some()
+    })
 }
 
-/// A failure removes the values, so that nobody takes old ones for good ones. It keeps the alerts.
+/// A failure removes the values, so that nobody takes old ones for good ones. It keeps the alerts
+/// that cannot be decided.
 pub fn after(
     objective: &ServiceLevelObjective,
     result: &Result<Measurement, Failure>,
     now: Timestamp,
 ) -> ServiceLevelObjectiveStatus {
     let old = objective.status.clone().unwrap_or_default();
-    let mut status = match result {
-        Ok(measurement) => values(objective, measurement, &old.active_alerts, whole_second(now)),
-        Err(Failure::Disabled) => ServiceLevelObjectiveStatus::default(),
-        Err(_) => ServiceLevelObjectiveStatus {
-            active_alerts: old.active_alerts,
-            ..ServiceLevelObjectiveStatus::default()
-        },
+    let active_alerts = match result {
+        Ok(measurement) => alerts(objective, measurement, &old.active_alerts, whole_second(now)),
+        Err(Failure::Disabled) => Vec::new(),
+        Err(_) => old.active_alerts,
     };
+    let result = result
+        .as_ref()
+        .and_then(|measurement| measurement.failure.as_ref().map_or(Ok(measurement), Err));
+    let mut status = result.map_or_else(
+        |_| Default::default(),
+        |measurement| values(measurement, whole_second(now)),
+    );
+    status.active_alerts = active_alerts;
     status.conditions = old.conditions;
     let mut conditions = Conditions::new(&mut status.conditions, objective, now);
     match result {
@@ -74,16 +85,12 @@ pub fn differs_materially(old: &ServiceLevelObjectiveStatus, new: &ServiceLevelO
     essence(old) != essence(new) || budget_change >= SIGNIFICANT_BUDGET
 }
 
-fn values(
+fn alerts(
     objective: &ServiceLevelObjective,
     measurement: &Measurement,
     old_alerts: &[BurnRateAlert],
     now: Timestamp,
-) -> ServiceLevelObjectiveStatus {
-    let (plan, consumed) = (&measurement.plan, measurement.consumed());
-    let remaining = (1.0 - consumed).max(0.0);
-    let [burn_rate_1h, burn_rate_6h, burn_rate_24h, burn_rate_72h] =
-        STATUS_HOURS.map(|hours| measurement.burn_rate(SignedDuration::from_hours(hours)));
+) -> Vec<BurnRateAlert> {
     let old_alert = |name: &str| old_alerts.iter().find(|alert| alert.window == name);
     let alert = |name: &str, burn_rate, severity| BurnRateAlert {
         window: name.to_owned(),
@@ -91,18 +98,28 @@ fn values(
         severity,
         fired_at: old_alert(name).and_then(|alert| alert.fired_at).or(Some(now)),
     };
-    let mut active_alerts: Vec<BurnRateAlert> = Vec::new();
-    for rule in &plan.alerts {
+    let mut active = old_alerts.to_vec();
+    active.retain(|alert| !measurement.decides(&alert.window));
+    for rule in (measurement.plan.alerts.iter()).filter(|rule| measurement.decides(&rule.name)) {
         let [short, long] = rule.windows.map(|window| measurement.burn_rate(window));
-        if short.min(long) >= rule.threshold && active_alerts.iter().all(|other| other.window != rule.name) {
-            active_alerts.push(alert(&rule.name, short, rule.severity.clone()));
+        if short.min(long) >= rule.threshold && active.iter().all(|other| other.window != rule.name) {
+            active.push(alert(&rule.name, short, rule.severity.clone()));
         }
     }
     let pages = (objective.spec.alert_policy.iter()).any(|policy| policy.page_on_budget_exhausted);
-    let has_paged = old_alert(BUDGET_EXHAUSTED).is_some();
-    if pages && (remaining <= 0.0 || (has_paged && remaining < SIGNIFICANT_BUDGET)) {
-        active_alerts.push(alert(BUDGET_EXHAUSTED, burn_rate_1h, Severity::Critical));
+    let (remaining, has_paged) = (measurement.remaining(), old_alert(BUDGET_EXHAUSTED).is_some());
+    let is_exhausted = remaining <= 0.0 || (has_paged && remaining < SIGNIFICANT_BUDGET);
+    if pages && is_exhausted && measurement.decides(BUDGET_EXHAUSTED) {
+        let burn_rate = measurement.burn_rate(SignedDuration::from_hours(1));
+        active.push(alert(BUDGET_EXHAUSTED, burn_rate, Severity::Critical));
     }
+    active
+}
+
+fn values(measurement: &Measurement, now: Timestamp) -> ServiceLevelObjectiveStatus {
+    let (plan, consumed, remaining) = (&measurement.plan, measurement.consumed(), measurement.remaining());
+    let [burn_rate_1h, burn_rate_6h, burn_rate_24h, burn_rate_72h] =
+        STATUS_HOURS.map(|hours| measurement.burn_rate(SignedDuration::from_hours(hours)));
     let current_value = measurement.good(plan.window);
     ServiceLevelObjectiveStatus {
         current_value,
@@ -120,8 +137,7 @@ fn values(
         burn_rate_24h,
         burn_rate_72h,
         last_calculated_at: Some(now),
-        active_alerts,
-        conditions: Vec::new(),
+        ..ServiceLevelObjectiveStatus::default()
     }
 }
 

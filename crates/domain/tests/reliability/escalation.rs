@@ -172,6 +172,21 @@ fn nearest_matching_policy_wins() {
 }
 
 #[test]
+fn namespace_policy_leaves_nodes_to_the_cluster() {
+    let mut world = world();
+    world
+        .policies
+        .escalations
+        .push(policy("opsdeck", "platform", json!({})));
+    world.patch(json!({"spec": {"resource": {"kind": "Node", "name": "one", "namespace": ""}}}));
+    world.settle();
+    assert_eq!(
+        reminder::progress(&world.issue).escalation.unwrap().policy.name,
+        "platform"
+    );
+}
+
+#[test]
 fn changed_policy_is_followed() {
     let mut world = world();
     world.run_until(35);

@@ -64,10 +64,10 @@ fn warning_and_breach_come_on_time() {
     assert_eq!(
         world.messages(),
         [
-            "15 Nobody has reacted yet. The SLA gold allows 20m, until Wed 12:20 UTC.",
-            "20 Nobody has reacted within the 20m that the SLA gold allows.",
-            "90 Not resolved yet. The SLA gold allows 2h, until Wed 14:00 UTC.",
-            "120 Not resolved within the 2h that the SLA gold allows.",
+            r#"15 Nobody has reacted yet, and 5m of the 20m that the SLA "gold" allows are left."#,
+            r#"20 Nobody has reacted within the 20m that the SLA "gold" allows."#,
+            r#"90 Not resolved yet, and 30m of the 2h that the SLA "gold" allows are left."#,
+            r#"120 Not resolved within the 2h that the SLA "gold" allows."#,
         ]
     );
     assert_eq!(world.sent[1].audience, Audience::Policy("managers".into()));

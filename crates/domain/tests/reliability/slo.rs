@@ -3,6 +3,7 @@ use jiff::SignedDuration;
 use opsdeck_domain::{
     incidents::report,
     metrics,
+    notifications::imported,
     slo::{
         self, downtime, incidents,
         plan::{Failure, Measurement, Plan},
@@ -35,7 +36,7 @@ fn burning(objective: &ServiceLevelObjective, rate: f64, minutes: i64) -> Measur
         .into_iter()
         .map(|window| (window, good(window)))
         .collect();
-    Measurement { plan, readings }
+    Measurement::complete(plan, readings)
 }
 
 fn store(objective: &mut ServiceLevelObjective, result: Result<Measurement, Failure>, minutes: i64) {
@@ -51,10 +52,11 @@ fn measure(objective: &mut ServiceLevelObjective, rate: f64, up_to: i64, minutes
     alerts.iter().map(|alert| alert.window.clone()).collect()
 }
 
-/// Returns the writes for the first alert.
 fn open(objective: &ServiceLevelObjective, issues: &[&Issue]) -> Vec<opsdeck_resources::Change> {
-    let alert = &objective.status.as_ref().unwrap().active_alerts[0];
-    incidents::open(objective, alert, &burning(objective, 20.0, 60), issues, minute(1))
+    let measurement = burning(objective, 20.0, 60);
+    let alerts = incidents::leading_alerts(objective, &measurement).into_iter();
+    let writes = alerts.flat_map(|alert| incidents::open(objective, alert, &measurement, issues, minute(1)));
+    writes.collect()
 }
 
 fn created<K: serde::de::DeserializeOwned>(change: &opsdeck_resources::Change) -> K {
@@ -180,6 +182,33 @@ fn no_data_is_never_a_good_value() {
 }
 
 #[test]
+fn alert_needs_only_its_own_windows() {
+    let mut objective = objective(json!({"alertPolicy": {"pageOnBudgetExhausted": true}}));
+    let mut measure_without = |rate, missing| {
+        let mut measurement = burning(&objective, rate, 60);
+        measurement.readings.remove(&missing);
+        measurement.failure = Some(Failure::Query("timeout".into()));
+        store(&mut objective, Ok(measurement), 0);
+        assert_eq!(slo::state(&objective), "");
+        objective.status.as_ref().unwrap().active_alerts.len()
+    };
+    assert_eq!(measure_without(20.0, HOUR), 0);
+    assert_eq!(measure_without(20.0, HOUR * 720), 1);
+    assert_eq!(measure_without(0.0, HOUR), 1);
+    assert_eq!(measure_without(0.0, HOUR * 720), 0);
+}
+
+#[test]
+fn copy_of_an_objective_counts_as_imported() {
+    let mut objective = objective(json!({}));
+    measure(&mut objective, 1.0, 60, 0);
+    assert!(!status::is_imported(&objective));
+    let mut copy = json!(objective);
+    imported::prepare(&mut copy, None, minute(60));
+    assert!(status::is_imported(&serde_json::from_value(copy).unwrap()));
+}
+
+#[test]
 fn small_change_is_not_material() {
     let mut objective = objective(json!({}));
     measure(&mut objective, 1.0, 60, 0);
@@ -210,9 +239,9 @@ fn each_alert_has_one_incident() {
     let report = report::stored(&created::<AIInsight>(&rest[0]));
     assert_eq!(
         report.cause,
-        "The objective checkout-availability is 99.9 % over 30d, and checkout is at 99.99 %. The error budget burns \
-         at 20.0 times the sustainable rate; the limit is 14.4. 90 % of the budget is left, which lasts 32h24m at \
-         this rate."
+        "The objective checkout-availability is 99.9 % over 30d. The error budget burns at 20.0 times the sustainable \
+         rate; the limit is 14.4. The service is at 99.99 %. 90 % of the budget is left, which lasts 32h24m at this \
+         rate."
     );
     assert_eq!(report.evidence[0].text, "Last 5m: 2 % bad, burn rate 20.0");
     issue = apply(&issue, &rest.last().unwrap().verb);
@@ -231,6 +260,25 @@ fn each_alert_has_one_incident() {
     assert_eq!(issue.status.as_ref().unwrap().state, IssueState::Resolved);
     measure(&mut objective, 20.0, 60, 3);
     assert_ne!(open(&objective, &[&issue])[0].address.name, issue.name());
+}
+
+#[test]
+fn one_outage_is_one_incident() {
+    let mut objective = objective(json!({}));
+    assert_eq!(measure(&mut objective, 7.0, 360, 0), ["30m/6h"]);
+    let mut issue: Issue = created(&open(&objective, &[])[0]);
+    issue = apply(&issue, &open(&objective, &[&issue]).last().unwrap().verb);
+
+    assert_eq!(measure(&mut objective, 20.0, 360, 2).len(), 2);
+    assert_eq!(open(&objective, &[]).len(), 1);
+    issue = apply(&issue, &open(&objective, &[&issue])[0].verb);
+    assert_eq!(issue.spec.severity.as_str(), "critical");
+    assert!(open(&objective, &[&issue]).is_empty());
+
+    assert_eq!(measure(&mut objective, 20.0, 60, 3), ["5m/1h"]);
+    assert!(incidents::resolve(&issue, Some(&objective), minute(3)).is_none());
+    let resolved = Verb::Patch(json!({"status": {"state": "Resolved", "resolvedAt": minute(4)}}));
+    assert!(open(&objective, &[&apply(&issue, &resolved)]).is_empty());
 }
 
 #[test]
@@ -255,7 +303,7 @@ fn overlapping_incidents_count_once() {
     let readings = downtime::readings(&objective.spec, &plan, issues.iter().map(|issue| &**issue), minute(0));
     assert_eq!((readings[&HOUR], readings[&(HOUR * 6)]), (0.5, 1.0 - 60.0 / 360.0));
 
-    store(&mut objective, Ok(Measurement { plan, readings }), 0);
+    store(&mut objective, Ok(Measurement::complete(plan, readings)), 0);
     let status = objective.status.unwrap();
     assert!(status.active_alerts.is_empty());
     assert_eq!(status.conditions.last().unwrap().reason, "PrometheusNotEvaluated");
