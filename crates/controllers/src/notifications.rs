@@ -38,8 +38,8 @@ impl Controller for Notifications {
 }
 
 impl Notifications {
-    /// Works while this replica may write. The permission is checked before every step of a request,
-    /// so that no trigger of a former leader can follow the resolve of the next one.
+    /// Works while this replica may write. The permission is checked before every step of a
+    /// request, so that no trigger of a former leader can follow the resolve of the next one.
     async fn lead(&self, context: &Context) {
         let mut term = pin!(Term::new(context, &self.directory).run());
         let mut checks = interval(PERMISSION_CHECK_INTERVAL);

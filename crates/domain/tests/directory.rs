@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use opsdeck_api::notification::{Attempt, ChannelState};
 use opsdeck_domain::notifications::channels::{Definition, Installation, SharedState, warnings};
 use opsdeck_resources::NotificationPolicy;
-use opsdeck_testkit::fixtures::at;
+use opsdeck_testkit::fixtures::{at, texts};
 use serde_json::{Value, json};
 
 /// The state of a cluster, and the start of the process that leads.
@@ -176,4 +176,15 @@ fn mistakes_in_names_are_reported() {
     assert!(duplicate.starts_with(r#"Several channels have the name "b""#));
     assert!(unknown.starts_with(r#"The rule "all" names the channel "a""#));
     assert!(!url.contains("s3cret"), "{url}");
+}
+
+#[test]
+fn mistakes_in_throttle_and_templates_are_reported() {
+    let mut policy = policy("13:00:00", &["a"]);
+    policy.spec.throttle = serde_json::from_value(json!({"deduplicationWindow": "soon"})).unwrap();
+    policy.spec.templates = texts(&[("issue_creatd", "x"), ("issue_resolved", "{{.Name}} {{.Nmae}}")]);
+    let [window, key, token] = warnings(&policy).try_into().unwrap();
+    assert!(window.starts_with(r#"throttle.deduplicationWindow is "soon""#));
+    assert!(key.starts_with(r#"The template "issue_creatd" is not used"#));
+    assert!(token.contains("unknown placeholder {{.Nmae}}"));
 }

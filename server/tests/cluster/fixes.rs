@@ -4,6 +4,7 @@ mod alerts;
 mod failover;
 mod forgery;
 mod lab;
+mod notifications;
 mod races;
 mod workloads;
 
@@ -140,7 +141,7 @@ async fn embedded_store_keeps_fixes_across_restart() {
     assert_eq!(case.web().await, ("good".into(), 3));
 }
 
-/// The ChatCLI operator makes and runs the plans, and writes post-mortems, while it holds its Lease.
+/// The ChatCLI operator handles plans and post-mortems while it holds its Lease.
 async fn operator_pauses_fixes(case: &Case<'_>) {
     operator_lease(&case.lab.cluster, SignedDuration::ZERO).await;
     let fixes = || case.get("/incidents/slow/fixes").body["spec"].take();

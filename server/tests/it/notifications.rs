@@ -173,6 +173,25 @@ async fn deleted_incident_resolves_its_alert() {
 }
 
 #[tokio::test]
+async fn alert_message_has_runbook_and_labels() {
+    let chat = Receiver::start(Vendor::SlackWebhook);
+    let app = TestApp::with_notifications(Vec::new(), Some(&chat.url()), &[Name::Notifications, Name::Alerts]).await;
+    let alert = json!({
+        "labels": {"alertname": "DiskFull", "severity": "critical", "instance": "db-7"},
+        "annotations": {"runbook_url": "https://wiki.example.com/disk"},
+    });
+    let response = app
+        .post("/alerts", ADMIN, &json!({"alerts": [alert]}).to_string())
+        .await;
+    assert!(response.status.is_success(), "{response:?}");
+    let body = chat.wait_for(1).await.remove(0).body;
+    assert!(
+        body.contains("Runbook: https://wiki.example.com/disk") && body.contains("instance=db-7"),
+        "{body}"
+    );
+}
+
+#[tokio::test]
 async fn incident_without_channel_says_why() {
     let app = TestApp::with_notifications(Vec::new(), None, &[Name::Notifications]).await;
     open(&app, "web").await;

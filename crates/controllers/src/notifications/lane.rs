@@ -105,8 +105,8 @@ impl Lane {
         self.busy.remove(key);
     }
 
-    /// Returns the content of the next request. The error has the time at which there is one, unless
-    /// that depends on a new entry or on the end of a request.
+    /// Returns the content of the next request. The error has the time at which there is one,
+    /// unless that depends on a new entry or on the end of a request.
     pub(super) fn take(&mut self, now: Timestamp) -> Result<Load, Option<Timestamp>> {
         let route = &self.destination.route;
         let is_read = is_read_by_people(&route.kind);

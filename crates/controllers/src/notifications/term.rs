@@ -1,7 +1,7 @@
 //! The work of one leader, from its election until it may no longer write.
 //!
-//! A lane gets its entries only from a conditional write that has succeeded. So a delivery is stored
-//! before it is sent, and a catalog that lags behind the former leader repeats nothing.
+//! A lane gets its entries only from a conditional write that has succeeded. So a delivery is
+//! stored before it is sent, and a catalog that lags behind the former leader repeats nothing.
 
 mod records;
 mod requests;

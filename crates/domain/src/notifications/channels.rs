@@ -1,13 +1,15 @@
 //! Decides which channels a server has, which of them are on, and since when.
 
-use super::route::Route;
+use super::{route::Route, template};
 use crate::{
     audit::{AuditAction, AuditEntry, Author},
+    duration,
     masking::mask_urls,
+    reminder::reference,
     status::whole_second,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::notification::{Attempt, ChannelState, ChannelStatus, PolicyRef};
+use opsdeck_api::notification::{Attempt, ChannelState, ChannelStatus};
 use opsdeck_resources::{
     Change, ChannelType, NotificationPolicy, Severity, StringMap, Typed as _,
     notification_policy::{NotificationChannel, NotificationRule},
@@ -274,6 +276,18 @@ pub fn warnings(policy: &NotificationPolicy) -> Vec<String> {
             ));
         }
     }
+    let windows = policy.spec.throttle.iter().flat_map(|throttle| {
+        [
+            ("deduplicationWindow", &throttle.deduplication_window),
+            ("groupingWindow", &throttle.grouping_window),
+        ]
+    });
+    for (field, text) in windows.filter(|(_, text)| !text.is_empty() && duration::parse(text).is_err()) {
+        warnings.push(format!(
+            "throttle.{field} is {text:?}, so the default applies. Write a duration such as 5m."
+        ));
+    }
+    warnings.extend(template::warnings(&policy.spec.templates));
     warnings.dedup();
     // A webhook URL can stand where a name belongs.
     warnings.iter().map(|warning| mask_urls(warning)).collect()
@@ -299,13 +313,6 @@ pub fn enabling_event(policy: &NotificationPolicy, is_enabled: bool, by: Author,
 
 pub fn policy_id(policy: &NotificationPolicy) -> String {
     format!("{}/{}", policy.namespace(), policy.name())
-}
-
-fn reference(policy: &NotificationPolicy) -> PolicyRef {
-    PolicyRef {
-        namespace: policy.namespace().to_owned(),
-        name: policy.name().to_owned(),
-    }
 }
 
 fn hash_of_channels(policy: &NotificationPolicy) -> String {

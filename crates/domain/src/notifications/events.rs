@@ -46,6 +46,9 @@ pub struct Incident<'a> {
 pub struct Seen {
     pub phase: Phase,
     severity: Severity,
+    /// The last time at which the incident was opened or became more severe.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) worsened_at: Option<Timestamp>,
     is_acknowledged: bool,
     /// `Escalated` or `Contained`: the automatic repair has ended, and a person must act.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -163,7 +166,7 @@ impl Comparison<'_> {
         };
         self.seen.phase = Phase::Open;
         self.seen.severity = issue.spec.severity.clone();
-        self.add(kind, "", Some(at));
+        self.seen.worsened_at = Some(self.add(kind, "", Some(at)).at);
     }
 
     fn add_acknowledgement(&mut self) {
@@ -180,7 +183,7 @@ impl Comparison<'_> {
         }
         let severity = &self.issue.spec.severity;
         if *severity < self.seen.severity {
-            self.add(EventKind::MoreSevere, severity.as_str(), None);
+            self.seen.worsened_at = Some(self.add(EventKind::MoreSevere, severity.as_str(), None).at);
         }
         self.seen.severity = severity.clone();
         let needs_person = Some(state(self.issue));

@@ -11,13 +11,16 @@ use super::{
 use crate::{
     fixes::uid,
     incidents::{lifecycle::is_open, origin, triage},
-    reminder::reminders,
+    reminder::{Audience, reminders},
     status::whole_second,
 };
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::notification::{DeliveryState, EventKind};
 use opsdeck_resources::{ChannelType, Issue, IssueState, Typed as _};
 use sha2::{Digest as _, Sha256};
+
+/// A new channel gets the later escalation levels of incidents that were at most this old.
+const MAX_ESCALATION_AGE: SignedDuration = SignedDuration::from_mins(10);
 
 const SNOOZED: &str = "The incident was snoozed.";
 const CHANNEL_OFF: &str = "The channel was turned off before the message was sent.";
@@ -37,10 +40,21 @@ pub fn advance(record: &mut Record, incident: &Incident<'_>, routes: &[Route], n
     if is_unseen && routes.is_empty() {
         return None;
     }
+    if record.imported_at != imported_at(issue) {
+        // The alerts and messages of a copied record belong to the original.
+        record.imported_at = imported_at(issue);
+        record.followers.clear();
+        record.references.clear();
+    }
     end_outdated(record, issue, &routes, now);
-    let (events, next_event) = events::advance(&mut record.seen, incident, now);
-    for event in &events {
+    resume_deferred(record, issue, &routes, now);
+    let (mut events, next_event) = events::advance(&mut record.seen, incident, now);
+    for event in &mut events {
         record.events = record.events.wrapping_add(1);
+        // A misspelled channel must not end an escalation unnoticed.
+        if !routes.iter().any(|route| routing::is_named(route, &event.audience)) {
+            event.audience = Audience::Rules;
+        }
         for route in &routes {
             add(record, event, issue, route, now);
         }
@@ -53,7 +67,14 @@ pub fn advance(record: &mut Record, incident: &Incident<'_>, routes: &[Route], n
         *record = Record::default();
     }
     record.trim();
-    record.pending().filter_map(given_up_at).chain(next_event).min()
+    let deferred = record.deliveries.iter().filter(|entry| entry.is_deferred());
+    let resumed = deferred.filter_map(|entry| entry.retry_at.max(triage::snoozed_until(issue, now)));
+    record
+        .pending()
+        .filter_map(given_up_at)
+        .chain(resumed)
+        .chain(next_event)
+        .min()
 }
 
 /// Returns false if [`advance`] has nothing to do for an incident whose plans are unchanged.
@@ -66,7 +87,7 @@ pub fn can_have_news(issue: &Issue, now: Timestamp) -> bool {
         return now.duration_since(ended_at) <= MAX_AGE;
     }
     let record = Record::of(issue);
-    record.seen.phase != Phase::Closed || record.pending().next().is_some()
+    record.seen.phase != Phase::Closed || record.is_awaited()
 }
 
 /// Returns whether a controller of Opsdeck has opened an incident, and is about to describe it.
@@ -89,7 +110,10 @@ pub fn as_deleted(issue: &Issue, now: Timestamp) -> Issue {
 
 fn add(record: &mut Record, event: &Event, issue: &Issue, route: &Route, now: Timestamp) {
     let is_follower = record.followers.contains(&route.id);
-    let is_imported = imported_at(issue).is_some_and(|at| event.at < at || event.kind == EventKind::Opened);
+    let is_imported = imported_at(issue).is_some_and(|at| {
+        let calms_foreign_page = is_pager(&route.kind) && !is_follower && !routing::is_trigger(event);
+        event.at < at || event.kind == EventKind::Opened || calms_foreign_page
+    });
     if is_imported || !routing::selects(route, event, issue, is_follower) {
         return;
     }
@@ -105,16 +129,14 @@ fn add(record: &mut Record, event: &Event, issue: &Issue, route: &Route, now: Ti
         record.followers.extend(follows);
         return;
     }
-    let is_past = event.at < whole_second(route.since) || now.duration_since(event.at) >= MAX_AGE;
+    let is_past = event.at < whole_second(route.since)
+        || now.duration_since(event.at) >= MAX_AGE
+        || (!is_follower && escalates_old_incident(event, record, route));
     if is_past && !is_awaited {
         return;
     }
-    let is_snoozed = triage::snoozed_until(issue, now).is_some() && !calms_pager;
-    let skipped =
-        (is_snoozed.then(|| SNOOZED.to_owned())).or_else(|| routing::throttled(route, event, issue, record, now));
-    record.followers.extend(follows.filter(|_| skipped.is_none()));
     let identity = format!("{}/{}/{:?}/{}", uid(issue), record.events, event.kind, route.id);
-    record.deliveries.push(Entry {
+    let mut entry = Entry {
         id: message_id(&identity),
         event: event.kind,
         subject: event.subject.clone(),
@@ -122,14 +144,63 @@ fn add(record: &mut Record, event: &Event, issue: &Issue, route: &Route, now: Ti
         incident_state: event.state.clone(),
         channel: route.id.clone(),
         kind: route.kind.clone(),
-        state: skipped
-            .as_ref()
-            .map_or(DeliveryState::Pending, |_| DeliveryState::Skipped),
+        state: DeliveryState::Pending,
         attempts: 0,
         attempted_at: None,
         retry_at: None,
-        message: skipped.unwrap_or_default(),
+        message: String::new(),
+    };
+    let is_awaited_end = is_follower && event.kind == EventKind::Resolved;
+    if triage::snoozed_until(issue, now).is_some() && !calms_pager && !is_awaited_end {
+        entry.hold_back(SNOOZED.into(), now);
+    } else if let Some((reason, until)) = routing::throttled(route, event, issue, record, now) {
+        entry.hold_back(reason, until);
+    } else {
+        record.followers.extend(follows);
+    }
+    record.deliveries.push(entry);
+}
+
+/// Returns whether an escalation level is about an incident from before the channel was turned on.
+/// Otherwise a new pager would get all incidents that nobody has ever acknowledged.
+fn escalates_old_incident(event: &Event, record: &Record, route: &Route) -> bool {
+    let max_age = if event.is_first_level {
+        SignedDuration::ZERO
+    } else {
+        MAX_ESCALATION_AGE
+    };
+    let is_old = |at| whole_second(route.since).duration_since(at) > max_age;
+    event.kind == EventKind::Escalated && !event.subject.is_empty() && record.seen.worsened_at.is_some_and(is_old)
+}
+
+/// Queues the deferred starts whose snooze or throttle has ended, and drops the outdated ones.
+fn resume_deferred(record: &mut Record, issue: &Issue, routes: &[&Route], now: Timestamp) {
+    let is_snoozed = triage::snoozed_until(issue, now).is_some();
+    let mut resumed = Vec::new();
+    record.deliveries.retain_mut(|entry| {
+        if !entry.is_deferred() {
+            return true;
+        }
+        let is_outdated = !is_open(issue) || (is_pager(&entry.kind) && triage::is_acknowledged(issue));
+        let route = routes.iter().find(|route| route.id == entry.channel);
+        match route.filter(|_| !is_outdated && imported_at(issue) <= Some(entry.at)) {
+            None => entry.retry_at = None,
+            Some(_) if is_snoozed || entry.retry_at > Some(now) => {}
+            Some(route) => {
+                resumed.push((entry.clone(), *route));
+                return false;
+            }
+        }
+        true
     });
+    for (mut entry, route) in resumed {
+        if routing::wants_end(route, issue) {
+            record.followers.insert(route.id.clone());
+        }
+        entry.end(DeliveryState::Pending, String::new());
+        entry.at = whole_second(now);
+        record.deliveries.push(entry);
+    }
 }
 
 pub(super) fn message_id(identity: &str) -> String {
@@ -138,13 +209,17 @@ pub(super) fn message_id(identity: &str) -> String {
 
 /// Ends the pending deliveries that must not be sent any more.
 fn end_outdated(record: &mut Record, issue: &Issue, routes: &[&Route], now: Timestamp) {
+    let is_snoozed = is_open(issue) && triage::snoozed_until(issue, now).is_some();
     for entry in record.deliveries.iter_mut().filter(|entry| entry.is_pending()) {
+        let is_calming = matches!(entry.event, EventKind::Acknowledged | EventKind::Resolved);
         let ends_alert = is_pager(&entry.kind) && entry.event == EventKind::Resolved;
         let is_on = |route: &&Route| route.id == entry.channel && (ends_alert || whole_second(route.since) <= entry.at);
         if imported_at(issue).is_some_and(|at| entry.at < at || entry.event == EventKind::Opened) {
             entry.end(DeliveryState::Skipped, IMPORTED.into());
         } else if !routes.iter().any(is_on) {
             entry.end(DeliveryState::Skipped, CHANNEL_OFF.into());
+        } else if is_snoozed && !is_calming {
+            entry.hold_back(SNOOZED.into(), now);
         } else if is_obsolete_reminder(entry, issue) {
             entry.end(DeliveryState::Skipped, REACTED.into());
         } else if given_up_at(entry).is_some_and(|at| at <= now) {

@@ -23,6 +23,9 @@ pub struct Record {
     pub seen: Seen,
     /// Number of events so far. It makes the ids of equal events differ.
     pub events: u32,
+    /// The import after which the record was continued here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub imported_at: Option<Timestamp>,
     /// Oldest first.
     pub deliveries: Vec<Entry>,
     /// The channels that know of the open incident, and must learn of its end.
@@ -55,6 +58,7 @@ pub struct Entry {
     pub attempts: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub attempted_at: Option<Timestamp>,
+    /// Earliest time of the next attempt. A skipped entry has one if it is only deferred.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_at: Option<Timestamp>,
     /// The last error, or the reason why the message was skipped.
@@ -102,10 +106,9 @@ impl Record {
 
     /// Returns whether a channel gets the message about the latest start of the incident.
     pub(super) fn has_start(&self, channel: &str) -> bool {
-        let is_start = |entry: &Entry| matches!(entry.event, EventKind::Opened | EventKind::Reopened);
         let entries = self.deliveries.iter().rev().filter(|entry| entry.channel == channel);
         let mut current = entries.take_while(|entry| entry.event != EventKind::Resolved);
-        current.any(|entry| is_start(entry) && entry.is_sent_or_pending())
+        current.any(|entry| entry.is_start() && entry.is_sent_or_pending())
     }
 
     pub fn apply(&mut self, attempted: &Attempted) {
@@ -156,7 +159,22 @@ impl Entry {
         !matches!(self.state, DeliveryState::Skipped | DeliveryState::Failed)
     }
 
+    pub(super) fn is_start(&self) -> bool {
+        matches!(self.event, EventKind::Opened | EventKind::Reopened)
+    }
+
+    pub(super) fn is_deferred(&self) -> bool {
+        self.state == DeliveryState::Skipped && self.retry_at.is_some()
+    }
+
     pub(super) fn end(&mut self, state: DeliveryState, message: String) {
         (self.state, self.message, self.retry_at) = (state, message, None);
+    }
+
+    /// Skips the entry. A start is only deferred, because otherwise the channel would never learn
+    /// that the incident is open.
+    pub(super) fn hold_back(&mut self, reason: String, until: Timestamp) {
+        self.end(DeliveryState::Skipped, reason);
+        self.retry_at = self.is_start().then(|| whole_second(until));
     }
 }

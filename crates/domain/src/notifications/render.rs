@@ -6,8 +6,10 @@ use super::{
     outbox::message_id,
     record::Entry,
     route::Route,
+    template,
 };
 use crate::{
+    alerts,
     approvals::evaluate::Evaluation,
     fixes::signature,
     incidents::{findings::clean, lifecycle::is_open, report, triage},
@@ -18,16 +20,14 @@ use opsdeck_api::{diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL, notifica
 use opsdeck_resources::{
     AIInsight, Issue, IssueState, PlanState, RemediationPlan, ResourceRef, Typed as _, issue::annotation,
 };
-use regex::{Captures, Regex};
-use std::sync::LazyLock;
 
 const MAX_TITLE_CHARS: usize = 200;
 const MAX_TEXT_CHARS: usize = 1500;
 const MAX_CHANGES: usize = 3;
+const MAX_ALERTS: usize = 3;
 const MAX_SUMMARY_LINES: usize = 15;
-
-/// `{{.Name}}`, as the ChatCLI operator writes it, or `{{name}}`.
-static TOKEN: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\{\{ *\.?([A-Za-z]+) *\}\}").expect("a valid pattern"));
+/// The labels of an alert that a message has as facts.
+const SHOWN_LABELS: [&str; 3] = ["alertname", "namespace", "severity"];
 
 /// The installation that sends a message.
 #[derive(Clone, Copy, Debug)]
@@ -68,11 +68,16 @@ impl Sender<'_> {
     ) -> Message {
         let issue = incident.issue;
         let facts = facts(entry, incident, insight);
-        let template = template_key(entry).and_then(|key| route.templates.get(key));
-        let explanation = match template.filter(|template| !template.is_empty()) {
-            Some(template) => fill(template, &facts),
-            None => explanation(entry, incident).unwrap_or_default(),
-        };
+        let explanation = template::fill(&route.templates, entry, &facts).unwrap_or_else(|| {
+            let mut lines = Vec::from_iter(explanation(entry, incident));
+            if matches!(
+                entry.event,
+                EventKind::Opened | EventKind::Reopened | EventKind::MoreSevere | EventKind::Escalated
+            ) {
+                lines.extend(alert_lines(issue));
+            }
+            lines.join("\n")
+        });
         let link = match entry.event {
             EventKind::ApprovalWaiting | EventKind::ApprovalExpiring => {
                 self.link(&["approvals", issue.namespace(), &entry.subject])
@@ -277,33 +282,25 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
     }
 }
 
-/// Returns the key in `templates`, as the ChatCLI operator names it.
-fn template_key(entry: &Entry) -> Option<&'static str> {
-    match entry.event {
-        EventKind::Opened | EventKind::Reopened => Some("issue_created"),
-        EventKind::Resolved if entry.incident_state == IssueState::Failed => Some("remediation_failed"),
-        EventKind::Resolved => Some("issue_resolved"),
-        EventKind::Escalated => Some("issue_escalated"),
-        EventKind::ApprovalWaiting => Some("remediation_started"),
-        EventKind::FixSucceeded => Some("remediation_completed"),
-        EventKind::FixFailed => Some("remediation_failed"),
-        _ => None,
+/// Returns the runbook and the labels of the firing alerts of an incident.
+fn alert_lines(issue: &Issue) -> Vec<String> {
+    let mut alerts = alerts::stored::alerts(issue);
+    alerts.retain(|alert| alert.ends_at.is_none());
+    let runbook = alerts.iter().find_map(|alert| alert.runbook_url.as_ref());
+    let mut lines = Vec::from_iter(runbook.map(|url| format!("Runbook: {url}")));
+    for alert in alerts.iter().take(MAX_ALERTS) {
+        let labels = alert
+            .labels
+            .iter()
+            .filter(|(name, _)| !SHOWN_LABELS.contains(&name.as_str()));
+        let labels: String = labels.map(|(name, value)| format!(" {name}={value}")).collect();
+        lines.push(report::shorten(
+            &format!("Alert {}{labels}", alert.name),
+            MAX_TITLE_CHARS,
+        ));
     }
-}
-
-/// Replaces the known tokens in one pass, so that a value cannot contain a token.
-fn fill(template: &str, facts: &IncidentFacts) -> String {
-    let value = |token: &Captures<'_>| match token[1].to_ascii_lowercase().as_str() {
-        "name" => facts.name.clone(),
-        "namespace" => facts.resource.namespace.clone(),
-        "severity" => facts.severity.to_string(),
-        "state" => facts.state.to_string(),
-        "resource" => format!("{}/{}", facts.resource.kind, facts.resource.name),
-        "description" => facts.description.clone(),
-        "source" => facts.source.clone(),
-        "signaltype" => facts.signal.clone(),
-        "riskscore" => facts.risk_score.to_string(),
-        _ => token[0].to_owned(),
-    };
-    TOKEN.replace_all(template, value).into_owned()
+    if alerts.len() > MAX_ALERTS {
+        lines.push("The dashboard has further alerts.".into());
+    }
+    lines
 }

@@ -24,7 +24,7 @@ pub fn deliveries(issue: &Issue) -> Vec<Delivery> {
         state: entry.state,
         at: time(&entry),
         attempts: entry.attempts,
-        next_attempt_at: entry.retry_at.map(moment::format),
+        next_attempt_at: entry.retry_at.filter(|_| entry.is_pending()).map(moment::format),
         message: masking::text(&entry.message).into_owned(),
         channel: entry.channel,
     };
@@ -56,7 +56,8 @@ pub fn is_anybody_told(issue: &Issue) -> bool {
     Record::of(issue).deliveries.iter().any(Entry::is_sent_or_pending)
 }
 
-/// Returns the reason why nobody was told about an incident. `routes` are the `channels` that are on.
+/// Returns the reason why nobody was told about an incident. `routes` are the `channels` that are
+/// on.
 pub fn why_nobody(issue: &Issue, channels: &[ChannelStatus], routes: &[Route], now: Timestamp) -> &'static str {
     let record = Record::of(issue);
     let has_state = |state| {

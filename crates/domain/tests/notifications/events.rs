@@ -130,15 +130,25 @@ fn snooze_delays_what_still_matters() {
 }
 
 #[test]
-fn snoozed_end_reaches_only_pagers() {
-    let mut case = Case::new(&[Slack, Pagerduty]);
+fn snoozed_end_needs_a_start() {
+    let mut case = Case::new(&[Slack, Pagerduty, Webhook]);
+    case.routes[2].rules[0].states = vec![IssueState::Resolved];
     case.send();
     case.annotate(annotation::SNOOZED_UNTIL, &moment::format(minutes(10)));
     assert_eq!(
         case.set_state(IssueState::Resolved).send_all(),
-        [vec![], vec![Resolved]]
+        [vec![Resolved], vec![Resolved], vec![]]
     );
     assert_eq!(case.at(11).send(), []);
+}
+
+#[test]
+fn snooze_holds_back_pending_start() {
+    let mut case = Case::new(&[Pagerduty]);
+    case.advance();
+    case.annotate(annotation::SNOOZED_UNTIL, &moment::format(minutes(10)));
+    assert_eq!(case.at(1).send(), []);
+    assert_eq!(case.at(10).send(), [Opened]);
 }
 
 #[test]
@@ -193,16 +203,19 @@ fn end_by_operator_resolves_own_pages() {
 
 #[test]
 fn imported_copy_sends_only_new_events() {
-    let mut original = Case::new(&[Webhook]);
+    let mut original = Case::new(&[Webhook, Pagerduty]);
     original.acknowledge().advance();
     for record in [Record::default(), original.record] {
-        let mut case = Case::new(&[Webhook]);
+        let mut case = Case::new(&[Webhook, Pagerduty]);
         case.record = record;
         case.requests.push(ApprovalRequest::clone(&fixtures::request()));
         case.acknowledge()
             .annotate(imported::ANNOTATION, &moment::format(minutes(1)));
         assert_eq!(case.at(25).send(), []);
-        assert_eq!(case.set_state(IssueState::Resolved).send(), [Resolved]);
+        assert_eq!(
+            case.set_state(IssueState::Resolved).send_all(),
+            [vec![Resolved], vec![]]
+        );
     }
 }
 

@@ -134,6 +134,41 @@ fn throttle_drops_repeats_but_no_page() {
 }
 
 #[test]
+fn throttled_reopening_is_sent_later() {
+    let mut case = Case::new(&[Pagerduty]);
+    case.routes[0].throttle = Some(Throttle::default());
+    for state in [IssueState::Resolved, IssueState::Detected, IssueState::Resolved] {
+        case.set_state(state).send();
+    }
+    assert_eq!(case.at(2).set_state(IssueState::Detected).send(), []);
+    assert_eq!(case.next_at, Some(minutes(5)));
+    assert_eq!(case.at(5).send(), [Reopened]);
+    assert_eq!(case.acknowledge().send(), [Acknowledged]);
+}
+
+#[test]
+fn old_incident_escalates_only_after_worsening() {
+    let mut case = Case::new(&[Pagerduty]);
+    case.routes[0].rules.clear();
+    case.routes[0].since = minutes(60);
+    for (minute, number) in [(60, 1), (75, 2)] {
+        escalate(case.at(minute), number);
+        assert_eq!(case.send(), []);
+    }
+    case.issue.spec.severity = Severity::Critical;
+    escalate(case.at(90), 3);
+    assert_eq!(case.send(), [Escalated]);
+}
+
+#[test]
+fn unknown_escalation_channel_falls_back() {
+    let mut case = Case::new(&[Webhook]);
+    case.send();
+    escalate(case.at(15), 2);
+    assert_eq!(case.send(), [Escalated]);
+}
+
+#[test]
 fn silence_has_a_reason() {
     type Change = fn(&mut Case);
     let cases: [(Change, &str); 5] = [

@@ -1,0 +1,160 @@
+//! Notification channels, and the messages that were sent to them.
+
+use crate::reminder::{EscalationProgress, ReminderItem, SlaProgress};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The route that sends a test message.
+pub const TEST_PATH: &str = "/notifications/test";
+
+/// The reason for a message.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum EventKind {
+    Opened,
+    Reopened,
+    MoreSevere,
+    Acknowledged,
+    Resolved,
+    ApprovalWaiting,
+    ApprovalExpiring,
+    FixSucceeded,
+    FixFailed,
+    FixUndone,
+    Escalated,
+    SlaWarning,
+    SlaBreached,
+}
+
+/// The channels of this installation.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct NotificationSettings {
+    /// Reason why this server sends nothing, and what to do. Empty if it sends.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub notice: String,
+    /// Mistakes in policies or permissions that belong to no single channel.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+    /// The policies came by `opsdeck import`, so an admin enables and disables each of them.
+    #[serde(default)]
+    pub imported: bool,
+    pub channels: Vec<ChannelStatus>,
+}
+
+/// A channel without its credentials.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ChannelStatus {
+    /// `NAMESPACE/POLICY/NAME`, or only the name for a channel from the flags of the server.
+    pub id: String,
+    pub name: String,
+    /// `slack`, `teams`, `pagerduty`, `opsgenie`, `email` or `webhook`.
+    #[serde(rename = "type")]
+    pub kind: String,
+    /// Null for a channel from the flags of the server.
+    pub policy: Option<PolicyRef>,
+    /// The only namespace whose incidents the channel gets. Null for the whole cluster.
+    pub namespace: Option<String>,
+    /// The host of the receiver. Empty if the settings are invalid.
+    pub destination: String,
+    pub state: ChannelState,
+    /// Reason for the state and what to do. For `ready`, a hint or empty.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub message: String,
+    pub last_delivery: Option<Attempt>,
+}
+
+#[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
+pub struct PolicyRef {
+    pub namespace: String,
+    pub name: String,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum ChannelState {
+    Ready,
+    /// The last attempt has failed.
+    Failing,
+    /// The settings or their Secret cannot be used.
+    Invalid,
+    /// The policy has `enabled: false`.
+    Disabled,
+    /// The policy was imported, and no admin has enabled it.
+    Imported,
+}
+
+/// One request to a receiver.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Attempt {
+    #[schema(format = DateTime)]
+    pub at: String,
+    pub accepted: bool,
+    /// The response of the receiver, or the reason why there is none. Credentials are masked.
+    pub answer: String,
+}
+
+/// Selects the channel for a test message.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TestBody {
+    /// The `id` of the channel.
+    pub channel: String,
+}
+
+/// The messages about one incident.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct IncidentNotifications {
+    /// Oldest first.
+    pub deliveries: Vec<Delivery>,
+    /// Reason why nobody was told. Empty if a message was sent or is waiting.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub notice: String,
+    /// Null if no EscalationPolicy has applied.
+    pub escalation: Option<EscalationProgress>,
+    /// Null if no IncidentSLA applies.
+    pub sla: Option<SlaProgress>,
+    /// Oldest first. At most 20.
+    #[serde(default)]
+    pub reminders: Vec<ReminderItem>,
+}
+
+/// One message to one channel.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Delivery {
+    pub event: EventKind,
+    /// The `id` of the channel.
+    pub channel: String,
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub state: DeliveryState,
+    /// Time of the last attempt, or of the event.
+    #[schema(format = DateTime)]
+    pub at: String,
+    pub attempts: u32,
+    /// Earliest time of the next attempt. Only after a failed attempt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub next_attempt_at: Option<String>,
+    /// The last error, or the reason why the message was skipped.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub message: String,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum DeliveryState {
+    /// Stored, and not yet accepted by the receiver.
+    Pending,
+    Sent,
+    /// Sent as a line of a summary.
+    Summarized,
+    /// The receiver has refused the message, or the retries have ended.
+    Failed,
+    /// Not sent on purpose, for example during a snooze.
+    Skipped,
+}
