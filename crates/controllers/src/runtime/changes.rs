@@ -27,7 +27,7 @@ impl ChangeFeed {
     pub async fn read(&mut self) -> (Arc<Snapshot>, Option<BTreeSet<Address>>) {
         let snapshot = self.catalog.snapshot();
         let revision = snapshot.revision();
-        // A snapshot is visible a moment before its changes. The sender lives as long as the catalog.
+        // A snapshot is visible a moment before its changes. The catalog owns the sender.
         let _ = self.published.wait_for(|published| *published >= revision).await;
         let since = self.revision.replace(revision);
         let Some(Since::Changes(changes)) = since.map(|since| self.catalog.changes_since(since)) else {
