@@ -52,6 +52,7 @@ async fn incident_page(item: IncidentItem, diagnosis: Value, notifications: Valu
 fn with_cause(cause: &str) -> IncidentItem {
     IncidentItem {
         cause: cause.into(),
+        risk_score: 100,
         ..incident()
     }
 }
@@ -199,6 +200,7 @@ async fn symptom_claims_no_cause() {
             "<h2>Cause",
             "<h2>What changed",
             "Next step",
+            ">Attempts<",
             "AI analysis",
             "confidence 100",
             "href=\"javascript:",

@@ -74,14 +74,17 @@ fn facts(fix: &Value) -> AnyView {
     let time = |pointer| non_empty(fix, pointer).map(|at| view! { <Ago at=at /> });
     let risk = non_empty(fix, "/risk").map(|risk| view! { <span class="cap">{tr(&risk).to_owned()}</span> });
     let success: Vec<_> = texts(fix, "/success").into_iter().map(tr).collect();
-    let success = Some(success.join(" ")).filter(|text| !text.is_empty());
+    let success = Some(success.join("\n")).filter(|text| !text.is_empty());
     let pull_request = non_empty(fix, "/gitops/pullRequestUrl").filter(|url| url.starts_with("http"));
     let pull_request =
         pull_request.map(|url| view! { <a class="go" href=url.clone() rel="external noreferrer">{url.clone()}</a> });
     let facts = [
         (tr("Availability"), fact("/availability")),
         (tr("Risk"), risk),
-        (tr("Success"), success.map(IntoAny::into_any)),
+        (
+            tr("Success"),
+            success.map(|text| view! { <span class="pre">{text}</span> }),
+        ),
         (tr("Undo"), fact("/undo")),
         (tr("History"), fact("/history")),
         (

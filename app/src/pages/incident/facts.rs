@@ -68,7 +68,7 @@ pub(super) fn facts(incident: &IncidentItem) -> AnyView {
         incident.max_remediation_attempts
     );
     // The diagnosis does not rate the risk.
-    let is_rated = !is_diagnosed || incident.risk_score > 0;
+    let is_rated = !is_diagnosed || (incident.risk_score > 0 && !incident.is_symptom());
     let facts = [
         (tr("Resource"), Some(resource_label(&incident.resource).into_any())),
         (tr("Signal"), signal),

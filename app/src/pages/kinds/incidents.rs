@@ -16,7 +16,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     diagnosis::Origin,
-    incident::{INCIDENTS, IncidentItem, UNRESOLVED},
+    incident::{ALERT_CAUSE, INCIDENTS, IncidentItem, SLO_CAUSE, UNRESOLVED},
 };
 use serde_json::Value;
 
@@ -82,7 +82,11 @@ fn above() -> AnyView {
 
 /// Only the ChatCLI operator rates the risk and counts attempts.
 fn is_rated(item: &Value) -> bool {
-    text(item, "/cause").is_empty() || count(item, "/riskScore") > 0
+    match text(item, "/cause") {
+        "" => true,
+        ALERT_CAUSE | SLO_CAUSE => false,
+        _ => count(item, "/riskScore") > 0,
+    }
 }
 
 pub(crate) fn title(item: &Value) -> Option<AnyView> {
