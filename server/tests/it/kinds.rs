@@ -26,10 +26,13 @@ const SERVER_ROUTES: &[&str] = &[
     "/whoami",
 ];
 
-/// Routes of fixes. They read signed records and freezes, whose changes other kinds only announce.
-const FIX_ROUTES: &[&str] = &[
+/// Routes that read signed records, freezes or the state of channels. Other kinds only announce
+/// their changes.
+const STATE_ROUTES: &[&str] = &[
     "/fix-settings",
     "/incidents/{name}/fixes",
+    "/incidents/{name}/notifications",
+    "/notifications/channels",
     "/remediations/{name}/fix",
     "/remediations/{name}/patch",
 ];
@@ -56,7 +59,7 @@ fn object_paths() -> Vec<String> {
     let reads = readable_paths().into_iter();
     // Namespaces are only suggestions, so they do not have to be current.
     let reads =
-        reads.filter(|path| !SERVER_ROUTES.contains(path) && !FIX_ROUTES.contains(path) && *path != "/namespaces");
+        reads.filter(|path| !SERVER_ROUTES.contains(path) && !STATE_ROUTES.contains(path) && *path != "/namespaces");
     let paths = reads.flat_map(|path| match path.strip_prefix("/policies/{kind}") {
         Some(rest) => {
             let policies = Kind::POLICIES.into_iter().filter_map(Kind::info);
