@@ -80,13 +80,13 @@ test("a new approval is announced with a link and a sound", async ({ page }) => 
 test("urgent incidents are announced, a storm once", async ({ page }) => {
   const issue = (name: string, severity = "critical", state = "Detected", annotations = {}) => {
     const { metadata, spec, ...type } = incident(name) as Record<string, object>;
-    return { ...type, metadata: { ...metadata, annotations }, spec: { ...spec, severity, description: name }, status: { state } };
+    return { ...type, metadata: { ...metadata, annotations }, spec: { ...spec, severity, description: name }, status: state ? { state } : undefined };
   };
   await using server = await startServer({ keys: KEYS, objects: [issue("past"), issue("returning", "high", "Resolved")] });
   await turnOn(page, server.url);
 
   const snooze = { "aiops.chatcli.io/snoozed-until": "2099-01-01T00:00:00Z" };
-  server.importObjects([issue("minor", "medium"), issue("quiet", "critical", "Detected", snooze), issue("outage")]);
+  server.importObjects([issue("minor", "medium"), issue("quiet", "critical", "Detected", snooze), issue("outage", "critical", "")]);
   const shown: unknown[] = ["Critical incident in shop: outage"];
   await expectShown(page, shown);
   await clickLast(page);
