@@ -41,7 +41,7 @@ impl AlertEvidence {
     /// Inspects the workloads of the incidents, which come newest first.
     pub fn collect<'a>(issues: impl Iterator<Item = &'a Issue>, cluster: &Cluster, now: Timestamp) -> Self {
         let with_problem = |issue: &'a Issue| {
-            let problem = (IncidentRef::of(issue).problem, stored::state(issue)?.started_at);
+            let problem = (IncidentRef::of(issue).problem, started_at(issue)?);
             Some((issue, problem))
         };
         let issues = issues.filter(|issue| is_wanted(issue));
@@ -126,10 +126,11 @@ impl AlertedWorkload {
 
 /// Returns whether the cluster can add facts to an incident.
 pub fn is_wanted(issue: &Issue) -> bool {
-    origin::is_from_alert(issue) && is_open(issue) && !issue.spec.resource.namespace.is_empty()
+    let has_namespace = !issue.spec.resource.namespace.is_empty();
+    origin::is_from_alert(issue) && is_open(issue) && has_namespace && started_at(issue).is_some()
 }
 
-/// Returns whether an alert of the incident has not ended.
+/// Returns whether an alert that is as severe as the incident has not ended.
 pub fn is_firing(issue: &Issue) -> bool {
     stored::state(issue).is_some_and(|state| state.ended_at.is_none())
 }
@@ -141,6 +142,11 @@ pub fn text(issue: &Issue) -> String {
         Some(alert) => format!("Alert {}: {}", alert.name, alert.summary),
         None => String::new(),
     }
+}
+
+/// Returns the start of the first alert. The status has it without parsing the stored alerts.
+fn started_at(issue: &Issue) -> Option<Timestamp> {
+    issue.status.as_ref()?.detected_at
 }
 
 fn rollback(workload: &ResourceRef, inspection: &Inspection, since: Timestamp) -> Option<Proposal> {

@@ -7,9 +7,12 @@ use opsdeck_remediation::proof::{ProofTimes, Verdict};
 /// An alert ends later than its problem: by the range of its rule, often five minutes, and by the
 /// `group_interval` of Alertmanager, five minutes by default.
 const TIMEOUT_FACTOR: i32 = 4;
-/// Prometheus has another clock, and Opsdeck notices the sync of a pull request up to a minute late.
+/// Clocks differ, and Opsdeck notices the sync of a pull request up to a minute late.
 const END_TOLERANCE: SignedDuration = SignedDuration::from_mins(1);
 
+const WAITS_FOR_END: &str = "The change is complete. Opsdeck waits until the alert ends.";
+const IF_SILENCED: &str = "Otherwise the fix fails. A silenced alert reports no end: remove the silence, or resolve \
+                           the incident to keep the change.";
 const ENDED_BEFORE: &str = "The alert had ended before the change, so the effect of the change is unknown.";
 const NOT_FOLLOWED: &str = "The incident was closed before its alert ended, so the effect of the change is unknown.";
 
@@ -41,7 +44,10 @@ impl AlertProof {
         let deadline = self.applied_at.checked_add(self.times.timeout);
         let until = deadline.unwrap_or(Timestamp::MAX);
         let waiting = Verdict::Waiting {
-            text: "The change is complete. Opsdeck waits until the alert ends.".into(),
+            text: match self.is_incident_open {
+                true => format!("{WAITS_FOR_END} {IF_SILENCED}"),
+                false => WAITS_FOR_END.into(),
+            },
             until,
         };
         match (of_workload, ended_at) {

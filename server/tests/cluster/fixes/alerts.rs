@@ -50,7 +50,9 @@ impl<'a> Alert<'a> {
     async fn send(&self, status: &str, ends_at: &str) {
         let alert = json!({
             "status": status,
-            "labels": {"alertname": "HighLatency", "namespace": self.case.namespace, "deployment": WEB},
+            "labels": {
+                "alertname": "HighLatency", "severity": "critical", "namespace": self.case.namespace, "deployment": WEB,
+            },
             "annotations": {"summary": "Responses take 3 s."},
             "startsAt": self.starts_at, "endsAt": ends_at,
         });
@@ -75,7 +77,7 @@ impl<'a> Alert<'a> {
         let case = self.case;
         case.approve(INES, fix).await;
         wait_until("the proof waits for the alert", async || {
-            case.wait_for_state(fix, "Verifying").await["message"] == WAITS_FOR_ALERT
+            text(&case.wait_for_state(fix, "Verifying").await["message"]).starts_with(WAITS_FOR_ALERT)
         })
         .await;
         self.end().await;
