@@ -8,14 +8,14 @@ use opsdeck_diagnosis::{BuiltInKind, Cluster, IGNORE_ANNOTATION, REVISION_ANNOTA
 use opsdeck_resources::{Issue, ResourceRef, Typed as _, issue::CAUSE_LABEL};
 
 /// Prefix of a resolution if the object has no problem left.
-const RECOVERED_PREFIX: &str = "recovered: ";
+pub const RECOVERED_PREFIX: &str = "recovered: ";
 /// Prefix of a resolution if a fix has been proven.
 pub const FIXED_PREFIX: &str = "fixed: ";
 /// Annotation of an Issue with the revision of the Deployment that had the problem.
 pub(super) const BROKEN_REVISION: &str = "opsdeck.io/revision";
 
 /// Returns whether Opsdeck has written the resolution.
-pub(super) fn is_automatic(resolution: &str) -> bool {
+pub(crate) fn is_automatic(resolution: &str) -> bool {
     let prefixes = [RECOVERED_PREFIX, SUPERSEDED_PREFIX, FIXED_PREFIX];
     prefixes.iter().any(|prefix| resolution.starts_with(prefix))
 }
