@@ -12,8 +12,7 @@ pub const ANNOTATION: &str = "opsdeck.io/imported-at";
 const MIN_AGE: SignedDuration = SignedDuration::from_mins(1);
 
 /// Prepares the manifest of an Issue or an SLO for an import. It is marked if it is a copy or has a
-/// past. An update keeps the mark and records of `stored`, so that nothing is sent
-/// twice.
+/// past. An update keeps the mark and records of `stored`, so that nothing is sent twice.
 pub fn prepare(manifest: &mut Value, stored: Option<&Value>, now: Timestamp) {
     let time = |pointer| {
         manifest
