@@ -15,6 +15,7 @@ use opsdeck_domain::{
         stored::{self, MAX_TRACKED},
     },
     incidents::{numbers::IncidentNumbers, triage},
+    notifications::imported,
 };
 use opsdeck_resources::{Address, Issue, ResourceRef, Severity, Typed as _, Verb};
 use opsdeck_testkit::fixtures::{incident, noon};
@@ -468,6 +469,16 @@ fn alert_without_news_expires() {
     assert_eq!(resolution, "expired: no news of the alert for 48 hours");
     assert_eq!(store.send(&[firing("A", 0)]), [Opened]);
     assert_eq!(store.states(), ["Resolved", "Detected"]);
+}
+
+#[test]
+fn imported_alert_does_not_expire() {
+    let mut store = Store::new();
+    store.send(&[firing("A", 0)]);
+    let mark = json!({"metadata": {"annotations": {imported::ANNOTATION: noon()}}});
+    store.write(&store.issues[0].address(), Verb::Patch(mark));
+    store.wait(100 * 60);
+    assert_eq!(store.states(), ["Detected"]);
 }
 
 #[test]

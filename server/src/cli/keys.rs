@@ -32,7 +32,7 @@ pub struct GenerateKeyArgs {
     /// Holder of the key, recorded in audit events.
     #[arg(long)]
     pub name: String,
-    /// Put the key into the entry instead of its hash, for upstream's server or Grafana's signature.
+    /// Store the key instead of its hash, for upstream's server or Grafana's signature.
     #[arg(long)]
     pub plain: bool,
 }

@@ -22,7 +22,7 @@ fn webhook(name: &str, status: &str) -> String {
     json!({ "alerts": alerts.collect::<Vec<_>>() }).to_string()
 }
 
-/// Sends a webhook to each replica at the same time, and returns the sum of a member of the receipts.
+/// Sends a webhook to each replica at once. Returns the sum of one member of the receipts.
 fn send_to_both(replicas: &Replicas, bodies: [String; 2], member: &str) -> usize {
     let send = |server: &TestServer, body: &str| {
         let response = server.post(MIRA, "/api/v1/alerts", body);

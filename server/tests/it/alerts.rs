@@ -201,7 +201,7 @@ async fn diagnose_web_refuses_alerts() {
     let (recording, output) = (directory.path().join("cluster.yaml"), directory.path().join("output"));
     fs::write(
         &recording,
-        "apiVersion: v1\nkind: Pod\nmetadata: {name: a, namespace: shop}\n",
+        "apiVersion: v1\nkind: Pod\nmetadata: {name: a, uid: a}\nstatus: {phase: Running}\n",
     )
     .unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_opsdeck"));

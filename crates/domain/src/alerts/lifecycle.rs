@@ -9,6 +9,7 @@ use crate::{
         recovery::{self, RECOVERED_PREFIX},
         status,
     },
+    notifications::imported,
     planned_write::{PlannedWrite, annotations_patch},
 };
 use jiff::{SignedDuration, Timestamp};
@@ -47,7 +48,10 @@ pub fn next(issue: &Issue, now: Timestamp) -> Option<Next> {
     if is_own && stored.is_none() {
         return Some(Next::Update(status::detected(record.started_at())));
     }
-    if record.expires_at().is_some_and(|at| at <= now) {
+    // The end of an imported alert goes to the original. Its expiry here would be a false message.
+    let imported_at = imported::imported_at(issue);
+    let expires_at = record.expires_at().filter(|_| imported_at < Some(record.received_at));
+    if expires_at.is_some_and(|at| at <= now) {
         record.expire(now);
         return Some(Next::Update(Verb::Patch(annotations_patch(record.to_annotations()))));
     }
@@ -56,7 +60,7 @@ pub fn next(issue: &Issue, now: Timestamp) -> Option<Next> {
     let is_held = stored.is_some_and(|status| status.state == IssueState::Remediating)
         || issue.annotation(annotation::REOPENED_BY).is_some();
     let Some(ended_at) = ended_at.filter(|_| is_own && !is_held) else {
-        return record.expires_at().map(Next::WaitUntil);
+        return expires_at.map(Next::WaitUntil);
     };
     let due = ended_at.checked_add(MAX_WAIT_FOR_MINOR_ALERTS).ok()?;
     Some(match record.firing.is_empty() || due <= now {

@@ -109,7 +109,7 @@ impl Record {
         self.started_at.unwrap_or(self.received_at)
     }
 
-    /// A chronic warning must not keep a critical incident open, so less severe alerts do not count.
+    /// Skips less severe alerts, so that a chronic warning keeps no critical incident open.
     pub(super) fn ended_at(&self, issue: &Issue) -> Option<Timestamp> {
         let fires = self.firing.iter().any(|id| is_as_severe(*id, issue));
         (!fires).then(|| self.last_end.unwrap_or(self.started_at()))

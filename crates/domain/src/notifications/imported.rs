@@ -48,6 +48,6 @@ pub fn mark(manifest: &mut Value, now: Timestamp) {
     manifest["metadata"]["annotations"][ANNOTATION] = moment::format(now).into();
 }
 
-pub(super) fn imported_at(issue: &Issue) -> Option<Timestamp> {
+pub(crate) fn imported_at(issue: &Issue) -> Option<Timestamp> {
     issue.annotation(ANNOTATION).and_then(moment::parse)
 }
