@@ -37,6 +37,7 @@ pub static INCIDENTS: KindInfo = KindInfo {
                 ("Contained", "Contained"),
                 ("Escalated", "Escalated"),
                 ("Failed", "Failed"),
+                (NO_STATE, "No state"),
                 ("Resolved", "Resolved"),
             ]),
         ),
@@ -105,14 +106,19 @@ pub static INCIDENTS: KindInfo = KindInfo {
     },
 };
 
+/// Value of the filter `state` for an Issue without a status, as `kubectl apply` creates it. The
+/// ChatCLI operator's API does not select it with `Detected`.
+pub const NO_STATE: &str = "NoState";
+
 /// States of incidents that are not resolved.
-pub const UNRESOLVED: [&str; 6] = [
+pub const UNRESOLVED: [&str; 7] = [
     "Detected",
     "Analyzing",
     "Remediating",
     "Contained",
     "Escalated",
     "Failed",
+    NO_STATE,
 ];
 
 /// Returns the query for unresolved incidents.

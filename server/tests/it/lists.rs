@@ -7,6 +7,7 @@ use crate::{
 use futures_util::StreamExt as _;
 use http::StatusCode;
 use jiff::Timestamp;
+use opsdeck_api::incident::unresolved;
 use opsdeck_resources::Kind;
 use opsdeck_store::source::{Batch, CommitFuture, Source, SyncState, embedded::Embedded, sample};
 use serde_json::{Value, json};
@@ -43,6 +44,13 @@ async fn incident_is_found_by_number_and_resource() {
     let of_workload = "/api/v1/incidents?namespace=payments&kind=Deployment&resource=payout-worker";
     assert_eq!(app.total(of_workload).await, 2);
     assert_eq!(app.total("/api/v1/incidents?resource=payout").await, 0);
+}
+
+#[tokio::test]
+async fn incident_without_status_is_unresolved() {
+    let app = TestApp::with_objects(vec![issue("applied", "shop")]).await;
+    assert_eq!(app.total(&unresolved().on("/api/v1/incidents")).await, 1);
+    assert_eq!(app.total("/api/v1/incidents?state=Detected").await, 0);
 }
 
 #[tokio::test]

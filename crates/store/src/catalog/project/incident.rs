@@ -4,7 +4,7 @@ use super::{Context, Project, Projection};
 use jiff::Timestamp;
 use opsdeck_api::{
     diagnosis::IncidentDiagnosis,
-    incident::{Acknowledged, Assigned, IncidentItem, Snoozed},
+    incident::{Acknowledged, Assigned, IncidentItem, NO_STATE, Snoozed},
 };
 use opsdeck_domain::{
     incidents::{
@@ -142,6 +142,8 @@ impl Project for Issue {
             ..incident_item(self, context.now)
         };
         let resolved = item.state == IssueState::Resolved.as_str();
+        let state = Some(&*item.state).filter(|state| !state.is_empty());
+        let state = state.unwrap_or(NO_STATE).to_owned();
         Projection::of(&item)
             .text([
                 &*item.description,
@@ -158,7 +160,7 @@ impl Project for Issue {
             .flag("acknowledged", item.acknowledged.is_some())
             .flag("snoozed", item.snoozed.is_some())
             .filter_value("severity", item.severity)
-            .filter_value("state", item.state)
+            .filter_value("state", state)
             .filter_value("kind", item.resource.kind)
             .filter_value("resource", item.resource.name)
             .filter_value("cause", item.cause)
