@@ -76,7 +76,5 @@ fn form(path: &str, anchor: &str, controls: AnyView) -> AnyView {
 fn failure(prefix: &str) -> Option<AnyView> {
     let submission = expect_context::<PageContext>().submission?;
     let error = submission.error.filter(|_| submission.path.starts_with(prefix))?;
-    Some(
-        view! { <p class="notice bad" role="alert"><b>{tr("Not done. ")}</b> {capitalize(&error.message)}</p> },
-    )
+    Some(view! { <p class="notice bad" role="alert"><b>{tr("Not done. ")}</b> {capitalize(&error.message)}</p> })
 }

@@ -66,7 +66,8 @@ async fn serve(config: Config) -> Result<(), BoxError> {
     };
     let fixes = fixes::open(&config, &opened).await?;
     let notifications = Arc::new(notifications::open(&config, &opened, started).await?);
-    let (controllers, diagnosis, alerts) = controllers::start(&config, &catalog, &opened, &fixes, &notifications, &metrics).await?;
+    let (controllers, diagnosis, alerts) =
+        controllers::start(&config, &catalog, &opened, &fixes, &notifications, &metrics).await?;
     let app = Arc::new(App {
         base_path: config.base_path,
         controllers: controllers.statuses(),

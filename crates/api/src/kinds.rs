@@ -54,11 +54,11 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
         &["RemediationPlan", "ApprovalRequest", "AuditEvent"],
     ),
     ("/fix-settings", &["AuditEvent"]),
+    // A delivery changes its Issue, and the switch of an imported policy is an audit event.
     (
         "/incidents/{name}/notifications",
-        &["Issue", "NotificationPolicy", "EscalationPolicy", "IncidentSLA"],
+        &["Issue", "NotificationPolicy", "AuditEvent"],
     ),
-    // A delivery changes its Issue, and the switch of an imported policy is an audit event.
     (
         "/notifications/channels",
         &["Issue", "NotificationPolicy", "AuditEvent"],

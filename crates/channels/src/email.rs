@@ -123,7 +123,7 @@ fn tls_and_port(settings: Settings<'_>) -> Result<(Tls, u16), InvalidSettings> {
     let port: Option<u16> = port.transpose()?;
     let (tls, default_port) = match settings.optional("smtp_tls").map(str::to_ascii_lowercase).as_deref() {
         None if port == Some(IMPLICIT_TLS_PORT) => (Tls::Implicit, IMPLICIT_TLS_PORT),
-        None | Some("starttls") => (Tls::StartTls, STARTTLS_PORT),
+        None | Some("starttls") => (Tls::Upgrade, STARTTLS_PORT),
         Some("implicit") => (Tls::Implicit, IMPLICIT_TLS_PORT),
         Some("none") => (Tls::None, PLAIN_PORT),
         Some(_) => return Err(invalid("smtp_tls", "must be starttls, implicit or none")),

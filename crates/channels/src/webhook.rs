@@ -51,7 +51,7 @@ struct SigningKeys {
 impl Webhook {
     pub(crate) fn new(settings: Settings<'_>) -> Result<Self, InvalidSettings> {
         let mut endpoint = Endpoint::new(settings, "url")?;
-        for (name, value) in settings.json::<StringMap>("headers", r#"{"Authorization": "Bearer TOKEN"}"#)? {
+        for (name, value) in settings.json::<StringMap>("headers", r#"{"X-Team": "sre"}"#)? {
             let name = HeaderName::try_from(name).map_err(|_| invalid("headers", "has an invalid header name"))?;
             if RESERVED_HEADERS.contains(&name.as_str()) {
                 return Err(invalid("headers", &format!("must not set {name}")));

@@ -67,8 +67,8 @@ pub use shared::{Action, Condition, IssueRef, NamedStep, ResourceRef, SecretKeyR
 pub use source_repository::{SourceRepository, SourceRepositorySpec, SourceRepositoryStatus};
 pub use validation::validation_errors;
 pub use vocabulary::{
-    ActionType, ApprovalMode, ApprovalState, ChaosState, ConditionStatus, IssueState, PlanState, PostMortemState,
-    Severity, Signal, SignalSource,
+    ActionType, ApprovalMode, ApprovalState, ChannelType, ChaosState, ConditionStatus, IssueState, PlanState,
+    PostMortemState, Severity, Signal, SignalSource,
 };
 
 /// Group of the custom resources.

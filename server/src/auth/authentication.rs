@@ -466,7 +466,7 @@ mod tests {
             format!("opsdeck_session=x; {session}"),
             format!("my_{session}; {session}"),
         ] {
-            let value = http::HeaderValue::from_bytes(line.as_bytes()).unwrap();
+            let value = HeaderValue::from_bytes(line.as_bytes()).unwrap();
             let headers = HeaderMap::from_iter([(header::COOKIE, value)]);
             let caller = access.authenticate(&Method::GET, &Uri::from_static("/"), &headers, NOW);
             assert!(caller.is_ok(), "{line}");

@@ -30,8 +30,8 @@ pub(super) struct Server {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Tls {
-    /// Never continues without TLS.
-    StartTls,
+    /// STARTTLS. Never continues without TLS.
+    Upgrade,
     Implicit,
     None,
 }
@@ -81,12 +81,12 @@ impl Server {
     async fn connect(&self, client: &Client) -> Result<AsyncSmtpConnection, Failure> {
         let stream: Box<dyn AsyncTokioStream> = match self.tls {
             Tls::Implicit => Box::new(Transport::new(client.connect_tls(&self.host, self.port).await?)),
-            Tls::StartTls | Tls::None => Box::new(Transport::new(client.connect(&self.host, self.port).await?)),
+            Tls::Upgrade | Tls::None => Box::new(Transport::new(client.connect(&self.host, self.port).await?)),
         };
         let (name, failure) = (ClientId::default(), |error: smtp::Error| self.failure(&error));
         let connection = AsyncSmtpConnection::connect_with_transport(stream, &name).await;
         let mut connection = connection.map_err(failure)?;
-        if self.tls == Tls::StartTls {
+        if self.tls == Tls::Upgrade {
             if !connection.can_starttls() {
                 return Err(Failure::NoStartTls);
             }

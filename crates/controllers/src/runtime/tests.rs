@@ -2,6 +2,7 @@ use super::{
     Clock, Context, Controller, Environment, Run, Runtime,
     authority::{Authority, Permission, Role},
 };
+use crate::metrics::OperatorMetrics;
 use opsdeck_api::controller::ControllerState;
 use opsdeck_domain::{
     audit::{AuditAction, Author},
@@ -150,6 +151,7 @@ fn context_with(authority: watch::Receiver<Authority>, beside_operator: bool) ->
             source.clone(),
             permission,
             Clock::new(noon),
+            OperatorMetrics::default(),
         ),
         source,
     )
