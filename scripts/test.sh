@@ -3,7 +3,7 @@
 # stages and test counts. Stages that start a server use the binary of `build` or `embed`.
 #
 # +STAGE,STAGE… runs these stages in the background, beside the following ones, because many tests
-# mostly wait for timers. Their output and their failure come at the end.
+# mostly wait for timers. Their output and their failure follow when the current stage has ended.
 # shellcheck source=scripts/env.sh
 source "$(dirname "$0")/env.sh"
 
@@ -280,6 +280,7 @@ for argument in "$@"; do
     start_in_background "${names[@]}"
   else
     run_stage "$argument"
+    [ -z "$background" ] || kill -0 "$background" 2>/dev/null || finish_background
   fi
 done
 finish_background

@@ -42,7 +42,7 @@ pub(super) fn mail(
     builder.multipart(MultiPart::alternative_plain_html(plain, html(&content, color)))
 }
 
-/// Starts with the severity, as the subjects of the ChatCLI operator do, so mail filters still match.
+/// Starts with the severity, as the subjects of the ChatCLI operator do, so mail filters match.
 fn subject(title: &str, cluster: &str, incident: Option<&IncidentFacts>) -> String {
     let severity = incident.map(|incident| format!("[{}] ", incident.severity.as_str().to_uppercase()));
     let cluster = (!cluster.is_empty()).then(|| format!(" ({cluster})"));

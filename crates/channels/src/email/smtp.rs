@@ -121,8 +121,8 @@ impl Server {
     }
 }
 
-/// Unlike `AsyncSmtpConnection::send`, this continues after an unknown recipient: one closed mailbox
-/// must not keep the mail from the others.
+/// Unlike `AsyncSmtpConnection::send`, this continues after an unknown recipient: one closed
+/// mailbox must not keep the mail from the others.
 async fn transfer(connection: &mut AsyncSmtpConnection, mail: &lettre::Message) -> Result<String, smtp::Error> {
     let (sender, recipients) = (mail.envelope().from().cloned(), mail.envelope().to());
     connection.command(Mail::new(sender, Vec::new())).await?;

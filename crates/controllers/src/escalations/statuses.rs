@@ -5,14 +5,14 @@ use crate::runtime::{Context, is_outdated};
 use jiff::Timestamp;
 use opsdeck_domain::{
     escalation,
-    notifications::route::Route,
+    notifications::{imported, route::Route},
     reminder::{
         Policies,
         counts::{Totals, Tracked},
     },
     sla, status,
 };
-use opsdeck_resources::{Change, Issue};
+use opsdeck_resources::{Change, Issue, Typed};
 use opsdeck_store::{
     catalog::{Selection, Snapshot},
     source::WriteError,
@@ -75,14 +75,14 @@ impl Statuses {
         let mut changes = Vec::new();
         for policy in &policies.escalations {
             let (object, old) = (&*policy.object, policy.object.status.as_ref());
-            if !(is_embedded && old.is_some() && object.is_unused(incidents)) {
+            if !(is_imported(object, old.is_some(), is_embedded) && object.is_unused(incidents)) {
                 let new = escalation::status(policy, incidents, &self.routes, now);
                 changes.extend(status::replace(object, old, &new));
             }
         }
         for sla in &policies.slas {
             let (object, old) = (&*sla.object, sla.object.status.as_ref());
-            if !(is_embedded && old.is_some() && object.is_unused(incidents)) {
+            if !(is_imported(object, old.is_some(), is_embedded) && object.is_unused(incidents)) {
                 let covered = Selection::default()
                     .filter("severity", [object.spec.severity.as_str()])
                     .filter("namespace", sla.namespace.clone());
@@ -99,4 +99,9 @@ impl Statuses {
         }
         changes
     }
+}
+
+/// Older releases have not marked their imports, and wrote no status themselves.
+fn is_imported(policy: &impl Typed, has_status: bool, is_embedded: bool) -> bool {
+    is_embedded && (has_status || imported::is_copy(policy))
 }

@@ -1,18 +1,27 @@
-//! Marks the incidents that were copied from elsewhere, so that their past is not sent.
+//! Marks the objects that were copied from elsewhere, so that their past is not sent and their
+//! status is not computed again.
 
 use super::{record, timing::later};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_resources::{Issue, Typed as _, moment};
+use opsdeck_resources::{Issue, Kind, Typed, moment};
 use serde_json::Value;
 
 /// Annotation with the time of the import. Exports and responses leave it out.
 pub const ANNOTATION: &str = "opsdeck.io/imported-at";
 
+/// The kinds that an import marks.
+pub const KINDS: [Kind; 4] = [
+    Kind::Issue,
+    Kind::ServiceLevelObjective,
+    Kind::IncidentSLA,
+    Kind::EscalationPolicy,
+];
+
 /// A manifest with later times describes the present.
 const MIN_AGE: SignedDuration = SignedDuration::from_mins(1);
 
-/// Prepares the manifest of an Issue or an SLO for an import. It is marked if it is a copy or has a
-/// past. An update keeps the mark and records of `stored`, so that nothing is sent twice.
+/// Prepares a manifest for an import. It is marked if it is a copy or has a past. An update keeps
+/// the mark and records of `stored`, so that nothing is sent twice.
 pub fn prepare(manifest: &mut Value, stored: Option<&Value>, now: Timestamp) {
     let time = |pointer| {
         manifest
@@ -21,10 +30,10 @@ pub fn prepare(manifest: &mut Value, stored: Option<&Value>, now: Timestamp) {
             .and_then(moment::parse)
     };
     let (created, resolved_at) = (time("/metadata/creationTimestamp"), time("/status/resolvedAt"));
-    let is_copy = manifest["metadata"]["uid"].is_string();
+    let has_uid = manifest["metadata"]["uid"].is_string();
     let is_newer_copy = |stored: &Value| {
         let differs = |part: &str| manifest.get(part).is_some_and(|value| *value != stored[part]);
-        is_copy && stored["metadata"]["annotations"][ANNOTATION].is_string() && (differs("spec") || differs("status"))
+        has_uid && stored["metadata"]["annotations"][ANNOTATION].is_string() && (differs("spec") || differs("status"))
     };
     if let Some(stored) = stored.filter(|stored| !is_newer_copy(stored)) {
         for key in [ANNOTATION, record::ANNOTATION, crate::reminder::ANNOTATION] {
@@ -32,7 +41,7 @@ pub fn prepare(manifest: &mut Value, stored: Option<&Value>, now: Timestamp) {
                 manifest["metadata"]["annotations"][key] = value.clone();
             }
         }
-    } else if is_copy
+    } else if has_uid
         || created
             .into_iter()
             .chain(resolved_at)
@@ -46,6 +55,10 @@ pub fn prepare(manifest: &mut Value, stored: Option<&Value>, now: Timestamp) {
 
 pub fn mark(manifest: &mut Value, now: Timestamp) {
     manifest["metadata"]["annotations"][ANNOTATION] = moment::format(now).into();
+}
+
+pub fn is_copy(object: &impl Typed) -> bool {
+    object.annotation(ANNOTATION).is_some()
 }
 
 pub(crate) fn imported_at(issue: &Issue) -> Option<Timestamp> {

@@ -9,7 +9,7 @@ use crate::{
     sla,
 };
 use jiff::Timestamp;
-use opsdeck_resources::{ApprovalRequest, Issue, RemediationPlan, StringMap, Typed as _, Verb};
+use opsdeck_resources::{ApprovalRequest, Issue, RemediationPlan, StringMap, Verb};
 use serde_json::json;
 
 #[derive(Clone, Copy, Debug)]
@@ -44,7 +44,7 @@ pub(crate) struct Outcome {
 /// Call it again after the write: a write has one audit event at most, so further ones can follow.
 pub fn next_step(issue: &Issue, inputs: &Inputs<'_>) -> Step {
     // A copy of another installation must page nobody.
-    let is_imported = issue.annotation(imported::ANNOTATION).is_some();
+    let is_imported = imported::is_copy(issue);
     // Opsdeck opens an incident with several writes, which must not conflict with this one.
     let is_incomplete = fixes::is_managed(issue) && issue.status.is_none();
     if is_imported || is_incomplete {

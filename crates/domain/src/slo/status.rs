@@ -7,8 +7,8 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::{
-    Condition, ServiceLevelObjective, ServiceLevelObjectiveStatus, Severity, Typed as _,
-    service_level_objective::BurnRateAlert, vocabulary::MetricSource,
+    Condition, ServiceLevelObjective, ServiceLevelObjectiveStatus, Severity, service_level_objective::BurnRateAlert,
+    vocabulary::MetricSource,
 };
 
 /// The name of the alert of `pageOnBudgetExhausted`, in the place of its windows.
@@ -23,10 +23,10 @@ const SIGNIFICANT_BUDGET: f64 = 0.01;
 /// Returns whether the status of an objective in the embedded store was computed elsewhere. Older
 /// releases have not marked their imports.
 pub fn is_imported(objective: &ServiceLevelObjective) -> bool {
-    objective.status.as_ref().is_some_and(|status| {
-        let is_of_operator = status.last_calculated_at.is_some() && status::find(&status.conditions, SOURCE).is_none();
-        is_of_operator || objective.annotation(imported::ANNOTATION).is_some()
-    })
+    let is_of_operator = |status: &ServiceLevelObjectiveStatus| {
+        status.last_calculated_at.is_some() && status::find(&status.conditions, SOURCE).is_none()
+    };
+    imported::is_copy(objective) || objective.status.as_ref().is_some_and(is_of_operator)
 }
 
 /// A failure removes the values, so that nobody takes old ones for good ones. It keeps the alerts

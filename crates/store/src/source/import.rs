@@ -98,7 +98,7 @@ pub fn import(store: &mut Store, input: impl Read, options: Options) -> Result<I
     }
     store.transact(|transaction| {
         for (address, mut object) in valid {
-            if matches!(address.kind, Kind::Issue | Kind::ServiceLevelObjective) {
+            if imported::KINDS.contains(&address.kind) {
                 let stored = transaction.get(&address).ok().flatten();
                 imported::prepare(&mut object, stored.as_ref(), Timestamp::now());
             }
