@@ -6,10 +6,12 @@ use utoipa::ToSchema;
 
 /// An alert as evidence of an incident. Credentials are masked, and long texts are cut.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
-#[serde(default, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct IncidentAlert {
     pub name: String,
+    #[serde(default)]
     pub summary: String,
+    #[serde(default)]
     pub labels: StringMap,
     #[schema(format = DateTime)]
     pub starts_at: String,
