@@ -25,7 +25,7 @@ fn alerted(ended: Option<i64>) -> Fixture<Issue> {
     let id = "0123456789a";
     let alerts = json!({
         "startedAt": at(-5), "lastEnd": ended.map(at), "firing": if ended.is_some() { "" } else { id },
-        "details": [{"id": id, "name": "HighLatency", "summary": "Responses take 3 s."}],
+        "details": [{"id": id, "name": "HighLatency", "summary": "Responses take 3 s.", "startsAt": at(-5)}],
     });
     fixtures::incident()
         .state(IssueState::Detected)
