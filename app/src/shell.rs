@@ -29,6 +29,8 @@ pub struct PageContext {
     pub sign_in_error: Option<String>,
     /// Shown in the sign-in form.
     pub sign_in_hint: Option<String>,
+    /// The name of the OpenID provider. None without single sign-on.
+    pub provider: Option<String>,
     /// The form that led to this page.
     pub submission: Option<Submission>,
 }

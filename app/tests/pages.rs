@@ -91,6 +91,7 @@ impl MockApi {
             Box::pin(async move { response })
         }));
         let context = PageContext {
+            provider: None,
             base: String::new(),
             now: NOW,
             theme: Theme::Dark,

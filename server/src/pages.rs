@@ -203,6 +203,7 @@ impl Pages {
             session: session(&api).await,
             sign_in_error: sign_in_error.as_ref().map(|(_, message)| message.clone()),
             sign_in_hint: self.app.sign_in_hint.map(str::to_owned),
+            provider: None, // TODO(auth)
             submission: action,
         };
         let language = language(&request);

@@ -136,9 +136,9 @@ impl App {
         };
         let namespace = self.source.default_namespace();
         let now = Timestamp::now();
-        let Some(change) = sign_out::end_session(&self.catalog, &caller.identity, session, namespace, now) else {
+        let Some(change) = sign_out::end_session(&self.catalog, &caller.principal.name, session, namespace, now) else {
             tracing::warn!(
-                identity = caller.identity,
+                identity = caller.principal.name,
                 "too many sign-outs today: the session stays valid until it expires"
             );
             return;

@@ -7,6 +7,7 @@ mod number;
 mod query;
 mod role;
 
+pub mod access;
 pub mod alert;
 pub mod analytics;
 pub mod approval;

@@ -1,6 +1,9 @@
 //! The caller and the server.
 
-use crate::diagnosis::Origin;
+use crate::{
+    access::{Grants, Person},
+    diagnosis::Origin,
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -8,11 +11,18 @@ use utoipa::ToSchema;
 #[serde(rename_all = "camelCase")]
 pub struct WhoAmI {
     pub identity: String,
-    /// `viewer`, `operator` or `admin`. Any other role has no permissions.
+    /// The highest role in any namespace: `viewer`, `operator` or `admin`. Any other role has no
+    /// permissions.
     pub role: String,
-    /// First 12 hexadecimal digits of the hash of the API key.
+    /// The roles by namespace.
+    #[serde(default)]
+    pub grants: Grants,
+    /// Absent for an API key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub person: Option<Person>,
+    /// First 12 hexadecimal digits of the hash of the API key, or the id of the person.
     pub key_id: String,
-    /// Kind of credentials: `key`, `session` or `dev`.
+    /// Kind of credentials: `key`, `token`, `session` or `dev`.
     pub via: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]

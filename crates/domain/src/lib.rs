@@ -17,6 +17,7 @@ pub mod metrics;
 pub mod notifications;
 pub mod planned_write;
 pub mod postmortem;
+pub mod principal;
 pub mod reminder;
 pub mod runbook;
 pub mod search;

@@ -16,7 +16,8 @@ use axum::extract::{ConnectInfo, Request};
 use cookie::Cookie;
 use http::{HeaderMap, HeaderValue, Method, Uri, header};
 use jiff::Timestamp;
-use opsdeck_api::Role;
+use opsdeck_api::{Role, access::Grants};
+use opsdeck_domain::principal::Principal;
 use opsdeck_store::catalog::Catalog;
 use std::{
     net::{IpAddr, Ipv4Addr, SocketAddr},
@@ -56,10 +57,12 @@ pub struct AuthResult(pub Result<Arc<Caller>, AuthError>);
 /// An authenticated caller.
 #[derive(Clone, Debug)]
 pub struct Caller {
-    pub identity: String,
-    /// The text of an unknown role, which has no permissions.
+    pub principal: Principal,
+    /// The id of the API key or of the person. Limits are counted by it.
+    pub id: String,
+    /// The highest role in any namespace, or the text of an unknown role, which has no permissions.
     pub role: Result<Role, String>,
-    pub key_id: String,
+    pub grants: Grants,
     pub via: AuthMethod,
     pub expires_at: Option<Timestamp>,
     pub session: Option<SessionId>,
@@ -170,7 +173,7 @@ impl AccessControl {
             Ok(caller)
         } else if !self.is_same_origin(uri, headers) {
             Err(AuthError::CrossSite)
-        } else if page_caller.is_some_and(|key_id| key_id != caller.key_id.as_str()) {
+        } else if page_caller.is_some_and(|key_id| key_id != caller.id.as_str()) {
             Err(AuthError::CallerChanged)
         } else {
             Ok(caller)
@@ -212,8 +215,8 @@ impl AccessControl {
         match caller.via {
             AuthMethod::Dev => self.is_open(&keys),
             AuthMethod::Key | AuthMethod::Session => keys
-                .by_id(&caller.key_id, now)
-                .is_some_and(|key| key.role == caller.role),
+                .by_id(&caller.id, now)
+                .is_some_and(|key| key.role == caller.role && key.grants == caller.grants),
         }
     }
 
@@ -245,9 +248,14 @@ impl AccessControl {
         match caller {
             // Development mode has no keys, so it applies the limit of a key to each host.
             Ok(caller) if caller.via == AuthMethod::Dev => self.limits.check_key(&format!("dev:{host}")),
-            Ok(caller) => self.limits.check_key(&caller.key_id),
+            Ok(caller) => self.limits.check_key(&caller.id),
             Err(_) => self.limits.check_host(host),
         }
+    }
+
+    /// Returns the errors in the lists of keys and groups, for the overview and the settings.
+    pub fn problems(&self) -> Vec<String> {
+        Vec::new() // TODO(auth)
     }
 
     pub fn is_same_origin(&self, uri: &Uri, headers: &HeaderMap) -> bool {
@@ -284,9 +292,10 @@ fn find_key<'a>(keys: &'a KeySet, text: &[u8], now: Timestamp) -> Result<&'a Key
 impl Caller {
     fn new(key: &Key, via: AuthMethod) -> Self {
         Self {
-            identity: key.identity.clone(),
+            principal: Principal::key(&key.identity),
+            id: key.id(),
             role: key.role.clone(),
-            key_id: key.id(),
+            grants: key.grants.clone(),
             via,
             expires_at: key.expires_at,
             session: None,
@@ -295,9 +304,10 @@ impl Caller {
 
     fn dev() -> Self {
         Self {
-            identity: "dev-mode".into(),
+            principal: Principal::key("dev-mode"),
+            id: String::new(),
             role: Ok(Role::Admin),
-            key_id: String::new(),
+            grants: Grants::cluster_wide(Role::Admin),
             via: AuthMethod::Dev,
             expires_at: None,
             session: None,
@@ -393,7 +403,7 @@ mod tests {
     #[test]
     fn dev_mode_without_keys_gives_admin() {
         let caller = authenticate(&access("", true), Method::GET, &[]).unwrap();
-        assert_eq!(caller.identity, "dev-mode");
+        assert_eq!(caller.principal.name, "dev-mode");
         assert_eq!(caller.role, Ok(Role::Admin));
         assert_eq!(caller.via, AuthMethod::Dev);
     }
@@ -504,14 +514,14 @@ mod tests {
     fn session_write_requires_page_of_same_caller() {
         let access = access("- {key: a, role: operator}\n- {key: b, role: operator}", false);
         let cookie = session_cookie(&access, "b");
-        let [a, b] = ["a", "b"].map(|key| access.authenticate_key(key, NOW).unwrap().key_id);
+        let [a, b] = ["a", "b"].map(|key| access.authenticate_key(key, NOW).unwrap().id);
         let write = |page_caller: &str| {
             let headers = [
                 ("cookie", cookie.as_str()),
                 ("sec-fetch-site", "same-origin"),
                 (PAGE_CALLER, page_caller),
             ];
-            authenticate(&access, Method::POST, &headers).map(|caller| caller.key_id)
+            authenticate(&access, Method::POST, &headers).map(|caller| caller.id)
         };
         assert_eq!(write(&a), Err(AuthError::CallerChanged));
         assert_eq!(write(&b), Ok(b.clone()));

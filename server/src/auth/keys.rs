@@ -4,7 +4,10 @@ use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use hkdf::Hkdf;
 use hmac::{Hmac, KeyInit as _};
 use jiff::Timestamp;
-use opsdeck_api::Role;
+use opsdeck_api::{
+    Role,
+    access::{Grant, Grants},
+};
 use opsdeck_resources::moment;
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
@@ -27,6 +30,8 @@ pub struct Key {
     digest: KeyDigest,
     /// The text of an unknown role, which has no permissions.
     pub role: Result<Role, String>,
+    /// Empty if the role is unknown.
+    pub grants: Grants,
     /// Recorded in audit events.
     pub identity: String,
     pub expires_at: Option<Timestamp>,
@@ -64,6 +69,7 @@ struct KeyEntry {
     name: Option<String>,
     description: Option<String>,
     expires_at: Option<String>,
+    namespaces: Option<Vec<String>>,
 }
 
 #[derive(Debug)]
@@ -314,7 +320,10 @@ impl KeyEntry {
             }
         };
         let signing_key = key.as_ref().filter(|_| role == Ok(Role::Alerts));
+        let namespaces = self.namespaces;
+        let grant = role.as_ref().ok().map(|&role| Grant { role, namespaces });
         Ok(Some(Key {
+            grants: Grants(grant.into_iter().collect()),
             signer: signing_key.and_then(|key| Hmac::new_from_slice(key.as_bytes()).ok()),
             digest,
             role,

@@ -72,7 +72,7 @@ impl LoadLimits {
         let Ok(caller) = caller.caller() else {
             return Ok(None);
         };
-        let permit = self.responses.semaphore(&caller.key_id).acquire_owned();
+        let permit = self.responses.semaphore(&caller.id).acquire_owned();
         match timeout(WAIT_TIMEOUT, permit).await {
             Ok(Ok(permit)) => Ok(Some(ResponsePermit::new(permit))),
             _ => Err("too many requests with this API key at the same time; try again"),

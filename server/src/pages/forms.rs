@@ -226,7 +226,7 @@ impl PostedForm {
     /// and the body of the response.
     pub(super) async fn send(&self, pages: &Pages, method: Method, path: &str, body: &Value) -> (u16, String) {
         let page_caller = self.field("caller");
-        let has_changed = |caller: &Caller| !page_caller.is_empty() && page_caller != caller.key_id;
+        let has_changed = |caller: &Caller| !page_caller.is_empty() && page_caller != caller.id;
         if self.auth.caller().is_ok_and(has_changed) {
             let error = json!({ "message": AuthError::CallerChanged.message() });
             return (StatusCode::FORBIDDEN.as_u16(), error.to_string());
@@ -289,7 +289,7 @@ impl Pages {
             tracing::info!(%client, "sign-in failed");
             sign_in_error(error)
         })?;
-        tracing::info!(identity = caller.identity, key.id = caller.key_id, %client, "signed in");
+        tracing::info!(identity = caller.principal.name, key.id = caller.id, %client, "signed in");
         let cookie = access
             .open_session(key.as_bytes(), form.remember.is_some(), now)
             .map_err(sign_in_error)?;

@@ -41,7 +41,7 @@ impl ApiRequest {
 
     /// Returns the permit for an export.
     pub(super) fn start_export(&self) -> Result<ResponsePermit, Error> {
-        let permit = self.app.load_limits.exports.acquire(&self.caller.key_id);
+        let permit = self.app.load_limits.exports.acquire(&self.caller.id);
         permit.map(ResponsePermit::new).ok_or_else(|| {
             Error::too_many(format!(
                 "too many exports: an API key can have {MAX_EXPORTS_PER_KEY} at a time, wait until one has finished"

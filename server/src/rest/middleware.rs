@@ -102,7 +102,7 @@ async fn log_request(
         return response;
     }
     let (role, identity, key_id) = match &auth.0 {
-        Ok(caller) => (caller.role_name(), &*caller.identity, &*caller.key_id),
+        Ok(caller) => (caller.role_name(), &*caller.principal.name, &*caller.id),
         Err(_) => ("-", "-", "-"),
     };
     tracing::info!(
@@ -158,7 +158,7 @@ async fn check_rate_limit(
     if let Ok(caller) = auth.caller()
         && request.headers().contains_key(PAGE_RELOAD)
     {
-        app.access.limits.check_reload(&caller.key_id)?;
+        app.access.limits.check_reload(&caller.id)?;
     }
     app.access.check_rate_limit(auth.caller(), client)?;
     let permit = app.load_limits.open_response(&auth).await.map_err(Error::too_many)?;

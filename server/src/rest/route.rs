@@ -124,7 +124,7 @@ pub(super) struct Attempt {
 impl Attempt {
     fn new(request: &Request, AuthResult(caller): &AuthResult) -> Self {
         let (by, role) = match caller {
-            Ok(caller) => (caller.identity.as_str(), caller.role_name()),
+            Ok(caller) => (caller.principal.name.as_str(), caller.role_name()),
             Err(_) => ("-", "-"),
         };
         Self {

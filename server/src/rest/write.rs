@@ -81,7 +81,7 @@ impl ApiRequest {
     }
 
     fn author(&self) -> Author {
-        Author::User(self.caller.identity.clone())
+        Author::User(self.caller.principal.name.clone())
     }
 
     /// Returns the response to a write: the object as a GET would show it.

@@ -279,9 +279,10 @@ mod tests {
         ApiRequest {
             app: app.clone(),
             caller: Arc::new(Caller {
-                identity: "ana".into(),
+                principal: opsdeck_domain::principal::Principal::key("ana"),
+                id: String::new(),
                 role: Ok(Role::Viewer),
-                key_id: String::new(),
+                grants: opsdeck_api::access::Grants::cluster_wide(Role::Viewer),
                 via: AuthMethod::Key,
                 expires_at: None,
                 session: None,

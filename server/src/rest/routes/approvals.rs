@@ -99,7 +99,7 @@ pub(crate) async fn reject_approval(
 }
 
 async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoice) -> Result<Response, Error> {
-    let approver = vote::approver(&body.approver, &request.caller.identity);
+    let approver = vote::approver(&body.approver, &request.caller.principal.name);
     let reason = reason(body.reason.as_deref())?;
     let vote = NewVote {
         choice,

@@ -65,7 +65,7 @@ struct EventStream {
 )]
 pub(crate) async fn watch_events(request: ApiRequest, headers: HeaderMap) -> Result<Response, Error> {
     let kinds = parse_kinds(request.params.get("kinds"))?;
-    let permit = request.app.events.acquire(&request.caller.key_id);
+    let permit = request.app.events.acquire(&request.caller.id);
     let permit =
         permit.ok_or_else(|| Error::unavailable("too many event streams are open; close some or try again later"))?;
     // The query parameter is for clients that cannot set the header.
@@ -118,7 +118,7 @@ impl EventStream {
             "revision": revision,
             "version": env!("CARGO_PKG_VERSION"),
             "serverTime": moment::format(request.now),
-            "keyId": request.caller.key_id,
+            "keyId": request.caller.id,
             "dataAsOf": data_as_of.map(moment::format),
         });
         // A resuming client must not store this id before it has received the missed changes.

@@ -106,7 +106,7 @@ fn freeze_of(request: &ApiRequest, body: FreezeBody) -> Result<Freeze, Error> {
     }
     Ok(Freeze {
         namespace,
-        by: request.caller.identity.clone(),
+        by: request.caller.principal.name.clone(),
         reason,
         since: Some(moment::format(request.now)),
     })

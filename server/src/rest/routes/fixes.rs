@@ -85,7 +85,7 @@ pub(crate) async fn propose_fix(
     let create = |snapshot: &Snapshot, incident: &Incident<'_>| {
         request.check_accepts_proposals(incident)?;
         let runbook = |name: &str| Some(&*snapshot.table::<Runbook>().get(issue.namespace(), name)?.object);
-        let proposal = proposal::by_person(&body, &request.caller.identity, incident, runbook);
+        let proposal = proposal::by_person(&body, &request.caller.principal.name, incident, runbook);
         proposal.map_err(|invalid| Error::invalid(&invalid.field, invalid.message))
     };
     request.create_plan(&issue, create).await
@@ -113,7 +113,7 @@ pub(crate) async fn undo_fix(Path(name): Path<String>, request: ApiRequest) -> R
     let issue = issue.ok_or_else(|| Error::not_found("the incident of this fix is deleted"))?;
     let create = |_: &Snapshot, incident: &Incident<'_>| match request.why_no_fixes() {
         Some(reason) => Err(Error::not_possible(reason)),
-        None => proposal::undo(&plan, &request.caller.identity, incident).map_err(Error::nothing_to_undo),
+        None => proposal::undo(&plan, &request.caller.principal.name, incident).map_err(Error::nothing_to_undo),
     };
     request.create_plan(&issue.object, create).await
 }
@@ -245,7 +245,7 @@ impl ApiRequest {
     }
 
     fn fix(&self, plan: &Plan, snapshot: &Snapshot) -> Fix {
-        let mut fix = view::fix(plan, policy_of(plan, snapshot), &self.caller.identity);
+        let mut fix = view::fix(plan, policy_of(plan, snapshot), &self.caller.principal.name);
         if let Some(gitops) = &mut fix.gitops {
             self.describe_gitops(gitops, plan, snapshot);
         }

@@ -235,7 +235,11 @@ async fn triage_one(request: &ApiRequest, name: &str, action: Triage) -> Result<
 
 /// Applies the action to an incident.
 pub(crate) async fn triage_issue(request: &ApiRequest, issue: Arc<Issue>, action: Triage) -> Result<Arc<Issue>, Error> {
-    let (address, audit_action, by) = (issue.address(), action.audit_action(), request.caller.identity.clone());
+    let (address, audit_action, by) = (
+        issue.address(),
+        action.audit_action(),
+        request.caller.principal.name.clone(),
+    );
     let rule = move |issue: &Issue, now| Ok(action.decide(issue, &by, now)?);
     match request.update_object(issue, audit_action, rule).await {
         Err(error) if error.reason() == Reason::AlreadyResolved && error.by().is_none() => {

@@ -42,7 +42,7 @@ pub(crate) async fn test_channel(request: ApiRequest, Json(body): Json<TestBody>
     request.require_notifications()?;
     // The task continues if the client disconnects, so that the alert of a pager is closed.
     let test = tokio::spawn(async move {
-        let (app, by) = (&request.app, &request.caller.identity);
+        let (app, by) = (&request.app, &request.caller.principal.name);
         let snapshot = app.catalog.snapshot();
         app.notifications.test(&snapshot, &body.channel, by, request.now).await
     });
@@ -113,7 +113,11 @@ impl ApiRequest {
         if !self.app.notifications.installation.is_embedded {
             return Err(Error::not_possible(NOT_IMPORTED));
         }
-        let (app, by, now) = (self.app.clone(), Author::User(self.caller.identity.clone()), self.now);
+        let (app, by, now) = (
+            self.app.clone(),
+            Author::User(self.caller.principal.name.clone()),
+            self.now,
+        );
         let stored = tokio::spawn(async move {
             let is_changed = app.notifications.set_enabled(&policy, is_enabled, now).await;
             if is_changed.map_err(WriteError::Unavailable)?

@@ -116,7 +116,7 @@ impl ApiRequest {
     async fn open_and_record(&self, plan: Plan) -> Result<Plan, Error> {
         self.refresh_control().await;
         let registration = self.registration(&plan, &self.app.catalog.snapshot())?;
-        let (repository, by) = (registration.url.to_string(), &self.caller.identity);
+        let (repository, by) = (registration.url.to_string(), &self.caller.principal.name);
         let opened = self.open(&plan, registration).await;
         let rule = |plan: &Plan, now| {
             let mut record = FixRecord::clone(&plan.record);
@@ -177,7 +177,7 @@ impl ApiRequest {
         Ok(Description {
             title: view::masked(&fix.title),
             incident: format!("{namespace}/{name}"),
-            requested_by: self.caller.identity.clone(),
+            requested_by: self.caller.principal.name.clone(),
             cause: view::masked(cause.trim()),
             evidence: evidence.map(|fact| view::masked(&fact)).collect(),
             diff: committed.iter().flat_map(diff).collect(),

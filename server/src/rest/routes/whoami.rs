@@ -30,9 +30,11 @@ pub(crate) async fn get_whoami(request: ApiRequest) -> Result<Response, Error> {
     let whoami = Single::<_, ()>::report(
         "WhoAmI",
         WhoAmI {
-            identity: caller.identity.clone(),
+            identity: caller.principal.name.clone(),
             role: caller.role_name().to_owned(),
-            key_id: caller.key_id.clone(),
+            grants: caller.grants.clone(),
+            person: caller.principal.person.clone(),
+            key_id: caller.id.clone(),
             via: caller.via.as_str().to_owned(),
             expires_at: caller.expires_at.map(moment::format),
             server: ServerInfo {
