@@ -3,44 +3,36 @@
 
 #![forbid(unsafe_code)]
 
-use jiff::Timestamp;
-use secrecy::SecretString;
-use serde::{Deserialize, Serialize};
+mod cache;
+mod claims;
+mod code_flow;
+mod discovery;
+mod settings;
+mod text;
+mod token;
+mod transport;
 
-#[derive(Clone, Debug)]
-pub struct Settings {
-    pub issuer: String,
-    pub client_id: String,
-    /// None for a public client.
-    pub client_secret: Option<SecretString>,
-    pub redirect_url: String,
-    /// Requested in addition to `openid`.
-    pub scopes: Vec<String>,
-    /// Names or dotted paths of the claims that hold groups.
-    pub groups_claims: Vec<String>,
-    /// Accepted in bearer tokens, in addition to the client id.
-    pub audiences: Vec<String>,
-}
+use self::{
+    cache::Cache,
+    claims::{Claims, Expected},
+    token::{Token, Unverified},
+    transport::Transport,
+};
+use jiff::{SignedDuration, Timestamp};
+use openidconnect::RedirectUrl;
+use std::sync::Arc;
+
+pub use self::{
+    code_flow::{PendingSignIn, Prompt},
+    settings::Settings,
+};
 
 #[derive(Debug)]
-pub struct Provider {}
-
-/// The secrets of one sign-in, which the browser keeps until it returns from the provider.
-#[derive(Clone, Deserialize, Serialize, Debug)]
-pub struct PendingSignIn {
-    pub state: String,
-    pub nonce: String,
-    pub verifier: String,
-}
-
-/// Tells the provider whether it may ask the person for anything.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Prompt {
-    IfNeeded,
-    /// The provider returns an error instead of showing a page.
-    Never,
-    /// The person chooses an account or signs in again.
-    Always,
+pub struct Provider {
+    settings: Settings,
+    redirect_url: RedirectUrl,
+    transport: Transport,
+    cache: Arc<Cache>,
 }
 
 /// The claims of a verified token.
@@ -69,42 +61,59 @@ pub enum Error {
 
 impl Provider {
     /// Checks the settings. Sends no request, so it works while the provider is down.
-    pub fn new(_settings: Settings, _client: opsdeck_outgoing::Client) -> Result<Self, String> {
-        todo!()
+    pub fn new(settings: Settings, client: opsdeck_outgoing::Client) -> Result<Self, String> {
+        let (issuer, redirect_url) = settings.check()?;
+        let transport = Transport(client);
+        Ok(Self {
+            cache: Cache::new(issuer, transport.clone()),
+            settings,
+            redirect_url,
+            transport,
+        })
     }
 
     pub fn settings(&self) -> &Settings {
-        todo!()
-    }
-
-    /// Returns the URL to send the browser to. Fails if the provider does not respond at present,
-    /// so that the person stays on a page that offers API keys.
-    pub async fn start_sign_in(&self, _prompt: Prompt, _now: Timestamp) -> Result<(String, PendingSignIn), Error> {
-        todo!()
-    }
-
-    /// Exchanges the code and verifies the ID token. The caller has compared the state.
-    pub async fn finish_sign_in(
-        &self,
-        _code: &str,
-        _pending: PendingSignIn,
-        _now: Timestamp,
-    ) -> Result<Identity, Error> {
-        todo!()
+        &self.settings
     }
 
     /// Verifies a bearer token: signature, algorithm, issuer, audience and time.
-    pub async fn verify(&self, _token: &str, _now: Timestamp) -> Result<Identity, Error> {
-        todo!()
+    pub async fn verify(&self, token: &str, now: Timestamp) -> Result<Identity, Error> {
+        let expected = Expected::bearer_token(&self.settings);
+        let claims = self.verified_claims(token, &expected, cache::MIN_INTERVAL, now).await?;
+        claims.identity(&self.settings.groups_claims, None)
     }
 
-    /// Loads metadata and keys if they are missing or old.
-    pub async fn refresh(&self, _now: Timestamp) -> Result<(), Error> {
-        todo!()
+    /// Loads metadata and keys if they are missing or old, or if the last attempt has failed.
+    pub async fn refresh(&self, now: Timestamp) -> Result<(), Error> {
+        if !self.cache.is_fresh(now) {
+            self.cache.reload(cache::MIN_INTERVAL, now).await?;
+        }
+        Ok(())
     }
 
-    /// Returns the reason why the last request to the provider failed.
+    /// Returns the reason why the last attempt to load metadata and keys failed.
     pub fn last_error(&self) -> Option<String> {
-        todo!()
+        self.cache.last_error().map(|error| error.to_string())
+    }
+
+    /// Checks the claims before the signature, so that a token that is invalid anyway causes no
+    /// request, and is refused even while the provider is down.
+    async fn verified_claims(
+        &self,
+        text: &str,
+        expected: &Expected<'_>,
+        reload_interval: SignedDuration,
+        now: Timestamp,
+    ) -> Result<Claims, Error> {
+        let token = Token::parse(text)?;
+        token.unverified_claims().check(expected, now)?;
+        let issuer = self.cache.issuer();
+        let keys = self.cache.get(now).map(|known| known.jwks().clone());
+        let mut result = token.verify(issuer, keys.unwrap_or_default(), now);
+        if let Err(Unverified::UnknownKey) = result {
+            let metadata = self.cache.reload(reload_interval, now).await?;
+            result = token.verify(issuer, metadata.jwks().clone(), now);
+        }
+        result.map_err(|cause| Error::Refused(cause.to_string()))
     }
 }

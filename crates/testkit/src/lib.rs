@@ -12,6 +12,8 @@ pub mod fixtures;
 #[cfg(feature = "system")]
 pub mod objects;
 #[cfg(feature = "system")]
+pub mod oidc;
+#[cfg(feature = "system")]
 pub mod process;
 #[cfg(feature = "system")]
 pub mod proxy;
