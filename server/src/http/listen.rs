@@ -2,10 +2,11 @@
 //! finishes open requests at shutdown.
 
 mod drain;
+mod slots;
 pub mod tls;
 mod unread;
 
-use crate::telemetry::metrics::ConnectionMetrics;
+use crate::{http::client_ip::TrustedProxies, telemetry::metrics::ConnectionMetrics};
 use axum::{
     BoxError, Router,
     body::Body,
@@ -23,11 +24,11 @@ use hyper_util::{
     },
 };
 use rustls::ServerConfig;
+use slots::Slots;
 use std::{convert::Infallible, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     net::{TcpListener, TcpStream},
-    sync::Semaphore,
     time::{sleep, timeout},
 };
 use tokio_io_timeout::TimeoutStream;
@@ -48,7 +49,7 @@ pub struct ConnectionLimits {
     pub shutdown_timeout: Duration,
     /// Part of `shutdown_timeout` in which idle connections stay open for one more request.
     pub close_delay: Duration,
-    /// Further connections are closed at once.
+    /// Further connections are closed at once. One host gets at most half of them.
     pub max_connections: usize,
 }
 
@@ -57,6 +58,7 @@ pub struct Listener {
     pub socket: TcpListener,
     pub tls: Option<Arc<ServerConfig>>,
     pub limits: ConnectionLimits,
+    pub proxies: TrustedProxies,
     pub metrics: ConnectionMetrics,
 }
 
@@ -104,7 +106,7 @@ impl Listener {
             metrics: self.metrics.clone(),
             stopping: CancellationToken::new(),
         };
-        let slots = Arc::new(Semaphore::new(self.limits.max_connections));
+        let slots = Slots::new(self.limits.max_connections, self.proxies);
         let graceful = GracefulShutdown::new();
         let connections = TaskTracker::new();
         let mut shutdown = pin!(shutdown);
@@ -121,7 +123,7 @@ impl Listener {
                     continue;
                 }
             };
-            let Ok(slot) = slots.clone().try_acquire_owned() else {
+            let Some(slot) = slots.acquire(peer.ip()) else {
                 self.metrics.refused.inc();
                 tracing::debug!(%peer, "connection refused: limit reached");
                 continue;

@@ -11,6 +11,7 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use opsdeck::{
     auth::authentication::AccessControl,
     http::{
+        client_ip::TrustedProxies,
         listen::{
             ConnectionLimits, Listener,
             tls::{Certificate, CertificateFiles},
@@ -32,7 +33,7 @@ use std::{fs, io, net::SocketAddr, sync::Arc, time::Duration};
 use tempfile::TempDir;
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _},
-    net::{TcpListener, TcpStream},
+    net::{TcpListener, TcpSocket, TcpStream},
     sync::oneshot,
     task::JoinHandle,
     time::{self, timeout},
@@ -147,6 +148,7 @@ impl TestListener {
             socket,
             tls: certificate.map(|certificate| certificate.server_config().expect("a usable certificate")),
             limits,
+            proxies: TrustedProxies::default(),
             metrics: metrics.clone(),
         };
         let (shutdown, requested) = oneshot::channel();
@@ -371,6 +373,23 @@ async fn connection_beyond_limit_is_closed() {
     assert_eq!(server.metrics.open.get(), 1);
     assert_eq!(server.metrics.refused.get(), 1);
     assert!(get(&mut first, "/healthz").await.starts_with("HTTP/1.1 200"));
+}
+
+#[tokio::test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs a second loopback address")]
+async fn greedy_client_leaves_connections_to_others() {
+    let limits = ConnectionLimits {
+        max_connections: 4,
+        ..ConnectionLimits::default()
+    };
+    let server = TestListener::start(None, limits).await;
+    let _idle = [server.connect().await, server.connect().await];
+    assert_closed(&mut server.connect().await).await;
+
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.bind("127.0.0.2:0".parse().unwrap()).unwrap();
+    let mut other = socket.connect(server.address).await.unwrap();
+    assert!(get(&mut other, "/healthz").await.starts_with("HTTP/1.1 200"));
 }
 
 /// Longer than the limit and the buffers of the sockets.
