@@ -6,6 +6,7 @@ pub mod event_relay;
 pub mod headers;
 pub mod listen;
 pub mod load_limits;
+pub mod metrics_key;
 pub mod origin;
 pub mod payload;
 pub mod rate_limits;

@@ -25,7 +25,7 @@ pub struct Process(Child);
 pub struct ServerProcess {
     pub process: Process,
     pub address: SocketAddr,
-    /// Serves metrics and health checks, always without TLS.
+    /// Serves metrics and health checks, by default without TLS.
     pub metrics_address: SocketAddr,
     log: Arc<Mutex<String>>,
 }

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::config::{ConfigError, DEFAULT_PORT};
 use axum::{BoxError, body::Body};
-use clap::{ArgMatches, Args, parser::ValueSource};
+use clap::{ArgMatches, Args, builder::BoolishValueParser, parser::ValueSource};
 use http::{StatusCode, Uri};
 use http_body_util::BodyExt as _;
 use hyper_util::{client::legacy::Client, rt::TokioExecutor};
@@ -29,6 +29,9 @@ pub struct HealthcheckArgs {
     /// Metrics address of the server, which also answers health checks.
     #[arg(long, env = "OPSDECK_METRICS_LISTEN", default_value = DEFAULT_METRICS_LISTEN)]
     pub metrics_listen: SocketAddr,
+    /// The metrics address uses TLS.
+    #[arg(long, env = "OPSDECK_METRICS_TLS", value_parser = BoolishValueParser::new())]
+    pub metrics_tls: bool,
     /// Check whether the server is ready instead of alive.
     #[arg(long)]
     pub ready: bool,
@@ -80,7 +83,8 @@ impl HealthcheckArgs {
     /// Returns the URL to request, and the URL to request if the first one is no health endpoint.
     fn urls(&self) -> Result<(String, Option<String>), ConfigError> {
         let path = if self.ready { "/readyz" } else { "/livez" };
-        let metrics = format!("http://{}{path}", self.metrics_listen);
+        let scheme = if self.metrics_tls { "https" } else { "http" };
+        let metrics = format!("{scheme}://{}{path}", self.metrics_listen);
         let Some(url) = &self.url else {
             return Ok(match self.listener {
                 Listener::Metrics => (metrics, None),

@@ -1,6 +1,7 @@
-//! HealthReport checks and metrics. They need no API key.
+//! Health checks and metrics. They need no API key.
 
 use crate::{
+    http::metrics_key::{MetricsKey, require_key},
     rest::response::json,
     state::{App, AppState},
     telemetry::metrics::Metrics,
@@ -8,6 +9,7 @@ use crate::{
 use axum::{
     Router,
     extract::State,
+    middleware::from_fn_with_state,
     response::{IntoResponse as _, Response},
     routing::{any, get},
 };
@@ -32,8 +34,13 @@ pub fn health_routes(app: AppState) -> Router {
 }
 
 /// Returns the routes of the metrics listener.
-pub fn metrics_routes(app: AppState) -> Router {
-    health_routes(app.clone()).route("/metrics", get(async move || metrics(&app)))
+pub fn metrics_routes(app: AppState, key: Option<MetricsKey>) -> Router {
+    let health = health_routes(app.clone());
+    let route = get(async move || metrics(&app));
+    match key {
+        Some(key) => health.route("/metrics", route.layer(from_fn_with_state(key, require_key))),
+        None => health.route("/metrics", route),
+    }
 }
 
 fn metrics(app: &App) -> Response {
