@@ -25,7 +25,7 @@ trustedProxies: []
 watchNamespaces: []
 # Other settings, as environment variables of `opsdeck serve --help`, such as {OPSDECK_LOG: text}.
 env: {}
-# Additional CA certificates (PEM), for notification channels, Prometheus, Git servers, or a proxy in front of the Kubernetes API server.
+# Additional CA certificates (PEM), for the OpenID provider, notification channels, Prometheus, Git servers, or a proxy in front of the Kubernetes API server.
 extraCaBundle: ""
 # Run on OpenShift: let it assign the user and group IDs, and allow its DNS port.
 openshift: false
@@ -33,6 +33,39 @@ openshift: false
 apiKeys:
   # Secret with the list `api-keys` [default: a Secret of the release, with a generated admin key].
   existingSecret: ""
+
+oidc:
+  # Issuer URL of the OpenID provider, such as https://sso.example.com/realms/ops. Turns on single sign-on. Needs publicUrl.
+  issuer: ""
+  # Client of Opsdeck at the provider. Its redirect URL is publicUrl followed by /oidc/callback.
+  clientId: ""
+  clientSecret:
+    # Secret with the secret of that client [default: a public client]. Pods read it when they start.
+    secretName: ""
+    # Entry of that Secret.
+    key: client-secret
+  # Roles of groups, such as [{group: sre, role: admin}, {group: shop, role: operator, namespaces: [shop-*]}].
+  groups: []
+  # Claims that hold the groups, by name or dotted path.
+  groupsClaims: [groups]
+  # Scopes to request in addition to openid.
+  scopes: [profile, email]
+  # Audiences of bearer tokens that are accepted in addition to the client.
+  audiences: []
+  # Name of the provider on the sign-in page [default: the host of the issuer].
+  name: ""
+  # Whom people without a role should ask.
+  contact: ""
+  # Time after which the provider is asked again, so that a removed person loses access.
+  sessionLifetime: 1h
+  # Ports of the provider's pods, or of its proxy. The NetworkPolicy opens these and the port of the issuer.
+  ports: [443]
+
+retention:
+  # Delete closed incidents with their plans and approvals after this time, such as 180d [default: never]. Lets Opsdeck delete custom resources.
+  incidents: ""
+  # Delete audit events after this time, such as 400d [default: never]. Lets Opsdeck delete custom resources.
+  auditEvents: ""
 
 permissions:
   # Let Opsdeck read the custom resources, and store what people do in the dashboard, incidents from alerts, and the status of policies and SLOs.
@@ -128,7 +161,7 @@ networkPolicy:
   enabled: true
   # Peers that may use the dashboard and the API [default: all]. An empty list means nobody.
   clients: [{namespaceSelector: {}}, {ipBlock: {cidr: 0.0.0.0/0}}, {ipBlock: {cidr: "::/0"}}]
-  # Peers that may read the metrics, which need no key. An empty list means nobody.
+  # Peers that may read the metrics. An empty list means nobody.
   metrics: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
   # Ports of the Kubernetes API server, as in `kubectl get endpointslice kubernetes`. Pods reach only these and DNS.
   apiServerPorts: [443, 6443, 8443, 16443]
@@ -138,6 +171,15 @@ monitoring:
   podMonitor: false
   # Create a ServiceMonitor and a Service for the metrics, instead of a PodMonitor.
   serviceMonitor: false
+  key:
+    # Secret with a key that requests for the metrics must send [default: no key]. The monitors send it.
+    secretName: ""
+    # Entry of that Secret.
+    key: key
+  # Serve the metrics with the certificate of `tls`. The monitors then use HTTPS.
+  tls: false
+  # `tlsConfig` of the monitors [default: trust ca.crt of the TLS Secret, and expect the name of the Service].
+  tlsConfig: {}
   # Create a PrometheusRule with alerts.
   alerts: false
   # Create a ConfigMap with a Grafana dashboard.

@@ -134,16 +134,39 @@ def test_incidents_follow_failures_and_fixes(release, broken_workloads):
     wait_for(lambda: browser.open_incidents("shop"), set())
 
 
-def test_pods_serve_https(release, tmp_path):
+def test_pods_serve_https_and_protect_metrics(release, tmp_path):
     certificate, key = tmp_path / "tls.crt", tmp_path / "tls.key"
     subject = f"-subj /CN=opsdeck -addext subjectAltName=IP:{release.ip}"
     run(f"openssl req -x509 -newkey rsa:2048 -noenc -keyout {key} -out {certificate} {subject}")
     release.kubectl(f"create secret tls serving --cert {certificate} --key {key}")
-    release.replace_pods("helm upgrade opsdeck deploy/chart --reuse-values --set tls.secretName=serving")
+    release.kubectl("create secret generic scrape --from-literal key=for-prometheus")
+    values = "tls.secretName=serving,monitoring.tls=true,monitoring.key.secretName=scrape"
+    release.replace_pods(f"helm upgrade opsdeck deploy/chart --reuse-values --set {values}")
 
     release.helm("test opsdeck")
     url = f"https://{release.ip}:8090/api/v1/incidents"
     run(f"curl --fail --cacert {certificate} --header 'X-API-Key: {release.key.strip()}' {url}")
+
+    pod = objects(f"pods --namespace {release.namespace} --selector app.kubernetes.io/name=opsdeck")[0]
+    scrape = f"curl --cacert {certificate} --connect-to ::{pod['status']['podIP']}: https://{release.ip}:8080/metrics"
+    assert "send the key" in run(scrape)
+    assert "opsdeck_connections" in run(f"{scrape} --header 'Authorization: Bearer for-prometheus'")
+    release.kubectl("exec deployment/opsdeck -- /opsdeck healthcheck --metrics-listen 127.0.0.1:8080")
+
+
+def test_keys_work_while_provider_is_down(release):
+    release.kubectl("create secret generic sso --from-literal client-secret=for-the-provider")
+    # Nothing listens on this port of the pod.
+    values = "oidc.issuer=http://127.0.0.1:9,oidc.clientId=opsdeck,oidc.clientSecret.secretName=sso"
+    values += f",oidc.groups[0].group=sre,oidc.groups[0].role=admin,publicUrl={release.url},retention.incidents=90d"
+    release.replace_pods(f"helm upgrade opsdeck deploy/chart --reuse-values --set '{values}'")
+
+    browser = release.sign_in()
+    access = browser.request("GET", "/api/v1/access").json()["spec"]
+    assert access["groups"] == [{"group": "sre", "role": "admin"}]
+    assert access["provider"]["redirectUrl"] == f"{release.url}/oidc/callback"
+    assert "127.0.0.1" in access["provider"]["error"]
+    run(f"kubectl auth can-i delete issues --all-namespaces --as system:serviceaccount:{release.namespace}:opsdeck")
 
 
 def test_proxy_needs_extra_ca_bundle(release):

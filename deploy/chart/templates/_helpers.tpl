@@ -56,6 +56,79 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{- end }}
 {{- end }}
 
+{{- /* The volumes by name. Each is mounted at /etc/opsdeck/NAME. The mode 288 is 0440. */}}
+{{- define "opsdeck.volumes" -}}
+{{- with include "opsdeck.tlsSecret" . }}
+tls:
+  secret: {secretName: {{ quote . }}, defaultMode: 288}
+{{- end }}
+{{- if .Values.extraCaBundle }}
+ca:
+  configMap: {name: {{ include "opsdeck.name" . }}-ca}
+{{- end }}
+{{- with .Values.monitoring.key }}
+{{- if .secretName }}
+metrics:
+  secret: {secretName: {{ quote .secretName }}, defaultMode: 288, items: [{key: {{ .key | default "key" | quote }}, path: key}]}
+{{- end }}
+{{- end }}
+{{- if (.Values.oidc).issuer }}
+groups:
+  configMap: {name: {{ include "opsdeck.name" . }}-groups}
+{{- with .Values.oidc.clientSecret }}
+{{- if .secretName }}
+oidc:
+  secret: {secretName: {{ quote .secretName }}, defaultMode: 288, items: [{key: {{ .key | default "client-secret" | quote }}, path: client-secret}]}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "opsdeck.oidcVariables" -}}
+{{- if (.Values.oidc).issuer }}
+{{- with .Values.oidc }}
+OPSDECK_OIDC_ISSUER: {{ quote .issuer }}
+OPSDECK_OIDC_CLIENT_ID: {{ quote .clientId }}
+OPSDECK_OIDC_CLIENT_SECRET_FILE: {{ (.clientSecret).secretName | empty | ternary "" "/etc/opsdeck/oidc/client-secret" | quote }}
+OPSDECK_OIDC_GROUPS_FILE: /etc/opsdeck/groups/groups.yaml
+OPSDECK_OIDC_GROUPS_CLAIM: {{ join "," .groupsClaims | quote }}
+OPSDECK_OIDC_SCOPES: {{ join "," .scopes | quote }}
+OPSDECK_OIDC_AUDIENCES: {{ join "," .audiences | quote }}
+OPSDECK_OIDC_NAME: {{ .name | default "" | quote }}
+OPSDECK_OIDC_CONTACT: {{ .contact | default "" | quote }}
+OPSDECK_OIDC_SESSION_LIFETIME: {{ .sessionLifetime | default "" | quote }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* The port of a URL, or the default port of its scheme. */}}
+{{- define "opsdeck.port" -}}
+{{- $url := urlParse . -}}
+{{ regexFind ":[0-9]+$" $url.host | trimPrefix ":" | default (eq $url.scheme "https" | ternary 443 80) }}
+{{- end }}
+
+{{- /* The settings of the endpoint of a PodMonitor or ServiceMonitor. */}}
+{{- define "opsdeck.metricsEndpoint" -}}
+port: metrics
+interval: 15s
+{{- with .Values.monitoring.key }}
+{{- if .secretName }}
+authorization:
+  credentials: {name: {{ quote .secretName }}, key: {{ .key | default "key" | quote }}}
+{{- end }}
+{{- end }}
+{{- if .Values.monitoring.tls }}
+scheme: https
+tlsConfig:
+  {{- with .Values.monitoring.tlsConfig }}
+  {{- toYaml . | nindent 2 }}
+  {{- else }}
+  serverName: {{ include "opsdeck.name" . }}.{{ .Release.Namespace }}.svc
+  ca: {secret: {name: {{ include "opsdeck.tlsSecret" . | quote }}, key: ca.crt}}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "opsdeck.host" -}}
 {{ regexReplaceAll ":[0-9]+$" (urlParse .Values.publicUrl).host "" | lower }}
 {{- end }}
@@ -99,6 +172,20 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{- end }}
 {{- if and .Values.monitoring.podMonitor .Values.monitoring.serviceMonitor }}
 {{- fail "Prometheus would count every request twice: set only one of monitoring.podMonitor and monitoring.serviceMonitor." }}
+{{- end }}
+{{- if and .Values.monitoring.tls (not (include "opsdeck.tlsSecret" .)) }}
+{{- fail "monitoring.tls needs a certificate: set tls.secretName or tls.issuerRef." }}
+{{- end }}
+{{- with .Values.oidc }}
+{{- if and (or .issuer .clientId .groups) (not (and .issuer .clientId .groups)) }}
+{{- fail "Single sign-on needs oidc.issuer, oidc.clientId and at least one entry in oidc.groups: set all three." }}
+{{- end }}
+{{- if and .issuer (not $.Values.publicUrl) }}
+{{- fail "The provider must send browsers back: set publicUrl, such as https://ops.example.com, for oidc.issuer." }}
+{{- end }}
+{{- end }}
+{{- if and (or (.Values.retention).incidents (.Values.retention).auditEvents) (not .Values.permissions.console) }}
+{{- fail "retention needs permissions.console: enable it, or remove the retention." }}
 {{- end }}
 {{- if and (.Values.gitops).secrets .Values.watchNamespaces (not (has .Release.Namespace .Values.watchNamespaces)) }}
 {{- fail (printf "gitops.secrets needs the SourceRepositories in %s: add that namespace to watchNamespaces." .Release.Namespace) }}

@@ -1,5 +1,7 @@
 {{- include "opsdeck.checkValues" . }}
 {{- $tlsSecret := include "opsdeck.tlsSecret" . }}
+{{- $volumes := include "opsdeck.volumes" . | fromYaml }}
+{{- $metricsScheme := .Values.monitoring.tls | empty | ternary "HTTP" "HTTPS" }}
 apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "opsdeck.metadata" . | nindent 2 }}
@@ -17,7 +19,7 @@ spec:
   template:
     metadata:
       labels: {{- merge (include "opsdeck.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
-      {{- /* A change of the checksum restarts the pods. API keys and TLS certificates are reloaded without one. */}}
+      {{- /* A change of the checksum restarts the pods. API keys, groups and TLS certificates are reloaded without one. */}}
       {{- $checksums := dict }}
       {{- with .Values.extraCaBundle }}
       {{- $_ := set $checksums "checksum/ca-bundle" (sha256sum .) }}
@@ -86,11 +88,15 @@ spec:
               "OPSDECK_SOAK_TIME" (get $remediation "soakTime")
               "OPSDECK_PROOF_TIMEOUT" (get $remediation "proofTimeout")
               "OPSDECK_MAX_AUTOMATIC_FIXES" (get $remediation "maxAutomaticPerHour")
+              "OPSDECK_AUDIT_SECRET" (printf "%s-audit" (include "opsdeck.name" .))
               "OPSDECK_FIXES_SECRET" (printf "%s-fixes" (include "opsdeck.name" .))
               "OPSDECK_NOTIFICATIONS_SECRET" (printf "%s-notifications" (include "opsdeck.name" .))
               "OPSDECK_ALLOWED_NETWORKS" (join "," $notifications.allowedNetworks)
               "OPSDECK_CLUSTER_NAME" (.Values.clusterName | default "")
               "OPSDECK_PROMETHEUS_URL" ((.Values.prometheus).url | default "")
+              "OPSDECK_KEEP_INCIDENTS" ((.Values.retention).incidents | default "")
+              "OPSDECK_KEEP_AUDIT_EVENTS" ((.Values.retention).auditEvents | default "")
+              "OPSDECK_METRICS_TLS" (.Values.monitoring.tls | default "")
               "OPSDECK_PUBLIC_URL" .Values.publicUrl
               "OPSDECK_BASE_PATH" (include "opsdeck.basePath" .)
               "OPSDECK_TRUSTED_PROXIES" (join "," .Values.trustedProxies)
@@ -103,6 +109,10 @@ spec:
             {{- if .Values.extraCaBundle }}
             {{- $_ := set $env "OPSDECK_EXTRA_CA_FILE" "/etc/opsdeck/ca/ca.crt" }}
             {{- end }}
+            {{- if (.Values.monitoring.key).secretName }}
+            {{- $_ := set $env "OPSDECK_METRICS_KEY_FILE" "/etc/opsdeck/metrics/key" }}
+            {{- end }}
+            {{- $env = merge $env (include "opsdeck.oidcVariables" . | fromYaml) }}
             {{- range $name, $value := mergeOverwrite $env .Values.env }}
             {{- if ne (toString $value) "" }}
             {{- /* toString would print 1000000 as 1e+06. */}}
@@ -119,11 +129,11 @@ spec:
             - {name: metrics, containerPort: 8080}
           # Uses the metrics port, so that a pod under heavy load is not restarted.
           startupProbe:
-            httpGet: {path: /livez, port: metrics}
+            httpGet: {path: /livez, port: metrics, scheme: {{ $metricsScheme }}}
             periodSeconds: 2
             failureThreshold: 30
           livenessProbe:
-            httpGet: {path: /livez, port: metrics}
+            httpGet: {path: /livez, port: metrics, scheme: {{ $metricsScheme }}}
             periodSeconds: 10
             timeoutSeconds: 5
           readinessProbe:
@@ -138,21 +148,14 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-      {{- if or $tlsSecret .Values.extraCaBundle }}
+      {{- if $volumes }}
           volumeMounts:
-            {{- if $tlsSecret }}
-            - {name: tls, mountPath: /etc/opsdeck/tls, readOnly: true}
-            {{- end }}
-            {{- if .Values.extraCaBundle }}
-            - {name: ca, mountPath: /etc/opsdeck/ca, readOnly: true}
+            {{- range $name, $_ := $volumes }}
+            - {name: {{ $name }}, mountPath: /etc/opsdeck/{{ $name }}, readOnly: true}
             {{- end }}
       volumes:
-        {{- if $tlsSecret }}
-        - name: tls
-          secret: {secretName: {{ $tlsSecret }}, defaultMode: 288} # 0440
-        {{- end }}
-        {{- if .Values.extraCaBundle }}
-        - name: ca
-          configMap: {name: {{ include "opsdeck.name" . }}-ca}
+        {{- range $name, $source := $volumes }}
+        - name: {{ $name }}
+          {{- toYaml $source | nindent 10 }}
         {{- end }}
       {{- end }}

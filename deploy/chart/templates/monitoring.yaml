@@ -9,11 +9,11 @@ spec:
   selector:
     matchLabels: {{- include "opsdeck.selector" . | nindent 6 }}
   podMetricsEndpoints:
-    - {port: metrics, interval: 15s}
+    - {{ include "opsdeck.metricsEndpoint" . | indent 6 | trim }}
 {{- end }}
 {{- if .Values.monitoring.serviceMonitor }}
 ---
-# The metrics need no key. They have their own Service, because the main one can be public.
+# The metrics have their own Service, because the main one can be public.
 apiVersion: v1
 kind: Service
 metadata:
@@ -37,8 +37,7 @@ spec:
       {{- include "opsdeck.selector" . | nindent 6 }}
       app.kubernetes.io/component: metrics
   endpoints:
-    - port: metrics
-      interval: 15s
+    - {{ include "opsdeck.metricsEndpoint" . | indent 6 | trim }}
       # The alerts select the job name that a PodMonitor sets.
       relabelings:
         - {action: replace, targetLabel: job, replacement: {{ $job }}}

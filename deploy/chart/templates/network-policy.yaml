@@ -25,12 +25,13 @@ spec:
     {{- /* The defaults are missing after `helm upgrade --reuse-values` from a chart without notifications. */}}
     {{- $ports := concat .Values.networkPolicy.apiServerPorts (dig "ports" (list 443 25 465 587) (.Values.notifications | default dict)) }}
     {{- with (.Values.prometheus).url }}
-    {{- $url := urlParse . }}
-    {{- $port := regexFind ":[0-9]+$" $url.host | trimPrefix ":" | default (eq $url.scheme "https" | ternary 443 80) }}
-    {{- $ports = concat $ports (list $port) (dig "ports" (list 9090) $.Values.prometheus) }}
+    {{- $ports = concat $ports (list (include "opsdeck.port" .)) (dig "ports" (list 9090) $.Values.prometheus) }}
     {{- end }}
-    # API server, notification channels, Prometheus and DNS. They may run outside of pods, so only
-    # ports can be matched.
+    {{- with (.Values.oidc).issuer }}
+    {{- $ports = concat $ports (list (include "opsdeck.port" .)) (dig "ports" (list 443) $.Values.oidc) }}
+    {{- end }}
+    # API server, notification channels, Prometheus, OpenID provider and DNS. They may run outside
+    # of pods, so only ports can be matched.
     - ports:
         {{- range toStrings $ports | uniq }}
         - {port: {{ . }}, protocol: TCP}

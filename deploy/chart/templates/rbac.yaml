@@ -28,6 +28,11 @@ rules:
     resources: [leases]
     resourceNames: [chatcli-operator-lock]
     verbs: [get]
+  # Audit events that are not created yet.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ $name }}-audit]
+    verbs: [get, patch]
   # The state of the notification channels.
   - apiGroups: [""]
     resources: [secrets]
@@ -61,6 +66,9 @@ subjects:
 {{- if and $granted (get $.Values.permissions (get $needs $value | default $value)) }}
 {{- $_ := set $scopes (kebabcase $value) $.Values.watchNamespaces }}
 {{- end }}
+{{- end }}
+{{- if or (.Values.retention).incidents (.Values.retention).auditEvents }}
+{{- $_ := set $scopes "retention" .Values.watchNamespaces }}
 {{- end }}
 {{- $fixed := .Values.permissions.remediationNamespaces | default .Values.watchNamespaces }}
 {{- if ne (include "opsdeck.remediation" .) "none" }}

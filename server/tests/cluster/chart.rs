@@ -1,5 +1,7 @@
 //! Renders the Helm chart, and compares it with the binary.
 
+mod access;
+
 use crate::helm::{render, template};
 use clap::CommandFactory as _;
 use opsdeck::cli::Cli;
@@ -15,7 +17,11 @@ trustedProxies: [10.0.0.0/8, 192.0.2.1]
 ingress: {enabled: true, className: nginx, tlsSecretName: ops-tls}
 httpRoute: {enabled: true, parentRefs: [{name: public}]}
 tls: {issuerRef: {kind: ClusterIssuer, name: internal}}
-monitoring: {podMonitor: true, alerts: true, dashboard: true, labels: {release: prometheus}}
+monitoring: {podMonitor: true, alerts: true, dashboard: true, labels: {release: prometheus}, tls: true, key: {secretName: a}}
+oidc:
+  {issuer: https://sso.example.com, clientId: opsdeck, clientSecret: {secretName: sso}, audiences: [cli], name: SSO, contact: SRE,
+   groups: [{group: sre, role: admin}]}
+retention: {incidents: 90d, auditEvents: 400d}
 autoscaling: {enabled: true}
 clusterName: production
 notifications: {slack: {secretName: slack}, allowedNetworks: [10.96.0.0/12, 'fd00::/8']}
@@ -261,6 +267,7 @@ fn permissions_match_rbac_command() {
             diagnosis,
             secret_metadata,
             all_groups,
+            retention: false,
         };
         let values = json!({
             "apiKeys": {"existingSecret": "chatcli-operator-secrets"},
@@ -461,7 +468,8 @@ fn channel_secrets_are_granted_by_name() {
 #[test]
 #[ignore = "needs helm"]
 fn values_of_earlier_releases_still_render() {
-    let unset = "{openshift: null, remediation: null, gitops: null, \
+    let unset = "{openshift: null, remediation: null, gitops: null, oidc: null, retention: null, \
+        monitoring: {key: null, tls: null, tlsConfig: null}, \
         clusterName: null, notifications: null, prometheus: null, permissions: \
         {approvals: null, secretMetadata: null, allGroups: null, remediation: null, remediationNamespaces: null}}";
     assert_eq!(of_kind(&objects(unset), "Service"), of_kind(&objects("{}"), "Service"));
