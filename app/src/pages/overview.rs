@@ -1,8 +1,10 @@
 //! The overview: what was checked, work that needs a person, open incidents and trends.
 
 mod tiles;
+mod warnings;
 
 use crate::{
+    access::{coverage, limit},
     components::{
         approval::pending_approval,
         badge::Severity,
@@ -25,7 +27,7 @@ use crate::{
 use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::{
-    List, Query, Single,
+    List, Query, Role, Single,
     analytics::{AnalyticsSummary, TrendPoint},
     controller::ControllerReport,
     diagnosis::{DiagnosisStatus, Origin},
@@ -50,11 +52,12 @@ pub(crate) fn Overview() -> impl IntoView {
     let diagnosis: ApiResource<Single<DiagnosisStatus>> = use_api(|| "/diagnosis".into());
     let controllers: ApiResource<Single<ControllerReport>> = use_api(|| "/controllers".into());
     let channels: ApiResource<Value> = use_api(|| CHANNELS_PATH.into());
+    let warnings: ApiResource<Value> = use_api(|| "/warnings".into());
     view! {
         <Title text=tr("Overview") />
         <div class="title">
             <h1>{tr("Overview")}</h1>
-            <span class="dim">{tr("all namespaces")}</span>
+            <span class="dim">{coverage()}</span>
             // `external`, because the router does not know this page.
             <span class="order">
                 <a href=href("/wallboard") rel="external">{tr("Wallboard")}</a>
@@ -63,6 +66,7 @@ pub(crate) fn Overview() -> impl IntoView {
         {diagnosis
             .reload_every(STATUS_RELOAD_INTERVAL)
             .view_or_error(tr("the state of the diagnosis"), |response| diagnosis_panel(&response.spec))}
+        {warnings.reload_every(STATUS_RELOAD_INTERVAL).view_or_empty(|response| warnings::notices(&response))}
         {tiles::snooze_notices(snoozed)}
         {freeze_notice()}
         {tiles::tiles(snoozed, approvals)}
@@ -108,6 +112,7 @@ fn pending_approvals_panel(approvals: ApiResource<Value>) -> AnyView {
 fn unresolved_panel(diagnosis: ApiResource<Single<DiagnosisStatus>>, snoozed: ApiResource<Value>) -> AnyView {
     let incidents: ApiResource<Value> =
         use_api(|| active().with("sort", "need").with("pageSize", "8").on("/incidents"));
+    let is_limited = limit(Role::Viewer).is_some();
     let table = transition(move || async move {
         let (response, snoozed, status) = (incidents.get().await, snoozed.get().await, diagnosis.get().await);
         let items = match response {
@@ -126,6 +131,7 @@ fn unresolved_panel(diagnosis: ApiResource<Single<DiagnosisStatus>>, snoozed: Ap
             status.is_ok_and(|status| failure(&status.spec).is_none() && status.spec.unchecked.is_empty());
         let why = match snoozed.map(|response| count(&response, "/metadata/totalCount")) {
             Ok(1..) => tr("All unresolved incidents are snoozed."),
+            Ok(0) if is_complete && is_limited => tr("There are no unresolved incidents in your namespaces."),
             Ok(0) if is_complete => tr("There are no unresolved incidents."),
             _ => tr("No incident is known, but there may be undetected problems."),
         };

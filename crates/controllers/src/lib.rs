@@ -8,6 +8,7 @@ pub mod metrics;
 pub mod notifications;
 mod postmortems;
 pub mod remediation;
+pub mod retention;
 pub mod runtime;
 mod simulator;
 pub mod slos;
@@ -30,6 +31,7 @@ pub enum Name {
     Alerts,
     Escalations,
     Slos,
+    Retention,
     Simulator,
 }
 
@@ -49,11 +51,13 @@ pub struct Setup {
     pub directory: Arc<notifications::Directory>,
     /// None if all SLOs are computed from incidents.
     pub prometheus: Option<slos::Prometheus>,
+    /// None if everything is kept for ever.
+    pub retention: Option<retention::Retention>,
     pub clock: Clock,
 }
 
 impl Name {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Incidents,
         Self::Approvals,
         Self::Remediation,
@@ -62,6 +66,7 @@ impl Name {
         Self::Alerts,
         Self::Escalations,
         Self::Slos,
+        Self::Retention,
         Self::Simulator,
     ];
 
@@ -75,6 +80,7 @@ impl Name {
             Self::Alerts => "alerts",
             Self::Escalations => "escalations",
             Self::Slos => "slos",
+            Self::Retention => "retention",
             Self::Simulator => "simulator",
         }
     }
@@ -90,6 +96,7 @@ impl Name {
             Self::Alerts => Some("Resolves and reopens the incidents of alerts"),
             Self::Escalations => Some("Escalates incidents that nobody acknowledges, and judges SLAs"),
             Self::Slos => Some("Measures SLOs, and opens incidents for their burn rates"),
+            Self::Retention => Some("Deletes old objects. Needs --keep-incidents or --keep-audit-events"),
             Self::Simulator => None,
         }
     }
@@ -116,6 +123,7 @@ impl Setup {
             Name::Alerts => Box::new(alerts::Alerts),
             Name::Escalations => Box::new(escalations::Escalations::new(self)),
             Name::Slos => Box::new(slos::Objectives::new(self)),
+            Name::Retention => Box::new(self.retention.take()?),
             Name::Simulator => Box::new(simulator::Simulator::new(
                 self.embedded.clone()?,
                 self.simulated.take()?,

@@ -117,7 +117,10 @@ impl PostMortems {
                 .table::<Issue>()
                 .get(last.namespace(), &last.spec.issue_ref.name)
         });
-        let resolved_at = issue.and_then(|row| writing::resolved_at(&row.object));
+        // The post-mortem outlasts its incident.
+        let resolved_at = issue.map_or(last.and_then(PostMortem::created), |row| {
+            writing::resolved_at(&row.object)
+        });
         resolved_at.map_or(self.responsible_since, |at| at.min(self.responsible_since))
     }
 }

@@ -101,6 +101,11 @@ impl Record {
         self.escalation.as_ref().is_some_and(escalates) || self.sla.as_ref().is_some_and(Judgement::is_running)
     }
 
+    /// Returns whether the status of a policy still depends on the record.
+    pub(crate) fn is_needed(&self, policies: &Policies) -> bool {
+        self.is_unfinished() || self.counts.iter().any(|count| count.is_waiting(policies))
+    }
+
     /// Adds a reminder, and returns it for further details.
     pub(crate) fn remind(
         &mut self,

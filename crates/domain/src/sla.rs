@@ -5,7 +5,7 @@ mod status;
 mod terms;
 
 pub use status::status;
-pub(crate) use terms::Terms;
+pub(crate) use {status::MAX_AVERAGED, terms::Terms};
 
 use crate::{
     audit::AuditAction,

@@ -161,6 +161,21 @@ async fn finding_opens_one_incident() {
 }
 
 #[tokio::test]
+async fn name_of_kept_postmortem_is_avoided() {
+    let (mut first, mut later) = (Test::new(), Test::new());
+    let findings = missing_image("checkout", first.now);
+    first.after(1, &findings).await;
+    let name = first.incidents()[0].name().to_owned();
+    later
+        .store
+        .load(vec![crate::retention::postmortem(&name)])
+        .await
+        .unwrap();
+    later.after(1, &findings).await;
+    assert_ne!(later.incidents()[0].name(), name);
+}
+
+#[tokio::test]
 async fn growing_problem_updates_incident() {
     let mut test = Test::new();
     let mut findings = missing_image("checkout", test.now);

@@ -1,6 +1,6 @@
 //! Brings the stored incidents up to date with the findings of one diagnosis.
 
-use crate::Name;
+use crate::{Name, retention::is_name_used};
 use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
 use opsdeck_api::incident::NUMBER_LABEL;
@@ -80,6 +80,7 @@ pub(super) fn next_writes(
     let stored = StoredIncidents {
         issues: snapshot.table::<Issue>().iter().map(|row| &*row.object).collect(),
         insight_at: &|at: &Address| insights.get(&at.namespace, &at.name).map(|row| &*row.object),
+        is_name_used: &|at: &Address| is_name_used(snapshot, at, observation.time),
     };
     let mut writes = tracker.next_writes(observation, &stored);
     // The proof of a fix decides whether its incident is resolved.

@@ -33,6 +33,9 @@ pub trait Incidents {
     /// Returns the incidents of an object, newest first.
     fn about(&self, resource: &ResourceRef) -> Vec<&Issue>;
 
+    /// Returns whether a deleted incident has left objects under a name, such as its post-mortem.
+    fn is_name_used(&self, address: &Address) -> bool;
+
     /// Returns the namespace for incidents that cannot be stored beside their object.
     fn default_namespace(&self) -> &str;
 }
@@ -241,7 +244,8 @@ fn new_address(resource: &ResourceRef, stored: &[&Issue], incidents: &impl Incid
     };
     loop {
         address.name = issue_name(&readable, &[kind, namespace, name, ALERT_CAUSE, &address.name]);
-        if incidents.at(&address).is_none() && stored.iter().all(|issue| issue.name() != address.name) {
+        let is_stored = incidents.at(&address).is_some() || stored.iter().any(|issue| issue.name() == address.name);
+        if !is_stored && !incidents.is_name_used(&address) {
             return address;
         }
     }

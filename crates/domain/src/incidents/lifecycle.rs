@@ -55,10 +55,12 @@ pub struct Observation<'a> {
 }
 
 /// The incidents in the store.
-#[expect(missing_debug_implementations, reason = "contains a closure")]
+#[expect(missing_debug_implementations, reason = "contains closures")]
 pub struct StoredIncidents<'a> {
     pub issues: Vec<&'a Issue>,
     pub insight_at: &'a dyn Fn(&Address) -> Option<&'a AIInsight>,
+    /// Tells whether a deleted incident has left objects under a name, such as its post-mortem.
+    pub is_name_used: &'a dyn Fn(&Address) -> bool,
 }
 
 /// One write that brings an incident up to date.
@@ -111,7 +113,7 @@ impl IncidentTracker {
         findings.retain(|finding| finding.is_relevant() && present.insert(problem_of_finding(finding)));
         let mut absent = latest.clone();
         absent.retain(|problem, issue| !present.contains(problem) && !is_unverifiable(issue, observation));
-        let new_incidents = NewIncidents::new(&stored.issues, &self.namespaces, observation);
+        let new_incidents = NewIncidents::new(stored, &self.namespaces, observation);
         let mut alerted = open_alert_incidents(&stored.issues);
         let mut writes = Vec::new();
         for finding in findings {
@@ -365,7 +367,7 @@ fn change(issue: &Issue, verb: Verb) -> Change {
 ///
 /// Other people and controllers can close an incident although its problem remains. The incident
 /// stays closed until the problem has ended and returns.
-fn problem_ended_at(issue: &Issue) -> Option<Timestamp> {
+pub(crate) fn problem_ended_at(issue: &Issue) -> Option<Timestamp> {
     let status = issue.status.as_ref()?;
     if recovery::is_automatic(&status.resolution) {
         return status.resolved_at;

@@ -1,7 +1,7 @@
 //! The Issue of a new incident: its name, namespace and fields.
 
 use super::{
-    lifecycle::{Observation, problem_of_finding},
+    lifecycle::{Observation, StoredIncidents, problem_of_finding},
     recovery,
 };
 use opsdeck_diagnosis::{Cluster, Finding};
@@ -49,18 +49,20 @@ impl IncidentNamespaces {
 /// Creates incidents whose names the stored ones do not use.
 pub(super) struct NewIncidents<'a> {
     stored: &'a [&'a Issue],
+    is_name_used: &'a dyn Fn(&Address) -> bool,
     namespaces: &'a IncidentNamespaces,
     cluster: &'a Cluster,
 }
 
 impl<'a> NewIncidents<'a> {
     pub(super) fn new(
-        stored: &'a [&'a Issue],
+        stored: &'a StoredIncidents<'_>,
         namespaces: &'a IncidentNamespaces,
         observation: Observation<'a>,
     ) -> Self {
         Self {
-            stored,
+            stored: &stored.issues,
+            is_name_used: stored.is_name_used,
             namespaces,
             cluster: observation.cluster,
         }
@@ -77,18 +79,17 @@ impl<'a> NewIncidents<'a> {
         manifest["spec"]["severity"] = finding.severity.name().into();
         manifest["spec"]["source"] = "watcher".into();
         manifest["spec"]["resource"] = json!(resource);
-        let mut name = name_of_problem(finding, previous.map_or("", Issue::name));
+        let mut address = Address {
+            kind: Kind::Issue,
+            name: name_of_problem(finding, previous.map_or("", Issue::name)),
+            namespace: self.namespaces.of(finding, self.cluster).to_owned(),
+        };
         // An incident keeps its name when its cause changes.
-        while self.stored.iter().any(|issue| issue.name() == name) {
-            name = name_of_problem(finding, &name);
+        while self.stored.iter().any(|issue| issue.name() == address.name) || (self.is_name_used)(&address) {
+            address.name = name_of_problem(finding, &address.name);
         }
-        let namespace = self.namespaces.of(finding, self.cluster).to_owned();
         Change {
-            address: Address {
-                kind: Kind::Issue,
-                name,
-                namespace,
-            },
+            address,
             precondition: None,
             verb: Verb::Create(manifest),
         }

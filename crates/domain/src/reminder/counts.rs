@@ -92,7 +92,7 @@ impl Count {
 
 impl Tracked {
     pub fn is_needed(&self, policies: &Policies) -> bool {
-        self.record.is_unfinished() || self.record.counts.iter().any(|count| count.is_waiting(policies))
+        self.record.is_needed(policies)
     }
 }
 

@@ -17,7 +17,7 @@ use opsdeck_resources::{IncidentSLA, IncidentSLAStatus, Issue, Typed as _};
 const VIOLATION: &str = "SLAViolation";
 const MAX_RECENT_VIOLATIONS: usize = 50;
 /// The averages cover this many incidents.
-const MAX_AVERAGED: usize = 100;
+pub(crate) const MAX_AVERAGED: usize = 100;
 
 /// `routes` are the channels that are turned on. `recent` has incidents of the SLA's severity,
 /// newest first.

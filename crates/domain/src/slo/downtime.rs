@@ -35,6 +35,12 @@ pub fn readings<'a>(
         .collect()
 }
 
+/// Returns whether the [`readings`] depend on an incident of the objective's namespace.
+pub(crate) fn reads(spec: &ServiceLevelObjectiveSpec, plan: &Plan, issue: &Issue, now: Timestamp) -> bool {
+    let is_in_window = |(_, to)| plan.windows().last() > Some(&now.duration_since(to));
+    counts_against(spec, issue) && outage(issue, now).is_some_and(is_in_window)
+}
+
 fn counts_against(spec: &ServiceLevelObjectiveSpec, issue: &Issue) -> bool {
     let (name, signal) = (&issue.spec.resource.name, issue.spec.signal_type.as_str());
     let is_of_service = *name == spec.service_name

@@ -1,0 +1,28 @@
+//! Problems of the installation that an administrator should solve.
+
+use crate::retention::Usage;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct Warning {
+    #[serde(rename = "type")]
+    pub kind: WarningKind,
+    /// Says what is wrong and what to do.
+    pub message: String,
+    /// For `access`: the pod or host that has the problem, if its name is known.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub pod: String,
+    /// For `storage`: the custom resources in etcd.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub usage: Option<Usage>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum WarningKind {
+    /// The list of API keys or of groups is invalid.
+    Access,
+    /// The custom resources will soon be a burden for etcd.
+    Storage,
+}

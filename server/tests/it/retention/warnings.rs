@@ -1,0 +1,67 @@
+//! The warning before the custom resources become a burden for etcd.
+
+use crate::test_app::{KEYS, TestApp, VIEWER, access_control};
+use jiff::Timestamp;
+use opsdeck::{
+    state::{About, App},
+    telemetry::metrics::Metrics,
+};
+use opsdeck_resources::{Anomaly, AnomalySpec, Object, Typed as _};
+use opsdeck_store::source::embedded::Embedded;
+use opsdeck_testkit::catalog::new_catalog;
+use serde_json::{Value, json};
+use std::{ops::Range, sync::Arc};
+
+const LIMITED: &str = "key-of-a-team";
+
+fn app() -> TestApp {
+    let (catalog, about) = (
+        new_catalog(),
+        About {
+            source: "kubernetes",
+            context: None,
+        },
+    );
+    let store = Arc::new(Embedded::temporary(catalog.clone()).unwrap());
+    let keys = format!("{KEYS}- {{key: {LIMITED}, role: admin, name: team, namespaces: [shop]}}");
+    let app = App::new(catalog, store, access_control(&keys, ""), Metrics::default(), about);
+    TestApp::from_app(app, None)
+}
+
+fn anomalies(numbers: Range<u32>) -> Vec<Object> {
+    let anomaly = |number| {
+        let mut anomaly = Anomaly::new(&format!("signal-{number}"), AnomalySpec::default());
+        anomaly.metadata.namespace = Some("shop".into());
+        Arc::new(anomaly).into_object()
+    };
+    numbers.map(anomaly).collect()
+}
+
+async fn warnings(app: &TestApp, key: &str) -> Value {
+    app.get("/api/v1/warnings").key(key).expect_ok().await.json()["items"].take()
+}
+
+#[tokio::test]
+async fn many_objects_in_cluster_cause_warning() {
+    let app = app();
+    app.catalog().apply(anomalies(1..50_000), Timestamp::now());
+    assert_eq!(warnings(&app, VIEWER).await, json!([]));
+
+    app.catalog().apply(anomalies(0..1), Timestamp::now());
+    let warning = warnings(&app, VIEWER).await[0].take();
+    assert_eq!(
+        (&warning["type"], &warning["usage"]["objects"]),
+        (&json!("storage"), &json!(50_000))
+    );
+    assert_eq!(warnings(&app, LIMITED).await, json!([]));
+
+    let cookie = app.sign_in(VIEWER).await;
+    let overview = app.get("/").header("cookie", &cookie).expect_ok().await.text;
+    for text in [
+        "50\u{202f}000 custom resources use about",
+        "--keep-incidents",
+        "/settings#retention",
+    ] {
+        assert!(overview.contains(text), "{text}");
+    }
+}
