@@ -1,78 +1,58 @@
 //! In-memory index of all objects: typed rows, filters, revisions and a change feed. Independent of
 //! HTTP and of the source.
 
+mod context;
 mod dependencies;
 mod feed;
 mod index;
 mod order;
 pub mod project;
+mod restriction;
 mod row;
 mod select;
+mod snapshot;
 mod sort;
 mod table;
 mod tables;
 #[cfg(test)]
 mod tests;
+mod writer;
 
+pub use context::Context;
 pub use feed::{RowChange, Since};
 pub use row::{Projection, Row, RowKey};
 pub use select::{Page, Selection};
+pub use snapshot::Snapshot;
 pub use sort::{MAX_SORT_FIELDS, Sort, SortError, SortField};
 pub use table::Table;
-pub use tables::{Context, Indexed, Project, Tables};
+pub use tables::{Indexed, Project, Tables};
 
 use arc_swap::ArcSwap;
-use bytes::Bytes;
-use dependencies::{Dependencies, Dependency};
-use feed::Feed;
+use feed::{Feed, RestrictedChange};
 use jiff::Timestamp;
-use opsdeck_api::incident::NUMBER_LABEL;
+use opsdeck_api::{access::Scope, incident::NUMBER_LABEL};
 use opsdeck_domain::incidents::numbers::IncidentNumbers;
-use opsdeck_resources::{Address, Issue, Kind, Object, ObjectMeta, Typed as _};
+use opsdeck_resources::{Address, Issue, Kind, Object, Typed as _};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
-use table::{ObjectId, RowUpdate};
+use table::ObjectId;
 use tokio::sync::watch;
+use writer::{Edit, Writer};
 
 /// Number of changes that are kept for resuming event streams.
 const MAX_FEED_CHANGES: usize = 4096;
-/// Number of rows that are computed before they are stored. Limits memory during a bulk load.
-const ROWS_PER_CHUNK: usize = 1024;
 
 /// The current index. Writes are serialized; readers use the last snapshot and never wait.
 #[derive(Debug)]
 pub struct Catalog {
     snapshot: ArcSwap<Snapshot>,
     writer: Mutex<Writer>,
-    feed: Mutex<Feed>,
+    feed: Mutex<Feed<RowChange>>,
+    restricted_feed: Mutex<Feed<RestrictedChange>>,
     published: watch::Sender<u64>,
     numbers: Mutex<IncidentNumbers>,
-}
-
-/// The state at one revision. Cheap to keep, because unchanged parts are shared between snapshots.
-#[derive(Clone, Debug)]
-pub struct Snapshot {
-    epoch: u64,
-    revision: u64,
-    tables: Tables,
-}
-
-#[derive(Debug, Default)]
-struct Writer {
-    tables: Tables,
-    dependencies: Dependencies,
-    revision: u64,
-}
-
-/// Changes of objects, before their rows are computed.
-#[derive(Debug, Default)]
-struct Edit {
-    upserted: BTreeSet<(Kind, ObjectId)>,
-    deleted: BTreeSet<(Kind, ObjectId)>,
-    /// Unchanged objects whose rows must be computed again.
-    due: BTreeSet<(Kind, ObjectId)>,
 }
 
 // === impl Catalog ===
@@ -89,6 +69,7 @@ impl Catalog {
             }),
             writer: Mutex::default(),
             feed: Mutex::new(Feed::new(MAX_FEED_CHANGES)),
+            restricted_feed: Mutex::new(Feed::new(MAX_FEED_CHANGES)),
             published: watch::Sender::new(0),
             numbers: Mutex::default(),
         }
@@ -166,6 +147,14 @@ impl Catalog {
         self.snapshot.load_full()
     }
 
+    /// Returns a snapshot that lacks everything outside a scope.
+    pub fn snapshot_of(&self, scope: Scope) -> Arc<Snapshot> {
+        match scope {
+            Scope::Cluster => self.snapshot(),
+            Scope::Namespaces(_) => Arc::new(self.snapshot.load().with_scope(scope)),
+        }
+    }
+
     /// Notifies about new revisions. `changes_since` returns the changes.
     pub fn subscribe(&self) -> watch::Receiver<u64> {
         self.published.subscribe()
@@ -173,6 +162,23 @@ impl Catalog {
 
     pub fn changes_since(&self, revision: u64) -> Since {
         lock(&self.feed).since(revision)
+    }
+
+    /// Returns the changes of the snapshots of a scope. For a limited scope, only those of kinds
+    /// with a list.
+    pub fn changes_in(&self, scope: &Scope, revision: u64) -> Since {
+        if *scope == Scope::Cluster {
+            return self.changes_since(revision);
+        }
+        let since = lock(&self.restricted_feed).since(revision, scope);
+        if since == Since::Gap {
+            // Changes outside the scope may have filled the feed.
+            let snapshot = self.snapshot_of(scope.clone());
+            if (snapshot.revision()..=snapshot.revision).contains(&revision) {
+                return Since::Changes(Vec::new());
+            }
+        }
+        since
     }
 
     /// Returns a number for a new incident. It is unique if only the leader asks for numbers.
@@ -202,145 +208,11 @@ impl Catalog {
             tables: writer.tables.clone(),
         }));
         if revision != before.revision {
-            lock(&self.feed).push(revision, changed.len(), || writer.changes(&changed));
+            let (all, restricted) = (changed.all, changed.restricted);
+            lock(&self.restricted_feed).push(revision, restricted.len(), || writer.restricted_changes(restricted));
+            lock(&self.feed).push(revision, all.len(), || writer.changes(&all));
             self.published.send_replace(revision);
         }
-    }
-}
-
-// === impl Snapshot ===
-
-impl Snapshot {
-    pub fn epoch(&self) -> u64 {
-        self.epoch
-    }
-
-    pub fn revision(&self) -> u64 {
-        self.revision
-    }
-
-    pub fn table<K: Indexed>(&self) -> &Table<K> {
-        K::table(&self.tables)
-    }
-
-    /// Returns the addresses of all objects of a kind.
-    pub fn addresses(&self, kind: Kind) -> Vec<Address> {
-        let ids = self.tables.any(kind).ids();
-        ids.iter().map(|id| address(kind, id)).collect()
-    }
-
-    pub fn metadata(&self, Address { kind, namespace, name }: &Address) -> Option<&ObjectMeta> {
-        self.tables.any(*kind).metadata(namespace, name)
-    }
-
-    /// Returns the last revision in which an object of this kind changed.
-    pub fn revision_of(&self, kind: Kind) -> u64 {
-        self.tables.any(kind).revision()
-    }
-
-    /// Calls `visit` with the search text and the item of each row of a kind, newest first.
-    pub fn for_each_row(&self, kind: Kind, visit: &mut dyn FnMut(&str, &Bytes)) {
-        self.tables.any(kind).for_each_row(visit);
-    }
-
-    /// Returns the namespaces that have objects of a kind.
-    pub fn namespaces(&self, kind: Kind) -> Vec<Arc<str>> {
-        self.tables.any(kind).namespaces()
-    }
-
-    pub fn next_change(&self) -> Option<Timestamp> {
-        Kind::ALL
-            .iter()
-            .filter_map(|&kind| self.tables.any(kind).next_change())
-            .min()
-    }
-
-    /// Returns a context for values that are computed per request.
-    pub fn context(&self, now: Timestamp) -> Context<'_> {
-        Context::new(&self.tables, now)
-    }
-}
-
-// === impl Writer ===
-
-impl Writer {
-    /// Recomputes new, changed and dependent rows. Returns the changes for the feed. Increases the
-    /// revision if anything changed.
-    fn project(&mut self, before: &Snapshot, edit: &Edit, now: Timestamp) -> Vec<(Kind, ObjectId)> {
-        let mut changed: Vec<_> = edit.deleted.iter().cloned().collect();
-        let mut kinds: BTreeSet<_> = edit.upserted.union(&edit.deleted).map(|(kind, _)| *kind).collect();
-        let mut pending: Vec<_> = edit.upserted.union(&edit.due).cloned().collect();
-        pending.extend(self.dependents(before, edit, &kinds));
-        let active_instance = Arc::default();
-        for rows in pending.chunks(ROWS_PER_CHUNK) {
-            let projections: Vec<_> = (rows.iter())
-                .map(|(kind, id)| {
-                    let context = Context::new(&self.tables, now).with_active_instance(Arc::clone(&active_instance));
-                    let projection = self.tables.any(*kind).compute(id, &context);
-                    (projection, context.into_dependencies())
-                })
-                .collect();
-            for ((kind, id), (projection, dependencies)) in rows.iter().zip(projections) {
-                let Some(projection) = projection else { continue };
-                self.dependencies.set(address(*kind, id), dependencies);
-                let update = self.tables.any_mut(*kind).project(id, projection, now);
-                let is_new = edit.upserted.contains(&(*kind, id.clone()));
-                match update {
-                    // The item in lists is unchanged, but the page of the object may differ.
-                    RowUpdate::Unchanged | RowUpdate::IndexChanged if is_new => changed.push((*kind, id.clone())),
-                    RowUpdate::Unchanged => {}
-                    RowUpdate::IndexChanged => drop(kinds.insert(*kind)),
-                    RowUpdate::ItemChanged => {
-                        kinds.insert(*kind);
-                        changed.push((*kind, id.clone()));
-                    }
-                }
-            }
-        }
-        for (kind, id) in &edit.deleted {
-            self.dependencies.set(address(*kind, id), Vec::new());
-        }
-        if !kinds.is_empty() {
-            self.revision += 1;
-        }
-        for kind in kinds {
-            self.tables.any_mut(kind).set_revision(self.revision);
-        }
-        changed
-    }
-
-    /// Returns the rows that depend on changed objects.
-    fn dependents(&self, before: &Snapshot, edit: &Edit, kinds: &BTreeSet<Kind>) -> BTreeSet<(Kind, ObjectId)> {
-        if self.dependencies.is_empty() {
-            return BTreeSet::new();
-        }
-        let changed = || edit.upserted.iter().chain(&edit.deleted);
-        let objects = changed().map(|(kind, id)| Dependency::Object(address(*kind, id)));
-        let newest = (kinds.iter())
-            .filter(|&&kind| {
-                let newest = self.tables.any(kind).newest();
-                newest != before.tables.any(kind).newest()
-                    || newest.is_some_and(|newest| edit.upserted.contains(&(kind, newest)))
-            })
-            .map(|&kind| Dependency::Newest(kind));
-        let any = kinds.iter().map(|&kind| Dependency::Any(kind));
-        (objects.chain(newest).chain(any))
-            .flat_map(|dependency| self.dependencies.dependents(&dependency).cloned().collect::<Vec<_>>())
-            .map(|row| (row.kind, (row.namespace.as_str().into(), row.name.as_str().into())))
-            .filter(|row| !edit.upserted.contains(row) && !edit.due.contains(row))
-            .collect()
-    }
-
-    fn changes(&self, changed: &[(Kind, ObjectId)]) -> Vec<RowChange> {
-        (changed.iter())
-            .map(|(kind, id)| RowChange {
-                revision: self.revision,
-                kind: *kind,
-                namespace: id.0.clone(),
-                name: id.1.clone(),
-                item: self.tables.any(*kind).item(id),
-            })
-            .collect()
     }
 }
 

@@ -11,11 +11,14 @@ use crate::{
     source::{BoxError, WriteError},
     writer::Writer,
 };
+use opsdeck_api::access::Scope;
 use opsdeck_domain::fixes::{
     FixRecord, Plan, Settings,
     signature::{RECORD, Signer},
 };
-use opsdeck_resources::{ActionType, Address, ApprovalPolicy, Change, Kind, Object, RemediationPlan, Typed as _, Verb};
+use opsdeck_resources::{
+    ActionType, Address, ApprovalPolicy, Change, Kind, Object, RemediationPlan, Typed as _, Verb, manifest,
+};
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex},
@@ -90,8 +93,38 @@ impl FixStore {
         Ok(control)
     }
 
-    /// Returns the plans with a valid record, oldest first.
+    /// Creates the audit events that wait in the control. Any replica can repeat this.
+    pub async fn write_pending_events(&self, writer: &Writer) -> Result<(), BoxError> {
+        for event in self.control().unwrap_or_default().pending_events {
+            let change = Change {
+                address: manifest::address(&event).map_err(WriteError::from)?,
+                precondition: None,
+                verb: Verb::Create(event.clone()),
+            };
+            match writer.write(change).await {
+                Ok(_) | Err(WriteError::Exists(_)) => {}
+                Err(error @ (WriteError::Rejected(_) | WriteError::Invalid { .. } | WriteError::NoNamespace(_))) => {
+                    tracing::error!(%error, "the audit event of a freeze cannot be stored");
+                }
+                Err(error) => return Err(error.into()),
+            }
+            let remove = |control: &mut Control| control.pending_events.retain(|other| *other != event);
+            self.change_control(remove).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the plans of the snapshot that have a valid record, oldest first.
     pub fn plans(&self, snapshot: &Snapshot) -> Arc<[Plan]> {
+        if *snapshot.scope() != Scope::Cluster {
+            // The cache is shared with the controller, so it must have the plans of all namespaces.
+            let (all, visible) = (
+                self.plans(&snapshot.with_scope(Scope::Cluster)),
+                snapshot.table::<RemediationPlan>(),
+            );
+            let is_visible = |plan: &&Plan| visible.get(plan.object.namespace(), plan.object.name()).is_some();
+            return all.iter().filter(is_visible).cloned().collect();
+        }
         let signer = self.control().map(|control| control.signer());
         let revision = snapshot.revision_of(Kind::RemediationPlan);
         let mut verified = lock(&self.verified);

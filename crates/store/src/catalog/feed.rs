@@ -1,6 +1,8 @@
 //! Recent changes, for event streams that resume.
 
 use bytes::Bytes;
+use opsdeck_api::access::Scope;
+use opsdeck_domain::visibility::Visibility;
 use opsdeck_resources::Kind;
 use std::{collections::VecDeque, sync::Arc};
 
@@ -23,9 +25,21 @@ pub enum Since {
     Changes(Vec<RowChange>),
 }
 
+/// A change for callers that are limited to namespaces.
 #[derive(Debug)]
-pub(super) struct Feed {
-    ring: VecDeque<RowChange>,
+pub(super) struct RestrictedChange {
+    /// Has the redacted item.
+    pub(super) change: RowChange,
+    /// None if the row is new.
+    pub(super) before: Option<Visibility>,
+    /// None if the row was deleted.
+    pub(super) after: Option<Visibility>,
+}
+
+#[derive(Debug)]
+pub(super) struct Feed<C> {
+    /// Changes with their revision.
+    ring: VecDeque<(u64, C)>,
     capacity: usize,
     /// Changes up to this revision are incomplete.
     floor: u64,
@@ -34,7 +48,7 @@ pub(super) struct Feed {
 
 // === impl Feed ===
 
-impl Feed {
+impl<C> Feed<C> {
     pub(super) fn new(capacity: usize) -> Self {
         Self {
             ring: VecDeque::new(),
@@ -45,27 +59,49 @@ impl Feed {
     }
 
     /// Adds the changes of a revision. Too many changes are recorded as a gap.
-    pub(super) fn push(&mut self, revision: u64, count: usize, changes: impl FnOnce() -> Vec<RowChange>) {
+    pub(super) fn push(&mut self, revision: u64, count: usize, changes: impl FnOnce() -> Vec<C>) {
         self.revision = revision;
         if count > self.capacity {
             self.ring.clear();
             self.floor = revision;
             return;
         }
-        self.ring.extend(changes());
+        self.ring.extend(changes().into_iter().map(|change| (revision, change)));
         while self.ring.len() > self.capacity {
-            if let Some(lost) = self.ring.pop_front() {
-                self.floor = lost.revision;
+            if let Some((lost, _)) = self.ring.pop_front() {
+                self.floor = lost;
             }
         }
     }
 
-    pub(super) fn since(&self, revision: u64) -> Since {
+    /// Returns the later changes for which `select` returns something.
+    fn select_since(&self, revision: u64, select: impl Fn(&C) -> Option<RowChange>) -> Since {
         if revision < self.floor || revision > self.revision {
             return Since::Gap;
         }
-        let from = self.ring.partition_point(|change| change.revision <= revision);
-        Since::Changes(self.ring.range(from..).cloned().collect())
+        let from = self.ring.partition_point(|(changed, _)| *changed <= revision);
+        let later = self.ring.range(from..);
+        Since::Changes(later.filter_map(|(_, change)| select(change)).collect())
+    }
+}
+
+impl Feed<RowChange> {
+    pub(super) fn since(&self, revision: u64) -> Since {
+        self.select_since(revision, |change| Some(change.clone()))
+    }
+}
+
+impl Feed<RestrictedChange> {
+    /// Returns the changes within a scope. A row that leaves the scope counts as deleted.
+    pub(super) fn since(&self, revision: u64, scope: &Scope) -> Since {
+        let is_visible = |visibility: &Option<Visibility>| visibility.as_ref().is_some_and(|it| it.is_in(scope));
+        self.select_since(revision, |RestrictedChange { change, before, after }| {
+            let exists = is_visible(after);
+            (exists || is_visible(before)).then(|| RowChange {
+                item: change.item.clone().filter(|_| exists),
+                ..change.clone()
+            })
+        })
     }
 }
 
@@ -84,7 +120,7 @@ mod tests {
         }
     }
 
-    fn push(feed: &mut Feed, revision: u64, names: &[&str]) {
+    fn push(feed: &mut Feed<RowChange>, revision: u64, names: &[&str]) {
         feed.push(revision, names.len(), || {
             names.iter().map(|name| change(revision, name)).collect()
         });
@@ -92,7 +128,7 @@ mod tests {
 
     #[test]
     fn later_changes_are_returned() {
-        let mut feed = Feed::new(3);
+        let mut feed = Feed::<RowChange>::new(3);
         push(&mut feed, 1, &["a", "b"]);
         push(&mut feed, 2, &[]);
         push(&mut feed, 3, &["c"]);
@@ -106,7 +142,7 @@ mod tests {
 
     #[test]
     fn partial_revision_is_a_gap() {
-        let mut feed = Feed::new(3);
+        let mut feed = Feed::<RowChange>::new(3);
         push(&mut feed, 1, &["a", "b"]);
         push(&mut feed, 2, &["c", "d"]);
         assert_eq!(feed.since(0), Since::Gap);
@@ -115,7 +151,7 @@ mod tests {
 
     #[test]
     fn overflow_and_unknown_revision_are_gaps() {
-        let mut feed = Feed::new(1);
+        let mut feed = Feed::<RowChange>::new(1);
         push(&mut feed, 7, &["a", "b"]);
         assert_eq!(feed.since(6), Since::Gap);
         assert_eq!(feed.since(7), Since::Changes(vec![]));

@@ -30,6 +30,10 @@ impl FilterIndex {
         values.map(|(value, slots)| (value, slots.as_ref()))
     }
 
+    pub(super) fn value_count(&self, filter: u8) -> usize {
+        self.0[usize::from(filter)].len()
+    }
+
     /// Returns the stored text of a value, so that rows share it.
     pub(super) fn intern(&self, filter: u8, value: &str) -> Arc<str> {
         match self.0[usize::from(filter)].get_key_value(value) {

@@ -18,6 +18,8 @@ const FIRST_GAP: u32 = 64;
 pub(super) struct Order<K> {
     rows: imbl::OrdMap<u32, Arc<Row<K>>>,
     slots: Arc<RoaringBitmap>,
+    /// True if only the rows in `slots` count, in their redacted form.
+    is_restricted: bool,
 }
 
 // === impl Order ===
@@ -27,6 +29,7 @@ impl<K: Clone> Order<K> {
         Self {
             rows: imbl::OrdMap::new(),
             slots: Arc::default(),
+            is_restricted: false,
         }
     }
 
@@ -35,8 +38,19 @@ impl<K: Clone> Order<K> {
         (FIRST_SLOT..).step_by(GAP as usize)
     }
 
+    /// Hides all other rows. The list must not be changed afterwards.
+    pub(super) fn restrict(&mut self, slots: RoaringBitmap) {
+        self.slots = Arc::new(slots);
+        self.is_restricted = true;
+    }
+
+    /// Returns the slots of the visible rows, or None if no row is hidden.
+    pub(super) fn restriction(&self) -> Option<&RoaringBitmap> {
+        self.is_restricted.then_some(&self.slots)
+    }
+
     pub(super) fn len(&self) -> usize {
-        self.rows.len()
+        self.restriction().map_or(self.rows.len(), |slots| slots.len() as usize)
     }
 
     /// Returns the slots of all rows.
@@ -45,15 +59,21 @@ impl<K: Clone> Order<K> {
     }
 
     pub(super) fn get(&self, slot: u32) -> Option<&Arc<Row<K>>> {
-        self.rows.get(&slot)
+        let row = self.rows.get(&slot)?;
+        match self.restriction() {
+            Some(visible) => visible.contains(slot).then(|| row.redacted()),
+            None => Some(row),
+        }
     }
 
     pub(super) fn rows<'a>(&'a self, slots: impl Iterator<Item = u32> + 'a) -> impl Iterator<Item = &'a Arc<Row<K>>> {
-        slots.filter_map(|slot| self.rows.get(&slot))
+        slots.filter_map(|slot| self.get(slot))
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Arc<Row<K>>> {
-        self.rows.values()
+        let all = (!self.is_restricted).then(|| self.rows.values());
+        let visible = self.restriction().map(|slots| self.rows(slots.iter()));
+        all.into_iter().flatten().chain(visible.into_iter().flatten())
     }
 
     /// Returns the slot of the first row for which `is_before` is false. It must be true for all

@@ -11,6 +11,7 @@ mod postmortem;
 mod remediation;
 mod runbook;
 mod slo;
+mod visibility;
 
 pub use approval::approval_context;
 pub use audit::audit_item;
@@ -23,10 +24,13 @@ pub use postmortem::{postmortem_item, timeline};
 pub use remediation::{remediation_detail, remediation_item, remediation_status};
 pub use runbook::runbook_item;
 pub use slo::{slo_budget, slo_item};
+pub use visibility::Visible;
+pub(super) use visibility::followers;
 
 use super::{
+    context::Context,
     row::Projection,
-    tables::{Context, Project},
+    tables::Project,
 };
 use opsdeck_resources::{Anomaly, ChaosExperiment, ConfigMap, Deployment, ReplicaSet, SourceRepository, Typed, moment};
 use serde::Serialize;

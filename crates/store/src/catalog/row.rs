@@ -1,10 +1,10 @@
 //! A row: an object with the values that are computed from it.
 
-use super::index::FilterValue;
+use super::{index::FilterValue, table::VISIBILITY};
 use crate::json;
 use bytes::Bytes;
 use jiff::Timestamp;
-use opsdeck_domain::masking;
+use opsdeck_domain::{masking, visibility::Visibility};
 use opsdeck_resources::Typed;
 use serde::Serialize;
 use std::{borrow::Cow, cmp::Reverse, sync::Arc};
@@ -30,6 +30,10 @@ pub struct Row<K> {
     pub(super) text: Box<str>,
     pub(super) filter_values: Box<[FilterValue]>,
     pub(super) next_change: Option<Timestamp>,
+    /// The row for callers that are limited to namespaces, if it differs.
+    redacted: Option<Arc<Self>>,
+    /// The stored object, if this is a redacted row.
+    stored: Option<Arc<K>>,
 }
 
 /// The computed values of a row.
@@ -39,6 +43,7 @@ pub struct Projection {
     pub(super) text: Box<str>,
     pub(super) filter_values: Vec<(&'static str, Cow<'static, str>)>,
     pub(super) urgency: u8,
+    pub(super) visibility: Visibility,
     /// Times at which the row changes without a write.
     change_times: Vec<Timestamp>,
 }
@@ -72,7 +77,56 @@ impl<K> Row<K> {
             text: Box::default(),
             filter_values: Box::default(),
             next_change: None,
+            redacted: None,
+            stored: None,
         }
+    }
+
+    /// Returns the object without redactions. Writes must start from it.
+    pub fn stored(&self) -> &Arc<K> {
+        self.stored.as_ref().unwrap_or(&self.object)
+    }
+
+    pub fn visibility(&self) -> Visibility {
+        let key = self.filter_values.iter().find(|(filter, _)| *filter == VISIBILITY);
+        key.map_or_else(Visibility::cluster, |(_, key)| Visibility::from_key(key.clone()))
+    }
+
+    /// Returns the row for callers that are limited to namespaces.
+    pub(super) fn redacted(self: &Arc<Self>) -> &Arc<Self> {
+        self.redacted.as_ref().unwrap_or(self)
+    }
+
+    /// Returns the redacted object, if it differs from the stored one.
+    pub(super) fn redacted_object(&self) -> Option<&Arc<K>> {
+        let object = self.redacted.as_ref().map(|row| &row.object);
+        object.filter(|object| !Arc::ptr_eq(object, &self.object))
+    }
+
+    /// Sets the redacted object. Its row must be computed afterwards.
+    pub(super) fn set_redacted_object(&mut self, object: Option<K>) {
+        self.redacted = object.map(|object| Arc::new(Self::new(self.key.clone(), Arc::new(object))));
+    }
+
+    /// Stores the values that were computed for limited callers. None if they are the same.
+    pub(super) fn set_redacted(&mut self, projection: Option<Projection>) {
+        self.redacted = projection.map(|projection| {
+            Arc::new(Self {
+                object: self.redacted_object().unwrap_or(&self.object).clone(),
+                key: self.key.clone(),
+                text: projection.search_text(&self.key.namespace, &self.key.name).into(),
+                item: projection.item,
+                filter_values: self.filter_values.clone(),
+                next_change: self.next_change,
+                redacted: None,
+                stored: Some(self.object.clone()),
+            })
+        });
+    }
+
+    /// Returns whether both rows have the same item, search text and filter values.
+    pub(super) fn looks_like(&self, other: &Self) -> bool {
+        self.item == other.item && self.text == other.text && self.filter_values == other.filter_values
     }
 
     pub fn key(&self) -> &RowKey {
@@ -155,6 +209,10 @@ impl Projection {
     /// Returns the item as JSON.
     pub fn into_item(self) -> Bytes {
         self.item
+    }
+
+    pub(super) fn search_text(&self, namespace: &str, name: &str) -> String {
+        format!("{}\n{}\n{}", name.to_lowercase(), namespace.to_lowercase(), self.text)
     }
 
     pub(super) fn next_change(&self, now: Timestamp) -> Option<Timestamp> {

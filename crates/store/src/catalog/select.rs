@@ -143,6 +143,7 @@ impl<K: Typed> Table<K> {
         let mut sets: Vec<_> = filters
             .map(|(filter, values)| self.slots_with(filter, values))
             .collect();
+        sets.extend(self.order.restriction().map(Cow::Borrowed));
         sets.sort_by_key(|set| set.len());
         let mut slots = (sets.into_iter())
             .reduce(|a, b| Cow::Owned(a.as_ref() & b.as_ref()))

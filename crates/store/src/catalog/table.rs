@@ -3,7 +3,9 @@
 use super::{
     index::FilterIndex,
     order::Order,
+    restriction::{Cache, Revisions},
     row::{Projection, Row, RowKey},
+    tables::Project,
 };
 use jiff::Timestamp;
 use opsdeck_api::kinds::{Filter, NAMESPACE};
@@ -13,8 +15,10 @@ use std::{collections::BTreeMap, sync::Arc};
 /// Namespace and name of an object.
 pub(super) type ObjectId = (Arc<str>, Arc<str>);
 
-/// Number of the filter for the urgency. The filters of the kind follow.
+/// Numbers of the filters that every table has. The filters of the kind follow.
 pub(super) const URGENCY: u8 = 0;
+pub(super) const VISIBILITY: u8 = 1;
+const COMMON_FILTERS: usize = 2;
 /// More than the incidents that a store can take in one second.
 const MAX_MOVED_ROWS: usize = 4096;
 
@@ -26,6 +30,8 @@ pub struct Table<K> {
     names: imbl::OrdMap<(Arc<str>, Arc<str>), u32>,
     due: imbl::OrdSet<(Timestamp, ObjectId)>,
     revision: u64,
+    pub(super) revisions: Revisions,
+    pub(super) cache: Cache<K>,
 }
 
 /// Tells which parts of a row changed when it was computed again.
@@ -72,6 +78,8 @@ impl<K: Typed> Table<K> {
     pub(super) fn namespaces(&self) -> Vec<Arc<str>> {
         let filter = Self::filter_number(NAMESPACE.name);
         let values = filter.into_iter().flat_map(|filter| self.index.values(filter));
+        let hidden = |slots| (self.order.restriction()).is_some_and(|visible| visible.is_disjoint(slots));
+        let values = values.filter(|(_, slots)| !hidden(slots));
         values.map(|(namespace, _)| namespace.clone()).collect()
     }
 
@@ -82,7 +90,8 @@ impl<K: Typed> Table<K> {
 
     /// Returns the next time at which a row changes without a write.
     pub fn next_change(&self) -> Option<Timestamp> {
-        self.due.get_min().map(|(at, _)| *at)
+        let mut due = self.due.iter();
+        due.find_map(|(at, (namespace, name))| self.get(namespace, name).map(|_| *at))
     }
 
     pub(super) fn set_revision(&mut self, revision: u64) {
@@ -100,7 +109,10 @@ impl<K: Typed> Table<K> {
 
     /// Adds or replaces objects. Returns those that are new or newer. Their rows must be computed
     /// afterwards.
-    pub(super) fn upsert(&mut self, objects: impl IntoIterator<Item = (RowKey, Arc<K>)>) -> Vec<ObjectId> {
+    pub(super) fn upsert(&mut self, objects: impl IntoIterator<Item = (RowKey, Arc<K>)>) -> Vec<ObjectId>
+    where
+        K: Project,
+    {
         let mut changed = Vec::new();
         let mut new_rows = BTreeMap::<ObjectId, Row<K>>::new();
         for (key, object) in objects {
@@ -112,11 +124,17 @@ impl<K: Typed> Table<K> {
             }
             let keeps_place = new.is_none() && stored.is_some_and(|stored| stored.key == key);
             let slot = self.slot(&id.0, &id.1).filter(|_| keeps_place);
+            let redacted = object.redacted();
             match slot.and_then(|slot| self.order.get_mut(slot)) {
-                Some(row) => row.object = object,
+                Some(row) => {
+                    row.object = object;
+                    row.set_redacted_object(redacted);
+                }
                 None => {
                     self.remove(&id.0, &id.1);
-                    new_rows.insert(id.clone(), Row::new(key, object));
+                    let mut row = Row::new(key, object);
+                    row.set_redacted_object(redacted);
+                    new_rows.insert(id.clone(), row);
                 }
             }
             changed.push(id);
@@ -165,16 +183,12 @@ impl<K: Typed> Table<K> {
                 let number = Self::filter_number(filter).expect("KindInfo lists the filter");
                 (number, value)
             });
-        let values = [(URGENCY, &*urgency)].into_iter().chain(values);
+        let common = [(URGENCY, &*urgency), (VISIBILITY, projection.visibility.as_key())];
+        let values = common.into_iter().chain(values);
         let filter_values: Box<[_]> = values
             .map(|(number, value)| (number, self.index.intern(number, value)))
             .collect();
-        let text = format!(
-            "{}\n{}\n{}",
-            name.to_lowercase(),
-            namespace.to_lowercase(),
-            projection.text
-        );
+        let text = projection.search_text(namespace, name);
         let update = if row.item != projection.item {
             RowUpdate::ItemChanged
         } else if row.filter_values != filter_values || *row.text != *text {
@@ -203,10 +217,21 @@ impl<K: Typed> Table<K> {
         update
     }
 
+    /// Stores the values for callers that are limited to namespaces. Must follow `project`.
+    pub(super) fn project_redacted(&mut self, (namespace, name): &ObjectId, projection: Option<Projection>) {
+        let Some(slot) = self.slot(namespace, name) else { return };
+        let was_redacted = (self.order.get(slot)).is_some_and(|row| !Arc::ptr_eq(row, row.redacted()));
+        if (was_redacted || projection.is_some())
+            && let Some(row) = self.order.get_mut(slot)
+        {
+            row.set_redacted(projection);
+        }
+    }
+
     /// Returns the number of a filter in [`FilterIndex`].
     pub(super) fn filter_number(name: &str) -> Option<u8> {
         let at = filters::<K>().iter().position(|filter| filter.name == name)?;
-        u8::try_from(at + 1).ok()
+        u8::try_from(at + COMMON_FILTERS).ok()
     }
 
     fn slot(&self, namespace: &str, name: &str) -> Option<u32> {
@@ -260,7 +285,7 @@ impl<K: Typed> Table<K> {
         rows.extend(self.order.iter().cloned());
         rows.sort_unstable_by(|a, b| a.key.cmp(&b.key));
         self.order = Order::new();
-        self.index = FilterIndex::new(filters::<K>().len() + 1);
+        self.index = FilterIndex::new(filters::<K>().len() + COMMON_FILTERS);
         self.names = imbl::OrdMap::new();
         for (slot, row) in Order::<K>::new_slots().zip(rows) {
             self.insert_at(slot, row);
@@ -298,10 +323,12 @@ impl<K: Typed> Default for Table<K> {
     fn default() -> Self {
         Self {
             order: Order::new(),
-            index: FilterIndex::new(filters::<K>().len() + 1),
+            index: FilterIndex::new(filters::<K>().len() + COMMON_FILTERS),
             names: imbl::OrdMap::new(),
             due: imbl::OrdSet::new(),
             revision: 0,
+            revisions: Revisions::default(),
+            cache: Cache::default(),
         }
     }
 }

@@ -1,25 +1,25 @@
-//! The tables of all kinds, and the context in which their rows are computed.
+//! The tables of all kinds.
 
 use super::{
-    dependencies::Dependency,
+    context::Context,
+    project::Visible,
+    restriction::LazyTable,
     row::{Projection, RowKey},
     table::{ObjectId, RowUpdate, Table},
 };
 use bytes::Bytes;
 use jiff::Timestamp;
-use opsdeck_domain::instances::active::ActiveInstance;
+use opsdeck_api::access::Scope;
+use opsdeck_domain::visibility::Visibility;
 use opsdeck_resources::{
-    AIInsight, Address, Anomaly, ApprovalPolicy, ApprovalRequest, AuditEvent, ChaosExperiment, ClusterRegistration,
-    ConfigMap, Deployment, EscalationPolicy, IncidentSLA, Instance, Issue, Kind, NotificationPolicy, Object,
-    ObjectMeta, PostMortem, RemediationPlan, ReplicaSet, Runbook, ServiceLevelObjective, SourceRepository, Typed,
+    AIInsight, Anomaly, ApprovalPolicy, ApprovalRequest, AuditEvent, ChaosExperiment, ClusterRegistration, ConfigMap,
+    Deployment, EscalationPolicy, IncidentSLA, Instance, Issue, Kind, NotificationPolicy, Object, ObjectMeta,
+    PostMortem, RemediationPlan, ReplicaSet, Runbook, ServiceLevelObjective, SourceRepository,
 };
-use std::{
-    cell::RefCell,
-    sync::{Arc, OnceLock},
-};
+use std::{any::Any, sync::Arc};
 
 /// Computes the row of an object.
-pub trait Project: Typed {
+pub trait Project: Visible {
     /// Returns the time for sorting and for the `from` and `to` filters.
     fn time(&self) -> Timestamp {
         self.created_or_zero()
@@ -32,6 +32,13 @@ pub trait Project: Typed {
 
     /// Computes the row. The result must only depend on the object, the context and the time.
     fn project(&self, context: &Context<'_>) -> Projection;
+
+    /// Returns the object without the parts that describe other namespaces, or None if it has no
+    /// such parts. Callers that are limited to namespaces get this version and its row. Filters
+    /// still use the values of the stored object.
+    fn redacted(&self) -> Option<Self> {
+        None
+    }
 }
 
 /// A kind with a table.
@@ -39,42 +46,44 @@ pub trait Indexed: Project {
     fn table(tables: &Tables) -> &Table<Self>;
 }
 
-/// Access to other objects. Records each access, so that the row is computed again when one of them
-/// changes.
-#[derive(Debug)]
-pub struct Context<'a> {
-    pub now: Timestamp,
-    tables: &'a Tables,
-    /// Computed by the first Instance.
-    pub(super) active_instance: Arc<OnceLock<ActiveInstance>>,
-    dependencies: RefCell<Vec<Dependency>>,
-}
-
 macro_rules! kinds {
     ($($kind:ident in $table:ident,)*) => {
         /// One table per kind.
-        #[derive(Clone, Debug, Default)]
+        #[derive(Clone, Debug)]
         pub struct Tables {
-            $($table: Arc<Table<$kind>>,)*
+            /// The tables lack the rows outside this scope.
+            pub(super) scope: Scope,
+            $($table: LazyTable<$kind>,)*
+        }
+
+        impl Default for Tables {
+            fn default() -> Self {
+                Self { scope: Scope::Cluster, $($table: LazyTable::default(),)* }
+            }
         }
 
         impl Tables {
+            /// Returns the same state for another scope, which can also be wider.
+            pub(super) fn with_scope(&self, scope: Scope) -> Self {
+                Self { scope, $($table: self.$table.reset(),)* }
+            }
+
             pub(super) fn any(&self, kind: Kind) -> &dyn AnyTable {
                 match kind {
-                    $(Kind::$kind => self.$table.as_ref(),)*
+                    $(Kind::$kind => self.$table.get(&self.scope),)*
                 }
             }
 
             pub(super) fn any_mut(&mut self, kind: Kind) -> &mut dyn AnyTable {
                 match kind {
-                    $(Kind::$kind => Arc::<Table<$kind>>::make_mut(&mut self.$table),)*
+                    $(Kind::$kind => self.$table.get_mut(),)*
                 }
             }
         }
 
         $(impl Indexed for $kind {
             fn table(tables: &Tables) -> &Table<Self> {
-                &tables.$table
+                tables.$table.get(&tables.scope)
             }
         })*
     };
@@ -103,13 +112,17 @@ kinds! {
     SourceRepository in repositories,
 }
 
+/// The computed values of a row, and those for limited callers if they differ.
+pub(super) type Projections = (Projection, Option<Projection>);
+
 /// A table of a kind that is only known at run time.
-pub(super) trait AnyTable {
+pub(super) trait AnyTable: Any {
     fn upsert(&mut self, objects: Vec<Object>) -> Vec<ObjectId>;
     /// Removes rows that are newer than these objects. After a restore from a backup, the complete
     /// list is older than the stored rows.
     fn drop_newer_than(&mut self, objects: &[Object]);
     fn remove(&mut self, id: &ObjectId) -> bool;
+    fn len(&self) -> usize;
     fn ids(&self) -> Vec<ObjectId>;
     fn metadata(&self, namespace: &str, name: &str) -> Option<&ObjectMeta>;
     fn newest(&self) -> Option<ObjectId>;
@@ -120,73 +133,17 @@ pub(super) trait AnyTable {
     /// Calls `visit` with the search text and the item of each row.
     fn for_each_row(&self, visit: &mut dyn FnMut(&str, &Bytes));
     /// Computes the row of an object. Returns None if it was deleted.
-    fn compute(&self, id: &ObjectId, context: &Context<'_>) -> Option<Projection>;
-    fn project(&mut self, id: &ObjectId, projection: Projection, now: Timestamp) -> RowUpdate;
+    fn compute(&self, id: &ObjectId, context: &Context<'_>) -> Option<Projections>;
+    fn project(&mut self, id: &ObjectId, projections: Projections, now: Timestamp) -> RowUpdate;
+    /// Computes the visibility of an object, whose row may be outdated.
+    fn compute_visibility(&self, namespace: &str, name: &str, context: &Context<'_>) -> Option<Visibility>;
+    fn visibility(&self, id: &ObjectId) -> Option<Visibility>;
+    fn redacted_item(&self, id: &ObjectId) -> Option<Bytes>;
+    /// Returns whether a row looks the same to limited callers as in another version of the table.
+    fn redacted_row_equals(&self, other: &dyn AnyTable, id: &ObjectId) -> bool;
     fn set_revision(&mut self, revision: u64);
+    fn set_revision_of(&mut self, visibility: Visibility, revision: u64);
     fn revision(&self) -> u64;
-}
-
-// === impl Context ===
-
-impl<'a> Context<'a> {
-    pub(super) fn new(tables: &'a Tables, now: Timestamp) -> Self {
-        Self {
-            now,
-            tables,
-            active_instance: Arc::default(),
-            dependencies: RefCell::default(),
-        }
-    }
-
-    /// Uses the active instance that several rows share, because finding it reads all Instances.
-    pub(super) fn with_active_instance(self, active_instance: Arc<OnceLock<ActiveInstance>>) -> Self {
-        Self {
-            active_instance,
-            ..self
-        }
-    }
-
-    pub fn get<K: Indexed>(&self, namespace: &str, name: &str) -> Option<&'a Arc<K>> {
-        let (namespace, name) = (namespace.to_owned(), name.to_owned());
-        let row = K::table(self.tables).get(&namespace, &name);
-        self.record(Dependency::Object(Address {
-            kind: K::KIND,
-            namespace,
-            name,
-        }));
-        row.map(|row| &row.object)
-    }
-
-    /// Returns the newest object of a kind.
-    pub fn newest<K: Indexed>(&self) -> Option<&'a Arc<K>> {
-        self.record(Dependency::Newest(K::KIND));
-        K::table(self.tables).newest().map(|row| &row.object)
-    }
-
-    /// Returns objects of a kind, newest first. The row is only computed again when the newest
-    /// object changes.
-    pub fn newest_first<K: Indexed>(&self) -> impl Iterator<Item = &'a Arc<K>> + use<'a, K> {
-        self.record(Dependency::Newest(K::KIND));
-        K::table(self.tables).iter().map(|row| &row.object)
-    }
-
-    /// Returns all objects of a kind, newest first. Any change computes the row again, so use it
-    /// only for kinds with few objects.
-    pub fn all<K: Indexed>(&self) -> impl Iterator<Item = &'a Arc<K>> + use<'a, K> {
-        self.record(Dependency::Any(K::KIND));
-        K::table(self.tables).iter().map(|row| &row.object)
-    }
-
-    pub(super) fn into_dependencies(self) -> Vec<Dependency> {
-        let mut dependencies = self.dependencies.into_inner();
-        dependencies.sort_unstable();
-        dependencies.dedup();
-        dependencies
-    }
-
-    fn record(&self, dependency: Dependency) {
-        self.dependencies.borrow_mut().push(dependency);
-    }
 }
 
 // === impl AnyTable ===
@@ -209,6 +166,10 @@ impl<K: Project> AnyTable for Table<K> {
 
     fn remove(&mut self, (namespace, name): &ObjectId) -> bool {
         Self::remove(self, namespace, name).is_some()
+    }
+
+    fn len(&self) -> usize {
+        Self::len(self)
     }
 
     fn ids(&self) -> Vec<ObjectId> {
@@ -243,12 +204,41 @@ impl<K: Project> AnyTable for Table<K> {
         self.iter().for_each(|row| visit(row.text(), &row.item));
     }
 
-    fn compute(&self, (namespace, name): &ObjectId, context: &Context<'_>) -> Option<Projection> {
-        Some(self.get(namespace, name)?.object.project(context))
+    fn compute(&self, (namespace, name): &ObjectId, context: &Context<'_>) -> Option<Projections> {
+        let row = self.get(namespace, name)?;
+        let mut projection = row.object.project(context);
+        let redacted = (row.redacted_object()).or(context.needs_redacted_row().then_some(&row.object));
+        let redacted = redacted.map(|object| object.project(&context.redacted()));
+        projection.visibility = row.object.visibility(context);
+        Some((projection, redacted))
     }
 
-    fn project(&mut self, id: &ObjectId, projection: Projection, now: Timestamp) -> RowUpdate {
-        Self::project(self, id, projection, now)
+    fn project(&mut self, id: &ObjectId, (projection, redacted): Projections, now: Timestamp) -> RowUpdate {
+        let update = Self::project(self, id, projection, now);
+        self.project_redacted(id, redacted);
+        update
+    }
+
+    fn compute_visibility(&self, namespace: &str, name: &str, context: &Context<'_>) -> Option<Visibility> {
+        Some(self.get(namespace, name)?.object.visibility(context))
+    }
+
+    fn visibility(&self, (namespace, name): &ObjectId) -> Option<Visibility> {
+        self.get(namespace, name).map(|row| row.visibility())
+    }
+
+    fn redacted_item(&self, (namespace, name): &ObjectId) -> Option<Bytes> {
+        self.get(namespace, name).map(|row| row.redacted().item.clone())
+    }
+
+    fn redacted_row_equals(&self, other: &dyn AnyTable, (namespace, name): &ObjectId) -> bool {
+        let other = (other as &dyn Any).downcast_ref::<Self>();
+        let rows = (self.get(namespace, name)).zip(other.and_then(|other| other.get(namespace, name)));
+        rows.is_some_and(|(row, other)| row.redacted().looks_like(other.redacted()))
+    }
+
+    fn set_revision_of(&mut self, visibility: Visibility, revision: u64) {
+        Self::set_revision_of(self, visibility, revision);
     }
 
     fn set_revision(&mut self, revision: u64) {

@@ -3,11 +3,13 @@
 mod dependencies;
 mod listing;
 mod publishing;
+mod restriction;
 mod updates;
 
-use super::{Context, Project, Projection, RowKey, Table, Tables, table::ObjectId};
+use super::{Context, Project, Projection, RowKey, Table, Tables, project::Visible, table::ObjectId};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use opsdeck_domain::visibility::Visibility;
 use opsdeck_resources::{Kind, Object, ObjectMeta, Typed};
 use proptest::prelude::*;
 use serde::Deserialize;
@@ -87,6 +89,12 @@ impl Typed for Thing {
     }
 }
 
+impl Visible for Thing {
+    fn subject(&self, _: &Context<'_>) -> Option<Visibility> {
+        None
+    }
+}
+
 impl Project for Thing {
     fn project(&self, context: &Context<'_>) -> Projection {
         Projection::of(&self.item())
@@ -161,7 +169,7 @@ pub(super) fn assert_sound(table: &Table<Thing>) {
         assert!(table.named(row.name()).any(|named| Arc::ptr_eq(named, row)));
     }
     let filters = Thing::info().filters.iter().map(|filter| filter.name);
-    let names: Vec<_> = ["urgency"].into_iter().chain(filters).collect();
+    let names: Vec<_> = ["urgency", "visibility"].into_iter().chain(filters).collect();
     let mut indexed = BTreeMap::<(String, String), usize>::new();
     for (number, &name) in (0..).zip(&names) {
         for (value, slots) in table.index.values(number) {

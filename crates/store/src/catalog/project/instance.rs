@@ -32,6 +32,7 @@ const CONDITIONS: [&str; 5] = [
 const INSTANCE_LABEL: &str = "platform.chatcli.io/instance";
 const INSTANCE_NAMESPACE_LABEL: &str = "platform.chatcli.io/instance-namespace";
 const DEFAULT_PORT: i32 = 50051;
+const HIDDEN_REASON: &str = "The reason can name other namespaces, so it needs a cluster-wide role.";
 
 pub fn instance_item(instance: &Instance, active_instance: &ActiveInstance) -> InstanceItem {
     let (meta, spec, status) = (&instance.metadata, &instance.spec, instance.status.as_ref());
@@ -358,7 +359,10 @@ fn next_minute(now: Timestamp) -> Option<Timestamp> {
 
 impl Project for Instance {
     fn project(&self, context: &Context<'_>) -> Projection {
-        let item = instance_item(self, active_instance(context));
+        let mut item = instance_item(self, active_instance(context));
+        if context.is_redacted() {
+            item.drives_aiops_reason = HIDDEN_REASON.into();
+        }
         let failing = item.conditions.iter().any(|condition| condition.status == "False");
         let urgency = match (item.ready, failing) {
             (false, _) => 0,
@@ -371,5 +375,18 @@ impl Project for Instance {
             .until(next_minute(context.now))
             .flag("ready", item.ready)
             .filter_value("provider", item.provider)
+    }
+
+    /// Leaves out the watched workloads of other namespaces.
+    fn redacted(&self) -> Option<Self> {
+        let is_own = |namespace: &str| namespace.is_empty() || namespace == self.namespace();
+        let mut redacted = self.clone();
+        let watcher = redacted.spec.watcher.as_mut()?;
+        watcher.targets.retain(|target| is_own(&target.namespace));
+        if !is_own(&watcher.namespace) {
+            watcher.namespace.clear();
+            watcher.deployment.clear();
+        }
+        (redacted.spec.watcher != self.spec.watcher).then_some(redacted)
     }
 }

@@ -1,0 +1,121 @@
+//! The context in which rows are computed.
+
+use super::{
+    dependencies::Dependency,
+    tables::{Indexed, Tables},
+};
+use jiff::Timestamp;
+use opsdeck_domain::{instances::active::ActiveInstance, visibility::Visibility};
+use opsdeck_resources::{Address, Kind};
+use std::{
+    cell::{Cell, RefCell},
+    sync::{Arc, OnceLock},
+};
+
+/// Access to other objects. Records each access, so that the row is computed again when one of them
+/// changes.
+///
+/// A row that shows objects of other namespaces must leave them out if [`Self::is_redacted`].
+#[derive(Debug)]
+pub struct Context<'a> {
+    pub now: Timestamp,
+    tables: &'a Tables,
+    /// Computed by the first Instance.
+    pub(super) active_instance: Arc<OnceLock<ActiveInstance>>,
+    dependencies: RefCell<Vec<Dependency>>,
+    is_redacted: bool,
+    needs_redacted_row: Cell<bool>,
+}
+
+// === impl Context ===
+
+impl<'a> Context<'a> {
+    pub(super) fn new(tables: &'a Tables, now: Timestamp) -> Self {
+        Self {
+            now,
+            tables,
+            active_instance: Arc::default(),
+            dependencies: RefCell::default(),
+            is_redacted: false,
+            needs_redacted_row: Cell::new(false),
+        }
+    }
+
+    /// Returns the context for the row that callers get if they are limited to namespaces.
+    pub(super) fn redacted(&self) -> Self {
+        Self {
+            active_instance: self.active_instance.clone(),
+            is_redacted: true,
+            ..Self::new(self.tables, self.now)
+        }
+    }
+
+    /// Returns whether the row is for callers that are limited to namespaces. A row that asks is
+    /// computed and stored in both forms.
+    pub fn is_redacted(&self) -> bool {
+        self.needs_redacted_row.set(true);
+        self.is_redacted
+    }
+
+    /// Returns whether the row has used something that differs for limited callers.
+    pub(super) fn needs_redacted_row(&self) -> bool {
+        self.needs_redacted_row.get()
+    }
+
+    /// Uses the active instance that several rows share, because finding it reads all Instances.
+    pub(super) fn with_active_instance(self, active_instance: Arc<OnceLock<ActiveInstance>>) -> Self {
+        Self {
+            active_instance,
+            ..self
+        }
+    }
+
+    pub fn get<K: Indexed>(&self, namespace: &str, name: &str) -> Option<&'a Arc<K>> {
+        let (namespace, name) = (namespace.to_owned(), name.to_owned());
+        let row = K::table(self.tables).get(&namespace, &name);
+        self.record(Dependency::Object(Address {
+            kind: K::KIND,
+            namespace,
+            name,
+        }));
+        let redacted = row?.redacted_object().filter(|_| self.is_redacted());
+        Some(redacted.unwrap_or(&row?.object))
+    }
+
+    /// Returns the visibility of an object, or None if it is missing. Records no dependency.
+    pub(super) fn visibility_of(&self, kind: Kind, namespace: &str, name: &str) -> Option<Visibility> {
+        let context = Self::new(self.tables, self.now);
+        self.tables.any(kind).compute_visibility(namespace, name, &context)
+    }
+
+    /// Returns the newest object of a kind.
+    pub fn newest<K: Indexed>(&self) -> Option<&'a Arc<K>> {
+        self.record(Dependency::Newest(K::KIND));
+        K::table(self.tables).newest().map(|row| &row.object)
+    }
+
+    /// Returns objects of a kind, newest first. The row is only computed again when the newest
+    /// object changes.
+    pub fn newest_first<K: Indexed>(&self) -> impl Iterator<Item = &'a Arc<K>> + use<'a, K> {
+        self.record(Dependency::Newest(K::KIND));
+        K::table(self.tables).iter().map(|row| &row.object)
+    }
+
+    /// Returns all objects of a kind, newest first. Any change computes the row again, so use it
+    /// only for kinds with few objects.
+    pub fn all<K: Indexed>(&self) -> impl Iterator<Item = &'a Arc<K>> + use<'a, K> {
+        self.record(Dependency::Any(K::KIND));
+        K::table(self.tables).iter().map(|row| &row.object)
+    }
+
+    pub(super) fn into_dependencies(self) -> Vec<Dependency> {
+        let mut dependencies = self.dependencies.into_inner();
+        dependencies.sort_unstable();
+        dependencies.dedup();
+        dependencies
+    }
+
+    fn record(&self, dependency: Dependency) {
+        self.dependencies.borrow_mut().push(dependency);
+    }
+}

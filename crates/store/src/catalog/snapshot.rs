@@ -1,0 +1,113 @@
+//! The state of the catalog at one revision, as a whole or for some namespaces.
+
+use super::{Context, Indexed, Table, Tables, address};
+use bytes::Bytes;
+use jiff::Timestamp;
+use opsdeck_api::access::Scope;
+use opsdeck_domain::visibility::Visibility;
+use opsdeck_resources::{Address, Kind, ObjectMeta};
+use std::sync::Arc;
+
+/// The state at one revision. Cheap to keep, because unchanged parts are shared between snapshots.
+#[derive(Clone, Debug)]
+pub struct Snapshot {
+    pub(super) epoch: u64,
+    /// The revision of the whole catalog.
+    pub(super) revision: u64,
+    pub(super) tables: Tables,
+}
+
+// === impl Snapshot ===
+
+impl Snapshot {
+    pub fn epoch(&self) -> u64 {
+        self.epoch
+    }
+
+    /// Returns the last revision. For a limited scope, the last one that changed a list in it.
+    pub fn revision(&self) -> u64 {
+        match self.scope() {
+            Scope::Cluster => self.revision,
+            Scope::Namespaces(_) => Kind::listed().map(|(kind, _)| self.revision_of(kind)).fold(0, u64::max),
+        }
+    }
+
+    /// Returns the part of the cluster whose objects the snapshot has.
+    pub fn scope(&self) -> &Scope {
+        &self.tables.scope
+    }
+
+    /// Returns the same state for another scope, which can also be wider.
+    pub(crate) fn with_scope(&self, scope: Scope) -> Self {
+        Self {
+            epoch: self.epoch,
+            revision: self.revision,
+            tables: self.tables.with_scope(scope),
+        }
+    }
+
+    pub fn table<K: Indexed>(&self) -> &Table<K> {
+        K::table(&self.tables)
+    }
+
+    pub fn count(&self, kind: Kind) -> usize {
+        self.tables.any(kind).len()
+    }
+
+    /// Returns the addresses of all objects of a kind.
+    pub fn addresses(&self, kind: Kind) -> Vec<Address> {
+        let ids = self.tables.any(kind).ids();
+        ids.iter().map(|id| address(kind, id)).collect()
+    }
+
+    pub fn metadata(&self, Address { kind, namespace, name }: &Address) -> Option<&ObjectMeta> {
+        self.tables.any(*kind).metadata(namespace, name)
+    }
+
+    /// Returns the last revision in which an object of this kind changed.
+    pub fn revision_of(&self, kind: Kind) -> u64 {
+        self.tables.any(kind).revision()
+    }
+
+    /// Calls `visit` with the search text and the item of each row of a kind, newest first.
+    pub fn for_each_row(&self, kind: Kind, visit: &mut dyn FnMut(&str, &Bytes)) {
+        self.tables.any(kind).for_each_row(visit);
+    }
+
+    /// Returns the namespaces that have objects of a kind.
+    pub fn namespaces(&self, kind: Kind) -> Vec<Arc<str>> {
+        self.tables.any(kind).namespaces()
+    }
+
+    pub fn next_change(&self) -> Option<Timestamp> {
+        Kind::ALL
+            .iter()
+            .filter_map(|&kind| self.tables.any(kind).next_change())
+            .min()
+    }
+
+    /// Returns a context for values that are computed per request.
+    pub fn context(&self, now: Timestamp) -> Context<'_> {
+        Context::new(&self.tables, now)
+    }
+
+    /// Returns the visibility that this version of an object would have.
+    pub fn visibility<K: Indexed>(&self, object: &K, now: Timestamp) -> Visibility {
+        object.visibility(&Context::new(&self.tables.with_scope(Scope::Cluster), now))
+    }
+
+    /// Returns the redacted form of an object, or None if the snapshot would show it as it is.
+    pub fn redacted<K: Indexed>(&self, object: &K) -> Option<K> {
+        (*self.scope() != Scope::Cluster).then(|| object.redacted()).flatten()
+    }
+
+    /// Returns the list item that this version of an object would have.
+    pub fn item<K: Indexed>(&self, object: &K, now: Timestamp) -> Bytes {
+        if *self.scope() == Scope::Cluster {
+            return object.project(&self.context(now)).into_item();
+        }
+        let (tables, redacted) = (self.tables.with_scope(Scope::Cluster), object.redacted());
+        let context = Context::new(&tables, now).redacted();
+        redacted.as_ref().unwrap_or(object).project(&context).into_item()
+    }
+}
