@@ -1,8 +1,8 @@
 //! Measures the throughput of the API compared with an axum handler that sends the same bytes, that
-//! of a page compared with `/livez`, the latency of the event stream, and the memory of idle
-//! streams. Client and server share a machine.
+//! of a page compared with `/livez`, that of limited keys compared with a cluster-wide one, the
+//! latency of the event stream, and the memory of idle streams. Client and server share a machine.
 //!
-//! `cargo bench -p opsdeck --bench api`
+//! `cargo bench -p opsdeck --bench api`. With `-- namespaces`, only the limited keys.
 
 mod server;
 
@@ -13,16 +13,18 @@ use jiff::Timestamp;
 use opsdeck_resources::{Kind, Object};
 use opsdeck_store::{catalog::Catalog, source::sample};
 use serde_json::Value;
-use server::{KEYS, listen, resident_kib, serve};
+use server::{KEYS, LIMITED_KEYS, listen, resident_kib, serve};
 use std::{
+    env,
     net::SocketAddr,
+    sync::Arc,
     time::{Duration, Instant},
 };
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
     net::TcpStream,
     sync::mpsc,
-    time::timeout,
+    time::{interval, timeout},
 };
 
 const SIZES: [u32; 3] = [1_000, 10_000, 100_000];
@@ -33,9 +35,17 @@ const RUN_TIME: Duration = Duration::from_secs(2);
 const READERS: usize = 100;
 const CHANGES: u64 = 50;
 const IDLE_READERS: usize = 1000;
+const NAMESPACES: usize = 1000;
+const CHANGE_INTERVAL: Duration = Duration::from_millis(10);
 
 #[tokio::main]
 async fn main() {
+    for size in [10_000, 100_000] {
+        measure_limited_keys(size).await;
+    }
+    if env::args().any(|argument| argument == "namespaces") {
+        return;
+    }
     for size in SIZES {
         let (address, _) = serve(incidents(size)).await;
         measure_throughput(size, address).await;
@@ -87,7 +97,7 @@ async fn measure_throughput(size: u32, address: SocketAddr) {
     let mut best = [0.0_f64; 5];
     for _ in 0..RUNS {
         for ((_, address, target, headers), best) in requests.iter().zip(&mut best) {
-            *best = best.max(throughput(*address, target, headers).await);
+            *best = best.max(throughput(*address, KEYS[0], target, headers).await);
         }
     }
     for ((name, ..), rate) in requests.iter().zip(best) {
@@ -98,24 +108,69 @@ async fn measure_throughput(size: u32, address: SocketAddr) {
     }
 }
 
+/// Compares limited keys with a cluster-wide one, while incidents change. The target is a ratio of
+/// at most 2.
+async fn measure_limited_keys(size: u32) {
+    let mut objects = incidents(size);
+    for (number, object) in objects.iter_mut().enumerate() {
+        // Neighbors differ in severity, so each namespace gets several of them.
+        let namespace = format!("team-{}", number / 5 % NAMESPACES);
+        object["metadata"]["namespace"] = namespace.as_str().into();
+        object["spec"]["resource"]["namespace"] = namespace.into();
+    }
+    let changing = objects.first().cloned().expect("an incident");
+    let (address, catalog) = serve(objects).await;
+    let changes = tokio::spawn(keep_changing(catalog, changing));
+    for query in ["", "&severity=high", "&sort=need"] {
+        let target = format!("/api/v1/incidents?pageSize=50{query}");
+        let (mut whole, mut limited) = (0.0_f64, [0.0_f64; LIMITED_KEYS.len()]);
+        for _ in 0..RUNS {
+            whole = whole.max(throughput(address, KEYS[0], &target, "").await);
+            for (key, best) in LIMITED_KEYS.iter().zip(&mut limited) {
+                *best = best.max(throughput(address, key, &target, "").await);
+            }
+        }
+        for (key, rate) in LIMITED_KEYS.iter().zip(limited) {
+            let ratio = whole / rate;
+            println!("{size:>7} incidents{query:<15} {key:<8} {rate:>8.0} requests/s, {ratio:.2} times as slow");
+        }
+    }
+    changes.abort();
+}
+
+/// Each change discards the cached tables of the limited keys.
+async fn keep_changing(catalog: Arc<Catalog>, mut incident: Value) {
+    let mut ticks = interval(CHANGE_INTERVAL);
+    for change in 0..u64::MAX {
+        ticks.tick().await;
+        catalog.apply(vec![changed(&mut incident, change)], Timestamp::now());
+    }
+}
+
+fn changed(incident: &mut Value, change: u64) -> Object {
+    incident["metadata"]["resourceVersion"] = (1_000_000 + change).to_string().into();
+    incident["spec"]["riskScore"] = (change % 100).into();
+    Object::parse(Kind::Issue, incident.clone()).expect("an incident")
+}
+
 /// Measures the list of incidents as the server renders it. The target is 1/120 of `/livez`.
 async fn measure_page(address: SocketAddr) {
     let (head, _) = send_get(address, "/incidents", "").await;
     assert!(head.starts_with("HTTP/1.1 200"), "{head}");
     let (mut probe, mut page) = (0.0_f64, 0.0_f64);
     for _ in 0..RUNS {
-        probe = probe.max(throughput(address, "/livez", "").await);
-        page = page.max(throughput(address, "/incidents", "").await);
+        probe = probe.max(throughput(address, KEYS[0], "/livez", "").await);
+        page = page.max(throughput(address, KEYS[0], "/incidents", "").await);
     }
     println!("page /incidents {page:.0} requests/s, 1/{:.0} of /livez", probe / page);
 }
 
 /// Returns the requests per second over `CONNECTIONS` connections.
-async fn throughput(address: SocketAddr, target: &str, headers: &str) -> f64 {
+async fn throughput(address: SocketAddr, key: &str, target: &str, headers: &str) -> f64 {
     let end = Instant::now() + RUN_TIME;
     let clients: Vec<_> = (0..CONNECTIONS)
         .map(|_| {
-            let request = request(KEYS[0], target, headers);
+            let request = request(key, target, headers);
             tokio::spawn(async move {
                 let mut stream =
                     BufReader::with_capacity(1 << 17, TcpStream::connect(address).await.expect("a connection"));
@@ -199,9 +254,7 @@ async fn measure_event_latency(address: SocketAddr, catalog: &Catalog, mut chang
     }
     let mut latencies = Vec::new();
     for change in 0..CHANGES {
-        changing["metadata"]["resourceVersion"] = (1_000_000 + change).to_string().into();
-        changing["spec"]["riskScore"] = (change % 100).into();
-        let object = Object::parse(Kind::Issue, changing.clone()).expect("an incident");
+        let object = changed(&mut changing, change);
         let start = Instant::now();
         catalog.apply(vec![object], Timestamp::now());
         for _ in 0..READERS {

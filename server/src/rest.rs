@@ -15,6 +15,7 @@ mod request;
 mod response;
 mod route;
 mod routes;
+mod scope;
 mod write;
 
 pub use error::Error;

@@ -4,6 +4,7 @@ use axum::Router;
 use opsdeck::{
     auth::{authentication::AccessControl, keys::KeySet},
     http::{
+        client_ip::TrustedProxies,
         listen::{ConnectionLimits, Listener},
         rate_limits::RateLimits,
         router::router,
@@ -19,13 +20,17 @@ use tokio::net::TcpListener;
 /// The API keys of the server, which have no rate limit.
 pub(crate) const KEYS: [&str; 5] = ["k", "l", "m", "n", "o"];
 
+/// Patterns of namespaces. Each is also an API key that is limited to it.
+pub(crate) const LIMITED_KEYS: [&str; 2] = ["team-1*", "team-*"];
+
 /// Starts a server with these objects. Returns its address and catalog.
 pub(crate) async fn serve(objects: Vec<Value>) -> (SocketAddr, Arc<Catalog>) {
     let catalog = Arc::new(Catalog::new(1));
     let source = Embedded::temporary(catalog.clone()).expect("a temporary store");
     source.load(objects).await.expect("objects that are valid");
     let keys = KEYS.map(|key| format!("- {{key: {key}, role: viewer}}\n")).concat();
-    let keys = KeySet::parse(&keys, None).expect("a list of keys");
+    let limited = LIMITED_KEYS.map(|key| format!("- {{key: {key}, role: viewer, namespaces: [{key}]}}\n"));
+    let keys = KeySet::parse(&(keys + &limited.concat()), None).expect("a list of keys");
     let access = AccessControl {
         limits: RateLimits::new(NonZeroU32::MAX, NonZeroU32::MAX),
         ..AccessControl::new(keys)
@@ -45,6 +50,7 @@ pub(crate) async fn listen(router: Router) -> SocketAddr {
     let listener = Listener {
         socket,
         tls: None,
+        proxies: TrustedProxies::default(),
         limits: ConnectionLimits::default(),
         metrics: ConnectionMetrics::default(),
     };

@@ -1,13 +1,17 @@
-//! Converts changes of the catalog to server-sent events, once for all clients.
+//! Converts changes of the catalog to server-sent events, once for all clients with the same
+//! namespaces.
 
 use crate::http::load_limits::KeyPermits;
 use bytes::Bytes;
+use opsdeck_api::access::Scope;
+use opsdeck_resources::Kind;
 use opsdeck_store::catalog::{Catalog, RowChange, Since};
 use serde_json::{Value, json};
 use std::{
-    collections::HashSet,
+    collections::{HashMap, HashSet},
     fmt::Display,
-    sync::{Arc, OnceLock},
+    mem,
+    sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 use tokio::{
@@ -34,10 +38,19 @@ const MAX_STREAMS_PER_KEY: usize = 256;
 /// The state that all event streams share.
 #[derive(Debug)]
 pub struct EventRelay {
-    batches: Sender<Arc<EventBatch>>,
+    updates: Sender<Arc<Update>>,
     permits: KeyPermits,
     /// Started by the first client.
     relay: OnceLock<JoinHandle<()>>,
+}
+
+/// The changes after a revision, for all scopes.
+#[derive(Debug)]
+pub(crate) struct Update {
+    catalog: Arc<Catalog>,
+    from: u64,
+    /// The batch of a limited scope is created by the first stream that asks for it.
+    batches: Mutex<HashMap<Scope, Arc<EventBatch>>>,
 }
 
 /// Merged changes, oldest first, one per object.
@@ -50,7 +63,7 @@ pub(crate) struct EventBatch {
 
 #[derive(Debug)]
 pub(crate) struct Event {
-    /// None for a `reset` event, which all clients get.
+    /// None for a `reset` event, which no filter of a stream applies to.
     pub change: Option<RowChange>,
     pub text: Bytes,
 }
@@ -60,7 +73,7 @@ pub(crate) struct Event {
 impl Default for EventRelay {
     fn default() -> Self {
         Self {
-            batches: Sender::new(MAX_LAG),
+            updates: Sender::new(MAX_LAG),
             permits: KeyPermits::new(MAX_STREAMS_PER_KEY),
             relay: OnceLock::new(),
         }
@@ -71,17 +84,17 @@ impl EventRelay {
     /// Returns the permit for a stream, or None if there are too many.
     pub(crate) fn acquire(&self, key_id: &str) -> Option<OwnedSemaphorePermit> {
         let permit = self.permits.acquire(key_id)?;
-        (self.batches.receiver_count() < MAX_STREAMS).then_some(permit)
+        (self.updates.receiver_count() < MAX_STREAMS).then_some(permit)
     }
 
-    pub(crate) fn subscribe(&self, catalog: &Arc<Catalog>) -> Receiver<Arc<EventBatch>> {
+    pub(crate) fn subscribe(&self, catalog: &Arc<Catalog>) -> Receiver<Arc<Update>> {
         self.relay.get_or_init(|| {
             // Subscribes before reading the revision, so that no change is missed in between.
             let published = catalog.subscribe();
             let revision = catalog.snapshot().revision();
-            tokio::spawn(relay(catalog.clone(), published, revision, self.batches.clone()))
+            tokio::spawn(relay(catalog.clone(), published, revision, self.updates.clone()))
         });
-        self.batches.subscribe()
+        self.updates.subscribe()
     }
 }
 
@@ -90,33 +103,52 @@ async fn relay(
     catalog: Arc<Catalog>,
     mut published: watch::Receiver<u64>,
     mut revision: u64,
-    batches: Sender<Arc<EventBatch>>,
+    updates: Sender<Arc<Update>>,
 ) {
     while published.changed().await.is_ok() {
         sleep(MERGE_DELAY).await;
         published.mark_unchanged();
-        let batch = EventBatch::since(&catalog, Some(revision));
-        revision = batch.up_to;
-        if !batch.events.is_empty() {
+        let batch = EventBatch::since(&catalog, &Scope::Cluster, Some(revision));
+        let from = mem::replace(&mut revision, batch.up_to);
+        // A row can become visible in a scope without an event for the whole cluster.
+        let snapshot = catalog.snapshot();
+        if !batch.events.is_empty() || Kind::listed().any(|(kind, _)| snapshot.revision_of(kind) > from) {
+            let update = Update {
+                catalog: catalog.clone(),
+                from,
+                batches: Mutex::new(HashMap::from([(Scope::Cluster, Arc::new(batch))])),
+            };
             // Fails only if there are no streams.
-            let _ = batches.send(Arc::new(batch));
+            let _ = updates.send(Arc::new(update));
         }
+    }
+}
+
+// === impl Update ===
+
+impl Update {
+    /// Returns the events of a scope, or None if nothing has changed in it.
+    pub(crate) fn batch(&self, scope: &Scope) -> Option<Arc<EventBatch>> {
+        let mut batches = self.batches.lock().unwrap_or_else(PoisonError::into_inner);
+        let create = || Arc::new(EventBatch::since(&self.catalog, scope, Some(self.from)));
+        let batch = batches.entry(scope.clone()).or_insert_with(create);
+        (!batch.events.is_empty()).then(|| batch.clone())
     }
 }
 
 // === impl EventBatch ===
 
 impl EventBatch {
-    /// Returns the changes after a revision. A `reset` event replaces them if there are too many,
-    /// if they are no longer available, or if the revision is None.
-    pub(crate) fn since(catalog: &Catalog, revision: Option<u64>) -> Self {
+    /// Returns the changes of a scope after a revision. A `reset` event replaces them if there are
+    /// too many, if they are no longer available, or if the revision is None.
+    pub(crate) fn since(catalog: &Catalog, scope: &Scope, revision: Option<u64>) -> Self {
         let epoch = catalog.snapshot().epoch();
-        let merged = revision.and_then(|revision| match catalog.changes_since(revision) {
+        let merged = revision.and_then(|revision| match catalog.changes_in(scope, revision) {
             Since::Changes(changes) => Self::merge(epoch, revision, changes),
             Since::Gap => None,
         });
         merged.unwrap_or_else(|| {
-            let up_to = catalog.snapshot().revision();
+            let up_to = catalog.snapshot_of(scope.clone()).revision();
             let data = json!({ "epoch": format!("{epoch:08x}"), "revision": up_to });
             let text = format_event("reset", Some(event_id(epoch, up_to)), data);
             let events = vec![Event { change: None, text }];
@@ -186,7 +218,6 @@ pub(crate) fn format_event(name: &str, id: Option<String>, data: impl Display) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use opsdeck_resources::Kind;
     use proptest::prelude::*;
     use std::collections::BTreeMap;
 

@@ -1,19 +1,22 @@
 //! The common parts of an API request, as an extractor.
 
-use super::{Error, params::Params};
+use super::{Error, params::Params, route::RequiredRole};
 use crate::{
-    auth::authentication::{AuthError, AuthResult, Caller},
+    auth::authentication::{AuthResult, Caller},
     state::AppState,
 };
 use axum::extract::FromRequestParts;
 use http::{HeaderValue, header, request::Parts};
 use jiff::Timestamp;
+use opsdeck_api::Role;
 use std::sync::Arc;
 
 #[derive(Debug)]
 pub(super) struct ApiRequest {
     pub app: AppState,
     pub caller: Arc<Caller>,
+    /// The role that the route requires, which a write needs in the namespace of its object.
+    pub required_role: Role,
     pub params: Params,
     pub now: Timestamp,
     /// Path and query, which entity tags depend on.
@@ -30,9 +33,9 @@ impl FromRequestParts<AppState> for ApiRequest {
     async fn from_request_parts(parts: &mut Parts, app: &AppState) -> Result<Self, Error> {
         let AuthResult(caller) = parts.extensions.get().cloned().unwrap_or_default();
         let (caller, now) = (caller?, Timestamp::now());
-        // The key may have been revoked while the request body arrived.
+        // The caller may have lost its access while the request body arrived.
         if !app.access.is_still_valid(&caller, now) {
-            return Err(AuthError::Invalid.into());
+            return Err(caller.revoked().into());
         }
         let params = Params::parse(parts.uri.query().unwrap_or_default());
         let accept = parts.headers.get(header::ACCEPT);
@@ -40,6 +43,12 @@ impl FromRequestParts<AppState> for ApiRequest {
         let format = params.one_of("format", ["json", "csv"]);
         Ok(Self {
             caller,
+            required_role: parts
+                .extensions
+                .get()
+                .copied()
+                .and_then(RequiredRole::role)
+                .unwrap_or(Role::Admin),
             now,
             target: parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default(),
             if_none_match: parts.headers.get(header::IF_NONE_MATCH).cloned(),

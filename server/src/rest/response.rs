@@ -18,7 +18,8 @@ const JSON: HeaderValue = HeaderValue::from_static("application/json; charset=ut
 impl ApiRequest {
     /// Returns 304 if the client has the current response, otherwise the result of `render`.
     ///
-    /// The entity tag depends on the revisions of `kinds`, the URL and the caller's role.
+    /// The entity tag depends on the revisions of `kinds`, the URL and the caller's roles. Changes
+    /// outside the caller's namespaces do not count.
     pub(super) fn conditional(
         &self,
         kinds: &[Kind],
@@ -36,7 +37,7 @@ impl ApiRequest {
         render: impl FnOnce(&Snapshot) -> Result<Response, Error>,
     ) -> Result<Response, Error> {
         let freshness = Freshness::of(kinds, &*self.app.source)?;
-        let snapshot = self.app.catalog.snapshot();
+        let snapshot = self.snapshot();
         let tag = self.entity_tag(kinds, &snapshot, next_change(&snapshot));
         let mut response = if matches_entity_tag(self.if_none_match.as_ref(), &tag) {
             let mut response = Response::new(Body::empty());
@@ -56,7 +57,8 @@ impl ApiRequest {
         for kind in kinds {
             snapshot.revision_of(*kind).hash(&mut hasher);
         }
-        (next_change, &self.target, self.caller.role_name(), self.wants_csv).hash(&mut hasher);
+        (self.caller.role_name(), &self.caller.grants).hash(&mut hasher);
+        (next_change, &self.target, self.wants_csv).hash(&mut hasher);
         let tag = format!("W/\"{:08x}-{:016x}\"", snapshot.epoch(), hasher.finish());
         HeaderValue::try_from(tag).expect("hexadecimal digits are valid in a header")
     }

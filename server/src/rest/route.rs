@@ -4,6 +4,7 @@ use super::{
     Error,
     middleware::{request_id, truncated},
     path,
+    scope::missing_role,
 };
 use crate::{auth::authentication::AuthResult, http::payload, state::AppState};
 use axum::{
@@ -25,7 +26,10 @@ pub(super) enum RequiredRole {
     Public,
     /// Any valid API key, even with an unknown role.
     AnyKey,
+    /// This role in any namespace. The caller only gets the objects of its namespaces.
     Role(Role),
+    /// This role without a limit to namespaces.
+    ClusterWide(Role),
     /// The roles `alerts`, `operator` and `admin`, or a signature. A signature covers the body, so
     /// the handler does this check and reads the body itself.
     AlertSender,
@@ -34,14 +38,23 @@ pub(super) enum RequiredRole {
 // === impl RequiredRole ===
 
 impl RequiredRole {
+    pub(super) fn role(self) -> Option<Role> {
+        match self {
+            Self::Role(role) | Self::ClusterWide(role) => Some(role),
+            Self::Public | Self::AnyKey | Self::AlertSender => None,
+        }
+    }
+
     pub(super) fn check(self, AuthResult(caller): &AuthResult) -> Result<(), Error> {
         match (self, caller) {
             (Self::Public, _) | (Self::AnyKey, Ok(_)) => Ok(()),
             (Self::Role(role), Ok(caller)) if caller.has_role(role) => Ok(()),
+            (Self::ClusterWide(role), Ok(caller)) if caller.grants.cluster_role() >= Some(role) => Ok(()),
+            (Self::ClusterWide(role), Ok(caller)) if caller.has_role(role) => Err(missing_role(role, "")),
             (Self::AlertSender, Ok(caller)) if caller.role == Ok(Role::Alerts) || caller.has_role(Role::Operator) => {
                 Ok(())
             }
-            (Self::Role(_) | Self::AlertSender, Ok(caller)) => Err(match &caller.role {
+            (Self::Role(_) | Self::ClusterWide(_) | Self::AlertSender, Ok(caller)) => Err(match &caller.role {
                 Ok(_) => Error::forbidden("insufficient permissions"),
                 // Clients of upstream match the text before the colon.
                 Err(role) => Error::forbidden(&format!(
@@ -49,7 +62,7 @@ impl RequiredRole {
                     Role::names()
                 )),
             }),
-            (_, Err(refusal)) => Err((*refusal).into()),
+            (_, Err(refusal)) => Err(refusal.clone().into()),
         }
     }
 }
@@ -66,6 +79,11 @@ pub(super) fn require(
                 RequiredRole::Public => operation.security = Some(Vec::new()),
                 RequiredRole::AnyKey => {}
                 RequiredRole::Role(role) => describe_role(operation, role),
+                RequiredRole::ClusterWide(role) => {
+                    describe_role(operation, role);
+                    let extensions = operation.extensions.get_or_insert_default();
+                    extensions.insert("x-cluster-wide".into(), true.into());
+                }
                 RequiredRole::AlertSender => describe_role(operation, Role::Alerts),
             }
         }
@@ -85,6 +103,7 @@ fn describe_role(operation: &mut Operation, role: Role) {
 async fn authorize(role: RequiredRole, mut request: Request, next: Next) -> Response {
     let caller = request.extensions().get::<AuthResult>().cloned().unwrap_or_default();
     let is_allowed = role.check(&caller).and_then(|()| path::check_encoding(request.uri()));
+    request.extensions_mut().insert(role);
     if request.method().is_safe() {
         return match is_allowed {
             Ok(()) => next.run(request).await,

@@ -38,10 +38,12 @@ impl ApiRequest {
         self.update_object(object, action, rule).await
     }
 
+    /// Returns the stored object, if the caller may change it.
     pub(super) fn find_for_write<K: Writable>(&self, name: &str) -> Result<Arc<K>, Error> {
         self.require_synced::<K>()?;
-        let snapshot = self.app.catalog.snapshot();
-        Ok(self.find::<K>(&snapshot, name)?.object.clone())
+        let object = self.find::<K>(&self.snapshot(), name)?.stored().clone();
+        self.require_role_for(&*object)?;
+        Ok(object)
     }
 
     /// Returns an error if the kind has not been read yet, because a missing object may exist.
@@ -49,14 +51,19 @@ impl ApiRequest {
         Freshness::of(&[K::KIND], &*self.app.source).map(drop)
     }
 
+    /// Like [`Self::update`]. `object` must be the stored one, and the result may be redacted.
     pub(super) async fn update_object<K: Writable, P: Into<Option<PlannedWrite>>>(
         &self,
         object: Arc<K>,
         action: AuditAction,
         rule: impl Fn(&K, Timestamp) -> Result<P, Error> + Send + Sync + 'static,
     ) -> Result<Arc<K>, Error> {
+        // After a conflict, the object may belong to other namespaces.
+        let check = self.write_check::<K>();
+        let rule = move |object: &K, now| check(object).and_then(|()| rule(object, now));
         let updated = self.app.writer.update(object, self.author(), action, rule).await;
-        updated.map_err(|error| write_failed::<K, _>(error, action, identity))
+        let updated = updated.map_err(|error| write_failed::<K, _>(error, action, identity))?;
+        Ok(self.snapshot().redacted(&*updated).map_or(updated, Arc::new))
     }
 
     /// Creates an object and returns it as stored.
@@ -66,12 +73,9 @@ impl ApiRequest {
         action: AuditAction,
         plan: PlannedWrite,
     ) -> Result<Arc<K>, Error> {
-        let existing = self
-            .app
-            .catalog
-            .snapshot()
-            .metadata(&address)
-            .and_then(|meta| meta.uid.clone());
+        // First, so that a conflict reveals no object of another namespace.
+        self.require_role_in(&address.namespace)?;
+        let existing = self.snapshot().metadata(&address).and_then(|meta| meta.uid.clone());
         let created = self
             .app
             .writer
@@ -81,13 +85,14 @@ impl ApiRequest {
     }
 
     fn author(&self) -> Author {
-        Author::User(self.caller.principal.name.clone())
+        Author::User(self.caller.principal.clone())
     }
 
     /// Returns the response to a write: the object as a GET would show it.
     pub(super) fn write_response<K: Indexed>(&self, object: &K) -> Response {
         let item = self.item(object);
-        let meta = resource_meta(object.meta());
+        let redacted = self.snapshot().redacted(object);
+        let meta = resource_meta(redacted.as_ref().unwrap_or(object).meta());
         let mut response = json_bytes(object_body::<K>(&item, Some(&item), Some(&meta)));
         self.add_warnings(&mut response);
         response
@@ -95,8 +100,7 @@ impl ApiRequest {
 
     /// Returns the API item of this version of the object.
     pub(super) fn item<K: Indexed>(&self, object: &K) -> Bytes {
-        let snapshot = self.app.catalog.snapshot();
-        object.project(&snapshot.context(Timestamp::now())).into_item()
+        self.snapshot().item(object, Timestamp::now())
     }
 }
 

@@ -1,6 +1,8 @@
 //! The event stream: changes, resets, heartbeats and the end of a stream. The clock is paused and
 //! advances only when all tasks wait.
 
+mod namespaces;
+
 use crate::{
     objects::{external_write, issue},
     test_app::{ADMIN, KEYS, OPERATOR, TestApp, VIEWER},

@@ -88,7 +88,7 @@ fn parse_action(body: &BulkBody) -> Result<Triage, Error> {
 /// Finds the incidents that the body lists, without duplicates.
 fn listed_incidents(request: &ApiRequest, items: Vec<ObjectName>) -> Result<Vec<BulkTarget>, Error> {
     check_count(items.len(), "items")?;
-    let snapshot = request.app.catalog.snapshot();
+    let snapshot = request.snapshot();
     let mut seen = BTreeSet::new();
     let mut targets = Vec::new();
     for (index, ObjectName { namespace, name }) in items.into_iter().enumerate() {
@@ -97,7 +97,7 @@ fn listed_incidents(request: &ApiRequest, items: Vec<ObjectName>) -> Result<Vec<
             return Err(Error::invalid(&field, format!("{field} is required")));
         }
         let namespace = namespace.filter(|namespace| !namespace.is_empty());
-        let issue = find::<Issue>(&snapshot, namespace.as_deref(), &name).map(|row| row.object.clone());
+        let issue = find::<Issue>(&snapshot, namespace.as_deref(), &name).map(|row| row.stored().clone());
         let namespace = match &issue {
             Ok(issue) => issue.namespace().to_owned(),
             Err(_) => namespace.unwrap_or_default(),
@@ -109,8 +109,8 @@ fn listed_incidents(request: &ApiRequest, items: Vec<ObjectName>) -> Result<Vec<
     Ok(targets)
 }
 
-/// Finds the incidents that the list would return for this filter. Rejects everything that the list
-/// ignores, because it would change more incidents than intended.
+/// Finds the incidents that the list would return for this filter, and that the caller may change.
+/// Rejects everything that the list ignores, because it would change more incidents than intended.
 fn matching_incidents(request: &mut ApiRequest, filter: &Map<String, Value>) -> Result<Vec<BulkTarget>, Error> {
     let known: Vec<_> = (Issue::info().filters.iter().map(|filter| filter.name))
         .chain(["from", "to", "q"])
@@ -148,11 +148,11 @@ fn matching_incidents(request: &mut ApiRequest, filter: &Map<String, Value>) -> 
     if let Some(warning) = request.params.warnings().first() {
         return Err(Error::invalid("filter", format!("invalid filter: {warning}")));
     }
-    let snapshot = request.app.catalog.snapshot();
+    let snapshot = request.writable_snapshot();
     let table = snapshot.table::<Issue>();
     check_count(table.count(&selection), "filter")?;
     let targets = table.matching(&selection).map(|row| {
-        let issue = row.object.clone();
+        let issue = row.stored().clone();
         (row.namespace().to_owned(), row.name().to_owned(), Ok(issue))
     });
     Ok(targets.collect())

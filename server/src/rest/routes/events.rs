@@ -2,9 +2,9 @@
 
 use crate::{
     auth::authentication::Caller,
-    http::event_relay::{Event, EventBatch, event_id, format_event, revision_of},
+    http::event_relay::{Event, EventBatch, Update, event_id, format_event, revision_of},
     rest::{Error, freshness::data_as_of, request::ApiRequest},
-    state::{App, AppState},
+    state::AppState,
 };
 use axum::{
     body::Body,
@@ -14,6 +14,7 @@ use bytes::Bytes;
 use futures_util::stream;
 use http::HeaderMap;
 use jiff::Timestamp;
+use opsdeck_api::access::Scope;
 use opsdeck_resources::{Kind, moment};
 use serde_json::json;
 use std::{
@@ -38,10 +39,12 @@ const CHECKS_PER_HEARTBEAT: u32 = 10;
 struct EventStream {
     app: AppState,
     caller: Arc<Caller>,
+    scope: Scope,
     kinds: BTreeSet<Kind>,
     /// An empty set matches all namespaces.
     namespaces: BTreeSet<String>,
-    batches: Receiver<Arc<EventBatch>>,
+    updates: Receiver<Arc<Update>>,
+    epoch: u64,
     /// Revision up to which all changes were sent or filtered out.
     sent_revision: u64,
     pending: VecDeque<Bytes>,
@@ -81,8 +84,8 @@ pub(crate) async fn watch_events(request: ApiRequest, headers: HeaderMap) -> Res
 }
 
 /// Returns the event id of the current state. A stream that starts with it misses no later change.
-pub(crate) fn last_event_id(app: &App) -> String {
-    let snapshot = app.catalog.snapshot();
+pub(in crate::rest) fn last_event_id(request: &ApiRequest) -> String {
+    let snapshot = request.snapshot();
     event_id(snapshot.epoch(), snapshot.revision())
 }
 
@@ -108,10 +111,11 @@ impl EventStream {
     fn open(request: &ApiRequest, kinds: BTreeSet<Kind>, permit: OwnedSemaphorePermit, last: Option<&str>) -> Self {
         let app = request.app.clone();
         // Subscribes before taking the snapshot, so that no change is missed in between.
-        let batches = app.events.subscribe(&app.catalog);
-        let snapshot = app.catalog.snapshot();
+        let (catalog, scope) = (request.unrestricted_catalog(), request.scope());
+        let updates = app.events.subscribe(catalog);
+        let snapshot = request.snapshot();
         let (epoch, revision) = (snapshot.epoch(), snapshot.revision());
-        let missed = last.map(|id| EventBatch::since(&app.catalog, revision_of(epoch, id)));
+        let missed = last.map(|id| EventBatch::since(catalog, &scope, revision_of(epoch, id)));
         let data_as_of = data_as_of(&*app.source);
         let hello = json!({
             "epoch": format!("{epoch:08x}"),
@@ -129,9 +133,11 @@ impl EventStream {
         let mut event_stream = Self {
             app,
             caller: request.caller.clone(),
+            scope,
             kinds,
             namespaces: request.params.get_all("namespace"),
-            batches,
+            updates,
+            epoch,
             sent_revision: if missed.is_some() { 0 } else { revision },
             pending: VecDeque::from([format_event("hello", id, hello)]),
             is_finished: false,
@@ -151,9 +157,13 @@ impl EventStream {
         let shutdown = self.app.shutdown.started.clone();
         while self.pending.is_empty() && !self.is_finished {
             tokio::select! {
-                batch = self.batches.recv() => match batch {
+                update = self.updates.recv() => match update {
                     Ok(_) if !self.has_access() => self.end(),
-                    Ok(batch) => self.queue(&batch),
+                    Ok(update) => {
+                        if let Some(batch) = update.batch(&self.scope) {
+                            self.queue(&batch);
+                        }
+                    }
                     // The client is too slow. It resumes from its last id.
                     Err(_) => {
                         self.app.metrics.events.cut.inc();
@@ -195,7 +205,7 @@ impl EventStream {
         if !self.has_access() {
             self.end();
         } else if self.check_count.is_multiple_of(CHECKS_PER_HEARTBEAT) || self.is_disconnected != was_disconnected {
-            let id = event_id(self.app.catalog.snapshot().epoch(), self.sent_revision);
+            let id = event_id(self.epoch, self.sent_revision);
             let data = json!({ "dataAsOf": data_as_of.map(moment::format) });
             // The comment is for proxies, and the event for scripts, which cannot see comments.
             self.pending.push_back(Bytes::from_static(b":\n"));

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 /// Returns the namespaces that have objects of a listed kind.
 #[utoipa::path(get, path = "/namespaces", responses((status = 200, body = List<NamespaceItem>)))]
 pub(crate) async fn list_namespaces(request: ApiRequest) -> Result<Response, Error> {
-    let snapshot = request.app.catalog.snapshot();
+    let snapshot = request.snapshot();
     let names: BTreeSet<_> = Kind::listed().flat_map(|(kind, _)| snapshot.namespaces(kind)).collect();
     let items = names.iter().map(|name| NamespaceItem { name: name.to_string() });
     json(&List::whole("NamespaceList", items.collect()))

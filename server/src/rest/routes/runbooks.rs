@@ -16,10 +16,13 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     audit::AuditAction,
+    fixes::changes_node,
     runbook::{self, RunbookInput},
     wire::resource_meta,
 };
-use opsdeck_resources::{Address, Kind, NamedStep, Runbook, Severity, Signal, Typed as _, runbook::RunbookTrigger};
+use opsdeck_resources::{
+    Action, Address, Kind, NamedStep, Runbook, Severity, Signal, Typed as _, runbook::RunbookTrigger,
+};
 use opsdeck_store::{catalog::project::runbook_item, json::to_masked_bytes};
 
 /// List runbooks
@@ -43,7 +46,7 @@ pub(crate) async fn create_runbook(request: ApiRequest, Json(mut body): Json<Run
         namespace: non_empty(body.namespace.take()).unwrap_or_else(|| "default".into()),
         name: non_empty(body.name.take()).ok_or_else(|| Error::invalid("name", "name is required"))?,
     };
-    let planned = runbook_input(body).create(&address)?;
+    let planned = runbook_input(&request, body)?.create(&address)?;
     let created = request.create(address, AuditAction::RunbookCreated, planned).await?;
     let mut response = runbook_response(&request, &created);
     *response.status_mut() = StatusCode::CREATED;
@@ -57,7 +60,7 @@ pub(crate) async fn update_runbook(
     request: ApiRequest,
     Json(body): Json<RunbookBody>,
 ) -> Result<Response, Error> {
-    let input = runbook_input(body);
+    let input = runbook_input(&request, body)?;
     let rule = move |runbook: &Runbook, _| Ok(input.replace(runbook)?);
     let updated = request.update(&name, AuditAction::RunbookUpdated, rule).await?;
     Ok(runbook_response(&request, &updated))
@@ -71,14 +74,22 @@ pub(crate) async fn delete_runbook(Path(name): Path<String>, request: ApiRequest
     json(&Status::deleted(deleted.name()))
 }
 
-fn runbook_input(body: RunbookBody) -> RunbookInput {
+fn runbook_input(request: &ApiRequest, body: RunbookBody) -> Result<RunbookInput, Error> {
+    let action = |step: &StepBody| Action {
+        action: step.action.as_str().into(),
+        ..Action::default()
+    };
+    // The ChatCLI operator can run a runbook without an approval.
+    if changes_node(&body.steps.iter().map(action).collect::<Vec<_>>()) {
+        request.require_role_in("")?;
+    }
     let step = |step: StepBody| NamedStep {
         name: step.name,
         action: step.action,
         description: step.description,
         params: step.params,
     };
-    RunbookInput {
+    Ok(RunbookInput {
         description: body.description.unwrap_or_default(),
         trigger: RunbookTrigger {
             signal_type: Signal::from(&*body.trigger.signal_type),
@@ -88,7 +99,7 @@ fn runbook_input(body: RunbookBody) -> RunbookInput {
         steps: body.steps.into_iter().map(step).collect(),
         max_attempts: body.max_attempts.unwrap_or_default(),
         labels: body.labels,
-    }
+    })
 }
 
 /// Returns the response to a write. Like upstream, it has no annotations.

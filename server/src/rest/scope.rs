@@ -1,0 +1,92 @@
+//! Access by namespace: what the caller of a request may see and change.
+//!
+//! Handlers read the catalog through [`ApiRequest::snapshot`], which lacks the objects outside the
+//! caller's namespaces. A handler therefore needs no checks of its own for these objects.
+
+use super::{Error, listing::not_found, request::ApiRequest};
+use jiff::Timestamp;
+use opsdeck_api::{
+    Role,
+    access::{Grants, Scope},
+};
+use opsdeck_store::catalog::{Catalog, Indexed, Snapshot};
+use std::sync::Arc;
+use tokio::sync::watch;
+
+// === impl ApiRequest ===
+
+impl ApiRequest {
+    /// Returns the part of the cluster that the caller may see.
+    pub(super) fn scope(&self) -> Scope {
+        self.caller.grants.scope(Role::Viewer)
+    }
+
+    /// Returns the current objects that the caller may see.
+    pub(super) fn snapshot(&self) -> Arc<Snapshot> {
+        self.app.catalog.snapshot_of(self.scope())
+    }
+
+    /// Returns the current objects that the caller may change with this request.
+    pub(super) fn writable_snapshot(&self) -> Arc<Snapshot> {
+        self.app
+            .catalog
+            .snapshot_of(self.caller.grants.scope(self.required_role))
+    }
+
+    /// Notifies when [`Self::snapshot`] may have changed.
+    pub(super) fn changes(&self) -> watch::Receiver<u64> {
+        self.app.catalog.subscribe()
+    }
+
+    /// Returns the objects of all namespaces, for decisions that must not depend on the caller.
+    /// Nothing of them may become a part of the response.
+    pub(super) fn unrestricted_catalog(&self) -> &Arc<Catalog> {
+        &self.app.catalog
+    }
+
+    /// Returns 403 unless the caller has the role of the route in a namespace. The empty name
+    /// stands for the whole cluster.
+    pub(super) fn require_role_in(&self, namespace: &str) -> Result<(), Error> {
+        require_role_in(&self.caller.grants, self.required_role, namespace)
+    }
+
+    /// Returns 404 if the caller may not see the object, and 403 if it lacks the role of the route
+    /// in a namespace that the object belongs to.
+    pub(super) fn require_role_for<K: Indexed>(&self, object: &K) -> Result<(), Error> {
+        self.write_check()(object)
+    }
+
+    /// Returns [`Self::require_role_for`] as a function that can outlive the request.
+    pub(super) fn write_check<K: Indexed>(&self) -> impl Fn(&K) -> Result<(), Error> + Send + Sync + use<K> {
+        let (catalog, caller, role) = (self.app.catalog.clone(), self.caller.clone(), self.required_role);
+        move |object: &K| {
+            let grants = &caller.grants;
+            if grants.cluster_role() >= Some(role) {
+                return Ok(());
+            }
+            let visibility = catalog.snapshot().visibility(object, Timestamp::now());
+            if !visibility.is_in(&grants.scope(Role::Viewer)) {
+                return Err(not_found(K::info(), object.namespace(), object.name()));
+            }
+            let mut namespaces = visibility.namespaces();
+            namespaces.try_for_each(|namespace| require_role_in(grants, role, namespace))
+        }
+    }
+}
+
+fn require_role_in(grants: &Grants, role: Role, namespace: &str) -> Result<(), Error> {
+    if grants.role_in(namespace) >= Some(role) {
+        Ok(())
+    } else {
+        Err(missing_role(role, namespace))
+    }
+}
+
+/// Clients of upstream match the text before the colon.
+pub(super) fn missing_role(role: Role, namespace: &str) -> Error {
+    let role = role.as_str();
+    Error::forbidden(&match namespace {
+        "" => format!("insufficient permissions: this needs the role {role} for the whole cluster"),
+        _ => format!("insufficient permissions: this needs the role {role} in namespace {namespace}"),
+    })
+}
