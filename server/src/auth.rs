@@ -1,9 +1,18 @@
-//! Authentication, API keys and sessions. The role that a route requires is in the table of routes,
-//! `rest/routes.rs`.
+//! Authentication: API keys, single sign-on and sessions. The role that a route requires is in the
+//! table of routes, `rest/routes.rs`.
 
+pub mod attempts;
 pub mod authentication;
+mod caller;
+pub mod cipher;
+pub mod error;
+pub mod groups;
 pub mod key_reload;
 pub mod keys;
+pub mod namespaces;
+mod person_session;
 pub mod session;
 pub mod sign_out;
 pub mod signature;
+pub mod single_sign_on;
+mod token_cache;

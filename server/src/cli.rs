@@ -10,11 +10,15 @@ pub mod healthcheck;
 pub mod import;
 pub mod keys;
 pub mod manifests;
+pub mod metrics;
 pub mod notifications;
+pub mod oidc;
 mod progress;
 pub mod prometheus;
 pub mod remediation;
+pub mod retention;
 pub mod serve;
+mod storage;
 mod values;
 
 use self::{
@@ -27,6 +31,7 @@ use self::{
     import::ImportArgs,
     keys::KeysCommand,
     manifests::RbacArgs,
+    retention::PruneArgs,
     serve::{PreviewArgs, ServeArgs},
 };
 use crate::telemetry::LogFormat;
@@ -56,10 +61,12 @@ pub enum Command {
     Diagnose(DiagnoseArgs),
     /// Repair problems: show each change, ask, apply it, and undo it if it does not help.
     Fix(FixArgs),
-    /// Import custom resources, or the incidents of a recorded cluster, into the embedded store.
+    /// Import custom resources into the embedded store or a cluster, or the incidents of a recording.
     Import(ImportArgs),
-    /// Print all objects of the embedded store.
+    /// Print all objects of the embedded store, or the custom resources of a cluster.
     Export(ExportArgs),
+    /// Delete closed incidents and audit events that are older than a period.
+    Prune(PruneArgs),
     /// Manage API keys.
     #[command(subcommand)]
     Keys(KeysCommand),

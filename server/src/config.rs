@@ -2,6 +2,7 @@
 
 use crate::{
     auth::{authentication::AccessControl, key_reload::KeyFile, keys::KeySet, session::CookiePolicy},
+    cli::metrics::MetricsAccess,
     cli::remediation::RemediationArgs,
     cli::serve::{
         AccessArgs, ClusterArgs, ControllerChoice, DetectMode, PreviewArgs, ServeArgs, SourceChoice, StoreArgs, UrlArgs,
@@ -17,7 +18,7 @@ use axum::BoxError;
 use ipnet::IpNet;
 use opsdeck_channels::Channel;
 use opsdeck_cluster::{ClusterAccess, ClusterConfigError, recording::Recording, runs_in_pod};
-use opsdeck_controllers::{Name, slos::Prometheus};
+use opsdeck_controllers::{Name, retention, slos::Prometheus};
 use opsdeck_domain::fixes::Settings;
 use opsdeck_remediation::proof::ProofTimes;
 use std::{
@@ -50,6 +51,7 @@ pub struct ConfigError(pub String);
 pub struct Config {
     pub listen: SocketAddr,
     pub metrics_listen: Option<SocketAddr>,
+    pub metrics_access: MetricsAccess,
     /// Time between SIGTERM and the end of the listener.
     pub drain_delay: Duration,
     pub certificate: Option<Arc<Certificate>>,
@@ -66,6 +68,7 @@ pub struct Config {
     pub fixes: FixConfig,
     pub notifications: NotificationConfig,
     pub prometheus: Option<Prometheus>,
+    pub retention: retention::Settings,
 }
 
 #[derive(Debug, Default)]
@@ -95,6 +98,8 @@ pub enum SourceConfig {
         /// Open incidents although the ChatCLI operator opens its own.
         detect_beside_operator: bool,
         lease_name: String,
+        /// Name of the Secret with the journal of audited writes.
+        audit_secret: String,
         key_secret: KeySecretConfig,
         /// The directory of embedded stores for clusters without the custom resources.
         fallback: Result<PathBuf, ConfigError>,
@@ -141,6 +146,7 @@ impl Config {
         Ok(Self {
             listen: (Ipv4Addr::LOCALHOST, 0).into(),
             metrics_listen: None,
+            metrics_access: MetricsAccess::default(),
             drain_delay: Duration::ZERO,
             certificate: None,
             base_path: String::new(),
@@ -152,6 +158,7 @@ impl Config {
             fixes: FixConfig::default(),
             notifications: NotificationConfig::default(),
             prometheus: None,
+            retention: retention::Settings::default(),
             controllers: [Name::Incidents, Name::PostMortems, Name::Approvals].into(),
         })
     }
@@ -182,6 +189,7 @@ impl TryFrom<ServeArgs> for Config {
                 .map_err(|error| ConfigError(format!("--api-keys-file: {error}")))?,
             None => KeySet::default(),
         };
+        let single_sign_on = args.oidc.single_sign_on(&args.url, session_secret.as_deref())?;
         let source = if uses_cluster(args.source, &args.cluster)? {
             SourceConfig::Cluster {
                 namespaces: parse_namespaces(&args.cluster.watch_namespaces)?,
@@ -191,6 +199,7 @@ impl TryFrom<ServeArgs> for Config {
                 },
                 detect_beside_operator: args.detect == DetectMode::On,
                 lease_name: args.lease,
+                audit_secret: args.audit_secret,
                 key_secret: KeySecretConfig {
                     name: args.key_secret.api_keys_secret,
                     create_admin_key: args.create_admin_key,
@@ -206,9 +215,13 @@ impl TryFrom<ServeArgs> for Config {
         Ok(Self {
             listen: args.listen.unwrap_or(default_listen),
             metrics_listen: Some(args.metrics_listen),
+            metrics_access: args.metrics.access(args.access.tls_cert.is_some())?,
             drain_delay: args.drain_delay,
             certificate: load_certificate(&args.access)?,
-            access: access_control(keys, &args.url, args.access)?,
+            access: AccessControl {
+                single_sign_on: single_sign_on.map(Arc::new),
+                ..access_control(keys, &args.url, args.access)?
+            },
             base_path: args.url.base_path,
             session_secret,
             key_file,
@@ -217,6 +230,10 @@ impl TryFrom<ServeArgs> for Config {
             fixes: fix_config(args.remediation)?,
             notifications: args.notifications.try_into()?,
             prometheus: args.prometheus.prometheus()?,
+            retention: retention::Settings {
+                periods: args.retention.periods(),
+                is_dry_run: args.retention_dry_run,
+            },
             controllers,
         })
     }
@@ -231,6 +248,7 @@ impl TryFrom<PreviewArgs> for Config {
         Ok(Self {
             listen: args.listen,
             metrics_listen: args.metrics_listen,
+            metrics_access: MetricsAccess::default(),
             drain_delay: Duration::ZERO,
             certificate: load_certificate(&args.access)?,
             access: access_control(keys, &args.url, args.access)?,
@@ -241,6 +259,7 @@ impl TryFrom<PreviewArgs> for Config {
             fixes: FixConfig::default(),
             notifications: NotificationConfig::default(),
             prometheus: None,
+            retention: retention::Settings::default(),
             source: SourceConfig::Sample {
                 generated: args.objects,
             },
@@ -319,7 +338,7 @@ fn load_certificate(args: &AccessArgs) -> Result<Option<Arc<Certificate>>, Confi
 }
 
 /// Returns an error if flags for the cluster would be ignored.
-fn uses_cluster(source: SourceChoice, cluster: &ClusterArgs) -> Result<bool, ConfigError> {
+pub(crate) fn uses_cluster(source: SourceChoice, cluster: &ClusterArgs) -> Result<bool, ConfigError> {
     let has_kubeconfig = cluster.kubeconfig.is_some() || cluster.context.is_some();
     let uses_cluster = match source {
         SourceChoice::Kubernetes => true,
@@ -360,7 +379,7 @@ pub fn store_file(args: &StoreArgs) -> Result<PathBuf, ConfigError> {
     Ok(store_directory(args)?.join(STORE_FILE))
 }
 
-fn store_directory(args: &StoreArgs) -> Result<PathBuf, ConfigError> {
+pub(crate) fn store_directory(args: &StoreArgs) -> Result<PathBuf, ConfigError> {
     let absolute = |name: &str| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
     let default = || {
         let data_home = absolute("XDG_DATA_HOME").or_else(|| Some(absolute("HOME")?.join(".local/share")));

@@ -4,14 +4,20 @@
 mod assets;
 mod fix_editor;
 mod forms;
+mod redirect;
 mod reference;
 mod runbook_editor;
+mod single_sign_on;
 
+pub(crate) use single_sign_on::CALLBACK_PATH;
+
+use self::redirect::{local_path, see_other};
 use crate::{
     auth::authentication::{AuthResult, cookies},
     http::{
         headers::{CachePolicy, Compressible, PagePolicy},
         load_limits::ResponsePermit,
+        origin::origin_of_url,
         rate_limits::RateLimited,
     },
     state::AppState,
@@ -34,8 +40,8 @@ use leptos::{
 use leptos_axum::render_app_async_with_context;
 use opsdeck_api::Query;
 use opsdeck_app::{
-    Assets, Language, PageContext, PageStatus, PublicUrl, ServerApi, ServerPage, Submission, Theme, session, shell,
-    wallboard,
+    Assets, Language, PageContext, PageStatus, ProviderFailure, PublicUrl, ServerApi, ServerPage, Submission, Theme,
+    session, shell, wallboard,
 };
 use std::sync::{Arc, Mutex};
 use tokio::sync::OnceCell;
@@ -56,6 +62,7 @@ pub struct Pages {
 #[derive(Debug, Default)]
 struct FormOutcome {
     sign_in_error: Option<(StatusCode, String)>,
+    provider_failure: Option<ProviderFailure>,
     action: Option<Submission>,
     page: Option<ServerPage>,
 }
@@ -75,6 +82,8 @@ pub fn router(app: AppState, api: Router) -> Router {
         .route("/index.html", any(redirect_to_home))
         .route("/sign-in/{token}", get(forms::follow_sign_in_link))
         .route("/session", post(forms::sign_in).get(forms::redirect_home))
+        .route(single_sign_on::START_PATH, get(single_sign_on::start))
+        .route(CALLBACK_PATH, get(single_sign_on::callback))
         .route("/docs/api", get(reference::reference))
         .route("/session/end", post(forms::sign_out).get(forms::redirect_home))
         .route("/act", post(forms::act).get(forms::redirect_home))
@@ -110,7 +119,7 @@ async fn page_or_file(State(pages): State<Pages>, request: Request) -> Response 
     }
     let accepts_html = accepts_html(request.headers());
     let access = &pages.app.access;
-    let (auth, client) = access.identify(&request);
+    let (auth, client) = access.identify(&request).await;
     let has_rate_limit = access.has_credentials(request.headers());
     if has_rate_limit && let Err(limited) = access.check_rate_limit(auth.caller(), client.0) {
         return rate_limited(limited);
@@ -121,7 +130,7 @@ async fn page_or_file(State(pages): State<Pages>, request: Request) -> Response 
         action: completed.map(|path| Submission::succeeded(path, "")),
         ..FormOutcome::default()
     };
-    let mut page = pages.render(request, auth, outcome).await;
+    let mut page = pages.show(request, auth, outcome).await;
     if let Some(cookie) = clear_cookie {
         page.headers_mut().append(header::SET_COOKIE, cookie);
     }
@@ -186,9 +195,16 @@ impl Pages {
     async fn render(&self, request: Request, auth: AuthResult, outcome: FormOutcome) -> Response {
         let FormOutcome {
             sign_in_error,
+            provider_failure,
             action,
             page,
         } = outcome;
+        let (auth, provider_failure) = match single_sign_on::failure_of(&auth) {
+            Some(failure) => (AuthResult::default(), Some(failure)),
+            None => (auth, provider_failure),
+        };
+        let failure_status = provider_failure.as_ref().map(single_sign_on::failure_status);
+        let sign_in_status = sign_in_error.as_ref().map(|(status, _)| *status).or(failure_status);
         let page = page.or_else(|| ServerPage::at(request.uri().path()));
         let action_status = action.as_ref().and_then(forms::failure_status);
         let permit = match self.app.load_limits.open_response(&auth).await {
@@ -201,9 +217,9 @@ impl Pages {
             now: Timestamp::now().as_second(),
             theme: theme(&request),
             session: session(&api).await,
-            sign_in_error: sign_in_error.as_ref().map(|(_, message)| message.clone()),
+            sign_in_error: sign_in_error.map(|(_, message)| message),
             sign_in_hint: self.app.sign_in_hint.map(str::to_owned),
-            provider: None, // TODO(auth)
+            provider: (self.app.access.single_sign_on.as_ref()).map(|sign_on| sign_on.options.name.clone()),
             submission: action,
         };
         let language = language(&request);
@@ -211,7 +227,7 @@ impl Pages {
         if request.uri().path() == "/wallboard" && context.session.is_ok() {
             let nonce = Nonce::new();
             let html = wallboard(&api, &context, &assets, language, &nonce).await;
-            return page_response(Html(html).into_response(), Some(&nonce), permit);
+            return self.page_response(Html(html).into_response(), Some(&nonce), permit);
         }
         let is_signed_out = context
             .session
@@ -234,6 +250,9 @@ impl Pages {
                 if let Some(page) = &page {
                     provide_context(page.clone());
                 }
+                if let Some(failure) = &provider_failure {
+                    provide_context(failure.clone());
+                }
                 if let Ok(mut nonce) = nonce.lock() {
                     *nonce = use_nonce().map(|nonce| nonce.to_string());
                 }
@@ -241,8 +260,8 @@ impl Pages {
         };
         let request = to_page_request(request, &self.app.base_path);
         let mut response = render_app_async_with_context(provide_contexts, shell)(request).await;
-        *response.status_mut() = match (sign_in_error, action_status) {
-            (Some((status, _)), _) => status,
+        *response.status_mut() = match (sign_in_status, action_status) {
+            (Some(status), _) => status,
             (None, _) if is_signed_out && is_home => StatusCode::OK,
             (None, _) if is_signed_out => StatusCode::UNAUTHORIZED,
             (None, Some(status)) => status,
@@ -252,17 +271,26 @@ impl Pages {
             response.headers_mut().append(header::SET_COOKIE, cookie);
         }
         let nonce = nonce.lock().ok().and_then(|nonce| nonce.clone());
-        page_response(response, nonce.as_deref(), permit)
+        self.page_response(response, nonce.as_deref(), permit)
+    }
+
+    /// Adds the headers and the permit of a page. `nonce` is the nonce of its scripts.
+    fn page_response(&self, mut page: Response, nonce: Option<&str>, permit: Option<ResponsePermit>) -> Response {
+        let sign_on = self.app.access.single_sign_on.as_ref();
+        let origin = sign_on.and_then(|sign_on| origin_of_url(&sign_on.provider.settings().issuer));
+        let provider = origin.as_deref();
+        page.extensions_mut().insert(permit);
+        CachePolicy::NoStore.apply(page.headers_mut());
+        PagePolicy { nonce, provider }.apply(page.headers_mut());
+        page
     }
 
     /// Returns the value of `--public-url`, or else the origin of the request.
     fn public_url(&self, request: &Request) -> PublicUrl {
         let access = &self.app.access;
         PublicUrl(access.public_origin.clone().unwrap_or_else(|| {
-            let header = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
-            let host = header.or(request.uri().authority().map(Authority::as_str));
             let scheme = if access.tls { "https" } else { "http" };
-            format!("{scheme}://{}", host.unwrap_or("HOST"))
+            format!("{scheme}://{}", request_host(request).unwrap_or("HOST"))
         }))
     }
 
@@ -303,12 +331,10 @@ async fn call_api(router: Router, auth: AuthResult, mut request: Request, target
     (status, body.map(|body| body.to_bytes().to_vec()).unwrap_or_default())
 }
 
-/// Adds the headers and the permit of a page. `nonce` is the nonce of its scripts.
-fn page_response(mut page: Response, nonce: Option<&str>, permit: Option<ResponsePermit>) -> Response {
-    page.extensions_mut().insert(permit);
-    CachePolicy::NoStore.apply(page.headers_mut());
-    PagePolicy { nonce }.apply(page.headers_mut());
-    page
+/// Returns the host and port of a request. HTTP/2 sends them in the URI.
+fn request_host(request: &Request) -> Option<&str> {
+    let header = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
+    header.or(request.uri().authority().map(Authority::as_str))
 }
 
 /// Converts a request to the form that Leptos expects: GET, with the base path, without a host.
@@ -344,57 +370,4 @@ fn language(request: &Request) -> Language {
         .or_else(|| cookie(request, Language::COOKIE, Language::parse))
         .or_else(|| Language::parse(request.headers().get(header::ACCEPT_LANGUAGE)?.to_str().ok()?))
         .unwrap_or_default()
-}
-
-/// Redirects to a page after a form was handled.
-fn see_other(base_path: &str, next: &str) -> Response {
-    let mut response = StatusCode::SEE_OTHER.into_response();
-    if let Ok(location) = HeaderValue::try_from(local_path(base_path, next)) {
-        response.headers_mut().insert(header::LOCATION, location);
-    }
-    CachePolicy::NoStore.apply(response.headers_mut());
-    response
-}
-
-/// Returns `next` if it is a path of this server, otherwise the home page. Browsers ignore tabs in
-/// URLs and read a backslash as a slash.
-fn local_path(base_path: &str, next: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_graphic() && c != '\\';
-    let path = next.strip_prefix(base_path).unwrap_or_default();
-    if path.starts_with('/') && !path.starts_with("//") && path.chars().all(is_plain) {
-        next.to_owned()
-    } else {
-        format!("{base_path}/")
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::local_path;
-
-    #[test]
-    fn local_path_is_kept() {
-        for (base_path, next) in [("", "/incidents?q=a%20b"), ("/ops", "/ops/incidents"), ("", "/")] {
-            assert_eq!(local_path(base_path, next), next);
-        }
-    }
-
-    #[test]
-    fn foreign_url_is_replaced_by_home_page() {
-        for next in [
-            "//evil.example",
-            "/\t/evil.example",
-            "/\\evil.example",
-            "https://evil.example",
-            "evil.example",
-            "/a\r\nSet-Cookie: x",
-            "",
-            "x",
-        ] {
-            assert_eq!(local_path("", next), "/", "{next:?}");
-        }
-        for next in ["/incidents", "/opsevil", "/ops", "/ops//evil.example"] {
-            assert_eq!(local_path("/ops", next), "/ops/", "{next}");
-        }
-    }
 }

@@ -8,6 +8,7 @@ mod source;
 use crate::{
     config::{Config, ConfigError, SourceConfig},
     http::{
+        client_ip::TrustedProxies,
         listen::{ConnectionLimits, Listener, tls::Certificate},
         router::router,
     },
@@ -73,6 +74,7 @@ async fn serve(config: Config) -> Result<(), BoxError> {
         controllers: controllers.statuses(),
         fixes: fixes.store,
         executor: fixes.executor,
+        retention: config.retention,
         notifications,
         diagnosis,
         alerts: (!matches!(config.source, SourceConfig::Diagnosed(_))).then(|| Arc::new(alerts)),
@@ -89,6 +91,9 @@ async fn serve(config: Config) -> Result<(), BoxError> {
 
     tokio::spawn(update_catalog_by_time(catalog, Timestamp::now));
     tokio::spawn(clean_up_rate_limits(app.clone()));
+    if let Some(single_sign_on) = app.access.single_sign_on.clone() {
+        tokio::spawn(single_sign_on.follow());
+    }
     if let Some(key_file) = config.key_file {
         tokio::spawn(key_file.follow(app.access.keys.clone(), metrics.keys.clone()));
     }
@@ -105,17 +110,20 @@ async fn serve(config: Config) -> Result<(), BoxError> {
         socket,
         tls,
         limits: ConnectionLimits::default(),
+        proxies: app.access.proxies.clone(),
         metrics: metrics.connections,
     };
     if let Some(socket) = metrics_socket {
         tracing::info!(address = %socket.local_addr()?, "metrics listener started");
         let metrics_listener = Listener {
             socket,
-            tls: None,
+            tls: listener.tls.clone().filter(|_| config.metrics_access.tls),
             limits: ConnectionLimits::default(),
+            proxies: TrustedProxies::default(),
             metrics: ConnectionMetrics::default(),
         };
-        tokio::spawn(metrics_listener.serve(rest::metrics_routes(app.clone()), pending()));
+        let routes = rest::metrics_routes(app.clone(), config.metrics_access.key);
+        tokio::spawn(metrics_listener.serve(routes, pending()));
     }
     let shutdown = shutdown_signal(app.shutdown.clone(), config.drain_delay)?;
     log_start(&app, listener.socket.local_addr()?);
@@ -169,7 +177,9 @@ async fn clean_up_rate_limits(app: AppState) {
 
 fn log_start(app: &App, address: SocketAddr) {
     let keys = app.access.keys.load();
-    if keys.was_always_empty() && app.access.dev_mode {
+    if let Some(single_sign_on) = &app.access.single_sign_on {
+        single_sign_on.log_start(&keys);
+    } else if keys.was_always_empty() && app.access.dev_mode {
         tracing::warn!("development mode: without API keys, everybody has the role admin");
     } else if keys.was_always_empty() {
         tracing::warn!("there are no API keys yet: set --api-keys-file, or add them to the cluster");

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_cluster::executor::Executor;
-use opsdeck_controllers::{alerts::Intake, notifications::Directory, runtime::Statuses};
+use opsdeck_controllers::{alerts::Intake, notifications::Directory, retention, runtime::Statuses};
 use opsdeck_store::{
     catalog::Catalog,
     fixes::FixStore,
@@ -40,6 +40,7 @@ pub struct App {
     /// None if this server changes no cluster.
     pub executor: Option<Executor>,
     pub notifications: Arc<Directory>,
+    pub retention: retention::Settings,
     pub access: AccessControl,
     pub metrics: Metrics,
     /// Event streams of open pages.
@@ -116,6 +117,7 @@ impl App {
             alerts: Some(Arc::new(alerts)),
             executor: None,
             notifications: Arc::default(),
+            retention: retention::Settings::default(),
             events: EventRelay::default(),
             load_limits: LoadLimits::default(),
             metrics,
@@ -136,7 +138,7 @@ impl App {
         };
         let namespace = self.source.default_namespace();
         let now = Timestamp::now();
-        let Some(change) = sign_out::end_session(&self.catalog, &caller.principal.name, session, namespace, now) else {
+        let Some(change) = sign_out::end_session(&self.catalog, &caller.principal, session, namespace, now) else {
             tracing::warn!(
                 identity = caller.principal.name,
                 "too many sign-outs today: the session stays valid until it expires"

@@ -45,7 +45,10 @@ impl KeyFile {
             self.watch.changed().await;
             match self.read() {
                 Ok(set) => replace_keys(&keys, set, &metrics),
-                Err(error) => report_failure(error, &metrics),
+                Err(error) => {
+                    report_failure(&error, &metrics);
+                    keys.store(Arc::new(KeySet::clone(&keys.load()).with_reload_error(&error)));
+                }
             }
         }
     }
@@ -81,12 +84,15 @@ pub fn cluster_key_updater(
                 list
             }
             Err(error) => {
-                report_failure(error, &metrics);
-                // In dev mode, an empty set would make everybody an admin.
+                report_failure(&error, &metrics);
+                // In dev mode, a new empty set would make everybody an admin.
                 if stored.admin_key.is_none() && keys.load().is_empty() {
+                    let previous = KeySet::clone(&keys.load()).with_shared_secret(secret);
+                    keys.store(Arc::new(previous.with_reload_error(&error)));
                     return;
                 }
-                KeySet::parse(&last_valid_yaml, secret).unwrap_or_default()
+                let previous = KeySet::parse(&last_valid_yaml, secret).unwrap_or_default();
+                previous.with_reload_error(&error)
             }
         };
         let set = match &stored.admin_key {
@@ -176,8 +182,10 @@ mod tests {
         fs::remove_file(&path).unwrap();
         wait_until(|| metrics.failures.get() == 2).await;
         assert!(contains(&keys, "a"));
+        assert_eq!(keys.load().problems().count(), 1);
         fs::write(&path, "- {key: b, role: viewer}").unwrap();
         wait_until(|| contains(&keys, "b")).await;
+        assert_eq!(keys.load().problems().count(), 0);
     }
 
     const VALID_LIST: &str = "- {key: a, role: viewer}";
@@ -215,6 +223,21 @@ mod tests {
         assert!(contains(&keys, "a") && contains(&keys, "second") && !contains(&keys, "first"));
         update(Some(stored(INVALID_LIST, None)));
         assert!(contains(&keys, "a") && !contains(&keys, "second"));
+    }
+
+    #[test]
+    fn invalid_secret_is_a_problem_until_corrected() {
+        for admin_key in [None, Some("first")] {
+            let keys = Arc::new(ArcSwap::from_pointee(KeySet::unknown()));
+            let mut update = cluster_key_updater(keys.clone(), Some([7; 32].into()), KeyMetrics::default());
+            update(Some(stored("- {key: planted, role: [", admin_key)));
+            let problems: Vec<_> = keys.load().problems().collect();
+            assert!(problems[0].contains("invalid list of API keys: line "), "{problems:?}");
+            assert!(!problems[0].contains("planted"));
+            assert!(keys.load().shared_secret().is_some());
+            update(Some(stored(VALID_LIST, admin_key)));
+            assert_eq!(keys.load().problems().count(), 0);
+        }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! API keys: the YAML list of keys, and the set in memory, which holds digests only.
 
+use super::{cipher::CookieSecret, namespaces::NamespacesField};
 use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use hkdf::Hkdf;
 use hmac::{Hmac, KeyInit as _};
@@ -9,13 +10,24 @@ use opsdeck_api::{
     access::{Grant, Grants},
 };
 use opsdeck_resources::moment;
-use serde::Deserialize;
+use serde::{Deserialize, de::IgnoredAny};
 use sha2::{Digest as _, Sha256};
-use std::{fmt, sync::LazyLock};
+use std::{collections::BTreeMap, fmt, sync::LazyLock};
 use subtle::ConstantTimeEq as _;
 
 /// Recorded in audit events for the generated admin key.
 const ADMIN_KEY_NAME: &str = "admin";
+
+/// The fields of [`KeyEntry`].
+const FIELDS: [&str; 7] = [
+    "key",
+    "keyHash",
+    "role",
+    "name",
+    "description",
+    "expiresAt",
+    "namespaces",
+];
 
 /// HMAC key of the browser sessions. Its length is the block size of SHA-256.
 pub type SessionSecret = [u8; 64];
@@ -43,6 +55,12 @@ pub struct Key {
 pub struct KeySet {
     keys: Vec<Key>,
     history: History,
+    /// The secret of all replicas, which also encrypts the cookies of people.
+    shared_secret: Option<CookieSecret>,
+    /// Describes the entries with unknown fields.
+    warning: Option<String>,
+    /// The reason why a newer list was not loaded.
+    reload_error: Option<String>,
 }
 
 /// The earlier lists of this process.
@@ -59,7 +77,7 @@ enum History {
 #[error("invalid list of API keys: {0}")]
 pub struct InvalidKeyList(String);
 
-/// An entry of the YAML list. A blank field counts as missing.
+/// An entry of the YAML list. A blank field counts as missing, except for `namespaces`.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct KeyEntry {
@@ -69,7 +87,7 @@ struct KeyEntry {
     name: Option<String>,
     description: Option<String>,
     expires_at: Option<String>,
-    namespaces: Option<Vec<String>>,
+    namespaces: NamespacesField,
 }
 
 #[derive(Debug)]
@@ -97,7 +115,7 @@ impl InvalidKeyList {
 
 impl GeneratedKey {
     /// `plain`: the entry contains the key itself, because upstream does not support hashes.
-    pub fn new(role: Role, name: &str, plain: bool) -> Self {
+    pub fn new(Grant { role, namespaces }: Grant, name: &str, plain: bool) -> Self {
         let key = random_key();
         let credential = if plain {
             format!("key: {key}")
@@ -106,7 +124,9 @@ impl GeneratedKey {
         };
         // A JSON string is a valid YAML string.
         let name = serde_json::Value::from(name);
-        let entry = format!("- {credential}\n  role: {role}\n  name: {name}\n");
+        let limit = namespaces.map(|all| format!("  namespaces: {}\n", serde_json::Value::from(all)));
+        let limit = limit.unwrap_or_default();
+        let entry = format!("- {credential}\n  role: {role}\n  name: {name}\n{limit}");
         Self { key, entry }
     }
 
@@ -206,18 +226,47 @@ impl KeySet {
                 keys.push(key);
             }
         }
-        Ok(Self {
+        let warning = describe_unknown_fields(yaml);
+        if let Some(warning) = &warning {
+            tracing::warn!("{warning}");
+        }
+        let set = Self {
             keys,
-            history: History::NoKeys,
-        })
+            warning,
+            ..Self::default()
+        };
+        Ok(set.with_shared_secret(shared_secret))
     }
 
     /// Returns the set that applies until the keys of the cluster are read.
     pub fn unknown() -> Self {
         Self {
-            keys: Vec::new(),
             history: History::Unknown,
+            ..Self::default()
         }
+    }
+
+    #[must_use]
+    pub(super) fn with_shared_secret(self, secret: Option<&[u8]>) -> Self {
+        let shared_secret = secret.and_then(CookieSecret::new);
+        Self { shared_secret, ..self }
+    }
+
+    /// Records why this set stays active although the list has changed.
+    #[must_use]
+    pub(super) fn with_reload_error(self, error: &impl fmt::Display) -> Self {
+        let reload_error = Some(error.to_string());
+        Self { reload_error, ..self }
+    }
+
+    pub(super) fn shared_secret(&self) -> Option<&CookieSecret> {
+        self.shared_secret.as_ref()
+    }
+
+    /// Describes the errors of the list.
+    pub(super) fn problems(&self) -> impl Iterator<Item = String> {
+        let describe = |error| format!("The list of API keys was not loaded, so changes have no effect: {error}.");
+        self.reload_error.iter().map(describe).chain(self.warning.clone())
     }
 
     /// Adds the admin key that the server or `opsdeck keys reset-admin` has generated.
@@ -279,7 +328,7 @@ impl KeySet {
 // === impl KeyEntry ===
 
 impl KeyEntry {
-    fn into_key(self, shared_secret: Option<&[u8]>) -> Result<Option<Key>, &'static str> {
+    fn into_key(self, shared_secret: Option<&[u8]>) -> Result<Option<Key>, String> {
         let non_empty = |field: Option<String>| field.filter(|text| !text.is_empty());
         let (key, hash) = (non_empty(self.key), non_empty(self.key_hash));
         let Some(role) = non_empty(self.role) else {
@@ -320,7 +369,7 @@ impl KeyEntry {
             }
         };
         let signing_key = key.as_ref().filter(|_| role == Ok(Role::Alerts));
-        let namespaces = self.namespaces;
+        let namespaces = self.namespaces.into_patterns().map_err(|error| error.to_string())?;
         let grant = role.as_ref().ok().map(|&role| Grant { role, namespaces });
         Ok(Some(Key {
             grants: Grants(grant.into_iter().collect()),
@@ -332,6 +381,23 @@ impl KeyEntry {
             session_secret: derive_session_secret(secret, &digest),
         }))
     }
+}
+
+/// Unknown fields are not an error, because the ChatCLI operator accepts them. But a misspelled
+/// `namespaces` leaves its key cluster-wide. The text does not name them, because `{key:abc}` is a
+/// field without a value.
+fn describe_unknown_fields(yaml: &str) -> Option<String> {
+    let entries: Vec<Option<BTreeMap<String, IgnoredAny>>> = serde_saphyr::from_str(yaml).ok()?;
+    let is_unknown = |field: &String| !FIELDS.contains(&field.as_str());
+    let numbers: Vec<_> = (1_usize..)
+        .zip(entries)
+        .filter(|(_, entry)| entry.as_ref().is_some_and(|fields| fields.keys().any(is_unknown)))
+        .map(|(number, _)| format!("entry {number}"))
+        .collect();
+    (!numbers.is_empty()).then(|| {
+        let (numbers, fields) = (numbers.join(", "), FIELDS.join(", "));
+        format!("The list of API keys has unknown fields, which are ignored: {numbers}. Valid fields: {fields}.")
+    })
 }
 
 fn derive_session_secret(secret: &[u8], digest: &KeyDigest) -> SessionSecret {
@@ -357,122 +423,4 @@ pub fn random_secret() -> [u8; 32] {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn keys(yaml: &str) -> KeySet {
-        KeySet::parse(yaml, None).unwrap()
-    }
-
-    fn now() -> Timestamp {
-        "2026-09-23T12:00:00Z".parse().unwrap()
-    }
-
-    #[test]
-    fn identity_falls_back_to_key_id() {
-        let set = keys(
-            "- {key: a, role: viewer, name: ' sre-mira ', description: d}\n- {key: b, role: viewer, name: ' ', description: wallboard}\n- {key: c, role: viewer}\n",
-        );
-        assert_eq!(set.find("a", now()).unwrap().identity, "sre-mira");
-        assert_eq!(set.find("b", now()).unwrap().identity, "wallboard");
-        assert_eq!(set.find("c", now()).unwrap().identity, "key-2e7d2c03a950");
-    }
-
-    #[test]
-    fn last_entry_of_a_key_wins() {
-        let set = keys("- {key: a, role: viewer}\n- {role: admin}\n- {key: b}\n- {key: a, role: admin, extra: 1}\n");
-        assert_eq!(set.len(), 1);
-        assert_eq!(set.find("a", now()).unwrap().role, Ok(Role::Admin));
-    }
-
-    #[test]
-    fn unknown_role_is_kept_as_text() {
-        assert_eq!(
-            keys("- {key: a, role: Admin}").find("a", now()).unwrap().role,
-            Err("Admin".into())
-        );
-    }
-
-    #[test]
-    fn key_is_found_by_hash() {
-        let set = keys(
-            "- {keyHash: 'sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb', role: viewer}",
-        );
-        assert!(set.find("a", now()).is_some());
-        assert!(KeySet::parse("- {keyHash: 'sha256:abc', role: viewer}", None).is_err());
-    }
-
-    #[test]
-    fn expired_key_is_not_found() {
-        let never = keys("- {key: a, role: viewer, expiresAt: '9999-12-31T23:59:59Z'}");
-        assert!(never.find("a", now()).is_some());
-        let set = keys("- {key: a, role: viewer, expiresAt: '2026-09-23T12:00:00Z'}");
-        assert!(set.find("a", now()).is_none());
-        assert!(set.find("a", "2026-09-23T11:59:59Z".parse().unwrap()).is_some());
-    }
-
-    #[test]
-    fn messages_never_contain_keys() {
-        let set = keys("- {key: opsdeck_planted_secret, role: viewer}");
-        assert!(!format!("{set:?}").contains("planted"));
-        for malformed in [
-            "- {key: planted, role: admin, name: [}",
-            "planted",
-            "- planted",
-            "key: planted",
-            "- {key: [planted], role: admin}",
-            "- {key: a, role: admin, expiresAt: planted}",
-            "- {keyHash: planted, role: admin}",
-            "- key: \"planted\n",
-        ] {
-            let message = KeySet::parse(malformed, None).unwrap_err().to_string();
-            assert!(!message.contains("planted"), "{malformed}: {message}");
-            assert!(!message.contains('\n'), "{message}");
-        }
-    }
-
-    #[test]
-    fn blank_field_counts_as_missing() {
-        for blank in ["", "~", "''", "null"] {
-            let list =
-                format!("- key: a\n  role: viewer\n  name: {blank}\n  description: wallboard\n  expiresAt: {blank}\n");
-            assert_eq!(keys(&list).find("a", now()).unwrap().identity, "wallboard", "{blank}");
-            assert!(keys(&format!("- key: {blank}\n  role: viewer\n")).is_empty(), "{blank}");
-            assert!(keys(&format!("- key: a\n  role: {blank}\n")).is_empty(), "{blank}");
-        }
-        assert_eq!(keys("-\n- {key: a, role: viewer}\n").len(), 1);
-    }
-
-    #[test]
-    fn generated_entry_accepts_generated_key() {
-        for plain in [false, true] {
-            let generated = GeneratedKey::new(Role::Operator, "mira: \"on call\" #1", plain);
-            let set = keys(&generated.entry);
-            let key = set.find(&generated.key, now()).unwrap();
-            assert_eq!(
-                (&key.role, key.identity.as_str()),
-                (&Ok(Role::Operator), "mira: \"on call\" #1")
-            );
-            assert_eq!(generated.key.len(), "opsdeck_".len() + 43);
-            assert_eq!(generated.entry.contains(&generated.key), plain);
-        }
-    }
-
-    #[test]
-    fn session_secret_survives_reload() {
-        let generated = GeneratedKey::new(Role::Viewer, "a", false);
-        let (before, after) = (
-            keys(&generated.entry),
-            keys(&format!("{}- {{key: b, role: viewer}}\n", generated.entry)),
-        );
-        let secret = |set: &KeySet| *set.find(&generated.key, now()).unwrap().session_secret();
-        assert_eq!(secret(&before), secret(&after));
-    }
-
-    #[test]
-    fn empty_document_has_no_keys() {
-        assert!(keys("").is_empty());
-        assert!(keys("[]").is_empty());
-        assert!(KeySet::parse("key: a", None).is_err());
-    }
-}
+mod tests;

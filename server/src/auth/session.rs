@@ -1,18 +1,20 @@
 //! Browser sessions: a signed cookie that refers to an API key. The server stores only the sessions
-//! that were signed out, see `sign_out.rs`.
+//! that were signed out, see `sign_out.rs`. The sessions of people are in `person_session.rs`.
 
 use super::keys::{Key, KeySet};
 use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use cookie::{Cookie, SameSite, time::Duration};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_domain::session::MAX_LIFETIME;
+use serde::{Deserialize, Serialize};
 use sha2::Sha256;
 use std::fmt;
 
 const SESSION_LIFETIME: SignedDuration = SignedDuration::from_hours(12);
-const REMEMBERED_SESSION_LIFETIME: SignedDuration = SignedDuration::from_hours(30 * 24);
+const REMEMBERED_SESSION_LIFETIME: SignedDuration = MAX_LIFETIME;
 
-const SESSION_COOKIE: &str = "opsdeck_session";
+pub(super) const SESSION_COOKIE: &str = "opsdeck_session";
 
 /// Names and attributes of the cookies that other hosts must not set.
 #[derive(Clone, Debug)]
@@ -30,10 +32,16 @@ pub struct VerifiedSession<'a> {
 }
 
 /// Random id of a session. It is not secret, because the cookie is signed.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct SessionId(u64);
 
 // === impl SessionId ===
+
+impl SessionId {
+    pub(super) fn random() -> Self {
+        Self(getrandom::u64().expect("the operating system provides random bytes"))
+    }
+}
 
 impl fmt::Display for SessionId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -96,7 +104,7 @@ impl CookiePolicy {
             SESSION_LIFETIME
         };
         let end = key.expires_at.map_or(now + lifetime, |end| end.min(now + lifetime));
-        let id = SessionId(getrandom::u64().expect("the operating system provides random bytes"));
+        let id = SessionId::random();
         let claims = format!("{}.{id}.{}", key.id(), end.as_second());
         let mac = BASE64_URL_SAFE_NO_PAD.encode(sign(key, &claims).finalize().into_bytes());
         let mut cookie = self.cookie(SESSION_COOKIE, format!("{claims}.{mac}"));
@@ -108,7 +116,12 @@ impl CookiePolicy {
 
     /// Returns a cookie that makes the browser delete its session.
     pub fn clear(&self) -> Cookie<'static> {
-        let mut cookie = self.cookie(SESSION_COOKIE, String::new());
+        self.removal(SESSION_COOKIE)
+    }
+
+    /// Returns a cookie that makes the browser delete the cookie `name`.
+    pub(super) fn removal(&self, name: &str) -> Cookie<'static> {
+        let mut cookie = self.cookie(name, String::new());
         cookie.set_max_age(Duration::ZERO);
         cookie
     }

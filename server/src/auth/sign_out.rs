@@ -3,17 +3,15 @@
 
 use super::session::SessionId;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_domain::audit;
-use opsdeck_resources::{
-    AuditEvent, AuditEventSpec, Change,
-    audit_event::{Actor, AuditedResource},
-    moment,
+use opsdeck_domain::{
+    audit::{self, Author},
+    principal::Principal,
+    session::SIGN_OUT_EVENT,
 };
+use opsdeck_resources::{AuditEvent, AuditEventSpec, Change, audit_event::AuditedResource, moment};
 use opsdeck_store::catalog::{Catalog, Selection};
 
-const EVENT_TYPE: &str = "session_ended";
-
-/// Limits the stored sign-outs of a user within 24 hours. Otherwise, a viewer could fill the
+/// Limits the stored sign-outs of a principal within 24 hours. Otherwise, a viewer could fill the
 /// cluster with audit events.
 pub const MAX_SIGN_OUTS_PER_DAY: usize = 100;
 
@@ -25,33 +23,26 @@ pub fn has_ended(catalog: &Catalog, session: SessionId) -> bool {
     events.next().is_some()
 }
 
-/// Returns the write that ends a session of the user `identity`, or None if this user has signed
-/// out too often today.
+/// Returns the write that ends a session of `principal`, or None if the principal has signed out
+/// too often today.
 pub fn end_session(
     catalog: &Catalog,
-    identity: &str,
+    principal: &Principal,
     session: SessionId,
     namespace: &str,
     now: Timestamp,
 ) -> Option<Change> {
     let snapshot = catalog.snapshot();
     let today = Selection::default()
-        .filter("type", [EVENT_TYPE])
+        .filter("type", [SIGN_OUT_EVENT])
         .between(Some(now - SignedDuration::from_hours(24)), None);
     let sign_outs = snapshot.table::<AuditEvent>().matching(&today);
-    let count = sign_outs
-        .filter(|event| event.object.spec.actor.name == identity)
-        .count();
+    let count = sign_outs.filter(|event| is_by(&event.object, principal)).count();
     if count >= MAX_SIGN_OUTS_PER_DAY {
         return None;
     }
     let event = AuditEventSpec {
-        event_type: EVENT_TYPE.into(),
-        actor: Actor {
-            kind: "user".into(),
-            name: identity.to_owned(),
-            controller: "opsdeck".into(),
-        },
+        event_type: SIGN_OUT_EVENT.into(),
         resource: AuditedResource {
             kind: "Session".into(),
             name: session.to_string(),
@@ -62,7 +53,13 @@ pub fn end_session(
         timestamp: Some(moment::format(now).as_str().into()),
         ..AuditEventSpec::default()
     };
-    Some(audit::create_event(event_name(session), event))
+    Some(Author::User(principal.clone()).create_event(event_name(session), event))
+}
+
+/// A person can change their name, also to that of somebody else.
+fn is_by(event: &AuditEvent, principal: &Principal) -> bool {
+    let person = audit::person_of(event);
+    person == principal.person && (person.is_some() || event.spec.actor.name == principal.name)
 }
 
 fn event_name(session: SessionId) -> String {

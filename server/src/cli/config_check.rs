@@ -12,8 +12,8 @@ pub enum ConfigCommand {
     Check(ServeArgs),
 }
 
-/// Fails if `serve` would not start. A key with an unknown role is only a warning, because `serve`
-/// starts with such a key.
+/// Fails if `serve` would not start. A key with an unknown role or field is only a warning, because
+/// `serve` starts with such a key.
 pub fn run(args: ServeArgs) -> Result<(), BoxError> {
     let config = Config::try_from(args)?;
     for key in config.access.keys.load().iter() {
@@ -25,6 +25,9 @@ pub fn run(args: ServeArgs) -> Result<(), BoxError> {
                 Role::names()
             );
         }
+    }
+    for problem in config.access.problems() {
+        eprintln!("warning: {problem}");
     }
     println!("The configuration is valid.");
     Ok(())

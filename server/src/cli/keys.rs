@@ -1,10 +1,16 @@
 //! The commands `opsdeck keys generate`, `opsdeck keys add` and `opsdeck keys reset-admin`.
 
 use super::serve::KeySecretArgs;
-use crate::auth::keys::{GeneratedKey, KeySet, random_key};
+use crate::{
+    auth::{
+        keys::{GeneratedKey, KeySet, random_key},
+        namespaces::check_patterns,
+    },
+    config::ConfigError,
+};
 use axum::BoxError;
 use clap::{Args, Subcommand};
-use opsdeck_api::Role;
+use opsdeck_api::{Role, access::Grant};
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_store::source::kubernetes::KeySecret;
 use std::{
@@ -32,6 +38,9 @@ pub struct GenerateKeyArgs {
     /// Holder of the key, recorded in audit events.
     #[arg(long)]
     pub name: String,
+    /// Namespaces to which the key is limited. `*` stands for any text [default: the whole cluster].
+    #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',')]
+    pub namespaces: Option<Vec<String>>,
     /// Store the key instead of its hash, for upstream's server or Grafana's signature.
     #[arg(long)]
     pub plain: bool,
@@ -59,7 +68,7 @@ pub struct ClusterKeysArgs {
 
 /// Prints the key and its entry for the list of keys. Only a terminal gets headings.
 pub fn generate(args: &GenerateKeyArgs) -> Result<(), BoxError> {
-    let GeneratedKey { key, entry } = GeneratedKey::new(args.role, &args.name, args.plain);
+    let GeneratedKey { key, entry } = args.generate()?;
     let mut stdout = io::stdout().lock();
     if stdout.is_terminal() {
         writeln!(stdout, "API key, which is not shown again:\n{key}\n")?;
@@ -72,7 +81,7 @@ pub fn generate(args: &GenerateKeyArgs) -> Result<(), BoxError> {
 
 /// Stores a new key and prints it. Running servers accept it within seconds.
 pub fn add(args: &AddKeyArgs) -> Result<(), BoxError> {
-    let new = GeneratedKey::new(args.key.role, &args.key.name, args.key.plain);
+    let new = args.key.generate()?;
     if let Some(path) = &args.api_keys_file {
         add_to_file(path, &new).map_err(|error| format!("cannot change {}: {error}", path.display()))?;
     } else {
@@ -102,6 +111,23 @@ pub fn reset_admin(args: &ClusterKeysArgs) -> Result<(), BoxError> {
         eprintln!("warning: the entry `api-keys` of the Secret {name} is invalid: {error}");
     }
     Ok(())
+}
+
+impl GenerateKeyArgs {
+    fn generate(&self) -> Result<GeneratedKey, ConfigError> {
+        let trim = |patterns: &Vec<String>| patterns.iter().map(|pattern| pattern.trim().to_owned()).collect();
+        let (role, namespaces): (_, Option<Vec<_>>) = (self.role, self.namespaces.as_ref().map(trim));
+        if let Some(patterns) = &namespaces {
+            check_patterns(patterns).map_err(|error| ConfigError(format!("--namespaces: {error}")))?;
+            // The operator gives the role `alerts` no permissions.
+            if self.plain && role != Role::Alerts {
+                let message = "--namespaces: the ChatCLI operator would accept a --plain key in all namespaces; \
+                               omit --plain";
+                return Err(ConfigError(message.into()));
+            }
+        }
+        Ok(GeneratedKey::new(Grant { role, namespaces }, &self.name, self.plain))
+    }
 }
 
 impl ClusterKeysArgs {

@@ -1,9 +1,12 @@
 //! The flags of `opsdeck serve` and `opsdeck preview`. The module `config` checks them.
 
 use super::{
+    metrics::MetricsArgs,
     notifications::NotificationArgs,
+    oidc::OidcArgs,
     prometheus::PrometheusArgs,
     remediation::RemediationArgs,
+    retention::RetentionArgs,
     values::{ControllerParser, parse_base_path, parse_duration, parse_network, parse_port, parse_public_url},
 };
 use crate::http::rate_limits;
@@ -52,6 +55,14 @@ pub struct ServeArgs {
         default_value = "opsdeck-diagnosis"
     )]
     pub lease: String,
+    /// Secret with the audit events that are not stored yet, in the namespace of the server.
+    #[arg(
+        long,
+        env = "OPSDECK_AUDIT_SECRET",
+        value_name = "NAME",
+        default_value = "opsdeck-audit"
+    )]
+    pub audit_secret: String,
     /// Do not decide approval requests, even if --controllers selects `approvals`.
     #[arg(long, env = "OPSDECK_NO_APPROVAL_CONTROLLER", value_parser = BoolishValueParser::new())]
     pub no_approval_controller: bool,
@@ -65,6 +76,11 @@ pub struct ServeArgs {
     pub notifications: NotificationArgs,
     #[command(flatten)]
     pub prometheus: PrometheusArgs,
+    #[command(flatten)]
+    pub retention: RetentionArgs,
+    /// Only log what --keep-incidents and --keep-audit-events would delete.
+    #[arg(long, env = "OPSDECK_RETENTION_DRY_RUN", value_parser = BoolishValueParser::new())]
+    pub retention_dry_run: bool,
     /// YAML list of API keys. Reloaded when it changes.
     #[arg(long, env = "OPSDECK_API_KEYS_FILE", value_name = "FILE")]
     pub api_keys_file: Option<PathBuf>,
@@ -73,13 +89,17 @@ pub struct ServeArgs {
     /// Create an admin key in --api-keys-secret if there are no API keys.
     #[arg(long, env = "OPSDECK_CREATE_ADMIN_KEY", value_parser = BoolishValueParser::new())]
     pub create_admin_key: bool,
-    /// File with at least 32 random bytes that sign browser sessions. Required to share sessions
-    /// between replicas if the API keys are given as hashes.
+    #[command(flatten)]
+    pub oidc: OidcArgs,
+    /// File with at least 32 random bytes that protect browser sessions. Required to share sessions
+    /// between replicas if the API keys are given as hashes, or the OpenID client has no secret.
     #[arg(long, env = "OPSDECK_SESSION_SECRET_FILE", value_name = "FILE")]
     pub session_secret_file: Option<PathBuf>,
     /// Address of the Prometheus metrics.
     #[arg(long, env = "OPSDECK_METRICS_LISTEN", default_value = DEFAULT_METRICS_LISTEN)]
     pub metrics_listen: SocketAddr,
+    #[command(flatten)]
+    pub metrics: MetricsArgs,
     /// How long to keep serving after SIGTERM, so that load balancers notice that the server is not
     /// ready.
     #[arg(long, env = "OPSDECK_DRAIN_DELAY", default_value = "3s", value_parser = parse_duration)]
@@ -196,10 +216,10 @@ pub struct AccessArgs {
         value_parser = parse_network
     )]
     pub trusted_proxies: Vec<NetworkEntry>,
-    /// Requests per minute that a host may send without a valid API key.
+    /// Requests per minute that a host may send without valid credentials.
     #[arg(long, env = "OPSDECK_RATE_LIMIT_HOST", default_value_t = rate_limits::DEFAULT_HOST_LIMIT, value_name = "N")]
     pub rate_limit_host: NonZeroU32,
-    /// Requests per minute for each API key.
+    /// Requests per minute for each API key and each person.
     #[arg(long, env = "OPSDECK_RATE_LIMIT_KEY", default_value_t = rate_limits::DEFAULT_KEY_LIMIT, value_name = "N")]
     pub rate_limit_key: NonZeroU32,
     /// Origins whose pages may call the API, or * [default: none].

@@ -55,6 +55,11 @@ impl Cors {
         })))
     }
 
+    /// Returns whether the origin is allowed by name, not only by `*`.
+    pub fn names(&self, origin: &HeaderValue) -> bool {
+        origin != "*" && self.origins.contains(origin)
+    }
+
     /// Returns the `Access-Control-Allow-Origin` for a request from `origin`.
     fn allow(&self, origin: &HeaderValue) -> Option<HeaderValue> {
         if self.origins.contains(origin) {

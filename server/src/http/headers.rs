@@ -17,10 +17,13 @@ pub enum CachePolicy {
 pub struct Compressible;
 
 /// The content security policy of a page.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct PagePolicy<'a> {
     /// The nonce of the page's scripts. Without one, no script runs.
     pub nonce: Option<&'a str>,
+    /// The origin of the OpenID provider. Browsers apply `form-action` to the redirects after a form,
+    /// which include the renewal of a session.
+    pub provider: Option<&'a str>,
 }
 
 // === impl CachePolicy ===
@@ -45,9 +48,10 @@ impl PagePolicy<'_> {
         let scripts = self.nonce.map_or_else(String::new, |nonce| {
             format!(" script-src 'nonce-{nonce}' 'strict-dynamic' 'wasm-unsafe-eval';")
         });
+        let provider = self.provider.map(|origin| format!(" {origin}")).unwrap_or_default();
         format!(
             "default-src 'none';{scripts} style-src 'self'; img-src 'self' data:; font-src 'self'; connect-src 'self'; \
-             manifest-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
+             manifest-src 'self'; base-uri 'none'; form-action 'self'{provider}; frame-ancestors 'none'"
         )
     }
 
@@ -80,15 +84,20 @@ pub fn add_security_headers(headers: &mut HeaderMap, tls: bool) {
 
 /// Adds a `Warning` header to a successful response.
 pub fn add_warning(headers: &mut HeaderMap, text: &str) {
+    if let Ok(value) = HeaderValue::try_from(format!("299 - {}", quoted(text))) {
+        headers.append(header::WARNING, value);
+    }
+}
+
+/// Returns a text as a quoted string of a header, without characters that would need an escape.
+pub fn quoted(text: &str) -> String {
     let replace_special = |c: char| match c {
         '"' | '\\' => '\'',
         c if c.is_ascii_graphic() || c == ' ' => c,
         _ => '?',
     };
     let text: String = text.chars().map(replace_special).collect();
-    if let Ok(value) = HeaderValue::try_from(format!("299 - \"{text}\"")) {
-        headers.append(header::WARNING, value);
-    }
+    format!("\"{text}\"")
 }
 
 #[cfg(test)]
@@ -97,12 +106,16 @@ mod tests {
 
     #[test]
     fn page_policy_contains_nonce() {
-        let policy = PagePolicy { nonce: Some("abc") }.value();
+        let policy = PagePolicy {
+            nonce: Some("abc"),
+            provider: None,
+        }
+        .value();
         assert!(policy.starts_with("default-src 'none'; script-src 'nonce-abc' 'strict-dynamic' 'wasm-unsafe-eval';"));
     }
 
     #[test]
     fn page_policy_without_nonce_allows_no_scripts() {
-        assert!(!PagePolicy { nonce: None }.value().contains("script-src"));
+        assert!(!PagePolicy::default().value().contains("script-src"));
     }
 }

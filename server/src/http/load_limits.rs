@@ -41,11 +41,11 @@ pub struct LoadLimits {
 #[derive(Clone, Debug)]
 pub struct ResponsePermit(#[expect(dead_code, reason = "released on drop")] Arc<OwnedSemaphorePermit>);
 
-/// A number of permits for each API key.
+/// A number of permits for each API key and each person.
 #[derive(Debug)]
 pub(crate) struct KeyPermits {
     per_key: usize,
-    /// Entries are never removed, because there are only as many as API keys.
+    /// Entries are never removed, because there are only as many as API keys and people with a role.
     by_key: Mutex<HashMap<String, Arc<Semaphore>>>,
 }
 
@@ -65,7 +65,7 @@ impl Default for LoadLimits {
 }
 
 impl LoadLimits {
-    /// Waits until an API key is below its limit of open responses. Fails after a timeout.
+    /// Waits until a caller is below its limit of open responses. Fails after a timeout.
     ///
     /// Clients without a key get no permit: their responses are small and rate-limited.
     pub async fn open_response(&self, caller: &AuthResult) -> Result<Option<ResponsePermit>, &'static str> {
@@ -75,7 +75,7 @@ impl LoadLimits {
         let permit = self.responses.semaphore(&caller.id).acquire_owned();
         match timeout(WAIT_TIMEOUT, permit).await {
             Ok(Ok(permit)) => Ok(Some(ResponsePermit::new(permit))),
-            _ => Err("too many requests with this API key at the same time; try again"),
+            _ => Err("too many requests of this API key or person at the same time; try again"),
         }
     }
 }

@@ -3,7 +3,7 @@
 //! It is not an API key: it gives no other access, and scraping works while the list of API keys is
 //! broken.
 
-use crate::auth::authentication::API_KEY;
+use crate::auth::authentication::{API_KEY, bearer_token};
 use axum::{
     extract::{Request, State},
     middleware::Next,
@@ -61,6 +61,5 @@ fn sent_key(headers: &HeaderMap) -> Option<&[u8]> {
     if let Some(key) = headers.get(API_KEY) {
         return Some(key.as_bytes());
     }
-    let (scheme, token) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
-    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim().as_bytes())
+    bearer_token(headers).map(str::as_bytes)
 }

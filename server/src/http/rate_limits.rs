@@ -1,4 +1,4 @@
-//! Rate limits: a token bucket per client host and one per API key.
+//! Rate limits: a token bucket per client host and one per API key or person.
 
 use governor::{DefaultDirectRateLimiter, DefaultKeyedRateLimiter, Quota, RateLimiter};
 use std::{hash::Hash, net::IpAddr, num::NonZeroU32};
@@ -16,6 +16,8 @@ pub struct RateLimits {
     keys: Buckets<String>,
     /// Reloads of open pages, by key.
     reloads: Buckets<String>,
+    /// Steps of sign-ins through the provider and checks of unknown tokens, by host.
+    sign_ins: Buckets<IpAddr>,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
@@ -48,15 +50,22 @@ impl RateLimits {
             hosts: Buckets::new(host_per_minute),
             keys: Buckets::new(key_per_minute),
             reloads: Buckets::new(reloads_per_minute.unwrap_or(key_per_minute)),
+            sign_ins: Buckets::new(key_per_minute),
         }
     }
 
-    /// Counts a request without a valid API key.
+    /// Counts a request without valid credentials.
     pub fn check_host(&self, host: IpAddr) -> Result<(), RateLimited> {
         self.hosts.check(&host)
     }
 
-    /// Counts a request with a valid API key.
+    /// Counts a request whose person is not known yet. It has the limit of a key, because all people
+    /// of an office can share an address. If it fails, [`Self::check_host`] counts it too.
+    pub fn check_sign_in(&self, host: IpAddr) -> Result<(), RateLimited> {
+        self.sign_ins.check(&host)
+    }
+
+    /// Counts a request of an API key or a person.
     pub fn check_key(&self, key_id: &String) -> Result<(), RateLimited> {
         self.keys.check(key_id)
     }
@@ -72,6 +81,7 @@ impl RateLimits {
         self.hosts.tracked.retain_recent();
         self.keys.tracked.retain_recent();
         self.reloads.tracked.retain_recent();
+        self.sign_ins.tracked.retain_recent();
     }
 }
 

@@ -17,13 +17,13 @@ type IncidentPath = Path<(String, String)>;
 
 pub(super) async fn show(State(pages): State<Pages>, incident: IncidentPath, request: Request) -> Response {
     let access = &pages.app.access;
-    let (auth, client) = access.identify(&request);
+    let (auth, client) = access.identify(&request).await;
     if let Err(limited) = access.check_rate_limit(auth.caller(), client.0) {
         return rate_limited(limited);
     }
     let query = query(request.uri());
     let editor = FixEditor::open(&pages.api_client(auth.clone()), incident.0, query.first("from")).await;
-    pages.render(request, auth, outcome(editor, None)).await
+    pages.show(request, auth, outcome(editor, None)).await
 }
 
 pub(super) async fn submit(State(pages): State<Pages>, incident: IncidentPath, uri: Uri, form: PostedForm) -> Response {

@@ -64,7 +64,7 @@ pub(super) async fn sign_in(State(pages): State<Pages>, request: Request) -> Res
     if !access.is_same_origin(request.uri(), request.headers()) {
         return cross_site();
     }
-    let (_, client) = access.identify(&request);
+    let client = access.client(&request);
     let headers = request.headers().clone();
     let form: SignInForm = match read_form(request, MAX_SESSION_FORM_BYTES).await {
         Ok(form) => form,
@@ -109,7 +109,7 @@ pub(super) async fn sign_out(State(pages): State<Pages>, request: Request) -> Re
     if !app.access.is_same_origin(request.uri(), request.headers()) {
         return cross_site();
     }
-    let (AuthResult(caller), _) = app.access.identify(&request);
+    let (AuthResult(caller), _) = app.access.identify(&request).await;
     let form: SignOutForm = match read_form(request, MAX_SESSION_FORM_BYTES).await {
         Ok(form) => form,
         Err(response) => return response,
@@ -125,7 +125,7 @@ pub(super) async fn sign_out(State(pages): State<Pages>, request: Request) -> Re
 }
 
 /// Sends an action to the API: the field `act` is the path, `next` the page to return to, `caller`
-/// the key for which the page was rendered, and the others are the request body.
+/// the id of the caller for which the page was rendered, and the others are the request body.
 ///
 /// The results of bulk actions and of test messages are too long for a cookie. The response shows
 /// the page with the results immediately.
@@ -179,7 +179,7 @@ pub(super) async fn redirect_home(State(pages): State<Pages>) -> Response {
 }
 
 fn cross_site() -> Response {
-    let message = format!("{}\n", AuthError::CrossSite.message());
+    let message = format!("{}\n", AuthError::CrossSite);
     (StatusCode::FORBIDDEN, message).into_response()
 }
 
@@ -203,7 +203,7 @@ impl FromRequest<Pages> for PostedForm {
         if !access.is_same_origin(request.uri(), request.headers()) {
             return Err(cross_site());
         }
-        let (auth, ClientIp(client)) = access.identify(&request);
+        let (auth, ClientIp(client)) = access.identify(&request).await;
         access.check_rate_limit(auth.caller(), client).map_err(rate_limited)?;
         let (path, headers) = (request.uri().path().to_owned(), request.headers().clone());
         let fields = read_form(request, MAX_ACTION_FORM_BYTES).await?;
@@ -222,13 +222,13 @@ impl PostedForm {
         field.map_or("", |(_, value)| value)
     }
 
-    /// Sends a write to the API, unless the form was rendered for another key. Returns the status
-    /// and the body of the response.
+    /// Sends a write to the API, unless the form was rendered for another caller. Returns the
+    /// status and the body of the response.
     pub(super) async fn send(&self, pages: &Pages, method: Method, path: &str, body: &Value) -> (u16, String) {
         let page_caller = self.field("caller");
         let has_changed = |caller: &Caller| !page_caller.is_empty() && page_caller != caller.id;
         if self.auth.caller().is_ok_and(has_changed) {
-            let error = json!({ "message": AuthError::CallerChanged.message() });
+            let error = json!({ "message": AuthError::CallerChanged.to_string() });
             return (StatusCode::FORBIDDEN.as_u16(), error.to_string());
         }
         let mut request = Request::new(Body::from(body.to_string()));
@@ -279,7 +279,7 @@ impl Pages {
         let key = form.key.trim();
         let caller = access.authenticate_key(key, now);
         access
-            .check_rate_limit(caller.as_ref().map_err(|error| *error), client)
+            .check_rate_limit(caller.as_ref().map_err(AuthError::clone), client)
             .map_err(|limited| {
                 let wait = limited.retry_after();
                 let message = format!("Too many attempts. The key was not checked. Wait {wait} s and try again.");
@@ -299,8 +299,8 @@ impl Pages {
 
 fn sign_in_error(error: AuthError) -> (StatusCode, String) {
     let message = match error {
-        AuthError::Invalid | AuthError::Missing => "Unknown API key.",
-        error => error.message(),
+        AuthError::Invalid | AuthError::Missing => "Unknown API key.".to_owned(),
+        error => error.to_string(),
     };
-    (StatusCode::UNAUTHORIZED, message.to_owned())
+    (StatusCode::UNAUTHORIZED, message)
 }

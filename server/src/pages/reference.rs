@@ -42,7 +42,7 @@ pub(super) async fn reference(State(pages): State<Pages>, request: Request) -> R
     let headers = response.headers_mut();
     headers.insert(header::VARY, HeaderValue::from_static("Accept-Encoding"));
     CachePolicy::NoStore.apply(headers);
-    PagePolicy { nonce: None }.apply(headers);
+    PagePolicy::default().apply(headers);
     response
 }
 
@@ -116,6 +116,7 @@ fn render(document: &Value) -> String {
             {paragraph(&document["info"]["description"])}
             <p>
                 "Requests need an API key in the header " <code>"X-API-Key"</code>
+                ", or with single sign-on a token in " <code>"Authorization: Bearer"</code>
                 ". The examples expect the address of the server in " <code>"$OPSDECK"</code>
                 " and the key in " <code>"$KEY"</code> ". This page is also available as "
                 <a class="go" href=format!("{server}/openapi.json")>"OpenAPI document"</a> "."

@@ -31,7 +31,7 @@ type RunbookPath = Option<Path<(String, String)>>;
 
 pub(super) async fn show(State(pages): State<Pages>, object: RunbookPath, request: Request) -> Response {
     let access = &pages.app.access;
-    let (auth, client) = access.identify(&request);
+    let (auth, client) = access.identify(&request).await;
     if let Err(limited) = access.check_rate_limit(auth.caller(), client.0) {
         return rate_limited(limited);
     }
@@ -41,7 +41,7 @@ pub(super) async fn show(State(pages): State<Pages>, object: RunbookPath, reques
         page: Some(ServerPage::RunbookEditor(editor.into())),
         ..FormOutcome::default()
     };
-    pages.render(request, auth, outcome).await
+    pages.show(request, auth, outcome).await
 }
 
 pub(super) async fn submit(State(pages): State<Pages>, object: RunbookPath, form: PostedForm) -> Response {

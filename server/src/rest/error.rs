@@ -2,7 +2,7 @@
 
 use crate::{
     auth::authentication::AuthError,
-    http::{payload::BodyError, rate_limits::RateLimited},
+    http::{headers::quoted, payload::BodyError, rate_limits::RateLimited},
 };
 use axum::{
     BoxError,
@@ -148,7 +148,7 @@ impl Error {
             .retry_after(Self::KIND_RETRY_SECONDS)
     }
 
-    /// The API key has too many requests in progress.
+    /// The caller has too many requests in progress.
     pub fn too_many(message: impl Into<String>) -> Self {
         Self::new(StatusCode::TOO_MANY_REQUESTS, Reason::RateLimited, message).retry_after(Self::SOURCE_RETRY_SECONDS)
     }
@@ -171,6 +171,14 @@ impl Error {
 
     fn with_cause(mut self, cause: BoxError) -> Self {
         self.0.cause = Some(Arc::from(cause));
+        self
+    }
+
+    /// Asks for a bearer token (RFC 6750). `cause` is the reason why the request's token is invalid.
+    fn with_challenge(mut self, cause: Option<&str>) -> Self {
+        let details = cause.map(|cause| format!(r#", error="invalid_token", error_description={}"#, quoted(cause)));
+        let challenge = format!(r#"Bearer realm="opsdeck"{}"#, details.unwrap_or_default());
+        self.0.header = challenge.try_into().ok().map(|value| (header::WWW_AUTHENTICATE, value));
         self
     }
 
@@ -233,11 +241,20 @@ impl Error {
 
 impl From<AuthError> for Error {
     fn from(error: AuthError) -> Self {
+        let message = error.to_string();
         match error {
-            AuthError::CrossSite | AuthError::CallerChanged | AuthError::AlertsOnly => Self::forbidden(error.message()),
-            AuthError::NoKeysConfigured | AuthError::Missing | AuthError::Invalid => {
-                Self::unauthorized(error.message())
+            AuthError::CrossSite
+            | AuthError::CrossSiteToken
+            | AuthError::CallerChanged
+            | AuthError::AlertsOnly
+            | AuthError::NoRole(_) => Self::forbidden(&message),
+            AuthError::NoKeysConfigured | AuthError::Missing | AuthError::Invalid => Self::unauthorized(&message),
+            AuthError::MissingToken | AuthError::SessionExpired | AuthError::AccessChanged => {
+                Self::unauthorized(&message).with_challenge(None)
             }
+            AuthError::InvalidToken(cause) => Self::unauthorized(&message).with_challenge(Some(&cause)),
+            AuthError::ProviderUnavailable(_) => Self::unavailable(message),
+            AuthError::RateLimited(limited) => limited.into(),
         }
     }
 }
@@ -318,13 +335,15 @@ impl From<PostMortemError> for Error {
 
 impl From<VoteError> for Error {
     fn from(refusal: VoteError) -> Self {
-        use VoteError::{AlreadyDecided, AlreadyVoted, Expired, OwnProposal, PlanChanged, Withdrawn};
+        use VoteError::{
+            AlreadyDecided, AlreadyVoted, Expired, NamesakeVoted, OwnProposal, PlanChanged, SignInRequired, Withdrawn,
+        };
         let reason = match refusal {
             AlreadyDecided { .. } => Reason::AlreadyDecided,
-            AlreadyVoted { .. } => Reason::AlreadyVoted,
+            AlreadyVoted { .. } | NamesakeVoted { .. } => Reason::AlreadyVoted,
             Expired { .. } => Reason::Expired,
             PlanChanged { .. } | Withdrawn(_) => Reason::PlanChanged,
-            OwnProposal => return Self::forbidden(&refusal.to_string()),
+            OwnProposal | SignInRequired => return Self::forbidden(&refusal.to_string()),
         };
         let mut error = Self::new(StatusCode::CONFLICT, reason, refusal.to_string());
         match refusal {
@@ -332,13 +351,13 @@ impl From<VoteError> for Error {
                 error.0.by = by;
                 error.0.at = at.map(moment::format);
             }
-            AlreadyVoted { approver, at } => {
+            AlreadyVoted { approver, at } | NamesakeVoted { approver, at } => {
                 error.0.by = Some(voter(&approver).to_owned());
                 error.0.at = at.map(moment::format);
             }
             Expired { at } => error.0.at = at.map(moment::format),
             PlanChanged { hash } => error.0.plan_hash = Some(hash),
-            Withdrawn(_) | OwnProposal => {}
+            Withdrawn(_) | OwnProposal | SignInRequired => {}
         }
         error
     }

@@ -75,7 +75,7 @@ pub fn with_internal_layers(routes: Router, app: &AppState) -> Router {
 
 /// Adds the caller and the client's address to the request.
 async fn authenticate(State(app): State<AppState>, mut request: Request, next: Next) -> Response {
-    let (caller, client) = app.access.identify(&request);
+    let (caller, client) = app.access.identify(&request).await;
     request.extensions_mut().insert(caller);
     request.extensions_mut().insert(client);
     next.run(request).await

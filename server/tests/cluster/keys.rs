@@ -30,11 +30,12 @@ use opsdeck_resources::Kind;
 use opsdeck_store::source::kubernetes::{Kubernetes, StoredKeys};
 use serde_json::{Value, json};
 use std::{process::Command, sync::Arc};
+use tokio::sync::watch;
 
 /// A replica that reads its API keys from the cluster.
 struct KeyWatchingReplica {
     keys: Arc<ArcSwap<KeySet>>,
-    _source: Kubernetes,
+    source: Kubernetes,
 }
 
 // === impl KeyWatchingReplica ===
@@ -46,7 +47,7 @@ impl KeyWatchingReplica {
         let keys: Arc<ArcSwap<KeySet>> = Arc::default();
         let on_change = cluster_key_updater(keys.clone(), None, KeyMetrics::default());
         source.watch_keys(NAMESPACE, secret, initial, on_change).await;
-        Self { keys, _source: source }
+        Self { keys, source }
     }
 
     fn has_only(&self, expected: &[&str]) -> bool {
@@ -93,6 +94,17 @@ async fn api_keys_follow_secret_and_config_map() {
     secrets.delete(SECRET, &DeleteParams::default()).await.unwrap();
     config_maps.delete(CONFIG_MAP, &DeleteParams::default()).await.unwrap();
     replica.wait_for_keys(&[]).await;
+
+    // With single sign-on, the Secret may have nothing but the secret of the sessions.
+    let secret = json!({"metadata": {"name": SECRET}, "stringData": {"session-secret": "random"}});
+    let secret = serde_json::from_value(secret).unwrap();
+    secrets.create(&PostParams::default(), &secret).await.unwrap();
+    let (sender, stored) = watch::channel(None);
+    let mut source = replica.source;
+    let on_change = move |keys: Option<StoredKeys>| drop(sender.send(keys.and_then(|keys| keys.session_secret)));
+    source.watch_keys(NAMESPACE, SECRET, None, on_change).await;
+    let is_read = async || *stored.borrow() == Some(b"random".to_vec());
+    wait_until("the session secret is read", is_read).await;
 }
 
 /// Runs helm in the cluster.

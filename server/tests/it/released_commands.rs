@@ -6,7 +6,7 @@ use serde_json::Value;
 use std::{
     fs::{self, File},
     io::{BufRead as _, BufReader, Write as _},
-    net::TcpListener,
+    net::{SocketAddr, TcpListener},
     path::Path,
     process::{Child, Command, Stdio},
     thread,
@@ -63,6 +63,10 @@ impl Server {
         }
     }
 
+    pub(crate) fn address(&self) -> SocketAddr {
+        self.address.parse().unwrap()
+    }
+
     pub(crate) fn data_dir(&self) -> &Path {
         self.directory.path()
     }
@@ -76,7 +80,7 @@ impl Server {
     }
 
     fn request(&self, method: &str, path: &str, key: &str, body: &str) -> (u16, Value) {
-        let (address, target) = (self.address.parse().unwrap(), format!("/api/v1{path}"));
+        let (address, target) = (self.address(), format!("/api/v1{path}"));
         let response = client::send(address, method, &target, &[("X-API-Key", key)], body).unwrap();
         (response.status, response.body)
     }
@@ -220,8 +224,9 @@ fn config_check_warns_about_unknown_role() {
     let (code, output, error) = run(&["config", "check", "--api-keys-file", &file], &[("RUST_LOG", "off")]);
     assert_eq!((code, output.as_str()), (0, "The configuration is valid.\n"));
     assert!(error.starts_with("warning: the API key \"typo\" (id "), "{error}");
-    assert!(error.ends_with("role \"Admin\" and no permissions. Valid roles: viewer, operator, admin, alerts\n"));
-    assert_eq!(error.lines().count(), 1, "{error}");
+    assert!(error.contains("role \"Admin\" and no permissions. Valid roles: viewer, operator, admin, alerts\n"));
+    assert!(error.contains("unknown fields, which are ignored: entry 2."), "{error}");
+    assert_eq!(error.lines().count(), 2, "{error}");
     assert!(!error.contains("fixture-"), "{error}");
 }
 

@@ -40,18 +40,21 @@ pub(super) struct ApiDoc;
 pub fn document(base_path: &str) -> Value {
     let mut document = json!(routes().into_openapi());
     document["servers"] = json!([{ "url": format!("{base_path}{PREFIX}") }]);
-    document["security"] = json!([{ "ApiKey": [] }, { "Session": [] }]);
+    document["security"] = json!([{ "ApiKey": [] }, { "Bearer": [] }, { "Session": [] }]);
     document["components"]["securitySchemes"] = json!({
         "ApiKey": { "type": "apiKey", "in": "header", "name": "X-API-Key" },
+        "Bearer": {
+            "type": "http",
+            "scheme": "bearer",
+            "description": "A JWT of the OpenID provider, if the server has one. `POST /alerts` also accepts an API key.",
+        },
         "Session": {
             "type": "apiKey",
             "in": "cookie",
             "name": "opsdeck_session",
-            "description": "Set by `POST /session`. With HTTPS, the name is `__Host-opsdeck_session` and the base path, with `+` instead of `/`.",
+            "description": "Set by `POST /session` or by a sign-in through the OpenID provider. With HTTPS, the name is `__Host-opsdeck_session` and the base path, with `+` instead of `/`.",
         },
     });
-    document["components"]["securitySchemes"]["Bearer"] = json!({ "type": "http", "scheme": "bearer" });
-    document["paths"]["/alerts"]["post"]["security"] = json!([{ "ApiKey": [] }, { "Bearer": [] }, { "Session": [] }]);
     let schemas = document["components"]["schemas"].clone();
     for schema in values_mut(&mut document["components"]["schemas"]) {
         use_references(schema, &schemas);

@@ -22,6 +22,12 @@ pub(crate) async fn create_session(
     match request.caller.via {
         // A session cannot extend itself.
         AuthMethod::Session => return Err(Error::unauthorized("missing API key in X-API-Key header")),
+        // The session would outlive the token.
+        AuthMethod::Token => {
+            return Err(Error::forbidden(
+                "a token cannot be exchanged for a session: send it with each request",
+            ));
+        }
         AuthMethod::Dev => return Ok(no_content(None)),
         AuthMethod::Key => {}
     }

@@ -26,7 +26,7 @@ const INSIGHTS_TO_CHECK: usize = 100;
 pub(crate) async fn get_whoami(request: ApiRequest) -> Result<Response, Error> {
     let caller = &request.caller;
     let about = &request.app.about;
-    let diagnosis = current_status(&request.app, request.now);
+    let diagnosis = current_status(&request);
     let whoami = Single::<_, ()>::report(
         "WhoAmI",
         WhoAmI {
@@ -44,7 +44,7 @@ pub(crate) async fn get_whoami(request: ApiRequest) -> Result<Response, Error> {
                 origin: diagnosis.origin,
                 recording: diagnosis.name.filter(|_| diagnosis.origin == Origin::Recording),
                 time: moment::format(request.now),
-                revision: last_event_id(&request.app),
+                revision: last_event_id(&request),
                 kinds_in_use: kinds_in_use(&request),
                 data_as_of: data_as_of(&*request.app.source).map(moment::format),
             },
@@ -60,14 +60,14 @@ fn kinds_in_use(request: &ApiRequest) -> Vec<String> {
     if request.caller.role_name().parse::<Role>().is_err() {
         return Vec::new();
     }
-    let snapshot = request.app.catalog.snapshot();
+    let snapshot = request.snapshot();
     let is_in_use = |kind: &Kind| match kind {
         // The page of an incident shows what the rules have found.
         Kind::AIInsight => {
             let mut newest = snapshot.table::<AIInsight>().iter().take(INSIGHTS_TO_CHECK);
             newest.any(|row| row.object.spec.provider != RULES_PROVIDER)
         }
-        kind => !snapshot.namespaces(*kind).is_empty(),
+        kind => snapshot.count(*kind) > 0,
     };
     let kinds = Kind::ALL.into_iter().filter(is_in_use).map(|kind| kind.to_string());
     kinds

@@ -82,6 +82,15 @@ impl StoredKeys {
         Some(keys).filter(|keys| !keys.yaml.trim().is_empty() || keys.admin_key.is_some())
     }
 
+    /// Single sign-on needs the secret of the sessions even if there are no API keys.
+    fn only_session_secret(secret: &Secret) -> Option<Self> {
+        let ByteString(bytes) = secret.data.as_ref()?.get(SESSION_SECRET_ENTRY)?;
+        Some(Self {
+            session_secret: Some(bytes.clone()),
+            ..Self::default()
+        })
+    }
+
     fn in_config_map(config_map: ConfigMap) -> Option<Self> {
         let yaml = config_map.data?.remove(KEYS_ENTRY)?;
         let keys = Self {
@@ -146,6 +155,7 @@ impl KeySecret {
         let version = secret
             .as_ref()
             .and_then(|secret| secret.metadata.resource_version.clone());
+        let without_keys = secret.as_ref().and_then(StoredKeys::only_session_secret);
         let mut keys = secret.and_then(StoredKeys::in_secret);
         if keys.is_none() {
             let config_map = self.config_maps.get_opt(CONFIG_MAP).await?;
@@ -153,7 +163,7 @@ impl KeySecret {
         }
         match (keys, initial, version) {
             (None, Some(initial), Some(version)) => self.store(initial, &version).await.map(Some),
-            (keys, ..) => Ok(keys),
+            (keys, ..) => Ok(keys.or(without_keys)),
         }
     }
 
@@ -213,7 +223,7 @@ impl<F: FnMut(Option<StoredKeys>)> KeyWatch<F> {
 
 impl Kubernetes {
     /// Calls `on_change` with the stored keys, at start and after each change. `None` means that
-    /// there are none. If reading fails, the last keys stay valid.
+    /// there are neither keys nor a session secret. If reading fails, the last keys stay valid.
     ///
     /// If the Secret exists and there are no keys, the `initial` ones are stored in it.
     pub async fn watch_keys(

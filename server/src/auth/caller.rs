@@ -1,0 +1,128 @@
+//! The authenticated caller of a request.
+
+use super::{error::AuthError, keys::Key, session::SessionId};
+use jiff::Timestamp;
+use opsdeck_api::{Role, access::Grants};
+use opsdeck_domain::principal::Principal;
+use std::sync::Arc;
+
+/// The caller of a request, or the reason why there is none. A request extension.
+#[derive(Clone, Debug)]
+pub struct AuthResult(pub Result<Arc<Caller>, AuthError>);
+
+/// An authenticated caller.
+#[derive(Clone, Debug)]
+pub struct Caller {
+    pub principal: Principal,
+    /// The id of the API key or of the person. Limits are counted by it.
+    pub id: String,
+    /// The highest role in any namespace, or the text of an unknown role, which has no permissions.
+    pub role: Result<Role, String>,
+    pub grants: Grants,
+    /// The groups from which a person has the grants. Empty for an API key.
+    pub groups: Vec<String>,
+    pub via: AuthMethod,
+    pub expires_at: Option<Timestamp>,
+    pub session: Option<SessionId>,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum AuthMethod {
+    Key,
+    /// A bearer token of the OpenID provider.
+    Token,
+    /// The cookie of an API key or of a person.
+    Session,
+    Dev,
+}
+
+// === impl AuthResult ===
+
+impl AuthResult {
+    pub fn caller(&self) -> Result<&Caller, AuthError> {
+        self.0.as_deref().map_err(AuthError::clone)
+    }
+}
+
+impl Default for AuthResult {
+    /// Refuses requests that did not pass through authentication.
+    fn default() -> Self {
+        Self(Err(AuthError::Missing))
+    }
+}
+
+impl From<Result<Caller, AuthError>> for AuthResult {
+    fn from(caller: Result<Caller, AuthError>) -> Self {
+        Self(caller.map(Arc::new))
+    }
+}
+
+// === impl Caller ===
+
+impl Caller {
+    pub(super) fn with_key(key: &Key, via: AuthMethod) -> Self {
+        Self {
+            principal: Principal::key(&key.identity),
+            id: key.id(),
+            role: key.role.clone(),
+            grants: key.grants.clone(),
+            groups: Vec::new(),
+            via,
+            expires_at: key.expires_at,
+            session: None,
+        }
+    }
+
+    pub(super) fn dev() -> Self {
+        Self {
+            principal: Principal::key("dev-mode"),
+            id: String::new(),
+            role: Ok(Role::Admin),
+            grants: Grants::cluster_wide(Role::Admin),
+            groups: Vec::new(),
+            via: AuthMethod::Dev,
+            expires_at: None,
+            session: None,
+        }
+    }
+
+    pub(super) fn unless_alerts_only(self) -> Result<Self, AuthError> {
+        match self.role {
+            Ok(Role::Alerts) => Err(AuthError::AlertsOnly),
+            _ => Ok(self),
+        }
+    }
+
+    pub fn role_name(&self) -> &str {
+        match &self.role {
+            Ok(role) => role.as_str(),
+            Err(unknown) => unknown,
+        }
+    }
+
+    /// Returns whether the caller has this role or a higher one.
+    pub fn has_role(&self, required: Role) -> bool {
+        self.role.as_ref().is_ok_and(|role| *role >= required)
+    }
+
+    /// Returns the error for a caller that has lost its access during a request.
+    pub fn revoked(&self) -> AuthError {
+        match self.principal.person {
+            Some(_) => AuthError::AccessChanged,
+            None => AuthError::Invalid,
+        }
+    }
+}
+
+// === impl AuthMethod ===
+
+impl AuthMethod {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Key => "key",
+            Self::Token => "token",
+            Self::Session => "session",
+            Self::Dev => "dev",
+        }
+    }
+}

@@ -1,0 +1,145 @@
+use super::*;
+
+fn keys(yaml: &str) -> KeySet {
+    KeySet::parse(yaml, None).unwrap()
+}
+
+fn cluster_wide(role: Role) -> Grant {
+    Grant { role, namespaces: None }
+}
+
+fn now() -> Timestamp {
+    "2026-09-23T12:00:00Z".parse().unwrap()
+}
+
+#[test]
+fn identity_falls_back_to_key_id() {
+    let set = keys(
+        "- {key: a, role: viewer, name: ' sre-mira ', description: d}\n- {key: b, role: viewer, name: ' ', description: wallboard}\n- {key: c, role: viewer}\n",
+    );
+    assert_eq!(set.find("a", now()).unwrap().identity, "sre-mira");
+    assert_eq!(set.find("b", now()).unwrap().identity, "wallboard");
+    assert_eq!(set.find("c", now()).unwrap().identity, "key-2e7d2c03a950");
+}
+
+#[test]
+fn last_entry_of_a_key_wins() {
+    let set = keys("- {key: a, role: viewer}\n- {role: admin}\n- {key: b}\n- {key: a, role: admin, extra: 1}\n");
+    assert_eq!(set.len(), 1);
+    assert_eq!(set.find("a", now()).unwrap().role, Ok(Role::Admin));
+}
+
+#[test]
+fn unknown_role_is_kept_as_text() {
+    assert_eq!(
+        keys("- {key: a, role: Admin}").find("a", now()).unwrap().role,
+        Err("Admin".into())
+    );
+}
+
+#[test]
+fn key_is_found_by_hash() {
+    let set =
+        keys("- {keyHash: 'sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb', role: viewer}");
+    assert!(set.find("a", now()).is_some());
+    assert!(KeySet::parse("- {keyHash: 'sha256:abc', role: viewer}", None).is_err());
+}
+
+#[test]
+fn expired_key_is_not_found() {
+    let never = keys("- {key: a, role: viewer, expiresAt: '9999-12-31T23:59:59Z'}");
+    assert!(never.find("a", now()).is_some());
+    let set = keys("- {key: a, role: viewer, expiresAt: '2026-09-23T12:00:00Z'}");
+    assert!(set.find("a", now()).is_none());
+    assert!(set.find("a", "2026-09-23T11:59:59Z".parse().unwrap()).is_some());
+}
+
+#[test]
+fn messages_never_contain_keys() {
+    let set = keys("- {key: opsdeck_planted_secret, role: viewer}");
+    assert!(!format!("{set:?}").contains("planted"));
+    for malformed in [
+        "- {key: planted, role: admin, name: [}",
+        "planted",
+        "- planted",
+        "key: planted",
+        "- {key: [planted], role: admin}",
+        "- {key: a, role: admin, expiresAt: planted}",
+        "- {keyHash: planted, role: admin}",
+        "- {key: a, role: admin, namespaces: planted}",
+        "- {key: a, role: admin, namespaces: [planted_key]}",
+        "- {key: planted, role: admin, namespaces: }",
+        "- key: \"planted\n",
+    ] {
+        let message = KeySet::parse(malformed, None).unwrap_err().to_string();
+        assert!(!message.contains("planted"), "{malformed}: {message}");
+        assert!(!message.contains('\n'), "{message}");
+    }
+}
+
+#[test]
+fn blank_field_counts_as_missing() {
+    for blank in ["", "~", "''", "null"] {
+        let list =
+            format!("- key: a\n  role: viewer\n  name: {blank}\n  description: wallboard\n  expiresAt: {blank}\n");
+        assert_eq!(keys(&list).find("a", now()).unwrap().identity, "wallboard", "{blank}");
+        assert!(keys(&format!("- key: {blank}\n  role: viewer\n")).is_empty(), "{blank}");
+        assert!(keys(&format!("- key: a\n  role: {blank}\n")).is_empty(), "{blank}");
+    }
+    assert_eq!(keys("-\n- {key: a, role: viewer}\n").len(), 1);
+}
+
+#[test]
+fn generated_entry_accepts_generated_key() {
+    for plain in [false, true] {
+        let generated = GeneratedKey::new(cluster_wide(Role::Operator), "mira: \"on call\" #1", plain);
+        let set = keys(&generated.entry);
+        let key = set.find(&generated.key, now()).unwrap();
+        assert_eq!(
+            (&key.role, key.identity.as_str()),
+            (&Ok(Role::Operator), "mira: \"on call\" #1")
+        );
+        assert_eq!(generated.key.len(), "opsdeck_".len() + 43);
+        assert_eq!(generated.entry.contains(&generated.key), plain);
+    }
+}
+
+#[test]
+fn session_secret_survives_reload() {
+    let generated = GeneratedKey::new(cluster_wide(Role::Viewer), "a", false);
+    let (before, after) = (
+        keys(&generated.entry),
+        keys(&format!("{}- {{key: b, role: viewer}}\n", generated.entry)),
+    );
+    let secret = |set: &KeySet| *set.find(&generated.key, now()).unwrap().session_secret();
+    assert_eq!(secret(&before), secret(&after));
+}
+
+#[test]
+fn empty_document_has_no_keys() {
+    assert!(keys("").is_empty());
+    assert!(keys("[]").is_empty());
+    assert!(KeySet::parse("key: a", None).is_err());
+}
+
+#[test]
+fn generated_entry_keeps_namespaces() {
+    let grant = Grant {
+        role: Role::Viewer,
+        namespaces: Some(vec!["*-dev".into(), "42".into()]),
+    };
+    let generated = GeneratedKey::new(grant.clone(), "a", false);
+    let set = keys(&generated.entry);
+    assert_eq!(set.find(&generated.key, now()).unwrap().grants.0, [grant]);
+    assert_eq!(set.problems().count(), 0);
+}
+
+#[test]
+fn unknown_field_is_reported_without_text() {
+    let set =
+        keys("- {key: a, role: admin}\n- {key: b, role: admin, namespace: shop}\n-\n- {key:planted, role: admin}");
+    let problems: Vec<_> = set.problems().collect();
+    assert_eq!(problems.len(), 1);
+    assert!(problems[0].contains("ignored: entry 2, entry 4."), "{problems:?}");
+    assert!(!problems[0].contains("planted"));
+}

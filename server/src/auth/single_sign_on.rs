@@ -1,0 +1,176 @@
+//! Single sign-on: turns the identities that an OpenID provider confirms into callers and sessions.
+
+use super::{
+    caller::{AuthMethod, Caller},
+    cipher::{Cipher, CookieSecret},
+    error::{AuthError, MissingRole},
+    groups::GroupFile,
+    keys::KeySet,
+    person_session::PersonSession,
+    session::CookiePolicy,
+    token_cache::TokenCache,
+};
+use crate::http::rate_limits::RateLimited;
+use cookie::Cookie;
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::access::{Person, ProviderSettings};
+use opsdeck_domain::principal::{Principal, person_id};
+use opsdeck_oidc::{Identity, Provider};
+use std::{sync::Arc, time::Duration};
+use tokio::time::sleep;
+
+/// The provider's client sends a request only if its metadata or keys are missing or old.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(30);
+
+#[derive(Debug)]
+pub struct SingleSignOn {
+    pub provider: Provider,
+    pub groups: GroupFile,
+    pub options: Options,
+    /// Encrypts cookies if no other secret is known.
+    process_secret: CookieSecret,
+    tokens: TokenCache,
+}
+
+#[derive(Debug)]
+pub struct Options {
+    /// Shown on the sign-in page.
+    pub name: String,
+    pub session_lifetime: SignedDuration,
+    /// Named to people without a role.
+    pub contact: Option<String>,
+    /// Encrypts cookies, unless the API keys come with a secret.
+    pub secret: Option<CookieSecret>,
+}
+
+impl SingleSignOn {
+    pub fn new(provider: Provider, groups: GroupFile, options: Options) -> Self {
+        Self {
+            provider,
+            groups,
+            options,
+            process_secret: CookieSecret::random(),
+            tokens: TokenCache::default(),
+        }
+    }
+
+    /// Keeps the mapping of groups and the provider's keys up to date. Never returns.
+    pub async fn follow(self: Arc<Self>) {
+        tokio::join!(self.groups.follow(), self.refresh_provider());
+    }
+
+    async fn refresh_provider(&self) {
+        loop {
+            // The provider's client logs an outage and its end.
+            let _ = self.provider.refresh(Timestamp::now()).await;
+            sleep(REFRESH_INTERVAL).await;
+        }
+    }
+
+    pub fn log_start(&self, keys: &KeySet) {
+        let settings = self.provider.settings();
+        tracing::info!(
+            issuer = settings.issuer,
+            redirect_url = settings.redirect_url,
+            "single sign-on is enabled"
+        );
+        if self.shared_secret(keys).is_none() {
+            tracing::warn!(
+                "no --session-secret-file and no long client secret: sign-ins of people only work in this process"
+            );
+        }
+    }
+
+    /// Returns the secret of the cookies, or None if they are only valid in this process.
+    fn shared_secret<'a>(&'a self, keys: &'a KeySet) -> Option<&'a CookieSecret> {
+        keys.shared_secret().or(self.options.secret.as_ref())
+    }
+
+    /// Returns the cipher of the cookies. Another issuer or client ends all sessions.
+    pub fn cipher(&self, keys: &KeySet) -> Cipher {
+        let settings = self.provider.settings();
+        let secret = self.shared_secret(keys).unwrap_or(&self.process_secret);
+        Cipher::new(secret, &format!("{} {}", settings.issuer, settings.client_id))
+    }
+
+    /// Gives a person the roles that their groups have at present.
+    pub(super) fn caller(&self, identity: Identity, via: AuthMethod) -> Result<Caller, AuthError> {
+        let grants = self.groups.mapping().grants(&identity.groups);
+        let Some(role) = grants.highest_role() else {
+            return Err(AuthError::NoRole(Box::new(MissingRole {
+                name: identity.name,
+                groups: identity.groups,
+                has_too_many_groups: identity.has_too_many_groups,
+                contact: self.options.contact.clone(),
+            })));
+        };
+        let person = Person {
+            issuer: identity.issuer,
+            subject: identity.subject,
+        };
+        Ok(Caller {
+            id: person_id(&person),
+            principal: Principal::person(identity.name, person),
+            role: Ok(role),
+            grants,
+            groups: identity.groups,
+            via,
+            expires_at: Some(identity.expires_at),
+            session: None,
+        })
+    }
+
+    /// Returns the caller and the cookie of a new browser session.
+    pub fn open_session(
+        &self,
+        mut identity: Identity,
+        policy: &CookiePolicy,
+        keys: &KeySet,
+        now: Timestamp,
+    ) -> Result<(Caller, Cookie<'static>), AuthError> {
+        identity.expires_at = now + self.options.session_lifetime;
+        let caller = self.caller(identity.clone(), AuthMethod::Session)?;
+        identity.groups = self.groups.mapping().matching(&identity.groups);
+        let cookie = PersonSession::new(identity).into_cookie(policy, &self.cipher(keys));
+        let too_long = || AuthError::InvalidToken("the name or a group is too long for a cookie".into());
+        Ok((caller, cookie.ok_or_else(too_long)?))
+    }
+
+    /// Authenticates a bearer token. `check_limit` is called before the signature of a token that is
+    /// not known yet is checked.
+    pub(super) async fn authenticate_token(
+        &self,
+        token: &str,
+        check_limit: impl FnOnce() -> Result<(), RateLimited>,
+        now: Timestamp,
+    ) -> Result<Caller, AuthError> {
+        let identity = match self.tokens.get(token, now) {
+            Some(identity) => identity,
+            None => {
+                check_limit().map_err(AuthError::RateLimited)?;
+                let identity = self.provider.verify(token, now).await?;
+                self.tokens.insert(token, identity.clone(), now);
+                identity
+            }
+        };
+        if identity.expires_at <= now {
+            return Err(AuthError::InvalidToken("the token has expired: get a new one".into()));
+        }
+        self.caller(identity, AuthMethod::Token)
+    }
+
+    /// Returns the settings of the provider, without the client secret.
+    pub fn describe(&self) -> ProviderSettings {
+        let settings = self.provider.settings();
+        ProviderSettings {
+            name: self.options.name.clone(),
+            issuer: settings.issuer.clone(),
+            client_id: settings.client_id.clone(),
+            scopes: settings.scopes.clone(),
+            groups_claims: settings.groups_claims.clone(),
+            redirect_url: settings.redirect_url.clone(),
+            session_lifetime_seconds: self.options.session_lifetime.as_secs().unsigned_abs(),
+            error: self.provider.last_error(),
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! The ways to get access: the OpenID provider, its groups and the API keys.
+
+use crate::{
+    auth::keys::Key,
+    rest::{Error, request::ApiRequest, response::json},
+};
+use axum::response::Response;
+use opsdeck_api::{
+    Single,
+    access::{AccessSettings, KeyAccess},
+};
+use opsdeck_resources::moment;
+
+/// Get the access settings
+///
+/// Returns the OpenID provider, the roles of its groups, and the API keys without their texts and
+/// hashes.
+#[utoipa::path(get, path = "/access", responses((status = 200, body = Single<AccessSettings>)))]
+pub(crate) async fn get_access(request: ApiRequest) -> Result<Response, Error> {
+    let access = &request.app.access;
+    let sign_on = access.single_sign_on.as_ref();
+    let mapping = sign_on.map(|sign_on| sign_on.groups.mapping()).unwrap_or_default();
+    let settings = AccessSettings {
+        provider: sign_on.map(|sign_on| sign_on.describe()),
+        groups: mapping.entries().to_vec(),
+        keys: access.keys.load().iter().map(key_access).collect(),
+        problems: access.problems(),
+    };
+    json(&Single::<_, ()>::report("AccessSettings", settings))
+}
+
+fn key_access(key: &Key) -> KeyAccess {
+    KeyAccess {
+        name: key.identity.clone(),
+        role: key.role.clone().map_or_else(|unknown| unknown, |role| role.to_string()),
+        namespaces: key.grants.0.first().and_then(|grant| grant.namespaces.clone()),
+        expires_at: key.expires_at.map(moment::format),
+    }
+}
