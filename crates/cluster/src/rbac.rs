@@ -7,6 +7,7 @@ const APPROVAL_RULES: &str = include_str!("../../../deploy/chart/files/approvals
 const DIAGNOSIS_RULES: &str = include_str!("../../../deploy/chart/files/diagnosis-rules.yaml");
 const SECRET_METADATA_RULES: &str = include_str!("../../../deploy/chart/files/secret-metadata-rules.yaml");
 const ALL_GROUPS_RULES: &str = include_str!("../../../deploy/chart/files/all-groups-rules.yaml");
+const RETENTION_RULES: &str = include_str!("../../../deploy/chart/files/retention-rules.yaml");
 const WORKLOAD_RULES: &str = include_str!("../../../deploy/chart/files/remediation-workloads-rules.yaml");
 const CONFIGURATION_RULES: &str = include_str!("../../../deploy/chart/files/remediation-all-rules.yaml");
 const NODE_RULES: &str = include_str!("../../../deploy/chart/files/remediation-nodes-rules.yaml");
@@ -42,6 +43,8 @@ pub struct Permissions {
     pub secret_metadata: bool,
     /// Listing every kind, which includes Secrets.
     pub all_groups: bool,
+    /// Deleting closed incidents and audit events.
+    pub retention: bool,
 }
 
 /// Returns the manifests for a server in `namespace`.
@@ -52,9 +55,11 @@ pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissi
         "apiVersion: v1\nkind: ServiceAccount\nmetadata:\n  name: opsdeck\n  namespace: {namespace}\n"
     )];
     let mut own_rules = [KEY_RULES, LEADER_RULES].concat();
-    // The state of the notification channels; the key that signs fixes, and the freezes.
+    // The state of the notification channels; the journal of audited writes; the key that signs
+    // fixes, and the freezes.
     let secrets = [
         ("opsdeck-notifications", true),
+        ("opsdeck-audit", true),
         ("opsdeck-fixes", permissions.diagnosis),
     ];
     for (name, _) in secrets.into_iter().filter(|(_, is_needed)| *is_needed) {
@@ -77,6 +82,7 @@ pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissi
             permissions.secret_metadata,
         ),
         ("opsdeck-all-groups", ALL_GROUPS_RULES, permissions.all_groups),
+        ("opsdeck-retention", RETENTION_RULES, permissions.retention),
     ];
     for (name, rules, _) in roles.into_iter().filter(|(.., is_granted)| *is_granted) {
         documents.extend(grant(name, rules, watched, namespace));

@@ -104,6 +104,9 @@ async fn follow_control(worker: &Worker<'_>, has_control: &AtomicBool) -> Infall
                 detail: error.to_string(),
             }));
         }
+        if let Err(error) = store.write_pending_events(&context.writer).await {
+            tracing::warn!(%error, "the audit event of a freeze is not stored yet, retrying");
+        }
         let is_urgent = (is_leader && store.settings.applies_fixes()) || store.control().is_none();
         sleep(if is_urgent {
             LEADER_CONTROL_INTERVAL

@@ -119,6 +119,11 @@ pub trait Source: Send + Sync {
     /// change is written, and the others are returned to the caller.
     fn commit(&self, batch: Batch) -> CommitFuture<'_>;
 
+    /// Returns the journal that completes interrupted batches. Transactions need none.
+    fn journal(&self) -> Option<&kubernetes::Journal> {
+        None
+    }
+
     /// Returns how current the objects of this kind in the catalog are.
     fn sync_state(&self, _: Kind) -> SyncState {
         SyncState::Current

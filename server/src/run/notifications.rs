@@ -31,10 +31,22 @@ const CONTROLLER_OFF: &str = "Opsdeck sends no notifications, because its contro
 
 pub(super) async fn open(config: &Config, opened: &Opened, started: Timestamp) -> Result<Directory, ConfigError> {
     let (location, secrets) = match &config.source {
-        SourceConfig::Cluster { access, key_secret, .. } => {
+        SourceConfig::Cluster {
+            access,
+            key_secret,
+            audit_secret,
+            ..
+        } => {
             let (client, namespace) = (access.config().await?.client().await?, operator_namespace());
             let state = &config.notifications.secret;
-            let reserved = [&*key_secret.name, OPERATOR_SECRET, &config.fixes.secret, state].map(str::to_owned);
+            let reserved = [
+                &*key_secret.name,
+                OPERATOR_SECRET,
+                &config.fixes.secret,
+                state,
+                audit_secret,
+            ];
+            let reserved = reserved.map(str::to_owned);
             let secrets = SecretCache::new(client.clone(), &namespace, &reserved);
             (Location::secret(client, &namespace, state), secrets)
         }

@@ -9,7 +9,7 @@ use crate::{
 use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
-use opsdeck_cluster::{ClusterAccess, serves_custom_resources};
+use opsdeck_cluster::serves_custom_resources;
 use opsdeck_controllers::incidents::{import_recording, write_recorded_incidents};
 use opsdeck_domain::incidents::findings::status;
 use opsdeck_store::{
@@ -64,11 +64,15 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
             access,
             namespaces,
             key_secret,
+            audit_secret,
             fallback,
             ..
         } => {
             if serves_custom_resources(access).await.map_err(ConfigError::from)? {
-                return open_cluster(config, access, namespaces, key_secret, catalog, metrics).await;
+                let cluster = Kubernetes::connect(access, namespaces.clone(), catalog.clone()).await;
+                let mut cluster = cluster.map_err(ConfigError::from)?;
+                cluster.keep_journal(&operator_namespace(), audit_secret);
+                return open_cluster(config, cluster, key_secret, metrics).await;
             }
             let directory = fallback.as_deref().map_err(|error| ConfigError(error.to_string()))?;
             // The incidents of another cluster would seem to have recovered.
@@ -112,15 +116,10 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
 
 async fn open_cluster(
     config: &Config,
-    access: &ClusterAccess,
-    namespaces: &[String],
+    mut cluster: Kubernetes,
     key_secret: &KeySecretConfig,
-    catalog: &Arc<Catalog>,
     metrics: &Metrics,
 ) -> Result<Opened, BoxError> {
-    let mut cluster = Kubernetes::connect(access, namespaces.to_vec(), catalog.clone())
-        .await
-        .map_err(ConfigError::from)?;
     // --api-keys-file takes precedence over the keys of the cluster.
     if config.key_file.is_none() {
         let (keys, metrics) = (config.access.keys.clone(), metrics.keys.clone());

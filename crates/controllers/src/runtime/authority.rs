@@ -1,7 +1,7 @@
 //! Decides whether a controller may write at this moment.
 
 use opsdeck_resources::{Kind, Verb};
-use opsdeck_store::source::{Batch, CommitFuture, Source, WriteError};
+use opsdeck_store::source::{Batch, CommitFuture, Source, WriteError, kubernetes::Journal};
 use std::{
     future::{pending, ready},
     sync::Arc,
@@ -105,5 +105,9 @@ impl Source for Guarded {
         Box::pin(ready(Err(WriteError::Unavailable(
             "another replica or the operator has taken over".into(),
         ))))
+    }
+
+    fn journal(&self) -> Option<&Journal> {
+        self.source.journal()
     }
 }

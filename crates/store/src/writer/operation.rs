@@ -1,7 +1,7 @@
 //! One audited write, with its retries after conflicts and timeouts.
 
 use super::{UpdateError, Writable, writable::contains};
-use crate::source::{Batch, Committed, Source, WriteError};
+use crate::source::{Batch, Committed, Source, WriteError, kubernetes::Intent};
 use jiff::Timestamp;
 use opsdeck_domain::{
     audit::{AuditAction, AuditEntry, Author},
@@ -20,6 +20,15 @@ pub(super) struct Operation {
     pub source: Arc<dyn Source>,
     pub by: Author,
     pub action: AuditAction,
+}
+
+/// The object before a change.
+struct Target {
+    address: Address,
+    /// None if the change creates the object.
+    uid: Option<String>,
+    version: Option<String>,
+    incident: Option<String>,
 }
 
 impl Operation {
@@ -74,9 +83,13 @@ impl Operation {
             (Verb::Delete, WriteError::NotFound(_)) => Ok(json!(*object)),
             (_, error) => Err(error),
         };
-        let version = object.meta().resource_version.clone();
-        self.write::<K>(object.address(), version, plan, now, stored_if_applied)
-            .await
+        let target = Target {
+            address: object.address(),
+            uid: object.meta().uid.clone(),
+            version: object.meta().resource_version.clone(),
+            incident: object.incident().map(str::to_owned),
+        };
+        self.write::<K>(target, plan, now, stored_if_applied).await
     }
 
     pub(super) async fn create<K: Writable>(
@@ -94,131 +107,164 @@ impl Operation {
             (_, WriteError::Conflict(at, _)) => Err(WriteError::Exists(at)),
             (_, error) => Err(error),
         };
-        let created = self
-            .write::<K>(address, None, plan, Timestamp::now(), stored_if_applied)
-            .await;
+        let target = Target {
+            address,
+            uid: None,
+            version: None,
+            incident: None,
+        };
+        let created = self.write::<K>(target, plan, Timestamp::now(), stored_if_applied).await;
         parse(created.map_err(UpdateError::Write)?).map_err(UpdateError::Unreadable)
     }
 
     /// Writes the planned change and its audit event. Returns the object as stored.
     async fn write<K: Writable>(
         &self,
-        address: Address,
-        precondition: Option<String>,
+        target: Target,
         plan: PlannedWrite,
         now: Timestamp,
         stored_if_applied: impl Fn(&Verb, WriteError) -> Result<Value, WriteError>,
     ) -> Result<Value, WriteError> {
-        let follow_up = plan.follow_up.map(|verb| Change {
-            address: address.clone(),
-            precondition: None,
-            verb,
-        });
         let mut entry = AuditEntry {
             action: self.action,
             by: self.by.clone(),
             at: now,
-            on: address.clone(),
-            uid: String::new(),
-            incident: None,
+            on: target.address.clone(),
+            uid: target.uid.unwrap_or_default(),
+            incident: target.incident,
             details: plan.details,
         };
         // Fixed for all attempts, so that the event is stored once.
         let suffix = format!("{:06x}", getrandom::u32().unwrap_or_default() >> 8);
+        let mut first = Change {
+            address: target.address.clone(),
+            precondition: target.version,
+            verb: plan.verb.clone(),
+        };
+        let event = || entry.change(&suffix).verb;
+        let journal_id = self.begin(&mut first, plan.follow_up.as_ref(), event).await?;
+        let follow_up = plan.follow_up.map(|verb| Change {
+            address: target.address,
+            precondition: None,
+            verb,
+        });
         let follow_ups = move |stored: &Value| -> Vec<Change> {
             let object = parse::<K>(stored.clone()).ok();
             entry.uid = uid_of(stored).unwrap_or_default().to_owned();
             entry.incident = object.and_then(|object| object.incident().map(str::to_owned));
             follow_up.into_iter().chain([entry.change(&suffix)]).collect()
         };
-        let first = Change {
-            address,
-            precondition,
-            verb: plan.verb,
+        let batch = || Batch {
+            first: first.clone(),
+            then: Box::new(follow_ups.clone()),
         };
-        let Committed { mut stored, remaining } = self.commit_with_retry(&first, follow_ups, stored_if_applied).await?;
-        for change in remaining {
-            let is_same_object = change.address == first.address;
-            match self.write_follow_up(change, &first.address, &stored).await {
-                Some(updated) if is_same_object => stored = updated,
-                _ => {}
+        let committed = match self.source.commit(batch()).await {
+            Ok(committed) => committed,
+            // After an error, the entry stays in the journal: the change may be stored.
+            Err(WriteError::Timeout(_)) => {
+                let stored_if_applied = |error| stored_if_applied(&plan.verb, error);
+                self.commit_again(batch(), batch(), stored_if_applied).await?
             }
-        }
-        Ok(stored)
+            Err(error) => {
+                self.finish(journal_id);
+                return Err(error);
+            }
+        };
+        Ok(self.write_remaining(committed, &first.address, journal_id).await)
     }
 
-    /// Commits the change, and sends it again after a timeout. The precondition prevents a second
-    /// application.
+    /// Adds the change to the journal, if the source has one. Returns the id of the entry.
+    async fn begin(
+        &self,
+        change: &mut Change,
+        follow_up: Option<&Verb>,
+        event: impl Fn() -> Verb,
+    ) -> Result<Option<String>, WriteError> {
+        let Some((journal, Verb::Create(event))) = self.source.journal().map(|journal| (journal, event())) else {
+            return Ok(None);
+        };
+        let intent = Intent::new(&change.verb, follow_up, event, Timestamp::now());
+        journal.begin(&intent, change).await
+    }
+
+    fn finish(&self, journal_id: Option<String>) {
+        if let Some((journal, id)) = self.source.journal().zip(journal_id) {
+            journal.finish(id);
+        }
+    }
+
+    /// Sends `retry` after a timeout. The precondition prevents a second application.
     ///
     /// `stored_if_applied` gets the error of the second attempt. It returns the stored object if
-    /// the error shows that the first attempt was successful.
-    async fn commit_with_retry(
+    /// the error shows that the first attempt, `original`, was successful.
+    async fn commit_again(
         &self,
-        first: &Change,
-        follow_ups: impl FnOnce(&Value) -> Vec<Change> + Clone + Send + 'static,
-        stored_if_applied: impl Fn(&Verb, WriteError) -> Result<Value, WriteError>,
+        original: Batch,
+        retry: Batch,
+        stored_if_applied: impl Fn(WriteError) -> Result<Value, WriteError>,
     ) -> Result<Committed, WriteError> {
-        let source = &self.source;
-        let commit = || {
-            source.commit(Batch {
-                first: first.clone(),
-                then: Box::new(follow_ups.clone()),
-            })
-        };
-        let timeout = match commit().await {
-            Err(timeout @ WriteError::Timeout(_)) => timeout,
-            result => return result,
-        };
-        let error = match commit().await {
+        let timeout = WriteError::Timeout(original.first.address.clone());
+        let error = match self.source.commit(retry).await {
             Ok(committed) => return Ok(committed),
             Err(WriteError::Timeout(_) | WriteError::Unavailable(_)) => return Err(timeout),
             Err(WriteError::Exists(at)) => {
                 // An empty patch reads the current object.
                 let read = Change {
                     verb: Verb::Patch(json!({})),
-                    ..first.clone()
+                    ..original.first
                 };
-                let stored = source.write(read).await.map_err(|_| timeout)?;
+                let stored = self.source.write(read).await.map_err(|_| timeout)?;
                 WriteError::Conflict(at, stored.into())
             }
             Err(error) => error,
         };
-        let stored = stored_if_applied(&first.verb, error)?;
-        let remaining = follow_ups(&stored);
+        let stored = stored_if_applied(error)?;
+        let remaining = (original.then)(&stored);
         Ok(Committed { stored, remaining })
     }
 
-    /// Writes annotations or the audit event where the source has no transactions. The change
-    /// itself is stored by then, so a failure is repeated once and then only logged.
-    async fn write_follow_up(&self, mut change: Change, on: &Address, stored: &Value) -> Option<Value> {
-        let is_audit_event = matches!(change.verb, Verb::Create(_));
-        if !is_audit_event {
+    /// Writes annotations and the audit event where the source has no transactions. The change
+    /// itself is stored by then, so a failure is left to the journal, or else only logged.
+    async fn write_remaining(&self, committed: Committed, on: &Address, journal_id: Option<String>) -> Value {
+        let Committed { mut stored, remaining } = committed;
+        for change in remaining {
+            let is_audit_event = change.address != *on;
+            match self.write_follow_up(change, &stored).await {
+                Ok(updated) if !is_audit_event => stored = updated,
+                // The first attempt stored the audit event, but its response was lost.
+                Ok(_) | Err(WriteError::Exists(_)) => {}
+                Err(error) => {
+                    tracing::error!(
+                        %error,
+                        by = self.by.actor().name,
+                        event = self.action.event_type(),
+                        kind = %on.kind,
+                        namespace = on.namespace,
+                        name = on.name,
+                        will_retry = journal_id.is_some(),
+                        "change stored, but writing its {} failed",
+                        if is_audit_event { "audit event" } else { "annotations" }
+                    );
+                    // The journal takes the audit event as the sign that all writes are done.
+                    if journal_id.is_some() && (is_audit_event || error.is_outage()) {
+                        return stored;
+                    }
+                }
+            }
+        }
+        self.finish(journal_id);
+        stored
+    }
+
+    /// Repeats a failed write once.
+    async fn write_follow_up(&self, mut change: Change, stored: &Value) -> Result<Value, WriteError> {
+        if !matches!(change.verb, Verb::Create(_)) {
             change.precondition = version_of(stored);
         }
         let uid = uid_of(stored);
-        let mut result = self.write_despite_conflicts(&mut change, uid).await;
-        if let Err(error) = &result
-            && !matches!(error, WriteError::Conflict(..) | WriteError::Exists(_))
-        {
-            result = self.write_despite_conflicts(&mut change, uid).await;
-        }
-        match result {
-            Ok(stored) => Some(stored),
-            // The first attempt stored the audit event, but its response was lost.
-            Err(WriteError::Exists(_)) => None,
-            Err(error) => {
-                tracing::error!(
-                    %error,
-                    by = self.by.actor().name,
-                    event = self.action.event_type(),
-                    kind = %on.kind,
-                    namespace = on.namespace,
-                    name = on.name,
-                    "change stored, but writing its {} failed",
-                    if is_audit_event { "audit event" } else { "annotations" }
-                );
-                None
-            }
+        match self.write_despite_conflicts(&mut change, uid).await {
+            result @ (Ok(_) | Err(WriteError::Conflict(..) | WriteError::Exists(_))) => result,
+            Err(_) => self.write_despite_conflicts(&mut change, uid).await,
         }
     }
 

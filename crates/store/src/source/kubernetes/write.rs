@@ -1,6 +1,6 @@
 //! Conditional writes to the cluster.
 
-use super::{Kubernetes, api, manifest};
+use super::{Journal, Kubernetes, api, journal, manifest};
 use crate::source::{Batch, CommitFuture, Committed, Source, SyncState, WriteError};
 use hyper_util::client::legacy;
 use kube::{
@@ -20,8 +20,8 @@ pub const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 const VISIBILITY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The object after a write.
-struct Written {
-    object: DynamicObject,
+pub(super) struct Written {
+    pub object: DynamicObject,
     is_deleted: bool,
 }
 
@@ -85,7 +85,8 @@ impl Kubernetes {
         let is_visible = || match self.catalog.snapshot().metadata(address) {
             Some(cached) if written.is_deleted => cached.uid != metadata.uid,
             Some(cached) => version(cached) >= version(metadata),
-            None => written.is_deleted,
+            // An object is gone as soon as its last finalizer is removed.
+            None => written.is_deleted || metadata.deletion_timestamp.is_some(),
         };
         let mut revisions = self.catalog.subscribe();
         if timeout(VISIBILITY_TIMEOUT, revisions.wait_for(|_| is_visible()))
@@ -110,6 +111,10 @@ impl Source for Kubernetes {
         self.status.sync_state(kind)
     }
 
+    fn journal(&self) -> Option<&Journal> {
+        self.journal.as_deref()
+    }
+
     fn has_synced(&self) -> bool {
         self.status.has_synced()
     }
@@ -119,15 +124,19 @@ impl Source for Kubernetes {
     }
 }
 
-async fn send(
+pub(super) async fn send(
     api: &Api<DynamicObject>,
     address: &Address,
     precondition: Option<String>,
     verb: Verb,
 ) -> kube::Result<Written> {
     let name = &address.name;
+    let manager = match &verb {
+        Verb::PatchStatus(patch) => journal::manager_of(patch),
+        _ => None,
+    };
     let params = PatchParams {
-        field_manager: Some(FIELD_MANAGER.into()),
+        field_manager: manager.or_else(|| Some(FIELD_MANAGER.into())),
         ..PatchParams::default()
     };
     let merge_patch = |mut patch: Value| {
