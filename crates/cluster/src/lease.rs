@@ -11,7 +11,7 @@ use k8s_openapi::{
 };
 use kube::{
     Api, ResourceExt as _,
-    api::{Patch, PatchParams, PostParams},
+    api::{ListParams, Patch, PatchParams, PostParams},
 };
 use serde_json::{Value, json};
 use std::{fmt, time::Duration};
@@ -177,6 +177,22 @@ fn held_for(spec: &LeaseSpec) -> Duration {
     }
     let seconds = spec.lease_duration_seconds.and_then(|seconds| seconds.try_into().ok());
     seconds.map_or(LEASE_DURATION, Duration::from_secs)
+}
+
+/// Returns the namespace in which the ChatCLI operator holds its Lease at this moment. Returns None
+/// without the permission to list Leases.
+pub async fn find_running_operator(client: &kube::Client) -> kube::Result<Option<String>> {
+    let named = ListParams::default().fields(&format!("metadata.name={OPERATOR_LEASE}"));
+    let leases = match Api::<Lease>::all(client.clone()).list(&named).await {
+        Err(kube::Error::Api(status)) if status.code == 403 => return Ok(None),
+        listed => listed?,
+    };
+    let is_held = |spec: &LeaseSpec| {
+        let idle = spec.renew_time.as_ref().map(|at| Timestamp::now().duration_since(at.0));
+        idle.is_some_and(|idle| idle.unsigned_abs() < held_for(spec))
+    };
+    let held = leases.iter().find(|lease| lease.spec.as_ref().is_some_and(is_held));
+    Ok(held.and_then(|lease| lease.namespace()))
 }
 
 /// Returns whether the operator's Lease is held, or idle for less than [`OPERATOR_IDLE_TIME`]. An

@@ -1,6 +1,8 @@
 //! The command `opsdeck import`.
 
-use super::serve::StoreArgs;
+mod cluster;
+
+use super::storage::{StorageArgs, needs_cluster};
 use crate::config::{self, ConfigError};
 use axum::BoxError;
 use clap::Args;
@@ -22,6 +24,8 @@ use std::{
 const POLICIES_ARE_OFF: &str = "An imported NotificationPolicy sends nothing until an admin enables it, and again \
                                 after its channels have changed. Enable it in Settings → Notifications, or with POST \
                                 /api/v1/notifications/policies/NAME/enable.";
+const RECORDING_IN_CLUSTER: &str =
+    "--file: a recording can only be imported into the embedded store. For a cluster, use a file of `opsdeck export`";
 
 #[derive(Debug, Args)]
 pub struct ImportArgs {
@@ -32,25 +36,42 @@ pub struct ImportArgs {
     /// Skip invalid objects instead of importing nothing.
     #[arg(long)]
     pub skip_invalid: bool,
+    /// Show what an import into a cluster would do, and write nothing.
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Secret in the cluster with the key that has signed the fixes in the file.
+    #[arg(long, value_name = "NAMESPACE/NAME", default_value = "opsdeck/opsdeck-fixes")]
+    pub fixes_secret: String,
     #[command(flatten)]
-    pub store: StoreArgs,
+    pub storage: StorageArgs,
+}
+
+impl ImportArgs {
+    fn options(&self) -> import::Options {
+        import::Options {
+            skip_invalid: self.skip_invalid,
+        }
+    }
 }
 
 /// Stores custom resources, or the incidents that the diagnosis finds in a recorded cluster.
 pub fn run(args: &ImportArgs) -> Result<(), BoxError> {
-    let store_file = config::store_file(&args.store)?;
+    let access = args.storage.cluster()?;
+    if args.dry_run && access.is_none() {
+        return Err(needs_cluster("--dry-run").into());
+    }
+    let store_file = || config::store_file(&args.storage.embedded);
     let input = Input::open(&args.file).map_err(|error| ConfigError(format!("--file: {error}")))?;
-    match input.read_content()? {
-        Content::Manifest(manifest) if manifest.trim_ascii().is_empty() => {
+    match (input.read_content()?, access) {
+        (Content::Manifest(manifest), _) if manifest.trim_ascii().is_empty() => {
             Err(ConfigError("--file: the input is empty. Check the command that wrote it".into()).into())
         }
-        Content::Manifest(manifest) => {
-            let options = import::Options {
-                skip_invalid: args.skip_invalid,
-            };
-            import_manifest(&manifest, options, &store_file)
+        (Content::Manifest(manifest), None) => import_manifest(&manifest, args.options(), &store_file()?),
+        (Content::Manifest(manifest), Some(access)) => {
+            tokio::runtime::Runtime::new()?.block_on(cluster::run(args, &access, &manifest))
         }
-        Content::Recording(recording) => import_recording(&recording, &store_file),
+        (Content::Recording(recording), None) => import_recording(&recording, &store_file()?),
+        (Content::Recording(_), Some(_)) => Err(ConfigError(RECORDING_IN_CLUSTER.into()).into()),
     }
 }
 
@@ -77,15 +98,19 @@ fn import_recording(recording: &Recording, store_file: &Path) -> Result<(), BoxE
 fn import_manifest(manifest: &[u8], options: import::Options, store_file: &Path) -> Result<(), BoxError> {
     let mut store = Store::open(store_file)?;
     let report = import::import(&mut store, manifest, options)?;
+    print_problems(&report);
+    println!("{report}");
+    if report.notification_policies > 0 {
+        eprintln!("{POLICIES_ARE_OFF}");
+    }
+    Ok(())
+}
+
+fn print_problems(report: &import::ImportReport) {
     for (warning, count) in &report.warnings {
         eprintln!("warning: {warning} ({count})");
     }
     for object in &report.invalid.listed {
         eprintln!("skipped: {object}");
     }
-    println!("{report}");
-    if report.notification_policies > 0 {
-        eprintln!("{POLICIES_ARE_OFF}");
-    }
-    Ok(())
 }

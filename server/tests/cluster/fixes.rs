@@ -1,6 +1,7 @@
 //! Fixes from the proposal to the undo, with the permissions of `opsdeck rbac --remediation`.
 
 mod alerts;
+mod backup;
 mod failover;
 mod forgery;
 mod lab;
@@ -17,6 +18,7 @@ use alerts::{
     end_of_alert_proves_own_proposal, end_of_alert_proves_rollback, end_of_alert_withdraws_proposal,
     finding_continues_incident_of_alert,
 };
+use backup::restored_fixes_are_readable_and_ended;
 use forgery::{forged_status_runs_nothing, hand_made_plan_needs_real_vote, old_record_is_not_replayed};
 use jiff::{SignedDuration, Timestamp, tz::TimeZone};
 use lab::{Case, Lab, WEB, scripts, text};
@@ -45,6 +47,7 @@ async fn approved_fixes_run_and_are_proven() {
         forged_status_runs_nothing,
         hand_made_plan_needs_real_vote,
         old_record_is_not_replayed,
+        restored_fixes_are_readable_and_ended,
         end_of_alert_proves_rollback,
         end_of_alert_proves_own_proposal,
         end_of_alert_withdraws_proposal,

@@ -6,6 +6,7 @@ use opsdeck_api::incident::{NUMBER_LABEL, UNRESOLVED};
 use opsdeck_domain::{
     audit::{AuditAction, Author},
     incidents::origin::SLO_CAUSE,
+    notifications::imported,
     slo::{
         incidents,
         plan::{Failure, Measurement},
@@ -62,7 +63,9 @@ pub(super) async fn resolve_orphans(context: &Context, snapshot: &Snapshot) -> R
         .filter("state", UNRESOLVED);
     let issues: Vec<_> = snapshot.table::<Issue>().matching(&open).collect();
     for row in issues {
-        if incidents::objective_of(&row.object).is_some_and(|(address, _)| snapshot.metadata(&address).is_none()) {
+        let objective = incidents::objective_of(&row.object);
+        let is_orphan = objective.is_some_and(|(address, _)| snapshot.metadata(&address).is_none());
+        if is_orphan && !imported::is_recent(&row.object, context.now()) {
             resolve(context, row.object.clone(), None).await?;
         }
     }

@@ -19,6 +19,7 @@ pub const KINDS: [Kind; 4] = [
 
 /// A manifest with later times describes the present.
 const MIN_AGE: SignedDuration = SignedDuration::from_mins(1);
+const MAX_IMPORT_TIME: SignedDuration = SignedDuration::from_mins(10);
 
 /// Prepares a manifest for an import. It is marked if it is a copy or has a past. An update keeps
 /// the mark and records of `stored`, so that nothing is sent twice.
@@ -59,6 +60,11 @@ pub fn mark(manifest: &mut Value, now: Timestamp) {
 
 pub fn is_copy(object: &impl Typed) -> bool {
     object.annotation(ANNOTATION).is_some()
+}
+
+/// Returns whether the import of an incident may still be adding the objects that it refers to.
+pub fn is_recent(issue: &Issue, now: Timestamp) -> bool {
+    imported_at(issue).is_some_and(|at| now.duration_since(at) < MAX_IMPORT_TIME)
 }
 
 pub(crate) fn imported_at(issue: &Issue) -> Option<Timestamp> {

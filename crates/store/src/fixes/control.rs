@@ -7,7 +7,9 @@ use crate::{
 use k8s_openapi::ByteString;
 use opsdeck_api::fix::Freeze;
 use opsdeck_domain::fixes::signature::Signer;
+use opsdeck_resources::{Change, Verb};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use std::fmt;
 
 const KEY_BYTES: usize = 32;
@@ -21,11 +23,27 @@ pub struct Control {
     pub serial: u64,
     /// The serial up to which the leader has finished the writes that a freeze found in progress.
     pub acknowledged: u64,
+    /// The audit events of freezes, from the write of the freeze until they are stored.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) pending_events: Vec<Value>,
 }
 
 impl Control {
     pub fn signer(&self) -> Signer {
         Signer::new(&self.signing_key.0)
+    }
+
+    /// Reads the stored key. Returns None if there is none.
+    pub(crate) async fn read_signer(location: &Location<Self>) -> Result<Option<Signer>, BoxError> {
+        let control = location.update(|_| {}).await?;
+        Ok((control.signing_key.0.len() >= KEY_BYTES).then(|| control.signer()))
+    }
+
+    /// Keeps an audit event for `FixStore::write_pending_events`.
+    pub fn add_event(&mut self, event: &Change) {
+        if let Verb::Create(manifest) = &event.verb {
+            self.pending_events.push(manifest.clone());
+        }
     }
 
     /// Changes the stored control, and gives it a key if it has none.

@@ -77,8 +77,8 @@ pub enum ImportError {
     Write(#[from] WriteError),
 }
 
-/// Creates or updates the objects of `input`.
-pub fn import(store: &mut Store, input: impl Read, options: Options) -> Result<ImportReport, ImportError> {
+/// Returns the valid objects of `input`, and a report of the others.
+pub fn read(input: impl Read, options: Options) -> Result<(Vec<(Address, Value)>, ImportReport), ImportError> {
     let mut bytes = Vec::new();
     input.take(MAX_INPUT_BYTES + 1).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > MAX_INPUT_BYTES {
@@ -96,6 +96,12 @@ pub fn import(store: &mut Store, input: impl Read, options: Options) -> Result<I
     if report.invalid.count > 0 && !options.skip_invalid {
         return Err(ImportError::Invalid(report.invalid));
     }
+    Ok((valid, report))
+}
+
+/// Creates or updates the objects of `input`.
+pub fn import(store: &mut Store, input: impl Read, options: Options) -> Result<ImportReport, ImportError> {
+    let (valid, mut report) = read(input, options)?;
     store.transact(|transaction| {
         for (address, mut object) in valid {
             if imported::KINDS.contains(&address.kind) {
@@ -182,9 +188,18 @@ impl fmt::Display for InvalidObject {
     }
 }
 
+// === impl ImportReport ===
+
+impl ImportReport {
+    /// Returns the number of invalid objects and of those with an unsupported kind.
+    pub fn skipped(&self) -> usize {
+        self.skipped_kinds.values().sum::<usize>() + self.invalid.count
+    }
+}
+
 impl fmt::Display for ImportReport {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let skipped = self.skipped_kinds.values().sum::<usize>() + self.invalid.count;
+        let skipped = self.skipped();
         let Self {
             created,
             updated,

@@ -1,24 +1,32 @@
 //! The Kubernetes source. One watch per kind fills the catalog, and writes are conditional.
 
 mod api_keys;
+pub mod backup;
+mod journal;
 mod probe;
+pub mod restore;
 mod watch;
 mod watch_status;
 mod write;
 
 pub use api_keys::{KeySecret, StoredKeys, operator_namespace};
+pub use journal::{Intent, Journal};
 pub use write::WRITE_TIMEOUT;
 
-use crate::{catalog::Catalog, source::strip_bookkeeping};
+use crate::{
+    catalog::Catalog,
+    source::{remove_annotation, strip_bookkeeping},
+};
 use kube::{
     Api, Client, ResourceExt as _,
     api::{ApiResource, DynamicObject, GroupVersionKind},
 };
 use opsdeck_cluster::{ClusterAccess, ClusterConfigError};
+use opsdeck_domain::restore::apply_creation_time;
 use opsdeck_resources::{Address, Kind};
 use serde_json::{Value, json};
-use std::{fmt, sync::Arc};
-use tokio::task::JoinSet;
+use std::{fmt, sync::Arc, time::Duration};
+use tokio::{task::JoinSet, time::timeout};
 use watch::Watch;
 use watch_status::WatchStatus;
 
@@ -30,6 +38,7 @@ pub struct Kubernetes {
     namespaces: Vec<String>,
     catalog: Arc<Catalog>,
     status: Arc<WatchStatus>,
+    journal: Option<Arc<Journal>>,
     /// Background tasks. They are aborted on drop.
     tasks: JoinSet<()>,
 }
@@ -64,6 +73,7 @@ impl Kubernetes {
             namespaces,
             catalog,
             status,
+            journal: None,
             tasks,
         })
     }
@@ -100,13 +110,23 @@ fn address(kind: Kind, object: &DynamicObject) -> Address {
     }
 }
 
+/// Fails if the response takes longer than `limit`.
+async fn within<T>(limit: Duration, request: impl Future<Output = kube::Result<T>>) -> kube::Result<T> {
+    let late = |_| kube::Error::Service("the API server does not respond".into());
+    timeout(limit, request).await.map_err(late)?
+}
+
 /// Returns the object as JSON. Objects in lists lack apiVersion and kind, so both are added.
-fn manifest(kind: Kind, object: DynamicObject) -> Value {
+fn manifest(kind: Kind, mut object: DynamicObject) -> Value {
+    if backup::is_custom(kind) {
+        apply_creation_time(&mut object.metadata);
+    }
     let address = address(kind, &object);
     let mut manifest = object.data;
     manifest["metadata"] = json!(object.metadata);
     if let Some(metadata) = manifest["metadata"].as_object_mut() {
         strip_bookkeeping(metadata);
+        remove_annotation(metadata, journal::MARK);
     }
     if kind == Kind::Deployment {
         // Approvals show which tool manages a Deployment.

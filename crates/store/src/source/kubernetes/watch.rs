@@ -1,7 +1,9 @@
 //! Watches one kind and keeps its objects in the catalog up to date.
 
 use super::{
-    address, api, manifest,
+    address, api,
+    backup::is_custom,
+    manifest,
     watch_status::{WatchId, WatchStatus},
 };
 use crate::{
@@ -22,6 +24,7 @@ use kube::{
     },
 };
 use opsdeck_cluster::client::WATCH_TIMEOUT;
+use opsdeck_domain::restore::is_unfinished;
 use opsdeck_resources::{Address, COST_LEDGER, Kind, Object};
 use std::{ops::ControlFlow, pin::pin, sync::Arc, time::Duration};
 use tokio::{
@@ -110,9 +113,12 @@ impl Watch {
         }
     }
 
-    /// Returns the address of the object if it is invalid.
+    /// Returns the address of the object if it is invalid, or if its import is not complete.
     fn parse(&self, object: DynamicObject) -> Result<Object, Address> {
         let (kind, address) = (self.id.0, address(self.id.0, &object));
+        if is_custom(kind) && is_unfinished(&object.metadata) {
+            return Err(address);
+        }
         Object::parse(kind, manifest(kind, object)).map_err(|error| {
             tracing::warn!(%kind, address.namespace, address.name, %error, "skipping invalid object");
             address
