@@ -61,7 +61,7 @@ pub enum Command {
     Diagnose(DiagnoseArgs),
     /// Repair problems: show each change, ask, apply it, and undo it if it does not help.
     Fix(FixArgs),
-    /// Import custom resources into the embedded store or a cluster, or the incidents of a recording.
+    /// Import custom resources into the embedded store or a cluster, or a recording's incidents.
     Import(ImportArgs),
     /// Print all objects of the embedded store, or the custom resources of a cluster.
     Export(ExportArgs),
