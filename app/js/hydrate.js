@@ -1,4 +1,5 @@
 // Loads the WebAssembly bundle after the first paint, so that it never delays the content.
+import { restorePlace } from "./session.js";
 
 /** Returns the bundle, or nothing after a network error. The page also works without it. */
 async function loadBundle() {
@@ -34,6 +35,7 @@ async function hydrate() {
   addEventListener("popstate", () => page() !== initialPage && location.reload(), { signal });
   await app.hydrate();
   hydration.abort();
+  restorePlace();
   // The browser tests wait for this attribute.
   document.documentElement.setAttribute("data-hydrated", "");
 }

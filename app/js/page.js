@@ -7,4 +7,5 @@ import "./history.js";
 import "./hydrate.js";
 import "./menus.js";
 import "./notifications.js";
+import "./session.js";
 import "./shortcuts.js";

@@ -169,7 +169,8 @@ impl Api {
         Ok(list.metadata.total_count)
     }
 
-    /// Sends a GET request from the browser. Shows the sign-in form if the session has ended.
+    /// Sends a GET request from the browser. If the session has ended, renews it or shows the
+    /// sign-in form.
     #[cfg(not(feature = "ssr"))]
     async fn fetch(&self, path: &str) -> Result<Value, ApiError> {
         let response = {
@@ -184,6 +185,10 @@ impl Api {
         let response = parse_response(status, &body);
         if let Err(error) = &response
             && error.status == 401
+            && !self
+                .session
+                .get_untracked()
+                .is_ok_and(|user| crate::session::renew(&user))
         {
             self.session.set(Err(error.clone()));
         }

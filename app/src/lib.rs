@@ -16,6 +16,7 @@ macro_rules! erased_view {
 pub(crate) use erased_view as view;
 pub(crate) use language::{tr, tr_format};
 
+mod access;
 mod client;
 mod codec;
 mod components;
@@ -29,6 +30,8 @@ mod labels;
 mod language;
 mod live;
 mod pages;
+#[cfg(feature = "ssr")]
+mod provider_failure;
 mod routes;
 #[cfg(feature = "ssr")]
 mod runbook_editor;
@@ -54,6 +57,7 @@ pub use theme::Theme;
 pub use {
     client::ServerApi,
     fix_editor::FixEditor,
+    provider_failure::ProviderFailure,
     runbook_editor::{EditorChoices, RunbookEditor},
     server_page::ServerPage,
     session::session,

@@ -5,9 +5,9 @@ mod draft;
 
 use crate::{
     Session,
+    access::{has_role, has_role_anywhere, limit, read_only_reason},
     client::{ApiError, ServerApi},
     components::{
-        form::current_user,
         format::{action_label, signal_label},
         link::{encode_segment, href, object_href},
         notice::ErrorNotice,
@@ -20,7 +20,7 @@ use draft::{Draft, EditorButton};
 use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::{
-    Query, Single, StringMap,
+    Query, Role, Single, StringMap,
     fix::{ActionInfo, ActionParam, ParamError},
     incident::INCIDENTS,
     kinds::SEVERITY,
@@ -143,7 +143,11 @@ impl RunbookEditor {
             true => tr("New runbook").to_owned(),
             false => tr_format!("Edit {}", self.runbook().name),
         };
-        let (_, may_write) = current_user();
+        let namespace = if self.is_new { "" } else { &self.runbook().namespace };
+        let may_write = match self.is_new {
+            true => has_role_anywhere(Role::Operator),
+            false => has_role(Role::Operator, namespace),
+        };
         let content = match &self.failure {
             Some(EditorFailure::NotLoaded(error)) => {
                 view! { <ErrorNotice what=tr("this runbook") error=error.clone() /> }
@@ -151,7 +155,7 @@ impl RunbookEditor {
             _ if may_write => self.form(),
             _ => {
                 set_status(403);
-                view! { <p class="notice">{tr("Only operators and admins may edit runbooks.")}</p> }
+                view! { <p class="notice">{read_only_reason(namespace, tr("edit runbooks"))}</p> }
             }
         };
         view! {
@@ -187,6 +191,7 @@ impl RunbookEditor {
         let steps = runbook.steps.iter().enumerate();
         let session = expect_context::<RwSignal<Session>>().get_untracked();
         let is_changed = self.failure.is_some() || !self.focus.is_empty();
+        let own_namespaces = limit(Role::Operator).filter(|_| self.is_new);
         let back = match self.is_new {
             true => href("/runbooks"),
             false => object_href("/runbooks", &runbook.namespace, &runbook.name),
@@ -203,6 +208,7 @@ impl RunbookEditor {
                     <legend>{tr("Runbook")}</legend>
                     {self.is_new.then(|| field("name", tr("Name"), &runbook.name, Control::Text("restart-checkout")))}
                     {self.is_new.then(|| field("namespace", tr("Namespace"), &runbook.namespace, Control::Text("")))}
+                    {own_namespaces.map(|names| view! { <p class="dim">{tr_format!("You may create runbooks in {}.", names)}</p> })}
                     {field("maxAttempts", tr("Max. attempts"), &max_attempts, Control::Text(""))}
                     {field("description", tr("Description"), &runbook.description, Control::Text(""))}
                 </fieldset>

@@ -26,17 +26,42 @@ pub(crate) fn reload_for_new_user(page_key_id: &str, stream_key_id: &str) {
 
     const RELOADED_FOR: &str = "opsdeck_reloaded_for";
 
-    let Ok(Some(storage)) = window().session_storage() else {
-        return;
-    };
     if page_key_id == stream_key_id {
-        let _ = storage.remove_item(RELOADED_FOR);
-        return;
-    }
-    let reloaded_for = storage.get_item(RELOADED_FOR).ok().flatten();
-    if reloaded_for.as_deref() != Some(stream_key_id) && storage.set_item(RELOADED_FOR, stream_key_id).is_ok() {
+        if let Ok(Some(storage)) = window().session_storage() {
+            let _ = storage.remove_item(RELOADED_FOR);
+        }
+    } else if remember(RELOADED_FOR, stream_key_id) {
         let _ = window().location().reload();
     }
+}
+
+/// Asks `app/js/session.js` to load the page again, which renews the session of a person. Returns
+/// false if the sign-in form must be shown instead.
+///
+/// Each session gets one attempt, so that a server that renders pages but refuses API requests
+/// causes no loop.
+#[cfg(not(feature = "ssr"))]
+pub(crate) fn renew(user: &WhoAmI) -> bool {
+    use std::sync::OnceLock;
+
+    const RENEWED: &str = "opsdeck_renewed_session";
+    static IS_RENEWING: OnceLock<bool> = OnceLock::new();
+
+    *IS_RENEWING.get_or_init(|| {
+        let expires_at = user.person.as_ref().and(user.expires_at.as_ref());
+        expires_at.is_some_and(|at| remember(RENEWED, at))
+            && web_sys::Event::new("opsdeck-renew-session")
+                .is_ok_and(|event| leptos::prelude::window().dispatch_event(&event).is_ok())
+    })
+}
+
+/// Stores a value for this tab. Returns false if it was stored before, or cannot be stored.
+#[cfg(not(feature = "ssr"))]
+fn remember(name: &str, value: &str) -> bool {
+    let Ok(Some(storage)) = leptos::prelude::window().session_storage() else {
+        return false;
+    };
+    storage.get_item(name).ok().flatten().as_deref() != Some(value) && storage.set_item(name, value).is_ok()
 }
 
 /// Signs in with the API key that the upstream dashboard left in local storage, and removes the

@@ -1,9 +1,11 @@
 //! The page that shows how this installation is set up.
 
+mod access;
 mod alerts;
 mod fixes;
 mod installation;
 mod notifications;
+mod retention;
 mod rules;
 
 use crate::{
@@ -26,6 +28,8 @@ const SECTIONS: &[Section] = &[
     ("alerts", "Alerts", alerts::section),
     ("fixes", "Fixes", fixes::section),
     ("approval-rules", "Approval rules", rules::section),
+    ("access", "Access", access::section),
+    ("retention", "Retention", retention::section),
     ("cluster", "Cluster and permissions", installation::cluster),
     ("controllers", "Controllers", installation::controllers),
     ("kinds", "Other resources", installation::kinds),
@@ -51,6 +55,12 @@ pub(crate) fn settings() -> AnyView {
             {sections.collect_view()}
         </div>
     }
+}
+
+/// Returns the URL at which clients reach a path below the base path.
+fn public_url(path: &str) -> String {
+    let PublicUrl(origin) = expect_context();
+    origin + &href(path)
 }
 
 /// Renders a label and its value, for a `<dl>`.

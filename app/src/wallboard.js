@@ -20,9 +20,9 @@ function showAge() {
 const stylesheet = (page) => page.querySelector("link[rel=stylesheet]").getAttribute("href");
 
 async function refresh() {
-  const response = await fetch(location.href, { signal: AbortSignal.timeout(REFRESH_INTERVAL_MS) });
-  // The session has ended: show the sign-in form.
-  if (response.status === 401) return location.reload();
+  const response = await fetch(location.href, { redirect: "manual", signal: AbortSignal.timeout(REFRESH_INTERVAL_MS) });
+  // The session has ended. Loading the page renews that of a person, or shows the sign-in form.
+  if (response.status === 401 || response.type === "opaqueredirect") return location.reload();
   const page = new DOMParser().parseFromString(await response.text(), "text/html");
   // Ignore errors of the server and of proxies.
   if (!page.body.matches(".wallboard")) return;

@@ -3,6 +3,7 @@
 
 use crate::{
     Language,
+    access::limit_of,
     client::{ApiError, ServerApi},
     components::{
         approval::{approval_count, title},
@@ -18,7 +19,7 @@ use crate::{
 };
 use leptos::{prelude::*, reactive::computed::ScopedFuture};
 use opsdeck_api::{
-    List, Single,
+    List, Role, Single,
     approval::ApprovalItem,
     diagnosis::{DiagnosisStatus, Origin},
     incident::{IncidentItem, active, unresolved},
@@ -73,7 +74,11 @@ async fn render(api: &ServerApi, page: &PageContext, assets: &Assets, nonce: &st
     let snoozed = api.get::<List<IncidentItem>>(&snoozed).await;
     counts.push(("needs", tr("Snoozed"), total(&snoozed)));
     let warnings = warnings(&diagnosis, &snoozed, page.now);
-    let room = MAX_INCIDENTS.saturating_sub(warnings.len()).max(1);
+    let user = page.session.clone().unwrap_or_default();
+    // The line with the namespaces needs as much room as a warning.
+    let room = MAX_INCIDENTS
+        .saturating_sub(warnings.len() + usize::from(user.grants.cluster_role().is_none()))
+        .max(1);
     let incidents = active().with("sort", "need").with("pageSize", &room.to_string());
     let incidents = api.get::<List<IncidentItem>>(&incidents.on("/incidents")).await;
     let no_incidents = match total(&snoozed) {
@@ -86,13 +91,20 @@ async fn render(api: &ServerApi, page: &PageContext, assets: &Assets, nonce: &st
     counts.push(("needs", tr("To approve"), total(&approvals)));
 
     let now = page.now;
-    let user = page.session.clone().unwrap_or_default();
     let disconnected_at = user.server.data_as_of.as_deref().and_then(parse_time);
     let class = match disconnected_at {
         Some(_) => "wallboard old",
         None => "wallboard",
     };
-    let session_end = user.expires_at.as_deref().and_then(parse_time);
+    // The session of a person is renewed without any input.
+    let session_end = user
+        .expires_at
+        .as_deref()
+        .filter(|_| user.person.is_none())
+        .and_then(parse_time);
+    let coverage = limit_of(&user.grants, Role::Viewer).map(|namespaces| {
+        view! { <p class="coverage">{tr_format!("Only these namespaces: {}", namespaces)}</p> }
+    });
     let session_warning = session_end.filter(|end| end - now < SESSION_WARNING).map(|end| {
         let text = tr_format!("Session expires in {}. Sign in again.", format_age(end - now));
         view! { <p>{text}</p> }
@@ -118,6 +130,7 @@ async fn render(api: &ServerApi, page: &PageContext, assets: &Assets, nonce: &st
                 <header>
                     <h1>{tr("Unresolved incidents")}</h1>
                     {data_time(now, disconnected_at)}
+                    {coverage}
                 </header>
                 <main>
                     <ul class="counts">{counts.into_iter().map(count_tile).collect_view()}</ul>

@@ -7,7 +7,8 @@ use http_body_util::BodyExt as _;
 use leptos::prelude::provide_context;
 use leptos_axum::render_app_async_with_context;
 use opsdeck_api::{
-    API_VERSION, Action, ErrorBody, List, ListMeta, ResourceRef, Single, StringMap,
+    API_VERSION, Action, ErrorBody, List, ListMeta, ResourceRef, Role, Single, StringMap,
+    access::Grants,
     approval::{ApprovalItem, IssueName, RequestedAction, Vote},
     incident::{Acknowledged, IncidentItem, Snoozed},
     insight::{InsightItem, SuggestedAction},
@@ -20,6 +21,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::Arc};
 
+#[path = "pages/access.rs"]
+mod access;
 #[path = "pages/charts.rs"]
 mod charts;
 #[path = "pages/controllers.rs"]
@@ -34,8 +37,12 @@ mod incomplete_data;
 mod notifications;
 #[path = "pages/operations.rs"]
 mod operations;
+#[path = "pages/people.rs"]
+mod people;
 #[path = "pages/wallboard.rs"]
 mod wallboard;
+#[path = "pages/warnings.rs"]
+mod warnings;
 
 /// 2026-09-23T12:00:00Z
 const NOW: i64 = 1_790_164_800;
@@ -60,6 +67,7 @@ impl MockApi {
             server,
             identity: "sre-mira".into(),
             role: "operator".into(),
+            grants: Grants::cluster_wide(Role::Operator),
             via: "session".into(),
             ..WhoAmI::default()
         };

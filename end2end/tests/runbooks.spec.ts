@@ -110,7 +110,7 @@ test("leaving with unsaved changes needs confirmation", async ({ page }) => {
 test("viewers cannot edit", async ({ page }) => {
   await using server = await startServer({ keys: KEYS });
   await openAs(page, `${server.url}/runbooks/new`, "key-of-ana");
-  await expect(page.getByRole("main")).toContainText("Only operators and admins may edit runbooks.");
+  await expect(page.getByRole("main")).toContainText("Operators and admins may edit runbooks.");
   const body = "name=x&namespace=shop&maxAttempts=1&signalType=latency&severity=low&step.action=RetryJob&step.name=x&button=save";
   const status = await page.evaluate(async (body) => (await fetch("", { method: "POST", body: new URLSearchParams(body) })).status, body);
   expect(status).toBe(403);

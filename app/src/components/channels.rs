@@ -3,6 +3,7 @@
 //! The responses are read as JSON values, because their derived parsers would enlarge the bundle.
 
 use crate::{
+    access::limit,
     components::{
         badge::{StateLabel, Tone},
         field::{count, list, text},
@@ -15,6 +16,7 @@ use crate::{
     tr, tr_format,
 };
 use leptos::prelude::*;
+use opsdeck_api::Role;
 use serde_json::Value;
 
 pub(crate) const CHANNELS_PATH: &str = "/notifications/channels";
@@ -45,13 +47,21 @@ pub(crate) fn channel_notices(settings: &Value) -> AnyView {
     let channels = list(settings, "/channels");
     let mut warnings: Vec<_> = channels.iter().filter_map(warning).collect();
     if warnings.is_empty() && channels.iter().all(|channel| text(channel, "/state") != "ready") {
-        return calm(tr("No notification channel is on, so nobody is told about incidents."));
+        return calm(match limit(Role::Viewer) {
+            Some(_) => no_own_channel(),
+            None => tr("No notification channel is on, so nobody is told about incidents."),
+        });
     }
     if warnings.len() > MAX_WARNINGS {
         warnings = vec![tr_format!("{} notification channels do not work.", warnings.len())];
     }
     let warnings = warnings.iter().map(|text| settings_notice("notice bad", text, SECTION));
     warnings.collect_view().into_any()
+}
+
+/// A user who is limited to namespaces does not see the channels of the whole cluster.
+pub(crate) fn no_own_channel() -> &'static str {
+    tr("Your namespaces have no active notification channel of their own.")
 }
 
 fn warning(channel: &Value) -> Option<String> {

@@ -2,6 +2,7 @@
 
 use crate::{
     Session,
+    access::limit,
     components::{
         format::plural,
         time::{Ago, DateTime},
@@ -9,7 +10,10 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::diagnosis::{DiagnosisStatus, Origin};
+use opsdeck_api::{
+    Role,
+    diagnosis::{DiagnosisStatus, Origin},
+};
 use std::collections::BTreeMap;
 
 /// Kinds that the overview counts, as the API names them, with their names on pages.
@@ -93,6 +97,9 @@ pub(crate) fn diagnosis_panel(status: &DiagnosisStatus) -> AnyView {
 
 fn result(status: &DiagnosisStatus) -> String {
     match status.problems {
+        0 if status.unchecked.is_empty() && limit(Role::Viewer).is_some() => {
+            tr("No problems found in your namespaces.").into()
+        }
         0 if status.unchecked.is_empty() => tr("No problems found.").into(),
         0 => tr("Not everything was checked. No problems found.").into(),
         count => tr_format!("{} found.", plural(count as u64, "problem", "problems")),

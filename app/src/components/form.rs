@@ -7,13 +7,14 @@ mod result;
 
 use crate::{
     Session,
+    access::{has_role, read_only_reason},
     client::Api,
     components::{
         link::{encode_segment, href, object_href, use_query},
         refresh::Refresh,
     },
     shell::PageContext,
-    tr, tr_format, view,
+    tr, view,
 };
 use drafts::Drafts;
 pub(crate) use drafts::{draft_texts, unsent_drafts};
@@ -356,18 +357,6 @@ pub(crate) fn escape_html(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;")
 }
 
-/// Returns the identity of the user, and whether the user may change objects.
-pub(crate) fn current_user() -> (String, bool) {
-    let session = expect_context::<RwSignal<Session>>().get_untracked();
-    session.map_or_else(
-        |_| (String::new(), false),
-        |user| {
-            let may_write = user.role.parse().is_ok_and(|role: Role| role >= Role::Operator);
-            (user.identity, may_write)
-        },
-    )
-}
-
 /// Renders the operations on an object and their results. Users with read-only access see
 /// `permission` instead, which describes what operators may do.
 ///
@@ -379,9 +368,9 @@ pub(crate) fn operation_forms(
     operations: Vec<Option<Operation>>,
 ) -> AnyView {
     let state = expect_context::<FormState>();
-    let (identity, may_write) = current_user();
+    let may_write = has_role(Role::Operator, &object.namespace);
     let denied = (!may_write && !permission.is_empty())
-        .then(|| view! { <p class="dim">{tr_format!("You are signed in as {}, with read-only access. Operators and admins may {}.", identity, permission)}</p> });
+        .then(|| view! { <p class="dim">{read_only_reason(&object.namespace, permission)}</p> });
     let operations: Vec<_> = operations
         .into_iter()
         .map(|operation| operation.filter(|_| may_write))

@@ -1,12 +1,14 @@
 //! Messages for missing data: errors and empty lists.
 
 use crate::{
+    access::limit,
     client::ApiError,
     components::{copy::with_code, link::href, refresh::Refresh},
     shell::set_status,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
+use opsdeck_api::Role;
 
 /// Error message for a part of the page. `what` names the part: `the incidents`.
 #[component]
@@ -76,7 +78,11 @@ fn error_message(error: &ApiError) -> (String, &'static str) {
             tr("The cluster does not serve this kind. Other pages still work."),
         ),
         (401, _) => (tr("your session has expired.").into(), tr("Sign in again.")),
-        (403, _) => (message, tr("Ask for a key with a role that may read this.")),
+        (403, _) => (message, tr("Ask for a role that may read this.")),
+        (404, _) if limit(Role::Viewer).is_some() => (
+            tr("not found.").into(),
+            tr("It may have been deleted, or be outside your namespaces."),
+        ),
         (404, _) => (tr("not found.").into(), tr("It may have been deleted.")),
         (409, Some("ambiguous")) => (message, tr("Open it from its list, which includes the namespace.")),
         (429, _) => (tr("too many requests.").into(), tr("Wait a minute, then try again.")),

@@ -1,9 +1,10 @@
 //! The actions that people can take on an incident, approval request, post-mortem or Instance.
 
 use crate::{
+    access::user_name,
     components::{
-        approval::{self, approval_count, is_open, title},
-        form::{Form, FormField, ObjectRef, Operation, PLAN_HASH, current_user, operation_forms},
+        approval::{self, approval_count, is_open, sign_in, title},
+        form::{Form, FormField, ObjectRef, Operation, PLAN_HASH, operation_forms},
         format::{action_label, plural, resource_label, uncapitalize},
     },
     tr, tr_format, view,
@@ -53,7 +54,7 @@ fn assign_operation() -> Option<Operation> {
         fields: vec![FormField::Input {
             name: "assignee",
             label: "Assignee",
-            value: current_user().0,
+            value: user_name(),
             suggestions: &[],
         }],
         button: tr("Assign incident").into(),
@@ -126,12 +127,13 @@ pub(crate) fn required_text(name: &'static str, label: &'static str) -> FormFiel
     }
 }
 
-/// Renders the forms to approve or reject a request. `has_voted` is true if the current API key has
-/// already voted, and `will_never_run` if nothing is installed that runs the plan.
+/// Renders the forms to approve or reject a request. `has_voted` is true if the user has already
+/// voted, and `will_never_run` if nothing is installed that runs the plan.
 pub(crate) fn approval_actions(approval: &ApprovalItem, has_voted: bool, will_never_run: bool) -> AnyView {
     let object = ObjectRef::new(approval::PATH, &approval.namespace, &approval.name);
-    let (identity, _) = current_user();
+    let identity = user_name();
     let can_vote = is_open(approval) && !has_voted;
+    let may_approve = !approval.requires_sign_in || sign_in::person_id().is_some();
     let count = match approval.actions.len() {
         0 => tr("the plan").to_owned(),
         count => plural(count as u64, "action", "actions"),
@@ -171,7 +173,7 @@ pub(crate) fn approval_actions(approval: &ApprovalItem, has_voted: bool, will_ne
     };
     let operations = vec![
         Operation::with_form("approve", &tr_format!("Approve as {}", identity), "go", approve)
-            .filter(|_| can_vote && approval.missing > 0),
+            .filter(|_| can_vote && may_approve && approval.missing > 0),
         Operation::with_form("reject", "Reject", "no", reject).filter(|_| can_vote),
     ];
     operation_forms(object, "", operations)
@@ -195,7 +197,7 @@ fn effect_of_approval(approval: &ApprovalItem) -> String {
 
 fn vote_fields(approval: &ApprovalItem, identity: &str, reason: FormField) -> Vec<FormField> {
     let mut fields = vec![
-        // The API requires a name, but the API key identifies the voter.
+        // The API requires a name with an API key, and ignores it for a person.
         FormField::Hidden {
             name: "approver",
             value: identity.to_owned(),
@@ -209,7 +211,7 @@ fn vote_fields(approval: &ApprovalItem, identity: &str, reason: FormField) -> Ve
 
 pub(crate) fn post_mortem_actions(post_mortem: &PostMortemItem) -> AnyView {
     let object = ObjectRef::new("/postmortems", &post_mortem.namespace, &post_mortem.name);
-    let (identity, _) = current_user();
+    let identity = user_name();
     let name_field = |name| FormField::Hidden {
         name,
         value: identity.clone(),

@@ -195,7 +195,8 @@ fn load(key: Box<dyn Fn() -> String + Send + Sync>, fetch: Arc<LoadFn>) -> Resou
                 let data = data.await.map(Arc::new);
                 let temporary_error = data.as_ref().err().filter(|error| error.is_temporary());
                 let status = temporary_error.map(|error| error.status);
-                let is_temporary = status.is_some();
+                // The page keeps its content until the session is renewed.
+                let keeps_previous = status.is_some() || data.as_ref().is_err_and(|error| error.status == 401);
                 let loaded = Loaded {
                     key,
                     paths: api.requested_paths(),
@@ -203,12 +204,12 @@ fn load(key: Box<dyn Fn() -> String + Send + Sync>, fetch: Arc<LoadFn>) -> Resou
                 };
                 // The signals no longer exist if the user has left the page.
                 failed_status.try_set(status);
-                if !is_temporary {
+                if !keeps_previous {
                     refresh.updated_at.try_set(now);
                 }
                 let previous = last_success.try_get_value().flatten();
                 previous
-                    .filter(|previous| is_temporary && previous.key == loaded.key)
+                    .filter(|previous| keeps_previous && previous.key == loaded.key)
                     .unwrap_or(loaded)
             }
         },

@@ -3,9 +3,9 @@
 use super::{FixEditor, action_id, param_id};
 use crate::{
     PageContext,
+    access::{has_role, read_only_reason},
     client::ApiError,
     components::{
-        form::current_user,
         format::{action_label, capitalize, resource_label},
         link::{href, object_href},
         notice::ErrorNotice,
@@ -16,7 +16,7 @@ use crate::{
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
-use opsdeck_api::Action;
+use opsdeck_api::{Action, Role};
 
 impl FixEditor {
     pub(crate) fn view(&self) -> AnyView {
@@ -27,10 +27,10 @@ impl FixEditor {
                 view! { <p class="notice">{tr("This incident accepts no proposals. ")} {message.clone()}</p> }
             }
             Some(error) => view! { <ErrorNotice what=tr("this incident") error=error.clone() /> },
-            None if current_user().1 => self.form(),
+            None if has_role(Role::Operator, &self.namespace) => self.form(),
             None => {
                 set_status(403);
-                view! { <p class="notice">{tr("Only operators and admins may propose fixes.")}</p> }
+                view! { <p class="notice">{read_only_reason(&self.namespace, tr("propose fixes"))}</p> }
             }
         };
         view! {

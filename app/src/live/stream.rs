@@ -118,6 +118,8 @@ impl EventClient {
             // Jitter keeps the pages of all users from reconnecting at once.
             let jitter = 0.5 + js_sys::Math::random();
             if self.has_session_ended((f64::from(delay) * jitter) as u32).await {
+                // The page stays open while the renewal waits for the user to stop typing.
+                self.set_lost();
                 return;
             }
             delay = (delay * 2).min(MAX_RECONNECT_DELAY_MS);
@@ -125,8 +127,7 @@ impl EventClient {
     }
 
     /// Sends a request in each interval until the server responds. `EventSource` does not expose
-    /// the HTTP status. If the session has ended, the response has status 401 and shows the sign-in
-    /// form.
+    /// the HTTP status. If the session has ended, the response has status 401.
     ///
     /// A request on a broken connection gets neither a response nor an error. The next request does
     /// not wait for it, and uses another connection.

@@ -6,6 +6,7 @@ mod diagnosis;
 mod facts;
 
 use crate::{
+    access::has_role,
     client::{Api, ApiError},
     components::{
         approval,
@@ -14,7 +15,7 @@ use crate::{
         diagnosis::unchecked,
         field::{list, text},
         fix,
-        form::{ObjectRef, bulk, current_user, unsent_drafts},
+        form::{ObjectRef, bulk, unsent_drafts},
         incident_summary::{IncidentSummary, NextStep, headline, status, summarize},
         insight::insight_panel,
         link::{encode_segment, href, object_href, use_object_name},
@@ -32,7 +33,7 @@ use crate::{
 use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::{
-    List, Query, Single,
+    List, Query, Role, Single,
     approval::ApprovalItem,
     diagnosis::DiagnosisStatus,
     incident::{ALERT_CAUSE, IncidentItem, StatePeriod},
@@ -192,7 +193,8 @@ fn details_view(details: IncidentDetails) -> AnyView {
     let errors = errors
         .into_iter()
         .map(|(what, error)| view! { <section class="panel"><ErrorNotice what=what error=error /></section> });
-    let may_snooze_all = of_resource > 1 && incident.state != "Resolved" && current_user().1;
+    let may_snooze_all =
+        of_resource > 1 && incident.state != "Resolved" && has_role(Role::Operator, &incident.namespace);
     view! {
         {title(&incident, &diagnosis)}
         {summary.map(summary_panel)}

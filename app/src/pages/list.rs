@@ -4,14 +4,12 @@ mod filters;
 
 use self::filters::filter_bar;
 use crate::{
+    access::{coverage, has_role_anywhere, limit},
     client::ApiError,
     components::{
         copy::copy_button,
         field::{self, Format, text},
-        form::{
-            bulk::{all_pages_checkbox, page_checkbox, row_checkbox, selection_actions},
-            current_user,
-        },
+        form::bulk::{all_pages_checkbox, page_checkbox, row_checkbox, selection_actions},
         format::plural,
         link::{api_href, href, object_href, use_query},
         live_rows::{LiveRows, has_left},
@@ -32,7 +30,7 @@ use crate::{
 };
 use leptos::{prelude::*, tachys::view::keyed::keyed};
 use leptos_meta::Title;
-use opsdeck_api::{List, ListMeta, Query};
+use opsdeck_api::{List, ListMeta, Query, Role};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
@@ -56,6 +54,7 @@ fn list_page(kind: &'static KindView) -> AnyView {
         <div class="title">
             <h1>{tr(info.label)}</h1>
             {totals.view_or_empty(move |list| total(kind, list.metadata.total_count))}
+            {limit(Role::Viewer).map(|_| view! { <span class="dim">{coverage()}</span> })}
             {hidden_counts(kind)}
             <span class="dim order">
                 {move || {
@@ -86,7 +85,7 @@ fn list_page(kind: &'static KindView) -> AnyView {
 }
 
 fn is_selectable(kind: &KindView) -> bool {
-    kind.has_bulk_actions && current_user().1
+    kind.has_bulk_actions && has_role_anywhere(Role::Operator)
 }
 
 /// Offers to select the rows of all pages, if there are several.
@@ -248,8 +247,11 @@ fn new_rows_button(kind: &KindView, count: usize) -> AnyView {
 /// Shows items as a table. `caption` is for screen readers. Rows can be sorted and selected if
 /// `is_list_page` is set.
 pub(crate) fn table(kind: &'static KindView, items: Vec<Value>, caption: &'static str, is_list_page: bool) -> AnyView {
-    let is_selectable = is_list_page && is_selectable(kind);
-    let select_page = is_selectable.then(|| view! { <th class="c-pick" scope="col">{page_checkbox(&items)}</th> });
+    let select_page = (is_list_page && kind.has_bulk_actions)
+        .then(|| page_checkbox(&items))
+        .flatten();
+    let is_selectable = select_page.is_some();
+    let select_page = select_page.map(|checkbox| view! { <th class="c-pick" scope="col">{checkbox}</th> });
     let is_shown = |column: &&Column| column.applies_to.is_none_or(|applies| items.iter().any(applies));
     let columns: Vec<_> = kind.columns.iter().filter(is_shown).collect();
     let headers: Vec<_> = columns

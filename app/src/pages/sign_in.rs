@@ -1,4 +1,4 @@
-//! The sign-in form. It replaces the requested page, and returns to it afterwards.
+//! The sign-in page. It replaces the requested page, and returns to it afterwards.
 
 use crate::{
     client::{Api, ApiError},
@@ -7,6 +7,7 @@ use crate::{
         format::capitalize,
         frame::{LanguageSwitch, ThemeSwitch},
         icon::Icon,
+        link::href,
     },
     shell::{PageContext, set_status},
     tr, tr_format, view,
@@ -14,6 +15,32 @@ use crate::{
 use leptos::{ev::SubmitEvent, html::Input, prelude::*, task::spawn_local};
 use leptos_meta::Title;
 use leptos_router::hooks::use_location;
+use opsdeck_api::Query;
+
+/// The effect of a failed sign-in with the provider on this page.
+#[derive(Default)]
+struct Failure {
+    message: Option<AnyView>,
+    is_temporary: bool,
+}
+
+impl Failure {
+    #[cfg(feature = "ssr")]
+    fn current(provider: &str) -> Self {
+        use crate::ProviderFailure;
+
+        use_context::<ProviderFailure>().map_or_else(Self::default, |failure| Self {
+            message: Some(failure.view(provider)),
+            is_temporary: failure == ProviderFailure::Unavailable,
+        })
+    }
+
+    /// Only the server renders the page after a failure.
+    #[cfg(not(feature = "ssr"))]
+    fn current(_provider: &str) -> Self {
+        Self::default()
+    }
+}
 
 #[component]
 pub(crate) fn SignIn() -> impl IntoView {
@@ -21,6 +48,7 @@ pub(crate) fn SignIn() -> impl IntoView {
         base,
         sign_in_error,
         sign_in_hint,
+        provider,
         submission,
         ..
     } = expect_context();
@@ -37,6 +65,12 @@ pub(crate) fn SignIn() -> impl IntoView {
     let unsent = submission
         .filter(|submission| submission.error.as_ref().is_some_and(|error| error.status == 401))
         .map(|submission| submission.values);
+    let failure = Failure::current(provider.as_deref().unwrap_or_default());
+    let is_unattended = failure.is_temporary && path == format!("{base}/wallboard");
+    let has_provider = provider.is_some();
+    let resend = (has_provider && unsent.is_some())
+        .then(|| tr("Or sign in with the provider, which opens a new tab, and reload this page to send it again."));
+    let links = provider.map(|name| provider_links(&name, &next, resend.is_some(), failure.message.is_none()));
     let key = NodeRef::<Input>::new();
     let remember = NodeRef::<Input>::new();
     view! {
@@ -51,13 +85,15 @@ pub(crate) fn SignIn() -> impl IntoView {
                     view! {
                         <section class="unsent">
                             <h2>{tr("Not sent: the session has ended")}</h2>
-                            <p class="dim">{tr("Copy your text before you sign in.")}</p>
+                            <p class="dim">{tr("Copy your text before you sign in.")} " " {resend}</p>
                             {draft_texts(texts)}
                         </section>
                     }
                 })}
+            {failure.message}
+            {links}
             <form method="post" action=format!("{base}/session") on:submit=sign_in(key, remember, error)>
-                <input type="hidden" name="next" value=next />
+                <input type="hidden" name="next" value=next data-retry=is_unattended.then_some("") />
                 // Password managers need a user name.
                 <input type="text" name="username" value="opsdeck" autocomplete="username" hidden />
                 <label for="key">{tr("API key")}</label>
@@ -67,7 +103,7 @@ pub(crate) fn SignIn() -> impl IntoView {
                     name="key"
                     type="password"
                     required
-                    autofocus
+                    autofocus=!has_provider
                     autocomplete="current-password"
                     autocapitalize="off"
                     spellcheck="false"
@@ -84,12 +120,28 @@ pub(crate) fn SignIn() -> impl IntoView {
                     <input node_ref=remember type="checkbox" name="remember" value="true" />
                     {tr("Stay signed in for 30 days")}
                 </label>
-                <button class="btn go" type="submit">{tr("Sign in")}</button>
+                <button class=if has_provider { "btn" } else { "btn go" } type="submit">{tr("Sign in")}</button>
             </form>
             {sign_in_hint.map(|hint| view! { <p class="notice">{hint}</p> })}
             <ThemeSwitch />
             <LanguageSwitch />
         </main>
+    }
+}
+
+/// Renders links, because the content security policy lets forms lead only to this server.
+fn provider_links(name: &str, next: &str, opens_tab: bool, has_focus: bool) -> AnyView {
+    let start = |query: Query| href(&query.with("next", next).on("/oidc/start"));
+    let target = opens_tab.then_some("_blank");
+    view! {
+        <a class="btn go provider" href=start(Query::default()) rel="external" target=target autofocus=has_focus>
+            {tr_format!("Sign in with {}", name)}
+        </a>
+        // After a sign-out, the provider still knows the previous person.
+        <a class="go provider" href=start(Query::parse("prompt=login")) rel="external" target=target>
+            {tr("Use another account")}
+        </a>
+        <p class="separator">{tr("or")}</p>
     }
 }
 

@@ -1,6 +1,6 @@
 //! The configuration with which Alertmanager and Grafana send their alerts to this server.
 
-use super::{PublicUrl, fact};
+use super::{fact, public_url};
 use crate::{
     PageContext,
     client::API_ROOT,
@@ -15,8 +15,7 @@ const IN_POD: &str = "kubectl -n NAMESPACE exec deployment/opsdeck -- /";
 pub(super) fn section() -> AnyView {
     let page = expect_context::<PageContext>();
     let source = page.session.unwrap_or_default().server.source;
-    let PublicUrl(origin) = expect_context();
-    let url = format!("{origin}{}{API_ROOT}/alerts", page.base);
+    let url = public_url(&format!("{API_ROOT}/alerts"));
     let add_key = match source.as_str() {
         "kubernetes" => format!("{IN_POD}{ADD_KEY}"),
         _ => format!("{ADD_KEY} --api-keys-file FILE"),

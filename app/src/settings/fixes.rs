@@ -3,10 +3,10 @@
 use super::{fact, failure, form};
 use crate::{
     PageContext,
+    access::{has_role, has_role_anywhere, limit},
     components::{
         copy::{Command, with_code},
         fix::describe_freeze,
-        form::current_user,
         resource::{ApiResource, use_api},
         time::{Ago, format_duration},
     },
@@ -14,7 +14,7 @@ use crate::{
 };
 use leptos::prelude::*;
 use opsdeck_api::{
-    Single,
+    Role, Single,
     fix::{FixSettings, Freeze},
 };
 
@@ -31,7 +31,7 @@ pub(super) fn section() -> AnyView {
         if notice.is_some() && spec.rights == "none" {
             return notice.into_any();
         }
-        let controls = match current_user().1 {
+        let controls = match has_role_anywhere(Role::Operator) {
             true => freeze_form(),
             false => view! { <p class="dim">{tr("Operators and admins may freeze fixes.")}</p> },
         };
@@ -87,6 +87,7 @@ fn facts(settings: &FixSettings) -> AnyView {
 
 fn freeze(freeze: Freeze) -> AnyView {
     let text = describe_freeze(&serde_json::json!(freeze));
+    let may_end = has_role(Role::Operator, freeze.namespace.as_deref().unwrap_or_default());
     let controls = view! {
         <input type="hidden" name="namespace" value=freeze.namespace />
         <button class="btn" type="submit">{tr("End freeze")}</button>
@@ -94,7 +95,7 @@ fn freeze(freeze: Freeze) -> AnyView {
     view! {
         <div class="notice bad freeze">
             <p>{text} " " {freeze.since.map(|at| view! { <span class="faint"><Ago at=at /></span> })}</p>
-            {current_user().1.then(|| form(UNFREEZE, "fixes", controls))}
+            {may_end.then(|| form(UNFREEZE, "fixes", controls))}
         </div>
     }
 }
@@ -103,13 +104,21 @@ fn freeze_form() -> AnyView {
     let submission = expect_context::<PageContext>().submission;
     let typed = submission.filter(|submission| submission.path == FREEZE);
     let typed = typed.map(|submission| submission.values).unwrap_or_default();
-    let field = |name: &'static str, label: &'static str| {
+    let field = |name: &'static str, label: String, is_required: bool| {
         let value = typed.get(name).cloned();
-        view! { <label>{label} <input type="text" name=name value=value autocomplete="off" autocapitalize="off" /></label> }
+        view! { <label>{label} <input type="text" name=name value=value required=is_required autocomplete="off" autocapitalize="off" /></label> }
+    };
+    let namespace = match limit(Role::Operator) {
+        Some(namespaces) => field("namespace", tr_format!("Namespace, one of {}", namespaces), true),
+        None => field(
+            "namespace",
+            tr("Namespace, or empty for the whole cluster").into(),
+            false,
+        ),
     };
     let controls = view! {
-        {field("namespace", tr("Namespace, or empty for the whole cluster"))}
-        {field("reason", tr("Reason"))}
+        {namespace}
+        {field("reason", tr("Reason").into(), false)}
         <button class="btn no" type="submit">{tr("Freeze fixes")}</button>
     };
     form(FREEZE, "fixes", controls)

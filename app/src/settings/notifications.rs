@@ -3,9 +3,10 @@
 use super::{fact, failure, form};
 use crate::{
     PageContext, Submission,
+    access::{has_role, limit},
     components::{
         badge::State,
-        channels::{CHANNELS_PATH, SECTION, state_label, type_label},
+        channels::{CHANNELS_PATH, SECTION, no_own_channel, state_label, type_label},
         copy::{Command, with_code},
         field::parse,
         link::{encode_segment, href, object_href},
@@ -30,25 +31,23 @@ helm upgrade RELEASE CHART -n NAMESPACE --reuse-values --set notifications.slack
 struct Offer {
     /// The server sends messages.
     is_sending: bool,
-    is_admin: bool,
     has_imported_policies: bool,
 }
 
 pub(super) fn section() -> AnyView {
     let settings: ApiResource<Single<NotificationSettings>> = use_api(|| CHANNELS_PATH.into());
     settings.view_or_error(tr("the notification channels"), |Single { spec, .. }| {
-        let user = expect_context::<PageContext>().session.unwrap_or_default();
         let offer = Offer {
             is_sending: spec.notice.is_empty(),
-            is_admin: user.role.parse() == Ok(Role::Admin),
             has_imported_policies: spec.imported,
         };
-        let permission = (offer.is_sending && !offer.is_admin && !spec.channels.is_empty())
+        let permission = (offer.is_sending && !spec.channels.iter().all(may_manage))
             .then(|| view! { <p class="dim">{tr("Only admins may send tests and enable policies, because that reaches people.")}</p> });
         // The browser returns to a tested channel, so its error is shown there.
         let is_test = spec.channels.iter().any(|channel| test_of(&channel.id).is_some());
         let failure = failure("/notifications/").filter(|_| !is_test);
         let content = match spec.channels.is_empty() {
+            true if limit(Role::Viewer).is_some() => view! { <p>{no_own_channel()}</p> },
             true => first_step(),
             false => channels(spec.channels, offer),
         };
@@ -65,6 +64,11 @@ pub(super) fn section() -> AnyView {
             <p><a class="go" href=policies>{tr("All notification policies")}</a></p>
         }
     })
+}
+
+/// A channel for the whole cluster needs a cluster-wide role.
+fn may_manage(channel: &ChannelStatus) -> bool {
+    has_role(Role::Admin, channel.namespace.as_deref().unwrap_or_default())
 }
 
 fn first_step() -> AnyView {
@@ -96,7 +100,7 @@ fn channel(channel: ChannelStatus, anchor: &str, offer: Offer) -> AnyView {
         }
         None => tr("A flag of the server").into_any(),
     };
-    let buttons = (offer.is_admin && offer.is_sending).then(|| {
+    let buttons = (may_manage(&channel) && offer.is_sending).then(|| {
         let switch = offer.has_imported_policies.then(|| policy_switch(&channel));
         view! { <div class="buttons">{test_form(&channel, anchor)} {switch}</div> }
     });

@@ -8,6 +8,7 @@ async fn forms_require_operator_role() {
         let user = WhoAmI {
             identity: "sre-mira".into(),
             role: role.into(),
+            grants: role.parse().map(Grants::cluster_wide).unwrap_or_default(),
             ..WhoAmI::default()
         };
         MockApi::default()
@@ -117,6 +118,7 @@ async fn incidents_can_be_selected_by_operators() {
     item.labels.extend([number]);
     let viewer = WhoAmI {
         role: "viewer".into(),
+        grants: Grants::cluster_wide(Role::Viewer),
         ..WhoAmI::default()
     };
     let api = MockApi::signed_in().with("/incidents", &list("IncidentList", 60, vec![item]));

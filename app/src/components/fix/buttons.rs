@@ -2,16 +2,18 @@
 
 use super::state::{is_open, state};
 use crate::{
+    access::{has_role, user_name},
     components::{
+        approval::sign_in,
         field::{is_true, list, text},
-        form::{Form, FormField, ObjectRef, Operation, PLAN_HASH, current_user, operation_forms},
+        form::{Form, FormField, ObjectRef, Operation, PLAN_HASH, operation_forms},
         link::{api_href, encode_segment, object_href},
         object_actions::required_text,
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{Query, fix::FixState, incident::IncidentItem};
+use opsdeck_api::{Query, Role, fix::FixState, incident::IncidentItem};
 use serde_json::Value;
 
 pub(super) fn buttons(fix: &Value) -> AnyView {
@@ -43,17 +45,19 @@ pub(super) fn buttons(fix: &Value) -> AnyView {
 
 fn vote_forms(fix: &Value, is_reverted: bool) -> AnyView {
     let request = ObjectRef::new("/approvals", text(fix, "/namespace"), text(fix, "/approval/name"));
-    let (identity, may_write) = current_user();
+    let may_write = has_role(Role::Operator, text(fix, "/namespace"));
     let is_waiting = state(fix) == FixState::WaitingForApproval;
     let refusal =
         Some(text(fix, "/approval/voteRefusal")).filter(|reason| is_waiting && may_write && !reason.is_empty());
     let can_vote = is_waiting && refusal.is_none();
+    let requires_sign_in = is_waiting && is_true(fix, "/approval/requiresSignIn");
+    let may_approve = !requires_sign_in || sign_in::person_id().is_some();
     let hidden = |name, value: &str| FormField::Hidden {
         name,
         value: value.to_owned(),
     };
     let vote = vec![
-        hidden("approver", &identity),
+        hidden("approver", &user_name()),
         hidden(PLAN_HASH, text(fix, "/approval/planHash")),
     ];
     let reject = Form {
@@ -66,12 +70,13 @@ fn vote_forms(fix: &Value, is_reverted: bool) -> AnyView {
         false => Operation::with_values("approve", "Approve", "go", vote),
     };
     let operations = vec![
-        approve.filter(|_| can_vote),
+        approve.filter(|_| can_vote && may_approve),
         Operation::with_form("reject", "Reject", "no", reject).filter(|_| can_vote),
     ];
     let permission = if is_waiting { tr("approve fixes") } else { "" };
     view! {
         {refusal.map(|reason| view! { <p class="dim">{tr(reason).to_owned()}</p> })}
+        {requires_sign_in.then(|| sign_in::notice(false))}
         {operation_forms(request, permission, operations)}
     }
 }
@@ -79,7 +84,7 @@ fn vote_forms(fix: &Value, is_reverted: bool) -> AnyView {
 /// Links to the page that proposes a fix. None if the user cannot propose one now.
 pub(super) fn editor_links(incident: &IncidentItem, fixes: &Value, current: Option<&Value>) -> Option<AnyView> {
     let is_running = current.is_some_and(|fix| is_open(fix) && state(fix) != FixState::WaitingForApproval);
-    if !is_true(fixes, "/acceptsProposals") || !current_user().1 || is_running {
+    if !is_true(fixes, "/acceptsProposals") || !has_role(Role::Operator, &incident.namespace) || is_running {
         return None;
     }
     let editor = object_href("/incidents", &incident.namespace, &incident.name) + "/fix";

@@ -3,6 +3,7 @@
 
 use super::{FormState, ObjectRef, api_form, result::result_view};
 use crate::{
+    access::has_role,
     components::{field::text, filter::browser::form_query, format::plural},
     tr, tr_format, view,
 };
@@ -11,7 +12,7 @@ use leptos::{
     prelude::*,
 };
 use opsdeck_api::{
-    Query,
+    Query, Role,
     bulk::{BULK_PATH, form_body},
     incident::{IncidentItem, unresolved},
 };
@@ -19,15 +20,19 @@ use serde_json::Value;
 use wasm_bindgen::JsCast as _;
 use web_sys::HtmlInputElement;
 
-/// Renders a checkbox that selects a row.
-pub(crate) fn row_checkbox(item: &Value) -> AnyView {
-    checkbox(vec![row_id(item)], "pick", tr_format!("Select {}", text(item, "/name")))
+/// Renders a checkbox that selects a row, if the user may change its incident.
+pub(crate) fn row_checkbox(item: &Value) -> Option<AnyView> {
+    may_change(item).then(|| checkbox(vec![row_id(item)], "pick", tr_format!("Select {}", text(item, "/name"))))
 }
 
 /// Renders a checkbox that selects all rows of a page.
-pub(crate) fn page_checkbox(items: &[Value]) -> AnyView {
-    let ids = items.iter().map(row_id).collect();
-    checkbox(ids, "", tr("Select all on this page").to_owned())
+pub(crate) fn page_checkbox(items: &[Value]) -> Option<AnyView> {
+    let ids: Vec<_> = items.iter().filter(|item| may_change(item)).map(row_id).collect();
+    (!ids.is_empty()).then(|| checkbox(ids, "", tr("Select all on this page").to_owned()))
+}
+
+fn may_change(item: &Value) -> bool {
+    has_role(Role::Operator, text(item, "/namespace"))
 }
 
 /// Returns the value of the checkbox in a row, see [`form_body`].

@@ -89,8 +89,14 @@ impl Drafts {
     /// Loads the drafts of this user from the session storage, and saves all changes.
     #[cfg(not(feature = "ssr"))]
     fn persist(self) {
-        let (identity, _) = super::current_user();
-        let key = format!("opsdeck_drafts {} {identity}", super::href(""));
+        let user = expect_context::<crate::PageContext>().session.unwrap_or_default();
+        // Two people can have the same name, and a key keeps its name when it is replaced.
+        let owner = if user.person.is_some() {
+            user.key_id
+        } else {
+            user.identity
+        };
+        let key = format!("opsdeck_drafts {} {owner}", super::href(""));
         Effect::new(move |is_loaded: Option<bool>| {
             let drafts = self.0.get();
             let Ok(Some(storage)) = window().session_storage() else {

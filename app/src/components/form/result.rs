@@ -172,7 +172,10 @@ fn error_message(error: &ApiError) -> String {
         (_, "plan_changed") => {
             tr("The plan has changed since you opened the form. Review it, then decide again.").into()
         }
-        (_, "already_voted") => tr_format!("You have already voted{}. Each API key has one vote.", at),
+        (_, "already_voted") => tr_format!(
+            "You have already voted{}. Each person and each API key has one vote.",
+            at
+        ),
         (_, "already_decided") => tr_format!("The request was already decided{}{}.", by, at),
         (_, "already_resolved") => tr_format!("The incident was already resolved{}{}.", by, at),
         (_, "expired") => tr_format!("The request expired{}.", at),

@@ -2,6 +2,7 @@
 
 use crate::{
     Language, Theme,
+    access::{limit, roles},
     components::{
         form::FormState,
         icon::Icon,
@@ -19,12 +20,21 @@ use opsdeck_api::{Role, whoami::WhoAmI};
 #[component]
 pub(crate) fn AccountMenu(user: WhoAmI) -> impl IntoView {
     let sign_out = href("/session/end");
-    let permissions = match user.role.parse::<Role>() {
-        Ok(Role::Viewer) => tr("Can read everything."),
-        Ok(Role::Operator) => tr("Can read everything, handle incidents and decide on approvals."),
-        Ok(Role::Admin) => tr("Can do everything."),
+    // The highest role applies everywhere, unless it is limited to namespaces.
+    let role = user.grants.highest_role().filter(|role| *role >= Role::Viewer);
+    let is_limited = role.is_some_and(|role| limit(role).is_some());
+    let permissions = match role {
+        _ if is_limited && limit(Role::Viewer).is_some() => tr("Other namespaces are not shown."),
+        _ if is_limited => tr("Can read everything. Other rights depend on the namespace."),
+        Some(Role::Viewer) => tr("Can read everything."),
+        Some(Role::Operator) => tr("Can read everything, handle incidents and decide on approvals."),
+        Some(Role::Admin) => tr("Can do everything."),
         // A key for alerts cannot open pages.
-        Ok(Role::Alerts) | Err(_) => tr("This role is unknown and has no permissions."),
+        Some(Role::Alerts) | None => tr("This role is unknown and has no permissions."),
+    };
+    let session_end = match user.person {
+        Some(_) => tr("Access is checked again at "),
+        None => tr("Session expires at "),
     };
     let has_session = user.via == "session";
     let forms = expect_context::<FormState>();
@@ -39,10 +49,11 @@ pub(crate) fn AccountMenu(user: WhoAmI) -> impl IntoView {
                 <p>
                     <b>{user.identity}</b>
                     " "
-                    <span class="tag">{user.role}</span>
+                    {(!is_limited).then(|| view! { <span class="tag">{user.role}</span> })}
                 </p>
+                {is_limited.then(|| roles(&user.grants))}
                 <p class="dim">{permissions}</p>
-                {user.expires_at.map(|at| view! { <p class="faint">{tr("Session expires at ")} <DateTime at=at /></p> })}
+                {user.expires_at.map(|at| view! { <p class="faint">{session_end} <DateTime at=at /></p> })}
                 <ThemeSwitch />
                 <LanguageSwitch />
                 <ZoneSwitch />

@@ -1,6 +1,7 @@
 //! The escalation of an incident and the deadlines of its SLA, from its `IncidentNotifications`.
 
 use crate::{
+    access::has_role,
     components::{
         badge::{State, StateLabel, Tone},
         field::{count, is_true, text},
@@ -12,6 +13,7 @@ use crate::{
 };
 use leptos::prelude::*;
 use opsdeck_api::{
+    Role,
     kinds::KindInfo,
     policy::{ESCALATION_POLICIES, INCIDENT_SLAS},
 };
@@ -69,7 +71,11 @@ fn deadline(name: &'static str, deadline: &Value) -> AnyView {
 }
 
 fn policy_link(kind: &KindInfo, progress: &Value) -> AnyView {
-    let name = text(progress, "/policy/name");
-    let href = object_href(kind.page, text(progress, "/policy/namespace"), name) + kind.page_query;
+    let (namespace, name) = (text(progress, "/policy/namespace"), text(progress, "/policy/name"));
+    // A policy for the whole cluster also applies to teams that cannot open it.
+    if !has_role(Role::Viewer, namespace) {
+        return name.to_owned().into_any();
+    }
+    let href = object_href(kind.page, namespace, name) + kind.page_query;
     view! { <a class="go" href=href>{name.to_owned()}</a> }
 }

@@ -1,6 +1,7 @@
 //! The details of an incident, beside its main column.
 
 use crate::{
+    access::has_role,
     components::{
         format::{person_name, resource_label, signal_label},
         incident_summary::{affected_period, annotation},
@@ -10,7 +11,7 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::incident::IncidentItem;
+use opsdeck_api::{Role, incident::IncidentItem};
 
 pub(super) fn facts(incident: &IncidentItem) -> AnyView {
     // The signal of a diagnosed incident only serves to select the operator's runbooks.
@@ -59,6 +60,7 @@ pub(super) fn facts(incident: &IncidentItem) -> AnyView {
         view! { {tr("for ")} <Until at=snoozed.until passed=tr("no longer") /> {by} }
     });
     let instance = label(incident, "instance-namespace").zip(label(incident, "instance"));
+    let instance = instance.filter(|(namespace, _)| has_role(Role::Viewer, namespace));
     let instance = instance.map(|(namespace, name)| {
         view! { <a class="go mono" href=object_href("/instances", namespace, name)>{name.to_owned()}</a> }
     });

@@ -2,17 +2,17 @@
 
 use super::{AGE, CREATED, Column, KindView, RelatedList, panel};
 use crate::{
+    access::{has_role, has_role_anywhere},
     components::{
         action::parameters,
         field::{Field, Format, list, parse, text},
-        form::current_user,
         format::{action_label, signal_label},
         link::{href, object_href},
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::runbook::RUNBOOKS;
+use opsdeck_api::{Role, runbook::RUNBOOKS};
 use serde_json::Value;
 
 pub(super) static VIEW: KindView = KindView {
@@ -26,10 +26,17 @@ pub(super) static VIEW: KindView = KindView {
         AGE,
     ],
     empty_hint: "Write one, and Opsdeck offers it as a fix for the incidents that match its trigger.",
-    above: Some(|| editor_link(href("/runbooks/new"), tr("New runbook"))),
+    above: Some(|| {
+        editor_link(
+            href("/runbooks/new"),
+            tr("New runbook"),
+            has_role_anywhere(Role::Operator),
+        )
+    }),
     actions: |item| {
-        let page = object_href("/runbooks", text(item, "/namespace"), text(item, "/name"));
-        editor_link(page + "/edit", tr("Edit runbook"))
+        let namespace = text(item, "/namespace");
+        let page = object_href("/runbooks", namespace, text(item, "/name"));
+        editor_link(page + "/edit", tr("Edit runbook"), has_role(Role::Operator, namespace))
     },
     badges: &[Field::new("", "/trigger/severity", Format::Severity)],
     summary: |item| match text(item, "/description") {
@@ -59,8 +66,7 @@ pub(super) static VIEW: KindView = KindView {
     ..KindView::new(&RUNBOOKS, "runbook", "runbooks")
 };
 
-fn editor_link(href: String, label: &'static str) -> AnyView {
-    let (_, may_write) = current_user();
+fn editor_link(href: String, label: &'static str, may_write: bool) -> AnyView {
     // `external`, because only the server renders the editor.
     let link = may_write.then(|| view! { <div class="acts"><a class="btn" href=href rel="external">{label}</a></div> });
     link.into_any()

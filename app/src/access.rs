@@ -1,0 +1,94 @@
+//! The roles of the signed-in user. Pages offer only the operations that the API would accept.
+
+use crate::{Session, tr, tr_format, view};
+use leptos::prelude::*;
+use opsdeck_api::{
+    Role,
+    access::{Grants, Scope},
+};
+
+fn grants() -> Grants {
+    let session = expect_context::<RwSignal<Session>>();
+    session.with_untracked(|session| session.as_ref().map(|user| user.grants.clone()).unwrap_or_default())
+}
+
+/// Returns the name of the API key or of the person.
+pub(crate) fn user_name() -> String {
+    let session = expect_context::<RwSignal<Session>>();
+    session.with_untracked(|session| session.as_ref().map(|user| user.identity.clone()).unwrap_or_default())
+}
+
+/// Returns whether the user has at least this role in a namespace. The empty name stands for the
+/// whole cluster.
+pub(crate) fn has_role(role: Role, namespace: &str) -> bool {
+    grants().role_in(namespace) >= Some(role)
+}
+
+/// Returns whether the user has at least this role in some part of the cluster.
+pub(crate) fn has_role_anywhere(role: Role) -> bool {
+    grants().highest_role() >= Some(role)
+}
+
+/// Returns the namespaces in which the user has at least this role, such as `shop-*, edge`. None
+/// if the role is cluster-wide.
+pub(crate) fn limit(role: Role) -> Option<String> {
+    limit_of(&grants(), role)
+}
+
+pub(crate) fn limit_of(grants: &Grants, role: Role) -> Option<String> {
+    let Scope::Namespaces(patterns) = grants.scope(role) else {
+        return None;
+    };
+    let mut distinct = Vec::new();
+    for pattern in patterns {
+        if !distinct.contains(&pattern) {
+            distinct.push(pattern);
+        }
+    }
+    Some(distinct.join(", "))
+}
+
+/// Describes the namespaces that lists and figures include.
+pub(crate) fn coverage() -> String {
+    match limit(Role::Viewer) {
+        Some(namespaces) => tr_format!("only your namespaces: {}", namespaces),
+        None => tr("all namespaces").to_owned(),
+    }
+}
+
+/// Tells why the user cannot change an object. `permission` describes what operators may do.
+pub(crate) fn read_only_reason(namespace: &str, permission: &str) -> String {
+    let name = user_name();
+    let depends_on_namespace = limit(Role::Viewer).is_some() || has_role_anywhere(Role::Operator);
+    if depends_on_namespace && !namespace.is_empty() {
+        tr_format!(
+            "You are signed in as {}, with read-only access to {}. Its operators and admins may {}.",
+            name,
+            namespace,
+            permission
+        )
+    } else {
+        tr_format!(
+            "You are signed in as {}, with read-only access. Operators and admins may {}.",
+            name,
+            permission
+        )
+    }
+}
+
+/// Lists each role with its namespaces, the highest role first.
+pub(crate) fn roles(grants: &Grants) -> AnyView {
+    let items = [Role::Admin, Role::Operator, Role::Viewer]
+        .into_iter()
+        .filter_map(|role| {
+            let own = grants.0.iter().filter(|grant| grant.role == role);
+            let place = match limit_of(&Grants(own.cloned().collect()), role) {
+                None if grants.cluster_role() == Some(role) => tr("whole cluster").to_owned(),
+                Some(namespaces) if !namespaces.is_empty() && grants.cluster_role() < Some(role) => namespaces,
+                // A cluster-wide role includes the lower ones.
+                _ => return None,
+            };
+            Some(view! { <li><span class="tag">{role.as_str()}</span> " " {place}</li> })
+        });
+    view! { <ul class="roles">{items.collect_view()}</ul> }
+}

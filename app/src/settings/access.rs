@@ -1,0 +1,174 @@
+//! The user's own roles and, for admins of the whole cluster, everybody's ways to get access.
+
+use super::fact;
+use crate::{
+    PageContext,
+    access::{has_role, roles},
+    components::{
+        badge::{State, StateLabel, Tone},
+        copy::{Command, with_code},
+        format::capitalize,
+        icon::Icon,
+        resource::{ApiResource, use_api},
+        time::{DAY, format_age, format_duration, format_utc, parse_time},
+    },
+    tr, tr_format, view,
+};
+use leptos::prelude::*;
+use opsdeck_api::{
+    Role, Single,
+    access::{AccessSettings, GroupAccess, KeyAccess, ProviderSettings},
+};
+
+/// Time before the expiry of a key from which the key is marked.
+const EXPIRY_WARNING: i64 = 14 * DAY;
+
+const FLAGS: &str = "\
+opsdeck serve --public-url URL --oidc-issuer ISSUER --oidc-client-id ID \\
+  --oidc-client-secret-file FILE --oidc-groups-file groups.yaml";
+
+const GROUPS_EXAMPLE: &str = "\
+- {group: sre, role: admin}
+- {group: shop-team, role: operator, namespaces: [shop-*, edge]}";
+
+pub(super) fn section() -> AnyView {
+    if !has_role(Role::Admin, "") {
+        return view! {
+            {own_access()}
+            <p class="dim">{tr("Admins of the whole cluster also see the provider, the groups and the API keys.")}</p>
+        };
+    }
+    let settings: ApiResource<Single<AccessSettings>> = use_api(|| "/access".into());
+    let settings = settings.view_or_error(tr("the settings"), |Single { spec, .. }| {
+        let problems = spec.problems.iter();
+        let problems = problems.map(|text| view! { <p class="notice bad">{with_code(&capitalize(text))}</p> });
+        let sign_on = match spec.provider {
+            Some(settings) => view! { {provider(settings)} <h3>{tr("Groups")}</h3> {groups(spec.groups)} },
+            None => first_step(),
+        };
+        view! {
+            {problems.collect_view()}
+            <h3>{tr("Single sign-on")}</h3>
+            {sign_on}
+            <h3>{tr("API keys")}</h3>
+            {keys(spec.keys)}
+        }
+    });
+    view! { {own_access()} {settings} }
+}
+
+fn own_access() -> AnyView {
+    let page = expect_context::<PageContext>();
+    let user = page.session.unwrap_or_default();
+    let method = match &user.person {
+        Some(person) => page.provider.unwrap_or_else(|| person.issuer.clone()),
+        None if user.via == "dev" => tr("no key").to_owned(),
+        None => tr("API key").to_owned(),
+    };
+    view! {
+        <dl class="facts">
+            {fact(tr("Signed in as"), format!("{} ({method})", user.identity))}
+            {fact(tr("Your roles"), roles(&user.grants))}
+        </dl>
+    }
+}
+
+fn first_step() -> AnyView {
+    view! {
+        <p>{tr("Single sign-on is off, so votes and audit events name API keys. To let people sign in, register Opsdeck as a client at your OpenID provider:")}</p>
+        <dl class="facts">{fact(tr("Redirect URL"), code(&super::public_url("/oidc/callback")))}</dl>
+        <p>{with_code(tr("Then set the values under `oidc` in the Helm chart, or these flags:"))}</p>
+        <Command text=FLAGS />
+        <p>{tr("A list gives each group its role:")}</p>
+        <Command text=GROUPS_EXAMPLE />
+    }
+}
+
+fn provider(provider: ProviderSettings) -> AnyView {
+    let state = match provider.error {
+        Some(_) => StateLabel::new(Tone::Bad, Icon::Alert, "Failing"),
+        None => StateLabel::new(Tone::Good, Icon::Check, "Reachable"),
+    };
+    let lifetime = format_duration(provider.session_lifetime_seconds as i64);
+    let session = tr_format!(
+        "Checked again after {}. A removed person loses access by then.",
+        lifetime
+    );
+    view! {
+        {provider.error.map(|error| view! { <p class="warn">{with_code(&capitalize(&error))}</p> })}
+        <dl class="facts">
+            {fact(tr("Provider"), view! { {provider.name} " " <State label=state /> })}
+            {fact(tr("Issuer"), code(&provider.issuer))}
+            {fact(tr("Client ID"), code(&provider.client_id))}
+            {fact(tr("Redirect URL"), code(&provider.redirect_url))}
+            {fact(tr("Scopes"), code(&provider.scopes.join(" ")))}
+            {fact(tr("Claim for groups"), code(&provider.groups_claims.join(", ")))}
+            {fact(tr("Sessions"), session)}
+        </dl>
+    }
+}
+
+fn code(text: &str) -> AnyView {
+    view! { <code>{text.to_owned()}</code> }
+}
+
+fn groups(groups: Vec<GroupAccess>) -> AnyView {
+    if groups.is_empty() {
+        return view! { <p class="warn">{tr("No group has a role, so nobody can sign in with the provider.")}</p> };
+    }
+    let rows = groups.into_iter().map(|entry| {
+        view! { <tr><th scope="row">{entry.group}</th> <td>{entry.role.as_str()}</td> {namespaces(entry.namespaces)}</tr> }
+    });
+    table(
+        tr("Groups"),
+        &[tr("Group"), tr("Role"), tr("Namespaces")],
+        rows.collect(),
+    )
+}
+
+fn keys(keys: Vec<KeyAccess>) -> AnyView {
+    if keys.is_empty() {
+        return view! { <p class="dim">{tr("There are no API keys.")}</p> };
+    }
+    let now = expect_context::<PageContext>().now;
+    let rows = keys.into_iter().map(|key| {
+        view! {
+            <tr>
+                <th scope="row">{key.name}</th>
+                <td>{key.role}</td>
+                {namespaces(key.namespaces)}
+                <td>{expiry(key.expires_at.as_deref(), now)}</td>
+            </tr>
+        }
+    });
+    let columns = [tr("Name"), tr("Role"), tr("Namespaces"), tr("Expires")];
+    table(tr("API keys"), &columns, rows.collect())
+}
+
+fn namespaces(patterns: Option<Vec<String>>) -> AnyView {
+    let text = patterns.map_or_else(|| tr("whole cluster").to_owned(), |patterns| patterns.join(", "));
+    view! { <td>{text}</td> }
+}
+
+fn expiry(expires_at: Option<&str>, now: i64) -> AnyView {
+    let Some(at) = expires_at.and_then(parse_time) else {
+        return view! { <span class="faint">{tr("no expiry")}</span> };
+    };
+    let mark = match at - now {
+        ..=0 => Some(tr("Expired").to_owned()),
+        left @ 1..EXPIRY_WARNING => Some(tr_format!("{} left", format_age(left))),
+        _ => None,
+    };
+    view! { {mark.map(|text| view! { <p class="error">{text}</p> })} {format_utc(at)} }
+}
+
+fn table(caption: &'static str, columns: &[&'static str], rows: Vec<AnyView>) -> AnyView {
+    let headers = columns.iter().map(|label| view! { <th scope="col">{*label}</th> });
+    view! {
+        <table class="holders">
+            <caption class="vh">{caption}</caption>
+            <thead><tr>{headers.collect_view()}</tr></thead>
+            <tbody>{rows}</tbody>
+        </table>
+    }
+}

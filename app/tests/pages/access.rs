@@ -1,0 +1,93 @@
+//! The sign-in with a provider, and roles by namespace.
+
+use super::*;
+use opsdeck_api::access::{AccessSettings, KeyAccess, ProviderSettings};
+
+fn with_grants(grants: Value) -> MockApi {
+    let user = WhoAmI {
+        identity: "ana".into(),
+        grants: serde_json::from_value(grants).unwrap(),
+        ..WhoAmI::default()
+    };
+    MockApi::default().with("/whoami", &Single::<_>::report("WhoAmI", user))
+}
+
+async fn settings(api: MockApi, access: AccessSettings) -> RenderedPage {
+    let api = api.with("/access", &Single::<_>::report("AccessSettings", access));
+    api.render_page("/settings", ServerPage::at("/settings")).await
+}
+
+#[tokio::test]
+async fn sign_in_without_provider_offers_key() {
+    let page = MockApi::default().render("/incidents").await;
+    page.assert_contains(r#"name="key""#);
+    page.assert_lacks("/oidc/start");
+}
+
+#[tokio::test]
+async fn forms_follow_role_in_namespace() {
+    let item = Single::new("Incident", incident(), Default::default());
+    let render = |namespaces: &[&str]| {
+        let api = with_grants(json!([{"role": "viewer"}, {"role": "operator", "namespaces": namespaces}]));
+        let api = api.with("/incidents/web-oom-kill-1", &item);
+        api.render("/incidents/shop/web-oom-kill-1")
+    };
+    render(&["sh*"]).await.assert_contains("/acknowledge?namespace=shop");
+    let page = render(&["edge"]).await;
+    page.assert_lacks("/acknowledge?namespace=shop");
+    page.assert_contains("with read-only access to shop.");
+}
+
+#[tokio::test]
+async fn limited_caller_is_told_the_namespaces() {
+    let api = with_grants(json!([
+        {"role": "viewer", "namespaces": ["edge", "shop-*"]},
+        {"role": "operator", "namespaces": ["shop-*"]},
+    ]));
+    let page = api.clone().render("/").await;
+    page.assert_contains("only your namespaces: edge, shop-*<");
+    page.assert_lacks("all namespaces");
+    let page = wallboard::render(api).await;
+    page.assert_contains("Only these namespaces: edge, shop-*<");
+}
+
+#[tokio::test]
+async fn settings_mark_expiring_keys_and_problems() {
+    let key = |expires_at: &str| KeyAccess {
+        expires_at: Some(expires_at.into()),
+        ..KeyAccess::default()
+    };
+    let access = AccessSettings {
+        provider: Some(ProviderSettings {
+            error: Some("connection refused".into()),
+            ..ProviderSettings::default()
+        }),
+        groups: Vec::new(),
+        keys: ["2026-09-23T12:00:00Z", "2026-09-26T12:00:00Z", "2026-12-24T12:00:00Z"]
+            .map(key)
+            .into(),
+        problems: vec!["entry <2> has no role".into()],
+    };
+    let page = settings(with_grants(json!([{"role": "admin"}])), access).await;
+    for text in [
+        "Entry &lt;2&gt; has no role",
+        "Connection refused",
+        "No group has a role",
+    ] {
+        page.assert_contains(text);
+    }
+    for mark in [">Expired<", " left<", "3 d left"] {
+        assert_eq!(page.text().matches(mark).count(), 1, "{mark}");
+    }
+}
+
+#[tokio::test]
+async fn access_settings_need_cluster_wide_admin() {
+    let render = |grants| settings(with_grants(grants), AccessSettings::default());
+    let page = render(json!([{"role": "admin"}])).await;
+    page.assert_contains("https://ops.example.com/oidc/callback");
+    page.assert_contains("--oidc-issuer");
+    let page = render(json!([{"role": "admin", "namespaces": ["shop"]}])).await;
+    page.assert_contains("Your roles");
+    page.assert_lacks("Single sign-on");
+}
