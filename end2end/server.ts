@@ -50,17 +50,19 @@ export async function killServer(child: ChildProcess) {
   if (child.kill("SIGKILL")) await once(child, "exit");
 }
 
+/** Adds or replaces objects in the embedded store of a folder. */
+export function importObjects(directory: string, items: object[]) {
+  const input = JSON.stringify({ apiVersion: "v1", kind: "List", items });
+  execFileSync(BIN, ["import", "--data-dir", directory, "-f", "-"], { input });
+}
+
 type ServerOptions = { keys: string; objects?: object[]; args?: string[]; env?: Record<string, string> };
 
 export async function startServer({ keys, objects = [], args = [], env }: ServerOptions): Promise<TestServer> {
   const directory = mkdtempSync(join(tmpdir(), "opsdeck-"));
   const file = join(directory, "keys.yaml");
   writeFileSync(file, keys);
-  const importObjects = (items: object[]) => {
-    const input = JSON.stringify({ apiVersion: "v1", kind: "List", items });
-    execFileSync(BIN, ["import", "--data-dir", directory, "-f", "-"], { input });
-  };
-  if (objects.length > 0) importObjects(objects);
+  if (objects.length > 0) importObjects(directory, objects);
   const { child, url } = await spawnServer(
     ["serve", "--source", "embedded", "--data-dir", directory, "--api-keys-file", file, "--metrics-listen", "127.0.0.1:0", ...args],
     env,
@@ -75,7 +77,7 @@ export async function startServer({ keys, objects = [], args = [], env }: Server
       const request = () => fetch(`${url}/api/v1/whoami`, { headers: { "X-API-Key": key } });
       await expect(async () => expect((await request()).status).toBe(status)).toPass({ timeout: 20_000, intervals: [100] });
     },
-    importObjects,
+    importObjects: (items) => importObjects(directory, items),
     post: async (key, path, body = {}) => {
       const headers = { "X-API-Key": key };
       const response = await fetch(`${url}/api/v1${path}`, { method: "POST", headers, body: JSON.stringify(body) });
