@@ -122,7 +122,7 @@ impl AccessControl {
         {
             return find_key(&keys, key, now).map(|key| Caller::with_key(key, AuthMethod::Key));
         }
-        // Senders of alerts cannot set other headers. On other routes, an API key is no bearer token.
+        // Only this route takes an API key as a bearer token, which is what Alertmanager sends.
         if let Some(token) = bearer_token(headers).filter(|_| sends_alerts(method, uri)) {
             let may_be_jwt = self.single_sign_on.is_some() && token.split('.').count() == 3;
             match keys.find(token, now) {

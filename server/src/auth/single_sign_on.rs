@@ -136,8 +136,8 @@ impl SingleSignOn {
         Ok((caller, cookie.ok_or_else(too_long)?))
     }
 
-    /// Authenticates a bearer token. `check_limit` is called before the signature of a token that is
-    /// not known yet is checked.
+    /// Authenticates a bearer token. `check_limit` is called before the signature of an unknown
+    /// token is checked.
     pub(super) async fn authenticate_token(
         &self,
         token: &str,

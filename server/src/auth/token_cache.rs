@@ -1,4 +1,4 @@
-//! Remembers verified bearer tokens, so that a client's requests do not each cost a signature check.
+//! Remembers verified bearer tokens, so that not every request costs a signature check.
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_oidc::Identity;

@@ -38,7 +38,7 @@ pub struct GenerateKeyArgs {
     /// Holder of the key, recorded in audit events.
     #[arg(long)]
     pub name: String,
-    /// Namespaces to which the key is limited. `*` stands for any text [default: the whole cluster].
+    /// Limit the key to these namespaces. `*` stands for any text [default: the whole cluster].
     #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',')]
     pub namespaces: Option<Vec<String>>,
     /// Store the key instead of its hash, for upstream's server or Grafana's signature.

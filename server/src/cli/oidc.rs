@@ -27,8 +27,8 @@ const SESSION_LIFETIMES: RangeInclusive<SignedDuration> = SignedDuration::from_s
 
 #[derive(Debug, Args)]
 pub struct OidcArgs {
-    /// Issuer URL of the OpenID provider. Enables single sign-on, which also needs --oidc-client-id,
-    /// --oidc-groups-file and --public-url.
+    /// Issuer URL of the OpenID provider. Enables single sign-on, which also needs
+    /// --oidc-client-id, --oidc-groups-file and --public-url.
     #[arg(long, env = "OPSDECK_OIDC_ISSUER", value_name = "URL")]
     pub oidc_issuer: Option<String>,
     /// Client ID of Opsdeck at the provider.
@@ -84,7 +84,7 @@ pub struct OidcArgs {
 }
 
 impl OidcArgs {
-    /// Returns None without an issuer. Sends no request, so that it works while the provider is down.
+    /// Returns None without an issuer. Sends no request, because the provider may be down.
     pub fn single_sign_on(
         self,
         url: &UrlArgs,

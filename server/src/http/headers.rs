@@ -21,8 +21,8 @@ pub struct Compressible;
 pub struct PagePolicy<'a> {
     /// The nonce of the page's scripts. Without one, no script runs.
     pub nonce: Option<&'a str>,
-    /// The origin of the OpenID provider. Browsers apply `form-action` to the redirects after a form,
-    /// which include the renewal of a session.
+    /// The origin of the OpenID provider. Browsers apply `form-action` to the redirects after a
+    /// form, which include the renewal of a session.
     pub provider: Option<&'a str>,
 }
 

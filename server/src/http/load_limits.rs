@@ -45,7 +45,7 @@ pub struct ResponsePermit(#[expect(dead_code, reason = "released on drop")] Arc<
 #[derive(Debug)]
 pub(crate) struct KeyPermits {
     per_key: usize,
-    /// Entries are never removed, because there are only as many as API keys and people with a role.
+    /// Entries are never removed, because there are only as many as callers with a role.
     by_key: Mutex<HashMap<String, Arc<Semaphore>>>,
 }
 

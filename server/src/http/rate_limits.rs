@@ -59,8 +59,8 @@ impl RateLimits {
         self.hosts.check(&host)
     }
 
-    /// Counts a request whose person is not known yet. It has the limit of a key, because all people
-    /// of an office can share an address. If it fails, [`Self::check_host`] counts it too.
+    /// Counts a request whose person is not known yet. It has the limit of a key, because all
+    /// people of an office can share an address. If it fails, [`Self::check_host`] counts it too.
     pub fn check_sign_in(&self, host: IpAddr) -> Result<(), RateLimited> {
         self.sign_ins.check(&host)
     }

@@ -154,7 +154,7 @@ impl Pages {
         Ok(cookie)
     }
 
-    /// Responds to a failed callback, which counts like a wrong API key if the client has caused it.
+    /// Responds to a failed callback, which counts like a wrong API key if the client caused it.
     async fn refuse(&self, failure: ProviderFailure, next: &str, headers: HeaderMap, client: ClientIp) -> Response {
         if matches!(failure, ProviderFailure::InvalidState | ProviderFailure::Refused(_))
             && let Err(limited) = self.app.access.check_rate_limit(Err(AuthError::Invalid), client.0)

@@ -174,7 +174,7 @@ impl Error {
         self
     }
 
-    /// Asks for a bearer token (RFC 6750). `cause` is the reason why the request's token is invalid.
+    /// Asks for a bearer token (RFC 6750). `cause` is the reason why a token is invalid.
     fn with_challenge(mut self, cause: Option<&str>) -> Self {
         let details = cause.map(|cause| format!(r#", error="invalid_token", error_description={}"#, quoted(cause)));
         let challenge = format!(r#"Bearer realm="opsdeck"{}"#, details.unwrap_or_default());

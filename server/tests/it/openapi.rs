@@ -2,7 +2,7 @@
 
 use crate::{
     openapi_validation::{DOCUMENT, operation, readable_paths, resolve, validate},
-    test_app::{TestApp, VIEWER},
+    test_app::{ADMIN, TestApp, VIEWER},
 };
 use http::{Method, StatusCode};
 use http_body_util::BodyExt as _;
@@ -65,7 +65,7 @@ async fn responses_match_document() {
         }
         let mut successes = 0;
         for target in addresses(&app, path).await {
-            let response = app.get(&target).key(VIEWER).send().await;
+            let response = app.get(&target).key(ADMIN).send().await;
             successes += usize::from(response.status == StatusCode::OK);
         }
         assert!(successes > 0, "no successful response from {path}");
