@@ -8,7 +8,6 @@ mod source;
 use crate::{
     config::{Config, ConfigError, SourceConfig},
     http::{
-        client_ip::TrustedProxies,
         listen::{ConnectionLimits, Listener, tls::Certificate},
         router::router,
     },
@@ -110,7 +109,6 @@ async fn serve(config: Config) -> Result<(), BoxError> {
         socket,
         tls,
         limits: ConnectionLimits::default(),
-        proxies: app.access.proxies.clone(),
         metrics: metrics.connections,
     };
     if let Some(socket) = metrics_socket {
@@ -119,7 +117,6 @@ async fn serve(config: Config) -> Result<(), BoxError> {
             socket,
             tls: listener.tls.clone().filter(|_| config.metrics_access.tls),
             limits: ConnectionLimits::default(),
-            proxies: TrustedProxies::default(),
             metrics: ConnectionMetrics::default(),
         };
         let routes = rest::metrics_routes(app.clone(), config.metrics_access.key);

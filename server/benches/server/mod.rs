@@ -4,7 +4,6 @@ use axum::Router;
 use opsdeck::{
     auth::{authentication::AccessControl, keys::KeySet},
     http::{
-        client_ip::TrustedProxies,
         listen::{ConnectionLimits, Listener},
         rate_limits::RateLimits,
         router::router,
@@ -50,7 +49,6 @@ pub(crate) async fn listen(router: Router) -> SocketAddr {
     let listener = Listener {
         socket,
         tls: None,
-        proxies: TrustedProxies::default(),
         limits: ConnectionLimits::default(),
         metrics: ConnectionMetrics::default(),
     };

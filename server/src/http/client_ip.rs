@@ -17,17 +17,13 @@ pub struct ClientIp(pub IpAddr);
 // === impl TrustedProxies ===
 
 impl TrustedProxies {
-    pub fn contains(&self, address: IpAddr) -> bool {
-        self.0.iter().any(|network| network.contains(&address.to_canonical()))
-    }
-
     /// Returns the last address in the chain of proxies that is not a trusted proxy. The client
     /// may have invented the addresses before it.
     pub fn client_ip(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         let mut client = peer.to_canonical();
         let lines = headers.get_all(FORWARDED_FOR).into_iter().rev();
         for hop in lines.flat_map(|line| line.as_bytes().rsplit(|byte| *byte == b',')) {
-            if !self.contains(client) {
+            if !self.0.iter().any(|network| network.contains(&client)) {
                 break;
             }
             let Some(address) = parse_hop(hop) else { break };

@@ -6,7 +6,7 @@ mod slots;
 pub mod tls;
 mod unread;
 
-use crate::{http::client_ip::TrustedProxies, telemetry::metrics::ConnectionMetrics};
+use crate::telemetry::metrics::ConnectionMetrics;
 use axum::{
     BoxError, Router,
     body::Body,
@@ -49,7 +49,7 @@ pub struct ConnectionLimits {
     pub shutdown_timeout: Duration,
     /// Part of `shutdown_timeout` in which idle connections stay open for one more request.
     pub close_delay: Duration,
-    /// Further connections are closed at once. One host gets at most half of them.
+    /// Beyond this number, a connection of the host with the most is closed.
     pub max_connections: usize,
 }
 
@@ -58,7 +58,6 @@ pub struct Listener {
     pub socket: TcpListener,
     pub tls: Option<Arc<ServerConfig>>,
     pub limits: ConnectionLimits,
-    pub proxies: TrustedProxies,
     pub metrics: ConnectionMetrics,
 }
 
@@ -106,7 +105,7 @@ impl Listener {
             metrics: self.metrics.clone(),
             stopping: CancellationToken::new(),
         };
-        let slots = Slots::new(self.limits.max_connections, self.proxies);
+        let slots = Slots::new(self.limits.max_connections);
         let graceful = GracefulShutdown::new();
         let connections = TaskTracker::new();
         let mut shutdown = pin!(shutdown);
@@ -128,13 +127,19 @@ impl Listener {
                 tracing::debug!(%peer, "connection refused: limit reached");
                 continue;
             };
-            let (handler, watcher, open) = (handler.clone(), graceful.watcher(), self.metrics.open.clone());
+            let (handler, watcher, metrics) = (handler.clone(), graceful.watcher(), self.metrics.clone());
             connections.spawn(async move {
-                open.inc();
-                if let Err(error) = handler.serve_connection(stream, peer, watcher).await {
-                    tracing::debug!(%peer, %error, "connection failed");
+                metrics.open.inc();
+                let connection = handler.serve_connection(stream, peer, watcher);
+                match slot.revoked.run_until_cancelled(connection).await {
+                    Some(Ok(())) => {}
+                    Some(Err(error)) => tracing::debug!(%peer, %error, "connection failed"),
+                    None => {
+                        metrics.refused.inc();
+                        tracing::debug!(%peer, "connection closed for another host: limit reached");
+                    }
                 }
-                open.dec();
+                metrics.open.dec();
                 drop(slot);
             });
         }

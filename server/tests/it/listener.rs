@@ -11,7 +11,6 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use opsdeck::{
     auth::authentication::AccessControl,
     http::{
-        client_ip::TrustedProxies,
         listen::{
             ConnectionLimits, Listener,
             tls::{Certificate, CertificateFiles},
@@ -148,7 +147,6 @@ impl TestListener {
             socket,
             tls: certificate.map(|certificate| certificate.server_config().expect("a usable certificate")),
             limits,
-            proxies: TrustedProxies::default(),
             metrics: metrics.clone(),
         };
         let (shutdown, requested) = oneshot::channel();
@@ -379,17 +377,19 @@ async fn connection_beyond_limit_is_closed() {
 #[cfg_attr(not(target_os = "linux"), ignore = "needs a second loopback address")]
 async fn greedy_client_leaves_connections_to_others() {
     let limits = ConnectionLimits {
-        max_connections: 4,
+        max_connections: 2,
         ..ConnectionLimits::default()
     };
     let server = TestListener::start(None, limits).await;
-    let _idle = [server.connect().await, server.connect().await];
+    let mut greedy = [server.connect().await, server.connect().await];
     assert_closed(&mut server.connect().await).await;
 
     let socket = TcpSocket::new_v4().unwrap();
     socket.bind("127.0.0.2:0".parse().unwrap()).unwrap();
     let mut other = socket.connect(server.address).await.unwrap();
     assert!(get(&mut other, "/healthz").await.starts_with("HTTP/1.1 200"));
+    assert_closed(&mut greedy[0]).await;
+    assert!(get(&mut greedy[1], "/healthz").await.starts_with("HTTP/1.1 200"));
 }
 
 /// Longer than the limit and the buffers of the sockets.

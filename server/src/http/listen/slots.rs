@@ -1,25 +1,28 @@
 //! Shares the connections of a listener between its clients.
 
-use crate::http::client_ip::{TrustedProxies, rate_limit_host};
+use crate::http::client_ip::rate_limit_host;
 use std::{
-    collections::{HashMap, hash_map::Entry},
+    collections::{BTreeMap, HashMap},
     net::IpAddr,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
+use tokio_util::sync::CancellationToken;
 
-/// Gives a host another connection only while it has fewer than are still free. So no host gets
-/// more than half of them, and the hosts together can still use all.
+/// When all connections are in use, the host with the most gives one up for a host with fewer.
+///
+/// A fixed limit per host would also limit a proxy, whose connections are those of many clients.
 #[derive(Debug)]
 pub(super) struct Slots {
-    /// Exempt, because their connections are those of many clients.
-    proxies: TrustedProxies,
+    max_connections: usize,
     usage: Mutex<Usage>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Usage {
-    free: usize,
-    by_host: HashMap<IpAddr, usize>,
+    open: usize,
+    next_id: u64,
+    /// The connections of each host, oldest first.
+    by_host: HashMap<IpAddr, BTreeMap<u64, CancellationToken>>,
 }
 
 /// The permit for one connection. Released on drop.
@@ -27,29 +30,34 @@ struct Usage {
 pub(super) struct Slot {
     slots: Arc<Slots>,
     host: IpAddr,
+    id: u64,
+    /// Cancelled when another host has got this slot. The connection must close then.
+    pub(super) revoked: CancellationToken,
 }
 
 impl Slots {
-    pub(super) fn new(max_connections: usize, proxies: TrustedProxies) -> Arc<Self> {
-        let usage = Mutex::new(Usage {
-            free: max_connections,
-            by_host: HashMap::new(),
-        });
-        Arc::new(Self { proxies, usage })
+    pub(super) fn new(max_connections: usize) -> Arc<Self> {
+        let usage = Mutex::default();
+        Arc::new(Self { max_connections, usage })
     }
 
     pub(super) fn acquire(self: &Arc<Self>, peer: IpAddr) -> Option<Slot> {
         let host = rate_limit_host(peer);
         let mut usage = self.usage();
-        let open = usage.by_host.get(&host).copied().unwrap_or(0);
-        let counted = if self.proxies.contains(peer) { 0 } else { open };
-        if counted >= usage.free {
-            return None;
+        if usage.open >= self.max_connections {
+            let (largest, oldest) = usage.connection_to_close_for(host)?;
+            usage.remove(largest, oldest)?.cancel();
         }
-        usage.free -= 1;
-        usage.by_host.insert(host, open + 1);
-        let slots = self.clone();
-        Some(Slot { slots, host })
+        let (id, revoked) = (usage.next_id, CancellationToken::new());
+        usage.next_id += 1;
+        usage.open += 1;
+        usage.by_host.entry(host).or_default().insert(id, revoked.clone());
+        Some(Slot {
+            slots: self.clone(),
+            host,
+            id,
+            revoked,
+        })
     }
 
     fn usage(&self) -> MutexGuard<'_, Usage> {
@@ -57,16 +65,28 @@ impl Slots {
     }
 }
 
+impl Usage {
+    fn connection_to_close_for(&self, host: IpAddr) -> Option<(IpAddr, u64)> {
+        let own = self.by_host.get(&host).map_or(0, BTreeMap::len);
+        let (largest, connections) = self.by_host.iter().max_by_key(|(_, connections)| connections.len())?;
+        // With a difference of one, two hosts would keep closing each other's connections.
+        (connections.len() > own + 1).then_some((*largest, *connections.keys().next()?))
+    }
+
+    fn remove(&mut self, host: IpAddr, id: u64) -> Option<CancellationToken> {
+        let connections = self.by_host.get_mut(&host)?;
+        let revoked = connections.remove(&id)?;
+        if connections.is_empty() {
+            self.by_host.remove(&host);
+        }
+        self.open -= 1;
+        Some(revoked)
+    }
+}
+
 impl Drop for Slot {
     fn drop(&mut self) {
-        let mut usage = self.slots.usage();
-        usage.free += 1;
-        if let Entry::Occupied(mut open) = usage.by_host.entry(self.host) {
-            *open.get_mut() -= 1;
-            if *open.get() == 0 {
-                open.remove();
-            }
-        }
+        self.slots.usage().remove(self.host, self.id);
     }
 }
 
@@ -79,26 +99,22 @@ mod tests {
         iter::from_fn(|| slots.acquire(peer.parse().unwrap())).collect()
     }
 
-    #[test]
-    fn host_gets_half_of_free_connections() {
-        let slots = Slots::new(16, TrustedProxies::default());
-        let peers = [
-            "192.0.2.1",
-            "::ffff:192.0.2.1",
-            "2001:db8::1",
-            "2001:db8::2",
-            "192.0.2.2",
-        ];
-        let taken = peers.map(|peer| take_all(&slots, peer));
-        assert_eq!(taken.each_ref().map(Vec::len), [8, 0, 4, 0, 2]);
-        drop(taken);
-        assert!(slots.usage().by_host.is_empty());
-        assert_eq!(take_all(&slots, "192.0.2.2").len(), 8);
+    fn kept(slots: &[Slot]) -> usize {
+        slots.iter().filter(|slot| !slot.revoked.is_cancelled()).count()
     }
 
     #[test]
-    fn trusted_proxy_gets_all_connections() {
-        let slots = Slots::new(16, TrustedProxies(vec!["10.0.0.0/8".parse().unwrap()]));
-        assert_eq!(take_all(&slots, "::ffff:10.0.0.1").len(), 16);
+    fn competing_hosts_get_equal_shares() {
+        let slots = Slots::new(12);
+        let first = take_all(&slots, "192.0.2.1");
+        assert_eq!(kept(&first), 12);
+        let others = ["::ffff:192.0.2.1", "2001:db8::1", "2001:db8::2", "192.0.2.2"].map(|peer| take_all(&slots, peer));
+        assert_eq!(kept(&first), 4);
+        assert_eq!(others.each_ref().map(|slots| kept(slots)), [0, 4, 0, 4]);
+        assert_eq!(kept(&first[8..]), 4, "the oldest connections are closed");
+
+        drop((first, others));
+        assert!(slots.usage().by_host.is_empty());
+        assert_eq!(take_all(&slots, "192.0.2.2").len(), 12);
     }
 }
