@@ -44,7 +44,7 @@ oidc:
     secretName: ""
     # Entry of that Secret.
     key: client-secret
-  # Roles of groups, such as [{group: sre, role: admin}, {group: shop, role: operator, namespaces: [shop-*]}].
+  # Roles of groups, such as [{group: sre, role: admin}, {group: shop, role: operator, namespaces: [shop, shop-*]}].
   groups: []
   # Claims that hold the groups, by name or dotted path.
   groupsClaims: [groups]

@@ -28,15 +28,15 @@ rules:
     resources: [leases]
     resourceNames: [chatcli-operator-lock]
     verbs: [get]
-  # Audit events that are not created yet.
-  - apiGroups: [""]
-    resources: [secrets]
-    resourceNames: [{{ $name }}-audit]
-    verbs: [get, patch]
   # The state of the notification channels.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ $name }}-notifications]
+    verbs: [get, patch]
+  # Audit events that are not created yet.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ $name }}-audit]
     verbs: [get, patch]
   {{- if .Values.permissions.diagnosis }}
   # The key that signs fixes, and the freezes.

@@ -405,7 +405,7 @@ fn existing_secret_is_only_read() {
     let objects = objects("apiKeys: {existingSecret: team-keys}");
     let secrets = objects.iter().filter(|object| object["kind"] == "Secret");
     let names: Vec<_> = secrets.map(|secret| &secret["metadata"]["name"]).collect();
-    assert_eq!(names, ["opsdeck-fixes", "opsdeck-notifications"]);
+    assert_eq!(names, ["opsdeck-audit", "opsdeck-fixes", "opsdeck-notifications"]);
     let environment = environment(&objects);
     assert!(environment.contains(&("OPSDECK_API_KEYS_SECRET", "team-keys")));
     assert!(environment.contains(&("OPSDECK_CREATE_ADMIN_KEY", "false")));
