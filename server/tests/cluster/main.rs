@@ -29,6 +29,7 @@ mod interactive;
 mod keys;
 mod leadership;
 mod measure;
+mod namespaces;
 mod network_faults;
 mod pull_requests;
 mod rbac;

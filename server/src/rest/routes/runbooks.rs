@@ -25,6 +25,10 @@ use opsdeck_resources::{
 };
 use opsdeck_store::{catalog::project::runbook_item, json::to_masked_bytes};
 
+/// Clients of upstream match the text before the colon.
+const RUN_ANYWHERE: &str = "insufficient permissions: the ChatCLI operator runs a runbook for incidents of all \
+                            namespaces, so this needs the role operator for the whole cluster";
+
 /// List runbooks
 #[utoipa::path(get, path = "/runbooks", responses((status = 200, body = List<RunbookItem>)))]
 pub(crate) async fn list_runbooks(request: ApiRequest) -> Result<Response, Error> {
@@ -79,7 +83,12 @@ fn runbook_input(request: &ApiRequest, body: RunbookBody) -> Result<RunbookInput
         action: step.action.as_str().into(),
         ..Action::default()
     };
-    // The ChatCLI operator can run a runbook without an approval.
+    // The ChatCLI operator can run a runbook without an approval, and in any namespace.
+    if request.app.controllers.report().operator_active {
+        request
+            .require_role_in("")
+            .map_err(|_| Error::forbidden(RUN_ANYWHERE))?;
+    }
     if changes_node(&body.steps.iter().map(action).collect::<Vec<_>>()) {
         request.require_role_in("")?;
     }
