@@ -100,6 +100,8 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("/federation/correlations", &["Issue"]),
     // Suggestions do not have to be current.
     ("/namespaces", &[]),
+    ("/retention", &[]),
+    ("/warnings", &[]),
 ];
 
 // === impl KindInfo ===

@@ -22,6 +22,9 @@ pub struct RbacArgs {
     /// Allow listing all API groups, to check every custom resource. The permission covers Secrets.
     #[arg(long, conflicts_with = "no_diagnosis")]
     pub all_groups: bool,
+    /// Allow deleting old objects, for --keep-incidents and --keep-audit-events.
+    #[arg(long)]
+    pub retention: bool,
     /// Limit the permissions to these namespaces [default: all].
     #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',')]
     pub watch_namespaces: Vec<String>,
@@ -51,6 +54,7 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
         diagnosis: !args.no_diagnosis,
         secret_metadata: args.secret_metadata,
         all_groups: args.all_groups,
+        retention: args.retention,
     };
     let manifests = [
         rbac_manifests(&namespace, &watched, permissions),

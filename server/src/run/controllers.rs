@@ -19,6 +19,7 @@ use opsdeck_controllers::{
     incidents::Detector,
     notifications::Directory,
     remediation::{FixCluster, Latest, Remediation},
+    retention::Retention,
     runtime::{Clock, Environment, Runtime},
 };
 use opsdeck_store::{catalog::Catalog, source::kubernetes::operator_namespace};
@@ -57,6 +58,7 @@ pub(super) async fn start(
         embedded: opened.embedded.clone(),
         directory: directory.clone(),
         prometheus: config.prometheus.clone(),
+        retention: Retention::new(config.retention, metrics.retention.clone()),
         clock: Clock::system(),
     };
     let environment = Environment {

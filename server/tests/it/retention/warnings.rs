@@ -1,5 +1,6 @@
-//! The warning before the custom resources become a burden for etcd.
+//! The warnings about etcd and about an invalid list of keys.
 
+use super::{Installation, get};
 use crate::test_app::{KEYS, TestApp, VIEWER, access_control};
 use jiff::Timestamp;
 use opsdeck::{
@@ -8,9 +9,10 @@ use opsdeck::{
 };
 use opsdeck_resources::{Anomaly, AnomalySpec, Object, Typed as _};
 use opsdeck_store::source::embedded::Embedded;
-use opsdeck_testkit::catalog::new_catalog;
+use opsdeck_testkit::{catalog::new_catalog, process::ServerProcess, wait::wait_until};
 use serde_json::{Value, json};
-use std::{ops::Range, sync::Arc};
+use std::{fs, ops::Range, sync::Arc};
+use tempfile::TempDir;
 
 const LIMITED: &str = "key-of-a-team";
 
@@ -23,7 +25,7 @@ fn app() -> TestApp {
         },
     );
     let store = Arc::new(Embedded::temporary(catalog.clone()).unwrap());
-    let keys = format!("{KEYS}- {{key: {LIMITED}, role: admin, name: team, namespaces: [shop]}}");
+    let keys = format!("{KEYS}- {{key: {LIMITED}, role: admin, name: team, namespaces: [edge]}}");
     let app = App::new(catalog, store, access_control(&keys, ""), Metrics::default(), about);
     TestApp::from_app(app, None)
 }
@@ -54,6 +56,8 @@ async fn many_objects_in_cluster_cause_warning() {
         (&json!("storage"), &json!(50_000))
     );
     assert_eq!(warnings(&app, LIMITED).await, json!([]));
+    let settings = app.get("/api/v1/retention").key(LIMITED).expect_ok().await.json();
+    assert_eq!(settings["spec"]["stored"]["Anomaly"], json!({"objects": 0, "bytes": 0}));
 
     let cookie = app.sign_in(VIEWER).await;
     let overview = app.get("/").header("cookie", &cookie).expect_ok().await.text;
@@ -64,4 +68,19 @@ async fn many_objects_in_cluster_cause_warning() {
     ] {
         assert!(overview.contains(text), "{text}");
     }
+}
+
+#[tokio::test]
+async fn invalid_key_file_names_the_pod() {
+    let installation = Installation(TempDir::new().unwrap());
+    let keys = installation.0.path().join("keys.yaml");
+    fs::write(&keys, KEYS).unwrap();
+    let mut command = installation.command(&["serve", "--rate-limit-key", "100000", "--api-keys-file"]);
+    let server = ServerProcess::start(command.arg(&keys).env("HOSTNAME", "opsdeck-7d9f")).await;
+    let warning = || get(&server, "/api/v1/warnings").body["items"][0].clone();
+    assert_eq!(warning(), Value::Null);
+
+    fs::write(&keys, "- {key: [").unwrap();
+    wait_until("the server warns", async || warning()["type"] == "access").await;
+    assert_eq!(warning()["pod"], "opsdeck-7d9f");
 }
