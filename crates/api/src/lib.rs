@@ -29,9 +29,11 @@ pub mod postmortem;
 pub mod remediation;
 pub mod reminder;
 pub mod request;
+pub mod retention;
 pub mod runbook;
 pub mod search;
 pub mod slo;
+pub mod warning;
 pub mod whoami;
 
 pub use envelope::{API_VERSION, List, ListMeta, ResourceMeta, Single, Status};

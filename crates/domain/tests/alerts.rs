@@ -38,6 +38,10 @@ impl Incidents for Store {
         newest_first.filter(|issue| issue.spec.resource == *resource).collect()
     }
 
+    fn is_name_used(&self, _: &Address) -> bool {
+        false
+    }
+
     fn default_namespace(&self) -> &'static str {
         "default"
     }

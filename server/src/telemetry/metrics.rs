@@ -9,7 +9,10 @@ pub use controllers::ControllerMetrics;
 pub use fixes::FixMetrics;
 
 use super::dropped_lines;
-use opsdeck_controllers::metrics::{self as operator, OperatorMetrics};
+use opsdeck_controllers::{
+    metrics::{self as operator, OperatorMetrics},
+    retention::RetentionMetrics,
+};
 use prometheus_client::{
     collector::Collector,
     encoding::{DescriptorEncoder, EncodeLabelSet, EncodeMetric as _, text},
@@ -35,6 +38,7 @@ pub struct Metrics {
     pub fixes: FixMetrics,
     pub operator: OperatorMetrics,
     pub alerts: AlertMetrics,
+    pub retention: RetentionMetrics,
     pub failing_channels: Gauge,
     /// Expiry of the TLS certificate in Unix seconds, or 0 without TLS.
     pub certificate_end: Gauge,
@@ -106,6 +110,7 @@ impl Default for Metrics {
             fixes: FixMetrics::default(),
             operator: OperatorMetrics::default(),
             alerts: AlertMetrics::default(),
+            retention: RetentionMetrics::default(),
             failing_channels: Gauge::default(),
             certificate_end: Gauge::default(),
             certificate_failures: Counter::default(),
@@ -174,6 +179,7 @@ impl Default for Metrics {
         metrics.controllers.register(&mut registry);
         metrics.fixes.register(&mut registry);
         metrics.alerts.register(&mut registry);
+        metrics.retention.register(&mut registry);
         registry.register_collector(Box::new(DroppedLogLines));
         Self {
             registry: registry.into(),
