@@ -17,7 +17,6 @@ use crate::{
     http::{
         headers::{CachePolicy, Compressible, PagePolicy},
         load_limits::ResponsePermit,
-        origin::origin_of_url,
         rate_limits::RateLimited,
     },
     state::AppState,
@@ -277,7 +276,7 @@ impl Pages {
     /// Adds the headers and the permit of a page. `nonce` is the nonce of its scripts.
     fn page_response(&self, mut page: Response, nonce: Option<&str>, permit: Option<ResponsePermit>) -> Response {
         let sign_on = self.app.access.single_sign_on.as_ref();
-        let origin = sign_on.and_then(|sign_on| origin_of_url(&sign_on.provider.settings().issuer));
+        let origin = sign_on.and_then(|sign_on| sign_on.provider.sign_in_origin(Timestamp::now()));
         let provider = origin.as_deref();
         page.extensions_mut().insert(permit);
         CachePolicy::NoStore.apply(page.headers_mut());

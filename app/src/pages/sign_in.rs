@@ -129,7 +129,7 @@ pub(crate) fn SignIn() -> impl IntoView {
     }
 }
 
-/// Renders links, because the content security policy lets forms lead only to this server.
+/// Renders links, because the content security policy limits the redirects after a form.
 fn provider_links(name: &str, next: &str, opens_tab: bool, has_focus: bool) -> AnyView {
     let start = |query: Query| href(&query.with("next", next).on("/oidc/start"));
     let target = opens_tab.then_some("_blank");

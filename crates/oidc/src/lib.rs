@@ -83,6 +83,19 @@ impl Provider {
         claims.identity(&self.settings.groups_claims, None)
     }
 
+    /// Refuses a bearer token that is invalid whatever its signature is. Much cheaper than
+    /// [`Self::verify`], which a token that passes still needs.
+    pub fn check_claims(&self, token: &str, now: Timestamp) -> Result<(), Error> {
+        let expected = Expected::bearer_token(&self.settings);
+        Token::parse(token)?.unverified_claims().check(&expected, now)
+    }
+
+    /// Returns the origin to which a sign-in sends the browser, once the metadata is loaded.
+    pub fn sign_in_origin(&self, now: Timestamp) -> Option<String> {
+        let metadata = self.cache.get(now)?;
+        Some(metadata.authorization_endpoint().url().origin().ascii_serialization())
+    }
+
     /// Loads metadata and keys if they are missing or old, or if the last attempt has failed.
     pub async fn refresh(&self, now: Timestamp) -> Result<(), Error> {
         if !self.cache.is_fresh(now) {

@@ -23,6 +23,7 @@ use axum::extract::{ConnectInfo, Request};
 use cookie::Cookie;
 use http::{HeaderMap, HeaderValue, Method, Uri, header};
 use jiff::Timestamp;
+use opsdeck_domain::principal::person_id;
 use opsdeck_store::catalog::Catalog;
 use std::{
     net::{IpAddr, Ipv4Addr, SocketAddr},
@@ -82,7 +83,7 @@ impl AccessControl {
             let now = Timestamp::now();
             let caller = match self.authenticate(method, uri, headers, now) {
                 // A proxy's own token must not prevent the renewal of a session.
-                Err(error @ (AuthError::SessionExpired | AuthError::NoRole(_))) => {
+                Err(error @ (AuthError::SessionExpired { .. } | AuthError::NoRole(_))) => {
                     let caller = self.authenticate_token(method, uri, headers, client, now).await;
                     caller.or(Err(error))
                 }
@@ -172,10 +173,11 @@ impl AccessControl {
         let single_sign_on = self.single_sign_on.as_ref()?;
         let session = PersonSession::read(cookie, &self.cookies, &single_sign_on.cipher(keys))
             .filter(|session| !sign_out::has_ended(&self.catalog, session.id))?;
-        let (session, identity) = (Some(session.id), session.into_identity());
-        if identity.expires_at <= now {
-            return Some(Err(AuthError::SessionExpired));
+        if session.has_expired(now) {
+            let person_id = person_id(&session.person);
+            return Some(Err(AuthError::SessionExpired { person_id }));
         }
+        let (session, identity) = (Some(session.id), session.into_identity());
         let caller = single_sign_on.caller(identity, AuthMethod::Session);
         Some(caller.map(|caller| Caller { session, ..caller }))
     }
@@ -195,7 +197,7 @@ impl AccessControl {
         if self.is_cross_site_write(method, uri, headers) && !cors.is_some_and(|(cors, origin)| cors.names(origin)) {
             return Err(AuthError::CrossSiteToken);
         }
-        let check_limit = || self.check_sign_in_limit(client);
+        let check_limit = || self.limits.check_token(client_ip::rate_limit_host(client));
         single_sign_on.authenticate_token(token, check_limit, now).await
     }
 
@@ -267,7 +269,7 @@ impl AccessControl {
     pub fn has_expired_session(&self, headers: &HeaderMap, now: Timestamp) -> bool {
         matches!(
             self.session(headers, &self.keys.load(), now),
-            Err(AuthError::SessionExpired)
+            Err(AuthError::SessionExpired { .. })
         )
     }
 
@@ -279,7 +281,7 @@ impl AccessControl {
             Ok(caller) if caller.via == AuthMethod::Dev => self.limits.check_key(&format!("dev:{host}")),
             Ok(caller) => self.limits.check_key(&caller.id),
             // The open pages of a whole office can share an address.
-            Err(AuthError::SessionExpired) => self.limits.check_sign_in(host),
+            Err(AuthError::SessionExpired { person_id }) => self.limits.check_key(&format!("expired:{person_id}")),
             // The check of the token was counted already, and the outage is not the client's fault.
             Err(AuthError::ProviderUnavailable(_)) => Ok(()),
             Err(AuthError::RateLimited(limited)) => Err(limited),
@@ -287,7 +289,7 @@ impl AccessControl {
         }
     }
 
-    /// Counts a step of a sign-in through the provider, or the check of an unknown token.
+    /// Counts a step of a sign-in through the provider.
     pub fn check_sign_in_limit(&self, client: IpAddr) -> Result<(), RateLimited> {
         self.limits.check_sign_in(client_ip::rate_limit_host(client))
     }
@@ -299,6 +301,12 @@ impl AccessControl {
             .as_ref()
             .and_then(|sign_on| sign_on.groups.problem());
         self.keys.load().problems().chain(groups).collect()
+    }
+
+    /// Returns whether an invalid list of API keys leaves no way to get access.
+    pub fn is_locked_out(&self) -> bool {
+        let keys = self.keys.load();
+        keys.is_empty() && keys.has_reload_error() && self.single_sign_on.is_none() && !self.is_open(&keys)
     }
 
     pub fn is_same_origin(&self, uri: &Uri, headers: &HeaderMap) -> bool {

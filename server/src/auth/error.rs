@@ -29,7 +29,7 @@ pub enum AuthError {
     AlertsOnly,
     /// The session of a person has expired without a sign-out, so the provider may renew it.
     #[error("the session has expired: reload the page")]
-    SessionExpired,
+    SessionExpired { person_id: String },
     /// The session, token or roles of a person have ended or changed during the request.
     #[error("your access has ended or changed during the request: try again")]
     AccessChanged,

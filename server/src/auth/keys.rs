@@ -263,6 +263,10 @@ impl KeySet {
         self.shared_secret.as_ref()
     }
 
+    pub(super) fn has_reload_error(&self) -> bool {
+        self.reload_error.is_some()
+    }
+
     /// Describes the errors of the list.
     pub(super) fn problems(&self) -> impl Iterator<Item = String> {
         let describe = |error| format!("The list of API keys was not loaded, so changes have no effect: {error}.");

@@ -18,7 +18,7 @@ const MAX_COOKIE_BYTES: usize = 4000;
 #[derive(Debug, Deserialize, Serialize)]
 pub(super) struct PersonSession {
     pub id: SessionId,
-    person: Person,
+    pub person: Person,
     name: String,
     groups: Vec<String>,
     /// In Unix seconds.
@@ -67,6 +67,10 @@ impl PersonSession {
             self.groups.pop();
         }
         None
+    }
+
+    pub(super) fn has_expired(&self, now: Timestamp) -> bool {
+        self.end <= now.as_second()
     }
 
     pub(super) fn into_identity(self) -> Identity {

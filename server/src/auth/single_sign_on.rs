@@ -147,7 +147,11 @@ impl SingleSignOn {
         let identity = match self.tokens.get(token, now) {
             Some(identity) => identity,
             None => {
-                check_limit().map_err(AuthError::RateLimited)?;
+                // Clients with expired or foreign tokens must not lock out others at their address.
+                self.provider.check_claims(token, now)?;
+                if !self.tokens.remove(token) {
+                    check_limit().map_err(AuthError::RateLimited)?;
+                }
                 let identity = self.provider.verify(token, now).await?;
                 self.tokens.insert(token, identity.clone(), now);
                 identity

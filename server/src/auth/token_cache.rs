@@ -24,6 +24,13 @@ impl TokenCache {
         (now.duration_since(*verified_at).abs() < LIFETIME).then(|| identity.clone())
     }
 
+    /// Forgets a token, and returns whether it was verified at any time.
+    pub(super) fn remove(&self, token: &str) -> bool {
+        let digest = digest(token);
+        let mut tokens = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        tokens.remove(&digest).is_some()
+    }
+
     pub(super) fn insert(&self, token: &str, identity: Identity, now: Timestamp) {
         let digest = digest(token);
         let mut tokens = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -56,5 +63,6 @@ mod tests {
         cache.insert("a", identity.clone(), now);
         assert_eq!(cache.get("a", now), Some(identity));
         assert_eq!((cache.get("b", now), cache.get("a", now + LIFETIME)), (None, None));
+        assert_eq!([cache.remove("a"), cache.remove("a")], [true, false]);
     }
 }

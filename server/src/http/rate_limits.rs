@@ -16,8 +16,10 @@ pub struct RateLimits {
     keys: Buckets<String>,
     /// Reloads of open pages, by key.
     reloads: Buckets<String>,
-    /// Steps of sign-ins through the provider and checks of unknown tokens, by host.
+    /// Steps of sign-ins through the provider, by host.
     sign_ins: Buckets<IpAddr>,
+    /// Signature checks of unknown tokens, by host.
+    tokens: Buckets<IpAddr>,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
@@ -51,6 +53,7 @@ impl RateLimits {
             keys: Buckets::new(key_per_minute),
             reloads: Buckets::new(reloads_per_minute.unwrap_or(key_per_minute)),
             sign_ins: Buckets::new(key_per_minute),
+            tokens: Buckets::new(key_per_minute),
         }
     }
 
@@ -59,10 +62,15 @@ impl RateLimits {
         self.hosts.check(&host)
     }
 
-    /// Counts a request whose person is not known yet. It has the limit of a key, because all
+    /// Counts a step of a sign-in through the provider. It has the limit of a key, because all
     /// people of an office can share an address. If it fails, [`Self::check_host`] counts it too.
     pub fn check_sign_in(&self, host: IpAddr) -> Result<(), RateLimited> {
         self.sign_ins.check(&host)
+    }
+
+    /// Counts the signature check of an unknown token, like [`Self::check_sign_in`].
+    pub fn check_token(&self, host: IpAddr) -> Result<(), RateLimited> {
+        self.tokens.check(&host)
     }
 
     /// Counts a request of an API key or a person.
@@ -82,6 +90,7 @@ impl RateLimits {
         self.keys.tracked.retain_recent();
         self.reloads.tracked.retain_recent();
         self.sign_ins.tracked.retain_recent();
+        self.tokens.tracked.retain_recent();
     }
 }
 

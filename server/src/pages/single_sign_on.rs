@@ -65,15 +65,15 @@ pub(super) async fn callback(State(pages): State<Pages>, request: Request) -> Re
         return not_found();
     };
     let client = access.client(&request);
-    if let Err(limited) = access.check_sign_in_limit(client.0) {
-        return rate_limited(limited);
-    }
     let query = Query::parse(request.uri().query().unwrap_or_default());
     let headers = request.into_parts().0.headers;
     let state = query.first("state").unwrap_or_default();
     let Some((attempt, removal)) = pages.attempts(sign_on, &headers).take(state, now) else {
         return pages.refuse(ProviderFailure::InvalidState, "", headers, client).await;
     };
+    if let Err(limited) = access.check_sign_in_limit(client.0) {
+        return rate_limited(limited);
+    }
     let (next, is_renewal) = (attempt.next.clone(), attempt.is_renewal);
     match pages.finish_sign_in(sign_on, attempt, &query, client, now).await {
         Ok(session) => with_cookies(see_other(&pages.app.base_path, &next), [session, removal]),
@@ -93,7 +93,7 @@ impl Pages {
     /// Renders the page of a GET request, after the provider has renewed an expired session.
     pub(super) async fn show(&self, request: Request, auth: AuthResult, outcome: FormOutcome) -> Response {
         match (&self.app.access.single_sign_on, &auth.0) {
-            (Some(sign_on), Err(AuthError::SessionExpired)) if is_navigation(&request) => {
+            (Some(sign_on), Err(AuthError::SessionExpired { .. })) if is_navigation(&request) => {
                 let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
                 let next = format!("{}{path}", self.app.base_path);
                 let headers = request.into_parts().0.headers;

@@ -249,7 +249,7 @@ impl From<AuthError> for Error {
             | AuthError::AlertsOnly
             | AuthError::NoRole(_) => Self::forbidden(&message),
             AuthError::NoKeysConfigured | AuthError::Missing | AuthError::Invalid => Self::unauthorized(&message),
-            AuthError::MissingToken | AuthError::SessionExpired | AuthError::AccessChanged => {
+            AuthError::MissingToken | AuthError::SessionExpired { .. } | AuthError::AccessChanged => {
                 Self::unauthorized(&message).with_challenge(None)
             }
             AuthError::InvalidToken(cause) => Self::unauthorized(&message).with_challenge(Some(&cause)),

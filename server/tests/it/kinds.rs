@@ -18,6 +18,7 @@ const UNLISTED: &[Kind] = &[Kind::ConfigMap, Kind::Deployment, Kind::ReplicaSet]
 
 /// Routes that do not return objects.
 const SERVER_ROUTES: &[&str] = &[
+    "/access",
     "/actions",
     "/controllers",
     "/diagnosis",

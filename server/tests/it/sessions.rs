@@ -4,7 +4,13 @@ use crate::test_app::{KEYS, OPERATOR, TestApp, VIEWER, access_control};
 use axum::body::Body;
 use futures_util::stream;
 use http::Method;
-use opsdeck::auth::{authentication::AccessControl, keys::KeySet, session::CookiePolicy, sign_out};
+use opsdeck::{
+    auth::{
+        authentication::AccessControl, key_reload::cluster_key_updater, keys::KeySet, session::CookiePolicy, sign_out,
+    },
+    telemetry::metrics::KeyMetrics,
+};
+use opsdeck_store::source::kubernetes::StoredKeys;
 use serde_json::json;
 use std::{convert::Infallible, sync::Arc};
 
@@ -96,4 +102,20 @@ async fn key_revoked_during_upload_returns_401() {
     let response = request.body(Body::from_stream(body)).send().await;
     response.assert_error(401, "unauthorized");
     assert_eq!(app.audit_events().len(), events);
+}
+
+#[tokio::test]
+async fn start_with_invalid_keys_is_not_ready() {
+    let app = TestApp::with_access(AccessControl::new(KeySet::unknown())).await;
+    let mut update = cluster_key_updater(app.state.access.keys.clone(), None, KeyMetrics::default());
+    // After a valid list, its keys stay active, and the overview has the warning.
+    for (yaml, status) in [("- {key: [", 503), (KEYS, 200), ("- {key: [", 200)] {
+        update(Some(StoredKeys {
+            yaml: yaml.into(),
+            ..StoredKeys::default()
+        }));
+        let response = app.get("/readyz").send().await;
+        assert_eq!(response.status, status);
+        assert_eq!(response.text.contains("the list of API keys is invalid"), status == 503);
+    }
 }

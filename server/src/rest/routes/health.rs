@@ -88,6 +88,9 @@ async fn ready(State(app): State<AppState>) -> Response {
         unready("not ready: the cluster has not been read yet")
     } else if let Some(failure) = app.source.failure() {
         unready(&format!("not ready: {failure}"))
+    } else if app.access.is_locked_out() {
+        // Nobody could read the warning on the overview, and a rollout must keep the working pods.
+        unready("not ready: the list of API keys is invalid, see the log")
     } else {
         report(StatusCode::OK, "ready")
     }

@@ -5,7 +5,7 @@ use crate::test_app::{TestApp, VIEWER};
 use http::Method;
 use http_body_util::BodyExt as _;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck::auth::{authentication::AuthError, keys::KeySet, sign_out::MAX_SIGN_OUTS_PER_DAY};
+use opsdeck::auth::{keys::KeySet, sign_out::MAX_SIGN_OUTS_PER_DAY};
 use opsdeck_domain::audit::person_of;
 use opsdeck_oidc::Identity;
 use opsdeck_testkit::{oidc::Mode, wait::TIMEOUT};
@@ -43,7 +43,7 @@ async fn expired_session_is_renewed_silently() {
     for link in [LINK, "/ops/runbooks/new"] {
         let mut browser = browser_after(&app, "ana-1", 10);
         let message = browser.open(&app, WHOAMI).await.assert_error(401, "unauthorized");
-        assert_eq!(message, AuthError::SessionExpired.to_string());
+        assert_eq!(message, "the session has expired: reload the page");
         let script = app.get(link).header("cookie", &browser.cookies());
         assert_eq!(script.header("sec-fetch-mode", "cors").send().await.status, 401);
         let renewal = browser.open(&app, link).await;

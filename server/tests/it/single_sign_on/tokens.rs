@@ -14,6 +14,16 @@ fn ana_with(claim: &str, value: impl Into<Value>) -> Value {
     claims
 }
 
+/// Returns a token with valid claims and the signature of another token.
+fn forged(company: &Installation) -> String {
+    let [token, other] = ["cy", "di"].map(|subject| company.provider.token(ana_with("sub", subject)));
+    format!(
+        "{}.{}",
+        token.rsplit_once('.').unwrap().0,
+        other.rsplit_once('.').unwrap().1
+    )
+}
+
 async fn whoami(app: &TestApp, token: &str) -> TestResponse {
     let request = app.get(WHOAMI).header("authorization", &format!("Bearer {token}"));
     request.send().await
@@ -38,13 +48,7 @@ async fn token_gives_roles_of_its_groups() {
 async fn bad_token_returns_401_with_challenge() {
     let company = Installation::new();
     let (app, provider) = (company.replica(&[]).await, &company.provider);
-    let (now, valid) = (Timestamp::now().as_second(), provider.token(ana()));
-    let other = provider.token(ana_with("sub", "bo"));
-    let forged = format!(
-        "{}.{}",
-        other.rsplit_once('.').unwrap().0,
-        valid.rsplit_once('.').unwrap().1
-    );
+    let now = Timestamp::now().as_second();
     for (token, cause) in [
         (provider.token(ana_with("exp", now - 3600)), "expired"),
         (provider.token(ana_with("exp", now - 1)), "expired"),
@@ -52,7 +56,7 @@ async fn bad_token_returns_401_with_challenge() {
         (provider.token(ana_with("iss", "https://other.example")), "issuer"),
         (provider.token_with_header(json!({"alg": "none"}), ana()), "sign"),
         (provider.token_with_header(json!({"alg": "HS256"}), ana()), "algorithm"),
-        (forged, "signature"),
+        (forged(&company), "signature"),
         (VIEWER.to_owned(), "JWT"),
     ] {
         let response = whoami(&app, &token).await;
@@ -206,17 +210,30 @@ async fn session_and_token_share_a_limit() {
 }
 
 #[tokio::test]
-async fn bad_tokens_are_limited_per_host() {
+async fn forged_tokens_exhaust_only_signature_checks() {
     let company = Installation::new();
-    let app = company.replica(&["--rate-limit-host=1", "--rate-limit-key=3"]).await;
+    let app = company.replica(&["--rate-limit-host=1", "--rate-limit-key=2"]).await;
     let [known, unknown] = ["ana", "bo"].map(|subject| company.provider.token(ana_with("sub", subject)));
     for (token, status) in [
-        (known.as_str(), 200),
-        ("bad", 401),
-        ("bad", 429),
-        (unknown.as_str(), 429),
-        (known.as_str(), 200),
+        (known.clone(), 200),
+        (forged(&company), 401),
+        (unknown, 429),
+        (known, 200),
     ] {
+        assert_eq!(whoami(&app, &token).await.status, status);
+    }
+    company.signed_in_browser(&app).await;
+}
+
+#[tokio::test]
+async fn expired_tokens_lock_nobody_out() {
+    let company = Installation::new();
+    let app = company.replica(&["--rate-limit-host=1", "--rate-limit-key=1"]).await;
+    let (expired, valid) = (
+        company.provider.token(ana_with("exp", 1)),
+        company.provider.token(ana()),
+    );
+    for (token, status) in [(expired.as_str(), 401), (&expired, 429), ("junk", 429), (&valid, 200)] {
         assert_eq!(whoami(&app, token).await.status, status);
     }
 }
