@@ -1,5 +1,7 @@
 //! Approval requests as table rows and list entries.
 
+pub(crate) mod sign_in;
+
 use crate::components::{
     badge::{State, StateLabel},
     format::{join_names, plural, summarize_actions},
@@ -55,12 +57,15 @@ pub(crate) fn approval_count(item: &ApprovalItem) -> String {
     )
 }
 
-/// Returns the identities of the voters who made this decision.
+/// Returns the names of the voters who made this decision.
 fn voters<'a>(item: &'a ApprovalItem, decision: &str) -> Vec<&'a str> {
-    let votes = item.votes.iter().filter(|vote| vote.decision == decision);
+    let votes = item
+        .votes
+        .iter()
+        .filter(|vote| vote.decision == decision && !vote.ignored);
     let mut voters: Vec<_> = votes.map(Vote::voter).collect();
-    voters.dedup();
-    voters
+    voters.dedup_by_key(|voter| voter.person_id.unwrap_or(voter.name));
+    voters.into_iter().map(|voter| voter.name).collect()
 }
 
 /// Returns "1 of 2 approvals: sre-mira".

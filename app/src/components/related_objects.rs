@@ -198,7 +198,7 @@ fn add_approval(timeline: &mut TimelineBuilder, approval: &ApprovalItem) {
         let title = if is_automatic {
             tr_format!("{} by the approval policy", signal_label(&vote.decision))
         } else {
-            tr_format!("{} by {}", signal_label(&vote.decision), vote.voter())
+            tr_format!("{} by {}", signal_label(&vote.decision), vote.voter().name)
         };
         timeline.add(vote.at.as_deref(), tone, title, vote.reason.clone().unwrap_or_default());
     }

@@ -2,6 +2,7 @@
 
 use crate::{
     components::{
+        approval::sign_in,
         badge::{State, StateLabel},
         field::{is_true, list, text},
         link::{href, object_href},
@@ -16,7 +17,11 @@ use serde_json::Value;
 const EXAMPLE: &str = "\
 apiVersion: platform.chatcli.io/v1alpha1
 kind: ApprovalPolicy
-metadata: {name: two-people, namespace: shop}
+metadata:
+  name: two-people
+  namespace: shop
+  # With single sign-on:
+  # annotations: {opsdeck.io/require-sign-in: 'true'}
 spec:
   enabled: true
   rules:
@@ -38,6 +43,7 @@ pub(super) fn section() -> AnyView {
     });
     view! {
         <p>{tr("One operator approves a fix. An ApprovalPolicy adds a quorum, change windows or automatic approval. Under a policy, nobody approves their own proposal.")}</p>
+        <p>{tr("One person can hold several API keys. To rule that out, a policy can require that approvers are signed-in people, as in the example.")}</p>
         {policies}
         <details class="more">
             <summary>{tr("Example for kubectl apply")}</summary>
@@ -55,6 +61,7 @@ fn policy(policy: &Value) -> AnyView {
         <dd>
             <a class="go" href=object_href(APPROVAL_POLICIES.page, namespace, name)>{format!("{namespace}/{name}")}</a>
             <p>{rules.collect::<Vec<_>>().join(", ")}</p>
+            {is_true(policy, "/requiresSignIn").then(|| sign_in::notice(true))}
         </dd>
     }
 }

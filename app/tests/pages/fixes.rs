@@ -67,6 +67,16 @@ async fn card(items: Vec<Fix>, notice: Option<&str>) -> RenderedPage {
 }
 
 #[tokio::test]
+async fn sign_in_rule_hides_approve_from_keys() {
+    let mut fix = fix(FixState::WaitingForApproval);
+    fix.approval.as_mut().unwrap().requires_sign_in = true;
+    let page = card(vec![fix], None).await;
+    page.assert_contains("Only signed-in people can approve.");
+    page.assert_contains("/approval-1/reject?");
+    page.assert_lacks(APPROVE);
+}
+
+#[tokio::test]
 async fn every_state_shows_label_and_diff() {
     use FixState::*;
     for (state, label) in [

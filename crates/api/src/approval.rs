@@ -1,5 +1,9 @@
 //! Approval requests.
 
+mod voter;
+
+pub use voter::{IDENTITY_MARKER, PERSON_PREFIX, Voter, voter};
+
 use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields};
 use crate::{Number, ResourceRef};
 use serde::{Deserialize, Serialize};
@@ -76,6 +80,7 @@ pub static APPROVALS: KindInfo = KindInfo {
         "annotations",
         "planState",
         "withdrawn",
+        "requiresSignIn",
     ],
     search: SearchFields {
         title: "/action",
@@ -142,10 +147,13 @@ pub struct ApprovalItem {
     /// The fix was withdrawn, or has become a pull request. `state` is then `Expired`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub withdrawn: bool,
+    /// Only signed-in people can approve. API keys can only reject.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub requires_sign_in: bool,
     pub votes: Vec<Vote>,
     /// Number of approvals that the request needs.
     pub required: i32,
-    /// Number of different people who approved. Several votes with one API key count once.
+    /// Number of approvals that count. Each person and each API key counts once.
     pub given: i32,
     /// Number of approvals that are still missing.
     pub missing: i32,
@@ -210,13 +218,16 @@ pub struct ApprovalEvidence {
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Vote {
-    /// `name (api-key: identity)`. The voter typed the name, and the server added the identity of
-    /// the API key.
+    /// `name (api-key: identity)`. With an API key, the voter typed the name, and the server added
+    /// the identity of the key. The identity of a signed-in person is `person:` and their id.
     pub approver: String,
     /// `approved` or `rejected`.
     pub decision: String,
     pub reason: Option<String>,
     pub at: Option<String>,
+    /// The approval does not count, because the request requires signed-in people.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ignored: bool,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -266,48 +277,7 @@ pub enum LineChange {
 // === impl Vote ===
 
 impl Vote {
-    /// Returns the identity of the voter, see [`voter`].
-    pub fn voter(&self) -> &str {
-        voter(&self.approver)
-    }
-
-    /// Returns the name that the voter typed, if it differs from the identity of the API key.
-    pub fn typed_name(&self) -> Option<&str> {
-        let (name, key) = split_approver(&self.approver)?;
-        (!name.eq_ignore_ascii_case(key)).then_some(name)
-    }
-}
-
-/// Returns the identity of the API key in a recorded approver, or the whole name of a vote without
-/// a key. Voters type their name themselves, so only the key proves who voted.
-pub fn voter(approver: &str) -> &str {
-    split_approver(approver).map_or(approver.trim(), |(_, key)| key)
-}
-
-/// Splits `name (api-key: identity)`.
-fn split_approver(approver: &str) -> Option<(&str, &str)> {
-    let (name, key) = approver.trim().strip_suffix(')')?.rsplit_once(" (api-key: ")?;
-    Some((name.trim(), key.trim())).filter(|(_, key)| !key.is_empty())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Vote;
-
-    #[test]
-    fn api_key_identifies_the_voter() {
-        for (approver, voter, typed_name) in [
-            ("mira (api-key: sre-ops)", "sre-ops", Some("mira")),
-            ("SRE-ops (api-key: sre-ops)", "sre-ops", None),
-            ("x (api-key: a) (api-key: b)", "b", Some("x (api-key: a)")),
-            (" ana ", "ana", None),
-            ("ana (api-key: )", "ana (api-key: )", None),
-        ] {
-            let vote = Vote {
-                approver: approver.into(),
-                ..Vote::default()
-            };
-            assert_eq!((vote.voter(), vote.typed_name()), (voter, typed_name), "{approver}");
-        }
+    pub fn voter(&self) -> Voter<'_> {
+        Voter::of(&self.approver)
     }
 }

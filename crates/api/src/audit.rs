@@ -104,10 +104,19 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
         "name",
         "namespace",
         "creationTimestamp",
+        "actorIssuer",
+        "actorSubject",
+        "actorId",
     ],
     search: SearchFields {
         title: "/eventType",
-        texts: &["/detail", "/resourceName", "/actorName", "/correlationId"],
+        texts: &[
+            "/detail",
+            "/resourceName",
+            "/actorName",
+            "/actorSubject",
+            "/correlationId",
+        ],
         ..SearchFields::DEFAULT
     },
 };
@@ -130,6 +139,15 @@ pub struct AuditEventItem {
     pub actor_type: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub actor_name: String,
+    /// The OpenID provider of a person. Absent for an API key or a controller.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub actor_issuer: String,
+    /// Identifies the person at that provider.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub actor_subject: String,
+    /// The id of the person, as in their votes. It derives from issuer and subject.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub actor_id: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub resource_kind: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]

@@ -117,6 +117,10 @@ pub struct FixApproval {
     /// Send it with a vote.
     pub plan_hash: String,
     pub required_approvers: i32,
+    /// Only signed-in people can approve. API keys can only reject.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub requires_sign_in: bool,
+    /// The voters whose approvals count.
     pub approved_by: Vec<String>,
     #[schema(format = DateTime)]
     pub expires_at: Option<String>,

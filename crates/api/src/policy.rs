@@ -5,6 +5,25 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
+/// Annotation of an ApprovalPolicy or ApprovalRequest that lets only signed-in people approve. The
+/// operator's CRD would prune a new field.
+pub const REQUIRE_SIGN_IN: &str = "opsdeck.io/require-sign-in";
+
+/// Reads the value of [`REQUIRE_SIGN_IN`]. A misspelled value must not turn the rule off.
+pub fn requires_sign_in(annotation: Option<&str>) -> bool {
+    annotation.is_some_and(|value| value != "false")
+}
+
+const CSV_COLUMNS: &[&str] = &[
+    "name",
+    "namespace",
+    "kind",
+    "spec",
+    "status",
+    "creationTimestamp",
+    "requiresSignIn",
+];
+
 pub static APPROVAL_POLICIES: KindInfo = KindInfo {
     kind: "ApprovalPolicy",
     api_kind: "ApprovalPolicy",
@@ -17,7 +36,7 @@ pub static APPROVAL_POLICIES: KindInfo = KindInfo {
     filters: &[NAMESPACE],
     has_period: false,
     sort_fields: &[],
-    csv_columns: &["name", "namespace", "kind", "spec", "status", "creationTimestamp"],
+    csv_columns: CSV_COLUMNS,
     search: SearchFields::DEFAULT,
 };
 
@@ -33,7 +52,7 @@ pub static NOTIFICATION_POLICIES: KindInfo = KindInfo {
     filters: &[NAMESPACE],
     has_period: false,
     sort_fields: &[],
-    csv_columns: &["name", "namespace", "kind", "spec", "status", "creationTimestamp"],
+    csv_columns: CSV_COLUMNS,
     search: SearchFields::DEFAULT,
 };
 
@@ -49,7 +68,7 @@ pub static ESCALATION_POLICIES: KindInfo = KindInfo {
     filters: &[NAMESPACE],
     has_period: false,
     sort_fields: &[],
-    csv_columns: &["name", "namespace", "kind", "spec", "status", "creationTimestamp"],
+    csv_columns: CSV_COLUMNS,
     search: SearchFields::DEFAULT,
 };
 
@@ -65,7 +84,7 @@ pub static INCIDENT_SLAS: KindInfo = KindInfo {
     filters: &[NAMESPACE],
     has_period: false,
     sort_fields: &[],
-    csv_columns: &["name", "namespace", "kind", "spec", "status", "creationTimestamp"],
+    csv_columns: CSV_COLUMNS,
     search: SearchFields {
         severity: "/spec/severity",
         ..SearchFields::DEFAULT
@@ -88,4 +107,7 @@ pub struct PolicyItem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub status: Option<Value>,
+    /// An ApprovalPolicy lets only signed-in people approve.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub requires_sign_in: bool,
 }

@@ -61,15 +61,11 @@ pub struct CommentBody {
 #[serde(rename_all = "camelCase")]
 #[schema(example = json!({ "approver": "Ana", "reason": "Plan reviewed" }))]
 pub struct VoteBody {
-    /// Name of the voter, without commas and invisible characters. The identity of the API key is
-    /// added to the name and counts for the quorum.
+    /// Required with an API key: the name of the voter, without commas and invisible characters.
+    /// The identity of the key is added to the name and counts for the quorum. Ignored for a
+    /// signed-in person.
     #[serde(default)]
-    #[schema(
-        required,
-        min_length = 1,
-        max_length = 128,
-        pattern = r"[^\s,\u0000-\u001f\u007f-\u009f]"
-    )]
+    #[schema(min_length = 1, max_length = 128, pattern = r"[^\s,\u0000-\u001f\u007f-\u009f]")]
     pub approver: String,
     #[schema(max_length = 4096)]
     pub reason: Option<String>,

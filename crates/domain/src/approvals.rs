@@ -1,6 +1,7 @@
 //! Approval requests: votes, their evaluation, the decision and what follows from it.
 
 pub mod approved_diff;
+pub mod approver;
 pub mod change_window;
 mod context;
 pub mod decision;

@@ -1,9 +1,10 @@
 //! Audit events: one for each change by a person, and for each decision of a controller.
 
-use crate::masking;
+use crate::{masking, principal::Principal};
 use jiff::Timestamp;
+use opsdeck_api::access::Person;
 use opsdeck_resources::{
-    Address, AuditEvent, AuditEventSpec, Change, Kind, StringMap, Verb,
+    Address, AuditEvent, AuditEventSpec, Change, Kind, StringMap, Typed as _, Verb,
     audit_event::{Actor, AuditedResource},
     moment,
 };
@@ -11,6 +12,11 @@ use serde_json::json;
 
 /// Longer details are cut.
 const MAX_DETAIL_CHARS: usize = 4096;
+
+/// Annotations that identify the person of an event. The operator's CRD would prune new fields of
+/// the actor, and the URL of the issuer would be masked in the details.
+const ACTOR_ISSUER: &str = "opsdeck.io/actor-issuer";
+const ACTOR_SUBJECT: &str = "opsdeck.io/actor-subject";
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum AuditAction {
@@ -43,8 +49,7 @@ pub enum AuditAction {
 /// The author of a change.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Author {
-    /// The identity of an API key.
-    User(String),
+    User(Principal),
     /// The name of a controller, such as `incidents`.
     Controller(&'static str),
 }
@@ -117,7 +122,7 @@ impl AuditAction {
 impl Author {
     pub fn actor(&self) -> Actor {
         let (kind, name) = match self {
-            Self::User(identity) => ("user", identity.clone()),
+            Self::User(principal) => ("user", principal.name.clone()),
             Self::Controller(name) => ("controller", format!("{name}-controller")),
         };
         Actor {
@@ -126,6 +131,16 @@ impl Author {
             controller: "opsdeck".into(),
         }
     }
+
+    /// Returns the write that creates an audit event of this author. Replaces the actor of `spec`.
+    pub fn create_event(&self, name: String, spec: AuditEventSpec) -> Change {
+        let person = match self {
+            Self::User(principal) => principal.person.as_ref(),
+            Self::Controller(_) => None,
+        };
+        let actor = self.actor();
+        event_write(name, AuditEventSpec { actor, ..spec }, person)
+    }
 }
 
 // === impl AuditEntry ===
@@ -133,7 +148,7 @@ impl Author {
 impl AuditEntry {
     /// Returns the write that creates the event. `suffix` separates events of the same nanosecond.
     pub fn change(&self, suffix: &str) -> Change {
-        create_event(
+        self.by.create_event(
             format!("audit-{}-{suffix}", self.at.as_nanosecond()),
             AuditEventSpec {
                 event_type: self.action.event_type().into(),
@@ -154,7 +169,21 @@ impl AuditEntry {
 }
 
 /// Returns the write that creates an audit event in the namespace of the audited resource.
+///
+/// An event of a caller needs [`Author::create_event`], which also records the person.
 pub fn create_event(name: String, spec: AuditEventSpec) -> Change {
+    event_write(name, spec, None)
+}
+
+/// Returns the person who caused an event. None for an API key or a controller.
+pub fn person_of(event: &AuditEvent) -> Option<Person> {
+    Some(Person {
+        issuer: event.annotation(ACTOR_ISSUER)?.to_owned(),
+        subject: event.annotation(ACTOR_SUBJECT)?.to_owned(),
+    })
+}
+
+fn event_write(name: String, spec: AuditEventSpec, person: Option<&Person>) -> Change {
     let namespace = spec.resource.namespace.clone();
     let mut event = AuditEvent::new(&name, spec);
     let labels = [
@@ -163,7 +192,11 @@ pub fn create_event(name: String, spec: AuditEventSpec) -> Change {
     ];
     let labels = labels.map(|(key, value)| (format!("platform.chatcli.io/{key}"), value.clone()));
     event.metadata.labels = Some(labels.into());
-    event.metadata.annotations = Some([("platform.chatcli.io/immutable".into(), "true".into())].into());
+    let mut annotations = StringMap::from([("platform.chatcli.io/immutable".into(), "true".into())]);
+    if let Some(Person { issuer, subject }) = person.cloned() {
+        annotations.extend([(ACTOR_ISSUER.into(), issuer), (ACTOR_SUBJECT.into(), subject)]);
+    }
+    event.metadata.annotations = Some(annotations);
     event.metadata.namespace = Some(namespace.clone());
     Change {
         address: Address {
@@ -189,7 +222,7 @@ pub(crate) fn shorten(mut details: StringMap) -> StringMap {
 
 #[cfg(test)]
 mod tests {
-    use super::{AuditAction, AuditEntry, MAX_DETAIL_CHARS};
+    use super::{AuditAction, AuditEntry, Author, MAX_DETAIL_CHARS, Principal};
     use opsdeck_resources::{Kind, Object, Typed as _, Verb, warnings};
     use opsdeck_testkit::fixtures::{incident, noon, texts};
     use serde_json::{Value, json};
@@ -197,7 +230,7 @@ mod tests {
     fn entry(action: AuditAction) -> AuditEntry {
         AuditEntry {
             action,
-            by: super::Author::User("sre-mira".into()),
+            by: Author::User(Principal::key("sre-mira")),
             at: noon(),
             on: incident().address(),
             uid: "7f3a".into(),

@@ -5,12 +5,20 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(from = "Stored", into = "Stored")]
 pub struct Principal {
     /// The name of the API key, or the name under which pages show the person.
     pub name: String,
     /// None for an API key.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub person: Option<Person>,
+}
+
+/// The JSON of a principal. An API key is only its name, as in the records of earlier releases.
+#[derive(Deserialize, Serialize)]
+#[serde(untagged)]
+enum Stored {
+    Key(String),
+    Person { name: String, person: Person },
 }
 
 impl Principal {
@@ -25,6 +33,24 @@ impl Principal {
         Self {
             name: name.into(),
             person: Some(person),
+        }
+    }
+}
+
+impl From<Stored> for Principal {
+    fn from(stored: Stored) -> Self {
+        match stored {
+            Stored::Key(name) => Self::key(name),
+            Stored::Person { name, person } => Self::person(name, person),
+        }
+    }
+}
+
+impl From<Principal> for Stored {
+    fn from(Principal { name, person }: Principal) -> Self {
+        match person {
+            Some(person) => Self::Person { name, person },
+            None => Self::Key(name),
         }
     }
 }

@@ -7,7 +7,7 @@ use crate::{
 };
 use http::Method;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_domain::approvals::evaluate::voter_id;
+use opsdeck_api::approval::voter;
 use opsdeck_resources::{ApprovalRequest, ApprovalState, AuditEvent, Kind, Typed as _, Verb};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Arc};
@@ -378,7 +378,7 @@ async fn concurrent_votes_are_counted_once() {
             .partition(|response| response.status == 200);
         let request = stored(&app);
         let status = request.status.clone().expect("votes");
-        let voters: BTreeSet<_> = status.decisions.iter().map(|vote| voter_id(&vote.approver)).collect();
+        let voters: BTreeSet<_> = status.decisions.iter().map(|vote| voter(&vote.approver)).collect();
         assert_eq!(voters.len(), status.decisions.len(), "one vote per key: {status:?}");
         assert_eq!(
             counted.len(),
@@ -414,8 +414,7 @@ async fn concurrent_votes_are_counted_once() {
         let message = late.assert_error(409, "already_decided");
         assert!(message.contains(expected.as_str()), "{message}");
         let deciding = status.decisions.last().unwrap();
-        let voter = voter_id(&deciding.approver);
-        assert!(late.json()["by"].as_str().unwrap().contains(&voter));
+        assert!(late.json()["by"].as_str().unwrap().contains(voter(&deciding.approver)));
         assert!(late.json()["at"].is_string());
     }
 }

@@ -2,12 +2,11 @@
 
 use super::ApprovalDetails;
 use crate::{
-    Session,
+    access::{has_role, user_name},
     components::{
-        approval::{AUTO_APPROVER, Quorum, TimeLeft, approval_count, is_open, outcome},
+        approval::{AUTO_APPROVER, Quorum, TimeLeft, approval_count, is_open, outcome, sign_in},
         badge::{State, StateLabel},
         copy::Command,
-        form::current_user,
         format::lowercase,
         format::plural,
         object_actions::approval_actions,
@@ -45,10 +44,11 @@ pub(super) fn decision(details: &ApprovalDetails) -> AnyView {
                 </div>
                 {(!approval.votes.is_empty()).then(|| votes(&approval.votes))}
                 {if is_open { how_to_decide(approval, own_vote) } else { result(details) }}
+                {(is_open && approval.requires_sign_in).then(|| sign_in::notice(details.fix.is_none() && !details.lacks_operator))}
                 {(is_open && will_never_run).then(|| view! { <p class="warn">{tr(NO_OPERATOR)}</p> })}
                 {approval_actions(approval, own_vote.is_some(), will_never_run)}
                 // Opsdeck runs a fix only after votes that it has recorded itself.
-                {(is_open && details.fix.is_none()).then(|| kubectl_commands(approval))}
+                {(is_open && details.fix.is_none() && !approval.requires_sign_in).then(|| kubectl_commands(approval))}
             </div>
         </section>
     }
@@ -56,11 +56,15 @@ pub(super) fn decision(details: &ApprovalDetails) -> AnyView {
 
 fn votes(votes: &[Vote]) -> AnyView {
     let votes = votes.iter().map(|vote| {
+        let voter = vote.voter();
         let name = match vote.approver.as_str() {
             AUTO_APPROVER => tr("The policy"),
-            _ => vote.voter(),
+            _ => voter.name,
         };
-        let typed_name = vote.typed_name().map(|name| tr_format!(" (typed name: {})", name));
+        let origin = match voter.person_id {
+            Some(_) => Some(tr(" (signed in)").to_owned()),
+            None => voter.typed_name.map(|name| tr_format!(" (typed name: {})", name)),
+        };
         let verb = if vote.decision == "rejected" {
             tr("rejected")
         } else {
@@ -71,10 +75,11 @@ fn votes(votes: &[Vote]) -> AnyView {
             <li title=vote.approver.clone()>
                 <p>
                     <b>{name.to_owned()}</b>
-                    {typed_name}
+                    {origin}
                     {format!(" {verb} ")}
                     {vote.at.clone().map(|at| view! { <span class="faint"><Ago at=at /></span> })}
                 </p>
+                {vote.ignored.then(|| view! { <p class="warn">{tr("Does not count: not a signed-in person.")}</p> })}
                 {reason.map(|reason| view! { <p class="dim">"“" {reason} "”"</p> })}
             </li>
         }
@@ -108,23 +113,27 @@ fn result(details: &ApprovalDetails) -> AnyView {
     }
 }
 
-/// Returns the vote that was made with the current API key.
+/// Returns the vote in the user's seat. An API key and a person of the same name share one.
 fn own_vote(approval: &ApprovalItem) -> Option<&Vote> {
-    let identity = lowercase(&current_user().0);
-    let mut votes = approval.votes.iter();
-    votes.find(|vote| lowercase(vote.voter()) == identity)
+    let (name, person_id) = (lowercase(&user_name()), sign_in::person_id());
+    approval
+        .votes
+        .iter()
+        .find(|vote| match (vote.voter().person_id, &person_id) {
+            (Some(id), Some(own)) => id == own,
+            (None, Some(_)) if vote.ignored => false,
+            _ => lowercase(vote.voter().name) == name,
+        })
 }
 
 fn how_to_decide(approval: &ApprovalItem, own_vote: Option<&Vote>) -> AnyView {
-    let session = expect_context::<RwSignal<Session>>().get_untracked().ok();
-    let role = session.and_then(|session| session.role.parse::<Role>().ok());
-    let rights = match own_vote {
-        Some(vote) => tr_format!(
-            "You have {} this request. Each API key has one vote.",
-            tr(&vote.decision)
-        ),
-        None if role >= Some(Role::Operator) => tr("You can approve or reject.").to_owned(),
-        None => tr("Viewers can't approve or reject.").to_owned(),
+    let is_person = sign_in::person_id().is_some();
+    let rights = match own_vote.map(|vote| tr(&vote.decision)) {
+        Some(decision) if is_person => tr_format!("You have {} this request. Each person has one vote.", decision),
+        Some(decision) => tr_format!("You have {} this request. Each API key has one vote.", decision),
+        None if !has_role(Role::Operator, &approval.namespace) => tr("Viewers can't approve or reject.").to_owned(),
+        None if approval.requires_sign_in && !is_person => tr("You can only reject.").to_owned(),
+        None => tr("You can approve or reject.").to_owned(),
     };
     let needed = match approval.missing {
         ..=0 => tr("Approved, waiting for the change window.").to_owned(),

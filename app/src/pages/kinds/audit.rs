@@ -14,12 +14,15 @@ use leptos::prelude::*;
 use opsdeck_api::{Query, audit::AUDIT_EVENTS, incident::INCIDENTS, kinds::KindInfo};
 use serde_json::Value;
 
+const SHOWN_ID_DIGITS: usize = 8;
+
 pub(super) static VIEW: KindView = KindView {
     columns: &[
         Column::new("Severity", "/severity", "c-sev", Format::Severity),
         Column::new("Event", "/eventType", "c-name", Format::Custom(event)),
         Column::new("Object", "/resourceName", "c-for", Format::Custom(object)),
-        Column::new("User", "/actorName", "c-fact", Format::Text).with_detail("/actorType", Format::Text),
+        Column::new("User", "/actorName", "c-fact", Format::Text)
+            .with_detail("/actorType", Format::Custom(actor_detail)),
         Column::new("Time", "/timestamp", "c-age num dim", Format::Age),
     ],
     empty_hint: "Changes by people and by controllers are recorded here.",
@@ -49,6 +52,15 @@ fn object(item: &Value) -> Option<AnyView> {
     Some(view! { {link} <p>{tr_format!("{} in {}", kind, namespace)}</p> })
 }
 
+/// Shows the start of a person's id, because names are not unique, or else the type of the actor.
+fn actor_detail(item: &Value) -> Option<AnyView> {
+    let detail = match text(item, "/actorId").get(..SHOWN_ID_DIGITS) {
+        Some(id) => tr_format!("person {}", id),
+        None => text(item, "/actorType").to_owned(),
+    };
+    (!detail.is_empty()).then(|| detail.into_any())
+}
+
 /// Shows the type of the event. A click expands the details in the row.
 fn event(item: &Value) -> Option<AnyView> {
     Some(view! {
@@ -64,7 +76,10 @@ fn event(item: &Value) -> Option<AnyView> {
 
 fn event_details(item: &Value) -> AnyView {
     let incident = text(item, "/correlationId").to_owned();
-    let details = parse_details(text(item, "/detail")).into_iter().map(|(name, value)| {
+    let person = [(tr("Issuer"), "/actorIssuer"), (tr("Subject"), "/actorSubject")];
+    let person = person.map(|(label, pointer)| (label.to_owned(), text(item, pointer).to_owned()));
+    let person = person.into_iter().filter(|(_, value)| !value.is_empty());
+    let details = person.chain(parse_details(text(item, "/detail"))).map(|(name, value)| {
         view! {
             <dt>{name}</dt>
             <dd class="pre">{value}</dd>

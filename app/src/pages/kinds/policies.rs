@@ -3,6 +3,7 @@
 use super::{AGE, CREATED, Column, KindView, PERCENT, effect};
 use crate::{
     components::{
+        approval::sign_in,
         channels,
         field::{Field, Format, count, is_true, list, text},
         format::{format_number, join_names, plural, signal_label},
@@ -14,7 +15,9 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     kinds::KindInfo,
-    policy::{APPROVAL_POLICIES, ESCALATION_POLICIES, INCIDENT_SLAS, NOTIFICATION_POLICIES},
+    policy::{
+        APPROVAL_POLICIES, ESCALATION_POLICIES, INCIDENT_SLAS, NOTIFICATION_POLICIES, REQUIRE_SIGN_IN, requires_sign_in,
+    },
 };
 use serde_json::Value;
 
@@ -36,6 +39,10 @@ pub(super) static APPROVAL: KindView = KindView {
         AGE,
     ],
     empty_hint: "Without a policy, one operator approves a fix of Opsdeck. The settings have an example.",
+    actions: |item| match requires_sign_in(item["annotations"][REQUIRE_SIGN_IN].as_str()) {
+        true => sign_in::notice(true),
+        false => ().into_any(),
+    },
     summary: |item| {
         let rules = length(item, "/spec/rules", "rule", "rules");
         unless_disabled(

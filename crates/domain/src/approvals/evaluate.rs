@@ -2,19 +2,18 @@
 //! Pure functions of the stored objects and the current time.
 
 use super::{
-    ApprovalContext,
+    ApprovalContext, approver,
     change_window::{InvalidWindow, WindowSchedule},
 };
 use crate::fixes;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::approval::voter;
+use opsdeck_api::policy;
 use opsdeck_resources::{
-    ApprovalMode, ApprovalRequest, ApprovalState, Issue, Severity, Typed as _,
+    ApprovalMode, ApprovalRequest, ApprovalState, Issue, Severity, Typed,
     approval_policy::{ApprovalRule, AutoApproveConditions},
     approval_request::ApprovalDecision,
     vocabulary::VoteChoice,
 };
-use std::collections::BTreeSet;
 
 /// Approver name of approvals that a policy rule gives without a person.
 pub const AUTO_APPROVER: &str = "auto-policy";
@@ -26,7 +25,9 @@ pub struct Evaluation {
     /// Counts only while the change window is open.
     timeout: SignedDuration,
     required: usize,
-    approvers: BTreeSet<String>,
+    requires_sign_in: bool,
+    /// Of all approving votes, also of those that do not count.
+    approvers: Vec<String>,
     rejected: bool,
     auto_approved: bool,
     window: Option<Result<WindowSchedule, InvalidWindow>>,
@@ -57,12 +58,14 @@ impl Evaluation {
         let window = rule.and_then(|rule| rule.change_window.as_deref());
         // The terms of a fix are in its record, and the request only repeats them.
         let rule = rule.filter(|_| !fixes::is_managed(request));
-        Self {
+        let policy = context.policy.filter(|_| !fixes::is_managed(request));
+        let mut evaluation = Self {
             created: request.created().unwrap_or(Timestamp::UNIX_EPOCH),
             timeout: SignedDuration::from_mins(request.spec.timeout_minutes.into()),
             required: required_approvals(request, rule),
+            requires_sign_in: requires_sign_in(request) || policy.is_some_and(requires_sign_in),
             approvers: votes_for(request, VoteChoice::Approved)
-                .map(|vote| voter_id(&vote.approver))
+                .map(|vote| vote.approver.clone())
                 .collect(),
             rejected: votes_for(request, VoteChoice::Rejected).next().is_some(),
             auto_approved: rule.is_some_and(|rule| is_auto_approved(rule, request, context.issue)),
@@ -74,7 +77,12 @@ impl Evaluation {
                     window.end_hour,
                 )
             }),
+        };
+        // A decision is final, also one from before the requirement, or by the operator.
+        if request.current_state() == ApprovalState::Approved && !evaluation.has_quorum() {
+            evaluation.requires_sign_in = false;
         }
+        evaluation
     }
 
     pub fn outcome(&self, now: Timestamp) -> Outcome {
@@ -100,9 +108,30 @@ impl Evaluation {
         self.required
     }
 
-    /// Number of different people who approved.
+    /// Number of approvals that count.
     pub fn given(&self) -> usize {
-        self.approvers.len()
+        self.seats().len()
+    }
+
+    /// Returns the approvers that count, one for each seat.
+    pub fn seats(&self) -> Vec<&str> {
+        let approvers = self.approvers.iter().map(String::as_str);
+        let accepted: Vec<_> = approvers.filter(|approver| self.accepts(approver)).collect();
+        approver::seats(&accepted)
+    }
+
+    pub fn requires_sign_in(&self) -> bool {
+        self.requires_sign_in
+    }
+
+    /// Returns whether an approval of this approver can count.
+    pub fn accepts(&self, approver: &str) -> bool {
+        !self.requires_sign_in || approver::is_person(approver)
+    }
+
+    /// Returns whether the vote is an approval that cannot count.
+    pub fn ignores(&self, vote: &ApprovalDecision) -> bool {
+        vote.decision == VoteChoice::Approved.as_str() && !self.accepts(&vote.approver)
     }
 
     pub fn is_rejected(&self) -> bool {
@@ -113,9 +142,7 @@ impl Evaluation {
     #[must_use]
     pub fn with_vote(mut self, approver: &str, choice: &VoteChoice) -> Self {
         match choice {
-            VoteChoice::Approved => {
-                self.approvers.insert(voter_id(approver));
-            }
+            VoteChoice::Approved => self.approvers.push(approver.to_owned()),
             _ => self.rejected = true,
         }
         self
@@ -178,11 +205,11 @@ impl Evaluation {
     }
 
     fn has_quorum(&self) -> bool {
-        self.approvers.len() >= self.required
+        self.given() >= self.required
     }
 
     fn has_approval(&self) -> bool {
-        self.has_quorum() || self.auto_approved
+        self.has_quorum() || (self.auto_approved && !self.requires_sign_in)
     }
 }
 
@@ -206,16 +233,14 @@ pub(super) fn votes_for(
     votes(request).filter(move |vote| vote.decision == choice.as_str())
 }
 
-/// Returns the voters who made this choice, separated by commas.
-pub(crate) fn voters(request: &ApprovalRequest, choice: VoteChoice) -> String {
-    let voters: Vec<_> = votes_for(request, choice).map(|vote| voter(&vote.approver)).collect();
-    voters.join(", ")
+/// Returns the names of the voters who rejected the request, separated by commas.
+pub(crate) fn rejecters(request: &ApprovalRequest) -> String {
+    approver::names(votes_for(request, VoteChoice::Rejected).map(|vote| &*vote.approver))
 }
 
-/// Returns the identity that counts for the quorum. A vote without an API key and a vote with a key
-/// of the same name are one person.
-pub fn voter_id(approver: &str) -> String {
-    voter(approver).to_lowercase()
+/// Returns whether a policy or a request lets only signed-in people approve.
+pub fn requires_sign_in(object: &impl Typed) -> bool {
+    policy::requires_sign_in(object.annotation(policy::REQUIRE_SIGN_IN))
 }
 
 fn required_approvals(request: &ApprovalRequest, rule: Option<&ApprovalRule>) -> usize {

@@ -40,8 +40,8 @@ pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, n
         action: first_action.map(|action| action.action.to_string()).unwrap_or_default(),
         reason: spec.policy_ref.clone(),
         requested_by: spec.requester.clone(),
-        approved_by: approvers(request, VoteChoice::Approved),
-        rejected_by: approvers(request, VoteChoice::Rejected),
+        approved_by: approvers(request, &evaluation, VoteChoice::Approved),
+        rejected_by: approvers(request, &evaluation, VoteChoice::Rejected),
         decision_reason: decision_reason(request),
         decided_at: decided_at(&status).map(|at| at.as_str().to_owned()),
         required_approvers: Some(spec.required_approvers).filter(|&required| required >= 1),
@@ -88,12 +88,14 @@ pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, n
         expires_at: evaluation.expires_at().map(moment::format),
         expired: is_expired(request, &evaluation, now),
         withdrawn: record.as_ref().is_some_and(|record| record.is_request_withdrawn()),
+        requires_sign_in: evaluation.requires_sign_in(),
         votes: votes(request)
             .map(|vote| Vote {
                 approver: vote.approver.clone(),
                 decision: vote.decision.clone(),
                 reason: wire::non_empty(&vote.reason),
                 at: text(vote.timestamp.as_ref()),
+                ignored: evaluation.ignores(vote),
             })
             .collect(),
         required: count(evaluation.required()),
@@ -112,8 +114,9 @@ fn text(time: Option<&TimeText>) -> Option<String> {
     time.map(|time| time.as_str().to_owned())
 }
 
-fn approvers(request: &ApprovalRequest, choice: VoteChoice) -> String {
-    let approvers: Vec<_> = votes_for(request, choice).map(|vote| vote.approver.as_str()).collect();
+fn approvers(request: &ApprovalRequest, evaluation: &Evaluation, choice: VoteChoice) -> String {
+    let votes = votes_for(request, choice).filter(|vote| !evaluation.ignores(vote));
+    let approvers: Vec<_> = votes.map(|vote| vote.approver.as_str()).collect();
     approvers.join(", ")
 }
 

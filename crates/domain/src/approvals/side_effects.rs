@@ -2,9 +2,9 @@
 //! plan and the totals of the policy.
 
 use super::{
-    ApprovalContext,
+    ApprovalContext, approver,
     decision::{condition, is_decided_by_opsdeck, set_condition},
-    evaluate::{voters, votes_for},
+    evaluate::{Evaluation, votes_for},
     step::Step,
 };
 use crate::{audit, planned_write::annotations_patch};
@@ -37,7 +37,7 @@ pub fn in_transaction(request: &ApprovalRequest, context: &ApprovalContext<'_>, 
         return Vec::new();
     };
     let mut changes = vec![
-        audit_event(request, outcome),
+        audit_event(request, context, outcome),
         mark_as_counted(request, now),
         annotate_as_counted(request, outcome),
     ];
@@ -53,6 +53,11 @@ pub fn in_transaction(request: &ApprovalRequest, context: &ApprovalContext<'_>, 
 /// Returns whether Opsdeck has decided the request, but not written all side effects.
 pub fn is_unfinished(request: &ApprovalRequest) -> bool {
     outcome(request).is_some() && is_decided_by_opsdeck(request) && request.annotation(POLICY_COUNTED).is_none()
+}
+
+/// Returns the annotation that skips the remaining side effects of a request, if it has any.
+pub(crate) fn counted_annotation(request: &ApprovalRequest) -> Option<(&'static str, &'static str)> {
+    Some((POLICY_COUNTED, outcome(request).filter(|_| is_unfinished(request))?))
 }
 
 /// Returns the remaining side effects for a store without transactions. `cached` finds the other
@@ -74,7 +79,7 @@ pub fn remaining_steps<'a>(
         let annotation = annotate_as_counted(request, outcome);
         return vec![Step::write_if_current(request, annotation.verb)];
     }
-    let mut steps = vec![Step::Write(audit_event(request, outcome))];
+    let mut steps = vec![Step::Write(audit_event(request, context, outcome))];
     steps.extend(match context.plan {
         Some(plan) => update_plan(plan, request, outcome).map(|change| Step::write_if_current(plan, change.verb)),
         None => Step::expect_absent(Kind::RemediationPlan, &request.spec.remediation_plan_ref, request),
@@ -159,9 +164,10 @@ fn annotate_as_counted(request: &ApprovalRequest, outcome: &str) -> Change {
     patch(request.address(), json!({ POLICY_COUNTED: outcome }))
 }
 
-fn audit_event(request: &ApprovalRequest, outcome: &str) -> Change {
+fn audit_event(request: &ApprovalRequest, context: &ApprovalContext<'_>, outcome: &str) -> Change {
     let status = request.status.clone().unwrap_or_default();
-    let votes = votes_for(request, VoteChoice::from(outcome));
+    let evaluation = Evaluation::new(request, context);
+    let votes = votes_for(request, VoteChoice::from(outcome)).filter(|vote| !evaluation.ignores(vote));
     let approvers: Vec<_> = votes.map(|vote| vote.approver.as_str()).collect();
     let actor = if approvers.is_empty() || status.auto_approved {
         Actor {
@@ -172,10 +178,11 @@ fn audit_event(request: &ApprovalRequest, outcome: &str) -> Change {
     } else {
         Actor {
             kind: "user".into(),
-            name: voters(request, VoteChoice::from(outcome)),
+            name: approver::names(approvers.iter().copied()),
             controller: String::new(),
         }
     };
+    let approvers: Vec<_> = approvers.into_iter().map(approver::describe).collect();
     let details = [
         ("issue", request.spec.issue_ref.name.clone()),
         ("decision", outcome.to_owned()),
@@ -214,7 +221,7 @@ fn update_plan(plan: &RemediationPlan, request: &ApprovalRequest, outcome: &str)
     }
     if outcome == "rejected" {
         let reasons: Vec<_> = votes_for(request, VoteChoice::Rejected)
-            .map(|vote| format!("{}: {}", vote.approver, vote.reason))
+            .map(|vote| format!("{}: {}", approver::describe(&vote.approver), vote.reason))
             .collect();
         let reasons = reasons.join("; ");
         if plan.annotation(REJECTION_REASON) != Some(&reasons) {

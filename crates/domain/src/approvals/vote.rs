@@ -1,8 +1,8 @@
 //! Records votes on approval requests. `evaluate.rs` determines the outcome.
 
 use super::{
-    ApprovalContext,
-    evaluate::{AUTO_APPROVER, Evaluation, is_expired, voter_id, voters, votes},
+    ApprovalContext, approver,
+    evaluate::{Evaluation, is_expired, rejecters, votes},
     plan_hash::current_hash,
 };
 use crate::planned_write::{ChangedBy, PlannedWrite};
@@ -11,25 +11,13 @@ use opsdeck_api::approval::voter;
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, Verb, approval_request::ApprovalDecision, moment, vocabulary::VoteChoice,
 };
-use regex::Regex;
 use serde_json::{Value, json};
-use std::sync::LazyLock;
-
-/// Longer names are cut.
-const MAX_NAME_CHARS: usize = 128;
-
-/// Characters that are removed from typed names: commas, which would separate two voters, and
-/// invisible characters.
-static REMOVED_CHARS: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r"[,\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]";
-    Regex::new(pattern).expect("the pattern is tested")
-});
 
 /// A vote to be recorded.
 #[derive(Clone, Debug)]
 pub struct NewVote {
     pub choice: VoteChoice,
-    /// Formatted by [`approver`].
+    /// Formatted by [`approver::of_vote`].
     pub approver: String,
     pub reason: String,
     /// Hash of the plan that the voter has read. `None` skips the check.
@@ -47,33 +35,37 @@ pub enum VoteError {
     },
     #[error("approval has expired")]
     Expired { at: Option<Timestamp> },
-    #[error("{approver} has already voted with this API key")]
+    #[error("{}", already_voted(.approver))]
     AlreadyVoted { approver: String, at: Option<Timestamp> },
+    #[error("{} has already voted; an API key and a person of the same name have one vote", approver::describe(.approver))]
+    NamesakeVoted { approver: String, at: Option<Timestamp> },
     #[error("the plan has changed since you read it; reload it and vote again (new hash: {hash})")]
     PlanChanged { hash: String },
     #[error("the fix was withdrawn: {0}")]
     Withdrawn(String),
     #[error("the policy requires that another person approves your proposal")]
     OwnProposal,
+    #[error("the policy requires that approvers are signed-in people: use single sign-on; an API key can only reject")]
+    SignInRequired,
 }
 
-/// Formats the approver of a vote from the typed name and the identity of the API key. Returns a
-/// message if the name is invalid.
-///
-/// The name is changed if it looks like another key or like several voters.
-pub fn approver(name: &str, key: &str) -> Result<String, &'static str> {
-    let visible = REMOVED_CHARS.replace_all(name, "");
-    let forged_key = visible.to_ascii_lowercase().find("(api-key:");
-    let name = &visible[..forged_key.unwrap_or(visible.len())];
-    let name: String = name.trim().chars().take(MAX_NAME_CHARS).collect();
-    let name = name.trim();
-    if name.is_empty() {
-        Err("approver is required")
-    } else if name.eq_ignore_ascii_case(AUTO_APPROVER) {
-        Err("approver must not be auto-policy, which stands for automatic approvals: enter your name")
-    } else {
-        Ok(format!("{name} (api-key: {key})"))
+fn already_voted(approver: &str) -> String {
+    match approver::is_person(approver) {
+        true => format!("{} has already voted; each person has one vote", voter(approver)),
+        false => format!("{approver} has already voted with this API key"),
     }
+}
+
+/// Returns the vote that fills the seat of this approver. An approval that does not count leaves
+/// the seat to a person.
+pub(crate) fn earlier_vote<'a>(
+    request: &'a ApprovalRequest,
+    evaluation: &Evaluation,
+    approver: &str,
+) -> Option<&'a ApprovalDecision> {
+    let is_person = approver::is_person(approver);
+    let mut votes = votes(request).filter(|vote| !(is_person && evaluation.ignores(vote)));
+    votes.find(|vote| approver::is_same_seat(&vote.approver, approver))
 }
 
 pub fn last_voter(request: &ApprovalRequest) -> Option<ChangedBy> {
@@ -104,11 +96,15 @@ impl NewVote {
     ) -> Result<PlannedWrite, VoteError> {
         let evaluation = Evaluation::new(request, context);
         check_undecided(request, &evaluation, now)?;
-        let voter = voter_id(&self.approver);
-        if let Some(earlier) = votes(request).find(|vote| voter_id(&vote.approver) == voter) {
-            return Err(VoteError::AlreadyVoted {
-                approver: earlier.approver.clone(),
-                at: time(earlier),
+        if self.choice == VoteChoice::Approved && !evaluation.accepts(&self.approver) {
+            return Err(VoteError::SignInRequired);
+        }
+        if let Some(earlier) = earlier_vote(request, &evaluation, &self.approver) {
+            let is_same_kind = approver::is_person(&earlier.approver) == approver::is_person(&self.approver);
+            let (approver, at) = (earlier.approver.clone(), time(earlier));
+            return Err(match is_same_kind {
+                true => VoteError::AlreadyVoted { approver, at },
+                false => VoteError::NamesakeVoted { approver, at },
             });
         }
         let hash = current_hash(request, context);
@@ -129,7 +125,7 @@ impl NewVote {
         let after = progress(&evaluation.with_vote(&self.approver, &self.choice));
         Ok(PlannedWrite::new(Verb::PatchStatus(json!({ "status": status })))
             .with_audit_detail("decision", self.choice.as_str())
-            .with_audit_detail("approver", &*self.approver)
+            .with_audit_detail("approver", approver::describe(&self.approver))
             .with_audit_detail("reason", &*self.reason)
             .with_audit_detail("issue", &*request.spec.issue_ref.name)
             .with_audit_detail("plan", &*request.spec.remediation_plan_ref)
@@ -146,14 +142,14 @@ fn check_undecided(request: &ApprovalRequest, evaluation: &Evaluation, now: Time
         return Err(VoteError::Expired { at });
     }
     let status = request.status.clone().unwrap_or_default();
-    let (choice, at) = match request.current_state() {
+    let (by, at) = match request.current_state() {
         ApprovalState::Pending => return Ok(()),
-        ApprovalState::Approved => (VoteChoice::Approved, status.approved_at),
-        _ => (VoteChoice::Rejected, status.rejected_at),
+        ApprovalState::Approved => (approver::names(evaluation.seats()), status.approved_at),
+        _ => (rejecters(request), status.rejected_at),
     };
     Err(VoteError::AlreadyDecided {
         state: request.current_state(),
-        by: Some(voters(request, choice)).filter(|voters| !voters.is_empty()),
+        by: Some(by).filter(|by| !by.is_empty()),
         at: at.and_then(|at| at.parse()),
     })
 }

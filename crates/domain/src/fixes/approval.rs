@@ -1,18 +1,21 @@
 //! The approval of a fix: its terms, and the votes.
 
 use super::{FixRecord, FixState, Mode, Origin, Plan, Settings, StepKind, Terms, mirror};
-use crate::approvals::{
-    ApprovalContext,
-    change_window::WindowSchedule,
-    evaluate::{is_at_most, voter_id},
-    vote::{NewVote, VoteError},
+use crate::{
+    approvals::{
+        ApprovalContext, approver,
+        change_window::WindowSchedule,
+        evaluate::{is_at_most, requires_sign_in},
+        vote::{NewVote, VoteError},
+    },
+    principal::Principal,
 };
 use jiff::Timestamp;
-use opsdeck_api::approval::voter;
 use opsdeck_remediation::{PreparedFix, Risk, Tool};
 use opsdeck_resources::{
     Action, ApprovalMode, ApprovalPolicy, Severity, Typed as _,
     approval_policy::{ApprovalMatch, ApprovalRule},
+    approval_request::ApprovalDecision,
     vocabulary::VoteChoice,
 };
 
@@ -45,6 +48,7 @@ pub fn terms(case: &Case<'_>, policies: &[&ApprovalPolicy], settings: &Settings)
         timeout_minutes: DEFAULT_TIMEOUT_MINUTES,
         has_window: false,
         allows_automatic: settings.mode == Mode::Auto && may_be_automatic(case) && case.fix.risk != Risk::High,
+        requires_sign_in: false,
     })
 }
 
@@ -54,12 +58,14 @@ pub fn combined(first: Terms, second: Terms) -> Terms {
         (
             terms.has_window,
             terms.required,
+            terms.requires_sign_in,
             !terms.allows_automatic,
             !terms.policy.is_empty(),
         )
     };
     Terms {
         allows_automatic: first.allows_automatic && second.allows_automatic,
+        requires_sign_in: first.requires_sign_in || second.requires_sign_in,
         required: first.required.max(second.required),
         ..if rank(&second) > rank(&first) { second } else { first }
     }
@@ -128,7 +134,9 @@ fn terms_of_rule(policy: &ApprovalPolicy, rule: &ApprovalRule, case: &Case<'_>) 
         },
         timeout_minutes: rule.timeout_minutes,
         has_window: rule.change_window.is_some(),
+        requires_sign_in: requires_sign_in(policy),
         allows_automatic: rule.mode == ApprovalMode::Auto
+            && !requires_sign_in(policy)
             && meets_conditions
             && may_be_automatic(case)
             && (case.fix.risk != Risk::High || is_named),
@@ -150,6 +158,7 @@ fn may_be_automatic(case: &Case<'_>) -> bool {
 pub fn vote(
     plan: &Plan,
     vote: &NewVote,
+    by: &Principal,
     policy: Option<&ApprovalPolicy>,
     now: Timestamp,
 ) -> Result<FixRecord, VoteError> {
@@ -173,12 +182,26 @@ pub fn vote(
         approval.votes.push(vote.decision(now));
     }
     let step = record.log(StepKind::Voted, "", now);
-    (step.by, step.details) = (Some(voter(&vote.approver).to_owned()), details);
+    (step.by, step.details) = (Some(by.clone()), details);
     Ok(record)
 }
 
 /// Returns whether a policy keeps this voter from approving, because the proposal is theirs.
 pub fn is_own_proposal(record: &FixRecord, approver: &str) -> bool {
     let has_policy = (record.approval.as_ref()).is_some_and(|approval| !approval.terms.policy.is_empty());
-    has_policy && record.proposal.origin.person().map(voter_id) == Some(voter_id(approver))
+    let proposer = record.proposal.origin.person().map(approver::of_principal);
+    has_policy && proposer.is_some_and(|proposer| approver::is_same_seat(&proposer, approver))
+}
+
+/// Returns the approvals that count. A policy can be newer than a vote.
+pub fn counted_approvals(record: &FixRecord) -> Vec<&ApprovalDecision> {
+    let Some(approval) = &record.approval else {
+        return Vec::new();
+    };
+    let counts = |vote: &&ApprovalDecision| {
+        vote.decision == VoteChoice::Approved.as_str()
+            && !is_own_proposal(record, &vote.approver)
+            && (!approval.terms.requires_sign_in || approver::is_person(&vote.approver))
+    };
+    approval.votes.iter().filter(counts).collect()
 }

@@ -17,10 +17,11 @@ use crate::{
         recovery::FIXED_PREFIX,
     },
     masking,
+    principal::Principal,
 };
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use opsdeck_api::fix::Freeze;
+use opsdeck_api::{fix::Freeze, policy::REQUIRE_SIGN_IN};
 use opsdeck_resources::{
     API_VERSION, Action, ActionType, ApprovalRequest, ApprovalRequestSpec, ApprovalRequestStatus, ApprovalState,
     AuditEventSpec, Change, Issue, IssueRef, IssueState, Kind, PlanState, RemediationPlan, RemediationPlanStatus,
@@ -30,7 +31,8 @@ use serde_json::{Value, json};
 
 /// Returns the writes that create the audit events of all steps. Their names are fixed.
 pub fn audit_events(plan: &Plan) -> Vec<Change> {
-    let (record, uid) = (&plan.record, uid(&*plan.object));
+    let record = &plan.record;
+    let uid = record.original_uid.as_deref().unwrap_or(uid(&*plan.object));
     let event = |(index, step): (i128, &Step)| {
         let mut resource = audited(&*plan.object);
         if let (StepKind::Requested | StepKind::Voted, Some(approval)) = (step.kind, &record.approval) {
@@ -90,6 +92,11 @@ pub fn request(plan: &Plan) -> Option<ApprovalRequest> {
     let mut request = ApprovalRequest::new(&approval.request, spec);
     request.metadata.namespace = Some(plan.object.namespace().to_owned());
     request.metadata.labels = Some([(MANAGED_BY_LABEL.into(), MANAGER.into())].into());
+    let requirement = approval
+        .terms
+        .requires_sign_in
+        .then(|| (REQUIRE_SIGN_IN.into(), "true".into()));
+    request.metadata.annotations = requirement.map(|annotation| [annotation].into());
     request.metadata.creation_timestamp = Some(Time(approval.requested_at));
     request.status = Some(status);
     Some(request)
@@ -98,6 +105,11 @@ pub fn request(plan: &Plan) -> Option<ApprovalRequest> {
 /// Returns the next write that makes the stored request equal to the `wanted` one.
 pub fn request_write(plan: &Plan, wanted: &ApprovalRequest, stored: Option<&ApprovalRequest>) -> Option<Change> {
     let mut manifest = json!({"metadata": {"labels": wanted.metadata.labels}, "spec": wanted.spec});
+    let requirement = wanted.annotation(REQUIRE_SIGN_IN);
+    let is_annotated = stored.and_then(|stored| stored.annotation(REQUIRE_SIGN_IN)) == requirement;
+    if requirement.is_some() || !is_annotated {
+        manifest["metadata"]["annotations"] = json!({ REQUIRE_SIGN_IN: requirement });
+    }
     let Some(stored) = stored else {
         let owner = json!({
             "apiVersion": API_VERSION, "kind": "RemediationPlan", "name": plan.object.name(), "uid": uid(&*plan.object),
@@ -110,7 +122,7 @@ pub fn request_write(plan: &Plan, wanted: &ApprovalRequest, stored: Option<&Appr
             verb: Verb::Create(manifest),
         });
     };
-    if stored.spec != wanted.spec || !is_managed(stored) {
+    if stored.spec != wanted.spec || !is_managed(stored) || !is_annotated {
         remove_missing(&mut manifest["spec"], &json!(stored.spec));
         return Some(conditional(stored, Verb::Patch(manifest)));
     }
@@ -198,13 +210,13 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
 }
 
 /// Returns the audit event of a freeze or of its end, which is stored in `namespace`.
-pub fn freeze_event(freeze: &Freeze, is_frozen: bool, namespace: &str, now: Timestamp) -> Change {
+pub fn freeze_event(freeze: &Freeze, by: Principal, is_frozen: bool, namespace: &str, now: Timestamp) -> Change {
     let frozen = freeze.namespace.as_deref();
     let mut details = StringMap::from([("reason".to_owned(), freeze.reason.clone())]);
     details.retain(|_, text| !text.is_empty());
     let entry = Entry {
         event_type: if is_frozen { "fixes_frozen" } else { "fixes_unfrozen" },
-        by: Author::User(freeze.by.clone()),
+        by: Author::User(by),
         resource: AuditedResource {
             kind: frozen.map_or("Cluster", |_| "Namespace").into(),
             name: frozen.unwrap_or("cluster").into(),
@@ -312,7 +324,7 @@ impl Entry {
             correlation_id: incident.to_owned(),
             timestamp: Some(moment::format(at).as_str().into()),
         };
-        audit::create_event(name, spec)
+        self.by.create_event(name, spec)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Proposals by people: actions of their own, a runbook, or an undo.
 
 use super::{IncidentRef, Origin, Plan, Proposed, incident::Incident};
-use crate::masking::MASK;
+use crate::{masking::MASK, principal::Principal};
 use opsdeck_api::fix::ProposalBody;
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::actions;
@@ -27,7 +27,7 @@ pub fn matching_runbooks<'a>(issue: &Issue, runbooks: impl Iterator<Item = &'a R
 /// Checks a proposal without the cluster. `find_runbook` looks in the namespace of the incident.
 pub fn by_person<'a>(
     body: &ProposalBody,
-    person: &str,
+    person: &Principal,
     incident: &Incident<'_>,
     find_runbook: impl Fn(&str) -> Option<&'a Runbook>,
 ) -> Result<Proposed, Invalid> {
@@ -51,7 +51,7 @@ pub fn by_person<'a>(
         }
         None => {
             let actions = body.actions.iter().map(|given| action(&given.kind, &given.params));
-            (actions.collect(), format!("Proposed by {person}."))
+            (actions.collect(), format!("Proposed by {}.", person.name))
         }
     };
     check_actions(&actions)?;
@@ -61,7 +61,7 @@ pub fn by_person<'a>(
         .map(str::trim)
         .filter(|reason| !reason.is_empty());
     let proposal = Proposed {
-        origin: Origin::Person(person.to_owned()),
+        origin: Origin::Person(person.clone()),
         target: target(body, &actions, incident).ok_or_else(|| invalid("target", "the incident has no object"))?,
         reason: reason.map_or(default_reason, str::to_owned),
         actions,
@@ -74,7 +74,7 @@ pub fn by_person<'a>(
 }
 
 /// Returns the proposal to undo a fix, or the reason why that is not possible.
-pub fn undo(plan: &Plan, person: &str, incident: &Incident<'_>) -> Result<Proposed, String> {
+pub fn undo(plan: &Plan, person: &Principal, incident: &Incident<'_>) -> Result<Proposed, String> {
     let name = plan.object.name();
     let is_open_undo =
         |other: &&Plan| other.record.proposal.undoes.as_deref() == Some(name) && !other.record.has_ended();
@@ -83,7 +83,7 @@ pub fn undo(plan: &Plan, person: &str, incident: &Incident<'_>) -> Result<Propos
     }
     match plan.record.fix() {
         _ if plan.record.can_undo() => Ok(Proposed {
-            origin: Origin::Person(person.to_owned()),
+            origin: Origin::Person(person.clone()),
             target: plan.record.proposal.target.clone(),
             actions: Vec::new(),
             reason: format!("Undoes {name}: {}.", plan.record.title()),

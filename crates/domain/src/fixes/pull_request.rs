@@ -1,6 +1,7 @@
 //! A fix that goes through Git: from its pull request until the cluster has the change.
 
 use super::{Execution, FixRecord, FixState, Plan, StepKind, incident::Incident};
+use crate::principal::Principal;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_remediation::PreparedFix;
 use opsdeck_resources::Typed as _;
@@ -50,11 +51,11 @@ impl PullRequest {
 
 impl FixRecord {
     /// Records a pull request. A fix that has started or ended meanwhile keeps its state.
-    pub fn add_pull_request(&mut self, pull_request: PullRequest, by: &str, now: Timestamp) {
+    pub fn add_pull_request(&mut self, pull_request: PullRequest, by: &Principal, now: Timestamp) {
         if self.pull_request.is_some() {
             return;
         }
-        self.log(StepKind::PullRequestOpened, pull_request.url.clone(), now).by = Some(by.to_owned());
+        self.log(StepKind::PullRequestOpened, pull_request.url.clone(), now).by = Some(by.clone());
         (self.pull_request, self.pull_request_refusal) = (Some(pull_request), None);
         if self.is_waiting() {
             self.set_state(FixState::WaitingForMerge, WAITS_FOR_MERGE);
@@ -67,9 +68,9 @@ impl FixRecord {
     }
 
     /// Records why the repository cannot take the fix.
-    pub fn refuse_pull_request(&mut self, reason: &str, by: &str, now: Timestamp) {
+    pub fn refuse_pull_request(&mut self, reason: &str, by: &Principal, now: Timestamp) {
         if self.pull_request_refusal.as_deref() != Some(reason) {
-            self.log(StepKind::PullRequestRefused, reason, now).by = Some(by.to_owned());
+            self.log(StepKind::PullRequestRefused, reason, now).by = Some(by.clone());
             self.pull_request_refusal = Some(reason.to_owned());
         }
     }

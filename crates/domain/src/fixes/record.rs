@@ -1,7 +1,10 @@
 //! The record of a fix, which is stored as JSON in its RemediationPlan.
 
 use super::{FixState, pull_request::PullRequest};
-use crate::incidents::origin::{ALERT_CAUSE, SLO_CAUSE, cause};
+use crate::{
+    incidents::origin::{ALERT_CAUSE, SLO_CAUSE, cause},
+    principal::Principal,
+};
 use jiff::Timestamp;
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{PreparedFix, Request, Rights, proof::Proof};
@@ -55,6 +58,9 @@ pub struct FixRecord {
     pub pull_request_refusal: Option<String>,
     /// Oldest first. Each step has one audit event.
     pub steps: Vec<Step>,
+    /// The UID of the plan before it was restored from a backup. The names of its events have it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub original_uid: Option<String>,
 }
 
 /// The incident as it was at the time of the proposal.
@@ -83,8 +89,8 @@ pub struct Proposed {
 pub enum Origin {
     /// The rules, for a finding or an alert. Only the former can be approved automatically.
     Rules,
-    /// The identity of an API key.
-    Person(String),
+    /// A caller of the API.
+    Person(Principal),
     /// A RemediationPlan that somebody has created in the cluster.
     Manifest,
 }
@@ -126,14 +132,17 @@ pub struct Terms {
     pub timeout_minutes: i32,
     pub has_window: bool,
     pub allows_automatic: bool,
+    /// Only the approvals of signed-in people count.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub requires_sign_in: bool,
 }
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
 pub struct Step {
     pub kind: StepKind,
     pub at: Timestamp,
-    /// The identity of an API key. None for the controller.
-    pub by: Option<String>,
+    /// None for the controller.
+    pub by: Option<Principal>,
     pub text: String,
     /// Further details of the audit event.
     #[serde(default, skip_serializing_if = "StringMap::is_empty")]
@@ -180,6 +189,7 @@ impl FixRecord {
             pull_request: None,
             pull_request_refusal: None,
             steps: Vec::new(),
+            original_uid: None,
         }
     }
 
@@ -313,14 +323,14 @@ impl Origin {
     pub fn name(&self) -> &str {
         match self {
             Self::Rules => "opsdeck",
-            Self::Person(identity) => identity,
+            Self::Person(principal) => &principal.name,
             Self::Manifest => "manifest",
         }
     }
 
-    pub fn person(&self) -> Option<&str> {
+    pub fn person(&self) -> Option<&Principal> {
         match self {
-            Self::Person(identity) => Some(identity),
+            Self::Person(principal) => Some(principal),
             Self::Rules | Self::Manifest => None,
         }
     }

@@ -1,12 +1,14 @@
 //! A fix as the API shows it, with credentials masked.
 
-use super::{Execution, FixRecord, FixState, Plan, approval::is_own_proposal, mirror};
+use super::{
+    Execution, FixRecord, FixState, Plan,
+    approval::{counted_approvals, is_own_proposal},
+    mirror,
+};
 use crate::{
-    approvals::{
-        ApprovalContext,
-        evaluate::{Evaluation, voter_id},
-    },
+    approvals::{ApprovalContext, approver, evaluate::Evaluation, vote::earlier_vote},
     masking::{self, MASK, is_sensitive_name},
+    principal::Principal,
     wire,
 };
 use opsdeck_api::{
@@ -18,8 +20,8 @@ use opsdeck_remediation::{DiffLine, LineChange, Manager, Operation, PreparedFix}
 use opsdeck_resources::{Action, ActionType, ApprovalPolicy, ApprovalState, Typed as _, moment};
 use serde_json::Value;
 
-/// Returns the fix for the caller with this identity. `policy` is the one that its terms name.
-pub fn fix(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &str) -> Fix {
+/// Returns the fix as this caller sees it. `policy` is the one that its terms name.
+pub fn fix(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &Principal) -> Fix {
     let (record, proposal) = (&*plan.record, &plan.record.proposal);
     let action = |action: Action| opsdeck_api::Action {
         kind: action.action.to_string(),
@@ -184,19 +186,20 @@ fn operations(execution: Option<&Execution>) -> Vec<FixOperation> {
     fix.operations.iter().enumerate().map(with_result).collect()
 }
 
-fn approval(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &str) -> Option<FixApproval> {
+fn approval(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &Principal) -> Option<FixApproval> {
     let (record, approval) = (&plan.record, plan.record.approval.as_ref()?);
     let context = ApprovalContext {
         policy,
         ..ApprovalContext::default()
     };
-    let evaluation = Evaluation::new(&mirror::request(plan)?, &context);
+    let (request, caller) = (mirror::request(plan)?, approver::of_principal(caller));
+    let evaluation = Evaluation::new(&request, &context);
     let is_pending = approval.state == ApprovalState::Pending && record.is_waiting();
-    let approvals = approval.votes.iter().filter(|vote| vote.decision == "approved");
-    let has_voted = (approval.votes.iter()).any(|vote| voter_id(&vote.approver) == voter_id(caller));
+    let approvals = counted_approvals(record).into_iter();
+    let has_voted = earlier_vote(&request, &evaluation, &caller).is_some();
     let vote_refusal = match record.state {
         FixState::WaitingForApproval if has_voted => Some("You have voted. Another person must approve the fix."),
-        FixState::WaitingForApproval if is_own_proposal(record, caller) => {
+        FixState::WaitingForApproval if is_own_proposal(record, &caller) => {
             Some("The policy requires that another person approves your proposal.")
         }
         _ => None,
@@ -205,6 +208,7 @@ fn approval(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &str) -> Optio
         name: approval.request.clone(),
         plan_hash: approval.hash.clone(),
         required_approvers: approval.terms.required,
+        requires_sign_in: approval.terms.requires_sign_in,
         approved_by: approvals.map(|vote| voter(&vote.approver).to_owned()).collect(),
         expires_at: evaluation.expires_at().filter(|_| is_pending).map(moment::format),
         vote_refusal: vote_refusal.map(str::to_owned),

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::approvals::{
     ApprovalContext,
-    evaluate::{AUTO_APPROVER, Evaluation, Outcome, voters},
+    evaluate::{AUTO_APPROVER, Evaluation, Outcome, rejecters},
     vote::NewVote,
 };
 use jiff::{SignedDuration, Timestamp};
@@ -46,7 +46,7 @@ pub fn prepared(
         }
         Err(Refusal { reason, command }) => Some((reason, command)),
     };
-    let proposer = record.proposal.origin.person().map(str::to_owned);
+    let proposer = record.proposal.origin.person().cloned();
     record.log(StepKind::Proposed, record.title(), now).by = proposer;
     record.history = incident.history(&record.proposal);
     record.allowed_rights = incident.settings.rights_on(&record.proposal.target);
@@ -183,7 +183,8 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
     // The finding is missing for a moment, so the terms cannot be compared.
     let is_comparable =
         incident.finding().is_some() || record.proposal.origin != Origin::Rules || record.incident.is_from_alert();
-    if let Some((approval, current)) = record.approval.as_mut().zip(current).filter(|_| is_comparable)
+    let current = current.filter(|terms| is_comparable || terms.requires_sign_in);
+    if let Some((approval, current)) = record.approval.as_mut().zip(current)
         && approval.state == ApprovalState::Pending
     {
         approval.terms = approval::combined(approval.terms.clone(), current);
@@ -249,7 +250,7 @@ fn evaluate(record: &FixRecord, plan: &Plan, incident: &Incident<'_>) -> Option<
         policy: policies.find(|policy| policy.name() == request.spec.policy_ref),
         ..ApprovalContext::default()
     };
-    let rejected_by = voters(&request, VoteChoice::Rejected);
+    let rejected_by = rejecters(&request);
     Some((Evaluation::new(&request, &context), rejected_by))
 }
 

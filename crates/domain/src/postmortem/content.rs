@@ -1,24 +1,32 @@
 //! The content of a post-mortem: cause, change, fix and times of an incident.
 
 use crate::{
-    fixes::{FixRecord, FixState, StepKind, signature},
+    approvals::approver,
+    fixes::{FixRecord, FixState, StepKind, approval::counted_approvals, signature},
     incidents::{recovery::FIXED_PREFIX, report},
-    masking,
+    masking, wire,
 };
 use jiff::Timestamp;
 use opsdeck_api::{
+    ResourceRef,
     approval::voter,
     diagnosis::{IncidentChange, IncidentDiagnosis},
 };
 use opsdeck_resources::{
     AIInsight, Issue, PlanState, RemediationPlan, Typed as _,
-    approval_request::ApprovalDecision,
     issue::annotation,
     moment,
     post_mortem::{ExecutedAction, TimelineEntry},
     remediation_plan::RemediationPlanStatus,
 };
 use serde_json::{Value, json};
+
+/// Starts each change in the root cause.
+pub(crate) const CHANGED: &str = "\nChanged: ";
+/// Starts the list of objects in the impact.
+pub(crate) const ALSO_AFFECTED: &str = " Also affected: ";
+/// The type of a change in the timeline.
+pub(crate) const CHANGE_ENTRY: &str = "changed";
 
 /// An incident with its related objects.
 #[derive(Clone, Debug)]
@@ -74,7 +82,7 @@ pub(super) fn status(facts: &Facts<'_>, resolved_at: Timestamp, now: Timestamp) 
         .map(|start| resolved_at.duration_since(start).as_secs().max(0));
     let mut status = json!({
         "summary": summary(facts),
-        "rootCause": root_cause(&report),
+        "rootCause": root_cause(facts.issue, &report),
         "impact": impact(facts.issue, &report),
         "duration": seconds.map(duration),
         "timeline": timeline(facts, &report, resolved_at),
@@ -98,11 +106,11 @@ fn summary(facts: &Facts<'_>) -> String {
 }
 
 fn describe_fix(record: &FixRecord) -> String {
-    let approvers: Vec<_> = approvals(record).map(|vote| voter(&vote.approver)).collect();
+    let approvers = approver::names(counted_approvals(record).into_iter().map(|vote| &*vote.approver));
     let approval = match &record.pull_request {
         Some(pull_request) => format!(" Merged in {}.", pull_request.url),
         None if approvers.is_empty() => String::new(),
-        None => format!(" Approved by {}.", approvers.join(", ")),
+        None => format!(" Approved by {approvers}."),
     };
     match record.state {
         FixState::Undone => format!("Undone fix: {}.{approval} {}", record.title(), record.message),
@@ -110,17 +118,12 @@ fn describe_fix(record: &FixRecord) -> String {
     }
 }
 
-fn approvals(record: &FixRecord) -> impl Iterator<Item = &ApprovalDecision> {
-    let votes = record.approval.iter().flat_map(|approval| &approval.votes);
-    votes.filter(|vote| vote.decision == "approved")
-}
-
-fn root_cause(report: &IncidentDiagnosis) -> String {
+fn root_cause(issue: &Issue, report: &IncidentDiagnosis) -> String {
     let cause = Some(report.cause.as_str()).filter(|cause| !cause.is_empty());
     let changes = report
         .changes
         .iter()
-        .map(|change| format!("\nChanged: {}", describe(change)));
+        .map(|change| format!("{CHANGED}{}", describe(issue, change)));
     format!(
         "{}{}",
         cause.unwrap_or("The cause is unknown."),
@@ -128,16 +131,19 @@ fn root_cause(report: &IncidentDiagnosis) -> String {
     )
 }
 
-fn describe(change: &IncidentChange) -> String {
+fn describe(issue: &Issue, change: &IncidentChange) -> String {
     let by = change.manager.as_ref().map(|manager| format!(" (by {manager})"));
-    let resource = &change.resource;
-    format!(
-        "{} {}, {}{}",
-        resource.kind,
-        resource.name,
-        change.summary,
-        by.unwrap_or_default()
-    )
+    let object = label(issue, &change.resource);
+    format!("{object}, {}{}", change.summary, by.unwrap_or_default())
+}
+
+/// Adds the namespace to all objects but that of the incident. It tells who may see them.
+fn label(issue: &Issue, object: &ResourceRef) -> String {
+    let ResourceRef { kind, namespace, name } = object;
+    match namespace.is_empty() || *object == wire::resource(&issue.spec.resource) {
+        true => format!("{kind} {name}"),
+        false => format!("{kind} {namespace}/{name}"),
+    }
 }
 
 fn impact(issue: &Issue, report: &IncidentDiagnosis) -> String {
@@ -146,13 +152,9 @@ fn impact(issue: &Issue, report: &IncidentDiagnosis) -> String {
     if let Some(replicas) = report.replicas.filter(|replicas| replicas.ready < replicas.desired) {
         text += &format!(" {} of {} replicas were ready.", replicas.ready, replicas.desired);
     }
-    let others = report
-        .affected
-        .iter()
-        .map(|other| format!("{} {}", other.kind, other.name));
-    let others: Vec<_> = others.collect();
+    let others: Vec<_> = report.affected.iter().map(|other| label(issue, other)).collect();
     if !others.is_empty() {
-        text += &format!(" Also affected: {}.", others.join(", "));
+        text += &format!("{ALSO_AFFECTED}{}.", others.join(", "));
     }
     text
 }
@@ -187,8 +189,8 @@ fn timeline(facts: &Facts<'_>, report: &IncidentDiagnosis, resolved_at: Timestam
     for change in &report.changes {
         add(
             change.time.as_deref().and_then(moment::parse),
-            "changed",
-            describe(change),
+            CHANGE_ENTRY,
+            describe(issue, change),
         );
     }
     let problem_started_at = facts.started_at().filter(|at| Some(*at) < facts.created_at());
@@ -206,7 +208,7 @@ fn timeline(facts: &Facts<'_>, report: &IncidentDiagnosis, resolved_at: Timestam
         by(annotation::REOPENED_BY) + reason,
     );
     for record in facts.applied_records() {
-        for vote in approvals(&record) {
+        for vote in counted_approvals(&record) {
             let at = vote.timestamp.as_ref().and_then(|at| moment::parse(at.as_str()));
             add(at, "approval_voted", format!("Approved by {}.", voter(&vote.approver)));
         }

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod alerts;
+mod people;
 mod texts;
 
 use jiff::{SignedDuration, Timestamp};
@@ -17,6 +18,7 @@ use opsdeck_domain::fixes::{
     signature::Signer,
     waiting,
 };
+use opsdeck_domain::principal::Principal;
 use opsdeck_remediation::{
     DiffLine, LineChange, Manager, Operation, PreparedFix, Request, Rights, Risk, Tool, proof::Verdict,
 };
@@ -26,6 +28,10 @@ use opsdeck_resources::{
 };
 use opsdeck_testkit::fixtures::{self, Fixture, action, noon};
 use std::sync::Arc;
+
+fn mira() -> Principal {
+    Principal::key("mira")
+}
 
 fn record(origin: Origin) -> FixRecord {
     let incident = IncidentRef::of(&fixtures::incident());
@@ -72,7 +78,7 @@ fn waited(first: &Settings, then: &Settings, later: Timestamp) -> [FixRecord; 2]
         settings,
         now,
     };
-    let proposed = record(Origin::Person("mira".into()));
+    let proposed = record(Origin::Person(mira()));
     let prepared = waiting::prepared(&proposed, Ok(fix(Risk::Low)), "a".into(), &incident(first, noon()));
     let plan = Plan {
         object: Arc::new(RemediationPlan::clone(&fixtures::plan())),
@@ -211,7 +217,7 @@ fn opened_at_noon() -> PullRequest {
 fn wait_for_merge_always_ends() {
     let allowed = settings(Rights::Workloads, Mode::Approve);
     let [mut opened, _] = waited(&allowed, &allowed, noon());
-    opened.add_pull_request(opened_at_noon(), "mira", noon());
+    opened.add_pull_request(opened_at_noon(), &mira(), noon());
     let issue = fixtures::incident().with(|issue| issue.metadata.uid = Some(String::new()));
     let next = |record: &FixRecord, review, is_synced: bool, is_open: bool, hours| {
         let plan = Plan {
@@ -277,7 +283,7 @@ fn with_incident(policies: &[&ApprovalPolicy], check: impl Fn(Incident<'_>)) {
 }
 
 fn approved(fix: PreparedFix, incident: &Incident<'_>) -> Plan {
-    let mut record = waiting::prepared(&record(Origin::Person("mira".into())), Ok(fix), "a".into(), incident);
+    let mut record = waiting::prepared(&record(Origin::Person(mira())), Ok(fix), "a".into(), incident);
     record.approval.as_mut().unwrap().votes = ["ines", "tomasz"]
         .map(|name| ApprovalDecision {
             approver: name.into(),
@@ -292,6 +298,7 @@ fn enabled_policy(name: &str, required: i32) -> Fixture<ApprovalPolicy> {
     fixtures::policy(ApprovalMode::Quorum).named(name).with(|policy| {
         policy.spec.enabled = true;
         policy.spec.rules[0].required_approvers = required;
+        policy.spec.rules[0].timeout_minutes = 30;
         policy.spec.rules[0].matches.action_types = vec![ActionType::RestartDeployment];
     })
 }
@@ -318,7 +325,7 @@ fn every_change_window_holds() {
 fn undo_needs_quorum_of_its_fix() {
     with_incident(&[&enabled_policy("quorum", 2)], |incident| {
         let all_plans = &[approved(fix(Risk::Low), &incident)];
-        let mut undo = record(Origin::Person("mira".into()));
+        let mut undo = record(Origin::Person(mira()));
         (undo.proposal.actions, undo.proposal.undoes) = (Vec::new(), Some("checkout-oom-plan-1".into()));
         let undo = waiting::prepared(
             &undo,

@@ -1,6 +1,6 @@
 //! The texts that people read about a fix.
 
-use crate::{approved, fix, opened_at_noon, record, stored, with_incident};
+use crate::{approved, fix, mira, opened_at_noon, record, stored, with_incident};
 use jiff::SignedDuration;
 use opsdeck_domain::{
     approvals::{ApprovalContext, item::approval_item},
@@ -110,7 +110,7 @@ fn pull_request_withdraws_the_request() {
         };
         let mut record = waiting::prepared(&record(Origin::Manifest), Ok(fix(Risk::Low)), "a".into(), &incident);
         assert!(!item(&record).withdrawn);
-        record.add_pull_request(opened_at_noon(), "mira", noon());
+        record.add_pull_request(opened_at_noon(), &mira(), noon());
         record.end(
             FixState::Fixed,
             "It has helped.",
@@ -129,7 +129,7 @@ fn undo_promises_no_further_undo() {
             ..fix(Risk::Low)
         };
         let mut record = FixRecord::clone(&approved(reversible, &incident).record);
-        let text = |record: &FixRecord| view::fix(&stored(record.clone(), 1), None, "mira").undo;
+        let text = |record: &FixRecord| view::fix(&stored(record.clone(), 1), None, &mira()).undo;
         assert!(text(&record).starts_with("An undo restores"));
         record.proposal.undoes = Some("checkout-oom-plan-0".into());
         assert!(text(&record).starts_with("An undo cannot be undone"));

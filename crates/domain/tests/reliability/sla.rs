@@ -7,6 +7,7 @@ use opsdeck_api::reminder::DeadlineState::{self, Breached, Met, Running};
 use opsdeck_domain::{
     fixes::{FixRecord, IncidentRef, Origin, Proposed, signature},
     incidents::triage::Triage,
+    principal::Principal,
     reminder::{self, Audience},
     sla,
 };
@@ -91,7 +92,7 @@ fn each_reaction_of_a_person_counts() {
     }
     let (mut voted, mut proposed) = (world(json!({})), world(json!({})));
     voted.requests = vec![(*request().vote("ana", "rejected", "no", "2026-09-23T12:07:00Z")).clone()];
-    let record = proposal(Origin::Person("ana".into()), minute(7));
+    let record = proposal(Origin::Person(Principal::key("ana")), minute(7));
     proposed.plans = vec![(*plan().annotated(signature::RECORD, &record)).clone()];
     for mut world in worlds.into_iter().chain([voted, proposed]) {
         world.run_until(60);

@@ -14,11 +14,7 @@ use opsdeck_api::{
     request::VoteBody,
 };
 use opsdeck_domain::{
-    approvals::{
-        approved_diff,
-        diff::diff,
-        vote::{self, NewVote},
-    },
+    approvals::{approved_diff, approver, diff::diff, vote::NewVote},
     audit::AuditAction,
     fixes::{self, view, waiting::CHANGED_BY_OTHERS},
 };
@@ -76,7 +72,7 @@ fn current_diff(approval: &ApprovalRequest, snapshot: &Snapshot, now: Timestamp)
 
 /// Approve a request
 ///
-/// Each API key has one vote.
+/// Each person and each API key has one vote. A policy can refuse the approvals of API keys.
 #[utoipa::path(post, path = "/approvals/{name}/approve", responses((status = 200, body = Single<ApprovalItem>)))]
 pub(crate) async fn approve_approval(
     Path(name): Path<String>,
@@ -88,7 +84,7 @@ pub(crate) async fn approve_approval(
 
 /// Reject a request
 ///
-/// Each API key has one vote.
+/// Each person and each API key has one vote.
 #[utoipa::path(post, path = "/approvals/{name}/reject", responses((status = 200, body = Single<ApprovalItem>)))]
 pub(crate) async fn reject_approval(
     Path(name): Path<String>,
@@ -99,7 +95,7 @@ pub(crate) async fn reject_approval(
 }
 
 async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoice) -> Result<Response, Error> {
-    let approver = vote::approver(&body.approver, &request.caller.principal.name);
+    let approver = approver::of_vote(&body.approver, &request.caller.principal);
     let reason = reason(body.reason.as_deref())?;
     let vote = NewVote {
         choice,
@@ -109,12 +105,14 @@ async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoi
     };
     request.load_control().await;
     let shown = request.find_for_write::<ApprovalRequest>(name)?;
+    request.require_role_for(&*shown)?;
     match request.fix_of_request(&shown) {
         Some(plan) => return request.vote_on_fix(plan, &shown, &vote).await,
         None if fixes::is_managed(&*shown) => return Err(Error::not_possible(CHANGED_BY_OTHERS)),
         None => {}
     }
-    let catalog = request.app.catalog.clone();
+    // The policy and the stored diff must not depend on the voter.
+    let catalog = request.unrestricted_catalog().clone();
     let rule = move |approval: &ApprovalRequest, now| {
         let snapshot = catalog.snapshot();
         let context = approval_context(approval, &snapshot.context(now));

@@ -1,16 +1,16 @@
-use super::{Evaluation, Outcome, is_expired, voter_id};
+use super::{Evaluation, Outcome, is_expired};
 use crate::approvals::{
     ApprovalContext,
     change_window::{InvalidWindow, WindowSchedule},
 };
 use jiff::{SignedDuration, ToSpan};
+use opsdeck_api::policy::REQUIRE_SIGN_IN;
 use opsdeck_resources::{
     ApprovalMode, ApprovalPolicy, ApprovalRequest, ApprovalState, Issue, Severity,
     approval_policy::AutoApproveConditions,
 };
 use opsdeck_testkit::fixtures::{Fixture, at, incident, noon, policy, request};
 use proptest::prelude::*;
-use std::collections::BTreeSet;
 
 const WHEN: &str = "2026-09-23T12:01:00Z";
 
@@ -29,7 +29,8 @@ fn before_window() -> Evaluation {
         created: at("2026-09-23T03:30:58Z"),
         timeout: SignedDuration::from_mins(60),
         required: 1,
-        approvers: BTreeSet::new(),
+        requires_sign_in: false,
+        approvers: Vec::new(),
         rejected: false,
         auto_approved: false,
         window: Some(WindowSchedule::new("Europe/Berlin", &["Wednesday", "Thursday"], 6, 18)),
@@ -37,9 +38,7 @@ fn before_window() -> Evaluation {
 }
 
 fn approved_by(mut evaluation: Evaluation, approvers: &[&str]) -> Evaluation {
-    evaluation
-        .approvers
-        .extend(approvers.iter().map(|approver| voter_id(approver)));
+    evaluation.approvers.extend(approvers.iter().map(ToString::to_string));
     evaluation
 }
 
@@ -106,8 +105,25 @@ fn key_and_equal_name_count_once() {
 }
 
 #[test]
-fn typed_name_cannot_forge_key() {
-    assert_eq!(voter_id("x (api-key: boss) (api-key: Intern)"), "intern");
+fn sign_in_rule_counts_only_people() {
+    let strict = policy(ApprovalMode::Manual).annotated(REQUIRE_SIGN_IN, "true");
+    let by_others = || {
+        let by_key = request().vote("Ana (api-key: ana)", "approved", "", WHEN);
+        by_key.vote("kubectl", "approved", "", WHEN)
+    };
+    let evaluation = evaluate(&by_others(), Some(&strict), None);
+    assert_eq!((evaluation.given(), evaluation.outcome(noon())), (0, Outcome::Pending));
+    let automatic = Evaluation {
+        auto_approved: true,
+        ..evaluation
+    };
+    assert_eq!(automatic.outcome(noon()), Outcome::Pending);
+
+    let by_person = by_others().vote("Ana (api-key: person:7f3a)", "approved", "", WHEN);
+    let outcome = evaluate(&by_person, Some(&strict), None).outcome(noon());
+    assert_eq!(outcome, Outcome::Approved { automatic: false });
+    let decided_earlier = by_others().state(ApprovalState::Approved);
+    assert_eq!(evaluate(&decided_earlier, Some(&strict), None).given(), 2);
 }
 
 #[test]
@@ -195,7 +211,7 @@ prop_compose! {
         Evaluation {
             timeout: SignedDuration::from_mins(minutes),
             required,
-            approvers,
+            approvers: approvers.into_iter().collect(),
             rejected,
             auto_approved,
             window: window.map(|(start, end)| WindowSchedule::new("Europe/Berlin", &days, start, end)),

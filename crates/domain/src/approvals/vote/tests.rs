@@ -1,5 +1,8 @@
 use super::*;
-use crate::approvals::{evaluate::Outcome, plan_hash::plan_hash};
+use crate::{
+    approvals::{evaluate::Outcome, plan_hash::plan_hash},
+    principal::Principal,
+};
 use jiff::ToSpan;
 use opsdeck_resources::{ActionType, ApprovalMode, Kind, Object, RemediationPlan};
 use opsdeck_testkit::fixtures::{Fixture, action, at, noon, plan, policy, request, texts};
@@ -11,7 +14,7 @@ const WHEN: &str = "2026-09-23T12:01:00Z";
 fn new_vote(choice: VoteChoice, name: &str, key: &str) -> NewVote {
     NewVote {
         choice,
-        approver: approver(name, key).unwrap(),
+        approver: approver::of_vote(name, &Principal::key(key)).unwrap(),
         reason: String::new(),
         plan_hash: None,
     }
@@ -37,46 +40,6 @@ fn apply(request: &ApprovalRequest, write: PlannedWrite) -> ApprovalRequest {
         panic!("not an ApprovalRequest")
     };
     (*request).clone()
-}
-
-#[test]
-fn approver_has_name_and_key() {
-    let approver = approver(" Mira\t\u{7}K. \n", "sre-mira");
-    assert_eq!(approver, Ok("MiraK. (api-key: sre-mira)".into()));
-}
-
-#[test]
-fn typed_name_cannot_imitate_others() {
-    for (typed, recorded) in [
-        ("boss (api-key: ceo)", "boss"),
-        ("boss (API-\u{200b}key: ceo)", "boss"),
-        ("x, auto-policy, x", "x auto-policy x"),
-        ("m\u{200b}i\u{2060}r\u{feff}a\u{202e}\u{3164}", "mira"),
-        ("José 高橋 (SRE)", "José 高橋 (SRE)"),
-    ] {
-        let approver = approver(typed, "sre-ops").unwrap();
-        assert_eq!(approver, format!("{recorded} (api-key: sre-ops)"), "{typed:?}");
-    }
-    for reserved in ["auto-policy", "Auto-Policy,"] {
-        let message = approver(reserved, "sre-ops").unwrap_err();
-        assert!(message.contains("enter your name"), "{message}");
-    }
-}
-
-#[test]
-fn long_name_is_cut() {
-    let name = "é".repeat(127);
-    assert_eq!(
-        approver(&format!("{name}  x"), "sre-mira"),
-        Ok(format!("{name} (api-key: sre-mira)"))
-    );
-}
-
-#[test]
-fn invisible_name_is_rejected() {
-    for name in ["", "  ", "\u{0}\u{1b}", "\n \t", ",\u{200b}", "(api-key: ceo)"] {
-        assert_eq!(approver(name, "sre-mira"), Err("approver is required"), "{name:?}");
-    }
 }
 
 #[test]
@@ -285,15 +248,7 @@ proptest! {
         prop_assert_eq!(current.current_state(), expected);
         let stored = current.status.map(|status| status.decisions).unwrap_or_default();
         prop_assert_eq!(stored.len(), approvals.len() + usize::from(rejected));
-        let voters: BTreeSet<_> = stored.iter().map(|vote| voter_id(&vote.approver)).collect();
+        let voters: BTreeSet<_> = stored.iter().map(|vote| voter(&vote.approver).to_lowercase()).collect();
         prop_assert_eq!(voters.len(), stored.len());
-    }
-
-    #[test]
-    fn typed_name_never_changes_voter(name in "\\PC{0,40}", key in "[a-z][a-z0-9-]{0,10}") {
-        if let Ok(approver) = approver(&name, &key) {
-            prop_assert_eq!(voter_id(&approver), key);
-            prop_assert!(!approver.chars().any(char::is_control));
-        }
     }
 }

@@ -3,11 +3,14 @@
 use super::{Context, Project, Projection};
 use jiff::Timestamp;
 use opsdeck_api::audit::AuditEventItem;
-use opsdeck_domain::{masking, wire};
+use opsdeck_domain::{audit::person_of, masking, principal::person_id, redaction, wire};
 use opsdeck_resources::{AuditEvent, Kind, Typed as _};
 
 pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
     let (meta, spec) = (&event.metadata, &event.spec);
+    let person = person_of(event);
+    let actor_id = person.as_ref().map(person_id).unwrap_or_default();
+    let person = person.unwrap_or_default();
     AuditEventItem {
         name: wire::name(meta),
         namespace: wire::namespace(meta),
@@ -16,6 +19,9 @@ pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
         correlation_id: spec.correlation_id.clone(),
         actor_type: spec.actor.kind.clone(),
         actor_name: spec.actor.name.clone(),
+        actor_issuer: person.issuer,
+        actor_subject: person.subject,
+        actor_id,
         resource_kind: spec.resource.kind.clone(),
         resource_name: spec.resource.name.clone(),
         resource_namespace: spec.resource.namespace.clone(),
@@ -35,6 +41,10 @@ fn detail(event: &AuditEvent) -> String {
 }
 
 impl Project for AuditEvent {
+    fn redacted(&self) -> Option<Self> {
+        redaction::audit_event(self)
+    }
+
     /// Returns the time of the event, or the creation time if the event has no valid time.
     fn time(&self) -> Timestamp {
         let happened = self.spec.timestamp.as_ref().and_then(|text| text.parse());
@@ -60,6 +70,8 @@ impl Project for AuditEvent {
         let projection = Projection::of(&item).text([
             &*item.event_type,
             &item.actor_name,
+            &item.actor_subject,
+            &item.actor_id,
             &format!("{}/{}", item.resource_kind, item.resource_name),
             &item.correlation_id,
             &item.detail,

@@ -2,7 +2,7 @@
 
 use super::{Context, Project, Projection};
 use opsdeck_api::{Number, policy::PolicyItem};
-use opsdeck_domain::{masking, wire};
+use opsdeck_domain::{approvals::evaluate::requires_sign_in, masking, wire};
 use opsdeck_resources::{ApprovalPolicy, EscalationPolicy, IncidentSLA, NotificationPolicy, Stored, Typed};
 use serde_json::{Value, json};
 
@@ -27,6 +27,7 @@ pub fn policy_item<P: Policy>(policy: &P) -> PolicyItem {
         creation_timestamp: wire::created(policy.meta()),
         spec: part("spec"),
         status: part("status"),
+        requires_sign_in: P::KIND == ApprovalPolicy::KIND && requires_sign_in(policy),
     }
 }
 

@@ -1,0 +1,72 @@
+//! The author of a stored vote.
+//!
+//! A vote names its author as `name (api-key: identity)`, and the ChatCLI operator counts each
+//! identity once. The identity of a person is `person:ID`, so it also counts a person once.
+
+/// Separates the name from the identity.
+pub const IDENTITY_MARKER: &str = "(api-key:";
+/// Starts the identity of a person.
+pub const PERSON_PREFIX: &str = "person:";
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Voter<'a> {
+    /// The name of the person or of the API key, or the whole text of a vote by annotation.
+    pub name: &'a str,
+    /// The id of a signed-in person.
+    pub person_id: Option<&'a str>,
+    /// The name that was sent with an API key, if it differs from the key's. It proves nothing.
+    pub typed_name: Option<&'a str>,
+}
+
+impl<'a> Voter<'a> {
+    pub fn of(approver: &'a str) -> Self {
+        let (name, person_id, typed_name) = match split(approver) {
+            None => (approver.trim(), None, None),
+            Some((name, identity)) => match identity.strip_prefix(PERSON_PREFIX) {
+                Some(id) => (name, Some(id), None),
+                None => (identity, None, (!name.eq_ignore_ascii_case(identity)).then_some(name)),
+            },
+        };
+        Self {
+            name,
+            person_id,
+            typed_name,
+        }
+    }
+}
+
+/// Returns the name of the voter in a stored approver, see [`Voter::name`].
+pub fn voter(approver: &str) -> &str {
+    Voter::of(approver).name
+}
+
+/// Splits `name (api-key: identity)`.
+fn split(approver: &str) -> Option<(&str, &str)> {
+    let (name, identity) = approver.trim().strip_suffix(')')?.rsplit_once(IDENTITY_MARKER)?;
+    let (name, identity) = (name.strip_suffix(' ')?, identity.strip_prefix(' ')?);
+    Some((name.trim(), identity.trim())).filter(|(_, identity)| !identity.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Voter;
+
+    #[test]
+    fn identity_determines_the_voter() {
+        for (approver, name, person_id, typed_name) in [
+            ("mira (api-key: sre-ops)", "sre-ops", None, Some("mira")),
+            ("SRE-ops (api-key: sre-ops)", "sre-ops", None, None),
+            ("x (api-key: a) (api-key: b)", "b", None, Some("x (api-key: a)")),
+            (" ana ", "ana", None, None),
+            ("ana (api-key: )", "ana (api-key: )", None, None),
+            ("Ana Lima (api-key: person:7f3a)", "Ana Lima", Some("7f3a"), None),
+            ("person:7f3a", "person:7f3a", None, None),
+        ] {
+            let voter = Voter::of(approver);
+            assert_eq!(
+                (voter.name, voter.person_id, voter.typed_name),
+                (name, person_id, typed_name)
+            );
+        }
+    }
+}
