@@ -60,7 +60,8 @@ pub struct AlertReceipt {
     pub repeated: usize,
     /// Alerts that have ended. Their incident is resolved after the last one.
     pub resolved: usize,
-    /// `Watchdog`, test alerts, late messages, and ends of alerts that are not stored.
+    /// `Watchdog`, test alerts, late messages, ends of alerts that are not stored, and alerts
+    /// outside the namespaces of the key.
     pub ignored: usize,
     /// Alerts of an incident that has no room for more.
     pub untracked: usize,

@@ -31,6 +31,19 @@ pub struct DiagnosisStatus {
     /// Kinds that the server could not read, or that the recording lacks. Their problems are not
     /// found.
     pub unchecked: Vec<String>,
+    /// The numbers of each namespace, for callers that are limited to some.
+    #[serde(skip)]
+    pub namespaces: BTreeMap<String, NamespaceCounts>,
+}
+
+/// The part of a [`DiagnosisStatus`] that is about one namespace.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct NamespaceCounts {
+    pub healthy_workloads: usize,
+    /// Includes the objects that fail because of a problem outside the namespace.
+    pub problems: usize,
+    pub checked: BTreeMap<String, usize>,
 }
 
 /// The source of the objects that the server diagnoses.

@@ -37,7 +37,7 @@ mod trim;
 mod waiting;
 mod workload;
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
 use jiff::Timestamp;
 
@@ -69,6 +69,8 @@ pub struct Diagnosis {
     pub starting: Vec<ResourceRef>,
     /// The number of workloads that have all their replicas and no problem.
     pub healthy_workloads: usize,
+    /// The healthy workloads of each namespace.
+    pub healthy_by_namespace: BTreeMap<String, usize>,
 }
 
 /// Returns the problems of a cluster at the time `now`.
@@ -92,14 +94,19 @@ pub fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
         .iter()
         .filter(|workload| workload.is_batch() || workload.has_all_replicas())
         .filter(|workload| !unhealthy.contains(&workload.resource));
-    let healthy_workloads = healthy.count();
+    let mut healthy_by_namespace = BTreeMap::new();
+    for workload in healthy {
+        let namespace = workload.resource.namespace.clone();
+        *healthy_by_namespace.entry(namespace).or_default() += 1;
+    }
     let lacks_replicas = |workload: &Workload<'_>| !workload.is_batch() && !workload.has_all_replicas();
     starting.retain(|resource| !unhealthy.contains(resource) && index.workload(resource).is_some_and(lacks_replicas));
     Diagnosis {
         findings,
         unsettled,
         starting,
-        healthy_workloads,
+        healthy_workloads: healthy_by_namespace.values().sum(),
+        healthy_by_namespace,
     }
 }
 

@@ -26,7 +26,7 @@ pub use record::{Approval, Execution, FixRecord, IncidentRef, Origin, Plan, Prop
 pub use settings::{Mode, Settings, freeze_of};
 
 use crate::incidents::manifest::{MANAGED_BY_LABEL, MANAGER};
-use opsdeck_resources::{PlanState, RemediationPlan, Typed};
+use opsdeck_resources::{Action, ActionType, PlanState, RemediationPlan, Typed};
 
 /// Name of the controller in audit events.
 pub const CONTROLLER: &str = "remediation";
@@ -45,6 +45,13 @@ pub fn is_only_proposed(plan: &RemediationPlan) -> bool {
 pub fn is_in_progress(plan: &RemediationPlan) -> bool {
     let state = plan.status.as_ref().map(|status| &status.state);
     is_managed(plan) && matches!(state, Some(PlanState::Executing | PlanState::Verifying))
+}
+
+/// Returns whether an action changes a node, and so affects the pods of all namespaces.
+pub fn changes_node(actions: &[Action]) -> bool {
+    use ActionType::{CordonAndDeleteDaemonSetPod, CordonNode, DrainNode, UncordonNode};
+    let mut types = actions.iter().map(|action| &action.action);
+    types.any(|kind| matches!(kind, CordonNode | UncordonNode | DrainNode | CordonAndDeleteDaemonSetPod))
 }
 
 /// Returns the UID, which every stored object has.

@@ -3,15 +3,17 @@
 use super::{PARALLEL_WRITES, changed_issues};
 use crate::{
     remediation::Latest,
+    retention::is_name_used,
     runtime::{ChangeFeed, is_outdated},
 };
 use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
+use opsdeck_api::access::Scope;
 use opsdeck_domain::alerts::{
     Alert, AlertIndex, Inventory, Outcome,
     intake::{self, Incidents, Plan, Step},
 };
-use opsdeck_resources::{Address, Change, Issue, ResourceRef, Verb};
+use opsdeck_resources::{Address, Change, Issue, ResourceRef, Typed as _, Verb};
 use opsdeck_store::{
     catalog::{Catalog, Selection, Snapshot},
     source::{Source, WriteError},
@@ -63,7 +65,10 @@ pub enum IntakeError {
 
 /// The incidents of one revision.
 struct StoredIncidents<'a> {
+    now: Timestamp,
     snapshot: &'a Snapshot,
+    /// Other incidents do not exist for the sender, whatever fingerprint its alerts have.
+    scope: &'a Scope,
     default_namespace: &'a str,
 }
 
@@ -94,12 +99,18 @@ impl Intake {
     /// Stores alerts and adds them to `stored`. After an error, a retry continues with the rest.
     ///
     /// An incident that cannot be written does not stop the others: its error is returned last.
-    pub async fn store(&self, alerts: Vec<Alert>, deadline: Instant, stored: &mut Stored) -> Result<(), IntakeError> {
+    pub async fn store(
+        &self,
+        alerts: Vec<Alert>,
+        scope: &Scope,
+        deadline: Instant,
+        stored: &mut Stored,
+    ) -> Result<(), IntakeError> {
         let batches = run_blocking(|| intake::batches(alerts, OBJECTS_PER_BATCH)).await?;
         let mut result = Ok(());
         for batch in batches {
             let mut outcomes = vec![None; batch.len()];
-            let written = (self.store_batch(batch.into(), deadline, &mut outcomes, &mut stored.incidents)).await;
+            let written = (self.store_batch(batch.into(), scope, deadline, &mut outcomes, &mut stored.incidents)).await;
             stored.outcomes.extend(outcomes.into_iter().flatten());
             match written {
                 Err(IntakeError::Write(error)) if !error.is_outage() => result = Err(IntakeError::Write(error)),
@@ -113,6 +124,7 @@ impl Intake {
     async fn store_batch(
         &self,
         alerts: Arc<[Alert]>,
+        scope: &Scope,
         deadline: Instant,
         outcomes: &mut [Option<Outcome>],
         incidents: &mut BTreeSet<Address>,
@@ -120,18 +132,19 @@ impl Intake {
         let guards = timeout_at(deadline, self.lock_objects(&alerts)).await;
         let _guards = guards.map_err(|_| IntakeError::Overloaded)?;
         while Instant::now() < deadline {
-            let Plan { steps, ignored } = self.plan(alerts.clone()).await?;
+            let Plan { steps, ignored } = self.plan(alerts.clone(), scope.clone()).await?;
             for position in ignored {
                 outcomes[position].get_or_insert(Outcome::Ignored);
             }
             let mut results = stream::iter(steps)
-                .map(|step| self.write(step))
+                .map(|step| self.write(step, scope))
                 .buffer_unordered(PARALLEL_WRITES);
             let (mut has_conflict, mut failure) = (false, None);
             while let Some(result) = results.next().await {
                 match result {
                     Ok(step) => {
-                        incidents.insert(step.incident);
+                        let is_stored = step.outcomes.iter().any(|(_, outcome)| *outcome != Outcome::Ignored);
+                        incidents.extend(is_stored.then_some(step.incident));
                         for (position, outcome) in step.outcomes {
                             outcomes[position].get_or_insert(outcome);
                         }
@@ -162,7 +175,7 @@ impl Intake {
         guards
     }
 
-    async fn plan(&self, alerts: Arc<[Alert]>) -> Result<Plan, IntakeError> {
+    async fn plan(&self, alerts: Arc<[Alert]>, scope: Scope) -> Result<Plan, IntakeError> {
         let mut guard = self.index.clone().lock_owned().await;
         let (snapshot, changed) = guard.0.read().await;
         let default_namespace = self.default_namespace.clone();
@@ -176,15 +189,18 @@ impl Intake {
             }
             let incidents = StoredIncidents {
                 snapshot: &snapshot,
+                scope: &scope,
                 default_namespace: &default_namespace,
+                now,
             };
             intake::plan(&alerts, &incidents, index, now)
         })
         .await
     }
 
-    /// Returns the step with the address at which its incident is stored.
-    async fn write(&self, mut step: Step) -> Result<Step, WriteError> {
+    /// Returns the step with the address at which its incident is stored. A sender that is limited
+    /// to namespaces cannot move it to the default namespace, so its alerts are then ignored.
+    async fn write(&self, mut step: Step, scope: &Scope) -> Result<Step, WriteError> {
         let Some(change) = step.change.take() else {
             return Ok(step);
         };
@@ -193,9 +209,18 @@ impl Intake {
         match (self.writer.write(change).await, verb) {
             // The namespace is missing, is not watched, or is being deleted.
             (
-                Err(WriteError::NoNamespace(_) | WriteError::Invalid { .. } | WriteError::ForbiddenByCluster(_)),
+                Err(
+                    error @ (WriteError::NoNamespace(_)
+                    | WriteError::Invalid { .. }
+                    | WriteError::ForbiddenByCluster(_)),
+                ),
                 Some(verb),
             ) => {
+                if *scope != Scope::Cluster {
+                    tracing::warn!(%error, namespace = step.incident.namespace, "alerts of a limited key not stored");
+                    (step.outcomes.iter_mut()).for_each(|(_, outcome)| *outcome = Outcome::Ignored);
+                    return Ok(step);
+                }
                 step.incident.namespace.clone_from(&self.default_namespace);
                 let change = Change {
                     address: step.incident.clone(),
@@ -217,10 +242,16 @@ async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
 
 // === impl StoredIncidents ===
 
+impl StoredIncidents<'_> {
+    fn is_visible(&self, issue: &Issue) -> bool {
+        self.scope.contains(issue.namespace()) && self.scope.contains(&issue.spec.resource.namespace)
+    }
+}
+
 impl Incidents for StoredIncidents<'_> {
     fn at(&self, address: &Address) -> Option<&Issue> {
         let row = self.snapshot.table::<Issue>().get(&address.namespace, &address.name)?;
-        Some(&row.object)
+        Some(&*row.object).filter(|issue| self.is_visible(issue))
     }
 
     fn about(&self, resource: &ResourceRef) -> Vec<&Issue> {
@@ -229,7 +260,11 @@ impl Incidents for StoredIncidents<'_> {
             .filter("namespace", [&resource.namespace, self.default_namespace]);
         let rows = self.snapshot.table::<Issue>().matching(&selection);
         let issues = rows.map(|row| &*row.object);
-        issues.filter(|issue| issue.spec.resource == *resource).collect()
+        (issues.filter(|issue| issue.spec.resource == *resource && self.is_visible(issue))).collect()
+    }
+
+    fn is_name_used(&self, address: &Address) -> bool {
+        is_name_used(self.snapshot, address, self.now)
     }
 
     fn default_namespace(&self) -> &str {

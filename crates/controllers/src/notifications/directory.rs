@@ -5,7 +5,10 @@ mod secret_errors;
 
 use futures_util::future::join_all;
 use jiff::Timestamp;
-use opsdeck_api::notification::{Attempt, NotificationSettings};
+use opsdeck_api::{
+    access::Scope,
+    notification::{Attempt, NotificationSettings},
+};
 use opsdeck_channels::{Channel, InvalidSettings, Outcome, Verdict};
 use opsdeck_domain::notifications::{
     channels::{self, Definition, Installation, SharedState},
@@ -191,16 +194,22 @@ impl Directory {
                 .channels
                 .push(self.installation.status(definition, destination, &state));
         }
+        let failure = failure.filter(|_| *snapshot.scope() == Scope::Cluster);
         settings
             .warnings
             .extend(failure.map(|failure| self.store_warning(&failure)));
         settings
     }
 
+    /// Returns the only namespace whose incidents a channel gets, or None for the whole cluster.
+    pub fn scope_of(&self, snapshot: &Snapshot, id: &str) -> Result<Option<String>, TestError> {
+        let policy = self.definition(snapshot, id)?.policy();
+        Ok(policy.and_then(|policy| self.installation.scope_of(policy.namespace())))
+    }
+
     /// Sends a test message in the name of `by`, and stores the result as the last attempt.
     pub async fn test(&self, snapshot: &Snapshot, id: &str, by: &str, now: Timestamp) -> Result<Attempt, TestError> {
-        let definition = self.definitions(snapshot).into_iter().find(|other| other.id() == id);
-        let definition = definition.ok_or(TestError::UnknownChannel)?;
+        let definition = self.definition(snapshot, id)?;
         if let Some(policy) = definition.policy()
             && self.installation.awaits_admin(policy, &self.store.read().await.0)
         {
@@ -245,12 +254,19 @@ impl Directory {
         Ok(was_enabled != is_enabled)
     }
 
-    /// Returns the channel of the flag, and then the policies in the order of their names.
+    fn definition<'a>(&self, snapshot: &'a Snapshot, id: &str) -> Result<Definition<'a>, TestError> {
+        let definition = self.definitions(snapshot).into_iter().find(|other| other.id() == id);
+        definition.ok_or(TestError::UnknownChannel)
+    }
+
+    /// Returns the channel of the flag, and then the policies in the order of their names. The flag
+    /// belongs to the whole cluster.
     fn definitions<'a>(&self, snapshot: &'a Snapshot) -> Vec<Definition<'a>> {
         let rows = snapshot.table::<NotificationPolicy>().iter();
         let mut policies: Vec<&NotificationPolicy> = rows.map(|row| &*row.object).collect();
         policies.sort_by_key(|policy| (policy.namespace(), policy.name()));
-        let flag = self.slack.iter().map(|_| Definition::Flag);
+        let flag = self.slack.iter().filter(|_| *snapshot.scope() == Scope::Cluster);
+        let flag = flag.map(|_| Definition::Flag);
         flag.chain(policies.into_iter().flat_map(Definition::of_policy))
             .collect()
     }

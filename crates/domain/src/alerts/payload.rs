@@ -6,6 +6,7 @@ use super::{
     inventory::Inventory,
 };
 use jiff::Timestamp;
+use opsdeck_api::access::Scope;
 use serde::{
     Deserialize, Deserializer,
     de::{Error as _, SeqAccess, Visitor},
@@ -51,6 +52,21 @@ struct Envelope<'a> {
     status: Option<&'a RawValue>,
     #[serde(borrow)]
     truncated_alerts: Option<&'a RawValue>,
+}
+
+impl Payload {
+    /// Ignores the alerts outside the scope. An error would make the sender repeat them forever.
+    pub fn limit_to(&mut self, scope: &Scope) {
+        let received = self.alerts.len();
+        (self.alerts).retain(|alert| scope.contains(&alert.subject.resource.namespace));
+        if let outside @ 1.. = received - self.alerts.len() {
+            self.ignored += outside;
+            self.warnings.push(format!(
+                "alerts outside the namespaces of this key are not stored ({outside} in this request): send them \
+                 with another key"
+            ));
+        }
+    }
 }
 
 /// Parses a request body. An alert that cannot be read does not affect the others.

@@ -3,8 +3,10 @@
 use crate::masking;
 use jiff::Timestamp;
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
-use opsdeck_api::diagnosis::DiagnosisStatus;
-use opsdeck_diagnosis::{BuiltInKind, Change, Cluster, Diagnosis, Finding, Visitor, diagnose, visit_kinds};
+use opsdeck_api::diagnosis::{DiagnosisStatus, NamespaceCounts};
+use opsdeck_diagnosis::{
+    BuiltInKind, Change, Cluster, Diagnosis, Finding, ResourceRef, Visitor, diagnose, visit_kinds,
+};
 use opsdeck_resources::moment;
 use regex::Regex;
 use std::{borrow::Cow, collections::BTreeMap, sync::LazyLock};
@@ -92,6 +94,7 @@ pub fn status(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp, unchecke
     let mut counter = ObjectCounter {
         cluster,
         counts: BTreeMap::new(),
+        namespaces: results_by_namespace(diagnosis),
     };
     visit_kinds(&mut counter);
     if let Some(count) = counter.counts.get_mut("replicasets") {
@@ -106,23 +109,54 @@ pub fn status(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp, unchecke
             .filter(|finding| finding.is_relevant())
             .count(),
         checked: counter.counts,
+        namespaces: counter.namespaces,
         unchecked,
         ..DiagnosisStatus::default()
     }
+}
+
+fn results_by_namespace(diagnosis: &Diagnosis) -> BTreeMap<String, NamespaceCounts> {
+    let owner = |object: &ResourceRef| match object.kind.as_str() {
+        "Namespace" => object.name.clone(),
+        _ => object.namespace.clone(),
+    };
+    let mut namespaces = BTreeMap::<_, NamespaceCounts>::new();
+    for (namespace, count) in &diagnosis.healthy_by_namespace {
+        namespaces.entry(namespace.clone()).or_default().healthy_workloads = *count;
+    }
+    for finding in diagnosis.findings.iter().filter(|finding| finding.is_relevant()) {
+        let own = owner(&finding.resource);
+        // These namespaces do not see the incident, and must not seem to be without problems.
+        let others = finding.affected.iter().map(owner).filter(|other| *other != own);
+        for namespace in others.chain([own.clone()]) {
+            namespaces.entry(namespace).or_default().problems += 1;
+        }
+    }
+    namespaces
 }
 
 /// Counts the objects of each kind.
 struct ObjectCounter<'a> {
     cluster: &'a Cluster,
     counts: BTreeMap<String, usize>,
+    namespaces: BTreeMap<String, NamespaceCounts>,
 }
 
 impl ObjectCounter<'_> {
     fn add<K: BuiltInKind>(&mut self) {
         let list = K::list(self.cluster);
         // Events only explain problems.
-        if list.is_known() && K::KIND != "Event" {
-            self.counts.insert(K::URL_PATH_SEGMENT.to_owned(), list.len());
+        if !list.is_known() || K::KIND == "Event" {
+            return;
+        }
+        self.counts.insert(K::URL_PATH_SEGMENT.to_owned(), list.len());
+        let mut counts = BTreeMap::<&str, usize>::new();
+        for namespace in list.iter().filter_map(|object| object.metadata().namespace.as_deref()) {
+            *counts.entry(namespace).or_default() += 1;
+        }
+        for (namespace, count) in counts {
+            let checked = &mut self.namespaces.entry(namespace.to_owned()).or_default().checked;
+            checked.insert(K::URL_PATH_SEGMENT.to_owned(), count);
         }
     }
 }

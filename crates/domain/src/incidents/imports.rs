@@ -4,10 +4,14 @@
 use crate::audit::{self, Author};
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::{DiagnosisStatus, Origin};
-use opsdeck_resources::{AuditEvent, AuditEventSpec, Change, audit_event::AuditedResource, moment};
+use opsdeck_resources::{AuditEvent, AuditEventSpec, Change, Typed as _, Verb, audit_event::AuditedResource, moment};
 use serde_json::json;
 
 pub const EVENT_TYPE: &str = "recording_imported";
+/// Annotation with the numbers of each namespace. As a detail, they would fill the audit log.
+const COUNTS: &str = "opsdeck.io/namespace-counts";
+/// The annotations of an object may have 256 KiB.
+const MAX_COUNTS_BYTES: usize = 200 * 1024;
 
 /// Returns the write that stores the result of a recording.
 pub fn record(status: &DiagnosisStatus, namespace: &str, now: Timestamp) -> Change {
@@ -32,7 +36,14 @@ pub fn record(status: &DiagnosisStatus, namespace: &str, now: Timestamp) -> Chan
         timestamp: Some(moment::format(now).as_str().into()),
         ..AuditEventSpec::default()
     };
-    audit::create_event(format!("audit-{}-import", now.as_nanosecond()), event)
+    let mut change = audit::create_event(format!("audit-{}-import", now.as_nanosecond()), event);
+    let counts = json!(status.namespaces).to_string();
+    if let Verb::Create(manifest) = &mut change.verb
+        && counts.len() <= MAX_COUNTS_BYTES
+    {
+        manifest["metadata"]["annotations"][COUNTS] = counts.into();
+    }
+    change
 }
 
 /// Reads the result that [`record`] has stored. Returns None if the event is damaged.
@@ -46,6 +57,9 @@ pub fn status(event: &AuditEvent) -> Option<DiagnosisStatus> {
         healthy_workloads: detail("healthyWorkloads")?.parse().ok()?,
         checked: serde_json::from_str(detail("checked")?).ok()?,
         unchecked: detail("unchecked")?.split_whitespace().map(Into::into).collect(),
+        namespaces: (event.annotation(COUNTS))
+            .and_then(|counts| serde_json::from_str(counts).ok())
+            .unwrap_or_default(),
         ..DiagnosisStatus::default()
     })
 }

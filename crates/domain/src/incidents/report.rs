@@ -6,6 +6,7 @@
 mod legacy;
 mod log;
 
+pub(crate) use self::legacy::parse_resource;
 use super::{changes, findings::clean, origin};
 use crate::alerts::{self, evidence as alert_evidence};
 use jiff::{SignedDuration, Timestamp};
@@ -30,7 +31,7 @@ const GONE: &str = "gone";
 /// Limits the writes, because some facts change with each restart of a container.
 const MIN_UPDATE_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
 const MAX_EVIDENCE: usize = 5;
-const MAX_AFFECTED: usize = 20;
+pub(crate) const MAX_AFFECTED: usize = 20;
 const MAX_TEXT_CHARS: usize = 1500;
 const MAX_LINE_CHARS: usize = 400;
 

@@ -13,10 +13,11 @@ use crate::{
     approvals::evaluate::Evaluation,
     fixes::signature,
     incidents::{findings::clean, lifecycle::is_open, report, triage},
+    redaction,
     reminder::reminders,
 };
 use jiff::Timestamp;
-use opsdeck_api::{diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL, notification::EventKind};
+use opsdeck_api::{access::Scope, diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL, notification::EventKind};
 use opsdeck_resources::{
     AIInsight, Issue, IssueState, PlanState, RemediationPlan, ResourceRef, Typed as _, issue::annotation,
 };
@@ -67,9 +68,12 @@ impl Sender<'_> {
         route: &Route,
     ) -> Message {
         let issue = incident.issue;
-        let facts = facts(entry, incident, insight);
+        // The team that reads the channel of a namespace may see no other namespace.
+        let scope = (route.namespace.clone()).map_or(Scope::Cluster, |namespace| Scope::Namespaces(vec![namespace]));
+        let facts = facts(entry, incident, insight, &scope);
         let explanation = template::fill(&route.templates, entry, &facts).unwrap_or_else(|| {
-            let mut lines = Vec::from_iter(explanation(entry, incident));
+            let mut lines =
+                Vec::from_iter(explanation(entry, incident).map(|text| redaction::text(&text, &scope).into_owned()));
             if matches!(
                 entry.event,
                 EventKind::Opened | EventKind::Reopened | EventKind::MoreSevere | EventKind::Escalated
@@ -151,9 +155,9 @@ fn text(text: &str) -> String {
     report::shorten(clean(text).trim(), MAX_TEXT_CHARS)
 }
 
-fn facts(entry: &Entry, incident: &Incident<'_>, insight: Option<&AIInsight>) -> IncidentFacts {
+fn facts(entry: &Entry, incident: &Incident<'_>, insight: Option<&AIInsight>, scope: &Scope) -> IncidentFacts {
     let (issue, spec) = (incident.issue, &incident.issue.spec);
-    let report = report::of(issue, insight);
+    let report = redaction::report(issue, insight, scope);
     // The ChatCLI operator stores the analysis of a language model instead of a report.
     let analysis = insight.and_then(|insight| insight.status.as_ref());
     let cause = Some(&report.cause).filter(|cause| !cause.is_empty());

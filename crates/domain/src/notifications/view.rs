@@ -11,13 +11,14 @@ use super::{
 use crate::{incidents::triage, masking, status::whole_second};
 use jiff::Timestamp;
 use opsdeck_api::{
+    access::Scope,
     incident::TimelineItem,
     notification::{ChannelState, ChannelStatus, Delivery, DeliveryState, EventKind},
 };
 use opsdeck_resources::{Issue, Typed as _, moment};
 
 /// Returns the deliveries of an incident, oldest first.
-pub fn deliveries(issue: &Issue) -> Vec<Delivery> {
+pub fn deliveries(issue: &Issue, scope: &Scope) -> Vec<Delivery> {
     let delivery = |entry: Entry| Delivery {
         event: entry.event,
         kind: entry.kind.to_string(),
@@ -28,11 +29,11 @@ pub fn deliveries(issue: &Issue) -> Vec<Delivery> {
         message: masking::text(&entry.message).into_owned(),
         channel: entry.channel,
     };
-    Record::of(issue).deliveries.into_iter().map(delivery).collect()
+    entries(issue, scope).into_iter().map(delivery).collect()
 }
 
 /// Returns the deliveries of an incident as entries of its timeline.
-pub fn timeline(issue: &Issue) -> Vec<TimelineItem> {
+pub fn timeline(issue: &Issue, scope: &Scope) -> Vec<TimelineItem> {
     let item = |entry: &Entry| {
         let result = match entry.state {
             DeliveryState::Pending => "waits to be sent to",
@@ -48,7 +49,20 @@ pub fn timeline(issue: &Issue) -> Vec<TimelineItem> {
             detail: masking::text(detail.trim_end()).into_owned(),
         }
     };
-    Record::of(issue).deliveries.iter().map(item).collect()
+    entries(issue, scope).iter().map(item).collect()
+}
+
+/// Returns the deliveries. Of a channel outside the scope, only the type and the result are left.
+fn entries(issue: &Issue, scope: &Scope) -> Vec<Entry> {
+    let mut entries = Record::of(issue).deliveries;
+    for entry in &mut entries {
+        let namespace = entry.channel.split_once('/').map_or("", |(namespace, _)| namespace);
+        if !scope.contains(namespace) {
+            entry.channel = entry.kind.to_string();
+            entry.message.clear();
+        }
+    }
+    entries
 }
 
 /// Returns whether a message about an incident was sent or is waiting.

@@ -52,6 +52,19 @@ fn message_has_the_masked_report() {
 }
 
 #[test]
+fn channel_of_namespace_gets_no_other() {
+    let mut stored = report::of(&fixtures::incident(), None);
+    stored.cause = "Deployment bank/teller reports it in its log.".into();
+    let insight = fixtures::insight().annotated(report::ANNOTATION, &json!(stored).to_string());
+    for (namespace, is_named) in [(None, true), (Some("shop".to_owned()), false)] {
+        let mut case = Case::new(&[Slack]);
+        case.routes[0].namespace = namespace;
+        let message = last_message(&mut case, Some(&insight));
+        assert_eq!(format!("{message:?}").contains("teller"), is_named);
+    }
+}
+
+#[test]
 fn approval_message_links_to_the_request() {
     let mut case = Case::new(&[Slack]);
     let plan = fixtures::plan().with(|plan| plan.spec.strategy = "Restart it".into());

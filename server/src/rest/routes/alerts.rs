@@ -4,6 +4,7 @@
 
 mod admission;
 
+use self::admission::Admitted;
 use crate::{
     rest::{Error, freshness::Freshness, response::json},
     state::{App, AppState},
@@ -40,7 +41,8 @@ const CONTROLLER_OFF: &str =
 ///
 /// Takes the webhooks of Alertmanager and Grafana. An alert joins the open incident of its
 /// workload, or opens one. The request needs a key with the role `alerts`, `operator` or `admin`,
-/// also as `Authorization: Bearer`, or the header `X-Grafana-Alerting-Signature`.
+/// also as `Authorization: Bearer`, or the header `X-Grafana-Alerting-Signature`. If the key is
+/// limited to namespaces, all other alerts are ignored.
 #[utoipa::path(
     post,
     path = "/alerts",
@@ -48,17 +50,18 @@ const CONTROLLER_OFF: &str =
     responses((status = 200, description = "The alerts are stored", body = Single<AlertReceipt>)),
 )]
 pub(crate) async fn receive_alerts(State(app): State<AppState>, request: Request) -> Result<Response, Error> {
-    let (body, permit) = admission::read_body(&app, request).await?;
+    let Admitted { body, scope, permit } = admission::admit(&app, request).await?;
     let intake = app.alerts.clone().ok_or_else(|| Error::not_possible(REFUSED))?;
     require_current_incidents(&app)?;
     let parser = intake.clone();
     // The permit stays with the work, even if the client disconnects.
     let parsed = spawn_blocking(move || (payload::parse(&body, &parser.inventory(), Timestamp::now()), permit));
     let (payload, _permit) = parsed.await.map_err(Error::internal)?;
-    let payload = payload.map_err(|error| Error::invalid("alerts", error.to_string()))?;
+    let mut payload = payload.map_err(|error| Error::invalid("alerts", error.to_string()))?;
+    payload.limit_to(&scope);
     let mut stored = Stored::default();
     let deadline = Instant::now() + STORE_TIMEOUT;
-    let result = intake.store(payload.alerts, deadline, &mut stored).await;
+    let result = intake.store(payload.alerts, &scope, deadline, &mut stored).await;
     stored.outcomes.extend(vec![Outcome::Ignored; payload.ignored]);
     stored.outcomes.extend(vec![Outcome::Invalid; payload.invalid]);
     app.metrics.alerts.count(&stored.outcomes);

@@ -1,16 +1,17 @@
 //! The state of the diagnosis, and its result for an incident.
 
-use crate::{
-    rest::{Error, request::ApiRequest, response::json},
-    state::App,
-};
+use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use opsdeck_api::{
     Single,
+    access::Scope,
     diagnosis::{DiagnosisStatus, IncidentDiagnosis, Origin},
 };
-use opsdeck_domain::incidents::{imports, report};
+use opsdeck_domain::{
+    incidents::{imports, lifecycle::is_open, origin, report},
+    redaction,
+};
 use opsdeck_resources::{AIInsight, AuditEvent, Issue, Typed as _, moment};
 use opsdeck_store::catalog::Selection;
 
@@ -19,10 +20,20 @@ const STALE_AFTER: SignedDuration = SignedDuration::from_mins(2);
 
 /// Get the state of the diagnosis
 ///
-/// Tells which cluster or recording was checked, when, and with what result.
+/// Tells which cluster or recording was checked, when, and with what result. For a caller
+/// that is limited to namespaces, the numbers are those of these namespaces.
 #[utoipa::path(get, path = "/diagnosis", responses((status = 200, body = Single<DiagnosisStatus>)))]
 pub(crate) async fn get_diagnosis(request: ApiRequest) -> Result<Response, Error> {
-    let status = current_status(&request.app, request.now);
+    let mut status = redaction::diagnosis_status(current_status(&request), &request.scope());
+    // A recording that an older release has imported has no numbers by namespace.
+    if status.origin == Origin::Recording && request.scope() != Scope::Cluster {
+        let snapshot = request.snapshot();
+        let issues = snapshot.table::<Issue>().iter();
+        let is_problem = |issue: &Issue| origin::is_diagnosed(issue) && is_open(issue);
+        status.problems = status
+            .problems
+            .max(issues.filter(|row| is_problem(&row.object)).count());
+    }
     json(&Single::<_, ()>::report("DiagnosisStatus", status))
 }
 
@@ -37,16 +48,17 @@ pub(crate) async fn get_diagnosis(request: ApiRequest) -> Result<Response, Error
 )]
 pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.conditional(&[Issue::KIND, AIInsight::KIND], |snapshot| {
-        let issue = &request.find::<Issue>(snapshot, &name)?.object;
+        let issue = request.find::<Issue>(snapshot, &name)?.stored();
         let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-        let report = report::of(issue, insight.map(|row| &*row.object));
+        let report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
         json(&Single::<_, ()>::report("IncidentDiagnosis", report))
     })
 }
 
 /// Returns the latest result for the cluster. Without a cluster, returns that of the last imported
 /// recording.
-pub(super) fn current_status(app: &App, now: Timestamp) -> DiagnosisStatus {
+pub(super) fn current_status(request: &ApiRequest) -> DiagnosisStatus {
+    let (app, now) = (&request.app, request.now);
     let mut status = app.diagnosis.borrow().clone();
     let checked_at = status.checked_at.as_deref().and_then(moment::parse);
     let has_started = checked_at.is_some() || !status.notice.is_empty();
@@ -56,14 +68,15 @@ pub(super) fn current_status(app: &App, now: Timestamp) -> DiagnosisStatus {
         status.origin = Origin::Cluster;
         status.name.clone_from(&app.about.context);
         status.stale = checked_at.is_some_and(|checked_at| now.duration_since(checked_at) > STALE_AFTER);
-    } else if let Some(imported) = last_import(app) {
+    } else if let Some(imported) = last_import(request) {
         status = imported;
     }
     status
 }
 
-fn last_import(app: &App) -> Option<DiagnosisStatus> {
-    let snapshot = app.catalog.snapshot();
+fn last_import(request: &ApiRequest) -> Option<DiagnosisStatus> {
+    // Every caller must learn that the data are not live.
+    let snapshot = request.unrestricted_catalog().snapshot();
     let selection = Selection::default().filter("type", [imports::EVENT_TYPE]);
     let newest = snapshot.table::<AuditEvent>().matching(&selection).next()?;
     imports::status(&newest.object)

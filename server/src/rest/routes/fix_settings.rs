@@ -1,13 +1,10 @@
 //! The settings of fixes, and the freeze.
 
-use crate::{
-    rest::{
-        Error,
-        json::{Json, reason},
-        request::ApiRequest,
-        response::json,
-    },
-    state::AppState,
+use crate::rest::{
+    Error,
+    json::{Json, reason},
+    request::ApiRequest,
+    response::json,
 };
 use axum::response::Response;
 use jiff::Timestamp;
@@ -16,7 +13,7 @@ use opsdeck_api::{
     fix::{FixSettings, Freeze, FreezeBody},
 };
 use opsdeck_cluster::lease::LEASE_DURATION;
-use opsdeck_domain::fixes::mirror::freeze_event;
+use opsdeck_domain::{fixes::mirror::freeze_event, redaction};
 use opsdeck_resources::moment;
 use opsdeck_store::{fixes::Control, source::WriteError};
 use std::time::Duration;
@@ -41,13 +38,14 @@ pub(crate) async fn get_fix_settings(request: ApiRequest) -> Result<Response, Er
 pub(crate) async fn freeze_fixes(request: ApiRequest, Json(body): Json<FreezeBody>) -> Result<Response, Error> {
     let (app, freeze) = (&request.app, freeze_of(&request, body)?);
     let known = app.fixes.control().unwrap_or_default().freezes;
-    if freeze.namespace.is_some() && known.len() >= MAX_FREEZES {
+    let others = known.iter().filter(|other| other.namespace != freeze.namespace);
+    if freeze.namespace.is_some() && others.count() >= MAX_FREEZES {
         return Err(Error::invalid(
             "namespace",
-            "too many namespaces are frozen; freeze the cluster instead",
+            "too many namespaces are frozen; freeze the cluster instead, or ask an operator of the cluster",
         ));
     }
-    let serial = store(app, freeze, true).await?.serial;
+    let serial = store(&request, freeze, true).await?.serial;
     if app.fixes.settings.applies_fixes() && request.why_no_fixes().is_none() {
         let acknowledged = async {
             while !app
@@ -77,7 +75,7 @@ pub(crate) async fn unfreeze_fixes(request: ApiRequest, Json(body): Json<FreezeB
         let scope = scope.as_deref().unwrap_or("the whole cluster");
         return Err(Error::nothing_to_undo(format!("there is no freeze of {scope}")));
     }
-    store(&request.app, freeze, false).await?;
+    store(&request, freeze, false).await?;
     settings_response(&request)
 }
 
@@ -100,6 +98,7 @@ fn freeze_of(request: &ApiRequest, body: FreezeBody) -> Result<Freeze, Error> {
             "expected a namespace such as shop, or none for the whole cluster",
         ));
     }
+    request.require_role_in(namespace.as_deref().unwrap_or_default())?;
     let reason = reason(body.reason.as_deref())?;
     if let Some(reason) = request.app.fixes.off_reason {
         return Err(Error::not_possible(reason));
@@ -113,10 +112,12 @@ fn freeze_of(request: &ApiRequest, body: FreezeBody) -> Result<Freeze, Error> {
 }
 
 /// Adds or removes a freeze. Continues if the client disconnects, so that it gets its audit event.
-async fn store(app: &AppState, freeze: Freeze, is_frozen: bool) -> Result<Control, Error> {
-    let app = app.clone();
+async fn store(request: &ApiRequest, freeze: Freeze, is_frozen: bool) -> Result<Control, Error> {
+    let (app, by) = (request.app.clone(), request.caller.principal.clone());
     let stored = tokio::spawn(async move {
+        let event = freeze_event(&freeze, by, is_frozen, app.source.default_namespace(), Timestamp::now());
         let change = |control: &mut Control| {
+            control.add_event(&event);
             control.freezes.retain(|other| other.namespace != freeze.namespace);
             control.freezes.extend(is_frozen.then(|| freeze.clone()));
             control.serial += u64::from(is_frozen);
@@ -126,8 +127,7 @@ async fn store(app: &AppState, freeze: Freeze, is_frozen: bool) -> Result<Contro
             .change_control(change)
             .await
             .map_err(WriteError::Unavailable)?;
-        let event = freeze_event(&freeze, is_frozen, app.source.default_namespace(), Timestamp::now());
-        if let Err(error) = app.writer.write(event).await {
+        if let Err(error) = app.fixes.write_pending_events(&app.writer).await {
             tracing::error!(%error, by = freeze.by, is_frozen, "freeze stored, but writing its audit event failed");
         }
         Ok::<_, WriteError>(control)
@@ -147,5 +147,6 @@ fn settings_response(request: &ApiRequest) -> Result<Response, Error> {
         max_automatic_per_hour: settings.max_automatic_per_hour,
         freezes: app.fixes.control().unwrap_or_default().freezes,
     };
+    let settings = redaction::fix_settings(settings, &request.scope());
     json(&Single::<_, ()>::report("FixSettings", settings))
 }

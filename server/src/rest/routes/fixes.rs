@@ -17,10 +17,12 @@ use opsdeck_controllers::{Name, remediation::next_plan};
 use opsdeck_domain::{
     approvals::vote::NewVote,
     fixes::{
-        FixRecord, FixState, IncidentRef, Plan, Proposed, approval, freeze_of, incident::Incident, mirror, proposal,
-        view,
+        FixRecord, FixState, IncidentRef, Plan, Proposed, approval, changes_node, freeze_of, incident::Incident,
+        mirror, proposal, view,
     },
     incidents::lifecycle::is_open,
+    redaction,
+    visibility::Visibility,
 };
 use opsdeck_resources::{ApprovalRequest, ApprovalState, Issue, IssueState, RemediationPlan, Runbook, Typed as _};
 use opsdeck_store::{catalog::Snapshot, fixes::policy_of, source::WriteError};
@@ -45,7 +47,7 @@ const ESCALATED: &str = "Two fixes had no lasting effect, so Opsdeck proposes no
 pub(crate) async fn list_fixes(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
     request.refresh_control().await;
-    let snapshot = request.app.catalog.snapshot();
+    let snapshot = request.snapshot();
     let issue = &*request.find::<Issue>(&snapshot, &name)?.object;
     let plans = request.app.fixes.plans(&snapshot);
     let incident = request.incident(issue, &plans);
@@ -85,8 +87,12 @@ pub(crate) async fn propose_fix(
     let create = |snapshot: &Snapshot, incident: &Incident<'_>| {
         request.check_accepts_proposals(incident)?;
         let runbook = |name: &str| Some(&*snapshot.table::<Runbook>().get(issue.namespace(), name)?.object);
-        let proposal = proposal::by_person(&body, &request.caller.principal.name, incident, runbook);
-        proposal.map_err(|invalid| Error::invalid(&invalid.field, invalid.message))
+        let proposal = proposal::by_person(&body, &request.caller.principal, incident, runbook);
+        let proposal = proposal.map_err(|invalid| Error::invalid(&invalid.field, invalid.message))?;
+        if proposal.target.namespace.is_empty() || changes_node(&proposal.actions) {
+            request.require_role_in("")?;
+        }
+        Ok(proposal)
     };
     request.create_plan(&issue, create).await
 }
@@ -106,14 +112,15 @@ pub(crate) async fn get_fix(Path(name): Path<String>, request: ApiRequest) -> Re
 #[utoipa::path(post, path = "/remediations/{name}/undo", responses((status = 200, body = Single<Fix>)))]
 pub(crate) async fn undo_fix(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let plan = request.find_fix(&name).await?;
-    let snapshot = request.app.catalog.snapshot();
+    request.require_role_for_fix(&plan)?;
+    let snapshot = request.snapshot();
     let issue = snapshot
         .table::<Issue>()
         .get(plan.object.namespace(), &plan.record.incident.name);
     let issue = issue.ok_or_else(|| Error::not_found("the incident of this fix is deleted"))?;
     let create = |_: &Snapshot, incident: &Incident<'_>| match request.why_no_fixes() {
         Some(reason) => Err(Error::not_possible(reason)),
-        None => proposal::undo(&plan, &request.caller.principal.name, incident).map_err(Error::nothing_to_undo),
+        None => proposal::undo(&plan, &request.caller.principal, incident).map_err(Error::nothing_to_undo),
     };
     request.create_plan(&issue.object, create).await
 }
@@ -123,17 +130,21 @@ impl ApiRequest {
     pub(in crate::rest) async fn find_fix(&self, name: &str) -> Result<Plan, Error> {
         self.require_synced::<Issue>()?;
         self.load_control().await;
-        let snapshot = self.app.catalog.snapshot();
+        let snapshot = self.snapshot();
         let namespace = self.find::<RemediationPlan>(&snapshot, name)?.namespace();
         let plan = self.app.fixes.plan(&snapshot, namespace, name);
         plan.ok_or_else(|| Error::not_found(format!("fix not found: Opsdeck does not run the plan {name}")))
     }
 
+    /// Returns 403 unless the caller has the role of the route wherever the fix changes something.
+    pub(in crate::rest) fn require_role_for_fix(&self, plan: &Plan) -> Result<(), Error> {
+        let changed = Visibility::of_fix(&plan.record).with_actions(&plan.record.proposal.actions);
+        let changed = changed.and(Visibility::namespace(plan.object.namespace()));
+        (changed.namespaces()).try_for_each(|namespace| self.require_role_in(namespace))
+    }
+
     pub(in crate::rest) fn fix_response(&self, plan: &Plan) -> Result<Response, Error> {
-        json(&Single::<_, ()>::report(
-            "Fix",
-            self.fix(plan, &self.app.catalog.snapshot()),
-        ))
+        json(&Single::<_, ()>::report("Fix", self.fix(plan, &self.snapshot())))
     }
 
     /// Applies `rule` to the record of a plan. `rule` is asked again after a conflict.
@@ -147,11 +158,7 @@ impl ApiRequest {
             let record = rule(&plan, Timestamp::now())?;
             match fixes.store(&self.app.writer, &plan.object, record).await {
                 Err(WriteError::Conflict(..)) if started.elapsed() < CONFLICT_RETRY_TIMEOUT => {
-                    let current = fixes.plan(
-                        &self.app.catalog.snapshot(),
-                        plan.object.namespace(),
-                        plan.object.name(),
-                    );
+                    let current = fixes.plan(&self.snapshot(), plan.object.namespace(), plan.object.name());
                     let is_same = |current: &Plan| current.object.metadata.uid == plan.object.metadata.uid;
                     plan = current.filter(is_same).ok_or_else(Error::replaced)?;
                 }
@@ -166,7 +173,7 @@ impl ApiRequest {
             let approval = plan.record.approval.as_ref();
             plan.object.namespace() == request.namespace() && approval.is_some_and(|own| own.request == request.name())
         };
-        let plans = self.app.fixes.plans(&self.app.catalog.snapshot());
+        let plans = self.app.fixes.plans(&self.snapshot());
         let mut named = plans.iter().filter(is_named);
         // A vote must not count for another plan than the one that the voter has read.
         named.next().filter(|_| named.next().is_none()).cloned()
@@ -179,7 +186,8 @@ impl ApiRequest {
         shown: &ApprovalRequest,
         vote: &NewVote,
     ) -> Result<Response, Error> {
-        let (catalog, name) = (&self.app.catalog, shown.name());
+        self.require_role_for_fix(&plan)?;
+        let (catalog, name) = (self.unrestricted_catalog(), shown.name());
         // The voter may have read actions that somebody else has written into the request.
         let actions = mirror::request(&plan).map(|request| request.spec.requested_actions);
         if actions.as_ref() != Some(&shown.spec.requested_actions) {
@@ -187,7 +195,15 @@ impl ApiRequest {
                 "the request was changed outside of Opsdeck; reload it",
             ));
         }
-        let rule = |plan: &Plan, now| Ok(approval::vote(plan, vote, policy_of(plan, &catalog.snapshot()), now)?);
+        let rule = |plan: &Plan, now| {
+            Ok(approval::vote(
+                plan,
+                vote,
+                &self.caller.principal,
+                policy_of(plan, &catalog.snapshot()),
+                now,
+            )?)
+        };
         let plan = self.update_fix(plan, rule).await?;
         let recorded = mirror::request(&plan).unwrap_or_else(|| shown.clone());
         let votes = |request: &ApprovalRequest| request.status.clone().unwrap_or_default().decisions;
@@ -210,7 +226,7 @@ impl ApiRequest {
             request.current_state(),
             ApprovalState::Pending | ApprovalState::Approved
         );
-        let snapshot = self.app.catalog.snapshot();
+        let snapshot = self.snapshot();
         let plan = snapshot
             .table::<RemediationPlan>()
             .get(request.namespace(), &request.spec.remediation_plan_ref);
@@ -245,11 +261,11 @@ impl ApiRequest {
     }
 
     fn fix(&self, plan: &Plan, snapshot: &Snapshot) -> Fix {
-        let mut fix = view::fix(plan, policy_of(plan, snapshot), &self.caller.principal.name);
+        let mut fix = view::fix(plan, policy_of(plan, snapshot), &self.caller.principal);
         if let Some(gitops) = &mut fix.gitops {
-            self.describe_gitops(gitops, plan, snapshot);
+            self.describe_gitops(gitops, plan);
         }
-        fix
+        redaction::fix(fix, &self.scope())
     }
 
     fn incident<'a>(&'a self, issue: &'a Issue, plans: &'a [Plan]) -> Incident<'a> {
@@ -288,7 +304,8 @@ impl ApiRequest {
     ) -> Result<Response, Error> {
         let (fixes, started) = (&self.app.fixes, Instant::now());
         let created = loop {
-            let snapshot = self.app.catalog.snapshot();
+            // The name of the plan must differ from those that the caller cannot see.
+            let snapshot = self.unrestricted_catalog().snapshot();
             let plans = fixes.plans(&snapshot);
             let incident = self.incident(issue, &plans);
             let record = FixRecord::new(IncidentRef::of(issue), propose(&snapshot, &incident)?, incident.now);
@@ -313,11 +330,11 @@ impl ApiRequest {
 
     /// Waits until `find` returns something for the catalog.
     async fn wait_for<T>(&self, limit: Duration, find: impl Fn(&Snapshot) -> Option<T>) -> Option<T> {
-        let mut changes = self.app.catalog.subscribe();
+        let mut changes = self.changes();
         let found = async {
             loop {
                 changes.mark_unchanged();
-                if let Some(found) = find(&self.app.catalog.snapshot()) {
+                if let Some(found) = find(&self.snapshot()) {
                     return Some(found);
                 }
                 changes.changed().await.ok()?;

@@ -54,7 +54,8 @@ pub(crate) async fn get_incident_timeline(Path(name): Path<String>, request: Api
             Some(row) => snapshot.table::<Issue>().get(row.namespace(), &name),
             None => request.find::<Issue>(snapshot, &name).ok(),
         };
-        let notifications = issue.map(|row| view::timeline(&row.object)).unwrap_or_default();
+        let notifications = issue.map(|row| view::timeline(&row.object, &request.scope()));
+        let notifications = notifications.unwrap_or_default();
         if rows.is_empty() && notifications.is_empty() {
             return Err(Error::not_found(format!("no timeline found for issue: {name}")));
         }
@@ -84,16 +85,14 @@ pub(crate) async fn get_incident_notifications(
     request: ApiRequest,
 ) -> Result<Response, Error> {
     let freshness = Freshness::of(&[Issue::KIND], &*request.app.source)?;
-    let (snapshot, directory) = (request.app.catalog.snapshot(), &request.app.notifications);
+    let snapshot = request.snapshot();
     let issue = &request.find::<Issue>(&snapshot, &name)?.object;
     let mut notice = request.why_no_notifications();
     if notice.is_none() && !view::is_anybody_told(issue) {
-        let channels = directory.settings(&snapshot).await.channels;
-        let routes = directory.routes(&snapshot, request.now).await;
-        notice = Some(view::why_nobody(issue, &channels, &routes, request.now).to_owned());
+        notice = Some(request.why_nobody_is_told(issue).await.to_owned());
     }
     let notifications = IncidentNotifications {
-        deliveries: view::deliveries(issue),
+        deliveries: view::deliveries(issue, &request.scope()),
         notice: notice.unwrap_or_default(),
         ..reminder::progress(issue)
     };
@@ -126,7 +125,7 @@ pub(crate) async fn list_incident_remediations(
     request: ApiRequest,
 ) -> Result<Response, Error> {
     let plans = of_incident(&request, &name);
-    let snapshot = request.app.catalog.snapshot();
+    let snapshot = request.snapshot();
     let rows = snapshot.table::<RemediationPlan>().matching(&plans);
     check_unambiguous(&name, rows.map(|row| row.namespace()))?;
     request.list_where::<RemediationPlan>(|_| plans).await
@@ -254,11 +253,11 @@ pub(crate) async fn triage_issue(request: &ApiRequest, issue: Arc<Issue>, action
 async fn wait_for_resolver(request: &ApiRequest, address: &Address) -> Option<AlreadyResolved> {
     const MAX_AGE: SignedDuration = SignedDuration::from_secs(10);
     const TIMEOUT: Duration = Duration::from_secs(1);
-    let mut changes = request.app.catalog.subscribe();
+    let mut changes = request.changes();
     let resolver = async {
         loop {
             changes.borrow_and_update();
-            let snapshot = request.app.catalog.snapshot();
+            let snapshot = request.snapshot();
             let issue = &snapshot.table::<Issue>().get(&address.namespace, &address.name)?.object;
             // The watch may not have delivered the resolution yet.
             if let Some(resolved) = triage::resolved(issue) {

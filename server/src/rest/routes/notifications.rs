@@ -8,8 +8,11 @@ use opsdeck_api::{
     notification::{Attempt, NotificationSettings, TestBody},
 };
 use opsdeck_controllers::{Name, notifications::TestError};
-use opsdeck_domain::{audit::Author, notifications::channels::enabling_event};
-use opsdeck_resources::{Kind, NotificationPolicy};
+use opsdeck_domain::{
+    audit::Author,
+    notifications::{channels::enabling_event, view},
+};
+use opsdeck_resources::{Issue, Kind, NotificationPolicy, Typed as _};
 use opsdeck_store::source::WriteError;
 
 const OPERATOR_RUNS: &str = "The ChatCLI operator runs in this cluster and sends the notifications. Opsdeck sends \
@@ -40,10 +43,12 @@ pub(crate) async fn list_channels(request: ApiRequest) -> Result<Response, Error
 #[utoipa::path(post, path = "/notifications/test", responses((status = 200, body = Single<Attempt>)))]
 pub(crate) async fn test_channel(request: ApiRequest, Json(body): Json<TestBody>) -> Result<Response, Error> {
     request.require_notifications()?;
+    let covered = request.app.notifications.scope_of(&request.snapshot(), &body.channel)?;
+    request.require_role_in(&covered.unwrap_or_default())?;
     // The task continues if the client disconnects, so that the alert of a pager is closed.
     let test = tokio::spawn(async move {
         let (app, by) = (&request.app, &request.caller.principal.name);
-        let snapshot = app.catalog.snapshot();
+        let snapshot = request.snapshot();
         app.notifications.test(&snapshot, &body.channel, by, request.now).await
     });
     let attempt = test.await.map_err(Error::internal)??;
@@ -92,12 +97,24 @@ impl ApiRequest {
         }
     }
 
+    /// Returns the reason why no message about an incident was sent.
+    pub(super) async fn why_nobody_is_told(&self, issue: &Issue) -> &'static str {
+        // Channels that the caller cannot see also get the incident, if they cover the cluster.
+        let (snapshot, scope) = (self.unrestricted_catalog().snapshot(), self.scope());
+        let is_relevant = |covered: &Option<String>| covered.as_ref().is_none_or(|name| scope.contains(name));
+        let mut channels = self.app.notifications.settings(&snapshot).await.channels;
+        let mut routes = self.app.notifications.routes(&snapshot, self.now).await;
+        channels.retain(|channel| is_relevant(&channel.namespace));
+        routes.retain(|route| is_relevant(&route.namespace));
+        view::why_nobody(issue, &channels, &routes, self.now)
+    }
+
     fn require_notifications(&self) -> Result<(), Error> {
         (self.why_no_notifications()).map_or(Ok(()), |reason| Err(Error::not_possible(reason)))
     }
 
     async fn channels_response(&self) -> Result<Response, Error> {
-        let snapshot = self.app.catalog.snapshot();
+        let snapshot = self.snapshot();
         let settings = NotificationSettings {
             notice: self.why_no_notifications().unwrap_or_default(),
             ..self.app.notifications.settings(&snapshot).await
@@ -107,17 +124,15 @@ impl ApiRequest {
 
     /// Continues if the client disconnects, so that the change gets its audit event.
     async fn set_policy_enabled(&self, name: &str, is_enabled: bool) -> Result<(), Error> {
-        let snapshot = self.app.catalog.snapshot();
+        let snapshot = self.snapshot();
         let policy = self.find::<NotificationPolicy>(&snapshot, name)?.object.clone();
+        let covered = self.app.notifications.installation.scope_of(policy.namespace());
+        self.require_role_in(&covered.unwrap_or_default())?;
         self.require_notifications()?;
         if !self.app.notifications.installation.is_embedded {
             return Err(Error::not_possible(NOT_IMPORTED));
         }
-        let (app, by, now) = (
-            self.app.clone(),
-            Author::User(self.caller.principal.name.clone()),
-            self.now,
-        );
+        let (app, by, now) = (self.app.clone(), Author::User(self.caller.principal.clone()), self.now);
         let stored = tokio::spawn(async move {
             let is_changed = app.notifications.set_enabled(&policy, is_enabled, now).await;
             if is_changed.map_err(WriteError::Unavailable)?

@@ -21,9 +21,10 @@ use opsdeck_gitops::{
 };
 use opsdeck_remediation::{Operation, PreparedFix};
 use opsdeck_resources::{AIInsight, Issue, Typed as _};
-use opsdeck_store::catalog::Snapshot;
+use opsdeck_store::source::kubernetes::operator_namespace;
 
 const NO_CLUSTER: &str = "This server changes no cluster.";
+const NO_REPOSITORY: &str = "No usable repository is registered for this object. Ask an admin of the cluster.";
 /// Git servers store the name of a branch as the name of a file.
 const MAX_BRANCH_NAME_CHARS: usize = 80;
 
@@ -34,6 +35,7 @@ const MAX_BRANCH_NAME_CHARS: usize = 80;
 #[utoipa::path(post, path = "/remediations/{name}/pull-request", responses((status = 200, body = Single<Fix>)))]
 pub(crate) async fn open_pull_request(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let plan = request.find_fix(&name).await?;
+    request.require_role_for_fix(&plan)?;
     if plan.record.pull_request.is_some() {
         return request.fix_response(&plan);
     }
@@ -83,18 +85,18 @@ pub(crate) async fn get_patch(Path(name): Path<String>, request: ApiRequest) -> 
 
 impl ApiRequest {
     /// Tells whether the fix can become a pull request.
-    pub(super) fn describe_gitops(&self, gitops: &mut GitOps, plan: &Plan, snapshot: &Snapshot) {
+    pub(super) fn describe_gitops(&self, gitops: &mut GitOps, plan: &Plan) {
         let record = &plan.record;
         gitops.pull_request_url = record.pull_request.as_ref().map(|opened| opened.url.clone());
         if record.is_waiting() {
-            let obstacle = self.registration(plan, snapshot).err().map(|error| error.to_string());
+            let obstacle = self.registration(plan).err().map(|error| error.to_string());
             gitops.can_open_pull_request = obstacle.is_none();
             gitops.pull_request_refusal = obstacle.or_else(|| record.pull_request_refusal.clone());
         }
     }
 
     /// Returns the repository for a fix, unless something prevents a pull request.
-    fn registration(&self, plan: &Plan, snapshot: &Snapshot) -> Result<Registration, GitError> {
+    fn registration(&self, plan: &Plan) -> Result<Registration, GitError> {
         let fix = prepared(&plan.record).and_then(in_git)?;
         if fix.manager.is_none() {
             return Err(GitError::Refused(
@@ -109,14 +111,23 @@ impl ApiRequest {
             .or_else(|| freeze_of(&control.freezes, plan.object.namespace()))
         {
             Some(obstacle) => Err(GitError::Refused(obstacle)),
-            None => registration_for(&fix.target, snapshot),
+            None => self.repository_of(&fix),
+        }
+    }
+
+    /// Finds the registration in the namespace of Opsdeck, which only some callers may see.
+    fn repository_of(&self, fix: &PreparedFix) -> Result<Registration, GitError> {
+        let found = registration_for(&fix.target, &self.unrestricted_catalog().snapshot());
+        match self.scope().contains(&operator_namespace()) {
+            true => found,
+            false => found.map_err(|_| GitError::Refused(NO_REPOSITORY.into())),
         }
     }
 
     async fn open_and_record(&self, plan: Plan) -> Result<Plan, Error> {
         self.refresh_control().await;
-        let registration = self.registration(&plan, &self.app.catalog.snapshot())?;
-        let (repository, by) = (registration.url.to_string(), &self.caller.principal.name);
+        let registration = self.registration(&plan)?;
+        let (repository, by) = (registration.url.to_string(), &self.caller.principal);
         let opened = self.open(&plan, registration).await;
         let rule = |plan: &Plan, now| {
             let mut record = FixRecord::clone(&plan.record);
@@ -153,11 +164,7 @@ impl ApiRequest {
     }
 
     fn description(&self, plan: &Plan, fix: &PreparedFix) -> Result<Description, GitError> {
-        let (snapshot, namespace, name) = (
-            self.app.catalog.snapshot(),
-            plan.object.namespace(),
-            &plan.record.incident.name,
-        );
+        let (snapshot, namespace, name) = (self.snapshot(), plan.object.namespace(), &plan.record.incident.name);
         let issue = snapshot.table::<Issue>().get(namespace, name).map(|row| &*row.object);
         let insight = issue.and_then(|issue| {
             snapshot

@@ -18,7 +18,8 @@ pub(super) fn report(insight: &AIInsight) -> IncidentDiagnosis {
     let (_, logs) = QuotedEvidence::split(&format!("\n\n{}", status.log_analysis));
     let evidence = logs.into_iter().chain(others);
     let evidence = evidence.map(|QuotedEvidence { source, time, text }| IncidentEvidence { source, text, time });
-    let affected: Vec<_> = status.blast_radius_prediction.lines().filter_map(resource).collect();
+    let lines = status.blast_radius_prediction.lines();
+    let affected: Vec<_> = lines.filter_map(parse_resource).collect();
     IncidentDiagnosis {
         checked_at: status.generated_at.map(moment::format),
         cause,
@@ -43,7 +44,7 @@ fn fix(recommendation: &str) -> SuggestedFix {
 }
 
 /// Parses `Deployment shop/checkout` or `Node one`.
-fn resource(text: &str) -> Option<ResourceRef> {
+pub(crate) fn parse_resource(text: &str) -> Option<ResourceRef> {
     let (kind, path) = text.split_once(' ')?;
     let (namespace, name) = path.split_once('/').unwrap_or(("", path));
     Some(ResourceRef {

@@ -2,7 +2,10 @@
 
 use super::incident::urgency;
 use crate::catalog::{Context, Indexed, Project, Projection};
-use opsdeck_domain::approvals::{ApprovalContext, evaluate::Evaluation, item::approval_item};
+use opsdeck_domain::{
+    approvals::{ApprovalContext, evaluate::Evaluation, item::approval_item},
+    redaction,
+};
 use opsdeck_resources::{ApprovalRequest, ApprovalState, Typed as _};
 use std::sync::Arc;
 
@@ -36,6 +39,10 @@ fn get<'a, K: Indexed>(catalog: &Context<'a>, namespace: &str, name: &str) -> Op
 }
 
 impl Project for ApprovalRequest {
+    fn redacted(&self) -> Option<Self> {
+        redaction::approval(self)
+    }
+
     fn project(&self, catalog: &Context<'_>) -> Projection {
         let context = approval_context(self, catalog);
         let item = approval_item(self, &context, catalog.now);

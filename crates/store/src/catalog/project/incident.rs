@@ -11,7 +11,7 @@ use opsdeck_domain::{
         report,
         triage::{comments, is_acknowledged, snoozed_until},
     },
-    wire,
+    redaction, wire,
 };
 use opsdeck_resources::{
     AIInsight, ConditionStatus, Issue, IssueState, Severity, Typed,
@@ -135,6 +135,10 @@ fn searched_texts(diagnosis: &IncidentDiagnosis) -> [String; 3] {
 }
 
 impl Project for Issue {
+    fn redacted(&self) -> Option<Self> {
+        redaction::issue(self)
+    }
+
     fn project(&self, context: &Context<'_>) -> Projection {
         let diagnosis = diagnosis(self, context);
         let item = IncidentItem {

@@ -2,7 +2,7 @@
 
 use super::{Context, Project, Projection};
 use opsdeck_api::insight::{InsightItem, SuggestedAction};
-use opsdeck_domain::{masking, wire};
+use opsdeck_domain::{masking, redaction, wire};
 use opsdeck_resources::{
     ai_insight::{AIInsight, AIInsightStatus},
     moment,
@@ -51,6 +51,10 @@ pub fn insight_status(insight: &AIInsight) -> AIInsightStatus {
 }
 
 impl Project for AIInsight {
+    fn redacted(&self) -> Option<Self> {
+        redaction::insight(self)
+    }
+
     fn project(&self, _context: &Context<'_>) -> Projection {
         let item = insight_item(self);
         Projection::of(&item)

@@ -8,7 +8,7 @@ use opsdeck_api::{
     incident::TimelineItem,
     postmortem::{AffectedResource, ExecutedAction, Feedback, PostMortemItem},
 };
-use opsdeck_domain::{masking, wire};
+use opsdeck_domain::{masking, redaction, wire};
 use opsdeck_resources::{moment, post_mortem::PostMortem, vocabulary::PostMortemState};
 
 pub fn postmortem_item(postmortem: &PostMortem) -> PostMortemItem {
@@ -83,6 +83,10 @@ pub fn timeline(postmortem: &PostMortem) -> Vec<TimelineItem> {
 }
 
 impl Project for PostMortem {
+    fn redacted(&self) -> Option<Self> {
+        redaction::postmortem(self)
+    }
+
     fn project(&self, _context: &Context<'_>) -> Projection {
         let item = postmortem_item(self);
         let closed = item.state == PostMortemState::Closed.as_str() && !item.requires_human_action;

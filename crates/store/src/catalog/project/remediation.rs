@@ -5,7 +5,7 @@ use opsdeck_api::{
     Action,
     remediation::{AgenticStep, EvidenceItem, RemediationDetail, RemediationItem},
 };
-use opsdeck_domain::{masking, wire};
+use opsdeck_domain::{masking, redaction, wire};
 use opsdeck_resources::{
     moment,
     remediation_plan::{RemediationPlan, RemediationPlanStatus},
@@ -88,6 +88,10 @@ pub(super) fn action(action: &shared::Action) -> Action {
 }
 
 impl Project for RemediationPlan {
+    fn redacted(&self) -> Option<Self> {
+        redaction::plan(self)
+    }
+
     fn project(&self, _context: &Context<'_>) -> Projection {
         let item = remediation_item(self);
         let urgency = match self.status.as_ref().map(|status| &status.state) {

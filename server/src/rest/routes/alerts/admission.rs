@@ -18,6 +18,10 @@ use bytes::Bytes;
 use http::request::Parts;
 use hyper::body::Body as _;
 use jiff::Timestamp;
+use opsdeck_api::{
+    Role,
+    access::{Grants, Scope},
+};
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
@@ -35,13 +39,21 @@ const NO_SIGNING_KEY: &str = "no API key can verify a signature: create one with
 const WRONG_SIGNATURE: &str = "invalid signature: the secret must be an API key with the role alerts, and a signed \
     timestamp must be within five minutes of the server's clock";
 
-/// Returns the body of an authorized request, and the permit for its processing.
-pub(super) async fn read_body(app: &AppState, request: Request) -> Result<(Bytes, OwnedSemaphorePermit), Error> {
+/// An authorized request.
+pub(super) struct Admitted {
+    pub body: Bytes,
+    /// The part of the cluster for which the sender may send alerts.
+    pub scope: Scope,
+    /// Reserves the memory for the processing.
+    pub permit: OwnedSemaphorePermit,
+}
+
+pub(super) async fn admit(app: &AppState, request: Request) -> Result<Admitted, Error> {
     let (parts, body) = request.into_parts();
     let auth = parts.extensions.get::<AuthResult>().cloned().unwrap_or_default();
     let caller = match auth.caller() {
         Err(_) if parts.headers.contains_key(signature::HEADER) => return read_signed(app, parts, body).await,
-        Err(AuthError::Missing) => return Err(Error::unauthorized(NO_KEY)),
+        Err(AuthError::Missing | AuthError::MissingToken) => return Err(Error::unauthorized(NO_KEY)),
         caller => caller?,
     };
     RequiredRole::AlertSender.check(&auth)?;
@@ -53,13 +65,20 @@ pub(super) async fn read_body(app: &AppState, request: Request) -> Result<(Bytes
     let body = read(body, MAX_ALERT_BYTES).await?;
     // The key may have been revoked while the body arrived.
     if !app.access.is_still_valid(caller, Timestamp::now()) {
-        return Err(AuthError::Invalid.into());
+        return Err(caller.revoked().into());
     }
-    Ok((body, permit))
+    let scope = sending_scope(&caller.grants);
+    Ok(Admitted { body, scope, permit })
+}
+
+/// Viewers send no alerts, although their role is above `alerts`.
+fn sending_scope(grants: &Grants) -> Scope {
+    let sending = grants.0.iter().filter(|grant| grant.role != Role::Viewer);
+    Grants(sending.cloned().collect()).scope(Role::Alerts)
 }
 
 /// Anybody can claim a signature, so such bodies wait in memory of their own until it is verified.
-async fn read_signed(app: &AppState, parts: Parts, body: Body) -> Result<(Bytes, OwnedSemaphorePermit), Error> {
+async fn read_signed(app: &AppState, parts: Parts, body: Body) -> Result<Admitted, Error> {
     let client = parts.extensions.get::<ClientIp>().map(|ClientIp(client)| *client);
     let refuse = |message: &str| {
         let limit = client.map(|client| app.access.check_rate_limit(Err(AuthError::Invalid), client));
@@ -73,13 +92,13 @@ async fn read_signed(app: &AppState, parts: Parts, body: Body) -> Result<(Bytes,
     let unverified = reserve(&limits.unverified_alert_bytes, size(&body, MAX_SIGNED_ALERT_BYTES)?).await?;
     let body = read(body, MAX_SIGNED_ALERT_BYTES).await?;
     let verified = spawn_blocking(move || {
-        let is_valid = signature::verify(&keys, &parts.headers, &body, Timestamp::now()).is_some();
-        is_valid.then_some((body, unverified))
+        let key = signature::verify(&keys, &parts.headers, &body, Timestamp::now())?;
+        Some((body, sending_scope(&key.grants), unverified))
     });
     let verified = verified.await.map_err(Error::internal)?;
-    let (body, _unverified) = verified.ok_or_else(|| refuse(WRONG_SIGNATURE))?;
+    let (body, scope, _unverified) = verified.ok_or_else(|| refuse(WRONG_SIGNATURE))?;
     let permit = reserve(&limits.alert_bytes, body.len().max(MIN_RESERVED_BYTES)).await?;
-    Ok((body, permit))
+    Ok(Admitted { body, scope, permit })
 }
 
 /// Returns the announced size of a body, or the limit if there is none.

@@ -1,0 +1,121 @@
+//! Removes other namespaces from the objects and reports that a limited caller may see.
+//!
+//! A problem in one namespace can affect others, so its incident names their objects. The stored
+//! objects keep these names for cluster-wide callers. Each function for a stored object returns a
+//! copy that is limited to the namespace of the object, or None if the object is so already.
+
+mod diagnosis;
+mod postmortem;
+mod responses;
+
+pub use self::{
+    diagnosis::{insight, report},
+    postmortem::postmortem,
+    responses::{diagnosis_status, fix, fix_settings},
+};
+use crate::{masking::MASK, visibility::Visibility};
+use opsdeck_api::{access::Scope, incident::SUPERSEDED_PREFIX};
+use opsdeck_resources::{ApprovalRequest, AuditEvent, Issue, RemediationPlan, Typed};
+use regex::{Captures, Regex};
+use std::{borrow::Cow, sync::LazyLock};
+
+/// The form in which Opsdeck names an object in a sentence: `Deployment shop/checkout`.
+static NAMESPACED_OBJECT: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"(?-u:\b)([A-Z][A-Za-z0-9]*|claim) ([a-z0-9][a-z0-9-]*)/[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?";
+    Regex::new(pattern).expect("a valid pattern")
+});
+/// The start of the summary of a finding: `Node worker-1: not ready`.
+static CLUSTER_OBJECT: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(?-u:\b)(Node|Namespace) ([a-z0-9][a-z0-9.-]*): ").expect("a valid pattern"));
+
+/// Masks the names of the objects outside the scope: `Deployment ***`.
+pub fn text<'a>(text: &'a str, scope: &Scope) -> Cow<'a, str> {
+    if !names_foreign_object(text, scope) {
+        return text.into();
+    }
+    let masked = NAMESPACED_OBJECT.replace_all(text, |found: &Captures<'_>| match scope.contains(&found[2]) {
+        true => found[0].to_owned(),
+        false => format!("{} {MASK}", &found[1]),
+    });
+    let masked = CLUSTER_OBJECT.replace_all(&masked, |found: &Captures<'_>| {
+        match contains(scope, &found[1], "", &found[2]) {
+            true => found[0].to_owned(),
+            false => format!("{} {MASK}: ", &found[1]),
+        }
+    });
+    masked.into_owned().into()
+}
+
+/// Masks the problem that has superseded an incident.
+pub fn issue(issue: &Issue) -> Option<Issue> {
+    // People write the other resolutions.
+    let resolution = Some(&issue.status.as_ref()?.resolution).filter(|text| text.starts_with(SUPERSEDED_PREFIX))?;
+    let scope = scope_of(issue);
+    names_foreign_object(resolution, &scope).then(|| {
+        let mut copy = issue.clone();
+        mask(copy.status.iter_mut().map(|status| &mut status.resolution), &scope);
+        copy
+    })
+}
+
+/// Masks the side effects that the proof of a fix has found.
+pub fn plan(plan: &RemediationPlan) -> Option<RemediationPlan> {
+    let (status, scope) = (plan.status.as_ref()?, scope_of(plan));
+    let steps = status.evidence.iter().map(|step| &step.data);
+    let mut texts = steps.chain([&status.result, &plan.spec.strategy]);
+    texts.any(|text| names_foreign_object(text, &scope)).then(|| {
+        let mut copy = plan.clone();
+        let status = copy.status.get_or_insert_default();
+        let steps = status.evidence.iter_mut().map(|step| &mut step.data);
+        mask(steps.chain([&mut status.result, &mut copy.spec.strategy]), &scope);
+        copy
+    })
+}
+
+/// Removes other namespaces from the blast radius.
+pub fn approval(request: &ApprovalRequest) -> Option<ApprovalRequest> {
+    let is_own = |namespace: &String| namespace == request.namespace();
+    let namespaces = &request.spec.blast_radius.as_ref()?.affected_namespaces;
+    (!namespaces.iter().all(is_own)).then(|| {
+        let mut copy = request.clone();
+        let radius = copy.spec.blast_radius.get_or_insert_default();
+        radius.affected_namespaces.retain(is_own);
+        radius.description.clear();
+        copy
+    })
+}
+
+/// Masks the resolutions and results that an audit event quotes.
+pub fn audit_event(event: &AuditEvent) -> Option<AuditEvent> {
+    if event.spec.actor.kind == "user" {
+        return None;
+    }
+    let scope = scope_of(event);
+    let mut details = event.spec.details.values();
+    details.any(|text| names_foreign_object(text, &scope)).then(|| {
+        let mut copy = event.clone();
+        mask(copy.spec.details.values_mut(), &scope);
+        copy
+    })
+}
+
+fn scope_of(object: &impl Typed) -> Scope {
+    Scope::Namespaces(vec![object.namespace().to_owned()])
+}
+
+fn contains(scope: &Scope, kind: &str, namespace: &str, name: &str) -> bool {
+    Visibility::of_object(kind, namespace, name).is_in(scope)
+}
+
+fn names_foreign_object(text: &str, scope: &Scope) -> bool {
+    (NAMESPACED_OBJECT.captures_iter(text)).any(|found| !scope.contains(&found[2]))
+        || (CLUSTER_OBJECT.captures_iter(text)).any(|found| !contains(scope, &found[1], "", &found[2]))
+}
+
+fn mask<'a>(texts: impl IntoIterator<Item = &'a mut String>, scope: &Scope) {
+    for original in texts {
+        if let Cow::Owned(masked) = text(original, scope) {
+            *original = masked;
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! Post-mortems. They outlive their incident, so only their own content tells what is foreign.
+
+use super::{contains, mask, scope_of};
+use crate::{
+    incidents::report::parse_resource,
+    postmortem::{
+        content::{ALSO_AFFECTED, CHANGE_ENTRY, CHANGED},
+        writing::is_own,
+    },
+};
+use opsdeck_api::access::Scope;
+use opsdeck_resources::{PostMortem, ResourceRef, post_mortem::PostMortemStatus};
+
+/// Removes the affected objects and the changes of other namespaces.
+pub fn postmortem(postmortem: &PostMortem) -> Option<PostMortem> {
+    let (stored, scope) = (postmortem.status.as_ref()?, scope_of(postmortem));
+    let mut status = stored.clone();
+    status.blast_radius.retain(|affected| {
+        let ResourceRef { kind, namespace, name } = &affected.resource;
+        contains(&scope, kind, namespace, name)
+    });
+    // The ChatCLI operator derives the chain from the incidents of all namespaces.
+    status.cascade_chain.clear();
+    if is_own(postmortem) {
+        limit_texts(&mut status, &postmortem.spec.resource, &scope);
+    }
+    (status != *stored).then(|| PostMortem {
+        status: Some(status),
+        ..postmortem.clone()
+    })
+}
+
+fn limit_texts(status: &mut PostMortemStatus, subject: &ResourceRef, scope: &Scope) {
+    // Older releases wrote all objects without their namespace, so those count as foreign.
+    let starts_with_own_object = |text: &str| {
+        let object = text.split(',').next().and_then(parse_resource);
+        object.is_some_and(|object| {
+            let is_subject = object.namespace.is_empty() && object.kind == subject.kind && object.name == subject.name;
+            is_subject || contains(scope, &object.kind, &object.namespace, &object.name)
+        })
+    };
+    let mut parts = status.root_cause.split(CHANGED);
+    let cause = parts.next().into_iter();
+    let own: Vec<_> = cause
+        .chain(parts.filter(|change| starts_with_own_object(change)))
+        .collect();
+    status.root_cause = own.join(CHANGED);
+    if let Some((impact, list)) = status.impact.split_once(ALSO_AFFECTED) {
+        let objects = list.trim_end_matches('.').split(", ");
+        let own: Vec<_> = objects.filter(|object| starts_with_own_object(object)).collect();
+        status.impact = match own.is_empty() {
+            true => impact.to_owned(),
+            false => format!("{impact}{ALSO_AFFECTED}{}.", own.join(", ")),
+        };
+    }
+    (status.timeline).retain(|entry| entry.kind != CHANGE_ENTRY || starts_with_own_object(&entry.detail));
+    let entries = status.timeline.iter_mut().map(|entry| &mut entry.detail);
+    let results = status.actions_executed.iter_mut().map(|action| &mut action.detail);
+    let texts = [&mut status.summary, &mut status.root_cause];
+    mask(entries.chain(results).chain(texts), scope);
+}
