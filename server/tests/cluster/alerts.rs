@@ -3,10 +3,11 @@
 use crate::{
     leadership::{Replicas, operator_lease},
     server::{MIRA, TestServer},
-    testbed::TestCluster,
+    testbed::{ADMIN, TestCluster},
 };
 use jiff::SignedDuration;
 use opsdeck_api::incident::NUMBER_LABEL;
+use opsdeck_resources::Kind;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, thread};
 
@@ -44,6 +45,26 @@ async fn wait_for_all(replicas: &Replicas, state: &str) -> Vec<Value> {
     }
     let all = replicas.servers()[0].get("/api/v1/incidents");
     all.body["items"].as_array().unwrap().clone()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs kube-apiserver"]
+async fn limited_sender_avoids_default_namespace() {
+    let cluster = TestCluster::start().await;
+    cluster.install_crds(|_| true).await;
+    cluster.create_namespace("shop").await;
+    let keys = "- {key: team, role: alerts, namespaces: [shop, missing]}";
+    let server = TestServer::start_with(&cluster.kubeconfig(ADMIN), keys, &["--detect", "off"]).await;
+    server.wait_until_ready().await;
+    let response = server.post("team", "/api/v1/alerts", &webhook("Slow", "firing"));
+    let receipt = &response.body["spec"];
+    assert_eq!(
+        (&receipt["opened"], &receipt["ignored"]),
+        (&json!(WORKLOADS - 1), &json!(1)),
+        "{response:?}"
+    );
+    let stored = cluster.versions(Kind::Issue).await;
+    assert!(stored.keys().all(|incident| incident.namespace == "shop"), "{stored:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -19,7 +19,7 @@ use std::{fs, num::NonZeroU32, process::Command};
 use tempfile::TempDir;
 
 const SENDER: &str = "key-of-alertmanager";
-const SIGNATURE: &str = "x-grafana-alerting-signature";
+pub(crate) const SIGNATURE: &str = "x-grafana-alerting-signature";
 
 fn keys() -> String {
     format!("{KEYS}- {{key: {SENDER}, role: alerts, name: alertmanager}}")
@@ -45,7 +45,7 @@ async fn send(app: &TestApp, status: &str, deployments: &[&str]) -> Value {
     request.expect_ok().await.json()["spec"].take()
 }
 
-fn sign(secret: &str, text: &str) -> String {
+pub(crate) fn sign(secret: &str, text: &str) -> String {
     let mac = Hmac::<Sha256>::new_from_slice(secret.as_bytes()).unwrap();
     hex::encode(mac.chain_update(text).finalize().into_bytes())
 }

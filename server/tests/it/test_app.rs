@@ -48,7 +48,7 @@ pub(crate) const KEYS: &str = "
 - {key: key-of-nobody, role: auditor, name: odd}
 ";
 
-const ABOUT: About = About {
+pub(crate) const ABOUT: About = About {
     source: "embedded",
     context: None,
 };
@@ -136,6 +136,7 @@ impl TestApp {
             embedded: Some(store.clone()),
             directory: directory.clone(),
             prometheus: None,
+            retention: None,
             clock: Clock::system(),
         };
         let metrics = Metrics::default();
@@ -173,7 +174,7 @@ impl TestApp {
         Self::from_app(app, None)
     }
 
-    fn from_app(app: App, _runtime: Option<Runtime>) -> Self {
+    pub(crate) fn from_app(app: App, _runtime: Option<Runtime>) -> Self {
         let state = Arc::new(app);
         let router = router(state.clone());
         Self {
@@ -259,7 +260,7 @@ pub(crate) fn names(list: &Value) -> Vec<&str> {
     items.map(|item| item["name"].as_str().expect("a name")).collect()
 }
 
-async fn load(objects: Vec<Value>) -> (Arc<Catalog>, Embedded) {
+pub(crate) async fn load(objects: Vec<Value>) -> (Arc<Catalog>, Embedded) {
     let catalog = Arc::new(Catalog::new(1));
     let store = Embedded::temporary(catalog.clone()).expect("a temporary store");
     store.load(objects).await.expect("objects that are valid");
@@ -267,7 +268,7 @@ async fn load(objects: Vec<Value>) -> (Arc<Catalog>, Embedded) {
 }
 
 /// Policies in the namespaces `default` and `chatcli-system` cover all namespaces.
-fn directory(slack_url: Option<&str>) -> Directory {
+pub(crate) fn directory(slack_url: Option<&str>) -> Directory {
     let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
     let settings = slack_url.map(|url| [("webhook_url".to_owned(), url.to_owned())]);
     Directory {
