@@ -27,7 +27,8 @@ test.describe("in a Brazilian browser", () => {
     test.slow();
     const translations: string[] = Object.values(JSON.parse(readFileSync("../app/locales/pt-BR.json", "utf8")));
     const addresses = [...(await pages(api)).map(({ address }) => address), "/runbooks/new", "/wallboard"];
-    const labels = page.locator("h2, th, th a, .chip, .state, .btn, .related a:not(.mono), nav span, label, legend, .menu li a");
+    // The row headers of `.holders` are names of groups and keys.
+    const labels = page.locator("h2, th:not(.holders [scope=row]), th a, .chip, .state, .btn, .related a:not(.mono), nav span, label, legend, .menu li a");
     const found = new Set<string>();
     for (const address of addresses) {
       await page.goto(address);
