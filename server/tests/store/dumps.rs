@@ -78,6 +78,21 @@ fn export_returns_the_imported_objects() {
 }
 
 #[test]
+fn truncated_export_is_refused() {
+    let text = exported(&store_with(issue("one").to_string()), ExportFormat::Yaml);
+    let mut store = Store::temporary().unwrap();
+    for (end, _) in text.trim_end().match_indices('\n') {
+        for part in [
+            text[..end].to_owned(),
+            format!("{text}---\n{}", &text[..end]).replace('\n', "\r\n"),
+        ] {
+            let refused = import(&mut store, part.as_bytes(), Options { skip_invalid: true });
+            assert!(matches!(refused, Err(ImportError::Truncated)), "{part}");
+        }
+    }
+}
+
+#[test]
 fn import_accepts_other_encodings_and_comments() {
     let store = store_with(ALL);
     let text = exported(&store, ExportFormat::Yaml);

@@ -5,6 +5,10 @@ use serde_json::Value;
 use serde_saphyr::{SerializerOptions, ser_options};
 use std::io::{self, Write};
 
+/// The comments around a YAML export, because the first part of a list is valid YAML too.
+const FIRST_LINE: &str = "# Start of an export of Opsdeck.";
+pub(super) const LAST_LINE: &str = "# End of the export.";
+
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ExportFormat {
     Yaml,
@@ -32,12 +36,19 @@ pub fn export(store: &Store, format: ExportFormat, output: impl Write) -> Result
     Ok(list.finish()?)
 }
 
+/// Returns whether `input` has the first line of an export without the last one.
+pub(super) fn is_truncated(input: &[u8]) -> bool {
+    let lines = || input.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end);
+    let count = |comment: &str| lines().filter(|line| *line == comment.as_bytes()).count();
+    count(FIRST_LINE) > count(LAST_LINE)
+}
+
 impl<W: Write> ListWriter<W> {
     pub(super) fn start(format: ExportFormat, mut output: W) -> io::Result<Self> {
-        output.write_all(match format {
-            ExportFormat::Yaml => b"apiVersion: v1\nkind: List\nitems:",
-            ExportFormat::Json => b"{\"apiVersion\": \"v1\", \"kind\": \"List\", \"items\": [",
-        })?;
+        match format {
+            ExportFormat::Yaml => write!(output, "{FIRST_LINE}\napiVersion: v1\nkind: List\nitems:")?,
+            ExportFormat::Json => output.write_all(br#"{"apiVersion": "v1", "kind": "List", "items": ["#)?,
+        }
         Ok(Self {
             format,
             output,
@@ -66,15 +77,15 @@ impl<W: Write> ListWriter<W> {
     }
 
     pub(super) fn finish(mut self) -> io::Result<()> {
-        self.output.write_all(match self.format {
-            ExportFormat::Yaml if self.is_empty => b" []\n",
-            ExportFormat::Yaml => b"",
-            ExportFormat::Json => b"\n]}\n",
-        })?;
+        match self.format {
+            ExportFormat::Yaml if self.is_empty => writeln!(self.output, " []\n{LAST_LINE}")?,
+            ExportFormat::Yaml => writeln!(self.output, "{LAST_LINE}")?,
+            ExportFormat::Json => self.output.write_all(b"\n]}\n")?,
+        }
         self.output.flush()
     }
 
-    /// Ends the output with a syntax error, because a part of a list is valid YAML.
+    /// Ends the output with a syntax error, so that other tools refuse it too.
     pub(super) fn abort(mut self) {
         // The caller reports the error that has ended the export.
         let _ = self

@@ -3,6 +3,7 @@
 use super::{
     WriteError,
     embedded::{Store, StoreError, Upserted},
+    export::{LAST_LINE, is_truncated},
 };
 use jiff::Timestamp;
 use opsdeck_domain::notifications::imported;
@@ -67,6 +68,8 @@ pub enum ImportError {
     Input(#[from] io::Error),
     #[error("the input is larger than {} MiB; import it in parts", MAX_INPUT_BYTES >> 20)]
     TooLarge,
+    #[error("nothing was imported: the export is incomplete, as it lacks its last line `{LAST_LINE}`. Export again")]
+    Truncated,
     #[error(transparent)]
     Syntax(#[from] ParseError),
     #[error("nothing was imported: {0}")]
@@ -83,6 +86,9 @@ pub fn read(input: impl Read, options: Options) -> Result<(Vec<(Address, Value)>
     input.take(MAX_INPUT_BYTES + 1).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > MAX_INPUT_BYTES {
         return Err(ImportError::TooLarge);
+    }
+    if is_truncated(&bytes) {
+        return Err(ImportError::Truncated);
     }
     let mut report = ImportReport::default();
     let mut valid = Vec::new();
