@@ -217,3 +217,40 @@ async fn stored_changes_are_audited_after_kill() {
         "{shown:?}"
     );
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs kube-apiserver"]
+async fn journal_resumes_when_its_secret_returns() {
+    let cluster = TestCluster::start().await;
+    cluster.install_crds(|_| true).await;
+    cluster.create_namespace("shop").await;
+    let kubeconfig = cluster.kubeconfig(&apply_rbac_with(&cluster, Permissions::default()).await);
+    let client = cluster.client(ADMIN).await;
+    create_objects(&client).await;
+    let secrets = Api::<Secret>::namespaced(client.clone(), NAMESPACE);
+    secrets.delete("opsdeck-audit", &DeleteParams::default()).await.unwrap();
+    let server = TestServer::start_replica_with(&kubeconfig, "one", &["--controllers=none"]).await;
+    server.wait_until_ready().await;
+    let change_all = |action: &str| {
+        let body = json!({"action": action, "filter": {"namespace": "shop"}});
+        let response = server.post(MIRA, "/api/v1/incidents/bulk", &body.to_string());
+        assert_eq!(response.body["metadata"]["succeeded"], 6, "{response:?}");
+    };
+    let is_marked = async || {
+        let incident = stored(&client, Kind::Issue, "undone").await;
+        incident["metadata"]["annotations"]["opsdeck.io/write"].is_string()
+    };
+
+    change_all("acknowledge");
+    assert!(!is_marked().await);
+
+    let empty = serde_json::from_value(json!({"metadata": {"name": "opsdeck-audit"}})).unwrap();
+    secrets.create(&PostParams::default(), &empty).await.unwrap();
+    let has_resumed = async || server.log().contains("the journal works again");
+    wait_until("the server has found the Secret", has_resumed).await;
+    change_all("unacknowledge");
+    assert!(is_marked().await);
+    let is_empty = async || secret(&client, "opsdeck-audit").await.is_empty();
+    wait_until("the entries are removed", is_empty).await;
+    assert_eq!(events(&client).await.len(), 12);
+}

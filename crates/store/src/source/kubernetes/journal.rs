@@ -3,7 +3,7 @@
 //!
 //! An entry is added before the change, and removed after the event. Every replica completes the
 //! entries that others have left. The journal is a Secret, because whoever can write an entry can
-//! create an audit event in any name. Each entry has its own key, so writes never conflict.
+//! create an audit event in any name. Each entry has its own key, so replicas need no precondition.
 
 mod intent;
 mod recovery;
@@ -39,13 +39,17 @@ pub struct Journal {
     secrets: Api<Secret>,
     name: String,
     catalog: Arc<Catalog>,
-    /// The ids that the next write of the Secret removes.
-    finished: Mutex<Vec<String>>,
+    /// The keys that the next write of the Secret sets or removes.
+    pending: Mutex<Map<String, Value>>,
+    /// The result of the last write, locked during the next one. The API server applies concurrent
+    /// patches of one object by retrying them, which is slower than sending them as one.
+    written: tokio::sync::Mutex<Entries>,
+    /// Changes bypass the journal until the recovery can write it.
     is_refused: AtomicBool,
 }
 
 /// The data of the Secret.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Entries(BTreeMap<String, ByteString>);
 
 // === impl Kubernetes ===
@@ -58,7 +62,8 @@ impl Kubernetes {
             secrets: Api::namespaced(self.client.clone(), namespace),
             name: name.to_owned(),
             catalog: self.catalog.clone(),
-            finished: Mutex::default(),
+            pending: Mutex::default(),
+            written: tokio::sync::Mutex::default(),
             is_refused: AtomicBool::new(false),
         });
         self.tasks
@@ -73,8 +78,11 @@ impl Journal {
     /// Adds an entry, marks the change with its id, and returns the id. Returns None if the cluster
     /// refuses the Secret, so that an installation without that permission can still write.
     pub async fn begin(&self, intent: &Intent, change: &mut Change) -> Result<Option<String>, WriteError> {
+        if self.is_refused.load(Ordering::Relaxed) {
+            return Ok(None);
+        }
         let id = Uuid::new_v4().simple().to_string();
-        let entries = match self.set(Some((id.clone(), json!(intent).to_string()))).await {
+        let entries = match self.set(&id, json!(intent).to_string()).await {
             Ok(entries) => entries,
             Err(kube::Error::Api(status)) if matches!(status.code, 400 | 403 | 404 | 413 | 422) => {
                 self.report_refusal(&status.message);
@@ -82,7 +90,6 @@ impl Journal {
             }
             Err(error) => return Err(WriteError::Unavailable(error.into())),
         };
-        self.is_refused.store(false, Ordering::Relaxed);
         // This change can overwrite the marks of earlier ones.
         for (other_id, other) in entries.intents().filter(|(other_id, _)| *other_id != id) {
             if other.object().as_ref() == Some(&change.address)
@@ -99,26 +106,41 @@ impl Journal {
 
     /// Removes an entry with the next write of the Secret, which saves a request.
     pub fn finish(&self, id: String) {
-        lock(&self.finished).push(id);
+        lock(&self.pending).extend([format!("{id}{STORED}"), id].map(|key| (key, Value::Null)));
     }
 
-    /// Sets a key, removes the finished entries, and returns the remaining ones.
-    async fn set(&self, entry: Option<(String, String)>) -> kube::Result<Entries> {
-        // After a failure, the recovery finds these entries again.
-        let finished = mem::take(&mut *lock(&self.finished));
-        let keys = finished.into_iter().flat_map(|id| [format!("{id}{STORED}"), id]);
-        let mut data: Map<_, _> = keys.map(|key| (key, Value::Null)).collect();
-        data.extend(entry.map(|(key, value)| (key, json!(ByteString(value.into_bytes())))));
-        let patch = Patch::Merge(json!({ "data": data }));
-        let params = PatchParams::default();
-        let write = async {
-            match self.secrets.patch(&self.name, &params, &patch).await {
-                Err(kube::Error::Api(status)) if status.code == 404 => self.create().await?,
-                written => return written,
+    /// Sets a key, and returns all entries. Concurrent calls share a request.
+    async fn set(&self, key: &str, value: String) -> kube::Result<Entries> {
+        let value = json!(ByteString(value.into_bytes()));
+        let enqueue = || lock(&self.pending).insert(key.to_owned(), value.clone());
+        enqueue();
+        in_time(async {
+            let mut written = self.written.lock().await;
+            if !written.0.contains_key(key) {
+                // A request that has failed may have taken the key.
+                enqueue();
+                *written = self.write_pending().await?;
             }
-            self.secrets.patch(&self.name, &params, &patch).await
+            Ok(written.clone())
+        })
+        .await
+    }
+
+    async fn write_pending(&self) -> kube::Result<Entries> {
+        // After a failure, the recovery finds the finished entries again.
+        let patch = Patch::Merge(json!({ "data": mem::take(&mut *lock(&self.pending)) }));
+        let params = PatchParams::default();
+        let secret = match self.secrets.patch(&self.name, &params, &patch).await {
+            Err(kube::Error::Api(status)) if status.code == 404 => {
+                self.create().await?;
+                self.secrets.patch(&self.name, &params, &patch).await?
+            }
+            written => written?,
         };
-        Ok(Entries::of(Some(in_time(write).await?)))
+        if self.is_refused.swap(false, Ordering::Relaxed) {
+            tracing::info!(secret = self.name, "the journal works again");
+        }
+        Ok(Entries::of(Some(secret)))
     }
 
     async fn create(&self) -> kube::Result<()> {

@@ -9,7 +9,10 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt as _;
 use opsdeck_resources::{AuditEvent, Change};
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 use tokio::time::sleep;
 
 const INTERVAL: Duration = Duration::from_secs(3);
@@ -33,10 +36,15 @@ impl Journal {
     }
 
     async fn read(&self) -> kube::Result<Entries> {
-        if lock(&self.finished).is_empty() {
+        if lock(&self.pending).is_empty() && !self.is_refused.load(Ordering::Relaxed) {
             return in_time(self.secrets.get_opt(&self.name)).await.map(Entries::of);
         }
-        self.set(None).await
+        in_time(async {
+            let mut written = self.written.lock().await;
+            *written = self.write_pending().await?;
+            Ok(written.clone())
+        })
+        .await
     }
 
     async fn recover(&self, entries: &Entries) {
@@ -122,7 +130,7 @@ impl Journal {
         };
         let uid = intent.uid().map(str::to_owned).or_else(|| object?.uid());
         let uid = uid.unwrap_or_default();
-        self.set(Some((format!("{id}{STORED}"), uid.clone()))).await?;
+        self.set(&format!("{id}{STORED}"), uid.clone()).await?;
         Ok(Some(uid))
     }
 
