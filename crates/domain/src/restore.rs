@@ -34,7 +34,7 @@ pub struct Item {
 }
 
 /// Gives a restored object its original creation time. The annotation can only make an object
-/// older, so it postpones no deadline.
+/// older, so it postpones no deadline beyond that of the stored time.
 pub fn apply_creation_time(metadata: &mut ObjectMeta) {
     let annotated = metadata.annotations.as_mut().and_then(|all| all.remove(CREATED_AT));
     metadata.annotations.take_if(|all| all.is_empty());
@@ -67,11 +67,12 @@ impl Item {
     }
 
     /// Returns the manifest to create. Without owners, because the garbage collector deletes an
-    /// object whose owner has another UID.
+    /// object whose owner has another UID. Without finalizers, because they would block the deletion
+    /// of an object whose status is rejected.
     pub fn creation(&self) -> Value {
         let mut manifest = self.manifest.clone();
         let old = manifest["metadata"].take();
-        for member in ["labels", "annotations", "finalizers"] {
+        for member in ["labels", "annotations"] {
             if !old[member].is_null() {
                 manifest["metadata"][member] = old[member].clone();
             }
@@ -83,7 +84,7 @@ impl Item {
         if let Some(created) = self.created() {
             manifest["metadata"]["annotations"][CREATED_AT] = moment::format(created).into();
         }
-        if self.address.kind.has_status() || !self.owners().is_empty() {
+        if self.address.kind.has_status() || !self.owners().is_empty() || old["finalizers"].is_array() {
             manifest["metadata"]["annotations"][UNFINISHED] = "true".into();
         }
         manifest
@@ -163,6 +164,9 @@ impl Item {
             Some(owner)
         });
         patch["metadata"]["ownerReferences"] = owners.collect();
+        if let Some(finalizers) = self.manifest["metadata"].get("finalizers") {
+            patch["metadata"]["finalizers"] = finalizers.clone();
+        }
         if imported::KINDS.contains(&self.address.kind) {
             // The times of objects have whole seconds, so the last event could look like a new one.
             imported::mark(&mut patch, now + SignedDuration::from_secs(1));

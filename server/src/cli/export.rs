@@ -61,6 +61,9 @@ async fn export_cluster(
     for kind in exported.missing_kinds {
         eprintln!("warning: the cluster lacks the custom resource {kind}");
     }
+    for name in exported.empty_namespaces {
+        eprintln!("warning: the namespace {name} is missing or has no custom resources");
+    }
     eprintln!("{} objects exported from {}", exported.objects, cluster.server());
     Ok(())
 }

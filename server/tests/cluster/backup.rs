@@ -18,6 +18,7 @@ use tempfile::TempDir;
 
 /// More than one page of a list.
 const EVENTS: usize = 510;
+const FINALIZER: &str = "platform.chatcli.io/issue-finalizer";
 const PATHS: [&str; 9] = [
     "incidents",
     "aiinsights",
@@ -204,6 +205,7 @@ fn incident(name: &str, state: &str) -> Value {
     let mut incident = issue();
     address(Kind::Issue, name).apply_to(&mut incident);
     incident["metadata"]["creationTimestamp"] = "2020-01-02T03:04:05Z".into();
+    incident["metadata"]["finalizers"] = json!([FINALIZER]);
     incident["status"] = json!({"state": state, "remediationAttempts": 0, "maxRemediationAttempts": 0});
     incident
 }
@@ -267,7 +269,11 @@ async fn failed_runs_are_reported_and_repeatable() {
     let stored = items(&export(&admin, &["-n", "shop"]));
     assert_eq!(stored.len(), 2);
     assert_eq!(stored[&address(Kind::Issue, "taken")].get("status"), None);
-    assert_eq!(items(&export(&admin, &["-n", "default"])).len(), 0);
+    let metadata = &stored[&address(Kind::Issue, "old")]["metadata"];
+    assert_eq!(metadata["finalizers"], json!([FINALIZER]));
+    let mistyped = export(&admin, &["-n", "shpo"]);
+    assert_eq!(items(&mistyped).len(), 0);
+    assert!(mistyped.stderr.contains("namespace shpo is missing"), "{mistyped:?}");
 
     let now = format!("{:.6}", Timestamp::now());
     let spec = json!({"holderIdentity": "operator", "leaseDurationSeconds": 600, "renewTime": now});

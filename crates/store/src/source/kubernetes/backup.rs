@@ -39,6 +39,8 @@ pub struct Exported {
     pub objects: usize,
     /// The kinds that the cluster does not have.
     pub missing_kinds: Vec<Kind>,
+    /// The requested namespaces without objects, which may be mistyped.
+    pub empty_namespaces: Vec<String>,
 }
 
 /// Writes the custom resources of these namespaces, or of all if there are none. After an error,
@@ -68,7 +70,10 @@ async fn write_objects(
         names => names.iter().map(|name| Some(name.as_str())).collect(),
     };
     let kinds: Vec<_> = Kind::ALL.into_iter().filter(|kind| is_custom(*kind)).collect();
-    let mut exported = Exported::default();
+    let mut exported = Exported {
+        empty_namespaces: namespaces.to_vec(),
+        ..Exported::default()
+    };
     for &kind in &kinds {
         for &scope in &scopes {
             let write = |object: DynamicObject| {
@@ -81,6 +86,7 @@ async fn write_objects(
                     remove_annotation(metadata, imported::ANNOTATION);
                 }
                 exported.objects += 1;
+                exported.empty_namespaces.retain(|name| Some(name.as_str()) != scope);
                 Ok(list.push(object)?)
             };
             match for_each_object(client, kind, scope, write).await {
