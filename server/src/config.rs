@@ -189,8 +189,11 @@ impl TryFrom<ServeArgs> for Config {
                 .map_err(|error| ConfigError(format!("--api-keys-file: {error}")))?,
             None => KeySet::default(),
         };
-        let single_sign_on = args.oidc.single_sign_on(&args.url, session_secret.as_deref())?;
-        let source = if uses_cluster(args.source, &args.cluster)? {
+        let has_cluster = uses_cluster(args.source, &args.cluster)?;
+        let single_sign_on = args
+            .oidc
+            .single_sign_on(&args.url, session_secret.as_deref(), has_cluster)?;
+        let source = if has_cluster {
             SourceConfig::Cluster {
                 namespaces: parse_namespaces(&args.cluster.watch_namespaces)?,
                 access: ClusterAccess {

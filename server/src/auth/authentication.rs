@@ -294,13 +294,11 @@ impl AccessControl {
         self.limits.check_sign_in(client_ip::rate_limit_host(client))
     }
 
-    /// Returns the errors in the lists of keys and groups as sentences, which never quote a key.
+    /// Returns the errors in the settings of access as sentences, which never quote a key.
     pub fn problems(&self) -> Vec<String> {
-        let groups = self
-            .single_sign_on
-            .as_ref()
-            .and_then(|sign_on| sign_on.groups.problem());
-        self.keys.load().problems().chain(groups).collect()
+        let keys = self.keys.load();
+        let single_sign_on = self.single_sign_on.iter().flat_map(|sign_on| sign_on.problems(&keys));
+        keys.problems().chain(single_sign_on).collect()
     }
 
     /// Returns whether an invalid list of API keys leaves no way to get access.

@@ -22,6 +22,9 @@ use tokio::time::sleep;
 /// The provider's client sends a request only if its metadata or keys are missing or old.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(30);
 
+const NO_SHARED_SECRET: &str = "Single sign-on works with only one replica, and a restart ends its sessions. Add 32 \
+    random bytes as the entry session-secret to the Secret with the API keys, or set --session-secret-file.";
+
 #[derive(Debug)]
 pub struct SingleSignOn {
     pub provider: Provider,
@@ -41,6 +44,8 @@ pub struct Options {
     pub contact: Option<String>,
     /// Encrypts cookies, unless the API keys come with a secret.
     pub secret: Option<CookieSecret>,
+    /// The server uses a cluster, so other replicas may have to read its cookies.
+    pub may_have_replicas: bool,
 }
 
 impl SingleSignOn {
@@ -79,6 +84,13 @@ impl SingleSignOn {
                 "no --session-secret-file and no long client secret: sign-ins of people only work in this process"
             );
         }
+    }
+
+    /// Describes the errors of the settings that did not prevent the start.
+    pub(super) fn problems(&self, keys: &KeySet) -> impl Iterator<Item = String> {
+        let lacks_secret = self.options.may_have_replicas && self.shared_secret(keys).is_none();
+        let secret = lacks_secret.then(|| NO_SHARED_SECRET.to_owned());
+        self.groups.problem().into_iter().chain(secret)
     }
 
     /// Returns the secret of the cookies, or None if they are only valid in this process.

@@ -89,6 +89,7 @@ impl OidcArgs {
         self,
         url: &UrlArgs,
         session_secret: Option<&[u8]>,
+        may_have_replicas: bool,
     ) -> Result<Option<SingleSignOn>, ConfigError> {
         let Some(issuer) = non_blank(self.oidc_issuer.as_deref()) else {
             return self.check_unused().map(|()| None);
@@ -105,6 +106,7 @@ impl OidcArgs {
             session_lifetime: self.oidc_session_lifetime,
             contact: non_blank(self.oidc_contact.as_deref()),
             secret: secret.and_then(CookieSecret::new),
+            may_have_replicas,
         };
         let scopes = self.oidc_scopes.iter().flat_map(|scopes| scopes.split_whitespace());
         let settings = Settings {

@@ -62,6 +62,7 @@ impl WithGroups {
             audiences: Vec::new(),
         };
         let options = Options {
+            may_have_replicas: false,
             name: "Test".into(),
             session_lifetime: SignedDuration::from_hours(1),
             contact: None,

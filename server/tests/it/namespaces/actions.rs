@@ -44,6 +44,7 @@ fn single_sign_on(provider: &Provider, groups: &NamedTempFile) -> Arc<SingleSign
         audiences: Vec::new(),
     };
     let options = Options {
+        may_have_replicas: false,
         name: "Test".into(),
         session_lifetime: SignedDuration::from_hours(1),
         contact: None,

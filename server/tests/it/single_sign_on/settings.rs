@@ -130,6 +130,19 @@ fn config_check_names_the_wrong_flag() {
 }
 
 #[test]
+fn cluster_without_shared_secret_is_reported() {
+    let company = Installation::new();
+    let warns = |source: &str| {
+        let (code, output) = run(opsdeck(&["config", "check", "--source", source]).args(company.flags()));
+        assert_eq!(code, 0, "{output}");
+        output.contains("warning: Single sign-on works with only one replica")
+    };
+    assert!(!warns("kubernetes"));
+    company.write("client-secret", "too-short");
+    assert_eq!(["kubernetes", "embedded"].map(warns), [true, false]);
+}
+
+#[test]
 fn generated_key_is_limited_to_namespaces() {
     let generate = |flags: &[&str]| run(opsdeck(&["keys", "generate", "--name=shop"]).args(flags));
     let (code, output) = generate(&["--role=viewer", "--namespaces=shop-*, edge"]);
