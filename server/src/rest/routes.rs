@@ -1,5 +1,6 @@
 //! The operations of the API. Each handler declares its method and path.
 
+pub(super) mod access;
 pub(super) mod actions;
 pub(super) mod alerts;
 pub(super) mod analytics;
@@ -24,10 +25,12 @@ pub(super) mod policies;
 pub(super) mod postmortems;
 pub(super) mod pull_requests;
 pub(super) mod remediations;
+pub(super) mod retention;
 pub(super) mod runbooks;
 pub(super) mod search;
 pub(super) mod session;
 pub(super) mod slos;
+pub(super) mod warnings;
 pub(super) mod whoami;
 
 use super::route::{RequiredRole, require};
@@ -111,6 +114,8 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(clusters::get_global_status)),
         (VIEWER, routes!(clusters::get_cluster)),
         (VIEWER, routes!(controllers::get_controllers)),
+        (VIEWER, routes!(retention::get_retention)),
+        (VIEWER, routes!(warnings::list_warnings)),
         (VIEWER, routes!(diagnosis::get_diagnosis)),
         (VIEWER, routes!(federation::get_federation)),
         (VIEWER, routes!(federation::get_federation_status)),
@@ -128,6 +133,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(namespaces::list_namespaces)),
         (VIEWER, routes!(search::search)),
         (VIEWER, routes!(events::watch_events)),
+        (RequiredRole::ClusterWide(Role::Admin), routes!(access::get_access)),
         (RequiredRole::AlertSender, routes!(alerts::receive_alerts)),
         (RequiredRole::AnyKey, routes!(whoami::get_whoami)),
         (RequiredRole::AnyKey, routes!(session::create_session)),
