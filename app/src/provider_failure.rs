@@ -34,7 +34,7 @@ impl ProviderFailure {
             }
             Self::Unavailable => (
                 tr_format!("{} does not respond.", provider),
-                view! { <p>{tr("Try again in a moment, or sign in with an API key.")}</p> },
+                view! { <p>{tr("Try again in a moment, or sign in with an API key. The log of the server has the cause, which can also be a wrong setting.")}</p> },
             ),
             Self::InvalidState => (
                 tr("This sign-in is no longer valid.").to_owned(),

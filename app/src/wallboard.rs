@@ -8,7 +8,7 @@ use crate::{
     components::{
         approval::{approval_count, title},
         badge::severity_class,
-        diagnosis::failure,
+        diagnosis::{failure, outside_cause},
         format::{format_count, person_name, plural, signal_label},
         frame::source_label,
         incident_summary::headline,
@@ -73,11 +73,16 @@ async fn render(api: &ServerApi, page: &PageContext, assets: &Assets, nonce: &st
     let snoozed = snoozed.with("pageSize", MAX_SNOOZED).on("/incidents");
     let snoozed = api.get::<List<IncidentItem>>(&snoozed).await;
     counts.push(("needs", tr("Snoozed"), total(&snoozed)));
-    let warnings = warnings(&diagnosis, &snoozed, page.now);
+    let mut warnings = warnings(&diagnosis, &snoozed, page.now);
     let user = page.session.clone().unwrap_or_default();
+    let is_limited = user.grants.cluster_role().is_none();
+    if is_limited && counts.iter().all(|(_, _, count)| *count == Some(0)) {
+        let outside = diagnosis.as_ref().ok().and_then(outside_cause);
+        warnings.extend(outside.map(|text| view! { <p class="alarm">{text}</p> }));
+    }
     // The line with the namespaces needs as much room as a warning.
     let room = MAX_INCIDENTS
-        .saturating_sub(warnings.len() + usize::from(user.grants.cluster_role().is_none()))
+        .saturating_sub(warnings.len() + usize::from(is_limited))
         .max(1);
     let incidents = active().with("sort", "need").with("pageSize", &room.to_string());
     let incidents = api.get::<List<IncidentItem>>(&incidents.on("/incidents")).await;

@@ -44,6 +44,13 @@ pub(crate) fn failure(status: &DiagnosisStatus) -> Option<&str> {
     }
 }
 
+/// Explains problems without an incident to a user who is limited to namespaces. The incident
+/// belongs to the cause, such as a node, so the user may not see it.
+pub(crate) fn outside_cause(status: &DiagnosisStatus) -> Option<&'static str> {
+    (status.problems > 0)
+        .then(|| tr("Your namespaces have problems whose cause may be outside them. Ask an admin of the cluster."))
+}
+
 /// Names the cluster or the recording.
 pub(crate) fn subject(origin: Origin, name: Option<&str>) -> String {
     match (origin, name) {

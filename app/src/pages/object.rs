@@ -71,7 +71,10 @@ fn read_item(kind: &KindView, response: &Value) -> Value {
     // The response for a policy is the stored resource.
     let is_resource = kind.info.list.starts_with("/policies/");
     let (mut item, copied): (_, &[_]) = if is_resource {
-        (response.clone(), &["name", "namespace", "creationTimestamp"])
+        (
+            response.clone(),
+            &["name", "namespace", "creationTimestamp", "annotations"],
+        )
     } else {
         (response["spec"].clone(), &["annotations"])
     };

@@ -11,7 +11,7 @@ use crate::{
         channels::{CHANNELS_PATH, channel_notices},
         chart::StackedBar,
         controllers::who_acts,
-        diagnosis::{diagnosis_panel, failure, origin},
+        diagnosis::{diagnosis_panel, failure, origin, outside_cause},
         field::{self, count, parse},
         fix::freeze_notice,
         format::{format_count, format_part, format_percent, plural},
@@ -127,11 +127,14 @@ fn unresolved_panel(diagnosis: ApiResource<Single<DiagnosisStatus>>, snoozed: Ap
                 false,
             );
         }
+        let outside = status.as_ref().ok().and_then(|status| outside_cause(&status.spec));
         let is_complete =
             status.is_ok_and(|status| failure(&status.spec).is_none() && status.spec.unchecked.is_empty());
         let why = match snoozed.map(|response| count(&response, "/metadata/totalCount")) {
             Ok(1..) => tr("All unresolved incidents are snoozed."),
-            Ok(0) if is_complete && is_limited => tr("There are no unresolved incidents in your namespaces."),
+            Ok(0) if is_limited && (is_complete || outside.is_some()) => {
+                outside.unwrap_or(tr("There are no unresolved incidents in your namespaces."))
+            }
             Ok(0) if is_complete => tr("There are no unresolved incidents."),
             _ => tr("No incident is known, but there may be undetected problems."),
         };

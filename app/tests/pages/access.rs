@@ -52,6 +52,23 @@ async fn limited_caller_is_told_the_namespaces() {
 }
 
 #[tokio::test]
+async fn problems_without_visible_incident_are_explained() {
+    for (problems, is_explained) in [(0, false), (6, true)] {
+        let status = json!({
+            "origin": "cluster", "checkedAt": "2026-09-23T11:59:50Z", "healthyWorkloads": 4, "problems": problems,
+            "checked": {"pods": 9}, "unchecked": [],
+        });
+        let api = with_grants(json!([{"role": "viewer", "namespaces": ["shop"]}]))
+            .with("/incidents", &list::<Value>("IncidentList", 0, Vec::new()))
+            .with("/diagnosis", &Single::<_>::report("DiagnosisStatus", status));
+        for page in [api.clone().render("/").await, wallboard::render(api).await] {
+            assert_eq!(page.text().contains("may be outside them"), is_explained);
+            assert_eq!(page.text().contains("o unresolved incidents"), !is_explained);
+        }
+    }
+}
+
+#[tokio::test]
 async fn settings_mark_expiring_keys_and_problems() {
     let key = |expires_at: &str| KeyAccess {
         expires_at: Some(expires_at.into()),

@@ -21,7 +21,7 @@ pub(super) static VIEW: KindView = KindView {
         Column::new("Severity", "/severity", "c-sev", Format::Severity),
         Column::new("Event", "/eventType", "c-name", Format::Custom(event)),
         Column::new("Object", "/resourceName", "c-for", Format::Custom(object)),
-        Column::new("User", "/actorName", "c-fact", Format::Text)
+        Column::new("User", "/actorName", "c-fact c-user", Format::Text)
             .with_detail("/actorType", Format::Custom(actor_detail)),
         Column::new("Time", "/timestamp", "c-age num dim", Format::Age),
     ],
