@@ -59,7 +59,11 @@ impl Token {
         }
         let mut parts = text.split('.').map(decode_object);
         let (Some(Some(header)), Some(Some(claims))) = (parts.next(), parts.next()) else {
-            return Err(Error::Refused("the token is not a signed JWT".into()));
+            return Err(Error::Refused(
+                "the token is not a signed JWT. Send an ID token instead of an opaque access token, and an API key \
+                 in the header X-API-Key"
+                    .into(),
+            ));
         };
         let jwt = text.parse::<CoreIdToken>();
         Ok(Self {

@@ -400,7 +400,10 @@ fn describe_unknown_fields(yaml: &str) -> Option<String> {
         .collect();
     (!numbers.is_empty()).then(|| {
         let (numbers, fields) = (numbers.join(", "), FIELDS.join(", "));
-        format!("The list of API keys has unknown fields, which are ignored: {numbers}. Valid fields: {fields}.")
+        format!(
+            "The list of API keys has unknown fields, which are ignored: {numbers}. A key with a misspelled \
+             namespaces covers the whole cluster. Valid fields: {fields}."
+        )
     })
 }
 
