@@ -288,7 +288,7 @@ fn replace_invisible(value: &mut Value) {
 
 /// Replaces invisible characters. A joiner stays after the characters whose shape it changes:
 /// emojis, and the scripts from Arabic onwards. `app/js/dom.js` has the same rule.
-fn visible(text: &str) -> String {
+pub(crate) fn visible(text: &str) -> String {
     let mut previous = ' ';
     let characters = text.chars().map(|c| {
         let joins = matches!(c, '\u{200c}' | '\u{200d}') && previous >= '\u{600}' && !is_invisible(previous);

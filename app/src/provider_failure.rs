@@ -1,13 +1,13 @@
 //! The reason why a sign-in through the OpenID provider has failed.
 
-use crate::{components::format::capitalize, tr, tr_format, view};
+use crate::{client::visible, components::format::capitalize, tr, tr_format, view};
 use leptos::prelude::*;
 
 /// The server provides the failure as context, and the sign-in page explains it. The page is not
 /// hydrated, because its URL is that of the callback.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum ProviderFailure {
-    /// The provider does not respond.
+    /// The provider does not respond, or refuses the settings of this server.
     Unavailable,
     /// The sign-in is too old, was used before, or was started in another browser.
     InvalidState,
@@ -33,8 +33,8 @@ impl ProviderFailure {
                 return view! { <p class="notice" role="status">{tr("Your session has expired. Sign in again.")}</p> };
             }
             Self::Unavailable => (
-                tr_format!("{} does not respond.", provider),
-                view! { <p>{tr("Try again in a moment, or sign in with an API key. The log of the server has the cause, which can also be a wrong setting.")}</p> },
+                tr_format!("Sign-in with {} is unavailable.", provider),
+                view! { <p>{tr("Try again in a moment, or sign in with an API key. Admins find the cause in the log and under Settings → Access.")}</p> },
             ),
             Self::InvalidState => (
                 tr("This sign-in is no longer valid.").to_owned(),
@@ -42,7 +42,7 @@ impl ProviderFailure {
             ),
             Self::Refused(reason) => (
                 tr_format!("The sign-in with {} has failed.", provider),
-                view! { <p>{capitalize(tr(reason))}</p> },
+                view! { <p>{capitalize(&visible(tr(reason)))}</p> },
             ),
             Self::NoRole {
                 name,
@@ -74,7 +74,7 @@ fn received_groups(provider: &str, groups: &[String], are_left_out: bool) -> Any
     }
     let groups = groups
         .iter()
-        .map(|group| view! { <li class="mono">{group.clone()}</li> });
+        .map(|group| view! { <li class="mono">{visible(group)}</li> });
     view! {
         <p>{tr_format!("{} sent these groups:", provider)}</p>
         <ul class="received">{groups.collect_view()}</ul>

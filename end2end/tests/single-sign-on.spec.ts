@@ -161,7 +161,7 @@ test.describe("without JavaScript", () => {
     await stopProvider(site);
     await page.goto(site.url + INCIDENT);
     await providerLink(page).click();
-    await expect(page.getByRole("alert")).toContainText("Acme ID does not respond.");
+    await expect(page.getByRole("alert")).toContainText("Sign-in with Acme ID is unavailable.");
     await signIn(page, "key-of-the-screen");
     await expect(page).toHaveURL(site.url + INCIDENT);
     await expect(accountMenu(page)).toContainText("screen");
@@ -241,7 +241,7 @@ test.describe("with short sessions", () => {
     await expect(page.getByText("Session expires")).toBeHidden();
 
     await stopProvider(site);
-    await advanceUntilVisible(page.getByText("Acme ID does not respond."));
+    await advanceUntilVisible(page.getByText("Sign-in with Acme ID is unavailable."));
     site.provider.isDown = false;
     await advanceUntilVisible(coverage);
 

@@ -26,7 +26,8 @@ fn main() -> ExitCode {
             return exit_code.into();
         }
     };
-    let log = telemetry::init_logging(cli.log);
+    // `prune` starts the watches of a server, but reports their state itself.
+    let log = telemetry::init_logging(cli.log, matches!(cli.command, Command::Prune(_)));
     let result = match cli.command {
         Command::Serve(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),
         Command::Preview(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),

@@ -37,9 +37,10 @@ pub enum LogFormat {
 /// Standard error. Counts failed writes, because the thread of the log ignores errors.
 struct CountingStderr;
 
-/// Starts the log. Dropping the guard writes the queued lines.
-pub fn init_logging(format: LogFormat) -> WorkerGuard {
-    let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(DEFAULT_FILTER));
+/// Starts the log. `RUST_LOG` overrides `only_errors`. Dropping the guard writes the queued lines.
+pub fn init_logging(format: LogFormat, only_errors: bool) -> WorkerGuard {
+    let default = if only_errors { "error" } else { DEFAULT_FILTER };
+    let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(default));
     let (writer, guard) = NonBlockingBuilder::default()
         .lossy(true)
         .buffered_lines_limit(MAX_QUEUED_LINES)

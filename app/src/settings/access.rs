@@ -132,10 +132,13 @@ fn keys(keys: Vec<KeyAccess>) -> AnyView {
     }
     let now = expect_context::<PageContext>().now;
     let rows = keys.into_iter().map(|key| {
+        let unknown = key.role.parse::<Role>().is_err().then(|| {
+            view! { <p class="error">{tr("This role is unknown and has no permissions.")}</p> }
+        });
         view! {
             <tr>
                 <th scope="row">{key.name}</th>
-                <td>{key.role}</td>
+                <td>{key.role} {unknown}</td>
                 {namespaces(key.namespaces)}
                 <td>{expiry(key.expires_at.as_deref(), now)}</td>
             </tr>

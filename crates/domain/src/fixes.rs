@@ -51,7 +51,12 @@ pub fn is_in_progress(plan: &RemediationPlan) -> bool {
 pub fn changes_node(actions: &[Action]) -> bool {
     use ActionType::{CordonAndDeleteDaemonSetPod, CordonNode, DrainNode, UncordonNode};
     let mut types = actions.iter().map(|action| &action.action);
-    types.any(|kind| matches!(kind, CordonNode | UncordonNode | DrainNode | CordonAndDeleteDaemonSetPod))
+    types.any(|kind| {
+        matches!(
+            kind,
+            CordonNode | UncordonNode | DrainNode | CordonAndDeleteDaemonSetPod
+        )
+    })
 }
 
 /// Returns the UID, which every stored object has.

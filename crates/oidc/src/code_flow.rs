@@ -73,6 +73,17 @@ impl Provider {
 
     /// Exchanges the code and verifies the ID token. The caller has compared the state.
     pub async fn finish_sign_in(&self, code: &str, pending: PendingSignIn, now: Timestamp) -> Result<Identity, Error> {
+        let result = self.identity_for(code, pending, now).await;
+        match &result {
+            Ok(_) => drop(self.sign_in_error.send_replace(None)),
+            Err(Error::Unavailable(cause)) => drop(self.sign_in_error.send_replace(Some(cause.clone()))),
+            // Anybody can send an invalid code.
+            Err(Error::Refused(_)) => {}
+        }
+        result
+    }
+
+    async fn identity_for(&self, code: &str, pending: PendingSignIn, now: Timestamp) -> Result<Identity, Error> {
         let metadata = match self.cache.get(now) {
             Some(metadata) => metadata,
             None => self.cache.reload(cache::MIN_INTERVAL, now).await?,

@@ -21,6 +21,7 @@ use self::{
 use jiff::{SignedDuration, Timestamp};
 use openidconnect::RedirectUrl;
 use std::sync::Arc;
+use tokio::sync::watch;
 
 pub use self::{
     code_flow::{PendingSignIn, Prompt},
@@ -33,6 +34,8 @@ pub struct Provider {
     redirect_url: RedirectUrl,
     transport: Transport,
     cache: Arc<Cache>,
+    /// The reason why the last sign-in has failed, such as a wrong client secret.
+    sign_in_error: watch::Sender<Option<String>>,
 }
 
 /// The claims of a verified token.
@@ -69,6 +72,7 @@ impl Provider {
             settings,
             redirect_url,
             transport,
+            sign_in_error: watch::Sender::default(),
         })
     }
 
@@ -104,9 +108,11 @@ impl Provider {
         Ok(())
     }
 
-    /// Returns the reason why the last attempt to load metadata and keys failed.
+    /// Returns the reason why the last attempt to load metadata and keys, or to finish a sign-in,
+    /// has failed. Only problems of the provider and of the settings count.
     pub fn last_error(&self) -> Option<String> {
-        self.cache.last_error().map(|error| error.to_string())
+        let load_error = self.cache.last_error().map(|error| error.to_string());
+        load_error.or_else(|| self.sign_in_error.borrow().clone())
     }
 
     /// Checks the claims before the signature, so that a token that is invalid anyway causes no

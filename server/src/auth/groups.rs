@@ -45,7 +45,7 @@ impl GroupMapping {
     fn parse(yaml: &str) -> Result<Self, String> {
         let entries: Option<Vec<GroupEntry>> = serde_saphyr::from_str(yaml).map_err(|error| {
             let cause = error.without_snippet();
-            format!("{cause}; an entry looks like `- {{group: sre, role: operator, namespaces: [shop-*]}}`")
+            format!("{cause}; an entry looks like `- {{group: sre, role: operator, namespaces: ['*-dev']}}`")
         })?;
         let entries = (1..).zip(entries.unwrap_or_default());
         entries

@@ -77,7 +77,7 @@ fn parse_period(text: &str) -> Result<SignedDuration, String> {
     let period = parse_duration(text).ok().and_then(|period| period.try_into().ok());
     period.filter(|period| *period >= MIN_PERIOD).ok_or_else(|| {
         let minimum = format_period(MIN_PERIOD);
-        format!("expected at least {minimum}, in days or weeks, such as 90d. Leave it out to keep everything")
+        format!("expected days or weeks, at least {minimum}: 90d, or 365d for a year. Leave it out to keep everything")
     })
 }
 

@@ -44,7 +44,7 @@ impl ApiRequest {
         let permit = self.app.load_limits.exports.acquire(&self.caller.id);
         permit.map(ResponsePermit::new).ok_or_else(|| {
             Error::too_many(format!(
-                "too many exports: an API key can have {MAX_EXPORTS_PER_KEY} at a time, wait until one has finished"
+                "too many exports: an API key or person can have {MAX_EXPORTS_PER_KEY} at a time, wait until one has finished"
             ))
         })
     }

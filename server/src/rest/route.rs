@@ -50,7 +50,7 @@ impl RequiredRole {
             (Self::Public, _) | (Self::AnyKey, Ok(_)) => Ok(()),
             (Self::Role(role), Ok(caller)) if caller.has_role(role) => Ok(()),
             (Self::ClusterWide(role), Ok(caller)) if caller.grants.cluster_role() >= Some(role) => Ok(()),
-            (Self::ClusterWide(role), Ok(caller)) if caller.has_role(role) => Err(missing_role(role, "")),
+            (Self::ClusterWide(role), Ok(caller)) if caller.role.is_ok() => Err(missing_role(role, "")),
             (Self::AlertSender, Ok(caller)) if caller.role == Ok(Role::Alerts) || caller.has_role(Role::Operator) => {
                 Ok(())
             }

@@ -24,6 +24,8 @@ const SERVER_ROUTES: &[&str] = &[
     "/diagnosis",
     "/events",
     "/openapi.json",
+    "/retention",
+    "/warnings",
     "/whoami",
 ];
 

@@ -77,6 +77,7 @@ async fn client_authenticates_as_discovery_says() {
 async fn wrong_client_secret_is_named() {
     let fixture = Fixture::with(StandIn::start(), |settings| settings.client_secret = Some("x".into()));
     assert_unavailable(fixture.sign_in().await, "(invalid_client). Check the client id");
+    assert!(fixture.provider.last_error().unwrap().contains("the client secret"));
 }
 
 #[tokio::test]

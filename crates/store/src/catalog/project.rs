@@ -27,11 +27,7 @@ pub use slo::{slo_budget, slo_item};
 pub use visibility::Visible;
 pub(super) use visibility::followers;
 
-use super::{
-    context::Context,
-    row::Projection,
-    tables::Project,
-};
+use super::{context::Context, row::Projection, tables::Project};
 use opsdeck_resources::{Anomaly, ChaosExperiment, ConfigMap, Deployment, ReplicaSet, SourceRepository, Typed, moment};
 use serde::Serialize;
 

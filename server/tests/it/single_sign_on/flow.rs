@@ -130,6 +130,7 @@ async fn person_without_role_sees_groups() {
     let app = company.replica(&["--oidc-contact=#platform"]).await;
     for (user, text) in [
         (json!({"sub": "bo", "groups": ["marketing"]}), ">marketing<"),
+        (json!({"sub": "bo", "groups": ["a\u{202e}b"]}), ">a\u{fffd}b<"),
         (json!({"sub": "bo"}), "sent no groups."),
         (json!({"sub": "bo", "_claim_names": {"groups": "src1"}}), "too many"),
     ] {
@@ -147,7 +148,7 @@ async fn api_key_signs_in_during_outage() {
     company.provider.set_mode(Mode::Down);
     let app = company.replica(&["--oidc-name=Company"]).await;
     let page = browser.open(&app, "/ops/oidc/start?next=/ops/audit").await;
-    assert_sign_in_page(&page, 503, "Company does not respond.");
+    assert_sign_in_page(&page, 503, "Sign-in with Company is unavailable.");
     let form = format!("key={VIEWER}&next=/ops/audit");
     assert_eq!(
         location(&browser.submit(&app, "/ops/session", &form).await),

@@ -80,7 +80,7 @@ async fn outage_keeps_sessions_and_expired_cookies() {
     let app = company.replica(&[]).await;
     assert_eq!(browser_after(&app, "ana-1", 59).open(&app, LINK).await.status, 200);
     let page = browser_after(&app, "ana-1", 60).open(&app, LINK).await;
-    assert_sign_in_page(&page, 503, "does not respond");
+    assert_sign_in_page(&page, 503, "is unavailable");
     assert_eq!(page.header("set-cookie"), None);
 }
 
