@@ -67,8 +67,8 @@ impl Item {
     }
 
     /// Returns the manifest to create. Without owners, because the garbage collector deletes an
-    /// object whose owner has another UID. Without finalizers, because they would block the deletion
-    /// of an object whose status is rejected.
+    /// object whose owner has another UID. Without finalizers, because they would block the
+    /// deletion of an object whose status is rejected.
     pub fn creation(&self) -> Value {
         let mut manifest = self.manifest.clone();
         let old = manifest["metadata"].take();

@@ -1,4 +1,4 @@
-//! What a limited caller may change: fixes, freezes, channels and alerts.
+//! Changes by limited callers: fixes, freezes, channels and alerts.
 
 use super::{
     FOREIGN, MARKER, OWN,
