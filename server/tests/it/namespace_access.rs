@@ -42,6 +42,31 @@ async fn app() -> TestApp {
     TestApp::with_keys(incidents(), KEYS).await
 }
 
+/// Accepts the tokens of a provider, with the roles of a YAML list of groups.
+pub(crate) fn single_sign_on(provider: &oidc::Provider, groups: &str) -> Arc<SingleSignOn> {
+    let file = NamedTempFile::new().unwrap();
+    fs::write(&file, groups).unwrap();
+    let settings = Settings {
+        issuer: provider.issuer(),
+        client_id: oidc::CLIENT_ID.into(),
+        client_secret: None,
+        redirect_url: "http://localhost/oidc/callback".into(),
+        scopes: Vec::new(),
+        groups_claims: vec!["groups".into()],
+        audiences: Vec::new(),
+    };
+    let options = Options {
+        may_have_replicas: false,
+        name: "Test".into(),
+        session_lifetime: SignedDuration::from_hours(1),
+        contact: None,
+        secret: None,
+    };
+    let client = Provider::new(settings, Client::new(Vec::new(), |_| Ok(None)).unwrap()).unwrap();
+    let groups = GroupFile::open(file.path().into()).unwrap();
+    Arc::new(SingleSignOn::new(client, groups, options))
+}
+
 /// An app whose callers can have several roles.
 struct WithGroups {
     app: TestApp,
@@ -50,28 +75,9 @@ struct WithGroups {
 
 impl WithGroups {
     async fn start() -> Self {
-        let (provider, groups) = (oidc::Provider::start(), NamedTempFile::new().unwrap());
-        fs::write(&groups, GROUPS).unwrap();
-        let settings = Settings {
-            issuer: provider.issuer(),
-            client_id: oidc::CLIENT_ID.into(),
-            client_secret: None,
-            redirect_url: "http://localhost/oidc/callback".into(),
-            scopes: Vec::new(),
-            groups_claims: vec!["groups".into()],
-            audiences: Vec::new(),
-        };
-        let options = Options {
-            may_have_replicas: false,
-            name: "Test".into(),
-            session_lifetime: SignedDuration::from_hours(1),
-            contact: None,
-            secret: None,
-        };
-        let client = Provider::new(settings, Client::new(Vec::new(), |_| Ok(None)).unwrap()).unwrap();
-        let groups = GroupFile::open(groups.path().into()).unwrap();
+        let provider = oidc::Provider::start();
         let mut access = access_control(KEYS, "");
-        access.single_sign_on = Some(Arc::new(SingleSignOn::new(client, groups, options)));
+        access.single_sign_on = Some(single_sign_on(&provider, GROUPS));
         let app = TestApp::with_access(access).await;
         for object in incidents() {
             let text = |name: &str| object["metadata"][name].as_str().unwrap();

@@ -8,20 +8,14 @@ use super::{
 };
 use crate::{
     alerts::{SIGNATURE, sign},
+    namespace_access::single_sign_on,
     test_app::{ADMIN, OPERATOR, TestResponse},
 };
 use http::Method;
-use jiff::{SignedDuration, Timestamp};
-use opsdeck::auth::{
-    authentication::AccessControl,
-    groups::GroupFile,
-    single_sign_on::{Options, SingleSignOn},
-};
-use opsdeck_outgoing::Client;
-use opsdeck_testkit::oidc::{CLIENT_ID, Provider};
+use jiff::Timestamp;
+use opsdeck::auth::authentication::AccessControl;
+use opsdeck_testkit::oidc::Provider;
 use serde_json::{Value, json};
-use std::{fs, sync::Arc};
-use tempfile::NamedTempFile;
 
 const GROUPS: &str = "
 - {group: shop, role: viewer, namespaces: [shop]}
@@ -33,35 +27,11 @@ async fn post(world: &World, target: &str, key: &str, body: Value) -> TestRespon
     world.with_controller(world.app.post(target, key, &body)).await
 }
 
-fn single_sign_on(provider: &Provider, groups: &NamedTempFile) -> Arc<SingleSignOn> {
-    let settings = opsdeck_oidc::Settings {
-        issuer: provider.issuer(),
-        client_id: CLIENT_ID.into(),
-        client_secret: None,
-        redirect_url: "https://ops.example.com/oidc/callback".into(),
-        scopes: Vec::new(),
-        groups_claims: vec!["groups".into()],
-        audiences: Vec::new(),
-    };
-    let options = Options {
-        may_have_replicas: false,
-        name: "Test".into(),
-        session_lifetime: SignedDuration::from_hours(1),
-        contact: None,
-        secret: None,
-    };
-    let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
-    let provider = opsdeck_oidc::Provider::new(settings, client).unwrap();
-    let groups = GroupFile::open(groups.path().into()).unwrap();
-    Arc::new(SingleSignOn::new(provider, groups, options))
-}
-
 #[tokio::test]
 async fn admin_elsewhere_changes_nothing_as_viewer() {
-    let (provider, groups) = (Provider::start(), NamedTempFile::new().unwrap());
-    fs::write(&groups, GROUPS).unwrap();
+    let provider = Provider::start();
     let with_provider = |access| AccessControl {
-        single_sign_on: Some(single_sign_on(&provider, &groups)),
+        single_sign_on: Some(single_sign_on(&provider, GROUPS)),
         ..access
     };
     let world = World::with_access(true, Timestamp::now(), with_provider).await;
