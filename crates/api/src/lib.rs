@@ -16,6 +16,7 @@ pub mod bulk;
 pub mod cluster;
 pub mod controller;
 pub mod diagnosis;
+pub mod explanation;
 pub mod fix;
 pub mod incident;
 pub mod insight;

@@ -1,0 +1,95 @@
+//! What a language model says about an incident.
+
+use crate::{Number, insight::SuggestedAction};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct IncidentExplanations {
+    /// Null if no model is configured.
+    pub model: Option<String>,
+    /// Newest first.
+    pub items: Vec<Explanation>,
+    /// A request would ask the model now.
+    pub accepts_requests: bool,
+    /// Tells why the model cannot be asked, such as a used budget.
+    pub notice: Option<String>,
+}
+
+/// One question to the model, and its result.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Explanation {
+    /// The same for the same incident, changes and tried fixes.
+    pub id: String,
+    pub state: ExplanationState,
+    pub model: String,
+    /// Null if the model was asked automatically.
+    pub requested_by: Option<String>,
+    #[schema(format = DateTime)]
+    pub requested_at: String,
+    #[schema(format = DateTime)]
+    pub finished_at: Option<String>,
+    /// Exactly what was sent.
+    pub sent: Vec<SentPart>,
+    pub answer: Option<ModelAnswer>,
+    /// Tells why there is no answer, and what to do.
+    pub failure: Option<String>,
+    pub usage: Option<TokenUsage>,
+}
+
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub enum ExplanationState {
+    #[default]
+    Pending,
+    Answered,
+    Failed,
+}
+
+/// A message of a chat, or a field of a request to an Instance.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct SentPart {
+    /// The role of the message, or the name of the field.
+    pub name: String,
+    pub text: String,
+}
+
+/// The text of a model. It is masked and bounded, but nobody has checked that it is true.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ModelAnswer {
+    pub analysis: String,
+    pub recommendations: Vec<String>,
+    /// Valid actions on the objects of the incident. Nothing runs them unless a person proposes and
+    /// approves them.
+    pub actions: Vec<SuggestedAction>,
+    /// One sentence for each suggested action that was dropped, with the reason.
+    pub refused_actions: Vec<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TokenUsage {
+    pub input_tokens: u64,
+    pub output_tokens: u64,
+    /// The server has reported no numbers, so they derive from the length of the texts.
+    pub estimated: bool,
+    /// US dollars. Null if no prices are configured.
+    pub cost: Option<Number>,
+}
+
+/// The model of this installation.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ModelSettings {
+    /// Null if no model is configured.
+    pub model: Option<String>,
+    /// The origin of the endpoint's URL, or `Instance namespace/name`.
+    pub endpoint: Option<String>,
+    /// Findings without a known cause are explained without a request.
+    pub automatic: bool,
+    /// For each day in UTC.
+    pub daily_tokens: u64,
+    pub used_tokens: u64,
+}

@@ -1,0 +1,1 @@
+//! The objects, conditions and production checklist of an Instance, as pure functions.

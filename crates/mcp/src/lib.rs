@@ -1,0 +1,1 @@
+//! The tools that agents call through the Model Context Protocol.

@@ -1,0 +1,1 @@
+//! The question to a language model, its clients, and the check of its answer.
