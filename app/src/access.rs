@@ -78,7 +78,7 @@ pub(crate) fn read_only_reason(namespace: &str, permission: &str) -> String {
 
 /// Lists each role with its namespaces, the highest role first.
 pub(crate) fn roles(grants: &Grants) -> AnyView {
-    let items = [Role::Admin, Role::Operator, Role::Viewer]
+    let items = [Role::Admin, Role::Operator, Role::Agent, Role::Viewer]
         .into_iter()
         .filter_map(|role| {
             let own = grants.0.iter().filter(|grant| grant.role == role);

@@ -39,6 +39,7 @@ pub const STORE_FILE: &str = "opsdeck.db";
 const PREVIEW_KEYS: &str = "
 - {key: preview, role: admin, name: preview}
 - {key: preview-operator, role: operator, name: preview-operator}
+- {key: preview-agent, role: agent, name: preview-agent}
 - {key: preview-viewer, role: viewer, name: preview-viewer}
 ";
 

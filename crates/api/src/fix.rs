@@ -30,6 +30,9 @@ pub struct Fix {
     /// Tells why the fix should help.
     pub reason: String,
     pub proposed_by: String,
+    /// Present if a program has written the actions and the reason.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub suggested_by: Option<Suggester>,
     pub target: ResourceRef,
     pub actions: Vec<Action>,
     /// Name of the plan that this one undoes.
@@ -68,6 +71,23 @@ pub struct Fix {
     pub applied_at: Option<String>,
     #[schema(format = DateTime)]
     pub ended_at: Option<String>,
+}
+
+/// A program that suggests fixes, and that text from the cluster can mislead.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Suggester {
+    Model,
+    Agent,
+}
+
+impl Suggester {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Model => "model",
+            Self::Agent => "agent",
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -149,6 +169,8 @@ pub struct ProposalBody {
     pub actions: Vec<Action>,
     /// Name of a runbook, instead of `actions`.
     pub runbook: Option<String>,
+    /// Id of an explanation, instead of `actions` and `target`. Proposes the actions of the model.
+    pub explanation: Option<String>,
     /// The object that the actions refer to. The default is the target of Opsdeck's proposal with
     /// the same first action, or else the object of the incident.
     pub target: Option<ResourceRef>,

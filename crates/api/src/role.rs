@@ -4,13 +4,16 @@ use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 use utoipa::ToSchema;
 
-/// A role includes the permissions of the roles before it, except that viewers send no alerts.
+/// A role includes the permissions of the roles before it, except that viewers and agents send no
+/// alerts.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
     /// May only send alerts.
     Alerts,
     Viewer,
+    /// May also propose fixes, but never votes.
+    Agent,
     Operator,
     Admin,
 }
@@ -18,17 +21,22 @@ pub enum Role {
 // === impl Role ===
 
 impl Role {
-    pub const ALL: [Self; 4] = [Self::Viewer, Self::Operator, Self::Admin, Self::Alerts];
+    pub const ALL: [Self; 5] = [Self::Viewer, Self::Operator, Self::Admin, Self::Alerts, Self::Agent];
 
     /// Returns the names of all roles, for messages.
     pub fn names() -> String {
         Self::ALL.map(Self::as_str).join(", ")
     }
 
+    pub fn sends_alerts(self) -> bool {
+        matches!(self, Self::Alerts | Self::Operator | Self::Admin)
+    }
+
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Alerts => "alerts",
             Self::Viewer => "viewer",
+            Self::Agent => "agent",
             Self::Operator => "operator",
             Self::Admin => "admin",
         }
@@ -58,7 +66,7 @@ pub struct UnknownRole;
 
 impl fmt::Display for UnknownRole {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("unknown role, expected viewer, operator or admin, or alerts for a sender of alerts")
+        f.write_str("unknown role, expected viewer, operator or admin, agent for an MCP client, or alerts for a sender of alerts")
     }
 }
 

@@ -11,8 +11,8 @@ use utoipa::ToSchema;
 #[serde(rename_all = "camelCase")]
 pub struct WhoAmI {
     pub identity: String,
-    /// The highest role in any namespace: `viewer`, `operator` or `admin`. Any other role has no
-    /// permissions.
+    /// The highest role in any namespace: `viewer`, `agent`, `operator` or `admin`. Any other role
+    /// has no permissions.
     pub role: String,
     /// The roles by namespace.
     #[serde(default)]

@@ -21,6 +21,8 @@ pub struct Caller {
     pub grants: Grants,
     /// The groups from which a person has the grants. Empty for an API key.
     pub groups: Vec<String>,
+    /// The caller has the role `agent`, or calls through MCP.
+    pub is_agent: bool,
     pub via: AuthMethod,
     pub expires_at: Option<Timestamp>,
     pub session: Option<SessionId>,
@@ -67,6 +69,7 @@ impl Caller {
             role: key.role.clone(),
             grants: key.grants.clone(),
             groups: Vec::new(),
+            is_agent: key.role == Ok(Role::Agent),
             via,
             expires_at: key.expires_at,
             session: None,
@@ -80,10 +83,21 @@ impl Caller {
             role: Ok(Role::Admin),
             grants: Grants::cluster_wide(Role::Admin),
             groups: Vec::new(),
+            is_agent: false,
             via: AuthMethod::Dev,
             expires_at: None,
             session: None,
         }
+    }
+
+    /// Returns this caller for a call through MCP.
+    #[must_use]
+    pub fn into_agent(mut self) -> Self {
+        // Everybody else has the same name in this mode, so nobody could approve the proposals.
+        if self.via == AuthMethod::Dev {
+            self.principal = Principal::key("dev-mode-agent");
+        }
+        Self { is_agent: true, ..self }
     }
 
     pub(super) fn unless_alerts_only(self) -> Result<Self, AuthError> {

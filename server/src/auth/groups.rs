@@ -97,7 +97,7 @@ impl GroupEntry {
         }
         let role = self.role.parse().ok().filter(|role| *role != Role::Alerts);
         Ok(GroupAccess {
-            role: role.ok_or_else(|| format!("the role {:?} is not viewer, operator or admin", self.role))?,
+            role: role.ok_or_else(|| format!("the role {:?} is not viewer, agent, operator or admin", self.role))?,
             namespaces: self.namespaces.into_patterns().map_err(|error| error.to_string())?,
             group: self.group,
         })

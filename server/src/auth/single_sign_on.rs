@@ -13,7 +13,10 @@ use super::{
 use crate::http::rate_limits::RateLimited;
 use cookie::Cookie;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::access::{Person, ProviderSettings};
+use opsdeck_api::{
+    Role,
+    access::{Person, ProviderSettings},
+};
 use opsdeck_domain::principal::{Principal, person_id};
 use opsdeck_oidc::{Identity, Provider};
 use std::{sync::Arc, time::Duration};
@@ -126,6 +129,7 @@ impl SingleSignOn {
             role: Ok(role),
             grants,
             groups: identity.groups,
+            is_agent: role == Role::Agent,
             via,
             expires_at: Some(identity.expires_at),
             session: None,

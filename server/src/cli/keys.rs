@@ -32,7 +32,8 @@ pub enum KeysCommand {
 
 #[derive(Debug, Args)]
 pub struct GenerateKeyArgs {
-    /// viewer, operator or admin; alerts for a key that can only send alerts.
+    /// viewer, operator or admin; agent for a key that reads and proposes fixes; alerts for a key
+    /// that can only send alerts.
     #[arg(long)]
     pub role: Role,
     /// Holder of the key, recorded in audit events.

@@ -336,14 +336,15 @@ impl From<PostMortemError> for Error {
 impl From<VoteError> for Error {
     fn from(refusal: VoteError) -> Self {
         use VoteError::{
-            AlreadyDecided, AlreadyVoted, Expired, NamesakeVoted, OwnProposal, PlanChanged, SignInRequired, Withdrawn,
+            AgentCredentials, AlreadyDecided, AlreadyVoted, Expired, NamesakeVoted, OwnProposal, PlanChanged,
+            SignInRequired, Withdrawn,
         };
         let reason = match refusal {
             AlreadyDecided { .. } => Reason::AlreadyDecided,
             AlreadyVoted { .. } | NamesakeVoted { .. } => Reason::AlreadyVoted,
             Expired { .. } => Reason::Expired,
             PlanChanged { .. } | Withdrawn(_) => Reason::PlanChanged,
-            OwnProposal | SignInRequired => return Self::forbidden(&refusal.to_string()),
+            OwnProposal | AgentCredentials | SignInRequired => return Self::forbidden(&refusal.to_string()),
         };
         let mut error = Self::new(StatusCode::CONFLICT, reason, refusal.to_string());
         match refusal {
@@ -357,7 +358,7 @@ impl From<VoteError> for Error {
             }
             Expired { at } => error.0.at = at.map(moment::format),
             PlanChanged { hash } => error.0.plan_hash = Some(hash),
-            Withdrawn(_) | OwnProposal | SignInRequired => {}
+            Withdrawn(_) | OwnProposal | AgentCredentials | SignInRequired => {}
         }
         error
     }

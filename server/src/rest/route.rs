@@ -51,9 +51,7 @@ impl RequiredRole {
             (Self::Role(role), Ok(caller)) if caller.has_role(role) => Ok(()),
             (Self::ClusterWide(role), Ok(caller)) if caller.grants.cluster_role() >= Some(role) => Ok(()),
             (Self::ClusterWide(role), Ok(caller)) if caller.role.is_ok() => Err(missing_role(role, "")),
-            (Self::AlertSender, Ok(caller)) if caller.role == Ok(Role::Alerts) || caller.has_role(Role::Operator) => {
-                Ok(())
-            }
+            (Self::AlertSender, Ok(caller)) if caller.role.as_ref().is_ok_and(|role| role.sends_alerts()) => Ok(()),
             (Self::Role(_) | Self::ClusterWide(_) | Self::AlertSender, Ok(caller)) => Err(match &caller.role {
                 Ok(_) => Error::forbidden("insufficient permissions"),
                 // Clients of upstream match the text before the colon.

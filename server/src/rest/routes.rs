@@ -41,6 +41,7 @@ use utoipa::OpenApi as _;
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 const VIEWER: RequiredRole = RequiredRole::Role(Role::Viewer);
+const AGENT: RequiredRole = RequiredRole::Role(Role::Agent);
 const OPERATOR: RequiredRole = RequiredRole::Role(Role::Operator);
 const ADMIN: RequiredRole = RequiredRole::Role(Role::Admin);
 
@@ -85,7 +86,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(remediations::list_remediations)),
         (VIEWER, routes!(remediations::get_remediation)),
         (VIEWER, routes!(fixes::list_fixes)),
-        (OPERATOR, routes!(fixes::propose_fix)),
+        (AGENT, routes!(fixes::propose_fix)),
         (VIEWER, routes!(fixes::get_fix)),
         (OPERATOR, routes!(fixes::undo_fix)),
         (OPERATOR, routes!(pull_requests::open_pull_request)),

@@ -2,11 +2,11 @@
 
 use crate::{
     openapi_validation::operations,
-    test_app::{ADMIN, OPERATOR, TestApp, UNKNOWN_ROLE, VIEWER},
+    test_app::{ADMIN, AGENT, OPERATOR, TestApp, UNKNOWN_ROLE, VIEWER},
 };
 use RequiredRole::{AnyKey, Public, Role};
 use http::Method;
-use opsdeck_api::Role::{Admin, Operator, Viewer};
+use opsdeck_api::Role::{Admin, Agent, Operator, Viewer};
 
 /// The role that an operation requires.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -56,7 +56,7 @@ const OPERATIONS: &[(&str, &str, RequiredRole)] = &[
     ("POST", "/remediations/{name}/pull-request", Role(Operator)),
     ("GET", "/remediations/{name}/patch", Role(Viewer)),
     ("GET", "/incidents/{name}/fixes", Role(Viewer)),
-    ("POST", "/incidents/{name}/fixes", Role(Operator)),
+    ("POST", "/incidents/{name}/fixes", Role(Agent)),
     ("GET", "/remediations/{name}/fix", Role(Viewer)),
     ("POST", "/remediations/{name}/undo", Role(Operator)),
     ("GET", "/fix-settings", Role(Viewer)),
@@ -131,6 +131,7 @@ async fn operations_require_their_role() {
         (Some("no-such-key"), false, None),
         (Some(UNKNOWN_ROLE), true, None),
         (Some(VIEWER), true, Some(Viewer)),
+        (Some(AGENT), true, Some(Agent)),
         (Some(OPERATOR), true, Some(Operator)),
         (Some(ADMIN), true, Some(Admin)),
     ];

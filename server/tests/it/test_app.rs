@@ -36,6 +36,7 @@ use std::{net::SocketAddr, num::NonZeroU32, sync::Arc};
 use tower::ServiceExt as _;
 
 pub(crate) const VIEWER: &str = "key-of-a-viewer";
+pub(crate) const AGENT: &str = "key-of-an-agent";
 pub(crate) const OPERATOR: &str = "key-of-an-operator";
 pub(crate) const ADMIN: &str = "key-of-an-admin";
 /// A key with an unknown role.
@@ -43,6 +44,7 @@ pub(crate) const UNKNOWN_ROLE: &str = "key-of-nobody";
 
 pub(crate) const KEYS: &str = "
 - {key: key-of-a-viewer, role: viewer, name: wallboard}
+- {key: key-of-an-agent, role: agent, name: assistant}
 - {key: key-of-an-operator, role: operator, name: sre-mira}
 - {key: key-of-an-admin, role: admin, name: sre-tomasz}
 - {key: key-of-nobody, role: auditor, name: odd}

@@ -45,6 +45,8 @@ pub enum VoteError {
     Withdrawn(String),
     #[error("the policy requires that another person approves your proposal")]
     OwnProposal,
+    #[error("the credentials of an agent cannot approve: a person must sign in, or use another API key")]
+    AgentCredentials,
     #[error("the policy requires that approvers are signed-in people: use single sign-on; an API key can only reject")]
     SignInRequired,
 }

@@ -11,6 +11,7 @@ use crate::{
     principal::Principal,
 };
 use jiff::Timestamp;
+use opsdeck_api::fix::Suggester;
 use opsdeck_remediation::{PreparedFix, Risk, Tool};
 use opsdeck_resources::{
     Action, ApprovalMode, ApprovalPolicy, Severity, Typed as _,
@@ -175,8 +176,10 @@ pub fn vote(
         ..ApprovalContext::default()
     };
     let details = vote.record(&request, &context, now)?.details;
-    if vote.choice == VoteChoice::Approved && is_own_proposal(&record, &vote.approver) {
-        return Err(VoteError::OwnProposal);
+    if vote.choice == VoteChoice::Approved
+        && let Some(refusal) = own_proposal_refusal(&record, &vote.approver)
+    {
+        return Err(refusal);
     }
     if let Some(approval) = &mut record.approval {
         approval.votes.push(vote.decision(now));
@@ -186,11 +189,24 @@ pub fn vote(
     Ok(record)
 }
 
-/// Returns whether a policy keeps this voter from approving, because the proposal is theirs.
-pub fn is_own_proposal(record: &FixRecord, approver: &str) -> bool {
+/// Returns the reason why this voter cannot approve, if it is that the proposal is theirs.
+pub fn own_proposal_refusal(record: &FixRecord, approver: &str) -> Option<VoteError> {
     let has_policy = (record.approval.as_ref()).is_some_and(|approval| !approval.terms.policy.is_empty());
+    // A person is more than the token that their agent has: they can sign in.
+    if !approver::is_person(approver) && is_proposed_by_agent_of(record, approver) {
+        return Some(VoteError::AgentCredentials);
+    }
+    (has_policy && is_proposer(record, approver)).then_some(VoteError::OwnProposal)
+}
+
+/// Returns whether an agent has proposed the fix with the API key or the token of this voter.
+pub fn is_proposed_by_agent_of(record: &FixRecord, approver: &str) -> bool {
+    record.proposal.suggested_by == Some(Suggester::Agent) && is_proposer(record, approver)
+}
+
+fn is_proposer(record: &FixRecord, approver: &str) -> bool {
     let proposer = record.proposal.origin.person().map(approver::of_principal);
-    has_policy && proposer.is_some_and(|proposer| approver::is_same_seat(&proposer, approver))
+    proposer.is_some_and(|proposer| approver::is_same_seat(&proposer, approver))
 }
 
 /// Returns the approvals that count. A policy can be newer than a vote.
@@ -200,7 +216,7 @@ pub fn counted_approvals(record: &FixRecord) -> Vec<&ApprovalDecision> {
     };
     let counts = |vote: &&ApprovalDecision| {
         vote.decision == VoteChoice::Approved.as_str()
-            && !is_own_proposal(record, &vote.approver)
+            && own_proposal_refusal(record, &vote.approver).is_none()
             && (!approval.terms.requires_sign_in || approver::is_person(&vote.approver))
     };
     approval.votes.iter().filter(counts).collect()

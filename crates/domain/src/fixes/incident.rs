@@ -166,6 +166,7 @@ impl<'a> Incident<'a> {
             actions: plan.spec.actions.clone(),
             reason: printable(&format!("{}{ignored}", plan.spec.strategy)).into_owned(),
             undoes: None,
+            suggested_by: None,
         };
         Some(FixRecord::new(incident, proposal, self.now))
     }
@@ -368,6 +369,7 @@ fn from_rules(proposal: &Proposal) -> Proposed {
         actions: proposal.actions.clone(),
         reason: proposal.reason.clone(),
         undoes: None,
+        suggested_by: None,
     }
 }
 

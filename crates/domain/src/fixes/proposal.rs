@@ -2,7 +2,7 @@
 
 use super::{IncidentRef, Origin, Plan, Proposed, incident::Incident};
 use crate::{masking::MASK, principal::Principal};
-use opsdeck_api::fix::ProposalBody;
+use opsdeck_api::fix::{ProposalBody, Suggester};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::actions;
 use opsdeck_resources::{Action, Invalid, Issue, Runbook, StringMap, Typed as _};
@@ -66,6 +66,7 @@ pub fn by_person<'a>(
         reason: reason.map_or(default_reason, str::to_owned),
         actions,
         undoes: None,
+        suggested_by: body.explanation.as_ref().map(|_| Suggester::Model),
     };
     if !incident.is_in_scope(&proposal) {
         return Err(invalid("target", super::incident::OUT_OF_SCOPE));
@@ -88,6 +89,7 @@ pub fn undo(plan: &Plan, person: &Principal, incident: &Incident<'_>) -> Result<
             actions: Vec::new(),
             reason: format!("Undoes {name}: {}.", plan.record.title()),
             undoes: Some(name.to_owned()),
+            suggested_by: None,
         }),
         Some(fix) if !fix.is_reversible => Err(format!("the fix cannot be undone: {}", fix.undo)),
         _ if plan.record.is_running() => Err("the fix is in progress; wait for its result".into()),

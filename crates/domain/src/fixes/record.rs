@@ -6,6 +6,7 @@ use crate::{
     principal::Principal,
 };
 use jiff::Timestamp;
+use opsdeck_api::fix::Suggester;
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{PreparedFix, Request, Rights, proof::Proof};
 use opsdeck_resources::{
@@ -82,6 +83,8 @@ pub struct Proposed {
     pub reason: String,
     /// Name of the plan that this one undoes.
     pub undoes: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub suggested_by: Option<Suggester>,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]

@@ -2,11 +2,15 @@
 
 use super::{
     Execution, FixRecord, FixState, Plan,
-    approval::{counted_approvals, is_own_proposal},
+    approval::{counted_approvals, own_proposal_refusal},
     mirror,
 };
 use crate::{
-    approvals::{ApprovalContext, approver, evaluate::Evaluation, vote::earlier_vote},
+    approvals::{
+        ApprovalContext, approver,
+        evaluate::Evaluation,
+        vote::{VoteError, earlier_vote},
+    },
     masking::{self, MASK, is_sensitive_name},
     principal::Principal,
     wire,
@@ -34,6 +38,7 @@ pub fn fix(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &Principal) -> 
         title: record.title(),
         reason: proposal.reason.clone(),
         proposed_by: proposal.origin.name().to_owned(),
+        suggested_by: proposal.suggested_by,
         target: reference(&proposal.target),
         actions: masked_actions(&proposal.actions).into_iter().map(action).collect(),
         undoes: proposal.undoes.clone(),
@@ -199,9 +204,12 @@ fn approval(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &Principal) ->
     let has_voted = earlier_vote(&request, &evaluation, &caller).is_some();
     let vote_refusal = match record.state {
         FixState::WaitingForApproval if has_voted => Some("You have voted. Another person must approve the fix."),
-        FixState::WaitingForApproval if is_own_proposal(record, &caller) => {
-            Some("The policy requires that another person approves your proposal.")
-        }
+        FixState::WaitingForApproval => own_proposal_refusal(record, &caller).map(|refusal| match refusal {
+            VoteError::AgentCredentials => {
+                "An agent has proposed this fix with your API key. Approve it with another one."
+            }
+            _ => "The policy requires that another person approves your proposal.",
+        }),
         _ => None,
     };
     Some(FixApproval {

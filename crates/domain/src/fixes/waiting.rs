@@ -47,7 +47,10 @@ pub fn prepared(
         Err(Refusal { reason, command }) => Some((reason, command)),
     };
     let proposer = record.proposal.origin.person().cloned();
-    record.log(StepKind::Proposed, record.title(), now).by = proposer;
+    let suggester = record.proposal.suggested_by;
+    let step = record.log(StepKind::Proposed, record.title(), now);
+    step.by = proposer;
+    (step.details).extend(suggester.map(|suggester| ("suggestedBy".into(), suggester.as_str().into())));
     record.history = incident.history(&record.proposal);
     record.allowed_rights = incident.settings.rights_on(&record.proposal.target);
     let Some(fix) = record.fix().cloned() else {
@@ -244,7 +247,8 @@ fn evaluate(record: &FixRecord, plan: &Plan, incident: &Incident<'_>) -> Option<
     })?;
     // A policy can be newer than the vote of the proposer.
     let votes = &mut request.status.as_mut()?.decisions;
-    votes.retain(|vote| vote.decision != "approved" || !approval::is_own_proposal(record, &vote.approver));
+    votes
+        .retain(|vote| vote.decision != "approved" || approval::own_proposal_refusal(record, &vote.approver).is_none());
     let mut policies = incident.policies.iter().copied();
     let context = ApprovalContext {
         policy: policies.find(|policy| policy.name() == request.spec.policy_ref),

@@ -41,6 +41,7 @@ fn record(origin: Origin) -> FixRecord {
         actions: vec![action(ActionType::RestartDeployment, &[])],
         reason: "It hangs.".into(),
         undoes: None,
+        suggested_by: None,
     };
     FixRecord::new(incident, proposal, noon())
 }

@@ -1,7 +1,7 @@
 //! Votes of signed-in people and of API keys on a fix.
 
 use crate::{enabled_policy, fix, mira, record, stored, with_incident};
-use opsdeck_api::{access::Person, policy::REQUIRE_SIGN_IN};
+use opsdeck_api::{access::Person, fix::Suggester, policy::REQUIRE_SIGN_IN};
 use opsdeck_domain::{
     approvals::{
         approver,
@@ -78,6 +78,30 @@ fn own_proposal_goes_by_principal() {
             assert_eq!(approve(&plan, &proposer).unwrap_err(), VoteError::OwnProposal);
         }
         approve(&plan, &person("Ana", "2")).unwrap();
+    });
+}
+
+#[test]
+fn key_of_agent_cannot_approve() {
+    with_incident(&[], |incident| {
+        let (key, ana) = (Principal::key("assistant"), person("Ana", "1"));
+        let by_agent = |by: &Principal| {
+            let mut record = record(Origin::Person(by.clone()));
+            record.proposal.suggested_by = Some(Suggester::Agent);
+            stored(waiting::prepared(&record, Ok(fix(Risk::Low)), "a".into(), &incident), 1)
+        };
+        let plan = by_agent(&key);
+        assert_eq!(approve(&plan, &key).unwrap_err(), VoteError::AgentCredentials);
+        assert!(view::fix(&plan, None, &key).approval.unwrap().vote_refusal.is_some());
+        let Verb::Create(event) = mirror::audit_events(&plan).remove(0).verb else {
+            panic!("not a create");
+        };
+        assert_eq!(event["spec"]["details"]["suggestedBy"], "agent");
+        vote(&plan, &key, VoteChoice::Rejected).unwrap();
+        approve(&plan, &mira()).unwrap();
+        approve(&by_agent(&ana), &ana).unwrap();
+        // Without an agent, only a policy asks for a second person.
+        approve(&proposed(key.clone(), &incident), &key).unwrap();
     });
 }
 

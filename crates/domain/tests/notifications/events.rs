@@ -103,6 +103,7 @@ fn only_applied_fix_has_results() {
             actions: Vec::new(),
             reason: String::new(),
             undoes,
+            suggested_by: None,
         };
         let mut record = FixRecord::new(incident, proposal, noon());
         record.end(state, "", noon());

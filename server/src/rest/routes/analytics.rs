@@ -203,9 +203,10 @@ pub(crate) async fn get_cost(request: ApiRequest) -> Result<Response, Error> {
         .run_blocking(|request| {
             let scope = scope(request);
             let period = Period::of(&scope, DEFAULT_COST_DAYS, request.now);
-            let until = |snapshot: &Snapshot| analytics::next_change_of_cost(all(snapshot), &scope, &period);
-            request.conditional_until(&[Kind::ConfigMap], until, |snapshot| {
-                let summary = analytics::cost(all::<ConfigMap>(snapshot), &scope, &period);
+            let until =
+                |snapshot: &Snapshot| analytics::next_change_of_cost(all(snapshot), all(snapshot), &scope, &period);
+            request.conditional_until(&[Kind::ConfigMap, Kind::Issue], until, |snapshot| {
+                let summary = analytics::cost(all::<ConfigMap>(snapshot), all::<Issue>(snapshot), &scope, &period);
                 json(&Single::<_, ()>::report("CostSummary", summary))
             })
         })
@@ -284,6 +285,7 @@ mod tests {
                 role: Ok(Role::Viewer),
                 grants: opsdeck_api::access::Grants::cluster_wide(Role::Viewer),
                 groups: Vec::new(),
+                is_agent: false,
                 via: AuthMethod::Key,
                 expires_at: None,
                 session: None,

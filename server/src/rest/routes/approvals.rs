@@ -14,7 +14,11 @@ use opsdeck_api::{
     request::VoteBody,
 };
 use opsdeck_domain::{
-    approvals::{approved_diff, approver, diff::diff, vote::NewVote},
+    approvals::{
+        approved_diff, approver,
+        diff::diff,
+        vote::{NewVote, VoteError},
+    },
     audit::AuditAction,
     fixes::{self, view, waiting::CHANGED_BY_OTHERS},
 };
@@ -95,6 +99,9 @@ pub(crate) async fn reject_approval(
 }
 
 async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoice) -> Result<Response, Error> {
+    if request.caller.is_agent {
+        return Err(VoteError::AgentCredentials.into());
+    }
     let approver = approver::of_vote(&body.approver, &request.caller.principal);
     let reason = reason(body.reason.as_deref())?;
     let vote = NewVote {

@@ -1,21 +1,24 @@
 //! The fixes of incidents: proposals, votes and the undo.
 
-use crate::rest::{
-    Error,
-    json::{Json, reason},
-    request::ApiRequest,
-    response::json,
+use crate::{
+    auth::authentication::AuthMethod,
+    rest::{
+        Error,
+        json::{Json, reason},
+        request::ApiRequest,
+        response::json,
+    },
 };
 use axum::{extract::Path, response::Response};
 use jiff::Timestamp;
 use opsdeck_api::{
     Single,
     controller::ControllerState,
-    fix::{Fix, IncidentFixes, ProposalBody},
+    fix::{Fix, IncidentFixes, ProposalBody, Suggester},
 };
 use opsdeck_controllers::{Name, remediation::next_plan};
 use opsdeck_domain::{
-    approvals::vote::NewVote,
+    approvals::vote::{NewVote, VoteError},
     fixes::{
         FixRecord, FixState, IncidentRef, Plan, Proposed, approval, changes_node, freeze_of, incident::Incident,
         mirror, proposal, view,
@@ -24,7 +27,9 @@ use opsdeck_domain::{
     redaction,
     visibility::Visibility,
 };
-use opsdeck_resources::{ApprovalRequest, ApprovalState, Issue, IssueState, RemediationPlan, Runbook, Typed as _};
+use opsdeck_resources::{
+    ApprovalRequest, ApprovalState, Issue, IssueState, RemediationPlan, Runbook, Typed as _, vocabulary::VoteChoice,
+};
 use opsdeck_store::{catalog::Snapshot, fixes::policy_of, source::WriteError};
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -92,7 +97,15 @@ pub(crate) async fn propose_fix(
         if proposal.target.namespace.is_empty() || changes_node(&proposal.actions) {
             request.require_role_in("")?;
         }
-        Ok(proposal)
+        let suggested_by = request
+            .caller
+            .is_agent
+            .then_some(Suggester::Agent)
+            .or(proposal.suggested_by);
+        Ok(Proposed {
+            suggested_by,
+            ..proposal
+        })
     };
     request.create_plan(&issue, create).await
 }
@@ -187,6 +200,13 @@ impl ApiRequest {
         vote: &NewVote,
     ) -> Result<Response, Error> {
         self.require_role_for_fix(&plan)?;
+        // The agent may have this token, but it has no browser session.
+        if self.caller.via == AuthMethod::Token
+            && vote.choice == VoteChoice::Approved
+            && approval::is_proposed_by_agent_of(&plan.record, &vote.approver)
+        {
+            return Err(VoteError::AgentCredentials.into());
+        }
         let (catalog, name) = (self.unrestricted_catalog(), shown.name());
         // The voter may have read actions that somebody else has written into the request.
         let actions = mirror::request(&plan).map(|request| request.spec.requested_actions);

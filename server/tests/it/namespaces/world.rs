@@ -163,6 +163,7 @@ impl World {
                     actions: vec![action(kind.clone(), &[])],
                     reason: format!("{namespace} needs {name}."),
                     undoes: None,
+                    suggested_by: None,
                 };
                 let address = Address {
                     kind: Kind::RemediationPlan,

@@ -5,7 +5,7 @@ use crate::test_app::{ABOUT, OPERATOR, TestApp, TestResponse, VIEWER, load};
 use http::Method;
 use jiff::Timestamp;
 use opsdeck::{state::App, telemetry::metrics::Metrics};
-use opsdeck_api::policy::REQUIRE_SIGN_IN;
+use opsdeck_api::{fix::Suggester, policy::REQUIRE_SIGN_IN};
 use opsdeck_controllers::{approvals::ApprovalHook, runtime::Clock};
 use opsdeck_domain::{
     fixes::{self, FixRecord, FixState, IncidentRef, Origin, Proposed, Terms, mirror},
@@ -201,16 +201,18 @@ async fn triage_and_freeze_name_person() {
     assert_eq!(subjects.collect::<Vec<_>>(), ["f:7:ana@example.com"; 2]);
 }
 
-/// Stores a fix with the request `restart`, which only signed-in people can approve.
-async fn add_fix(app: &TestApp) {
+/// Stores a fix with the request `restart`, which only signed-in people can approve. No policy
+/// applies to the fix of an agent, because it would refuse the proposer anyway.
+async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) {
     let (App { fixes, writer, .. }, now) = (&*app.state, Timestamp::now());
     let incident = IncidentRef::of(&app.object::<Issue>("shop-eu", "hang").unwrap());
     let proposal = Proposed {
-        origin: Origin::Person(Principal::key("ci")),
+        origin: Origin::Person(by),
         target: incident.problem.clone(),
         actions: Vec::new(),
         reason: "It hangs.".into(),
         undoes: None,
+        suggested_by,
     };
     let address = Address {
         kind: Kind::RemediationPlan,
@@ -226,7 +228,7 @@ async fn add_fix(app: &TestApp) {
         hash: String::new(),
         requested_at: now,
         terms: Terms {
-            policy: "changes".into(),
+            policy: suggested_by.map_or("changes", |_| "").into(),
             rule: "all".into(),
             required: 2,
             timeout_minutes: 30,
@@ -245,10 +247,30 @@ async fn add_fix(app: &TestApp) {
 }
 
 #[tokio::test]
+async fn token_of_agent_cannot_approve() {
+    let company = Installation::new();
+    let app = start(&company, Vec::new()).await;
+    let mut browser = company.signed_in_browser(&app).await;
+    let signed_in = browser.whoami(&app).await;
+    let ana = serde_json::from_value(signed_in["person"].clone()).unwrap();
+    let ana = Principal::person("Ana", ana);
+    let token = person(&company, &ana.person.as_ref().unwrap().subject, "Ana", "sre");
+    add_fix(&app, ana, Some(Suggester::Agent)).await;
+    let refused = post(&app, &token, APPROVE, "{}").await;
+    assert!(
+        refused
+            .assert_error(403, "forbidden")
+            .contains("credentials of an agent")
+    );
+    let approved = post(&app, &("cookie", browser.cookies()), APPROVE, "{}").await;
+    assert_eq!(progress(&approved), json!(["Pending", 1]));
+}
+
+#[tokio::test]
 async fn vote_on_fix_needs_person_with_role() {
     let company = Installation::new();
     let app = start(&company, Vec::new()).await;
-    add_fix(&app).await;
+    add_fix(&app, Principal::key("ci"), None).await;
     // This group may change another namespace.
     let viewer = post(&app, &person(&company, "bo", "Bo", "shop"), APPROVE, "{}").await;
     assert!(viewer.assert_error(403, "forbidden").contains("in namespace shop-eu"));

@@ -71,9 +71,9 @@ pub(super) async fn admit(app: &AppState, request: Request) -> Result<Admitted, 
     Ok(Admitted { body, scope, permit })
 }
 
-/// Viewers send no alerts, although their role is above `alerts`.
+/// Viewers and agents send no alerts, although their roles are above `alerts`.
 fn sending_scope(grants: &Grants) -> Scope {
-    let sending = grants.0.iter().filter(|grant| grant.role != Role::Viewer);
+    let sending = grants.0.iter().filter(|grant| grant.role.sends_alerts());
     Grants(sending.cloned().collect()).scope(Role::Alerts)
 }
 
