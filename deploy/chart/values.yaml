@@ -82,6 +82,8 @@ permissions:
   remediation: none
   # Namespaces in which Opsdeck may apply fixes [default: all that it watches].
   remediationNamespaces: []
+  # Namespaces whose Instances Opsdeck runs [default: none]. It may then read all Secrets and write Deployments there. Needs `console`.
+  instances: []
 
 remediation:
   # observe only suggests fixes, approve waits for a person or a policy, and auto applies the proposals of the rules unless their risk is high.
@@ -117,6 +119,45 @@ prometheus:
   url: ""
   # Ports of its pods. With `url`, the NetworkPolicy opens these and the port of the URL.
   ports: [9090]
+
+instances:
+  # Tag of the image for Instances that name none [default: latest].
+  imageTag: ""
+  # Namespaces that an Instance may watch besides its own, such as {ai/main: [shop, edge]}. ["*"] means all. Its author can then read the pods and logs there.
+  watchNamespaces: {}
+  # With `permissions.instances`, create the ClusterRole chatcli-watcher. Disable this if the ChatCLI operator or another release has created it.
+  createWatcherRole: true
+  # The Instance whose alerts become incidents, as NAMESPACE/NAME [default: none]. Needs `permissions.console`.
+  aiops: ""
+  # Secrets with the certificate and the credential of that Instance. Needed only if its namespace is not in `permissions.instances`.
+  aiopsSecrets: []
+  # gRPC ports of the Instances. With `permissions.instances` or `aiops`, the NetworkPolicy opens them.
+  ports: [50051]
+
+model:
+  # Base URL of an OpenAI-compatible API, such as https://api.openai.com/v1. It receives masked logs and events. Needs `name`.
+  url: ""
+  # Name of the model at that URL.
+  name: ""
+  key:
+    # Secret with the key for that URL [default: no key]. Pods notice a new key without a restart.
+    secretName: ""
+    # Entry of that Secret.
+    key: key
+  # Ask the Instance of `instances.aiops` instead of a URL.
+  fromInstance: false
+  # Ask without a request if the diagnosis does not know the cause of an incident.
+  automatic: false
+  # Tokens that the model may use on each day in UTC.
+  dailyTokens: 200000
+  # US dollars per million tokens, for the cost in the analytics, such as {input: 0.15, output: 0.6}.
+  prices: {}
+  # Ports of the model's pods, or of a proxy. With `url`, the NetworkPolicy opens these and the port of the URL.
+  ports: []
+
+mcp:
+  # Serve MCP for agents at /mcp, with the keys, roles and limits of the API. Agents can propose fixes, but not approve them.
+  enabled: false
 
 crds:
   # Install the custom resources. Disable this if the ChatCLI operator or another release has installed them.

@@ -72,6 +72,12 @@ metrics:
   secret: {secretName: {{ quote .secretName }}, defaultMode: 288, items: [{key: {{ .key | default "key" | quote }}, path: key}]}
 {{- end }}
 {{- end }}
+{{- with (.Values.model).key }}
+{{- if .secretName }}
+model:
+  secret: {secretName: {{ quote .secretName }}, defaultMode: 288, items: [{key: {{ .key | default "key" | quote }}, path: key}]}
+{{- end }}
+{{- end }}
 {{- if (.Values.oidc).issuer }}
 groups:
   configMap: {name: {{ include "opsdeck.name" . }}-groups}
@@ -208,6 +214,8 @@ tlsConfig:
 {{- end }}
 {{- end }}
 {{- end }}
+{{- include "opsdeck.checkInstances" . }}
+{{- include "opsdeck.checkModel" . }}
 {{- /* After the drain time, open requests get 10 s. The rest is for their writes. */}}
 {{- $shutdown := add .Values.drainSeconds 17 }}
 {{- if lt (int .Values.terminationGracePeriodSeconds) (int $shutdown) }}

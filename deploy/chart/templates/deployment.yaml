@@ -96,6 +96,7 @@ spec:
               "OPSDECK_PROMETHEUS_URL" ((.Values.prometheus).url | default "")
               "OPSDECK_KEEP_INCIDENTS" ((.Values.retention).incidents | default "")
               "OPSDECK_KEEP_AUDIT_EVENTS" ((.Values.retention).auditEvents | default "")
+              "OPSDECK_MCP" ((.Values.mcp).enabled | default "")
               "OPSDECK_METRICS_TLS" (.Values.monitoring.tls | default "")
               "OPSDECK_PUBLIC_URL" .Values.publicUrl
               "OPSDECK_BASE_PATH" (include "opsdeck.basePath" .)
@@ -112,7 +113,9 @@ spec:
             {{- if (.Values.monitoring.key).secretName }}
             {{- $_ := set $env "OPSDECK_METRICS_KEY_FILE" "/etc/opsdeck/metrics/key" }}
             {{- end }}
-            {{- $env = merge $env (include "opsdeck.oidcVariables" . | fromYaml) }}
+            {{- range list "oidc" "instance" "model" }}
+            {{- $env = merge $env (include (printf "opsdeck.%sVariables" .) $ | fromYaml) }}
+            {{- end }}
             {{- range $name, $value := mergeOverwrite $env .Values.env }}
             {{- if ne (toString $value) "" }}
             {{- /* toString would print 1000000 as 1e+06. */}}

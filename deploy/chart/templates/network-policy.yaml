@@ -30,8 +30,11 @@ spec:
     {{- with (.Values.oidc).issuer }}
     {{- $ports = concat $ports (list (include "opsdeck.port" .)) (dig "ports" (list 443) $.Values.oidc) }}
     {{- end }}
-    # API server, notification channels, Prometheus, OpenID provider and DNS. They may run outside
-    # of pods, so only ports can be matched.
+    {{- with (.Values.model).url }}
+    {{- $ports = concat $ports (list (include "opsdeck.port" .)) (dig "ports" list $.Values.model) }}
+    {{- end }}
+    # API server, notification channels, Prometheus, OpenID provider, model and DNS. They may run
+    # outside of pods, so only ports can be matched.
     - ports:
         {{- range toStrings $ports | uniq }}
         - {port: {{ . }}, protocol: TCP}
@@ -47,6 +50,22 @@ spec:
     # Git servers.
     - ports:
         {{- range .Values.gitops.ports | default (list 443) }}
+        - {port: {{ . }}, protocol: TCP}
+        {{- end }}
+    {{- end }}
+    {{- $namespaces := .Values.permissions.instances | default list }}
+    {{- with (.Values.instances).aiops }}
+    {{- $namespaces = append $namespaces (dir .) }}
+    {{- end }}
+    {{- with $namespaces }}
+    # Instances.
+    - to:
+        - namespaceSelector:
+            matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: {{ uniq . | toJson }}}]
+          podSelector:
+            matchLabels: {app.kubernetes.io/name: chatcli}
+      ports:
+        {{- range ($.Values.instances).ports | default (list 50051) }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
     {{- end }}

@@ -62,7 +62,7 @@ subjects:
 {{- /* The namespaces of each file of rules. An empty list stands for the whole cluster. */}}
 {{- $scopes := dict }}
 {{- $needs := dict "approvals" "console" "secretMetadata" "diagnosis" "allGroups" "diagnosis" }}
-{{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" }}
+{{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" "instances" }}
 {{- if and $granted (get $.Values.permissions (get $needs $value | default $value)) }}
 {{- $_ := set $scopes (kebabcase $value) $.Values.watchNamespaces }}
 {{- end }}
@@ -78,6 +78,16 @@ subjects:
 {{- $_ := set $scopes "remediation-all" $fixed }}
 {{- $_ := set $scopes "remediation-nodes" list }}
 {{- end }}
+{{- $watchers := include "opsdeck.watchers" . | fromJson }}
+{{- with .Values.permissions.instances }}
+{{- $_ := set $scopes "instances" (uniq .) }}
+{{- $_ := set $scopes "instances-cluster" list }}
+{{- end }}
+{{- with $watchers.targets }}
+{{- $_ := set $scopes "instances-binding" (has "*" . | ternary list .) }}
+{{- $_ := set $scopes "instances-cleanup" list }}
+{{- end }}
+{{- $bindingNames := toJson $watchers.bindings }}
 {{- range $permission, $namespaces := $scopes }}
 {{- $role := printf "%s:%s" (include "opsdeck.clusterName" $) $permission }}
 ---
@@ -87,7 +97,7 @@ metadata:
   name: {{ $role }}
   labels: {{- include "opsdeck.labels" $ | nindent 4 }}
 rules:
-  {{- $.Files.Get (printf "files/%s-rules.yaml" $permission) | nindent 2 }}
+  {{- $.Files.Get (printf "files/%s-rules.yaml" $permission) | replace "[BINDING_NAMES]" $bindingNames | nindent 2 }}
 {{- range $namespaces | default (list "") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

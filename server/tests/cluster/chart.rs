@@ -1,6 +1,7 @@
 //! Renders the Helm chart, and compares it with the binary.
 
 mod access;
+mod instances;
 
 use crate::helm::{render, template};
 use clap::CommandFactory as _;
@@ -26,6 +27,10 @@ autoscaling: {enabled: true}
 clusterName: production
 notifications: {slack: {secretName: slack}, allowedNetworks: [10.96.0.0/12, 'fd00::/8']}
 prometheus: {url: 'http://prometheus.monitoring'}
+permissions: {instances: [ai]}
+instances: {imageTag: 1.214.0, aiops: ai/main, watchNamespaces: {ai/main: [shop]}}
+model: {url: 'https://llm.example.com/v1', name: small, key: {secretName: llm}, automatic: true, prices: {input: 1, output: 2}}
+mcp: {enabled: true}
 podLabels: {team: ops}
 podAnnotations: {note: a}
 priorityClassName: high
@@ -470,7 +475,8 @@ fn channel_secrets_are_granted_by_name() {
 fn values_of_earlier_releases_still_render() {
     let unset = "{openshift: null, remediation: null, gitops: null, oidc: null, retention: null, \
         monitoring: {key: null, tls: null, tlsConfig: null}, \
-        clusterName: null, notifications: null, prometheus: null, permissions: \
-        {approvals: null, secretMetadata: null, allGroups: null, remediation: null, remediationNamespaces: null}}";
+        clusterName: null, notifications: null, prometheus: null, \
+        instances: null, model: null, mcp: null, permissions: {instances: null, \
+        approvals: null, secretMetadata: null, allGroups: null, remediation: null, remediationNamespaces: null}}";
     assert_eq!(of_kind(&objects(unset), "Service"), of_kind(&objects("{}"), "Service"));
 }

@@ -18,7 +18,7 @@ fn pod(objects: &[Value]) -> &Value {
 }
 
 /// Returns the volume that has the file of a variable, and the name of that file.
-fn mounted<'a>(objects: &'a [Value], variable: &str) -> (&'a Value, &'a str) {
+pub(super) fn mounted<'a>(objects: &'a [Value], variable: &str) -> (&'a Value, &'a str) {
     let (_, path) = *environment(objects).iter().find(|(name, _)| *name == variable).unwrap();
     let (directory, file) = path.rsplit_once('/').unwrap();
     let find = |list: &'a Value, member: &str, value: &Value| {
