@@ -115,6 +115,9 @@ pub struct PluginFiles {
     /// PersistentVolumeClaim with the plugins.
     #[serde(skip_serializing_if = "is_default")]
     pub pvc_name: String,
+    /// ConfigMap with the public keys that verify signed plugins.
+    #[serde(skip_serializing_if = "is_default")]
+    pub trusted_keys_config_map: String,
 }
 
 /// The built-in incident pipeline.

@@ -2,7 +2,7 @@
 
 use crate::{
     shared::{StringMap, default_true, is_default, never, number},
-    vocabulary::{FallbackProviderName, Transport, WatchedKind},
+    vocabulary::{Transport, WatchedKind},
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -87,8 +87,9 @@ pub struct Fallback {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct FallbackProvider {
-    /// Name of the provider.
-    pub name: FallbackProviderName,
+    /// Name of a built-in provider or of a provider plugin.
+    #[schemars(regex(pattern = r"^[A-Z][A-Z0-9_]{0,31}$"))]
+    pub name: String,
     /// Name of the model.
     #[serde(skip_serializing_if = "is_default")]
     pub model: String,

@@ -15,7 +15,7 @@ pub struct Image {
     /// Repository of the image.
     #[serde(default = "repository", skip_serializing_if = "never")]
     pub repository: String,
-    /// Tag of the image. Default: the release of the operator.
+    /// Tag of the image. Default: the tag that the controller is configured with.
     #[serde(skip_serializing_if = "is_default")]
     pub tag: String,
     /// Pull policy.
@@ -191,6 +191,9 @@ pub struct Features {
     /// Key for the encryption of stored data.
     #[serde(skip_serializing_if = "is_default")]
     pub encryption_key_ref: Option<SecretKeyRef>,
+    /// Encrypt stored data with a generated key. Ignored if a key is given.
+    #[serde(skip_serializing_if = "is_default")]
+    pub encryption_at_rest: Option<bool>,
     /// Rotation of log files.
     #[serde(skip_serializing_if = "is_default")]
     pub log_rotation: Option<LogRotation>,

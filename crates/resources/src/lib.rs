@@ -65,7 +65,7 @@ pub use runbook::{Runbook, RunbookSpec};
 pub use service_level_objective::{ServiceLevelObjective, ServiceLevelObjectiveSpec, ServiceLevelObjectiveStatus};
 pub use shared::{Action, Condition, IssueRef, NamedStep, ResourceRef, SecretKeyRef, SecretRef, Stored, StringMap};
 pub use source_repository::{SourceRepository, SourceRepositorySpec, SourceRepositoryStatus};
-pub use validation::validation_errors;
+pub use validation::{is_dns_label, validation_errors};
 pub use vocabulary::{
     ActionType, ApprovalMode, ApprovalState, ChannelType, ChaosState, ConditionStatus, IssueState, PlanState,
     PostMortemState, Severity, Signal, SignalSource,

@@ -1,6 +1,6 @@
 //! Validates objects like the API server: against the schema, and by the rules for names, labels
 //! and annotations. Types are checked when parsing. Patterns are ignored, because only conditions
-//! have them.
+//! and fallback providers have them.
 
 use crate::{Invalid, Kind, definitions};
 use serde_json::{Map, Value};
@@ -116,7 +116,7 @@ fn check_metadata(metadata: &Map<String, Value>, found: &mut Vec<Invalid>) {
         let message = "must be lower-case letters, digits, - and ., begin and end with a letter or digit, and be at most 253 long";
         add_error("name", message.into());
     }
-    if text("namespace").is_some_and(|namespace| !is_label(namespace)) {
+    if text("namespace").is_some_and(|namespace| !is_dns_label(namespace)) {
         let message =
             "must be lower-case letters, digits and -, begin and end with a letter or digit, and be at most 63 long";
         add_error("namespace", message.into());
@@ -149,7 +149,7 @@ fn is_subdomain(text: &str) -> bool {
 }
 
 /// Checks the name of a namespace (RFC 1123 label).
-fn is_label(text: &str) -> bool {
+pub fn is_dns_label(text: &str) -> bool {
     text.len() <= 63 && is_part(text)
 }
 

@@ -342,26 +342,6 @@ vocabulary! {
 }
 
 vocabulary! {
-    /// Supported fallback providers.
-    FallbackProviderName {
-        OpenAi = "OPENAI",
-        OpenAiAssistant = "OPENAI_ASSISTANT",
-        ClaudeAi = "CLAUDEAI",
-        Bedrock = "BEDROCK",
-        GoogleAi = "GOOGLEAI",
-        Xai = "XAI",
-        Zai = "ZAI",
-        Minimax = "MINIMAX",
-        Moonshot = "MOONSHOT",
-        StackSpot = "STACKSPOT",
-        Ollama = "OLLAMA",
-        Copilot = "COPILOT",
-        OpenRouter = "OPENROUTER",
-        Devin = "DEVIN",
-    }
-}
-
-vocabulary! {
     /// Transport protocol of an MCP server.
     Transport { Stdio = "stdio", Sse = "sse" }
 }

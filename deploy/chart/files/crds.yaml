@@ -2079,22 +2079,8 @@ spec:
                           description: Name of the model.
                           type: string
                         name:
-                          description: Name of the provider.
-                          enum:
-                          - OPENAI
-                          - OPENAI_ASSISTANT
-                          - CLAUDEAI
-                          - BEDROCK
-                          - GOOGLEAI
-                          - XAI
-                          - ZAI
-                          - MINIMAX
-                          - MOONSHOT
-                          - STACKSPOT
-                          - OLLAMA
-                          - COPILOT
-                          - OPENROUTER
-                          - DEVIN
+                          description: Name of a built-in provider or of a provider plugin.
+                          pattern: ^[A-Z][A-Z0-9_]{0,31}$
                           type: string
                       required:
                       - name
@@ -2126,6 +2112,9 @@ spec:
                   caBundleSecretName:
                     description: Secret with CA certificates for outgoing requests.
                     type: string
+                  encryptionAtRest:
+                    description: Encrypt stored data with a generated key. Ignored if a key is given.
+                    type: boolean
                   encryptionKeyRef:
                     description: Key for the encryption of stored data.
                     properties:
@@ -2191,7 +2180,7 @@ spec:
                     description: Repository of the image.
                     type: string
                   tag:
-                    description: "Tag of the image. Default: the release of the operator."
+                    description: "Tag of the image. Default: the tag that the controller is configured with."
                     type: string
                 type: object
               mcp:
@@ -2284,6 +2273,9 @@ spec:
                     type: string
                   pvcName:
                     description: PersistentVolumeClaim with the plugins.
+                    type: string
+                  trustedKeysConfigMap:
+                    description: ConfigMap with the public keys that verify signed plugins.
                     type: string
                 type: object
               provider:
