@@ -1,4 +1,4 @@
-//! Instances: ChatCLI servers that the operator runs.
+//! Instances: ChatCLI servers that Opsdeck or the ChatCLI operator runs.
 
 use crate::kind_info::{Filter, FilterValues, KindInfo, NAMESPACE, SearchFields};
 use serde::{Deserialize, Serialize};
@@ -68,7 +68,8 @@ pub struct InstanceItem {
     pub version: Option<String>,
     /// Null if the server was not probed.
     pub server_reachable: Option<bool>,
-    /// Always five conditions. Each depends on the ones before it.
+    /// Five conditions, of which each depends on the ones before it. A sixth, `Reconciled`, follows
+    /// while Opsdeck cannot apply a part of the specification.
     pub conditions: Vec<Condition>,
     /// Type of the first condition whose status is not `True`.
     pub first_failed: Option<String>,
@@ -115,6 +116,7 @@ pub struct InstanceDetail {
     /// `host:port` within the cluster.
     pub endpoint: String,
     pub tls: Tls,
+    /// Opsdeck records a probe only if its result is new, or if it was requested.
     #[schema(format = DateTime)]
     pub probed_at: Option<String>,
     pub observed_generation: Option<i64>,
@@ -126,6 +128,29 @@ pub struct InstanceDetail {
     pub settings: BTreeMap<String, String>,
     /// Commands that fix the first condition that is not met. `TOKEN` stands for a secret.
     pub fix_commands: Vec<String>,
+    #[serde(default)]
+    pub checklist: Vec<ChecklistItem>,
+}
+
+/// A check of the production checklist.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ChecklistItem {
+    /// `certificateNames`, `certificateExpiry`, `limits`, `pinnedImage` or `replicasAndVolume`.
+    pub id: String,
+    pub title: String,
+    pub status: ChecklistStatus,
+    /// The result, and what to do if the check failed.
+    pub message: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum ChecklistStatus {
+    Passed,
+    Failed,
+    #[default]
+    NotChecked,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
