@@ -31,7 +31,7 @@ use arc_swap::ArcSwap;
 use feed::{Feed, RestrictedChange};
 use jiff::Timestamp;
 use opsdeck_api::{access::Scope, incident::NUMBER_LABEL};
-use opsdeck_domain::incidents::numbers::IncidentNumbers;
+use opsdeck_domain::{incidents::numbers::IncidentNumbers, instances::active::InstanceChoice};
 use opsdeck_resources::{Address, Issue, Kind, Object, Typed as _};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -73,6 +73,12 @@ impl Catalog {
             published: watch::Sender::new(0),
             numbers: Mutex::default(),
         }
+    }
+
+    /// Sets how the Instance that drives AIOps is chosen. Call it before objects are added.
+    pub fn with_instance_choice(self, choice: InstanceChoice) -> Self {
+        lock(&self.writer).tables.instance_choice = Arc::new(choice);
+        self
     }
 
     /// Adds or updates objects. Ignores objects that are not newer than the stored ones.

@@ -1,5 +1,5 @@
-//! Finds the Instance that handles incidents. The operator uses the first ready one and does not
-//! record which, so this is derived from labels of recent objects.
+//! Finds the Instance that handles incidents. An admin names it for Opsdeck. The operator uses the
+//! first ready one and does not record which, so that is derived from labels of recent objects.
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::instance::DrivesAiops;
@@ -12,6 +12,17 @@ pub const MAX_LABEL_AGE: SignedDuration = SignedDuration::from_hours(24);
 pub struct InstanceName {
     pub namespace: String,
     pub name: String,
+}
+
+/// How the Instance that handles incidents is chosen.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub enum InstanceChoice {
+    #[default]
+    ByOperator,
+    /// `--aiops-instance` names it.
+    Named(InstanceName),
+    /// Opsdeck runs Instances, and `--aiops-instance` is not set.
+    Unnamed,
 }
 
 /// An Issue or AIInsight with a label that names the Instance that created it.
@@ -36,6 +47,8 @@ pub enum ActiveInstance {
     /// Number of ready Instances, without a recent label.
     Undecided(usize),
     NoneReady,
+    Named(InstanceName),
+    Unnamed,
 }
 
 // === impl ActiveInstance ===
@@ -54,6 +67,16 @@ impl ActiveInstance {
             (None, []) => Self::NoneReady,
             (None, [only]) => Self::OnlyReady(only.clone()),
             (None, several) => Self::Undecided(several.len()),
+        }
+    }
+
+    /// Applies the choice of the admin. Without a name, only a recent label shows that an operator
+    /// still uses an Instance.
+    pub fn overridden_by(self, choice: &InstanceChoice) -> Self {
+        match (choice, self) {
+            (InstanceChoice::Named(name), _) => Self::Named(name.clone()),
+            (InstanceChoice::ByOperator, found) | (_, found @ Self::Labelled { .. }) => found,
+            (InstanceChoice::Unnamed, _) => Self::Unnamed,
         }
     }
 
@@ -84,6 +107,13 @@ impl ActiveInstance {
                 ),
             ),
             Self::NoneReady => (DrivesAiops::No, "No Instance is ready.".into()),
+            Self::Named(named) if named != instance => (DrivesAiops::No, format!("--aiops-instance names {named}.")),
+            Self::Named(_) if ready => (DrivesAiops::Yes, "--aiops-instance names this Instance.".into()),
+            Self::Named(_) => (
+                DrivesAiops::No,
+                "--aiops-instance names this Instance, but it is not ready.".into(),
+            ),
+            Self::Unnamed => (DrivesAiops::No, "--aiops-instance names no Instance.".into()),
         }
     }
 }

@@ -2,11 +2,9 @@
 
 use crate::planned_write::{PlannedWrite, annotations_patch};
 use jiff::Timestamp;
+use opsdeck_instances::REPROBE;
 use opsdeck_resources::{Instance, Typed as _, Verb, moment};
 use serde_json::json;
-
-/// The controller probes the server when this annotation changes.
-const REPROBE: &str = "chatcli.io/reprobe";
 
 pub fn reprobe(instance: &Instance, now: Timestamp) -> PlannedWrite {
     let (before, now) = (instance.annotation(REPROBE).unwrap_or_default(), moment::format(now));

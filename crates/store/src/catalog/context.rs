@@ -5,7 +5,10 @@ use super::{
     tables::{Indexed, Tables},
 };
 use jiff::Timestamp;
-use opsdeck_domain::{instances::active::ActiveInstance, visibility::Visibility};
+use opsdeck_domain::{
+    instances::active::{ActiveInstance, InstanceChoice},
+    visibility::Visibility,
+};
 use opsdeck_resources::{Address, Kind};
 use std::{
     cell::{Cell, RefCell},
@@ -68,6 +71,10 @@ impl<'a> Context<'a> {
             active_instance,
             ..self
         }
+    }
+
+    pub(super) fn instance_choice(&self) -> &InstanceChoice {
+        &self.tables.instance_choice
     }
 
     pub fn get<K: Indexed>(&self, namespace: &str, name: &str) -> Option<&'a Arc<K>> {

@@ -10,7 +10,7 @@ use super::{
 use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::access::Scope;
-use opsdeck_domain::visibility::Visibility;
+use opsdeck_domain::{instances::active::InstanceChoice, visibility::Visibility};
 use opsdeck_resources::{
     AIInsight, Anomaly, ApprovalPolicy, ApprovalRequest, AuditEvent, ChaosExperiment, ClusterRegistration, ConfigMap,
     Deployment, EscalationPolicy, IncidentSLA, Instance, Issue, Kind, NotificationPolicy, Object, ObjectMeta,
@@ -53,19 +53,20 @@ macro_rules! kinds {
         pub struct Tables {
             /// The tables lack the rows outside this scope.
             pub(super) scope: Scope,
+            pub(super) instance_choice: Arc<InstanceChoice>,
             $($table: LazyTable<$kind>,)*
         }
 
         impl Default for Tables {
             fn default() -> Self {
-                Self { scope: Scope::Cluster, $($table: LazyTable::default(),)* }
+                Self { scope: Scope::Cluster, instance_choice: Arc::default(), $($table: LazyTable::default(),)* }
             }
         }
 
         impl Tables {
             /// Returns the same state for another scope, which can also be wider.
             pub(super) fn with_scope(&self, scope: Scope) -> Self {
-                Self { scope, $($table: self.$table.reset(),)* }
+                Self { scope, instance_choice: self.instance_choice.clone(), $($table: self.$table.reset(),)* }
             }
 
             pub(super) fn any(&self, kind: Kind) -> &dyn AnyTable {

@@ -2,6 +2,7 @@
 
 use crate::rest::{Error, listing::object_body, request::ApiRequest, response::json_bytes};
 use axum::{extract::Path, response::Response};
+use jiff::Timestamp;
 use opsdeck_api::{
     List, Single,
     instance::{InstanceDetail, InstanceItem},
@@ -9,6 +10,8 @@ use opsdeck_api::{
 use opsdeck_domain::{audit::AuditAction, instances::reprobe, wire::resource_meta};
 use opsdeck_resources::{Instance, Typed as _};
 use opsdeck_store::{catalog::project::instance_detail, json::to_masked_bytes};
+
+const SECONDS_PER_HOUR: i64 = 3600;
 
 /// List instances
 #[utoipa::path(get, path = "/instances", responses((status = 200, body = List<InstanceItem>)))]
@@ -19,25 +22,31 @@ pub(crate) async fn list_instances(request: ApiRequest) -> Result<Response, Erro
 /// Get an instance
 #[utoipa::path(get, path = "/instances/{name}", responses((status = 200, body = Single<InstanceDetail>)))]
 pub(crate) async fn get_instance(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.object_with::<Instance, _>(&name, |row| {
-        let detail = detail(&row.object, &row.item)?;
-        Ok((detail.clone(), detail))
-    })
+    // The checklist changes without a write when the certificate comes close to its expiry.
+    let hour = Timestamp::from_second(request.now.as_second() / SECONDS_PER_HOUR * SECONDS_PER_HOUR).ok();
+    request.conditional_until(
+        &[Instance::KIND],
+        |_| hour,
+        |snapshot| {
+            let row = request.find::<Instance>(snapshot, &name)?;
+            detail(&row.object, &row.item, request.now)
+        },
+    )
 }
 
 /// Probe an instance now
 ///
-/// The operator otherwise probes at regular intervals.
+/// The controller otherwise probes at regular intervals.
 #[utoipa::path(post, path = "/instances/{name}/reprobe", responses((status = 200, body = Single<InstanceDetail>)))]
 pub(crate) async fn reprobe_instance(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let rule = |instance: &Instance, now| Ok(reprobe::reprobe(instance, now));
     let instance = request.update(&name, AuditAction::InstanceReprobed, rule).await?;
-    let detail = detail(&instance, &request.item(&*instance))?;
-    let meta = resource_meta(instance.meta());
-    Ok(json_bytes(object_body::<Instance>(&detail, Some(&detail), Some(&meta))))
+    detail(&instance, &request.item(&*instance), request.now)
 }
 
-fn detail(instance: &Instance, item: &[u8]) -> Result<Vec<u8>, Error> {
+fn detail(instance: &Instance, item: &[u8], now: Timestamp) -> Result<Response, Error> {
     let item = serde_json::from_slice(item).map_err(Error::internal)?;
-    Ok(to_masked_bytes(&instance_detail(instance, item)))
+    let detail = to_masked_bytes(&instance_detail(instance, item, now));
+    let meta = resource_meta(instance.meta());
+    Ok(json_bytes(object_body::<Instance>(&detail, Some(&detail), Some(&meta))))
 }

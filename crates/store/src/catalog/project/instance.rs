@@ -1,9 +1,11 @@
 //! List item and details of instances.
 
+mod commands;
 #[cfg(test)]
 mod tests;
 
 use super::{Context, Project, Projection};
+use commands::fix_commands;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{EnvVar, ResourceRequirements};
 use opsdeck_api::{
@@ -14,24 +16,19 @@ use opsdeck_domain::{
     instances::active::{ActiveInstance, InstanceName, LabelledObject, MAX_LABEL_AGE},
     masking, wire,
 };
+use opsdeck_instances::{
+    checklist,
+    condition::{CHAIN, REACHABLE, RECONCILED, TLS},
+    connection,
+};
 use opsdeck_resources::{
     AIInsight, Instance, Issue, Typed, moment, shared::Condition as StoredCondition, vocabulary::ConditionStatus,
 };
 use serde_json::Value;
 use std::sync::Arc;
 
-/// Conditions of an instance. Each depends on the ones before it.
-const CONDITIONS: [&str; 5] = [
-    "TLSConfigured",
-    "AuthenticationConfigured",
-    "OperatorCredentialConfigured",
-    "Available",
-    "ServerReachable",
-];
-
 const INSTANCE_LABEL: &str = "platform.chatcli.io/instance";
 const INSTANCE_NAMESPACE_LABEL: &str = "platform.chatcli.io/instance-namespace";
-const DEFAULT_PORT: i32 = 50051;
 const HIDDEN_REASON: &str = "The reason can name other namespaces, so it needs a cluster-wide role.";
 
 pub fn instance_item(instance: &Instance, active_instance: &ActiveInstance) -> InstanceItem {
@@ -48,7 +45,9 @@ pub fn instance_item(instance: &Instance, active_instance: &ActiveInstance) -> I
         model: wire::non_empty(&spec.model),
         version: status.and_then(|status| wire::non_empty(&status.server_version)),
         server_reachable: reachable(instance),
-        conditions: CONDITIONS.iter().map(|type_| condition(instance, type_)).collect(),
+        conditions: condition_types(instance)
+            .map(|type_| condition(instance, type_))
+            .collect(),
         first_failed: first_failed(instance).map(str::to_owned),
         drives_aiops,
         drives_aiops_reason,
@@ -59,21 +58,16 @@ pub fn instance_item(instance: &Instance, active_instance: &ActiveInstance) -> I
 }
 
 /// Extends a list item with the fields of the detail response.
-pub fn instance_detail(instance: &Instance, item: InstanceItem) -> InstanceDetail {
+pub fn instance_detail(instance: &Instance, item: InstanceItem, now: Timestamp) -> InstanceDetail {
     let (spec, status) = (&instance.spec, instance.status.as_ref());
-    let server = spec.server.as_deref();
+    let (server, connection) = (spec.server.as_deref(), connection(instance));
     let tls = server.and_then(|server| server.tls.clone()).unwrap_or_default();
     InstanceDetail {
         image: spec.image.as_ref().map(|image| match &*image.tag {
             "" => image.repository.clone(),
             tag => format!("{}:{tag}", image.repository),
         }),
-        endpoint: format!(
-            "{}.{}.svc.cluster.local:{}",
-            item.name,
-            item.namespace,
-            server.map_or(DEFAULT_PORT, |server| server.port)
-        ),
+        endpoint: format!("{}:{}", connection.host, connection.port),
         tls: Tls {
             enabled: tls.enabled,
             secret_name: wire::non_empty(&tls.secret_name),
@@ -92,51 +86,10 @@ pub fn instance_detail(instance: &Instance, item: InstanceItem) -> InstanceDetai
         settings: settings(instance),
         fix_commands: (item.conditions.iter())
             .find(|condition| condition.status == "False")
-            .map(|condition| fix_commands(&condition.kind, &item.namespace, &item.name))
+            .map(|condition| fix_commands(instance, condition))
             .unwrap_or_default(),
+        checklist: checklist(instance, now),
         item,
-    }
-}
-
-/// Returns the commands that fix a condition. `TOKEN` is a placeholder that the user replaces.
-fn fix_commands(condition: &str, namespace: &str, name: &str) -> Vec<String> {
-    // Imported objects can have names that a shell would execute.
-    let is_name = |text: &str| {
-        text.bytes()
-            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'))
-    };
-    if !is_name(namespace) || !is_name(name) {
-        return Vec::new();
-    }
-    let kubectl = |command: &str| format!("kubectl --namespace {namespace} {command}");
-    let patch = |server: &str| {
-        kubectl(&format!(
-            r#"patch instances.platform.chatcli.io {name} --type merge --patch '{{"spec":{{"server":{server}}}}}'"#
-        ))
-    };
-    let secret = |purpose: &str| {
-        kubectl(&format!(
-            "create secret generic {name}-{purpose} --from-literal=token=TOKEN"
-        ))
-    };
-    match condition {
-        "TLSConfigured" => vec![
-            kubectl(&format!("create secret tls {name}-tls --cert=tls.crt --key=tls.key")),
-            patch(&format!(r#"{{"tls":{{"enabled":true,"secretName":"{name}-tls"}}}}"#)),
-        ],
-        "AuthenticationConfigured" => vec![
-            secret("token"),
-            patch(&format!(r#"{{"token":{{"name":"{name}-token","key":"token"}}}}"#)),
-        ],
-        "OperatorCredentialConfigured" => vec![
-            secret("operator"),
-            patch(&format!(
-                r#"{{"security":{{"operatorTokenRef":{{"name":"{name}-operator","key":"token"}}}}}}"#
-            )),
-        ],
-        "Available" => vec![kubectl(&format!("describe deployment {name}"))],
-        "ServerReachable" => vec![kubectl(&format!("rollout restart deployment {name}"))],
-        _ => Vec::new(),
     }
 }
 
@@ -154,7 +107,7 @@ fn active_instance<'a>(context: &'a Context<'_>) -> &'a ActiveInstance {
         let issue = newest_labelled(issues, "incident", context.now);
         let insight = newest_labelled(insights, "insight", context.now);
         let newest = issue.into_iter().chain(insight).max_by_key(|labelled| labelled.at);
-        ActiveInstance::find(&ready, newest.as_ref(), context.now)
+        ActiveInstance::find(&ready, newest.as_ref(), context.now).overridden_by(context.instance_choice())
     })
 }
 
@@ -193,6 +146,10 @@ fn is_ready(instance: &Instance) -> bool {
     instance.status.as_ref().is_some_and(|status| status.ready)
 }
 
+fn condition_types(instance: &Instance) -> impl Iterator<Item = &'static str> {
+    (CHAIN.into_iter()).chain(stored_condition(instance, RECONCILED).map(|_| RECONCILED))
+}
+
 fn stored_condition<'a>(instance: &'a Instance, type_: &str) -> Option<&'a StoredCondition> {
     instance
         .status
@@ -204,7 +161,7 @@ fn stored_condition<'a>(instance: &'a Instance, type_: &str) -> Option<&'a Store
 
 /// Returns whether the server is reachable, or `None` if it was not probed.
 fn reachable(instance: &Instance) -> Option<bool> {
-    match stored_condition(instance, "ServerReachable")?.status {
+    match stored_condition(instance, REACHABLE)?.status {
         ConditionStatus::True => Some(true),
         ConditionStatus::False => Some(false),
         _ => None,
@@ -216,7 +173,7 @@ fn first_failed(instance: &Instance) -> Option<&'static str> {
     let holds = |type_: &str| {
         stored_condition(instance, type_).is_some_and(|condition| condition.status == ConditionStatus::True)
     };
-    CONDITIONS.into_iter().find(|type_| !holds(type_))
+    condition_types(instance).find(|type_| !holds(type_))
 }
 
 fn condition(instance: &Instance, type_: &str) -> Condition {
@@ -230,7 +187,7 @@ fn condition(instance: &Instance, type_: &str) -> Condition {
         },
         None => {
             // The operator removes this condition if TLS is disabled.
-            let is_tls_disabled = type_ == CONDITIONS[0] && !tls_enabled(instance);
+            let is_tls_disabled = type_ == TLS && !tls_enabled(instance);
             Condition {
                 kind: type_.to_owned(),
                 status: "Unknown".into(),
@@ -377,7 +334,7 @@ impl Project for Instance {
             .filter_value("provider", item.provider)
     }
 
-    /// Leaves out the watched workloads of other namespaces.
+    /// Leaves out the watched workloads of other namespaces, and messages that can name them.
     fn redacted(&self) -> Option<Self> {
         let is_own = |namespace: &str| namespace.is_empty() || namespace == self.namespace();
         let mut redacted = self.clone();
@@ -386,6 +343,10 @@ impl Project for Instance {
         if !is_own(&watcher.namespace) {
             watcher.namespace.clear();
             watcher.deployment.clear();
+        }
+        let conditions = redacted.status.iter_mut().flat_map(|status| &mut status.conditions);
+        for condition in conditions.filter(|condition| condition.type_ == RECONCILED) {
+            condition.message = HIDDEN_REASON.into();
         }
         (redacted.spec.watcher != self.spec.watcher).then_some(redacted)
     }

@@ -1,4 +1,4 @@
-use super::{fix_commands, instance_detail, instance_item};
+use super::{HIDDEN_REASON, Project, instance_detail, instance_item};
 use crate::catalog::Catalog;
 use jiff::{Timestamp, ToSpan};
 use k8s_openapi::{
@@ -6,23 +6,24 @@ use k8s_openapi::{
     apimachinery::pkg::api::resource::Quantity,
 };
 use opsdeck_api::instance::{DrivesAiops, InstanceDetail, InstanceItem};
-use opsdeck_domain::instances::active::ActiveInstance;
+use opsdeck_domain::instances::active::{ActiveInstance, InstanceChoice, InstanceName};
 use opsdeck_resources::{
     ConditionStatus::{False, True},
-    Instance, SecretKeyRef, SecretRef,
+    Instance, SecretKeyRef, SecretRef, Typed as _,
     instance_pipeline::{Mcp, McpServer, Watcher},
     instance_pod::{Image, InstanceServer, Scheduling, Security, ServerTls},
 };
 use opsdeck_testkit::fixtures::{at, incident, insight, instance, noon};
 use proptest::prelude::*;
 use serde_json::json;
+use std::sync::Arc;
 
 fn item(instance: &Instance) -> InstanceItem {
     instance_item(instance, &ActiveInstance::NoneReady)
 }
 
 fn detail(instance: &Instance) -> InstanceDetail {
-    instance_detail(instance, item(instance))
+    instance_detail(instance, item(instance), noon())
 }
 
 fn encrypted(instance: &mut Instance) {
@@ -339,7 +340,57 @@ proptest! {
 
 #[test]
 fn fix_commands_contain_only_valid_names() {
-    let commands = fix_commands("ServerReachable", "eu", "chatcli");
-    assert_eq!(commands, ["kubectl --namespace eu rollout restart deployment chatcli"]);
-    assert!(fix_commands("ServerReachable", "eu", "$(reboot)").is_empty());
+    let commands = |name| {
+        let unreachable = instance(name).with(encrypted).condition("ServerReachable", False, "");
+        detail(&unreachable).fix_commands
+    };
+    assert!(commands("chatcli")[0].ends_with(" logs deployment/chatcli"));
+    assert!(commands("$(reboot)").is_empty());
+}
+
+#[test]
+fn fix_command_creates_the_named_secret() {
+    let mut main = Instance::clone(&instance("main").with(encrypted));
+    let observed = opsdeck_instances::Observed::default();
+    let desired = opsdeck_instances::desired(&main, &observed, &Default::default());
+    main.status = Some(opsdeck_instances::status(&main, &observed, &desired, &[], None, noon()));
+    let commands = detail(&main).fix_commands;
+    assert_eq!(commands.len(), 1);
+    assert!(commands[0].contains(" create secret generic main-tls --from-file=tls.crt "));
+}
+
+#[test]
+fn refused_namespace_is_shown_and_redacted() {
+    let main = instance("main")
+        .condition("Reconciled", False, "No rights in vault.")
+        .with(|main| {
+            main.spec.watcher.get_or_insert_default().namespace = "vault".into();
+        });
+    let sixth = |instance: &Instance| item(instance).conditions[5].message.clone().unwrap();
+    assert_eq!(sixth(&main), "No rights in vault.");
+    assert_eq!(sixth(&Project::redacted(&*main).unwrap()), HIDDEN_REASON);
+}
+
+#[test]
+fn only_named_instance_drives_aiops() {
+    let ready = |name| instance(name).with(|instance| instance.status.get_or_insert_default().ready = true);
+    let drives = |choice, names: &[&'static str]| {
+        let catalog = Catalog::new(1).with_instance_choice(choice);
+        let objects = names
+            .iter()
+            .map(|name| Arc::new(Instance::clone(&ready(*name))).into_object());
+        catalog.apply(objects.collect(), noon());
+        let snapshot = catalog.snapshot();
+        let row = snapshot.table::<Instance>().named("a").next().unwrap();
+        serde_json::from_slice::<InstanceItem>(&row.item).unwrap().drives_aiops
+    };
+    let named = |name: &str| {
+        InstanceChoice::Named(InstanceName {
+            namespace: ready("a").namespace().into(),
+            name: name.into(),
+        })
+    };
+    assert_eq!(drives(named("a"), &["a", "b"]), DrivesAiops::Yes);
+    assert_eq!(drives(named("b"), &["a"]), DrivesAiops::No);
+    assert_eq!(drives(InstanceChoice::Unnamed, &["a"]), DrivesAiops::No);
 }
