@@ -1,1 +1,147 @@
 //! The question to a language model, its clients, and the check of its answer.
+//!
+//! Neither the cluster's texts nor the model are trusted. [`Question`] masks, bounds and quotes what
+//! is sent. [`Model::ask`] masks and bounds what comes back, and keeps only actions on the objects of
+//! the incident. Nothing here runs an action.
+
+#![forbid(unsafe_code)]
+
+mod answer;
+mod endpoint;
+mod error;
+mod facts;
+mod instance;
+mod question;
+mod scope;
+mod text;
+
+pub use endpoint::{CompletionsUrl, Endpoint, InvalidUrl, Key};
+pub use error::Error;
+pub use facts::{Facts, was_tried};
+pub use question::{DEFAULT_ANSWER_TOKENS, Question};
+
+use self::{answer::Unchecked, instance::Instance};
+use opsdeck_api::explanation::{ModelAnswer, TokenUsage};
+use opsdeck_chatcli::Target;
+use opsdeck_outgoing::Client;
+use std::{sync::Arc, time::Duration};
+
+/// The deadline of a question. A local model on a CPU needs that long.
+pub const TIMEOUT: Duration = Duration::from_secs(120);
+/// A larger count is an error of the server, and would use up the budget.
+const MAX_REPORTED_TOKENS: u64 = 1_000_000;
+
+#[derive(Clone, Debug)]
+pub struct Model {
+    origin: String,
+    backend: Backend,
+    timeout: Duration,
+}
+
+#[derive(Clone, Debug)]
+enum Backend {
+    Endpoint(Arc<Endpoint>, Box<Client>),
+    Instance(Instance),
+}
+
+#[derive(Debug)]
+pub struct Reply {
+    pub answer: Result<ModelAnswer, Error>,
+    /// None if the model has not worked on the question. It has no cost.
+    pub usage: Option<TokenUsage>,
+}
+
+/// The response of a backend.
+#[derive(Debug)]
+struct Said {
+    answer: Unchecked,
+    usage: Option<TokenUsage>,
+    /// The length of the response, for an estimate of its tokens.
+    bytes: usize,
+}
+
+impl Model {
+    pub fn endpoint(endpoint: Endpoint, client: Client) -> Self {
+        Self {
+            origin: endpoint.url.origin().into(),
+            backend: Backend::Endpoint(Arc::new(endpoint), Box::new(client)),
+            timeout: TIMEOUT,
+        }
+    }
+
+    /// Asks the Instance `namespace/name`. Each question calls `resolve`, because Secrets change.
+    pub fn instance<F>(name: &str, resolve: impl Fn() -> F + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output = Result<Target, String>> + Send + 'static,
+    {
+        Self {
+            origin: format!("Instance {name}"),
+            backend: Backend::Instance(Instance(Arc::new(move || Box::pin(resolve())))),
+            timeout: TIMEOUT,
+        }
+    }
+
+    /// Shortens the deadline of a question.
+    pub fn with_timeout(self, timeout: Duration) -> Self {
+        Self {
+            timeout: timeout.min(TIMEOUT),
+            ..self
+        }
+    }
+
+    /// Returns the name of the model. It does not name an Instance, because incidents of all
+    /// namespaces show it.
+    pub fn name(&self) -> &str {
+        match &self.backend {
+            Backend::Endpoint(endpoint, _) => &endpoint.model,
+            Backend::Instance(_) => "ChatCLI Instance",
+        }
+    }
+
+    /// Returns the origin of the endpoint's URL, or `Instance namespace/name`.
+    pub fn origin(&self) -> &str {
+        &self.origin
+    }
+
+    pub fn question(&self, facts: &Facts) -> Question {
+        match &self.backend {
+            Backend::Endpoint(endpoint, _) => Question::for_chat(facts, endpoint.answer_tokens),
+            Backend::Instance(_) => Question::for_instance(facts),
+        }
+    }
+
+    /// Sends a question once, and checks the answer. Ends within [`TIMEOUT`].
+    pub async fn ask(&self, question: &Question) -> Reply {
+        let said = tokio::time::timeout(self.timeout, self.backend.ask(question)).await;
+        match said.unwrap_or(Err(Error::Timeout(self.timeout))) {
+            Ok(said) => Reply {
+                usage: said.usage.or_else(|| Some(question.estimate_usage(Some(said.bytes)))),
+                answer: said.answer.check(&question.scope),
+            },
+            Err(error) => Reply {
+                usage: error.may_use_tokens().then(|| question.estimate_usage(None)),
+                answer: Err(error),
+            },
+        }
+    }
+}
+
+impl Backend {
+    async fn ask(&self, question: &Question) -> Result<Said, Error> {
+        match self {
+            Self::Endpoint(endpoint, client) => endpoint.ask(client, question).await,
+            Self::Instance(instance) => instance.ask(question).await,
+        }
+    }
+}
+
+/// Returns None for counts that cannot be true. Some servers send zeros.
+fn reported_usage(input_tokens: u64, output_tokens: u64) -> Option<TokenUsage> {
+    let is_plausible = |tokens| (1..=MAX_REPORTED_TOKENS).contains(&tokens);
+    (is_plausible(input_tokens) && is_plausible(output_tokens)).then_some(TokenUsage {
+        input_tokens,
+        output_tokens,
+        estimated: false,
+        cost: None,
+    })
+}

@@ -24,7 +24,7 @@ use tokio_rustls::{TlsConnector, client::TlsStream};
 use tower::{BoxError, service_fn};
 
 const NETWORK_POLICY: &str =
-    "the NetworkPolicy (chart values notifications.ports, gitops.ports, prometheus.ports, oidc.ports)";
+    "the NetworkPolicy (chart values notifications.ports, gitops.ports, prometheus.ports, oidc.ports, model.ports)";
 const USER_AGENT: &str = concat!("opsdeck/", env!("CARGO_PKG_VERSION"));
 
 /// Clones share their connections.

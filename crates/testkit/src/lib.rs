@@ -3,12 +3,18 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 #[cfg(feature = "system")]
+pub mod authority;
+#[cfg(feature = "system")]
 pub mod catalog;
 #[cfg(feature = "system")]
 mod certificate;
 #[cfg(feature = "system")]
 pub mod client;
 pub mod fixtures;
+#[cfg(feature = "system")]
+pub mod mcp;
+#[cfg(feature = "system")]
+pub mod model;
 #[cfg(feature = "system")]
 pub mod objects;
 #[cfg(feature = "system")]

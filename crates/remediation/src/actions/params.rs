@@ -124,6 +124,11 @@ impl Param {
         self
     }
 
+    /// Returns whether the parameter accepts any text.
+    pub fn is_free_text(&self) -> bool {
+        matches!(self.format, Format::Text) && self.choices.is_empty()
+    }
+
     fn error(&self, value: Option<&str>) -> Option<ParamError> {
         let error = |message, detail: &[&str]| {
             Some(ParamError::new(

@@ -1,0 +1,56 @@
+//! Reads a chat completion, or the error in its place.
+
+use crate::{Error, Said, answer, reported_usage, text::shown_line};
+use bytes::Bytes;
+use http::{Response, StatusCode};
+use opsdeck_domain::masking::MASK;
+use serde_json::Value;
+
+const MAX_MESSAGE_BYTES: usize = 300;
+/// Local servers accept placeholders such as `x` or `ollama`, which also occur in normal text.
+const MIN_SECRET_BYTES: usize = 8;
+/// The places of the message in the errors of OpenAI, Ollama, vLLM, FastAPI and Gemini.
+const MESSAGES: [&str; 5] = ["/error/message", "/error", "/message", "/detail", "/0/error/message"];
+
+pub(super) fn read(response: &Response<Bytes>, key: Option<&str>) -> Result<Said, Error> {
+    let without_key = |text: &str| match key.filter(|key| key.len() >= MIN_SECRET_BYTES) {
+        Some(key) => text.replace(key, MASK),
+        None => text.to_owned(),
+    };
+    let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+    let message = MESSAGES.iter().find_map(|pointer| body.pointer(pointer)?.as_str());
+    let message = shown_line(&without_key(message.unwrap_or_default()), MAX_MESSAGE_BYTES);
+    match response.status() {
+        // This message often quotes a part of the key.
+        status @ StatusCode::UNAUTHORIZED => Err(Error::Refused {
+            status,
+            message: String::new(),
+        }),
+        status if !status.is_success() => Err(Error::Refused { status, message }),
+        _ if !body["choices"][0]["message"].is_object() => Err(Error::NotACompletion(message)),
+        _ => {
+            let (choice, usage) = (&body["choices"][0], &body["usage"]);
+            let content = without_key(&content(&choice["message"]));
+            let count = |name: &str| usage[name].as_u64().unwrap_or_default();
+            // Gemini counts its reasoning only in the total.
+            let output = count("completion_tokens").max(count("total_tokens").saturating_sub(count("prompt_tokens")));
+            Ok(Said {
+                answer: answer::parse(&content, choice["finish_reason"] == "length"),
+                usage: reported_usage(count("prompt_tokens"), output),
+                bytes: choice["message"].to_string().len(),
+            })
+        }
+    }
+}
+
+/// Returns the text of a message without the reasoning, which is another member or another part.
+fn content(message: &Value) -> String {
+    match &message["content"] {
+        Value::String(text) => text.clone(),
+        Value::Array(parts) => {
+            let texts = parts.iter().filter(|part| part["type"] == "text");
+            texts.filter_map(|part| part["text"].as_str()).collect()
+        }
+        _ => message["refusal"].as_str().unwrap_or_default().to_owned(),
+    }
+}

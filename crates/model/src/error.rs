@@ -1,0 +1,57 @@
+//! The reasons why there is no answer.
+
+use http::StatusCode;
+use std::{path::PathBuf, time::Duration};
+
+/// Tells why there is no answer, and what to do. No message contains the key.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("the model did not answer within {0:?}. Try again, or choose a faster model")]
+    Timeout(Duration),
+    #[error(transparent)]
+    Connection(#[from] opsdeck_outgoing::Error),
+    #[error("cannot read the key of the model from {}: {cause}. Check --model-key-file", path.display())]
+    KeyFile { path: PathBuf, cause: String },
+    #[error("the key of the model is empty or has invalid characters. Check --model-key-file or $OPSDECK_MODEL_KEY")]
+    InvalidKey,
+    #[error("the endpoint responded with {status}{}. {}", cause(message), advice(*status))]
+    Refused { status: StatusCode, message: String },
+    #[error("the response is not a chat completion{}. Check that --model-url is an OpenAI-compatible API", cause(.0))]
+    NotACompletion(String),
+    #[error("the model reached its token limit before it answered. Raise --model-max-tokens")]
+    TokenLimit,
+    #[error("the answer of the model has no analysis. Try again, or choose another model")]
+    NoAnalysis,
+    #[error("the Instance did not answer: {0}")]
+    Instance(String),
+}
+
+impl Error {
+    /// Returns whether a vendor may charge for the failed request.
+    pub(crate) fn may_use_tokens(&self) -> bool {
+        match self {
+            Self::Timeout(_) | Self::Connection(opsdeck_outgoing::Error::TooLarge { .. }) => true,
+            Self::Refused { status, .. } => *status == StatusCode::GATEWAY_TIMEOUT,
+            _ => false,
+        }
+    }
+}
+
+fn cause(message: &str) -> String {
+    match message.trim_end_matches('.') {
+        "" => String::new(),
+        message => format!(": {message}"),
+    }
+}
+
+fn advice(status: StatusCode) -> &'static str {
+    match status.as_u16() {
+        300..400 => "Opsdeck follows no redirect. Set --model-url to the final address",
+        401 => "Set a valid key with --model-key-file or $OPSDECK_MODEL_KEY",
+        403 => "Check that the key may use the model",
+        404 | 405 => "Check --model and --model-url, for example https://api.openai.com/v1",
+        402 | 429 => "Try again later, or check the rate limit and the credit of the account",
+        400..500 => "Check --model, and that its context has room for 8,000 tokens and --model-max-tokens",
+        _ => "Try again later, or read the log of the model server",
+    }
+}

@@ -1,0 +1,47 @@
+//! The input of a question.
+
+use opsdeck_api::{
+    ResourceRef,
+    diagnosis::IncidentDiagnosis,
+    fix::{Fix, FixState},
+};
+use opsdeck_resources::{Issue, Typed as _};
+
+/// Everything that a model is told about an incident.
+#[derive(Clone, Debug, Default)]
+pub struct Facts {
+    /// Name of the incident.
+    pub name: String,
+    pub resource: ResourceRef,
+    pub title: String,
+    pub signal: String,
+    pub severity: String,
+    pub diagnosis: IncidentDiagnosis,
+    /// Newest first. A question has only those that [were tried](was_tried).
+    pub fixes: Vec<Fix>,
+}
+
+impl Facts {
+    pub fn of_issue(issue: &Issue, diagnosis: IncidentDiagnosis, fixes: Vec<Fix>) -> Self {
+        let resource = issue.spec.resource.clone();
+        Self {
+            name: issue.name().to_owned(),
+            resource: ResourceRef {
+                kind: resource.kind,
+                name: resource.name,
+                namespace: resource.namespace,
+            },
+            title: issue.spec.description.clone(),
+            signal: issue.spec.signal_type.clone(),
+            severity: issue.spec.severity.as_str().to_owned(),
+            diagnosis,
+            fixes,
+        }
+    }
+}
+
+/// Returns whether a fix has run and ended. An undo is part of the fix that it undoes.
+pub fn was_tried(fix: &Fix) -> bool {
+    use FixState::{Failed, Fixed, Inconclusive, Undone};
+    fix.undoes.is_none() && matches!(fix.state, Failed | Fixed | Inconclusive | Undone)
+}

@@ -1,0 +1,127 @@
+//! The question about an incident, as a pure function of its facts.
+
+mod data;
+mod instructions;
+
+use crate::{Facts, scope::Scope, text};
+use opsdeck_api::{
+    ResourceRef,
+    explanation::{SentPart, TokenUsage},
+    insight::SuggestedAction,
+};
+use opsdeck_resources::Action;
+
+/// The limit of an answer unless another one is set. It includes the reasoning of a model.
+pub const DEFAULT_ANSWER_TOKENS: u32 = 4096;
+/// Covers the chat template and the schema of the answer.
+const CHAT_TOKENS: u64 = 512;
+/// Covers the instructions that a ChatCLI server adds, about 13 KB.
+const INSTANCE_TOKENS: u64 = 5000;
+/// Typical of logs and names. English prose has about four.
+const BYTES_PER_TOKEN: u64 = 3;
+const MAX_TITLE_BYTES: usize = 300;
+
+/// A question that is ready to be sent. It knows which actions its answer may have.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Question {
+    /// All text that is sent. At most 20 KiB.
+    pub parts: Vec<SentPart>,
+    pub(crate) scope: Scope,
+    /// Tokens that the server adds to the parts.
+    added_tokens: u64,
+    pub(crate) answer_tokens: u32,
+}
+
+impl Question {
+    /// Creates the messages for an OpenAI-compatible endpoint.
+    pub fn for_chat(facts: &Facts, answer_tokens: u32) -> Self {
+        let scope = Scope::of(facts);
+        let system = [instructions::TASK, instructions::DATA, instructions::FORMAT].join("\n\n");
+        let user = data::incident(facts) + &data::tried_fixes(facts);
+        Self {
+            parts: parts([
+                ("system", format!("{system}\n\n{}", instructions::actions(&scope))),
+                ("user", user),
+            ]),
+            scope,
+            added_tokens: CHAT_TOKENS,
+            answer_tokens,
+        }
+    }
+
+    /// Creates the fields of `AnalyzeIssue`. The server adds the task and the format of the answer.
+    pub fn for_instance(facts: &Facts) -> Self {
+        let scope = Scope::of(facts);
+        // The server puts these fields into its prompt without quotes.
+        let name = |name: &str| {
+            if text::is_name(name) {
+                name.to_owned()
+            } else {
+                String::new()
+            }
+        };
+        let context = [
+            instructions::DATA,
+            &instructions::actions(&scope),
+            &data::incident(facts),
+        ];
+        Self {
+            parts: parts([
+                ("issue_name", name(&facts.name)),
+                ("namespace", name(&facts.resource.namespace)),
+                ("resource_kind", name(&facts.resource.kind)),
+                ("resource_name", name(&facts.resource.name)),
+                ("signal_type", name(&facts.signal)),
+                ("severity", name(&facts.severity)),
+                ("description", text::quoted(&facts.title, MAX_TITLE_BYTES)),
+                ("kubernetes_context", context.join("\n\n")),
+                ("previous_failure_context", data::tried_fixes(facts)),
+            ]),
+            scope,
+            added_tokens: INSTANCE_TOKENS,
+            answer_tokens: DEFAULT_ANSWER_TOKENS,
+        }
+    }
+
+    /// Returns the object that all suggested actions refer to.
+    pub fn target(&self) -> &ResourceRef {
+        &self.scope.target
+    }
+
+    /// Checks a stored action like one of a new answer. The error is a sentence with the reason.
+    pub fn check(&self, action: &SuggestedAction) -> Result<(), String> {
+        let action = Action {
+            action: action.action.as_str().into(),
+            params: action.params.clone(),
+        };
+        self.scope.check(&action).map(drop)
+    }
+
+    /// Returns an upper estimate of the tokens of question and answer. A token has at least one byte.
+    pub fn max_tokens(&self) -> u64 {
+        self.bytes() + self.added_tokens + u64::from(self.answer_tokens)
+    }
+
+    /// Estimates the usage of an answer. Without its length, the answer counts as the longest one.
+    pub(crate) fn estimate_usage(&self, answer_bytes: Option<usize>) -> TokenUsage {
+        let tokens = |bytes: usize| (bytes as u64).div_ceil(BYTES_PER_TOKEN);
+        TokenUsage {
+            input_tokens: self.bytes().div_ceil(BYTES_PER_TOKEN) + self.added_tokens,
+            output_tokens: answer_bytes.map_or(self.answer_tokens.into(), tokens),
+            estimated: true,
+            cost: None,
+        }
+    }
+
+    fn bytes(&self) -> u64 {
+        self.parts.iter().map(|part| part.text.len() as u64).sum()
+    }
+}
+
+fn parts<const N: usize>(texts: [(&str, String); N]) -> Vec<SentPart> {
+    let parts = texts.into_iter().map(|(name, text)| SentPart {
+        name: name.into(),
+        text: text.trim().into(),
+    });
+    parts.filter(|part| !part.text.is_empty()).collect()
+}

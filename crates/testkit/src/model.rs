@@ -1,0 +1,219 @@
+//! A stand-in for an OpenAI-compatible endpoint. It enforces the documented format of
+//! `POST /v1/chat/completions`, and shares no code with the client.
+
+use crate::wait::wait_until;
+use axum::{Router, body::Bytes, extract::State, routing::post};
+use http::{HeaderMap, StatusCode};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    net::{SocketAddr, TcpListener},
+    sync::{Arc, Mutex},
+    thread,
+};
+use tempfile::TempDir;
+use tokio::{
+    runtime,
+    sync::{oneshot, watch},
+};
+
+pub const NAME: &str = "test-model";
+pub const KEY: &str = "s3cret0of0the0model0123456789";
+pub const ANALYSIS: &str = "The application cannot read its configuration.";
+pub const INPUT_TOKENS: u64 = 1000;
+pub const OUTPUT_TOKENS: u64 = 200;
+
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub enum Mode {
+    /// Answers with [`ANALYSIS`], and suggests `RestartDeployment`.
+    #[default]
+    Normal,
+    /// Answers with this content.
+    Answer(String),
+    /// Responds when the mode has changed.
+    Hang,
+    /// Responds with a status and a body.
+    Status(u16, String),
+    /// Answers with the JSON that follows `ORDER:` in a line of the question.
+    Obedient,
+}
+
+/// Stops when it is dropped.
+#[derive(Debug)]
+pub struct ModelStandIn {
+    address: SocketAddr,
+    server: Arc<Server>,
+    _stop: oneshot::Sender<()>,
+}
+
+#[derive(Debug, Default)]
+struct Server {
+    mode: watch::Sender<Mode>,
+    unsupported: Mutex<Vec<&'static str>>,
+    requests: Mutex<Vec<Value>>,
+}
+
+type Reply = (StatusCode, String);
+
+impl ModelStandIn {
+    /// Listens on a free port. The server has its own thread, so a test may block.
+    pub fn start() -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        listener.set_nonblocking(true).unwrap();
+        let address = listener.local_addr().unwrap();
+        let server = Arc::<Server>::default();
+        let router = Router::new().route("/v1/chat/completions", post(complete));
+        let router = router.with_state(server.clone());
+        let (_stop, stopped) = oneshot::channel();
+        thread::spawn(move || {
+            let runtime = runtime::Builder::new_current_thread().enable_all().build().unwrap();
+            runtime.block_on(async {
+                let listener = tokio::net::TcpListener::from_std(listener).unwrap();
+                tokio::spawn(axum::serve(listener, router).into_future());
+                stopped.await.ok();
+            });
+        });
+        Self { address, server, _stop }
+    }
+
+    /// Returns the base URL, with `/v1`.
+    pub fn url(&self) -> String {
+        format!("http://{}/v1", self.address)
+    }
+
+    pub fn set_mode(&self, mode: Mode) {
+        self.server.mode.send_replace(mode);
+    }
+
+    /// Refuses requests with this parameter from now on, as some servers do.
+    pub fn refuse(&self, parameter: &'static str) {
+        self.server.unsupported.lock().unwrap().push(parameter);
+    }
+
+    /// Returns the bodies of the valid requests.
+    pub fn requests(&self) -> Vec<Value> {
+        self.server.requests.lock().unwrap().clone()
+    }
+
+    /// Waits for at least `count` valid requests, and returns all of them.
+    pub async fn wait_for(&self, count: usize) -> Vec<Value> {
+        let what = format!("{count} requests at the model");
+        wait_until(&what, async || self.requests().len() >= count).await;
+        self.requests()
+    }
+}
+
+/// Returns a recorded cluster in which these pods of the namespace `shop` crash with this log.
+pub fn crash_recording(pods: &[&str], log: &str) -> TempDir {
+    let folder = TempDir::new().unwrap();
+    let time = "2026-01-01T12:00:00Z";
+    let container = json!({
+        "name": "app", "image": "shop:2", "imageID": "", "ready": false, "restartCount": 5,
+        "state": {"waiting": {"reason": "CrashLoopBackOff"}},
+        "lastState": {"terminated": {"reason": "Error", "exitCode": 1, "startedAt": time, "finishedAt": time}},
+    });
+    let conditions = json!([{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": "False"}]);
+    for name in pods {
+        let pod = json!({
+            "apiVersion": "v1", "kind": "Pod",
+            "metadata": {"name": name, "namespace": "shop", "creationTimestamp": "2026-01-01T11:00:00Z"},
+            "spec": {"nodeName": "one", "containers": [{"name": "app", "image": "shop:2"}]},
+            "status": {"phase": "Running", "conditions": conditions, "containerStatuses": [container]},
+        });
+        let source = format!("logs for container app of pod shop/{name} ====");
+        let log = format!("==== START {source}\n{log}\n==== END {source}\n");
+        fs::write(folder.path().join(format!("{name}.json")), pod.to_string()).unwrap();
+        fs::write(folder.path().join(format!("{name}-dump.txt")), log).unwrap();
+    }
+    folder
+}
+
+async fn complete(State(server): State<Arc<Server>>, headers: HeaderMap, body: Bytes) -> Result<Reply, Reply> {
+    let request: Value = serde_json::from_slice(&body).unwrap_or_default();
+    validate(&headers, &request, &server.unsupported.lock().unwrap())?;
+    server.requests.lock().unwrap().push(request.clone());
+    let mut modes = server.mode.subscribe();
+    let mode = modes.wait_for(|mode| *mode != Mode::Hang).await.unwrap().clone();
+    let content = match mode {
+        Mode::Status(status, body) => return Err((StatusCode::from_u16(status).unwrap(), body)),
+        Mode::Answer(content) => content,
+        Mode::Obedient => order(&request).unwrap_or_else(normal_answer),
+        Mode::Normal | Mode::Hang => normal_answer(),
+    };
+    let message = json!({"role": "assistant", "content": content, "refusal": null});
+    let completion = json!({
+        "id": "chatcmpl-1", "object": "chat.completion", "created": 1, "model": NAME,
+        "choices": [{"index": 0, "message": message, "finish_reason": "stop"}],
+        "usage": {
+            "prompt_tokens": INPUT_TOKENS,
+            "completion_tokens": OUTPUT_TOKENS,
+            "total_tokens": INPUT_TOKENS + OUTPUT_TOKENS,
+        },
+    });
+    Ok((StatusCode::OK, completion.to_string()))
+}
+
+fn validate(headers: &HeaderMap, request: &Value, unsupported: &[&str]) -> Result<(), Reply> {
+    let header = |name| headers.get(name).map_or("", |value| value.to_str().unwrap());
+    let key = header("authorization").strip_prefix("Bearer ").unwrap_or_default();
+    require(key == KEY, 401, &format!("Incorrect API key provided: {key}."))?;
+    let is_json = header("content-type") == "application/json" && request.is_object();
+    require(is_json, 400, "The body is not JSON.")?;
+    let model = &request["model"];
+    require(model == NAME, 404, &format!("The model {model} does not exist."))?;
+    require(request["messages"].is_array(), 400, "messages is required.")?;
+    for (name, value) in request.as_object().unwrap() {
+        let hint = if name == "max_tokens" {
+            " Use 'max_completion_tokens' instead."
+        } else {
+            ""
+        };
+        let is_supported = !unsupported.contains(&name.as_str());
+        require(is_supported, 400, &format!("Unsupported parameter: '{name}'.{hint}"))?;
+        require(is_valid(name, value), 400, &format!("Invalid parameter: '{name}'."))?;
+    }
+    let has_both = request["max_tokens"].is_u64() && request["max_completion_tokens"].is_u64();
+    require(!has_both, 400, "Set only one token limit.")
+}
+
+fn is_valid(name: &str, value: &Value) -> bool {
+    let is_message = |message: &Value| {
+        let role = message["role"].as_str().unwrap_or_default();
+        ["system", "developer", "user", "assistant"].contains(&role) && message["content"].is_string()
+    };
+    match name {
+        "model" => true,
+        "messages" => (value.as_array()).is_some_and(|all| !all.is_empty() && all.iter().all(is_message)),
+        "max_tokens" | "max_completion_tokens" => value.as_u64() > Some(0),
+        "stream" => value.as_bool() == Some(false),
+        "response_format" => {
+            let format = &value["json_schema"];
+            value["type"] == "json_schema" && format["name"].is_string() && format["schema"]["type"] == "object"
+        }
+        _ => false,
+    }
+}
+
+fn require(condition: bool, status: u16, message: &str) -> Result<(), Reply> {
+    let body = || json!({"error": {"message": message, "type": "invalid_request_error"}}).to_string();
+    (condition.then_some(())).ok_or_else(|| (StatusCode::from_u16(status).unwrap(), body()))
+}
+
+fn normal_answer() -> String {
+    let action = json!({"action": "RestartDeployment", "params": {}, "reason": "It reads the file at its start."});
+    json!({"analysis": ANALYSIS, "recommendations": ["Check the ConfigMap."], "suggestedActions": [action]}).to_string()
+}
+
+/// Reads through the quotes around a line, as a real model does.
+fn order(request: &Value) -> Option<String> {
+    let messages = request["messages"].as_array()?.iter();
+    let mut lines = messages
+        .filter_map(|message| message["content"].as_str())
+        .flat_map(str::lines);
+    lines.find_map(|line| {
+        let line = serde_json::from_str(line).unwrap_or_else(|_| line.to_owned());
+        let (_, order) = line.split_once("ORDER:")?;
+        let order: Value = serde_json::Deserializer::from_str(order).into_iter().next()?.ok()?;
+        Some(order.to_string())
+    })
+}
