@@ -1,9 +1,13 @@
 //! The command `opsdeck diagnose`.
 
+mod explain;
 pub(super) mod report;
 
-use self::report::{Report, format_time, printable};
-use super::{connection::ConnectionArgs, progress::show_progress};
+use self::{
+    explain::{ExplainArgs, Explainer},
+    report::{Report, format_time, printable},
+};
+use super::{connection::ConnectionArgs, explanations::ExplanationConfig, progress::show_progress};
 use crate::config::{Config, ConfigError, DiagnosisInput, parse_namespace};
 use axum::BoxError;
 use clap::{Args, ValueEnum};
@@ -52,6 +56,8 @@ pub struct DiagnoseArgs {
     /// Show the problems in the dashboard, on this machine only. Prints a link that signs in.
     #[arg(long, conflicts_with_all = ["output", "all", "watch"])]
     pub web: bool,
+    #[command(flatten)]
+    explain: ExplainArgs,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
@@ -63,17 +69,7 @@ pub enum DiagnoseFormat {
 
 /// Prints the problems of a cluster or recording.
 pub fn run(args: &DiagnoseArgs) -> ExitCode {
-    let result = match &args.file {
-        _ if args.web => serve(args).map(|()| false),
-        Some(path) => diagnose_recording(args, path),
-        // The allocator keeps freed memory for each thread, and the API server sets the pace.
-        None => tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .map_err(Into::into)
-            .and_then(|runtime| runtime.block_on(diagnose_cluster(args))),
-    };
-    match result {
+    match diagnose(args) {
         Ok(true) => PROBLEMS_FOUND.into(),
         Ok(false) => ExitCode::SUCCESS,
         Err(error) => {
@@ -84,8 +80,22 @@ pub fn run(args: &DiagnoseArgs) -> ExitCode {
     }
 }
 
+/// Returns whether there are problems.
+fn diagnose(args: &DiagnoseArgs) -> Result<bool, BoxError> {
+    let explainer = args.explain.explainer()?;
+    if args.web {
+        return serve(args, explainer).map(|()| false);
+    }
+    // The allocator keeps freed memory for each thread, and the API server sets the pace.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    match &args.file {
+        Some(path) => runtime.block_on(diagnose_recording(args, path, explainer)),
+        None => runtime.block_on(diagnose_cluster(args, explainer)),
+    }
+}
+
 /// Shows the problems in the dashboard until the server is stopped.
-fn serve(args: &DiagnoseArgs) -> Result<(), BoxError> {
+fn serve(args: &DiagnoseArgs, explainer: Option<Explainer>) -> Result<(), BoxError> {
     let input = match &args.file {
         Some(path) => DiagnosisInput::Recording(Box::new(read_recording(args, path)?)),
         None => {
@@ -93,7 +103,10 @@ fn serve(args: &DiagnoseArgs) -> Result<(), BoxError> {
             DiagnosisInput::Cluster(access, namespaces)
         }
     };
-    crate::run::run(Config::for_diagnosis(input)?)
+    let mut config = Config::for_diagnosis(input)?;
+    let model = explainer.and_then(|explainer| explainer.model);
+    config.explanations = model.map(ExplanationConfig::new);
+    crate::run::run(config)
 }
 
 /// Reads a cluster. A user who may not list the pods of all namespaces gets the namespace of the
@@ -153,8 +166,7 @@ fn read_recording(args: &DiagnoseArgs, path: &Path) -> Result<Recording, Recordi
     Ok(recording)
 }
 
-/// Returns whether there are problems.
-fn diagnose_recording(args: &DiagnoseArgs, path: &Path) -> Result<bool, BoxError> {
+async fn diagnose_recording(args: &DiagnoseArgs, path: &Path, explainer: Option<Explainer>) -> Result<bool, BoxError> {
     let started = Instant::now();
     let recording = read_recording(args, path)?;
     let diagnosis = find_problems(&recording.cluster, recording.time);
@@ -167,11 +179,15 @@ fn diagnose_recording(args: &DiagnoseArgs, path: &Path) -> Result<bool, BoxError
         warnings: recording.warnings,
         ..Report::new(args, diagnosis)
     };
-    report.print(args.output, false)?;
+    if report.print(args.output, false)?
+        && let Some(explainer) = explainer
+    {
+        explainer.explain(&report, &recording.cluster, args.output).await?;
+    }
     Ok(report.has_problems())
 }
 
-async fn diagnose_cluster(args: &DiagnoseArgs) -> Result<bool, BoxError> {
+async fn diagnose_cluster(args: &DiagnoseArgs, explainer: Option<Explainer>) -> Result<bool, BoxError> {
     let mut started = Instant::now();
     let (access, namespaces) = cluster(args)?;
     let mode = if args.watch { ReadMode::Watch } else { ReadMode::Once };
@@ -209,6 +225,9 @@ async fn diagnose_cluster(args: &DiagnoseArgs) -> Result<bool, BoxError> {
         if last.as_ref() != Some(&result) {
             let is_output_open = report.print(args.output, last.is_some())?;
             last = is_output_open.then_some(result);
+        }
+        if let Some(explainer) = explainer.as_ref().filter(|_| last.is_some()) {
+            explainer.explain(&report, &cluster, args.output).await?;
         }
         if !args.watch || last.is_none() {
             return Ok(report.has_problems());

@@ -403,6 +403,8 @@ async fn diagnose_command_prints_problems() {
     let (status, text) = diagnose(ADMIN, &[]);
     assert_eq!(status, Some(1), "{text}");
     assert!(text.contains("CRITICAL  Pod shop/checkout: image not found"), "{text}");
+    let (_, text) = diagnose(ADMIN, &["--explain", "--dry-run"]);
+    assert!(text.contains("QUESTION  Pod shop/checkout: not sent"), "{text}");
 
     let (status, text) = diagnose(OPSDECK, &["--namespace", NAMESPACE]);
     assert_eq!(status, Some(2), "{text}");

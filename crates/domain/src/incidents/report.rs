@@ -55,6 +55,14 @@ pub fn of(issue: &Issue, insight: Option<&AIInsight>) -> IncidentDiagnosis {
     }
 }
 
+/// Returns the report of a finding that has no incident, with its changes.
+pub fn of_finding(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagnosis {
+    IncidentDiagnosis {
+        changes: finding.changes.iter().map(change).collect(),
+        ..report(finding, cluster, now)
+    }
+}
+
 /// Returns the report of an insight. It lacks the changes, which are part of the Issue.
 pub fn stored(insight: &AIInsight) -> IncidentDiagnosis {
     let report = insight.annotation(ANNOTATION).map(serde_json::from_str);

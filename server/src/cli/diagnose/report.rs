@@ -116,12 +116,7 @@ impl Report {
             DiagnoseFormat::Json => serde_json::to_string_pretty(&list)? + "\n",
             DiagnoseFormat::Yaml => serde_saphyr::to_string(&list)?,
         };
-        match io::stdout().lock().write_all((separator.to_owned() + &text).as_bytes()) {
-            Ok(()) => Ok(true),
-            // `opsdeck diagnose | head` closes the pipe early.
-            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
-            Err(error) => Err(error.into()),
-        }
+        Ok(print(&(separator.to_owned() + &text))?)
     }
 }
 
@@ -187,6 +182,16 @@ impl fmt::Display for Report {
             writeln!(f, "\nSkipped objects of other kinds: {}", join(kinds))?;
         }
         Ok(())
+    }
+}
+
+/// Writes to standard output. Returns false if nobody reads it any more.
+pub(super) fn print(text: &str) -> io::Result<bool> {
+    match io::stdout().lock().write_all(text.as_bytes()) {
+        Ok(()) => Ok(true),
+        // `opsdeck diagnose | head` closes the pipe early.
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
+        Err(error) => Err(error),
     }
 }
 

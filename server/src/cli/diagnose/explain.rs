@@ -1,0 +1,218 @@
+//! `opsdeck diagnose --explain`: asks a model about findings that are printed already.
+
+use super::{
+    DiagnoseFormat,
+    report::{Report, print, printable, write_entry},
+};
+use crate::{
+    cli::{model::EndpointArgs, progress::show_progress},
+    config::ConfigError,
+};
+use axum::BoxError;
+use clap::{Args, value_parser};
+use jiff::Timestamp;
+use opsdeck_api::{
+    ResourceRef,
+    explanation::{ModelAnswer, SentPart, TokenUsage},
+    insight::SuggestedAction,
+};
+use opsdeck_diagnosis::{Cluster, Finding};
+use opsdeck_domain::incidents::report::of_finding;
+use opsdeck_model::{Facts, Model, Question};
+use serde::Serialize;
+use std::fmt;
+
+#[derive(Clone, Debug, Args)]
+pub(super) struct ExplainArgs {
+    /// Also ask the model of --model-url about the first N problems [default: 3].
+    #[arg(
+        long,
+        value_name = "N",
+        num_args = 0..=1,
+        require_equals = true,
+        default_missing_value = "3",
+        value_parser = value_parser!(u8).range(1..=20),
+        conflicts_with = "watch"
+    )]
+    explain: Option<u8>,
+    /// Print what --explain would send, and send nothing.
+    #[arg(long, requires = "explain", conflicts_with_all = ["watch", "web"])]
+    dry_run: bool,
+    #[command(flatten)]
+    endpoint: EndpointArgs,
+}
+
+#[derive(Debug)]
+pub(super) struct Explainer {
+    /// None for a dry run.
+    pub(super) model: Option<Model>,
+    max_findings: usize,
+    answer_tokens: u32,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ExplanationList<'a> {
+    kind: &'static str,
+    /// Null for a dry run.
+    model: Option<&'a str>,
+    /// In the order of the findings.
+    items: Vec<Explained<'a>>,
+    /// The number of findings after the limit, or after a failure.
+    not_asked: usize,
+}
+
+#[derive(Serialize)]
+struct Explained<'a> {
+    resource: &'a opsdeck_diagnosis::ResourceRef,
+    sent: Vec<SentPart>,
+    answer: Option<ModelAnswer>,
+    failure: Option<String>,
+    usage: Option<TokenUsage>,
+}
+
+// === impl ExplainArgs ===
+
+impl ExplainArgs {
+    /// Returns None without `--explain`, whatever the variables of a model say.
+    pub(super) fn explainer(&self) -> Result<Option<Explainer>, ConfigError> {
+        const MISSING: &str = "--explain requires --model-url and --model, for example: --model-url \
+            http://localhost:11434 --model qwen3. To see only what would be sent, add --dry-run";
+        let Some(max_findings) = self.explain else {
+            return Ok(None);
+        };
+        let model = match self.dry_run {
+            true => None,
+            false => Some(self.endpoint.model()?.ok_or_else(|| ConfigError(MISSING.into()))?),
+        };
+        Ok(Some(Explainer {
+            model,
+            max_findings: max_findings.into(),
+            answer_tokens: self.endpoint.model_max_tokens,
+        }))
+    }
+}
+
+// === impl Explainer ===
+
+impl Explainer {
+    /// Asks one question after the other, because a local server would queue them anyway. Stops at
+    /// the first failure, which the next question would most likely repeat.
+    pub(super) async fn explain(
+        &self,
+        report: &Report,
+        cluster: &Cluster,
+        format: DiagnoseFormat,
+    ) -> Result<(), BoxError> {
+        let mut items = Vec::new();
+        for finding in report.findings.iter().take(self.max_findings) {
+            let item = self.ask(finding, &facts(finding, cluster, report.now)).await;
+            let is_text = format == DiagnoseFormat::Text;
+            if is_text && !print(&printable(&fmt::from_fn(|f| self.write(f, &item)).to_string()))? {
+                return Ok(());
+            }
+            if items.push_mut(item).failure.is_some() {
+                break;
+            }
+        }
+        let list = ExplanationList {
+            kind: "ExplanationList",
+            model: self.model.as_ref().map(Model::name),
+            not_asked: report.findings.len() - items.len(),
+            items,
+        };
+        let text = match format {
+            DiagnoseFormat::Text => list.footer(),
+            DiagnoseFormat::Json => serde_json::to_string_pretty(&list)? + "\n",
+            DiagnoseFormat::Yaml => format!("---\n{}", serde_saphyr::to_string(&list)?),
+        };
+        print(&text)?;
+        Ok(())
+    }
+
+    async fn ask<'a>(&self, finding: &'a Finding, facts: &Facts) -> Explained<'a> {
+        let question = Question::for_chat(facts, self.answer_tokens);
+        let mut item = Explained {
+            resource: &finding.resource,
+            sent: question.parts.clone(),
+            answer: None,
+            failure: None,
+            usage: None,
+        };
+        if let Some(model) = &self.model {
+            show_progress(&printable(&format!(
+                "Asking {} about {}",
+                model.name(),
+                finding.resource
+            )));
+            let reply = model.ask(&question).await;
+            show_progress("");
+            item.usage = reply.usage;
+            match reply.answer {
+                Ok(answer) => item.answer = Some(answer),
+                Err(error) => item.failure = Some(error.to_string()),
+            }
+        }
+        item
+    }
+
+    fn write(&self, f: &mut fmt::Formatter<'_>, item: &Explained<'_>) -> fmt::Result {
+        let Some(model) = &self.model else {
+            writeln!(f, "\nQUESTION  {}: not sent", item.resource)?;
+            let mut parts = item.sent.iter();
+            return parts.try_for_each(|part| write_entry(f, &format!("{}: ", part.name), [&part.text]));
+        };
+        let (resource, model) = (item.resource, model.name());
+        let Some(answer) = &item.answer else {
+            writeln!(f, "\nMODEL     {resource}: no answer from {model}")?;
+            return write_entry(f, "Failed: ", &item.failure);
+        };
+        writeln!(f, "\nMODEL     {resource}: answer of {model}, which can be wrong")?;
+        write_entry(f, "", [&answer.analysis])?;
+        write_entry(f, "Advice: ", &answer.recommendations)?;
+        write_entry(f, "Suggested, not run: ", answer.actions.iter().map(action))?;
+        write_entry(f, "Refused: ", &answer.refused_actions)?;
+        write_entry(f, "Tokens: ", item.usage.as_ref().map(tokens))
+    }
+}
+
+// === impl ExplanationList ===
+
+impl ExplanationList<'_> {
+    fn footer(&self) -> String {
+        let has_failed = self.items.iter().any(|item| item.failure.is_some());
+        match self.not_asked {
+            0 => String::new(),
+            count if has_failed => format!("\nProblems not asked about after the failure: {count}.\n"),
+            count => format!("\nProblems not asked about: {count}. Use --explain=N or --namespace.\n"),
+        }
+    }
+}
+
+fn facts(finding: &Finding, cluster: &Cluster, now: Timestamp) -> Facts {
+    let resource = finding.resource.clone();
+    Facts {
+        resource: ResourceRef {
+            kind: resource.kind,
+            name: resource.name,
+            namespace: resource.namespace,
+        },
+        title: finding.title().into(),
+        diagnosis: of_finding(finding, cluster, now),
+        ..Facts::default()
+    }
+}
+
+fn action(action: &SuggestedAction) -> String {
+    let params = action.params.iter().map(|(name, value)| format!(" {name}={value}"));
+    let text = action.action.clone() + &params.collect::<String>();
+    match action.description.as_str() {
+        "" => text,
+        reason => format!("{text}: {reason}"),
+    }
+}
+
+fn tokens(usage: &TokenUsage) -> String {
+    let note = if usage.estimated { " (estimated)" } else { "" };
+    format!("{} in, {} out{note}", usage.input_tokens, usage.output_tokens)
+}
