@@ -14,13 +14,16 @@ COREDNS=1.8.4
 ESBUILD=0.28.2
 ETCD=3.4.16
 GITEA=1.25.5
+GRPCURL=1.9.3
 HELM=3.19.0
 KUBERNETES=1.34.3
 LIGHTHOUSE=12.8.2
+LLAMA_CPP=9222
 MAILPIT=1.30.1
 OXLINT=1.99.0
 PROMETHEUS=2.34.0
 SHELLCHECK=0.11.0
+SMOLLM=SmolLM2-135M-Instruct
 STANDARD_WEBHOOKS=1.4.2
 RUST=$(awk -F'"' '$1 ~ /^channel/ { print $2 }' rust-toolchain.toml)
 # The command must have the same version as the crate.
@@ -36,7 +39,7 @@ UNAVAILABLE=69
 
 PATH=$TOOLS/wasm-bindgen-$WASM_BINDGEN/bin:$TOOLS/cargo-deny-$CARGO_DENY/bin:$TOOLS/binaryen-$BINARYEN/node_modules/.bin:$TOOLS/esbuild-$ESBUILD/node_modules/.bin:$PATH
 PATH=$TOOLS/actionlint-$ACTIONLINT:$TOOLS/cluster-$KUBERNETES:$TOOLS/gitea-$GITEA:$TOOLS/helm-$HELM:$PATH
-PATH=$TOOLS/oxlint-$OXLINT/node_modules/.bin:$TOOLS/shellcheck-$SHELLCHECK:$PATH
+PATH=$TOOLS/grpcurl-$GRPCURL:$TOOLS/oxlint-$OXLINT/node_modules/.bin:$TOOLS/shellcheck-$SHELLCHECK:$PATH
 export PATH
 
 say() { printf '%s\n' "== $*"; }

@@ -183,6 +183,8 @@ for_lint_python() { from_pypi scripts/lint-requirements.txt; }
 
 for_contract() { from_pypi contract/requirements.txt; }
 
+for_agents() { from_pypi contract/agents-requirements.txt; }
+
 for_shellcheck() { program_from_conda shellcheck "$SHELLCHECK"; }
 
 for_actionlint() { program_from_conda actionlint "$ACTIONLINT"; }
@@ -198,6 +200,7 @@ for_cluster() {
   from_conda "cluster-$KUBERNETES" kubernetes-{client,node,server}"=$KUBERNETES" "etcd=$ETCD" "coredns=$COREDNS"
   for_helm
   for_gitea
+  program_from_conda grpcurl "$GRPCURL"
 }
 
 for_alerting() {
@@ -211,6 +214,26 @@ for_alerting() {
   local templates=/usr/share/prometheus/alertmanager
   [ -f $templates/default.tmpl ] ||
     as_root install -D --mode 644 --target-directory $templates "$TOOLS/alertmanager-$ALERTMANAGER$templates"/*.tmpl
+}
+
+# install_llama ROOT. The server needs the libraries of its conda environment.
+install_llama() {
+  "$CONDA_CLIENT" create --quiet --yes --override-channels --channel conda-forge --prefix "$1/environment" \
+    "llama.cpp=$LLAMA_CPP=cpu*"
+}
+
+install_test_model() {
+  from_pypi scripts/model-requirements.txt
+  PYTHONPATH=$(python_packages scripts/model-requirements.txt) HF_HUB_DISABLE_PROGRESS_BARS=1 \
+    python3 scripts/test-model.py "HuggingFaceTB/$SMOLLM" "$1" ||
+    unavailable "cannot download $SMOLLM: check the access to huggingface.co"
+}
+
+for_model() {
+  [ -d "$TOOLS/llama-$LLAMA_CPP" ] || [ -n "$CONDA_CLIENT" ] ||
+    unavailable "micromamba is missing: install it, or conda, to download llama.cpp"
+  cached "llama-$LLAMA_CPP" install_llama
+  cached "model-$SMOLLM" install_test_model
 }
 
 for_node() {
