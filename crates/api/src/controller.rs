@@ -17,7 +17,7 @@ pub struct ControllerReport {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ControllerStatus {
-    /// `incidents`, `approvals` or `simulator`.
+    /// Such as `incidents`, `approvals`, `instances` or `explanations`.
     pub name: String,
     pub state: ControllerState,
     /// Restarts after a panic or an error, since the start of the server.
@@ -25,6 +25,9 @@ pub struct ControllerStatus {
     /// Reason for the states `failing` and `blocked`, and what to do.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub message: String,
+    /// For the controller `instances`: the managed namespaces that the caller may see.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub namespaces: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -1,6 +1,8 @@
 //! RBAC manifests for the server's service account. The Helm chart uses the same rules.
 
+use opsdeck_instances::{WatchGrant, binding_names};
 use opsdeck_remediation::Rights;
+use std::collections::BTreeSet;
 
 const CONSOLE_RULES: &str = include_str!("../../../deploy/chart/files/console-rules.yaml");
 const APPROVAL_RULES: &str = include_str!("../../../deploy/chart/files/approvals-rules.yaml");
@@ -11,6 +13,11 @@ const RETENTION_RULES: &str = include_str!("../../../deploy/chart/files/retentio
 const WORKLOAD_RULES: &str = include_str!("../../../deploy/chart/files/remediation-workloads-rules.yaml");
 const CONFIGURATION_RULES: &str = include_str!("../../../deploy/chart/files/remediation-all-rules.yaml");
 const NODE_RULES: &str = include_str!("../../../deploy/chart/files/remediation-nodes-rules.yaml");
+const INSTANCE_RULES: &str = include_str!("../../../deploy/chart/files/instances-rules.yaml");
+const INSTANCE_CLUSTER_RULES: &str = include_str!("../../../deploy/chart/files/instances-cluster-rules.yaml");
+const INSTANCE_BINDING_RULES: &str = include_str!("../../../deploy/chart/files/instances-binding-rules.yaml");
+const INSTANCE_CLEANUP_RULES: &str = include_str!("../../../deploy/chart/files/instances-cleanup-rules.yaml");
+const WATCHER_RULES: &str = include_str!("../../../deploy/chart/files/instances-watcher-rules.yaml");
 /// API keys, in the namespace of the server.
 const KEY_RULES: &str = r#"- apiGroups: [""]
   resources: [secrets]
@@ -105,6 +112,39 @@ pub fn remediation_manifests(namespace: &str, allowed: &[String], rights: Rights
     let granted = roles.into_iter().filter(|(_, _, needed, _)| *needed <= rights);
     let documents = granted.flat_map(|(name, rules, _, scopes)| grant(name, rules, scopes, namespace));
     documents.flat_map(|document| ["---\n".to_owned(), document]).collect()
+}
+
+/// Returns further manifests, with the rights to run the Instances of the `managed` namespaces.
+pub fn instance_manifests(namespace: &str, managed: &BTreeSet<String>, grants: &[WatchGrant]) -> String {
+    if managed.is_empty() {
+        return String::new();
+    }
+    let mut documents = vec![role("ClusterRole", "chatcli-watcher", None, WATCHER_RULES)];
+    let mut add = |name, rules: &str, scopes: &[String]| documents.extend(grant(name, rules, scopes, namespace));
+    add("opsdeck-instances", INSTANCE_RULES, &Vec::from_iter(managed.clone()));
+    add("opsdeck-instances-cluster", INSTANCE_CLUSTER_RULES, &[]);
+    let grants: Vec<_> = grants.iter().filter(|it| managed.contains(&it.namespace)).collect();
+    // An empty list of names would stand for all bindings.
+    if !grants.is_empty() {
+        let names = grants.iter().flat_map(|it| binding_names(&it.namespace, &it.name));
+        let names: BTreeSet<_> = names.map(|name| format!("{name:?}")).collect();
+        let names = Vec::from_iter(names).join(", ");
+        let mut targets: BTreeSet<_> = grants.iter().map(|it| it.target.clone()).collect();
+        if grants.iter().any(|it| it.is_cluster_wide()) {
+            targets.clear();
+        }
+        let named = |rules: &str| rules.replace("BINDING_NAMES", &names);
+        add(
+            "opsdeck-instances-binding",
+            &named(INSTANCE_BINDING_RULES),
+            &Vec::from_iter(targets),
+        );
+        add("opsdeck-instances-cleanup", &named(INSTANCE_CLEANUP_RULES), &[]);
+    }
+    documents
+        .iter()
+        .flat_map(|document| ["---\n", document.as_str()])
+        .collect()
 }
 
 /// Returns a ClusterRole with its bindings in `scopes`, or in the whole cluster if there are none.

@@ -53,6 +53,11 @@ pub trait Controller: Send {
     fn acts_beside_operator(&self) -> bool {
         false
     }
+
+    /// Returns the namespaces that the controller is limited to, if it has a list of its own.
+    fn namespaces(&self) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// The things that all controllers of a server share.
@@ -105,7 +110,9 @@ impl Runtime {
             };
             let context = new_context(name, controller.acts_beside_operator());
             writers.push(context.writer.clone());
-            entries.push((name, Some(context.health())));
+            let mut health = context.health();
+            health.namespaces = controller.namespaces();
+            entries.push((name, Some(health)));
             tasks.spawn(supervise(controller, context));
         }
         let (statuses, end_of_election) = (Statuses::new(authority, entries), CancellationToken::new());

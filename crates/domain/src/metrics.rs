@@ -74,6 +74,10 @@ metrics! {
     SLA_RESOLUTION: "sla_resolution_time_seconds", Histogram(30.0, 14), ["severity"], "Time until the resolution";
     SLA_COMPLIANCE: "sla_compliance_percentage", Lowest, ["severity"], "Compliance with the SLA, in percent";
     SLA_VIOLATIONS: "sla_violations", Counter, ["severity", "type"], "Breaches of an SLA";
+    RECONCILIATIONS: "reconciliations", Counter, ["result"], "Reconciliations of Instances";
+    RECONCILIATION_TIME: "reconciliation_duration_seconds", Histogram(0.005, 12), [], "Time to reconcile an Instance";
+    MANAGED_INSTANCES: "managed_instances", Highest, [], "Instances that Opsdeck runs";
+    INSTANCE_READY: "instance_ready", Highest, ["name", "namespace"], "1 if all replicas of an Instance are ready";
 }
 
 /// Label value for words that the schema does not know, which must not become series.

@@ -1,10 +1,10 @@
 //! The commands that print a manifest: `opsdeck crds`, `opsdeck openapi` and `opsdeck rbac`.
 
-use super::remediation::RightsArgs;
+use super::{instances::InstanceScopeArgs, remediation::RightsArgs};
 use crate::{config, rest};
 use axum::BoxError;
 use clap::Args;
-use opsdeck_cluster::{Permissions, rbac_manifests, remediation_manifests};
+use opsdeck_cluster::{Permissions, instance_manifests, rbac_manifests, remediation_manifests};
 use std::io::{self, Write as _};
 
 #[derive(Debug, Args)]
@@ -30,6 +30,8 @@ pub struct RbacArgs {
     pub watch_namespaces: Vec<String>,
     #[command(flatten)]
     pub remediation: RightsArgs,
+    #[command(flatten)]
+    pub instances: InstanceScopeArgs,
 }
 
 pub fn print_crds() -> Result<(), BoxError> {
@@ -62,6 +64,11 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
             &namespace,
             if fixed.is_empty() { &watched } else { &fixed },
             args.remediation.remediation,
+        ),
+        instance_manifests(
+            &namespace,
+            &args.instances.namespaces(&watched)?,
+            &args.instances.grants()?,
         ),
     ]
     .concat();

@@ -30,6 +30,7 @@ fn alerts_and_dashboard_use_existing_metrics() {
             state: ControllerState::Running,
             restarts: 0,
             message: String::new(),
+            namespaces: Vec::new(),
         }],
         ..ControllerReport::default()
     });

@@ -26,6 +26,7 @@ pub struct Statuses {
 #[derive(Clone, Debug)]
 pub(super) struct Health {
     pub permission: Permission,
+    pub namespaces: Vec<String>,
     failures: Arc<Mutex<Failures>>,
 }
 
@@ -78,6 +79,7 @@ impl Statuses {
                 state,
                 restarts: failures.restarts,
                 message: message.to_owned(),
+                namespaces: health.iter().flat_map(|health| health.namespaces.clone()).collect(),
             }
         };
         ControllerReport {
@@ -100,6 +102,7 @@ impl Health {
     pub(super) fn new(permission: Permission) -> Self {
         Self {
             permission,
+            namespaces: Vec::new(),
             failures: Arc::default(),
         }
     }

@@ -10,8 +10,9 @@ use opsdeck_api::{Single, controller::ControllerReport};
 /// response describes the replica that sends it.
 #[utoipa::path(get, path = "/controllers", responses((status = 200, body = Single<ControllerReport>)))]
 pub(crate) async fn get_controllers(request: ApiRequest) -> Result<Response, Error> {
-    json(&Single::<_, ()>::report(
-        "ControllerReport",
-        request.app.controllers.report(),
-    ))
+    let (mut report, scope) = (request.app.controllers.report(), request.scope());
+    for controller in &mut report.controllers {
+        controller.namespaces.retain(|namespace| scope.contains(namespace));
+    }
+    json(&Single::<_, ()>::report("ControllerReport", report))
 }

@@ -15,6 +15,7 @@ use axum::{
 };
 use http::{StatusCode, header};
 use jiff::Timestamp;
+use opsdeck_controllers::{Name, instances};
 use opsdeck_resources::{Kind, moment};
 use opsdeck_store::source::SyncState;
 use serde::Serialize;
@@ -53,6 +54,11 @@ fn metrics(app: &App) -> Response {
     app.metrics.controllers.set(&report);
     let is_acting = report.leader && !report.operator_active;
     app.metrics.operator.refresh(&app.catalog.snapshot(), is_acting);
+    let mut controllers = report.controllers.iter().filter(|_| is_acting);
+    if let Some(controller) = controllers.find(|controller| controller.name == Name::Instances.as_str()) {
+        let gauges = instances::gauges(&app.catalog.snapshot(), &controller.namespaces);
+        app.metrics.operator.record(gauges);
+    }
     let failing = is_acting.then(|| app.notifications.activity.failing_channels());
     app.metrics
         .failing_channels
