@@ -1,9 +1,12 @@
 //! The page that shows how this installation is set up.
 
 mod access;
+mod agents;
 mod alerts;
 mod fixes;
 mod installation;
+mod instances;
+mod model;
 mod notifications;
 mod retention;
 mod rules;
@@ -11,6 +14,7 @@ mod rules;
 use crate::{
     PageContext,
     components::{channels, format::capitalize, link::href},
+    pages::kinds::instances::runner,
     tr, view,
 };
 use leptos::prelude::*;
@@ -28,6 +32,9 @@ const SECTIONS: &[Section] = &[
     ("alerts", "Alerts", alerts::section),
     ("fixes", "Fixes", fixes::section),
     ("approval-rules", "Approval rules", rules::section),
+    ("model", "Model", model::section),
+    ("agents", "Agents", agents::section),
+    (runner::CONTROLLER, "Instances", instances::section),
     ("access", "Access", access::section),
     ("retention", "Retention", retention::section),
     ("cluster", "Cluster and permissions", installation::cluster),
@@ -61,6 +68,16 @@ pub(crate) fn settings() -> AnyView {
 fn public_url(path: &str) -> String {
     let PublicUrl(origin) = expect_context();
     origin + &href(path)
+}
+
+/// Returns the command that creates an API key for this installation.
+fn add_key_command(role: &str, name: &str) -> String {
+    let user = expect_context::<PageContext>().session.unwrap_or_default();
+    let add_key = format!("opsdeck keys add --role {role} --name {name}");
+    match user.server.source.as_str() {
+        "kubernetes" => format!("kubectl -n NAMESPACE exec deployment/opsdeck -- /{add_key}"),
+        _ => format!("{add_key} --api-keys-file FILE"),
+    }
 }
 
 /// Renders a label and its value, for a `<dl>`.

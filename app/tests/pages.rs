@@ -29,10 +29,14 @@ mod charts;
 mod controllers;
 #[path = "pages/diagnosis.rs"]
 mod diagnosis;
+#[path = "pages/explanations.rs"]
+mod explanations;
 #[path = "pages/fixes.rs"]
 mod fixes;
 #[path = "pages/incomplete_data.rs"]
 mod incomplete_data;
+#[path = "pages/instances.rs"]
+mod instances;
 #[path = "pages/notifications.rs"]
 mod notifications;
 #[path = "pages/operations.rs"]

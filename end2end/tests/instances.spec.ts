@@ -13,10 +13,20 @@ test("an Instance shows the messages of its conditions", async ({ page, api }) =
 test("an unreachable Instance shows why, and how to fix it", async ({ page, api }) => {
   const instance = findByPrefix(await api.list("instances"), "chatcli-eu");
   await open(page, "/instances");
-  await expect(page.getByRole("row").filter({ hasText: instance.name })).toContainText(/Unreachable.*No credential for the operator/);
+  await expect(page.getByRole("row").filter({ hasText: instance.name })).toContainText(/Unreachable.*No credential for the controller/);
   await linkTo(page, address("instances", instance)).click();
   const main = page.getByRole("main");
   await expect(main.locator(".title")).toContainText("Unreachable");
-  await expect(main).toContainText("the operator cannot use the server. Operator credential: No operator token");
+  await expect(main).toContainText("the server cannot be used. Operator credential: No operator token");
   await expect(main).toContainText("kubectl --namespace chatcli-eu create secret generic chatcli-eu-operator");
+});
+
+test("an Instance shows its checklist, and that nothing runs it", async ({ page }) => {
+  await open(page, "/instances/chatcli/chatcli");
+  const items = page.getByRole("region", { name: "Production checklist" }).getByRole("listitem");
+  await expect(items.filter({ hasText: "Pinned image" })).toContainText("Passed");
+  await expect(items.filter({ hasText: "Replicas and volume" })).toContainText("Not met");
+  await expect(page.getByRole("button", { name: "Probe again" })).toHaveCount(0);
+  await page.locator(".warn", { hasText: "Opsdeck does not run the Instances in chatcli," }).getByRole("link").click();
+  await expect(page.getByRole("region", { name: "Instances" }).getByText("--manage-instances")).toBeInViewport();
 });

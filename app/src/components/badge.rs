@@ -103,7 +103,7 @@ impl StateLabel {
         }
     }
 
-    /// `is_usable` tells whether the operator can connect.
+    /// `is_usable` tells whether the controller can connect.
     pub(crate) fn instance(ready: bool, is_usable: bool) -> Self {
         match (ready, is_usable) {
             (false, _) => Self::new(Tone::Bad, Icon::Cross, "Not ready"),

@@ -27,21 +27,21 @@ fn explain(condition: &str) -> Explanation {
             description: "The server has a TLS certificate.",
             problem: "No TLS certificate",
             when_false: "The Deployment is not created. Set spec.server.tls.secretName to a Secret with tls.crt and tls.key.",
-            when_unknown: "TLS is disabled, or the operator has not checked it yet. The operator needs TLS 1.3 to connect to the server.",
+            when_unknown: "TLS is disabled, or not checked yet. Probes and analyses need TLS 1.3.",
         },
         "AuthenticationConfigured" => Explanation {
             name: "Authentication",
             description: "The server requires clients to authenticate.",
             problem: "No authentication",
             when_false: "The Deployment is not created, because the server would be open to everyone. Set spec.server.token or a JWT key in spec.server.security.",
-            when_unknown: "The operator has not checked this yet.",
+            when_unknown: "Not checked yet.",
         },
         "OperatorCredentialConfigured" => Explanation {
             name: "Operator credential",
-            description: "The operator can authenticate to the server.",
-            problem: "No credential for the operator",
-            when_false: "The server runs, but the operator cannot use it for analyses. Set spec.server.token, operatorTokenRef, a JWT secret or a client certificate.",
-            when_unknown: "The operator has not checked this yet.",
+            description: "The controller has a credential for the server.",
+            problem: "No credential for the controller",
+            when_false: "The server runs, but cannot be probed or used for analyses. Set spec.server.token, operatorTokenRef, a JWT secret or a client certificate.",
+            when_unknown: "Not checked yet.",
         },
         "Available" => Explanation {
             name: "Pods",
@@ -52,10 +52,16 @@ fn explain(condition: &str) -> Explanation {
         },
         "ServerReachable" => Explanation {
             name: "Connection",
-            description: "The server responds to the operator.",
+            description: "The server responds to probes.",
             problem: "The server does not respond",
             when_false: "The last probe failed. Check the certificate, the credential and the API key of the LLM provider.",
-            when_unknown: "Not probed yet. The operator probes the server when all pods are ready.",
+            when_unknown: "Not probed yet. A probe needs all pods to be ready.",
+        },
+        "Reconciled" => Explanation {
+            name: "Specification",
+            problem: "Not fully applied",
+            when_false: "Opsdeck has not applied all of the specification. This does not depend on the conditions above.",
+            ..Explanation::default()
         },
         _ => Explanation::default(),
     }

@@ -79,6 +79,10 @@ fn other_duties(report: &ControllerReport, of: Actor) -> Option<String> {
         "escalations" => Some(tr("escalations")),
         "slos" => Some(tr("SLOs")),
         "alerts" => Some(tr("alerts")),
+        // Most installations use none of these, so the page does not call them off.
+        "instances" if of != Actor::Nobody => Some(tr("Instances")),
+        "instance-alerts" if of == Actor::Opsdeck => Some(tr("the alerts of an Instance")),
+        "explanations" if of == Actor::Opsdeck => Some(tr("explanations by a model")),
         _ => None,
     });
     let duties = Some(join_names(&duties.collect::<Vec<_>>())).filter(|duties| !duties.is_empty())?;

@@ -15,7 +15,7 @@ use crate::{
     client::ApiError,
     components::{
         badge::State,
-        field::{list, text},
+        field::{is_true, list, text},
         link::encode_segment,
         notice::{ErrorNotice, settings_notice},
         resource::{ApiResource, use_api},
@@ -23,7 +23,7 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{Query, incident::IncidentItem};
+use opsdeck_api::{Query, fix::FixState, incident::IncidentItem};
 use serde_json::Value;
 
 /// Loads the fixes of the incident with this namespace and name.
@@ -42,16 +42,32 @@ pub(crate) fn is_on_card(response: &Result<Value, ApiError>, plan: &str) -> bool
     fixes.any(|fix| text(fix, "/name") == plan)
 }
 
+/// Returns the `IncidentFixes` of a response, or null.
+pub(crate) fn spec(response: &Result<Value, ApiError>) -> &Value {
+    response.as_ref().map_or(&Value::Null, |response| &response["spec"])
+}
+
+/// Returns whether the API accepts a proposal now. It does not while a fix runs.
+pub(crate) fn accepts_proposal(fixes: &Value) -> bool {
+    is_true(fixes, "/acceptsProposals") && !list(fixes, "/items").iter().any(state::is_running)
+}
+
+/// Returns the fix that a new proposal would replace.
+pub(crate) fn waiting(fixes: &Value) -> Option<&Value> {
+    let mut items = list(fixes, "/items").iter();
+    items.find(|fix| state::state(fix) == FixState::WaitingForApproval)
+}
+
 /// Renders the card. `suggestion` is the `SuggestedFix` of the diagnosis, or null. It is shown
 /// while no fix is in progress.
 pub(crate) fn fix_card(incident: &IncidentItem, response: &Result<Value, ApiError>, suggestion: &Value) -> AnyView {
-    let fixes = response.as_ref().map_or(&Value::Null, |response| &response["spec"]);
+    let fixes = spec(response);
     let items = list(fixes, "/items");
     let current = items.iter().find(|fix| state::is_open(fix)).or(items.first());
     let is_resolved = incident.state == "Resolved";
     let needs_advice = !is_resolved && current.is_none_or(state::has_not_helped);
     let advice = (needs_advice && suggestion.is_object()).then(|| advice::suggestion(suggestion));
-    let links = buttons::editor_links(incident, fixes, current);
+    let links = buttons::editor_links(incident, fixes, current).filter(|_| accepts_proposal(fixes));
     if current.is_none() && advice.is_none() && links.is_none() {
         return ().into_any();
     }

@@ -54,6 +54,8 @@ pub(crate) struct ObjectRef {
     list: &'static str,
     namespace: String,
     name: String,
+    /// Empty, or a fragment such as `#model`. See [`ObjectRef::in_section`].
+    section: String,
 }
 
 /// An operation that the user can start.
@@ -213,7 +215,15 @@ impl ObjectRef {
             list,
             namespace: namespace.to_owned(),
             name: name.to_owned(),
+            section: String::new(),
         }
+    }
+
+    /// Gives a second group of operations on one object its own results. The section becomes the
+    /// fragment of their paths, which is not sent to the API.
+    pub(crate) fn in_section(self, section: &str) -> Self {
+        let section = format!("#{section}");
+        Self { section, ..self }
     }
 
     /// Returns the API path of an operation.
@@ -222,7 +232,7 @@ impl ObjectRef {
             return format!("{}/{verb}", self.list);
         }
         let path = format!("{}/{}/{verb}", self.list, encode_segment(&self.name));
-        Query::default().with("namespace", &self.namespace).on(&path)
+        Query::default().with("namespace", &self.namespace).on(&path) + &self.section
     }
 
     fn page(&self) -> String {
@@ -545,6 +555,7 @@ mod tests {
             "/incidents/web/resolve?namespace=bank",
             "/incidents/web2/resolve?namespace=shop",
             "/approvals/web/resolve?namespace=shop",
+            "/incidents/web/resolve?namespace=shop#model",
             "/incidents",
             "",
         ] {

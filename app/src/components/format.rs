@@ -47,6 +47,15 @@ pub(crate) fn format_decimals(number: f64, decimals: u32) -> String {
     format!("{sign}{}.{:02$}", scaled / scale, scaled % scale, decimals as usize)
 }
 
+/// Formats US dollars. One question to a model can cost less than a cent.
+pub(crate) fn format_dollars(dollars: f64) -> String {
+    match dollars > 0.0 && dollars < 0.1 {
+        true if dollars < 0.0001 => "< $0.0001".to_owned(),
+        true => format!("${}", format_decimals(dollars, 4)),
+        false => format!("${}", format_decimals(dollars, 2)),
+    }
+}
+
 /// Formats `0.93` as `93 %`.
 pub(crate) fn format_percent(share: f64) -> String {
     format!("{}\u{202f}%", (share * 100.0).round() as i64)

@@ -10,7 +10,7 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{approval::ApprovalItem, incident::IncidentItem, instance::InstanceItem, postmortem::PostMortemItem};
+use opsdeck_api::{approval::ApprovalItem, incident::IncidentItem, postmortem::PostMortemItem};
 
 pub(crate) fn incident_actions(incident: &IncidentItem) -> AnyView {
     let object = ObjectRef::new("/incidents", &incident.namespace, &incident.name);
@@ -299,12 +299,6 @@ pub(crate) fn post_mortem_actions(post_mortem: &PostMortemItem) -> AnyView {
         Operation::with_form("feedback", "Rate remediation", "", feedback),
     ];
     operation_forms(object, tr("review and close post-mortems"), operations)
-}
-
-pub(crate) fn instance_actions(instance: &InstanceItem) -> AnyView {
-    let object = ObjectRef::new("/instances", &instance.namespace, &instance.name);
-    let operations = vec![Operation::one_click("reprobe", "Probe again")];
-    operation_forms(object, tr("probe Instances"), operations)
 }
 
 #[cfg(test)]

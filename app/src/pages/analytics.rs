@@ -9,7 +9,7 @@ use crate::{
         field::{count, list, text},
         figures::{cell, collapsed, table},
         filter::{ChoiceFilter, TextFilter},
-        format::{action_label, format_count, format_decimals, format_part, format_percent},
+        format::{action_label, format_count, format_dollars, format_part, format_percent},
         incident_chart::{IncidentChart, fill_days},
         link::{href, object_href, use_query},
         period::{PeriodFilter, invalid_date_notice},
@@ -23,7 +23,7 @@ use leptos_meta::Title;
 use mean_times::{mean_times, weekly_chart};
 use opsdeck_api::{
     List, Query, Single,
-    analytics::{AnalyticsSummary, CostSummary, MeanPoint, RemediationStat, TopResource, TrendPoint},
+    analytics::{AnalyticsSummary, MeanPoint, RemediationStat, TopResource, TrendPoint},
 };
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -65,7 +65,7 @@ pub(crate) fn Analytics() -> impl IntoView {
         })}
         {section("Compliance", "compliance", |report: Value| compliance(&report["spec"]))}
         {section("Capacity", "capacity", |response: Value| capacity(list(&response, "/items")))}
-        {section("AI cost", "cost", |report: Single<CostSummary>| cost(&report.spec))}
+        {section("AI cost", "cost", |report: Value| cost(&report["spec"]))}
     }
 }
 
@@ -363,20 +363,36 @@ fn capacity(deployments: &[Value]) -> Option<AnyView> {
     ))
 }
 
-fn cost(cost: &CostSummary) -> Option<AnyView> {
-    if cost.incident_count == 0 {
-        return None;
-    }
-    Some(facts(vec![
-        ("Period", period(&cost.period_start, &cost.period_end), None),
-        ("Total", format!("${}", format_decimals(cost.total_llm_cost.0, 2)), None),
+/// Shows a `CostSummary`.
+fn cost(report: &Value) -> Option<AnyView> {
+    let incidents = Some(count(report, "/incidentCount")).filter(|incidents| *incidents > 0)?;
+    let own = &report["ownModel"];
+    let lacks_prices = own.is_object() && own["cost"].is_null();
+    let dollars = |amount: &Value| match amount.as_f64().unwrap_or_default() {
+        // An amount of 0 would say that the model is free.
+        0.0 if lacks_prices => tr("no prices are set").to_owned(),
+        amount => format_dollars(amount),
+    };
+    let mut rows = vec![
         (
-            "Per incident",
-            format!("${}", format_decimals(cost.cost_per_incident.0, 2)),
-            None,
+            "Period",
+            period(text(report, "/periodStart"), text(report, "/periodEnd")),
         ),
-        ("Incidents with costs", format_count(cost.incident_count), None),
-    ]))
+        ("Total", dollars(&report["totalLLMCost"])),
+        ("Per incident", dollars(&report["costPerIncident"])),
+        ("Incidents with costs", format_count(incidents)),
+    ];
+    if own.is_object() {
+        rows.extend([
+            ("Explanations", format_count(count(own, "/requests"))),
+            ("Their input tokens", format_count(count(own, "/inputTokens"))),
+            ("Their output tokens", format_count(count(own, "/outputTokens"))),
+            ("Their cost", dollars(&own["cost"])),
+        ]);
+    }
+    Some(facts(
+        rows.into_iter().map(|(label, value)| (label, value, None)).collect(),
+    ))
 }
 
 /// Shows labels with their values. The optional path links the value to a page.

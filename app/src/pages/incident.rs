@@ -1,8 +1,9 @@
-//! The page of one incident: impact, cause, alerts, changes, fix, evidence and activity.
+//! The page of one incident: impact, cause, alerts, changes, explanation, fix, evidence and activity.
 
 mod alerts;
 mod deadlines;
 mod diagnosis;
+mod explanation;
 mod facts;
 
 use crate::{
@@ -50,6 +51,8 @@ struct IncidentDetails {
     diagnosis: Value,
     /// The `IncidentNotifications`.
     notifications: Value,
+    /// The `IncidentExplanations`.
+    explanations: Value,
     fixes: Result<Value, ApiError>,
     insights: Vec<InsightItem>,
     plans: Vec<RemediationDetail>,
@@ -78,6 +81,7 @@ pub(crate) fn Incident() -> impl IntoView {
     let history: ApiResource<List<StatePeriod>> = use_api(route("/history"));
     let report: ApiResource<Value> = use_api(route("/diagnosis"));
     let notifications: ApiResource<Value> = use_api(route("/notifications"));
+    let explanations: ApiResource<Value> = use_api(route("/explanations"));
     let of_resource: ApiResource<u64> = use_api_with(route(""), |api, path, _| count_of_resource(api, path));
     let fixes = fix::use_fixes(object);
     let related =
@@ -101,6 +105,7 @@ pub(crate) fn Incident() -> impl IntoView {
                 incident,
                 diagnosis: loaded(tr("the diagnosis"), report.get().await, &mut errors)["spec"].take(),
                 notifications: loaded(tr("the notifications"), notifications.get().await, &mut errors)["spec"].take(),
+                explanations: loaded(tr("the explanations"), explanations.get().await, &mut errors)["spec"].take(),
                 fixes: fixes.get().await,
                 insights: loaded(tr("the AI insights"), insights.get().await.map(|list| list.items), &mut errors),
                 plans: loaded(tr("the remediation plans"), plans.get().await, &mut errors),
@@ -150,6 +155,7 @@ fn details_view(details: IncidentDetails) -> AnyView {
         incident,
         diagnosis,
         notifications,
+        explanations,
         fixes,
         mut insights,
         mut plans,
@@ -181,7 +187,9 @@ fn details_view(details: IncidentDetails) -> AnyView {
     let has_changes = is_inspected || !list(&diagnosis, "/changes").is_empty();
     let plan_items: Vec<_> = plans.iter().map(|plan| plan.item.clone()).collect();
     let summary = (!is_diagnosed || !plans.is_empty()).then(|| summarize(&incident, &plan_items, &approvals));
-    let no_analysis = !is_diagnosed && insights.is_empty() && plans.is_empty() && errors.is_empty();
+    let explanation = explanation::explanation_panel(&incident, &explanations, fix::spec(&fixes));
+    let no_analysis =
+        !is_diagnosed && insights.is_empty() && explanation.is_none() && plans.is_empty() && errors.is_empty();
     let plans = plans.into_iter().map(|plan| {
         let mut approvals = approvals.iter();
         let approval = approvals.find(|approval| approval.plan.as_ref() == Some(&plan.item.name));
@@ -208,6 +216,7 @@ fn details_view(details: IncidentDetails) -> AnyView {
                 {has_cause.then(|| diagnosis::cause_panel(&incident, &diagnosis))}
                 {alerts::alerts_panel(&diagnosis)}
                 {has_changes.then(|| diagnosis::changes_panel(&incident, &diagnosis))}
+                {explanation}
                 {insights.into_iter().map(insight_panel).collect_view()}
                 {fix::fix_card(&incident, &fixes, &diagnosis["fix"])}
                 {plans.collect_view()}

@@ -5,7 +5,7 @@ mod clusters;
 pub(crate) mod effect;
 pub(crate) mod incidents;
 mod insights;
-mod instances;
+pub(crate) mod instances;
 mod policies;
 mod postmortems;
 mod remediations;

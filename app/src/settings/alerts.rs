@@ -1,29 +1,19 @@
 //! The configuration with which Alertmanager and Grafana send their alerts to this server.
 
-use super::{fact, public_url};
+use super::{add_key_command, fact, public_url};
 use crate::{
-    PageContext,
     client::API_ROOT,
     components::copy::{Command, with_code},
     tr, view,
 };
 use leptos::prelude::*;
 
-const ADD_KEY: &str = "opsdeck keys add --role alerts --name alertmanager";
-const IN_POD: &str = "kubectl -n NAMESPACE exec deployment/opsdeck -- /";
-
 pub(super) fn section() -> AnyView {
-    let page = expect_context::<PageContext>();
-    let source = page.session.unwrap_or_default().server.source;
     let url = public_url(&format!("{API_ROOT}/alerts"));
-    let add_key = match source.as_str() {
-        "kubernetes" => format!("{IN_POD}{ADD_KEY}"),
-        _ => format!("{ADD_KEY} --api-keys-file FILE"),
-    };
     view! {
         <p>{tr("An alert joins the open incident of its workload, or opens an incident that resolves with the alert.")}</p>
         <h3>{tr("1. Create a key that can only send alerts")}</h3>
-        <Command text=add_key />
+        <Command text=add_key_command("alerts", "alertmanager") />
         <h3>{tr("2. Add a receiver to Alertmanager")}</h3>
         <Command text=alertmanager(&url) />
         <p class="dim">

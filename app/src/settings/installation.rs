@@ -49,14 +49,18 @@ pub(super) fn controllers() -> AnyView {
             true => tr("The ChatCLI operator runs in this cluster. Opsdeck leaves its work to it."),
             false => tr("The ChatCLI operator does not run. Opsdeck does not need it."),
         };
+        let states = report
+            .controllers
+            .iter()
+            .map(|status| fact(&status.name, controller_state(status)));
         view! {
-            <dl class="facts">{report.controllers.into_iter().map(controller).collect_view()}</dl>
+            <dl class="facts">{states.collect_view()}</dl>
             <p class="dim">{operator}</p>
         }
     })
 }
 
-fn controller(status: ControllerStatus) -> AnyView {
+pub(super) fn controller_state(status: &ControllerStatus) -> AnyView {
     let state = match status.state {
         ControllerState::Running => tr("Running"),
         ControllerState::Standby => tr("Runs in another replica"),
@@ -66,7 +70,7 @@ fn controller(status: ControllerStatus) -> AnyView {
         ControllerState::Off => tr("Off"),
     };
     let message = (!status.message.is_empty()).then(|| view! { <p class="warn">{with_code(&status.message)}</p> });
-    fact(&status.name, view! { {state} {message} })
+    view! { {state} {message} }
 }
 
 pub(super) fn kinds() -> AnyView {

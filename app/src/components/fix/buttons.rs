@@ -1,6 +1,6 @@
 //! The operations on a fix.
 
-use super::state::{is_open, state};
+use super::state::state;
 use crate::{
     access::{has_role, user_name},
     components::{
@@ -81,10 +81,9 @@ fn vote_forms(fix: &Value, is_reverted: bool) -> AnyView {
     }
 }
 
-/// Links to the page that proposes a fix. None if the user cannot propose one now.
+/// Links to the page that proposes a fix. None if the role of the user does not allow that.
 pub(super) fn editor_links(incident: &IncidentItem, fixes: &Value, current: Option<&Value>) -> Option<AnyView> {
-    let is_running = current.is_some_and(|fix| is_open(fix) && state(fix) != FixState::WaitingForApproval);
-    if !is_true(fixes, "/acceptsProposals") || !has_role(Role::Operator, &incident.namespace) || is_running {
+    if !has_role(Role::Operator, &incident.namespace) {
         return None;
     }
     let editor = object_href("/incidents", &incident.namespace, &incident.name) + "/fix";

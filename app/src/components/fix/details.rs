@@ -20,8 +20,18 @@ use serde_json::Value;
 /// Shows the title, the reason and the progress.
 pub(crate) fn summary(fix: &Value) -> AnyView {
     let until = non_empty(fix, "/until").map(|at| view! { {tr(" Time left: ")} <Until at=at passed=tr("a moment") /> });
+    let suggested = match text(fix, "/suggestedBy") {
+        "model" => Some(tr(
+            "A model suggested this fix. It can be wrong, or misled by a log: decide by the diff.",
+        )),
+        "agent" => Some(tr(
+            "An agent proposed this fix and wrote its reason. Nobody has verified that text: decide by the diff.",
+        )),
+        _ => None,
+    };
     view! {
         <div class="body stack tight">
+            {suggested.map(|text| view! { <p class="warn">{text}</p> })}
             <div>
                 <h3 class="what">{non_empty(fix, "/title")}</h3>
                 <p class="dim pre">{non_empty(fix, "/reason")}</p>

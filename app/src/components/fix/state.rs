@@ -23,6 +23,10 @@ pub(super) fn is_open(fix: &Value) -> bool {
     position(fix).1 == "now"
 }
 
+pub(super) fn is_running(fix: &Value) -> bool {
+    is_open(fix) && state(fix) != WaitingForApproval
+}
+
 /// Returns whether the fix has ended, and has left the problem to a person.
 pub(super) fn has_not_helped(fix: &Value) -> bool {
     !is_open(fix) && !matches!(state(fix), Suggested | Fixed)

@@ -42,7 +42,7 @@ impl SubmitState {
 
 /// Returns the id of the element that shows the results.
 pub(super) fn result_id(object: &ObjectRef) -> String {
-    format!("outcome{}-{}", object.list.replace('/', "-"), object.name)
+    format!("outcome{}-{}{}", object.list, object.name, object.section).replace(['/', '#'], "-")
 }
 
 pub(super) fn result_view(state: FormState, object: ObjectRef) -> AnyView {
@@ -148,7 +148,10 @@ fn success_message(verb: &str) -> &'static str {
         "reject" => tr("Your rejection is recorded."),
         "undo" => tr("The undo waits for approval."),
         "pull-request" => tr("The pull request is open."),
-        "reprobe" => tr("Probe requested. The result will appear here."),
+        // The panel shows the state of the request.
+        "explanations" => "",
+        "fixes" => tr("Proposed. Review it under Fix."),
+        "reprobe" => tr("Probe requested."),
         "review" => tr("In review."),
         "close" => tr("Closed."),
         "feedback" => tr("Thank you. Your feedback is stored with the post-mortem."),

@@ -1,7 +1,7 @@
 //! Tells whether the objects of a kind have an effect in this installation. A policy with
 //! `enabled: true` does nothing if no controller acts on it.
 
-use super::KindView;
+use super::{KindView, instances::runner};
 use crate::{
     client::{Api, ApiError},
     components::{
@@ -21,7 +21,7 @@ use serde_json::Value;
 const CHANNEL_STATES: [&str; 4] = ["imported", "invalid", "failing", "ready"];
 
 /// Loads a list or an object. If the kind has a controller, the response gets the member `notice`,
-/// and each object gets `effect`.
+/// and each object gets `effect`, or `runBy` if it is an Instance.
 pub(crate) fn use_objects(
     kind: &'static KindView,
     path: impl Fn() -> String + Send + Sync + 'static,
@@ -35,6 +35,10 @@ pub(crate) fn use_objects(
 async fn load(api: Api, path: String, controller: &str) -> Result<Value, ApiError> {
     let mut response = api.get_value(&path).await?;
     let report = api.get_value("/controllers").await.unwrap_or_default();
+    if controller == runner::CONTROLLER {
+        response["notice"] = runner::add_runners(&mut response, &report["spec"]).into();
+        return Ok(response);
+    }
     let (effect, mut notice) = controller_effect(&report["spec"], controller);
     let mut settings = None;
     if controller == "notifications" && effect != "operator" {
@@ -105,6 +109,8 @@ pub(super) fn label(policy: &Value) -> StateLabel {
 /// Renders the reason why Opsdeck does not act on the objects of a response.
 pub(crate) fn notice(kind: &KindView, response: &Value) -> Option<AnyView> {
     let notice = Some(text(response, "/notice")).filter(|notice| !notice.is_empty())?;
-    let section = kind.controller.filter(|name| *name == channels::SECTION);
+    let section = kind
+        .controller
+        .filter(|name| [channels::SECTION, runner::CONTROLLER].contains(name));
     Some(settings_notice("warn", notice, section.unwrap_or("controllers")))
 }

@@ -27,7 +27,7 @@ pub(super) static VIEW: KindView = KindView {
         ),
         AGE,
     ],
-    empty_hint: "Only the ChatCLI operator asks a language model. The page of an incident shows the cause that Opsdeck has found.",
+    empty_hint: "The page of an incident shows its cause, and the explanation of a model if one is configured.",
     summary,
     body: |item| insight_panel(parse(item, "")),
     facts: &[

@@ -1,4 +1,7 @@
-//! Instances: the ChatCLI servers that the operator manages.
+//! Instances: the ChatCLI servers that Opsdeck or the ChatCLI operator runs.
+
+mod checklist;
+pub(crate) mod runner;
 
 use super::{AGE, CREATED, Column, KindView, panel};
 use crate::{
@@ -7,7 +10,6 @@ use crate::{
         condition::{Conditions, condition_name, first_problem, problem_label},
         field::{Field, Format, count, is_true, parse, text},
         format::{format_count, join_names, plural},
-        object_actions::instance_actions,
         resource::{ApiResource, transition_with, use_api, use_count},
     },
     tr, tr_format, view,
@@ -22,22 +24,25 @@ use serde_json::Value;
 const READY: Format = Format::State(|item| StateLabel::instance(is_true(item, "/ready"), is_usable(&parse(item, ""))));
 
 pub(super) static VIEW: KindView = KindView {
+    controller: Some(runner::CONTROLLER),
     columns: &[
         Column::new("State", "/ready", "c-state", READY).with_detail("", Format::Custom(problem)),
         Column::name("Instance").with_detail("/namespace", Format::Text),
         Column::new("Model", "/model", "c-res", MODEL).with_detail("/provider", Format::Text),
+        Column::new("Run by", "", "c-fact c-wide", RUN_BY),
         Column::new("Drives AIOps", "/drivesAIOps", "c-drives", Format::Words),
         Column::new("Replicas", "/readyReplicas", "c-tries num", Format::Custom(replicas)),
         Column::new("Version", "/version", "c-risk", Format::Text),
         AGE,
     ],
     above: Some(overview),
-    empty_hint: "Only the ChatCLI operator runs Instances, for its language models. Opsdeck finds and fixes problems without one.",
+    empty_hint: "An Instance is a ChatCLI server. The settings show who runs them. Opsdeck finds and fixes problems without one.",
     badges: &[Field::new("", "", READY)],
-    summary: |item| summary(&parse(item, "")),
-    actions: |item| instance_actions(&parse(item, "")),
+    summary,
+    actions: runner::actions,
     body,
     facts: &[
+        Field::new("Run by", "", RUN_BY),
         Field::new("Drives AIOps", "", Format::Custom(drives_aiops)),
         Field::new("Replicas", "", Format::Custom(replicas)),
         Field::new("Provider", "/provider", Format::Text),
@@ -50,14 +55,16 @@ pub(super) static VIEW: KindView = KindView {
             "",
             Format::Custom(|item| Some(tls(&parse(item, "/tls")).into_any())),
         ),
-        Field::new("Last probe", "/probedAt", Format::DateTime),
+        Field::new("Probe result since", "/probedAt", Format::DateTime),
         CREATED,
     ],
     more_facts: |item| entries(&item["resources"]),
     ..KindView::new(&INSTANCES, "Instance", "Instances")
 };
 
-/// If one of these is not met, the operator cannot use the server although its pods are ready.
+const RUN_BY: Format = Format::Custom(runner::label);
+
+/// If one of these is not met, the server cannot be used although its pods are ready.
 const CONNECTION_CONDITIONS: [&str; 2] = ["OperatorCredentialConfigured", "ServerReachable"];
 
 const MODEL: Format = Format::Custom(|item| {
@@ -67,7 +74,7 @@ const MODEL: Format = Format::Custom(|item| {
     })
 });
 
-/// Returns whether the operator can use the server, as far as it is known.
+/// Returns whether the server can be used, as far as it is known.
 fn is_usable(instance: &InstanceItem) -> bool {
     let mut conditions = instance.conditions.iter();
     !conditions.any(|condition| CONNECTION_CONDITIONS.contains(&&*condition.kind) && condition.status == "False")
@@ -120,7 +127,15 @@ fn driver(list: &List<InstanceItem>) -> String {
     }
 }
 
-fn summary(instance: &InstanceItem) -> String {
+fn summary(item: &Value) -> String {
+    let instance: &InstanceItem = &parse(item, "");
+    let is_untouched = instance
+        .conditions
+        .iter()
+        .all(|condition| condition.status == "Unknown");
+    if is_untouched && runner::is_unattended(item) {
+        return tr("Nothing has started this Instance.").to_owned();
+    }
     let Some(condition) = first_problem(instance) else {
         return if instance.ready {
             tr("The Instance is ready and all conditions are met.").to_owned()
@@ -133,7 +148,7 @@ fn summary(instance: &InstanceItem) -> String {
     let reason = reason.map_or_else(String::new, |reason| format!(": {}", reason.trim_end_matches('.')));
     let state = match (instance.ready, is_usable(instance)) {
         (false, _) => tr("The Instance is not ready."),
-        (true, false) => tr("The pods are ready, but the operator cannot use the server."),
+        (true, false) => tr("The pods are ready, but the server cannot be used."),
         (true, true) => tr("The pods are ready, but a condition is not met."),
     };
     format!("{state} {name}{reason}.")
@@ -152,6 +167,7 @@ fn body(item: &Value) -> AnyView {
     let has_entries = |member: &str| item[member].as_object().is_some_and(|entries| !entries.is_empty());
     view! {
         {panel(tr("Conditions"), tr("each depends on the ones above"), conditions)}
+        {checklist::checklist_panel(item)}
         {has_entries("env").then(|| panel(tr("Environment"), tr("secret values are masked"), entries(&item["env"])))}
         {has_entries("settings").then(|| panel(tr("Other settings"), tr("secret values are masked"), entries(&item["settings"])))}
     }

@@ -89,7 +89,7 @@ fn tile(
     link(page, label, content)
 }
 
-/// Empty unless the ChatCLI operator has Instances.
+/// Empty if there are no Instances.
 fn instances_tile() -> AnyView {
     let not_ready = use_count(|| "/instances?ready=false&pageSize=1".into());
     let instances: ApiResource<Value> = use_api(|| "/instances?pageSize=100".into());

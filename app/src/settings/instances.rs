@@ -1,0 +1,38 @@
+//! The namespaces in which Opsdeck runs Instances.
+
+use super::{fact, installation::controller_state};
+use crate::{
+    components::{
+        copy::{Command, with_code},
+        resource::{ApiResource, use_api},
+    },
+    pages::kinds::instances::runner::CONTROLLER,
+    tr, view,
+};
+use leptos::prelude::*;
+use opsdeck_api::{Single, controller::ControllerReport};
+
+const FLAG: &str = "opsdeck serve --manage-instances NAMESPACE";
+
+pub(super) fn section() -> AnyView {
+    let report: ApiResource<Single<ControllerReport>> = use_api(|| "/controllers".into());
+    report.view_or_error(tr("the controllers"), |Single { spec: report, .. }| {
+        let mut controllers = report.controllers.into_iter();
+        let status = controllers.find(|status| status.name == CONTROLLER && !status.namespaces.is_empty());
+        let state = match status {
+            Some(status) => view! {
+                <dl class="facts">
+                    {fact(tr("Namespaces"), status.namespaces.join(", "))}
+                    {fact(tr("State"), controller_state(&status))}
+                </dl>
+            },
+            None if report.operator_active => view! { <p>{tr("The ChatCLI operator runs the Instances.")}</p> },
+            None => view! { <p>{tr("Opsdeck runs no Instance in the namespaces that you see.")}</p> },
+        };
+        view! {
+            {state}
+            <p class="dim">{with_code(tr("An Instance is a ChatCLI server. Opsdeck runs those in the namespaces under `permissions.instances` in the Helm chart, or in this flag, which needs a cluster:"))}</p>
+            <Command text=FLAG />
+        }
+    })
+}

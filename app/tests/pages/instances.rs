@@ -1,0 +1,61 @@
+//! The pages say who runs an Instance.
+
+use super::*;
+use opsdeck_api::instance::InstanceItem;
+
+const NOTICE: &str = "Opsdeck does not run the Instances in";
+
+fn instance(namespace: &str) -> InstanceItem {
+    InstanceItem {
+        name: "chat".into(),
+        namespace: namespace.into(),
+        ..InstanceItem::default()
+    }
+}
+
+/// Returns an API whose controller manages the namespace `shop`.
+fn api(state: &str, is_operator_active: bool) -> MockApi {
+    let controller = json!({"name": "instances", "state": state, "restarts": 0, "namespaces": ["shop"]});
+    let report = json!({"leader": true, "operatorActive": is_operator_active, "controllers": [controller]});
+    MockApi::signed_in().with("/controllers", &Single::<_>::report("ControllerReport", report))
+}
+
+#[tokio::test]
+async fn probe_is_promised_only_if_somebody_runs() {
+    for (namespace, state, is_operator_active, runner) in [
+        ("shop", "standby", false, "Opsdeck"),
+        ("shop", "paused", true, "ChatCLI operator"),
+        ("bank", "running", false, "nobody"),
+    ] {
+        let api = api(state, is_operator_active).with("/instances/chat", &json!({"spec": instance(namespace)}));
+        let page = api.render(&format!("/instances/{namespace}/chat")).await;
+        page.assert_contains(&format!("<dd>{runner}</dd>"));
+        assert_eq!(page.text().contains("Probe again"), runner != "nobody", "{runner}");
+        assert_eq!(page.text().contains(NOTICE), runner == "nobody", "{runner}");
+    }
+}
+
+#[tokio::test]
+async fn list_names_each_unmanaged_namespace_once() {
+    let instances = ["bank", "shop", "bank", "edge"].map(instance).to_vec();
+    let api = api("running", false).with("/instances", &list("InstanceList", 4, instances));
+    let page = api.render("/instances").await;
+    page.assert_contains(&format!("{NOTICE} bank and edge,"));
+}
+
+#[tokio::test]
+async fn settings_show_what_is_turned_on() {
+    let api = api("running", false);
+    let page = api.render_page("/settings", ServerPage::at("/settings")).await;
+    page.assert_contains("<dd>shop</dd>");
+    page.assert_contains("The MCP endpoint is off.");
+
+    let server = ServerInfo {
+        mcp: true,
+        ..ServerInfo::default()
+    };
+    let page = MockApi::with_server(server)
+        .render_page("/settings", ServerPage::at("/settings"))
+        .await;
+    page.assert_contains("<code>https://ops.example.com/mcp</code>");
+}
