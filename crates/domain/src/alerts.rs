@@ -1,9 +1,10 @@
-//! Alerts from Alertmanager and Grafana, and their incidents.
+//! Alerts from Alertmanager, Grafana and a ChatCLI Instance, and their incidents.
 
 mod alert;
 pub mod evidence;
 mod id;
 mod index;
+pub mod instance;
 pub mod intake;
 mod inventory;
 pub mod lifecycle;

@@ -2,6 +2,9 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+#[path = "alerts/instance.rs"]
+mod instance;
+
 use Outcome::{Ignored, Joined, Opened, Repeated, Resolved, Untracked};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::NUMBER_LABEL;
@@ -63,10 +66,14 @@ impl Store {
     fn send_with(&mut self, inventory: &Inventory, alerts: &[Value]) -> Vec<Outcome> {
         let body = json!({ "alerts": alerts }).to_string();
         let alerts = payload::parse(body.as_bytes(), inventory, self.now).unwrap().alerts;
+        self.store(&alerts)
+    }
+
+    fn store(&mut self, alerts: &[Alert]) -> Vec<Outcome> {
         let mut index = AlertIndex::default();
         self.issues.iter().for_each(|issue| index.update(issue, self.now));
         let mut outcomes = vec![Ignored; alerts.len()];
-        for step in plan(&alerts, self, &index, self.now).steps {
+        for step in plan(alerts, self, &index, self.now).steps {
             step.outcomes.iter().for_each(|(at, outcome)| outcomes[*at] = *outcome);
             if let Some(change) = step.change {
                 self.write(&change.address, change.verb);

@@ -11,9 +11,12 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::alert::IncidentAlert;
-use opsdeck_resources::{Severity, StringMap, moment};
+use opsdeck_resources::{ResourceRef, Severity, StringMap, moment};
 use serde::{Deserialize, Deserializer};
-use serde_json::value::RawValue;
+use serde_json::{
+    json,
+    value::{RawValue, to_raw_value},
+};
 use std::collections::BTreeMap;
 
 const MAX_ALERT_BYTES: usize = 2 << 20;
@@ -45,6 +48,8 @@ pub struct Alert {
     /// None if the sender gave no valid time.
     pub(super) starts_at: Option<Timestamp>,
     pub(super) ends_at: Option<Timestamp>,
+    /// The sender is a ChatCLI Instance, which reports no ends.
+    pub(super) is_from_instance: bool,
     /// Masking is slow, so the details are read only for the few alerts that are stored with them.
     json: Box<RawValue>,
 }
@@ -93,7 +98,42 @@ impl Alert {
             id: AlertId::new(&fields.labels, &fields.fingerprint, &fields.severity(), starts_at),
             starts_at: starts_at.map(|at| at.min(now)),
             ends_at: time(&fields.ends_at).map(|at| at.min(now)),
+            is_from_instance: false,
             json: json.to_owned(),
+        }
+    }
+
+    /// Returns None for an alert that is too large, or that reports no problem.
+    pub(super) fn from_instance(
+        labels: StringMap,
+        summary: &str,
+        starts_at: Option<Timestamp>,
+        inventory: &Inventory,
+        now: Timestamp,
+    ) -> Option<Self> {
+        let json = json!({"labels": labels, "annotations": {"summary": summary}, "startsAt": starts_at});
+        let json = to_raw_value(&json).ok()?;
+        let fields = Fields::parse(&json).ok()?;
+        (!fields.reports_no_problem()).then(|| Self {
+            is_from_instance: true,
+            ..Self::new(&json, &fields, false, inventory, now)
+        })
+    }
+
+    /// Returns the end of a stored alert of an Instance.
+    pub(super) fn end_of(id: AlertId, resource: ResourceRef, ends_at: Timestamp) -> Self {
+        Self {
+            is_resolved: true,
+            severity: id.severity(),
+            subject: Subject {
+                resource,
+                related: Vec::new(),
+            },
+            id,
+            starts_at: None,
+            ends_at: Some(ends_at),
+            is_from_instance: true,
+            json: Box::default(),
         }
     }
 

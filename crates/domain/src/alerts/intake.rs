@@ -163,7 +163,7 @@ impl<'a, I: Incidents> Planner<'a, I> {
     }
 
     fn fire(&mut self, position: usize, alert: &'a Alert) -> bool {
-        if self.index.has_ended(alert, self.now) {
+        if self.index.has_ended(alert, self.now) || self.is_listed_after_end(alert) {
             return false;
         }
         let address = self.target(alert);
@@ -187,6 +187,15 @@ impl<'a, I: Incidents> Planner<'a, I> {
             },
         ));
         true
+    }
+
+    /// An Instance repeats an alert for hours after Opsdeck has ended it.
+    fn is_listed_after_end(&self, alert: &Alert) -> bool {
+        let objects = alert.subject.related.iter().chain([&alert.subject.resource]);
+        let mut records = objects
+            .flat_map(|object| self.incidents.about(object))
+            .filter_map(Record::of);
+        alert.is_from_instance && records.any(|record| record.ended.contains(&alert.id))
     }
 
     fn stored_draft(&mut self, address: &Address) -> Option<&mut Draft<'a>> {
@@ -300,13 +309,18 @@ impl<'a> Draft<'a> {
 }
 
 fn manifest(record: &Record, worst: &Alert, now: Timestamp) -> Value {
+    let source = if worst.is_from_instance {
+        "watcher"
+    } else {
+        "prometheus"
+    };
     json!({
         "metadata": {
             "labels": {MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: ALERT_CAUSE, "platform.chatcli.io/signal": SIGNAL},
             "annotations": record.to_annotations(),
         },
         "spec": {
-            "severity": worst.severity, "source": "prometheus", "signalType": SIGNAL,
+            "severity": worst.severity, "source": source, "signalType": SIGNAL,
             "resource": worst.subject.resource, "description": description(&worst.subject.resource, worst, now),
         },
     })

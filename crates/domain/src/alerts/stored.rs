@@ -18,6 +18,8 @@ pub const ANNOTATION: &str = "opsdeck.io/alerts";
 
 /// Kubernetes limits all annotations to 256 KB. These ids need 110 KB.
 pub const MAX_TRACKED: usize = 10_000;
+/// These ids are stored twice.
+const MAX_FROM_INSTANCE: usize = 1000;
 const MAX_DETAILS: usize = 10;
 /// No further details are added above this size.
 const MAX_DETAILS_BYTES: usize = 12_000;
@@ -55,6 +57,9 @@ pub(super) struct Record {
     count: usize,
     #[serde(with = "joined")]
     pub firing: BTreeSet<AlertId>,
+    /// The firing alerts of a ChatCLI Instance, which Opsdeck must end itself.
+    #[serde(with = "joined", skip_serializing_if = "BTreeSet::is_empty")]
+    pub from_instance: BTreeSet<AlertId>,
     /// Oldest first.
     #[serde(with = "joined")]
     pub ended: VecDeque<AlertId>,
@@ -146,10 +151,12 @@ impl Record {
         if self.firing_id(alert).is_some() {
             return Outcome::Repeated;
         }
-        if self.firing.len() >= MAX_TRACKED {
+        if self.firing.len() >= MAX_TRACKED || (alert.is_from_instance && self.from_instance.len() >= MAX_FROM_INSTANCE)
+        {
             return Outcome::Untracked;
         }
         self.firing.insert(alert.id);
+        self.from_instance.extend(alert.is_from_instance.then_some(alert.id));
         self.forget_oldest_ends();
         self.expired = false;
         let start = alert.starts_at.unwrap_or(now);
@@ -162,6 +169,7 @@ impl Record {
     pub(super) fn end(&mut self, id: AlertId, alert: &Alert, issue: &Issue, now: Timestamp) {
         self.end_received_at = Some(now);
         self.firing.remove(&id);
+        self.from_instance.remove(&id);
         self.ended.push_back(id);
         if alert.id != id {
             self.ended.push_back(alert.id);
@@ -179,6 +187,7 @@ impl Record {
     /// Ends all alerts. They are not remembered as ended, so a repeat fires again.
     pub(super) fn expire(&mut self, now: Timestamp) {
         self.firing.clear();
+        self.from_instance.clear();
         self.last_end = Some(now);
         self.expired = true;
         for details in &mut self.details {
