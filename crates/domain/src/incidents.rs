@@ -6,6 +6,7 @@ pub mod history;
 pub mod imports;
 mod insight;
 pub mod lifecycle;
+pub mod logs;
 pub mod manifest;
 pub mod numbers;
 pub mod origin;

@@ -1,0 +1,18 @@
+//! The logs of the pods of an incident.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The end of the log of one container. Credentials are masked, and long lines are cut.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct PodLog {
+    pub pod: String,
+    /// Null for the only container of the pod.
+    pub container: Option<String>,
+    /// The log is that of the run before the last restart.
+    pub previous: bool,
+    /// Oldest first. At most 200 lines and 16 KiB.
+    pub lines: Vec<String>,
+    /// Tells why the lines are not the current end of the log.
+    pub notice: Option<String>,
+}

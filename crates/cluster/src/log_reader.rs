@@ -1,0 +1,123 @@
+//! Reads the log of one container on request.
+
+use crate::{ClusterAccess, ClusterConfigError};
+use http::{Request, StatusCode};
+use http_body_util::BodyExt as _;
+use kube::{Client, client::Body};
+use serde_json::Value;
+use std::{fmt, time::Duration};
+use tokio::time::timeout;
+
+/// More than a response shows, so that the start of a credential with several lines is included.
+const TAIL_LINES: usize = 400;
+const MAX_BYTES: usize = 1 << 20;
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
+
+#[derive(Clone)]
+pub struct LogReader {
+    client: Client,
+}
+
+/// The end of a log, unmasked.
+#[derive(Debug)]
+pub struct RawLog {
+    pub text: String,
+    /// The newest lines are missing, because the lines before them have used up the size limit.
+    pub is_cut: bool,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum LogError {
+    /// The pod, the container or the run does not exist, or has not started.
+    #[error("{0}")]
+    Missing(String),
+    #[error("{0}")]
+    Unavailable(String),
+}
+
+impl LogReader {
+    pub async fn connect(access: &ClusterAccess) -> Result<Self, ClusterConfigError> {
+        let client = access.config().await?.client().await?;
+        Ok(Self { client })
+    }
+
+    /// `container` may be None for a pod with one container.
+    pub async fn read(
+        &self,
+        namespace: &str,
+        pod: &str,
+        container: Option<&str>,
+        previous: bool,
+    ) -> Result<RawLog, LogError> {
+        if ![namespace, pod, container.unwrap_or(pod)].into_iter().all(is_name) {
+            return Err(LogError::Missing("the name of the pod or container is invalid".into()));
+        }
+        let container = container.map(|name| format!("&container={name}")).unwrap_or_default();
+        let query = format!("previous={previous}&tailLines={TAIL_LINES}&limitBytes={MAX_BYTES}{container}");
+        // `Api::logs` refuses logs that are not UTF-8.
+        let response = async {
+            let request = Request::get(format!("/api/v1/namespaces/{namespace}/pods/{pod}/log?{query}"));
+            let response = self.client.send(request.body(Body::empty()).ok()?).await.ok()?;
+            Some((response.status(), response.into_body().collect().await.ok()?.to_bytes()))
+        };
+        let (status, body) = (timeout(READ_TIMEOUT, response).await.ok().flatten())
+            .ok_or_else(|| LogError::Unavailable("the API server or the node of the pod does not respond".into()))?;
+        match status {
+            StatusCode::BAD_REQUEST | StatusCode::NOT_FOUND => Err(LogError::Missing(message(status, &body))),
+            StatusCode::FORBIDDEN => Err(LogError::Unavailable(
+                "Opsdeck may not read logs. `opsdeck rbac` prints the permissions that it needs".into(),
+            )),
+            _ if status.is_success() => Ok(whole_lines(&body)),
+            _ => Err(LogError::Unavailable(message(status, &body))),
+        }
+    }
+}
+
+impl fmt::Debug for LogReader {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("LogReader").finish_non_exhaustive()
+    }
+}
+
+fn is_name(name: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '.';
+    name.starts_with(|c: char| c.is_ascii_alphanumeric()) && name.chars().all(is_allowed)
+}
+
+fn message(status: StatusCode, body: &[u8]) -> String {
+    let body: Value = serde_json::from_slice(body).unwrap_or_default();
+    (body["message"].as_str()).map_or_else(|| format!("the API server responds with {status}"), str::to_owned)
+}
+
+/// Leaves out a line that the size limit has cut, because a cut credential is not recognized.
+fn whole_lines(log: &[u8]) -> RawLog {
+    let is_cut = log.len() >= MAX_BYTES;
+    let end = match is_cut {
+        true => log.iter().rposition(|byte| *byte == b'\n').unwrap_or(0),
+        false => log.len(),
+    };
+    RawLog {
+        text: String::from_utf8_lossy(&log[..end]).into_owned(),
+        is_cut,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cut_line_is_left_out() {
+        let log = whole_lines(format!("first\n{}", "x".repeat(MAX_BYTES)).as_bytes());
+        assert_eq!((log.text.as_str(), log.is_cut), ("first", true));
+        assert_eq!(whole_lines(b"first\nlast").text, "first\nlast");
+    }
+
+    #[test]
+    fn name_cannot_change_the_request() {
+        assert!(is_name("web-0.a"));
+        for name in ["", "..", "a/b", "a?b", "app&follow=true", "a%2Fb"] {
+            assert!(!is_name(name), "{name}");
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! The logs of the pods of an incident.
+
+use crate::rest::{Error, request::ApiRequest, response::json};
+use axum::{extract::Path, response::Response};
+use opsdeck_api::{Single, log::PodLog};
+use opsdeck_cluster::log_reader::{LogError, RawLog};
+use opsdeck_domain::{
+    incidents::{
+        lifecycle::is_open,
+        logs::{self, LogChoice},
+        report,
+    },
+    redaction,
+};
+use opsdeck_resources::{AIInsight, Issue, Typed as _};
+
+const NO_READER: &str = "only a server with a cluster and --mcp reads current logs";
+const RESOLVED: &str = "the incident is resolved";
+const CUT: &str = "The newest lines are missing, because the lines of this log are very long.";
+
+/// Get the log of a pod of an incident
+///
+/// A server with `--mcp` reads the current log while the incident is open. Otherwise, and if that
+/// fails, the response has the part that the diagnosis has stored. The default is the log that the
+/// diagnosis quotes.
+#[utoipa::path(
+    get,
+    path = "/incidents/{name}/logs",
+    params(
+        ("pod" = Option<String>, Query, description = "One of the pods in the diagnosis of the incident."),
+        ("container" = Option<String>, Query),
+        ("previous" = Option<bool>, Query, description = "Selects the run before the last restart."),
+        ("lines" = Option<u64>, Query, minimum = 1, description = "50 by default, and at most 200."),
+    ),
+    responses((status = 200, body = Single<PodLog>)),
+)]
+pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    request.require_synced::<Issue>()?;
+    let snapshot = request.snapshot();
+    let issue = request.find::<Issue>(&snapshot, &name)?.stored();
+    let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
+    let report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
+    let choice = LogChoice {
+        pod: request.params.get("pod"),
+        container: request.params.get("container"),
+        previous: request.params.flag("previous"),
+    };
+    let lines = request.params.positive_integer("lines");
+    let lines = lines.map_or(logs::DEFAULT_LINES, |lines| lines.try_into().unwrap_or(logs::MAX_LINES));
+    let mut log = logs::select(&report, issue.namespace(), choice).map_err(not_found)?;
+    let text = match read_current(&request, issue, &log).await {
+        Ok(current) => {
+            log.notice = current.is_cut.then(|| CUT.to_owned());
+            current.text
+        }
+        Err(error) => {
+            log.notice = Some(format!("These lines were stored by the diagnosis, because {error}."));
+            logs::stored(&report, &log).ok_or_else(|| match error {
+                LogError::Missing(cause) => not_found(cause),
+                LogError::Unavailable(cause) => Error::unavailable(format!("the log cannot be read: {cause}")),
+            })?
+        }
+    };
+    let respond = move |request: &ApiRequest| {
+        log.lines = logs::masked_end(&text, lines);
+        let mut response = json(&Single::<_, ()>::report("PodLog", log))?;
+        request.add_warnings(&mut response);
+        Ok(response)
+    };
+    request.run_blocking(respond).await
+}
+
+async fn read_current(request: &ApiRequest, issue: &Issue, log: &PodLog) -> Result<RawLog, LogError> {
+    match &request.app.logs {
+        None => Err(LogError::Missing(NO_READER.into())),
+        // The pods of a StatefulSet keep their names, so an old incident would give lasting access.
+        Some(_) if !is_open(issue) => Err(LogError::Missing(RESOLVED.into())),
+        Some(reader) => (reader.read(issue.namespace(), &log.pod, log.container.as_deref(), log.previous)).await,
+    }
+}
+
+fn not_found(cause: String) -> Error {
+    Error::not_found(format!("log not found: {cause}"))
+}
