@@ -8,6 +8,7 @@ pub mod cli;
 pub mod config;
 mod file_watch;
 pub mod http;
+pub mod mcp;
 pub mod pages;
 pub mod rest;
 pub mod run;

@@ -17,6 +17,7 @@ use crate::{
     http::{
         headers::{CachePolicy, Compressible, PagePolicy},
         load_limits::ResponsePermit,
+        origin::{self, request_host},
         rate_limits::RateLimited,
     },
     state::AppState,
@@ -29,7 +30,7 @@ use axum::{
     routing::{any, get, post},
 };
 use cookie::{Cookie, SameSite, time::Duration};
-use http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header, uri::Authority};
+use http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use http_body_util::BodyExt as _;
 use jiff::Timestamp;
 use leptos::{
@@ -233,7 +234,7 @@ impl Pages {
             .as_ref()
             .is_err_and(|error| error.status == StatusCode::UNAUTHORIZED.as_u16());
         let preference_cookies = self.preference_cookies(&request);
-        let public_url = self.public_url(&request);
+        let public_url = PublicUrl(origin::of_server(&request, &self.app.access));
         let is_home = request.uri().path() == "/";
         let page_status = PageStatus::default();
         let nonce: Arc<Mutex<Option<String>>> = Arc::default();
@@ -284,15 +285,6 @@ impl Pages {
         page
     }
 
-    /// Returns the value of `--public-url`, or else the origin of the request.
-    fn public_url(&self, request: &Request) -> PublicUrl {
-        let access = &self.app.access;
-        PublicUrl(access.public_origin.clone().unwrap_or_else(|| {
-            let scheme = if access.tls { "https" } else { "http" };
-            format!("{scheme}://{}", request_host(request).unwrap_or("HOST"))
-        }))
-    }
-
     /// Returns the API client of a page, with the permissions of the caller.
     fn api_client(&self, auth: AuthResult) -> ServerApi {
         let router = self.api.clone();
@@ -328,12 +320,6 @@ async fn call_api(router: Router, auth: AuthResult, mut request: Request, target
     let status = response.status().as_u16();
     let body = response.into_body().collect().await;
     (status, body.map(|body| body.to_bytes().to_vec()).unwrap_or_default())
-}
-
-/// Returns the host and port of a request. HTTP/2 sends them in the URI.
-fn request_host(request: &Request) -> Option<&str> {
-    let header = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
-    header.or(request.uri().authority().map(Authority::as_str))
 }
 
 /// Converts a request to the form that Leptos expects: GET, with the base path, without a host.

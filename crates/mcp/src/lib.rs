@@ -1,1 +1,14 @@
-//! The tools that agents call through the Model Context Protocol.
+//! A server of the Model Context Protocol, with the tools that agents call.
+//!
+//! The tools are clients of the REST API, so its roles, namespaces and masking apply. None of them
+//! votes on a fix.
+
+mod backend;
+mod client;
+mod coverage;
+mod server;
+mod text;
+mod tools;
+
+pub use backend::{Backend, BoxFuture};
+pub use server::{respond, serve_stdio};

@@ -123,8 +123,10 @@ impl AccessControl {
         {
             return find_key(&keys, key, now).map(|key| Caller::with_key(key, AuthMethod::Key));
         }
-        // Only this route takes an API key as a bearer token, which is what Alertmanager sends.
-        if let Some(token) = bearer_token(headers).filter(|_| sends_alerts(method, uri)) {
+        // Only these routes take an API key as a bearer token: their clients may send nothing else.
+        if let Some(token) =
+            bearer_token(headers).filter(|_| sends_alerts(method, uri) || uri.path() == crate::mcp::PATH)
+        {
             let may_be_jwt = self.single_sign_on.is_some() && token.split('.').count() == 3;
             match keys.find(token, now) {
                 Some(key) => return Ok(Caller::with_key(key, AuthMethod::Key)),

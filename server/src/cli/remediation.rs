@@ -52,7 +52,7 @@ pub struct RightsArgs {
         env = "OPSDECK_REMEDIATION",
         value_name = "RIGHTS",
         default_value = "none",
-        value_parser = one_of([Rights::None, Rights::Workloads, Rights::All], Rights::name)
+        value_parser = rights()
     )]
     pub remediation: Rights,
     /// Namespaces in which fixes are applied [default: all that are watched].
@@ -74,6 +74,10 @@ impl RightsArgs {
             .map(|name| parse_namespace(name, "--remediation-namespaces"))
             .collect()
     }
+}
+
+pub(super) fn rights() -> impl TypedValueParser<Value = Rights> {
+    one_of([Rights::None, Rights::Workloads, Rights::All], Rights::name)
 }
 
 fn one_of<T: Copy + Default + Send + Sync + 'static>(

@@ -13,6 +13,8 @@ use tokio::{
 };
 
 pub(crate) const MAX_EXPORTS_PER_KEY: usize = 4;
+/// Calls of `wait_for_fix` in progress. Each is an open response, and must leave room for others.
+pub(crate) const MAX_WAITS_PER_KEY: usize = 8;
 /// Responses that clients have not read yet, apart from exports and event streams. Each needs up to
 /// half a megabyte.
 const MAX_OPEN_RESPONSES_PER_KEY: usize = 32;
@@ -30,6 +32,7 @@ pub struct LoadLimits {
     /// Threads for CPU-bound work. The other half of the cores serves requests.
     pub(crate) threads: Arc<Semaphore>,
     pub(crate) exports: KeyPermits,
+    pub(crate) waits: KeyPermits,
     responses: KeyPermits,
     /// One permit for each byte of the webhooks in progress.
     pub(crate) alert_bytes: Arc<Semaphore>,
@@ -57,6 +60,7 @@ impl Default for LoadLimits {
         Self {
             threads: Arc::new(Semaphore::new(threads)),
             exports: KeyPermits::new(MAX_EXPORTS_PER_KEY),
+            waits: KeyPermits::new(MAX_WAITS_PER_KEY),
             responses: KeyPermits::new(MAX_OPEN_RESPONSES_PER_KEY),
             alert_bytes: Arc::new(Semaphore::new(MAX_ALERT_BYTES)),
             unverified_alert_bytes: Arc::new(Semaphore::new(2 * MAX_SIGNED_ALERT_BYTES)),

@@ -1,6 +1,22 @@
-//! Same-origin check that protects writes by session cookie against cross-site requests.
+//! The origin of the server, and the same-origin check that protects writes by session cookie.
 
-use http::{HeaderMap, Uri, header};
+use crate::auth::authentication::AccessControl;
+use axum::extract::Request;
+use http::{HeaderMap, Uri, header, uri::Authority};
+
+/// Returns the value of `--public-url`, or else the origin to which a request was sent.
+pub fn of_server(request: &Request, access: &AccessControl) -> String {
+    access.public_origin.clone().unwrap_or_else(|| {
+        let scheme = if access.tls { "https" } else { "http" };
+        format!("{scheme}://{}", request_host(request).unwrap_or("HOST"))
+    })
+}
+
+/// Returns the host and port of a request. HTTP/2 sends them in the URI.
+pub fn request_host(request: &Request) -> Option<&str> {
+    let header = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
+    header.or(request.uri().authority().map(Authority::as_str))
+}
 
 /// Returns whether a request comes from a page of this server.
 ///

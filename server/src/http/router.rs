@@ -1,11 +1,11 @@
-//! The router of the server: health checks, the REST API and the dashboard.
+//! The router of the server: health checks, the REST API, the MCP server and the dashboard.
 
 use crate::{
     http::{
         cors,
         headers::{self, Compressible},
     },
-    pages, rest,
+    mcp, pages, rest,
     state::AppState,
 };
 use axum::{
@@ -29,7 +29,9 @@ pub fn router(app: AppState) -> Router {
     let routes = rest::router(app.clone());
     let api = rest::with_public_layers(routes.clone(), &app);
     let cors_layer = app.access.cors.clone().map(|cors| from_fn_with_state(cors, cors::cors));
-    let pages = pages::router(app.clone(), rest::with_internal_layers(routes, &app)).layer(option_layer(cors_layer));
+    let internal_api = rest::with_internal_layers(routes, &app);
+    let agents = mcp::router(app.clone(), internal_api.clone());
+    let pages = pages::router(app.clone(), internal_api).layer(option_layer(cors_layer));
     let site = rest::health_routes(app.clone()).merge(pages);
 
     // Paths are normalized before routing, so that the API accepts the same spellings as upstream.
@@ -38,7 +40,11 @@ pub fn router(app: AppState) -> Router {
         let target = match without_base_path(&base_path, request.uri()) {
             Some(uri) => {
                 let uri = rest::normalized(&uri).unwrap_or(uri);
-                let router = if rest::is_api(uri.path()) { &api } else { &site };
+                let router = match uri.path() {
+                    path if rest::is_api(path) => &api,
+                    path if mcp::is_mcp(path) => &agents,
+                    _ => &site,
+                };
                 *request.uri_mut() = uri;
                 Ok(router.clone())
             }

@@ -88,16 +88,16 @@ pub(super) async fn sign_in(State(pages): State<Pages>, request: Request) -> Res
     }
 }
 
-/// Signs in with the link that `opsdeck diagnose --web` prints.
+/// Signs in with the link of `opsdeck diagnose --web` or `opsdeck mcp`.
 pub(super) async fn follow_sign_in_link(State(pages): State<Pages>, Path(token): Path<String>) -> Response {
     let app = &pages.app;
-    let key = app
-        .sign_in_token
+    let link = app
+        .sign_in_link
         .lock()
         .unwrap_or_else(PoisonError::into_inner)
-        .take_if(|key| *key == token);
-    let mut response = see_other(&app.base_path, "/");
-    let session = key.and_then(|key| app.access.open_session(key.as_bytes(), false, Timestamp::now()).ok());
+        .take_if(|link| link.token == token);
+    let mut response = see_other(&app.base_path, link.as_ref().map_or("/", |link| &link.page));
+    let session = link.and_then(|link| (app.access.open_session(link.key.as_bytes(), false, Timestamp::now())).ok());
     if let Some(cookie) = session.and_then(|cookie| HeaderValue::try_from(cookie.to_string()).ok()) {
         response.headers_mut().insert(header::SET_COOKIE, cookie);
     }

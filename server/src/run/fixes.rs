@@ -1,7 +1,7 @@
 //! Opens the store of fixes.
 
 use super::source::Opened;
-use crate::config::{Config, ConfigError, SourceConfig};
+use crate::config::{Config, ConfigError, DiagnosisInput, SourceConfig};
 use jiff::SignedDuration;
 use opsdeck_cluster::executor::Executor;
 use opsdeck_controllers::Name;
@@ -35,6 +35,11 @@ pub(super) async fn open(config: &Config, opened: &Opened) -> Result<Fixes, Conf
     };
     let access = match &config.source {
         SourceConfig::Cluster { access, .. } => access,
+        SourceConfig::Diagnosed(DiagnosisInput::Cluster(access, _))
+            if config.controllers.contains(&Name::Remediation) =>
+        {
+            access
+        }
         SourceConfig::Diagnosed(_) => return Ok(without_cluster(FixStore::off(READ_ONLY))),
         SourceConfig::Sample { .. } if config.controllers.contains(&Name::Simulator) => {
             return Ok(without_cluster(of_preview()));
@@ -50,6 +55,7 @@ pub(super) async fn open(config: &Config, opened: &Opened) -> Result<Fixes, Conf
     let executor = Executor::connect(access).await?;
     let location = match &opened.file {
         Some(file) => Location::file(file.with_file_name(CONTROL_FILE)),
+        None if matches!(config.source, SourceConfig::Diagnosed(_)) => Location::default(),
         None => Location::secret(executor.client.clone(), &operator_namespace(), &config.fixes.secret),
     };
     Ok(Fixes {

@@ -9,7 +9,7 @@ use crate::{
 use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
-use opsdeck_cluster::serves_custom_resources;
+use opsdeck_cluster::{log_reader::LogReader, serves_custom_resources};
 use opsdeck_controllers::incidents::{import_recording, write_recorded_incidents};
 use opsdeck_domain::incidents::findings::status;
 use opsdeck_store::{
@@ -111,6 +111,18 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
                 ..Opened::embedded(store, "preview", None)
             })
         }
+    }
+}
+
+/// Returns None unless agents are served, and there is a live cluster.
+pub(super) async fn log_reader(config: &Config) -> Result<Option<LogReader>, ConfigError> {
+    match &config.source {
+        SourceConfig::Cluster { access, .. } | SourceConfig::Diagnosed(DiagnosisInput::Cluster(access, _))
+            if config.mcp =>
+        {
+            Ok(Some(LogReader::connect(access).await?))
+        }
+        _ => Ok(None),
     }
 }
 

@@ -22,14 +22,26 @@ const STALE_AFTER: SignedDuration = SignedDuration::from_mins(2);
 ///
 /// Tells which cluster or recording was checked, when, and with what result. For a caller
 /// that is limited to namespaces, the numbers are those of these namespaces.
-#[utoipa::path(get, path = "/diagnosis", responses((status = 200, body = Single<DiagnosisStatus>)))]
+#[utoipa::path(
+    get,
+    path = "/diagnosis",
+    params(("inNamespace" = Option<String>, Query, description = "Limits the numbers to this namespace.")),
+    responses((status = 200, body = Single<DiagnosisStatus>)),
+)]
 pub(crate) async fn get_diagnosis(request: ApiRequest) -> Result<Response, Error> {
-    let mut status = redaction::diagnosis_status(current_status(&request), &request.scope());
+    let scope = match request.params.get("inNamespace") {
+        // A pattern could match namespaces outside the caller's scope.
+        Some(name) if name.contains('*') || !request.scope().contains(name) => Scope::Namespaces(Vec::new()),
+        Some(name) => Scope::Namespaces(vec![name.to_owned()]),
+        None => request.scope(),
+    };
+    let mut status = redaction::diagnosis_status(current_status(&request), &scope);
     // A recording that an older release has imported has no numbers by namespace.
-    if status.origin == Origin::Recording && request.scope() != Scope::Cluster {
+    if status.origin == Origin::Recording && scope != Scope::Cluster {
         let snapshot = request.snapshot();
         let issues = snapshot.table::<Issue>().iter();
-        let is_problem = |issue: &Issue| origin::is_diagnosed(issue) && is_open(issue);
+        let is_problem =
+            |issue: &Issue| origin::is_diagnosed(issue) && is_open(issue) && scope.contains(issue.namespace());
         status.problems = status
             .problems
             .max(issues.filter(|row| is_problem(&row.object)).count());

@@ -1,0 +1,118 @@
+//! The client of the REST API that the tools use. Its only write is a proposal.
+
+use crate::Backend;
+use bytes::Bytes;
+use http::{Method, Request, header::CONTENT_TYPE};
+use opsdeck_api::{ErrorBody, Query, Reason, Single, fix::Fix};
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::Value;
+
+const PREFIX: &str = "/api/v1";
+const MAX_NAME_BYTES: usize = 253;
+
+/// The error of a tool is a message that names the cause and what to do.
+pub(crate) type Result<T> = std::result::Result<T, String>;
+
+#[derive(Clone, Copy)]
+pub(crate) struct Client<'a> {
+    pub backend: &'a dyn Backend,
+}
+
+/// An object of the API. Its name and namespace are safe in paths.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Object<'a> {
+    list: &'static str,
+    namespace: &'a str,
+    name: &'a str,
+}
+
+// === impl Client ===
+
+impl Client<'_> {
+    pub(crate) async fn get<T: DeserializeOwned>(&self, target: &str) -> Result<T> {
+        self.send(Method::GET, target, Bytes::new()).await
+    }
+
+    /// Returns the `spec` of an object or a report.
+    pub(crate) async fn spec<T: DeserializeOwned>(&self, target: &str) -> Result<T> {
+        Ok(self.get::<Single<T, IgnoredAny>>(target).await?.spec)
+    }
+
+    pub(crate) async fn propose(&self, incident: Object<'_>, body: &Value) -> Result<Fix> {
+        let (target, body) = (incident.target("/fixes"), body.to_string().into());
+        let fix: Single<Fix, IgnoredAny> = self.send(Method::POST, &target, body).await?;
+        Ok(fix.spec)
+    }
+
+    async fn send<T: DeserializeOwned>(&self, method: Method, target: &str, body: Bytes) -> Result<T> {
+        let request = Request::builder().method(method).uri(format!("{PREFIX}{target}"));
+        let request = request.header(CONTENT_TYPE, "application/json").body(body);
+        let request = request.map_err(|error| format!("An argument is invalid: {error}."))?;
+        let response = self.backend.send(request).await?;
+        let unreadable = |error| format!("The API has sent an unreadable response: {error}.");
+        match response.status().is_success() {
+            true => serde_json::from_slice(response.body()).map_err(unreadable),
+            false => Err(describe(&serde_json::from_slice(response.body()).map_err(unreadable)?)),
+        }
+    }
+}
+
+/// Adds to the message of the API what an agent can do about it.
+fn describe(error: &ErrorBody) -> String {
+    let advice = match error.reason {
+        Some(Reason::Forbidden) => " Reading needs the role viewer, and proposing the role agent. Tell the user.",
+        Some(Reason::NotFound) => " list_problems and get_problem show the valid names.",
+        Some(Reason::Invalid) => " get_problem shows the actions that apply, with their parameters.",
+        Some(Reason::Unavailable | Reason::KindUnavailable | Reason::Timeout) => " Try again in a few seconds.",
+        _ => "",
+    };
+    let field = error.fields.first().map(|invalid| format!("{}: ", invalid.field));
+    let message = error.message.trim_end_matches('.');
+    format!("{}{message}.{advice}", field.unwrap_or_default())
+}
+
+// === impl Object ===
+
+impl<'a> Object<'a> {
+    pub(crate) fn incident(namespace: &'a str, name: &'a str) -> Result<Self> {
+        Ok(Self {
+            list: "/incidents",
+            namespace: checked_name("namespace", namespace)?,
+            name: checked_name("problem", name)?,
+        })
+    }
+
+    pub(crate) fn plan(namespace: &'a str, name: &'a str) -> Result<Self> {
+        Ok(Self {
+            list: "/remediations",
+            namespace: checked_name("namespace", namespace)?,
+            name: checked_name("fix", name)?,
+        })
+    }
+
+    /// Returns path and query of the object, or of a part such as `/fixes`.
+    pub(crate) fn target(self, part: &str) -> String {
+        self.target_with(part, Query::default())
+    }
+
+    pub(crate) fn target_with(self, part: &str, query: Query) -> String {
+        (query.with("namespace", self.namespace)).on(&format!("{}/{}{part}", self.list, self.name))
+    }
+
+    /// Returns the path of the object's page in the dashboard.
+    pub(crate) fn page(self) -> String {
+        format!("{}/{}/{}", self.list, self.namespace, self.name)
+    }
+}
+
+/// Refuses everything that could select another route than the intended one.
+pub(crate) fn checked_name<'a>(argument: &str, name: &'a str) -> Result<&'a str> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '.';
+    let has_start = name.starts_with(|c: char| c.is_ascii_alphanumeric());
+    if has_start && name.len() <= MAX_NAME_BYTES && name.chars().all(is_allowed) {
+        return Ok(name);
+    }
+    Err(format!(
+        "The argument `{argument}` is no valid name. Copy it from the answer of list_problems or get_problem."
+    ))
+}

@@ -1,0 +1,69 @@
+//! Tells what the diagnosis has not checked, so that an empty list is never taken for health.
+
+use crate::{
+    client::{Client, Result},
+    text::short,
+};
+use opsdeck_api::{
+    Query, Role,
+    access::Scope,
+    diagnosis::{DiagnosisStatus, Origin},
+    whoami::WhoAmI,
+};
+
+#[derive(Debug)]
+pub(crate) struct Coverage {
+    pub status: DiagnosisStatus,
+    /// The namespaces that the agent may read.
+    pub scope: Scope,
+    /// Time of the last read of the stored incidents, if they are not current.
+    data_as_of: Option<String>,
+}
+
+impl Coverage {
+    pub(crate) async fn read(client: Client<'_>, namespace: Option<&str>) -> Result<Self> {
+        let query = Query::default().with("inNamespace", namespace.unwrap_or_default());
+        let status = client.spec(&query.on("/diagnosis")).await?;
+        let caller: WhoAmI = client.spec("/whoami").await?;
+        Ok(Self {
+            status,
+            scope: caller.grants.scope(Role::Viewer),
+            data_as_of: caller.server.data_as_of,
+        })
+    }
+
+    /// Returns the reasons why problems can be missing or outdated.
+    pub(crate) fn gaps(&self) -> Vec<String> {
+        let status = &self.status;
+        let origin = match (status.origin, status.checked_at.as_deref()) {
+            (Origin::None, _) => Some("No cluster is connected, so nothing is checked.".to_owned()),
+            (Origin::Sample, _) => Some("This is the sample data of the preview, not a cluster.".to_owned()),
+            (_, None) => {
+                Some("Opsdeck has not checked the cluster: it is starting, or its diagnosis is off.".to_owned())
+            }
+            (Origin::Recording, Some(time)) => Some(format!("This is a recording from {time}, not a live cluster.")),
+            (Origin::Cluster, Some(time)) => status.stale.then(|| format!("The last check, at {time}, is outdated.")),
+        };
+        let notice = (!status.notice.is_empty()).then(|| short(&status.notice));
+        let unchecked = (!status.unchecked.is_empty()).then(|| {
+            short(&format!(
+                "These kinds are not readable or not recorded, so they were not checked: {}.",
+                status.unchecked.join(", ")
+            ))
+        });
+        let outdated = (self.data_as_of.as_ref())
+            .map(|time| format!("The problems are as of {time}: the cluster does not respond."));
+        [origin, notice, unchecked, outdated].into_iter().flatten().collect()
+    }
+}
+
+#[cfg(test)]
+impl From<DiagnosisStatus> for Coverage {
+    fn from(status: DiagnosisStatus) -> Self {
+        Self {
+            status,
+            scope: Scope::Cluster,
+            data_as_of: None,
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! The list of tools. Each is the type of its arguments, in a file of its own.
+
+mod fix;
+mod get_problem;
+mod list_problems;
+mod propose_fix;
+mod read_logs;
+mod wait_for_fix;
+
+use crate::{
+    BoxFuture,
+    client::{Client, Result},
+    text::short,
+};
+use rmcp::model::{self, CallToolResult, ContentBlock, JsonObject, ToolAnnotations};
+use schemars::JsonSchema;
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+
+pub(crate) static TOOLS: [Entry; 5] = [
+    Entry::of::<list_problems::ListProblems>(),
+    Entry::of::<get_problem::GetProblem>(),
+    Entry::of::<read_logs::ReadLogs>(),
+    Entry::of::<propose_fix::ProposeFix>(),
+    Entry::of::<wait_for_fix::WaitForFix>(),
+];
+
+/// The doc comments of the arguments and of the answer are the descriptions in their schemas.
+trait Tool: DeserializeOwned + JsonSchema + Send + 'static {
+    const NAME: &'static str;
+    const TITLE: &'static str;
+    const DESCRIPTION: &'static str;
+    const IS_READ_ONLY: bool = true;
+
+    type Answer: JsonSchema + Serialize + 'static;
+
+    fn call(self, client: Client<'_>) -> impl Future<Output = Result<Self::Answer>> + Send;
+}
+
+/// A [`Tool`] without its types.
+pub(crate) struct Entry {
+    pub name: &'static str,
+    pub describe: fn() -> model::Tool,
+    pub call: for<'a> fn(Client<'a>, JsonObject) -> BoxFuture<'a, Result<CallToolResult>>,
+}
+
+impl Entry {
+    const fn of<T: Tool>() -> Self {
+        Self {
+            name: T::NAME,
+            describe: describe::<T>,
+            call: call::<T>,
+        }
+    }
+}
+
+fn describe<T: Tool>() -> model::Tool {
+    let annotations = ToolAnnotations::new().read_only(T::IS_READ_ONLY);
+    model::Tool::new(T::NAME, T::DESCRIPTION, JsonObject::new())
+        .with_title(T::TITLE)
+        .with_input_schema::<T>()
+        .with_output_schema::<T::Answer>()
+        .with_annotations(annotations.destructive(false).open_world(false))
+}
+
+fn call<T: Tool>(client: Client<'_>, arguments: JsonObject) -> BoxFuture<'_, Result<CallToolResult>> {
+    Box::pin(async move {
+        let tool: T = serde_path_to_error::deserialize(Value::Object(arguments))
+            .map_err(|error| format!("Invalid arguments: {}.", short(&error.to_string())))?;
+        let answer = tool.call(client).await?;
+        // Unlike a `Value`, the text keeps the order of the members, which has the summary first.
+        let text = serde_json::to_string(&answer).map_err(|error| error.to_string())?;
+        let mut result = CallToolResult::success(vec![ContentBlock::text(text)]);
+        result.structured_content = Some(json!(answer));
+        Ok(result)
+    })
+}

@@ -1,0 +1,205 @@
+//! The tool `get_problem`.
+
+use super::{Tool, fix::Outcome, list_problems::Problem};
+use crate::{
+    client::{Client, Object, Result},
+    coverage::Coverage,
+    text::{self, DATA_NOTE, first_lines},
+};
+use opsdeck_api::{
+    List, StringMap,
+    diagnosis::{IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentPod},
+    fix::{ActionInfo, ActionParam, Fix, FixSettings, IncidentFixes},
+    incident::IncidentItem,
+};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Applies to each list of facts, and to the fixes.
+const MAX_ITEMS: usize = 5;
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct GetProblem {
+    /// Name of the problem, from list_problems.
+    problem: String,
+    namespace: String,
+}
+
+#[derive(Debug, JsonSchema, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Details {
+    note: &'static str,
+    #[serde(flatten)]
+    problem: Problem,
+    /// The page of the problem, for people.
+    url: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+    #[serde(flatten)]
+    facts: Facts,
+    /// Newest first.
+    fixes: Vec<FixSummary>,
+    /// The actions for propose_fix, with examples of their parameters. `?` marks optional ones.
+    available_actions: Vec<String>,
+}
+
+#[derive(Debug, JsonSchema, Serialize)]
+struct Facts {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    explanation: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    advice: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replicas: Option<String>,
+    /// The deciding fact comes first.
+    evidence: Vec<String>,
+    /// The changes that can explain the problem, most likely first.
+    changes: Vec<String>,
+    pods: Vec<String>,
+    events: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    alerts: Vec<String>,
+    /// Objects that fail because of this problem.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    affected: Vec<String>,
+}
+
+#[derive(Debug, JsonSchema, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[schemars(inline)]
+struct FixSummary {
+    fix: String,
+    outcome: Outcome,
+    title: String,
+    proposed_by: String,
+    target: String,
+    actions: Vec<ActionSummary>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<String>,
+}
+
+#[derive(Debug, JsonSchema, Serialize)]
+#[schemars(inline)]
+struct ActionSummary {
+    #[serde(rename = "type")]
+    kind: String,
+    params: StringMap,
+}
+
+impl Tool for GetProblem {
+    const NAME: &'static str = "get_problem";
+    const TITLE: &'static str = "Get a problem";
+    const DESCRIPTION: &'static str = "Returns the cause of one problem with its evidence, the recent changes that \
+        can explain it, its pods and events, the fixes so far, and the actions that propose_fix accepts for it.";
+
+    type Answer = Details;
+
+    async fn call(self, client: Client<'_>) -> Result<Details> {
+        let object = Object::incident(&self.namespace, &self.problem)?;
+        let incident: IncidentItem = client.spec(&object.target("")).await?;
+        let diagnosis: IncidentDiagnosis = client.spec(&object.target("/diagnosis")).await?;
+        let fixes: IncidentFixes = client.spec(&object.target("/fixes")).await?;
+        let mut warnings = Coverage::read(client, None).await?.gaps();
+        warnings.extend((diagnosis.gone_since.iter()).map(|time| format!("The problem is gone since {time}.")));
+        warnings.extend(fixes.notice.as_deref().map(text::short));
+        let available_actions = match fixes.accepts_proposals {
+            true => available_actions(client, &incident.resource.kind).await?,
+            false => Vec::new(),
+        };
+        Ok(Details {
+            note: DATA_NOTE,
+            problem: Problem::from(&incident),
+            url: client.backend.url(&object.page()),
+            warnings,
+            facts: Facts::from(&diagnosis),
+            fixes: fixes.items.iter().take(MAX_ITEMS).map(FixSummary::from).collect(),
+            available_actions,
+        })
+    }
+}
+
+impl From<&IncidentDiagnosis> for Facts {
+    fn from(diagnosis: &IncidentDiagnosis) -> Self {
+        let evidence = (diagnosis.evidence.iter()).map(|fact| format!("{}: {}", fact.source, fact.text));
+        let alerts = (diagnosis.alerts.iter()).map(|alert| format!("{}: {}", alert.name, alert.summary));
+        Self {
+            // The report limits these two texts, and their end matters.
+            explanation: Some(diagnosis.cause.clone()).filter(|cause| !cause.is_empty()),
+            advice: diagnosis.fix.as_ref().map(|fix| fix.text.clone()),
+            replicas: (diagnosis.replicas).map(|count| format!("{} of {} ready", count.ready, count.desired)),
+            evidence: first_lines(evidence, MAX_ITEMS),
+            changes: first_lines(diagnosis.changes.iter().map(change), MAX_ITEMS),
+            pods: first_lines(diagnosis.pods.iter().map(pod), MAX_ITEMS),
+            events: first_lines(diagnosis.events.iter().map(event), MAX_ITEMS),
+            alerts: first_lines(alerts, MAX_ITEMS),
+            affected: first_lines(diagnosis.affected.iter().map(text::object), MAX_ITEMS),
+        }
+    }
+}
+
+impl From<&Fix> for FixSummary {
+    fn from(fix: &Fix) -> Self {
+        let actions = fix.actions.iter().take(MAX_ITEMS).map(|action| {
+            let params = action.params.iter().take(MAX_ITEMS);
+            ActionSummary {
+                kind: text::short(&action.kind),
+                params: (params.map(|(name, value)| (text::short(name), text::short(value)))).collect(),
+            }
+        });
+        Self {
+            fix: fix.name.clone(),
+            outcome: fix.state.into(),
+            title: text::short(&fix.title),
+            proposed_by: text::short(&fix.proposed_by),
+            target: text::object(&fix.target),
+            actions: actions.collect(),
+            message: text::non_empty(&fix.message),
+        }
+    }
+}
+
+fn change(change: &IncidentChange) -> String {
+    let time = change.time.as_ref().map(|time| format!(" at {time}"));
+    let manager = change.manager.as_ref().map(|manager| format!(" by {manager}"));
+    let (time, manager) = (time.unwrap_or_default(), manager.unwrap_or_default());
+    format!("{}{time}{manager}: {}", text::object(&change.resource), change.summary)
+}
+
+fn pod(pod: &IncidentPod) -> String {
+    let readiness = if pod.ready { "ready" } else { "not ready" };
+    format!("{}: {}, {readiness}, {} restarts", pod.name, pod.status, pod.restarts)
+}
+
+fn event(event: &IncidentEvent) -> String {
+    format!(
+        "{}: {} ({}×): {}",
+        event.object, event.reason, event.count, event.message
+    )
+}
+
+/// Leaves out the actions that need more rights than this installation has.
+async fn available_actions(client: Client<'_>, kind: &str) -> Result<Vec<String>> {
+    let settings: FixSettings = client.spec("/fix-settings").await?;
+    let actions: List<ActionInfo> = client.get("/actions").await?;
+    let applies = |action: &&ActionInfo| {
+        action.refusal.is_none()
+            && (action.kinds.is_empty() || action.kinds.iter().any(|other| other == kind))
+            && (action.rights != "all" || settings.rights == "all")
+    };
+    Ok(actions.items.iter().filter(applies).map(signature).collect())
+}
+
+/// For example `ScaleDeployment(replicas=3, containment?=true|false): Scale the Deployment`.
+fn signature(action: &ActionInfo) -> String {
+    let param = |param: &ActionParam| {
+        let optional = if param.required { "" } else { "?" };
+        match (param.choices.join("|").as_str(), param.example.as_str()) {
+            ("", "") => format!("{}{optional}", param.name),
+            ("", values) | (values, _) => format!("{}{optional}={values}", param.name),
+        }
+    };
+    let others = action.other_params.iter().map(|prefix| format!("{prefix}KEY=VALUE"));
+    let params: Vec<_> = action.params.iter().map(param).chain(others).collect();
+    format!("{}({}): {}", action.kind, params.join(", "), action.title)
+}

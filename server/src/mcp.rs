@@ -1,0 +1,68 @@
+//! Connects the tools of `opsdeck_mcp` to the REST API, in process.
+
+mod endpoint;
+mod local;
+
+pub use endpoint::{PATH, is_mcp, router};
+pub(crate) use local::{Browser, LocalServer};
+
+use crate::{
+    auth::authentication::{AuthResult, Caller},
+    http::load_limits::MAX_WAITS_PER_KEY,
+    state::AppState,
+};
+use axum::{Router, body::Body};
+use bytes::Bytes;
+use http::{Request, Response};
+use http_body_util::BodyExt as _;
+use opsdeck_mcp::{Backend, BoxFuture};
+use std::sync::Arc;
+use tower::ServiceExt as _;
+
+/// The API with the permissions of one caller, who cannot vote whatever its role is.
+#[derive(Debug)]
+struct Agent {
+    app: AppState,
+    api: Router,
+    caller: Arc<Caller>,
+    /// Scheme, host and port of the dashboard.
+    origin: String,
+}
+
+impl Agent {
+    fn new(app: AppState, api: Router, caller: Caller, origin: String) -> Self {
+        Self {
+            app,
+            api,
+            caller: Arc::new(caller.into_agent()),
+            origin,
+        }
+    }
+}
+
+impl Backend for Agent {
+    fn send(&self, mut request: Request<Bytes>) -> BoxFuture<'_, Result<Response<Bytes>, String>> {
+        request.extensions_mut().insert(AuthResult(Ok(self.caller.clone())));
+        Box::pin(async move {
+            let Ok(response) = self.api.clone().oneshot(request.map(Body::from)).await;
+            let (parts, body) = response.into_parts();
+            let body = body.collect().await.map_err(|error| error.to_string())?;
+            Ok(Response::from_parts(parts, body.to_bytes()))
+        })
+    }
+
+    fn url(&self, page: &str) -> String {
+        format!("{}{}{page}", self.origin, self.app.base_path)
+    }
+
+    fn start_wait(&self) -> Result<BoxFuture<'static, ()>, String> {
+        let permit = self.app.load_limits.waits.acquire(&self.caller.id).ok_or_else(|| {
+            format!("You have {MAX_WAITS_PER_KEY} waits in progress. Wait until one has ended, or pass `seconds: 0`.")
+        })?;
+        let shutdown = self.app.shutdown.started.clone();
+        Ok(Box::pin(async move {
+            shutdown.cancelled().await;
+            drop(permit);
+        }))
+    }
+}
