@@ -1,7 +1,9 @@
 //! Fixes from the proposal to the undo, with the permissions of `opsdeck rbac --remediation`.
 
+mod agents;
 mod alerts;
 mod backup;
+mod explanations;
 mod failover;
 mod forgery;
 mod lab;
@@ -14,6 +16,7 @@ use crate::{
     server::{INES, MIRA, TOMASZ},
     testbed::{TestCluster, wait_until},
 };
+use agents::person_approves_fix_of_local_agent;
 use alerts::{
     end_of_alert_proves_own_proposal, end_of_alert_proves_rollback, end_of_alert_withdraws_proposal,
     finding_continues_incident_of_alert,
@@ -52,6 +55,7 @@ async fn approved_fixes_run_and_are_proven() {
         end_of_alert_proves_own_proposal,
         end_of_alert_withdraws_proposal,
         finding_continues_incident_of_alert,
+        person_approves_fix_of_local_agent,
     ]);
 }
 

@@ -1,5 +1,6 @@
 //! Single sign-on with a stand-in for the OpenID provider.
 
+mod agents;
 mod flow;
 mod people;
 mod sessions;

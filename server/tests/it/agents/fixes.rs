@@ -1,0 +1,175 @@
+//! The tools `propose_fix` and `wait_for_fix`, on the simulated cluster of the preview.
+
+use super::{assert_fails, problem_of};
+use crate::preview::{get, preview};
+use opsdeck_testkit::{
+    client, mcp,
+    process::ServerProcess,
+    wait::{wait_until, wait_until_within},
+};
+use serde_json::{Value, json};
+use std::{
+    io::Write as _,
+    net::{SocketAddr, TcpStream},
+    process::Command,
+    sync::mpsc::channel,
+    thread,
+    time::Duration,
+};
+
+const ADMIN: &str = "preview";
+const AGENT: &str = "preview-agent";
+const MAX_WAITS: usize = 8;
+
+async fn start() -> ServerProcess {
+    let mut command = Command::new(preview().get_program());
+    ServerProcess::start(command.args(["preview", "--rate-limit-key", "100000"])).await
+}
+
+fn send(address: SocketAddr, key: &str, message: &str) -> Value {
+    let headers = [("x-api-key", key), ("accept", mcp::ACCEPT)];
+    client::send(address, "POST", "/mcp", &headers, message).unwrap().body
+}
+
+fn call(address: SocketAddr, key: &str, tool: &str, arguments: &Value) -> Result<Value, String> {
+    mcp::answer(&send(address, key, &mcp::call(tool, arguments)))
+}
+
+fn propose(address: SocketAddr, key: &str, actions: Value) -> Result<Value, String> {
+    let listed = call(address, key, "list_problems", &json!({"namespace": "travel"})).unwrap();
+    let arguments = problem_of(&listed, "fare-search", json!({"reason": "A test.", "actions": actions}));
+    call(address, key, "propose_fix", &arguments)
+}
+
+fn stored(address: SocketAddr, fix: &Value) -> Value {
+    get(
+        address,
+        &format!(
+            "/api/v1/remediations/{}/fix?namespace=travel",
+            fix["fix"].as_str().unwrap()
+        ),
+    )
+    .body["spec"]
+        .take()
+}
+
+fn vote(address: SocketAddr, key: &str, fix: &Value, choice: &str) -> u16 {
+    let approval = stored(address, fix)["approval"].take();
+    let target = format!(
+        "/api/v1/approvals/{}/{choice}?namespace=travel",
+        approval["name"].as_str().unwrap()
+    );
+    let body = json!({"approver": "Ana", "reason": "A test.", "planHash": approval["planHash"]});
+    let response = client::send(address, "POST", &target, &[("x-api-key", key)], &body.to_string());
+    response.unwrap().status
+}
+
+#[tokio::test]
+async fn agent_proposes_and_cannot_approve() {
+    let server = start().await;
+    let address = server.address;
+    let remedy = propose(address, AGENT, json!([])).unwrap();
+    assert_eq!(stored(address, &remedy)["proposedBy"], "opsdeck");
+    let scale = json!([{"type": "ScaleDeployment", "params": {"replicas": 7}}]);
+    assert_fails(propose(address, "preview-viewer", scale.clone()), "the role agent");
+    assert_fails(
+        propose(address, AGENT, json!([{"type": "ScaleDeployment"}])),
+        "actions[0].params.replicas",
+    );
+
+    // Even the key of an admin is only an agent here.
+    let fix = propose(address, ADMIN, scale).unwrap();
+    assert_eq!(stored(address, &fix)["suggestedBy"], "agent");
+    assert!(fix["diff"].to_string().contains("replicas: 7"), "{fix}");
+    let tools = send(address, ADMIN, &mcp::request("tools/list", &json!({})));
+    let writing = tools["result"]["tools"].as_array().unwrap().iter();
+    let writing: Vec<_> = writing
+        .filter(|tool| tool["annotations"]["readOnlyHint"] != true)
+        .map(|tool| &tool["name"])
+        .collect();
+    assert_eq!(writing, ["propose_fix"]);
+    assert!(send(address, ADMIN, &mcp::call("approve_fix", &json!({})))["error"].is_object());
+    let request = stored(address, &fix)["approval"]["name"].take();
+    let path = format!("../approvals/{}/approve?", request.as_str().unwrap());
+    for (member, value, error) in [
+        ("problem", json!(path), "no valid name"),
+        ("namespace", json!("travel&x=y"), "no valid name"),
+        ("approve", json!(true), "unknown field"),
+    ] {
+        let mut arguments = json!({"problem": "a", "namespace": "travel", "reason": ""});
+        arguments[member] = value;
+        assert_fails(call(address, ADMIN, "propose_fix", &arguments), error);
+    }
+    assert_eq!(
+        [
+            vote(address, AGENT, &fix, "approve"),
+            vote(address, ADMIN, &fix, "approve")
+        ],
+        [403, 403]
+    );
+
+    let wait = |seconds: u8| {
+        let arguments = json!({"fix": fix["fix"], "namespace": "travel", "seconds": seconds});
+        call(address, AGENT, "wait_for_fix", &arguments).unwrap()["outcome"].take()
+    };
+    assert_eq!(wait(0), "waiting_for_approval");
+    assert_eq!(vote(address, "preview-operator", &fix, "reject"), 200);
+    assert_eq!(wait(50), "rejected");
+}
+
+#[tokio::test]
+async fn waits_are_limited_and_end_at_shutdown() {
+    let mut server = start().await;
+    let address = server.address;
+    let fix = propose(address, AGENT, json!([])).unwrap();
+    let (sender, results) = channel();
+    for _ in 0..=MAX_WAITS {
+        let (sender, arguments) = (sender.clone(), json!({"fix": fix["fix"], "namespace": "travel"}));
+        thread::spawn(move || sender.send(call(address, AGENT, "wait_for_fix", &arguments)));
+    }
+    drop(sender);
+    assert_fails(results.recv().unwrap(), "8 waits in progress");
+    assert!(call(address, AGENT, "list_problems", &json!({})).is_ok());
+
+    // Without their own end, the waits would outlast the shutdown and get no response.
+    server.process.send_sigterm();
+    let outcomes: Vec<_> = results.iter().map(|result| result.unwrap()["outcome"].take()).collect();
+    assert_eq!(outcomes, ["waiting_for_approval"; MAX_WAITS]);
+    wait_until("the server has stopped", async || {
+        server.process.exit_status().is_some()
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn disconnect_ends_wait() {
+    let server = start().await;
+    let fix = propose(server.address, AGENT, json!([])).unwrap();
+    let wait = |seconds: u8| json!({"fix": fix["fix"], "namespace": "travel", "seconds": seconds});
+    let connect = || {
+        let (mut stream, body) = (
+            TcpStream::connect(server.address).unwrap(),
+            mcp::call("wait_for_fix", &wait(50)),
+        );
+        let headers = format!(
+            "host: test\r\nx-api-key: {AGENT}\r\naccept: {}\r\ncontent-type: application/json",
+            mcp::ACCEPT
+        );
+        write!(
+            stream,
+            "POST /mcp HTTP/1.1\r\n{headers}\r\ncontent-length: {}\r\n\r\n{body}",
+            body.len()
+        )
+        .unwrap();
+        stream
+    };
+    let can_wait = || call(server.address, AGENT, "wait_for_fix", &wait(1)).is_ok();
+    let mut streams = Vec::new();
+    wait_until("the limit is reached", async || {
+        streams.extend((0..MAX_WAITS).map(|_| connect()));
+        !can_wait()
+    })
+    .await;
+    drop(streams);
+    wait_until_within(Duration::from_secs(30), "a wait has ended", async || can_wait()).await;
+}
