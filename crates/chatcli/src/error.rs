@@ -39,7 +39,8 @@ pub enum Error {
     #[error("The server speaks only TLS 1.2 or older. Enable TLS 1.3 on it, and on any proxy in between.")]
     OldTls,
     #[error(
-        "The server's certificate has the wrong name: it is valid for {names}, not for {expected}. Issue it with that DNS name."
+        "The server's certificate has the wrong name: it is valid for {names}, not for {expected}. \
+         Issue it with that DNS name."
     )]
     WrongName { expected: String, names: String },
     #[error("The server's certificate, or that of its CA, expired at {0}. Renew it.")]
@@ -51,7 +52,8 @@ pub enum Error {
     #[error("The server requires a client certificate. Set server.security.operatorClientCertSecretName.")]
     ClientCertificateRequired,
     #[error(
-        "The server refused the client certificate. It must be current, and signed by the CA in server.tls.clientCASecretName."
+        "The server refused the client certificate. It must be current, and signed by the CA in \
+         server.tls.clientCASecretName."
     )]
     ClientCertificateRefused,
     #[error("The TLS handshake failed: {0}. Check the TLS Secret and the log of the server.")]

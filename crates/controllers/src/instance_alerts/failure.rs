@@ -18,7 +18,11 @@ pub(super) enum Failure {
 /// Every caller of the API can read the message, so only the log names objects.
 macro_rules! no_alerts {
     ($reason:literal) => {
-        concat!("No alerts arrive from the Instance: ", $reason, " The log of the server has the details.")
+        concat!(
+            "No alerts arrive from the Instance: ",
+            $reason,
+            " The log of the server has the details."
+        )
     };
 }
 
@@ -38,7 +42,9 @@ fn of_target(error: &TargetError) -> &'static str {
     match error {
         TargetError::NoInstance(_) => no_alerts!("it does not exist. Create it, or correct --aiops-instance."),
         TargetError::NoTls => no_alerts!("it has no TLS. Set server.tls."),
-        TargetError::NoSecret(_) | TargetError::NoKey { .. } => no_alerts!("one of its Secrets is missing or lacks a key."),
+        TargetError::NoSecret(_) | TargetError::NoKey { .. } => {
+            no_alerts!("one of its Secrets is missing or lacks a key.")
+        }
         TargetError::Forbidden(_) => no_alerts!("Opsdeck needs the right to get it and its Secrets."),
         TargetError::Unreadable(_) => no_alerts!("it cannot be read from the API server."),
     }
