@@ -99,4 +99,18 @@ pub struct CostSummary {
     pub incident_count: u64,
     /// US dollars.
     pub cost_per_incident: Number,
+    /// The part of the totals that Opsdeck has spent, and not the ChatCLI operator. Absent if
+    /// Opsdeck has asked no model in the period.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_model: Option<ModelCost>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ModelCost {
+    pub requests: u64,
+    pub input_tokens: u64,
+    pub output_tokens: u64,
+    /// US dollars. Null if no prices were configured.
+    pub cost: Option<Number>,
 }

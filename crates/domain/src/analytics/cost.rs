@@ -1,17 +1,22 @@
 //! Costs of language models. The operator keeps a ConfigMap per namespace with an entry per
-//! incident.
+//! incident. Opsdeck keeps its own cost in the Issue.
 
 use super::{Period, Scope};
+use crate::explanations::spending;
 use jiff::Timestamp;
 use opsdeck_api::analytics::CostSummary;
-use opsdeck_resources::{COST_LEDGER, ConfigMap, Typed as _, moment};
+use opsdeck_resources::{COST_LEDGER, ConfigMap, Issue, Typed as _, moment};
 use serde::Deserialize;
+use std::collections::BTreeSet;
 
 /// Default period in days.
 pub const DEFAULT_COST_DAYS: i64 = 30;
 
 const MANAGER: &str = "app.kubernetes.io/managed-by";
 const OPERATOR: &str = "chatcli-operator";
+
+/// Namespace and name.
+type Incident<'a> = (&'a str, &'a str);
 
 /// The relevant fields of an entry.
 #[derive(Debug, Default, Deserialize)]
@@ -29,9 +34,25 @@ struct Costs {
     estimated_cost_usd: Option<f64>,
 }
 
-pub fn cost<'a>(ledgers: impl IntoIterator<Item = &'a ConfigMap>, scope: &Scope, period: &Period) -> CostSummary {
-    let counted = entries(ledgers, scope).filter(|entry| entry.time().is_none_or(|time| period.contains(time)));
-    let (count, total) = counted.fold((0, 0.0), |(count, total), entry| (count + 1, total + entry.dollars()));
+pub fn cost<'a>(
+    ledgers: impl IntoIterator<Item = &'a ConfigMap>,
+    issues: impl IntoIterator<Item = &'a Issue>,
+    scope: &Scope,
+    period: &Period,
+) -> CostSummary {
+    let (mut incidents, mut total, mut own_model) = (BTreeSet::new(), 0.0, None);
+    for (incident, entry) in entries(ledgers, scope) {
+        if entry.time().is_none_or(|time| period.contains(time)) {
+            incidents.insert(incident);
+            total += entry.dollars();
+        }
+    }
+    for (incident, entry) in own_entries(issues, scope).filter(|(_, entry)| period.contains(entry.at)) {
+        incidents.insert(incident);
+        total += entry.spent.cost.unwrap_or_default().0;
+        own_model = Some(spending::sum(&own_model.unwrap_or_default(), &entry.spent));
+    }
+    let count = incidents.len() as u64;
     let dates = period.api_period();
     CostSummary {
         period_start: dates.start,
@@ -39,26 +60,45 @@ pub fn cost<'a>(ledgers: impl IntoIterator<Item = &'a ConfigMap>, scope: &Scope,
         total_llm_cost: total.into(),
         incident_count: count,
         cost_per_incident: if count == 0 { 0.0 } else { total / count as f64 }.into(),
+        own_model,
     }
 }
 
 /// Returns the next time at which an entry enters or leaves the period.
 pub fn next_change_of_cost<'a>(
     ledgers: impl IntoIterator<Item = &'a ConfigMap>,
+    issues: impl IntoIterator<Item = &'a Issue>,
     scope: &Scope,
     period: &Period,
 ) -> Option<Timestamp> {
-    period.next_change_at(entries(ledgers, scope).filter_map(|entry| entry.time()))
+    let own = own_entries(issues, scope).map(|(_, entry)| entry.at);
+    period.next_change_at(entries(ledgers, scope).filter_map(|(_, entry)| entry.time()).chain(own))
+}
+
+fn own_entries<'a>(
+    issues: impl IntoIterator<Item = &'a Issue>,
+    scope: &Scope,
+) -> impl Iterator<Item = (Incident<'a>, spending::Spending)> {
+    let issues = issues.into_iter().filter(|issue| scope.has_namespace(*issue));
+    issues.flat_map(|issue| {
+        let entries = spending::stored(issue).into_iter();
+        entries.map(|entry| ((issue.namespace(), issue.name()), entry))
+    })
 }
 
 /// Returns the valid entries. Without a namespace filter, only ledgers of the operator count.
-fn entries<'a>(ledgers: impl IntoIterator<Item = &'a ConfigMap>, scope: &Scope) -> impl Iterator<Item = CostEntry> {
+fn entries<'a>(
+    ledgers: impl IntoIterator<Item = &'a ConfigMap>,
+    scope: &Scope,
+) -> impl Iterator<Item = (Incident<'a>, CostEntry)> {
     let asked_for = !scope.namespaces.is_empty();
     (ledgers.into_iter())
         .filter(|ledger| ledger.name() == COST_LEDGER && scope.has_namespace(*ledger))
         .filter(move |ledger| asked_for || ledger.label(MANAGER) == Some(OPERATOR))
-        .flat_map(|ledger| ledger.data.iter().flatten())
-        .filter_map(|(_, text)| serde_json::from_str(text).ok())
+        .flat_map(|ledger| ledger.data.iter().flatten().map(move |entry| (ledger, entry)))
+        .filter_map(|(ledger, (name, text))| {
+            Some(((ledger.namespace(), name.as_str()), serde_json::from_str(text).ok()?))
+        })
 }
 
 // === impl CostEntry ===
@@ -81,7 +121,7 @@ mod tests {
     use crate::analytics::{Period, Scope};
     use jiff::{Timestamp, ToSpan as _};
     use opsdeck_resources::{COST_LEDGER, ConfigMap};
-    use opsdeck_testkit::fixtures::{at, noon};
+    use opsdeck_testkit::fixtures::{at, incident, noon};
     use proptest::prelude::*;
 
     fn ledger<E: Into<String>>(namespace: &str, entries: impl IntoIterator<Item = E>) -> ConfigMap {
@@ -114,7 +154,7 @@ mod tests {
     }
 
     fn figures(ledgers: &[ConfigMap], scope: &Scope) -> (u64, f64, f64) {
-        let summary = cost(ledgers, scope, &Period::of(scope, 30, noon()));
+        let summary = cost(ledgers, [], scope, &Period::of(scope, 30, noon()));
         (
             summary.incident_count,
             summary.total_llm_cost.0,
@@ -143,6 +183,26 @@ mod tests {
     }
 
     #[test]
+    fn own_cost_adds_to_the_ledger() {
+        let entry = |at: Timestamp| {
+            let spent = r#"{"requests":1,"inputTokens":900,"outputTokens":100,"cost":0.125}"#;
+            format!(r#"{{"at":"{at}","spent":{spent}}}"#)
+        };
+        let usage = format!("[{},{}]", entry(noon() - (24 * 31).hours()), entry(noon()));
+        let issues =
+            ["incident-0", "other"].map(|name| incident().named(name).annotated("opsdeck.io/model-usage", &usage));
+        let summary = |scope: &Scope| {
+            let issues = issues.iter().map(|issue| &**issue);
+            cost(&ledgers(), issues, scope, &Period::of(scope, 30, noon()))
+        };
+        let all = summary(&Scope::default());
+        assert_eq!((all.incident_count, all.total_llm_cost.0), (4, 2.0));
+        let own = all.own_model.unwrap();
+        assert_eq!((own.requests, own.input_tokens, own.output_tokens), (2, 1800, 200));
+        assert_eq!(summary(&within(&["edge"])).own_model, None);
+    }
+
+    #[test]
     fn invalid_entries_are_ignored() {
         let ledger = ledger(
             "shop",
@@ -168,7 +228,7 @@ mod tests {
     fn sums_saturate() {
         let scope = Scope::default();
         let much = [ledger("shop", [entry(1.5e308, noon()), entry(1.5e308, noon())])];
-        let json = serde_json::to_value(cost(&much, &scope, &Period::of(&scope, 30, noon()))).unwrap();
+        let json = serde_json::to_value(cost(&much, [], &scope, &Period::of(&scope, 30, noon()))).unwrap();
         assert_eq!(json["totalLLMCost"].as_f64(), Some(f64::MAX));
         assert_eq!(json["costPerIncident"].as_f64(), Some(f64::MAX));
     }
@@ -203,7 +263,7 @@ mod tests {
     #[test]
     fn entry_expires_after_30_days() {
         let period = Period::of(&Scope::default(), 30, noon());
-        let change = |scope: &Scope| next_change_of_cost(&ledgers(), scope, &period);
+        let change = |scope: &Scope| next_change_of_cost(&ledgers(), [], scope, &period);
         assert_eq!(
             change(&Scope::default()),
             Some(at("2026-10-20T12:00:00Z") + 1.nanosecond())

@@ -1,0 +1,92 @@
+//! Asks a language model about incidents. No other controller waits for it.
+
+mod controller;
+mod metrics;
+
+pub use controller::Explanations;
+pub use metrics::ModelMetrics;
+
+use opsdeck_api::fix::Fix;
+use opsdeck_domain::{
+    explanations::{self, spending::Prices},
+    fixes::{Plan, signature, view},
+    incidents::report::insight_name,
+    principal::Principal,
+    redaction,
+};
+use opsdeck_model::{Facts, Model, Question, was_tried};
+use opsdeck_resources::{AIInsight, Issue, RemediationPlan, Typed as _};
+use opsdeck_store::{
+    catalog::{Catalog, Selection},
+    explanations::BudgetStore,
+};
+use std::{cmp::Reverse, sync::Arc};
+
+pub const DEFAULT_DAILY_TOKENS: u64 = 200_000;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Settings {
+    /// Findings without a known cause are explained without a request.
+    pub is_automatic: bool,
+    pub daily_tokens: u64,
+    pub prices: Option<Prices>,
+}
+
+/// The model of an installation, which the handlers and the controller share.
+#[derive(Debug)]
+pub struct Explainer {
+    pub model: Model,
+    pub settings: Settings,
+    pub budget: BudgetStore,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            is_automatic: false,
+            daily_tokens: DEFAULT_DAILY_TOKENS,
+            prices: None,
+        }
+    }
+}
+
+impl Explainer {
+    /// Returns the present question about an incident. It has only what every viewer of the
+    /// incident may see, so the stored question and its answer need no redaction.
+    pub fn question(&self, issue: &Issue, catalog: &Catalog) -> Question {
+        let snapshot = catalog.snapshot();
+        let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &insight_name(issue));
+        let report = redaction::report(issue, insight.map(|row| &*row.object), &explanations::audience(issue));
+        (self.model).question(&Facts::of_issue(issue, report, fixes(issue, catalog)))
+    }
+}
+
+/// Returns the id of the present question about an incident.
+pub fn current_id(issue: &Issue, catalog: &Catalog) -> String {
+    let fixes = fixes(issue, catalog);
+    let tried = fixes.iter().filter(|fix| was_tried(fix));
+    explanations::id(issue, tried.map(|fix| fix.name.as_str()))
+}
+
+/// Returns the fixes that every viewer of an incident may see, newest first. Their signatures are
+/// not checked, so that the id does not depend on whether a replica has read the key.
+fn fixes(issue: &Issue, catalog: &Catalog) -> Vec<Fix> {
+    let scope = explanations::audience(issue);
+    let snapshot = catalog.snapshot_of(scope.clone());
+    let of_incident = Selection::default()
+        .filter("namespace", [issue.namespace()])
+        .filter("issue", [issue.name()]);
+    let rows = snapshot.table::<RemediationPlan>().matching(&of_incident);
+    let plans = rows.filter_map(|row| {
+        Some(Plan {
+            object: row.stored().clone(),
+            record: Arc::new(signature::unverified(row.stored())?),
+            is_intact: true,
+        })
+    });
+    let mut plans: Vec<_> = plans.collect();
+    plans.sort_by_key(|plan| Reverse(plan.record.proposed_at));
+    let nobody = Principal::key("");
+    let shown = |plan| redaction::fix(view::fix(plan, None, &nobody), &scope);
+    plans.iter().map(shown).collect()
+}

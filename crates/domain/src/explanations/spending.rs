@@ -1,0 +1,64 @@
+//! The cost of an incident's questions. It has an annotation of its own, because later records
+//! replace earlier ones.
+
+use jiff::Timestamp;
+use opsdeck_api::{Number, analytics::ModelCost, explanation::TokenUsage};
+use opsdeck_resources::{Issue, Typed as _};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+pub(super) const ANNOTATION: &str = "opsdeck.io/model-usage";
+const MAX_ENTRIES: usize = 30;
+
+/// US dollars per million tokens.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Prices {
+    pub input: f64,
+    pub output: f64,
+}
+
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+pub struct Spending {
+    pub at: Timestamp,
+    pub spent: ModelCost,
+}
+
+/// Returns the entries of an incident, oldest first.
+pub fn stored(issue: &Issue) -> Vec<Spending> {
+    let stored = issue.annotation(ANNOTATION).map(serde_json::from_str);
+    stored.and_then(Result::ok).unwrap_or_default()
+}
+
+/// Returns the annotation with one more entry. A full list keeps its sums: its oldest entries
+/// become one.
+pub(super) fn added(issue: &Issue, usage: &TokenUsage, at: Timestamp) -> String {
+    let mut entries = stored(issue);
+    let spent = ModelCost {
+        requests: 1,
+        input_tokens: usage.input_tokens,
+        output_tokens: usage.output_tokens,
+        cost: usage.cost,
+    };
+    entries.push(Spending { at, spent });
+    while entries.len() > MAX_ENTRIES {
+        let oldest = entries.remove(0);
+        entries[0].spent = sum(&oldest.spent, &entries[0].spent);
+    }
+    json!(entries).to_string()
+}
+
+pub fn sum(one: &ModelCost, other: &ModelCost) -> ModelCost {
+    let costs = [one.cost, other.cost].into_iter().flatten();
+    ModelCost {
+        requests: one.requests.saturating_add(other.requests),
+        input_tokens: one.input_tokens.saturating_add(other.input_tokens),
+        output_tokens: one.output_tokens.saturating_add(other.output_tokens),
+        cost: costs.reduce(|one, other| Number(one.0 + other.0)),
+    }
+}
+
+impl Prices {
+    pub fn cost(self, usage: &TokenUsage) -> Number {
+        Number((usage.input_tokens as f64 * self.input + usage.output_tokens as f64 * self.output) / 1e6)
+    }
+}

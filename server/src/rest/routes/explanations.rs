@@ -1,0 +1,166 @@
+//! What a language model says about incidents. The controller `explanations` asks it.
+
+use crate::rest::{Error, request::ApiRequest, response::json};
+use axum::{extract::Path, response::Response};
+use jiff::Timestamp;
+use opsdeck_api::{
+    Action, Single,
+    controller::ControllerState,
+    explanation::{Explanation, IncidentExplanations, ModelSettings},
+    fix::ProposalBody,
+};
+use opsdeck_controllers::{
+    Name,
+    explanations::{Explainer, current_id},
+};
+use opsdeck_domain::{
+    audit::AuditAction,
+    explanations::{self, Record, budget},
+    incidents::lifecycle::is_open,
+    redaction,
+};
+use opsdeck_resources::{Issue, Typed as _};
+
+const NO_MODEL: &str = "No model is configured. Start the server with --model-url and --model.";
+const PREVIEW: &str = "The preview contacts no model. Start `opsdeck serve` with --model-url and --model.";
+const CONTROLLER_OFF: &str = "Opsdeck asks no model, because its controller explanations is off. Add it to \
+                              --controllers.";
+const RESOLVED: &str = "The model is only asked about open incidents.";
+
+/// List the explanations of an incident
+///
+/// The last three questions to the language model are kept, each with what was sent.
+#[utoipa::path(
+    get,
+    path = "/incidents/{name}/explanations",
+    responses((status = 200, body = Single<IncidentExplanations>)),
+)]
+pub(crate) async fn list_explanations(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    request.require_synced::<Issue>()?;
+    let issue = request.find::<Issue>(&request.snapshot(), &name)?.stored().clone();
+    let records = explanations::records(&issue).into_iter();
+    let mut list = IncidentExplanations {
+        items: records.map(|record| record.into_item(request.now)).collect(),
+        ..IncidentExplanations::default()
+    };
+    if let Some(explainer) = &request.app.explainer {
+        list.model = Some(explainer.model.name().to_owned());
+        let id = current_id(&issue, request.unrestricted_catalog());
+        if explanations::existing(&issue, &id, request.now).is_none() {
+            list.notice = request.why_no_question(explainer, &issue).await;
+            list.accepts_requests = list.notice.is_none();
+        }
+    } else if request.app.about.source == "preview" {
+        list.notice = Some(PREVIEW.to_owned());
+    }
+    json(&Single::<_, ()>::report("IncidentExplanations", list))
+}
+
+/// Ask the language model about an incident
+///
+/// The response comes at once, with the pending explanation. The model is asked once for each
+/// state of the changes and the tried fixes: a repeated request returns the existing explanation,
+/// unless that has failed.
+#[utoipa::path(post, path = "/incidents/{name}/explanations", responses((status = 200, body = Single<Explanation>)))]
+pub(crate) async fn request_explanation(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    let issue = request.find_for_write::<Issue>(&name)?;
+    let explainer = request.explainer()?;
+    let id = current_id(&issue, request.unrestricted_catalog());
+    let record = match explanations::existing(&issue, &id, request.now) {
+        Some(existing) => existing,
+        None => {
+            if let Some(reason) = request.why_no_question(explainer, &issue).await {
+                return Err(Error::not_possible(reason));
+            }
+            let by = Some(request.caller.principal.name.as_str());
+            let new = Record::new(&id, explainer.model.name(), by, request.now);
+            let record = new.clone();
+            let rule = move |issue: &Issue, now: Timestamp| {
+                let is_new = explanations::existing(issue, &record.id, now).is_none();
+                Ok(is_new.then(|| explanations::request(issue, &record)))
+            };
+            let stored = (request.update_object(issue, AuditAction::ExplanationRequested, rule)).await?;
+            explanations::existing(&stored, &id, request.now).unwrap_or(new)
+        }
+    };
+    json(&Single::<_, ()>::report("Explanation", record.into_item(request.now)))
+}
+
+/// Get the language model and its budget
+#[utoipa::path(get, path = "/model", responses((status = 200, body = Single<ModelSettings>)))]
+pub(crate) async fn get_model(request: ApiRequest) -> Result<Response, Error> {
+    let settings = match &request.app.explainer {
+        Some(explainer) => ModelSettings {
+            model: Some(explainer.model.name().to_owned()),
+            endpoint: Some(redaction::text(explainer.model.origin(), &request.scope()).into_owned()),
+            automatic: explainer.settings.is_automatic,
+            daily_tokens: explainer.settings.daily_tokens,
+            used_tokens: explainer.budget.read().await.used(request.now),
+        },
+        None => ModelSettings::default(),
+    };
+    json(&Single::<_, ()>::report("ModelSettings", settings))
+}
+
+impl ApiRequest {
+    /// Fills a proposal that names an explanation with the actions of its answer. They are checked
+    /// like a new answer, because others can edit the Issue.
+    pub(super) fn add_explained_actions(&self, body: &mut ProposalBody, issue: &Issue) -> Result<(), Error> {
+        let Some(id) = &body.explanation else {
+            return Ok(());
+        };
+        let invalid = |message: String| Error::invalid("explanation", message);
+        let has_runbook = body.runbook.as_ref().is_some_and(|name| !name.is_empty());
+        if !body.actions.is_empty() || has_runbook || body.target.is_some() {
+            return Err(invalid(
+                "give an explanation without actions, runbook and target".into(),
+            ));
+        }
+        let record = explanations::find(issue, id);
+        let record = record.ok_or_else(|| invalid(format!("{} has no explanation {id:.64}", issue.name())))?;
+        let suggested = record.answer.unwrap_or_default().actions;
+        if suggested.is_empty() {
+            return Err(invalid("the explanation suggests no action".into()));
+        }
+        let explainer = self.explainer()?;
+        let question = explainer.question(issue, self.unrestricted_catalog());
+        for action in suggested {
+            question.check(&action).map_err(invalid)?;
+            body.actions.push(Action {
+                kind: action.action,
+                params: action.params,
+            });
+        }
+        body.target = Some(question.target().clone());
+        let model = explainer.model.name();
+        body.reason.take_if(|reason| reason.trim().is_empty());
+        (body.reason).get_or_insert_with(|| format!("Suggested by the model {model}."));
+        Ok(())
+    }
+
+    fn explainer(&self) -> Result<&Explainer, Error> {
+        let reason = if self.app.about.source == "preview" {
+            PREVIEW
+        } else {
+            NO_MODEL
+        };
+        self.app.explainer.as_deref().ok_or_else(|| Error::not_possible(reason))
+    }
+
+    /// Tells why a new question would not be sent.
+    async fn why_no_question(&self, explainer: &Explainer, issue: &Issue) -> Option<String> {
+        if !is_open(issue) {
+            return Some(RESOLVED.to_owned());
+        }
+        let mut controllers = self.app.controllers.report().controllers.into_iter();
+        let controller = controllers.find(|status| status.name == Name::Explanations.as_str())?;
+        match controller.state {
+            ControllerState::Off => return Some(CONTROLLER_OFF.to_owned()),
+            ControllerState::Blocked => return Some(controller.message),
+            _ => {}
+        }
+        let tokens = explainer.question(issue, self.unrestricted_catalog()).max_tokens();
+        let usage = explainer.budget.read().await;
+        (!usage.allows(tokens, explainer.settings.daily_tokens, self.now)).then(|| budget::USED_UP.to_owned())
+    }
+}
