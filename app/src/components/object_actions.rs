@@ -3,7 +3,7 @@
 use crate::{
     access::user_name,
     components::{
-        approval::{self, approval_count, is_open, sign_in, title},
+        approval::{self, approval_count, is_open, title},
         form::{Form, FormField, ObjectRef, Operation, PLAN_HASH, operation_forms},
         format::{action_label, plural, resource_label, uncapitalize},
     },
@@ -127,13 +127,20 @@ pub(crate) fn required_text(name: &'static str, label: &'static str) -> FormFiel
     }
 }
 
-/// Renders the forms to approve or reject a request. `has_voted` is true if the user has already
-/// voted, and `will_never_run` if nothing is installed that runs the plan.
-pub(crate) fn approval_actions(approval: &ApprovalItem, has_voted: bool, will_never_run: bool) -> AnyView {
+/// The votes that the API would accept from the user.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(crate) enum AllowedVotes {
+    None,
+    OnlyReject,
+    Both,
+}
+
+/// Renders the forms to approve or reject a request. `will_never_run` is true if nothing is
+/// installed that runs the plan.
+pub(crate) fn approval_actions(approval: &ApprovalItem, allowed: AllowedVotes, will_never_run: bool) -> AnyView {
     let object = ObjectRef::new(approval::PATH, &approval.namespace, &approval.name);
     let identity = user_name();
-    let can_vote = is_open(approval) && !has_voted;
-    let may_approve = !approval.requires_sign_in || sign_in::person_id().is_some();
+    let can_vote = is_open(approval) && allowed != AllowedVotes::None;
     let count = match approval.actions.len() {
         0 => tr("the plan").to_owned(),
         count => plural(count as u64, "action", "actions"),
@@ -173,7 +180,7 @@ pub(crate) fn approval_actions(approval: &ApprovalItem, has_voted: bool, will_ne
     };
     let operations = vec![
         Operation::with_form("approve", &tr_format!("Approve as {}", identity), "go", approve)
-            .filter(|_| can_vote && may_approve && approval.missing > 0),
+            .filter(|_| can_vote && allowed == AllowedVotes::Both && approval.missing > 0),
         Operation::with_form("reject", "Reject", "no", reject).filter(|_| can_vote),
     ];
     operation_forms(object, "", operations)

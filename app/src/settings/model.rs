@@ -45,6 +45,6 @@ fn facts(model: String, settings: ModelSettings) -> AnyView {
             {fact(tr("Budget"), budget)}
         </dl>
         <p class="dim">{tr("The model gets the finding, changes, events and logs, with recognized secrets masked. A fix that it suggests always needs the approval of a person.")}</p>
-        <p class="dim">{with_code(tr("`--model-automatic` and `--model-daily-tokens` change this, or the values under `model` in the Helm chart."))}</p>
+        <p class="dim">{with_code(tr("The flags are `--model-automatic` and `--model-daily-tokens`. In the Helm chart, see the values under `model`."))}</p>
     }
 }

@@ -123,6 +123,24 @@ async fn refused_voter_sees_the_reason() {
 }
 
 #[tokio::test]
+async fn approval_page_names_agent_and_refusal() {
+    let mut request = approval();
+    request.plan = Some("plan-1".into());
+    request
+        .labels
+        .insert("app.kubernetes.io/managed-by".into(), "opsdeck".into());
+    let fix = json!({"suggestedBy": "agent", "approval": {"voteRefusal": "Use another key."}});
+    let api = MockApi::signed_in()
+        .with("/approvals/approval-1", &json!({"spec": request}))
+        .with("/remediations/plan-1/fix", &json!({"spec": fix}));
+    let page = api.render("/approvals/shop/approval-1").await;
+    for text in ["An agent proposed this fix", "Use another key.", "/approval-1/reject?"] {
+        page.assert_contains(text);
+    }
+    page.assert_lacks(APPROVE);
+}
+
+#[tokio::test]
 async fn waiting_fix_precedes_newer_refused_one() {
     let page = card(vec![fix(FixState::Refused), fix(FixState::WaitingForApproval)], None).await;
     let text = page.text();

@@ -9,7 +9,7 @@ use crate::{
         copy::Command,
         format::lowercase,
         format::plural,
-        object_actions::approval_actions,
+        object_actions::{AllowedVotes, approval_actions},
         time::{Ago, DateTime},
     },
     tr, tr_format, view,
@@ -27,6 +27,16 @@ pub(super) fn decision(details: &ApprovalDetails) -> AnyView {
     let will_never_run = details.will_never_run();
     let is_open = is_open(approval);
     let own_vote = own_vote(approval);
+    let refusal = details
+        .fix
+        .as_ref()
+        .and_then(|fix| fix["approval"]["voteRefusal"].as_str());
+    let lacks_sign_in = approval.requires_sign_in && sign_in::person_id().is_none();
+    let allowed = match own_vote {
+        Some(_) => AllowedVotes::None,
+        None if lacks_sign_in || refusal.is_some() => AllowedVotes::OnlyReject,
+        None => AllowedVotes::Both,
+    };
     view! {
         <section class="panel decide">
             <header>
@@ -43,10 +53,10 @@ pub(super) fn decision(details: &ApprovalDetails) -> AnyView {
                     <p class="dim">{approval_count(approval)}</p>
                 </div>
                 {(!approval.votes.is_empty()).then(|| votes(&approval.votes))}
-                {if is_open { how_to_decide(approval, own_vote) } else { result(details) }}
+                {if is_open { how_to_decide(approval, own_vote, refusal) } else { result(details) }}
                 {(is_open && approval.requires_sign_in).then(|| sign_in::notice(details.fix.is_none() && !details.lacks_operator))}
                 {(is_open && will_never_run).then(|| view! { <p class="warn">{tr(NO_OPERATOR)}</p> })}
-                {approval_actions(approval, own_vote.is_some(), will_never_run)}
+                {approval_actions(approval, allowed, will_never_run)}
                 // Opsdeck runs a fix only after votes that it has recorded itself.
                 {(is_open && details.fix.is_none() && !approval.requires_sign_in).then(|| kubectl_commands(approval))}
             </div>
@@ -126,14 +136,14 @@ fn own_vote(approval: &ApprovalItem) -> Option<&Vote> {
         })
 }
 
-fn how_to_decide(approval: &ApprovalItem, own_vote: Option<&Vote>) -> AnyView {
+fn how_to_decide(approval: &ApprovalItem, own_vote: Option<&Vote>, refusal: Option<&str>) -> AnyView {
     let is_person = sign_in::person_id().is_some();
     let rights = match own_vote.map(|vote| tr(&vote.decision)) {
         Some(decision) if is_person => tr_format!("You have {} this request. Each person has one vote.", decision),
         Some(decision) => tr_format!("You have {} this request. Each API key has one vote.", decision),
         None if !has_role(Role::Operator, &approval.namespace) => tr("Viewers can't approve or reject.").to_owned(),
         None if approval.requires_sign_in && !is_person => tr("You can only reject.").to_owned(),
-        None => tr("You can approve or reject.").to_owned(),
+        None => refusal.map_or(tr("You can approve or reject."), tr).to_owned(),
     };
     let needed = match approval.missing {
         ..=0 => tr("Approved, waiting for the change window.").to_owned(),

@@ -28,8 +28,9 @@ pub(super) fn explanation_panel(incident: &IncidentItem, explanations: &Value, f
     let latest = items.first().unwrap_or(&Value::Null);
     let accepts_requests = is_true(explanations, "/acceptsRequests");
     let model = text(explanations, "/model");
-    let notice = Some(text(explanations, "/notice")).filter(|notice| !notice.is_empty());
-    let is_unavailable = !model.is_empty() && notice.is_some() && incident.state != "Resolved";
+    let notice =
+        Some(text(explanations, "/notice")).filter(|notice| !notice.is_empty() && incident.state != "Resolved");
+    let is_unavailable = !model.is_empty() && notice.is_some();
     let has_offer = has_role(Role::Operator, &incident.namespace) && (accepts_requests || is_unavailable);
     if items.is_empty() && !has_offer {
         return None;
