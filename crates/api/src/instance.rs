@@ -126,7 +126,7 @@ pub struct InstanceDetail {
     pub env: BTreeMap<String, String>,
     /// Other fields of the specification by path. Secrets are masked.
     pub settings: BTreeMap<String, String>,
-    /// Commands that fix the first condition that is not met. `TOKEN` stands for a secret.
+    /// Commands that fix the first condition that is not met. They read secrets from files.
     pub fix_commands: Vec<String>,
     #[serde(default)]
     pub checklist: Vec<ChecklistItem>,

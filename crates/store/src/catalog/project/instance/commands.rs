@@ -8,7 +8,8 @@ use opsdeck_instances::{
 };
 use opsdeck_resources::{Instance, Typed as _};
 
-/// Returns the commands for a condition that is not met. The user replaces `TOKEN`.
+/// Returns the commands for a condition that is not met. They read secrets from files, because
+/// masking would turn a placeholder into a token that anybody can guess.
 pub(super) fn fix_commands(instance: &Instance, condition: &Condition) -> Vec<String> {
     let (namespace, name, connection) = (instance.namespace(), instance.name(), connection(instance));
     let server = instance.spec.server.as_deref().cloned().unwrap_or_default();
@@ -32,8 +33,12 @@ pub(super) fn fix_commands(instance: &Instance, condition: &Condition) -> Vec<St
             r#"patch instances.platform.chatcli.io {name} --type merge --patch '{{"spec":{{"server":{server}}}}}'"#
         ))
     };
-    let create_token =
-        |secret: &str, key: &str| kubectl(&format!("create secret generic {secret} --from-literal={key}=TOKEN"));
+    let create_token = |secret: &str, key: &str| {
+        // The server accepts any token of its own. One for Opsdeck comes from an identity provider.
+        let generate = (condition.kind == AUTHENTICATION).then(|| format!("printf %s $(openssl rand -hex 32) >{key}"));
+        let create = kubectl(&format!("create secret generic {secret} --from-file={key}"));
+        generate.into_iter().chain([create]).collect::<Vec<_>>()
+    };
     let create_certificate = |secret: &str| {
         kubectl(&format!(
             "create secret generic {secret} --from-file=tls.crt --from-file=tls.key --from-file=ca.crt"
@@ -49,7 +54,7 @@ pub(super) fn fix_commands(instance: &Instance, condition: &Condition) -> Vec<St
     let message = condition.message.as_deref().unwrap_or_default();
     let is_missing = |secret: &str| message.starts_with(&format!("Secret {secret} does not exist"));
     if let Some(token) = token.filter(|token| is_missing(token.secret)) {
-        return vec![create_token(token.secret, token.key)];
+        return create_token(token.secret, token.key);
     }
     let mut certificates = connection
         .tls_secret
@@ -61,10 +66,10 @@ pub(super) fn fix_commands(instance: &Instance, condition: &Condition) -> Vec<St
     match (condition.kind.as_str(), condition.reason.as_deref().unwrap_or_default()) {
         _ if message.starts_with("Secret ") => Vec::new(),
         (TLS, _) => enable_tls(),
-        (AUTHENTICATION, _) => vec![
-            create_token(&format!("{name}-token"), "token"),
-            patch(&format!(r#"{{"token":{{"name":"{name}-token","key":"token"}}}}"#)),
-        ],
+        (AUTHENTICATION, _) => {
+            let refer = patch(&format!(r#"{{"token":{{"name":"{name}-token","key":"token"}}}}"#));
+            [create_token(&format!("{name}-token"), "token"), vec![refer]].concat()
+        }
         (CLIENT_CREDENTIAL, _) if requires_certificate => vec![
             kubectl(&format!(
                 "create secret tls {name}-client --cert=client.crt --key=client.key"
@@ -73,12 +78,11 @@ pub(super) fn fix_commands(instance: &Instance, condition: &Condition) -> Vec<St
                 r#"{{"security":{{"operatorClientCertSecretName":"{name}-client"}}}}"#
             )),
         ],
-        (CLIENT_CREDENTIAL, _) => vec![
-            create_token(&format!("{name}-operator"), "token"),
-            patch(&format!(
-                r#"{{"security":{{"operatorTokenRef":{{"name":"{name}-operator","key":"token"}}}}}}"#
-            )),
-        ],
+        (CLIENT_CREDENTIAL, _) => {
+            let reference = format!(r#"{{"name":"{name}-operator","key":"token"}}"#);
+            let refer = patch(&format!(r#"{{"security":{{"operatorTokenRef":{reference}}}}}"#));
+            [create_token(&format!("{name}-operator"), "token"), vec![refer]].concat()
+        }
         (AVAILABLE, "" | "DeploymentNotReady") => vec![kubectl(&format!("describe deployment {name}"))],
         (REACHABLE, _) if connection.tls_secret.is_none() => enable_tls(),
         (REACHABLE, _) => vec![kubectl(&format!("logs deployment/{name}"))],

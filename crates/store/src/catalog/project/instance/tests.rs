@@ -349,6 +349,18 @@ fn fix_commands_contain_only_valid_names() {
 }
 
 #[test]
+fn masking_leaves_fix_commands_intact() {
+    for condition in ["AuthenticationConfigured", "OperatorCredentialConfigured"] {
+        let commands = detail(&instance("main").condition(condition, False, "")).fix_commands;
+        assert!(commands.iter().any(|command| command.ends_with(" --from-file=token")));
+        assert_eq!(
+            crate::json::to_masked_bytes(&commands),
+            crate::json::to_bytes(&commands)
+        );
+    }
+}
+
+#[test]
 fn fix_command_creates_the_named_secret() {
     let mut main = Instance::clone(&instance("main").with(encrypted));
     let observed = opsdeck_instances::Observed::default();
