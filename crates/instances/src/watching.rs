@@ -2,7 +2,7 @@
 
 use crate::spec::{Spec as _, non_empty};
 use opsdeck_resources::{Instance, Typed as _, instance_pipeline::WatchTarget, is_dns_label};
-use std::{collections::BTreeSet, fmt, str::FromStr};
+use std::{collections::BTreeSet, str::FromStr};
 
 const ALL_NAMESPACES: &str = "*";
 
@@ -72,11 +72,5 @@ impl FromStr for WatchGrant {
             }
             _ => Err("expected NAMESPACE/NAME=TARGET, such as chatcli/main=shop; TARGET is a namespace or *".into()),
         }
-    }
-}
-
-impl fmt::Display for WatchGrant {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}={}", self.namespace, self.name, self.target)
     }
 }

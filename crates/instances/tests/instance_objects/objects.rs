@@ -131,6 +131,40 @@ fn references_name_every_secret_and_config_map() {
 }
 
 #[test]
+fn every_source_is_mounted_at_its_path() {
+    let mut spec = json!({
+        "persistence": {"enabled": true},
+        "server": {"tls": {"clientCASecretName": "ca"}},
+        "features": {"caBundleSecretName": "ca"},
+        "watcher": {"enabled": true, "targets": [{"name": "api", "namespace": "chat"}]},
+        "agents": {"configMapRef": "agents", "skillsConfigMapRef": "skills"},
+        "mcp": {"enabled": true, "existingConfigMap": "own-mcp"},
+        "plugins": {"image": "plugins:1", "trustedKeysConfigMap": "trusted"},
+    });
+    let cluster = Cluster::with(spec.clone()).secret("ca", &[("ca.crt", "crt")]);
+    let paths = joined(&cluster.container()["volumeMounts"], "/mountPath");
+    assert_eq!(
+        paths
+            .replace("/home/chatcli/.chatcli", "~")
+            .replace("/etc/chatcli/", ""),
+        "/tmp ~ ~/sessions tls client-ca ca watch ~/agents ~/skills mcp ~/plugins ~/providers trusted-keys"
+    );
+    let volumes = cluster.get("Deployment", "/spec/template/spec/volumes");
+    assert_eq!(volumes[2]["persistentVolumeClaim"]["claimName"], "main-sessions");
+    assert_eq!(
+        volumes[9],
+        json!({"name": "mcp-config", "configMap": {"name": "own-mcp"}})
+    );
+    assert!(!cluster.names().contains(&"ConfigMap chat/main-mcp".into()));
+
+    spec["plugins"]["pvcName"] = "shared".into();
+    let cluster = Cluster::with(spec).secret("ca", &[("ca.crt", "crt")]);
+    let pod = cluster.get("Deployment", "/spec/template/spec");
+    assert_eq!(pod["volumes"][10]["persistentVolumeClaim"]["claimName"], "shared");
+    assert_eq!(pod["initContainers"], Value::Null);
+}
+
+#[test]
 fn last_variable_of_a_name_wins() {
     let plain = |name: &str, value: &str| json!({"name": name, "value": value});
     let cluster = Cluster::with(json!({
