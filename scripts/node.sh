@@ -4,7 +4,8 @@
 #
 # The node and COMMAND have their own network, mount and process namespaces. They cannot reach any
 # other host, and the kernel removes their processes, mounts and firewall rules when COMMAND ends.
-# The node has the images localhost/busybox:1 and localhost/opsdeck. Logs are in target/node.
+# The node has the images localhost/busybox:1, localhost/opsdeck and localhost/chatcli:stand-in.
+# Logs are in target/node.
 # shellcheck source=scripts/env.sh
 source "$(dirname "$0")/env.sh"
 
@@ -16,6 +17,7 @@ STATE=/run/opsdeck-node
 LOGS=$ROOT/target/node
 UNSHARE=(unshare --net --mount --pid --mount-proc --kill-child)
 binary=${OPSDECK_BIN:-$TARGET/debug/opsdeck}
+stand_in=${CHATCLI_STAND_IN:-$TARGET/debug/chatcli-stand-in}
 
 # Prints the mount points of cgroups: one for version 2, one per controller for version 1.
 cgroup_mounts() {
@@ -167,6 +169,10 @@ import_images() {
   version=$(awk '$1 == "appVersion:" { print $2 }' deploy/chart/Chart.yaml)
   import_image $files "$binary" "[\"localhost/opsdeck:$version\", \"localhost/opsdeck:previous\"]" \
     '{"Entrypoint": ["/opsdeck"]}'
+
+  mkdir -p $files/bin
+  strip -o $files/bin/chatcli "$stand_in"
+  import_image $files "$stand_in" '["localhost/chatcli:stand-in"]' '{"Env": ["PATH=/bin"]}'
 }
 
 start_node() {
@@ -199,6 +205,7 @@ if [ "$1" = --check ]; then
 elif [ -z "${NODE_CGROUP:-}" ]; then
   check
   [ -x "$binary" ] || die "$binary is missing: run make server, or set OPSDECK_BIN"
+  [ -x "$stand_in" ] || die "$stand_in is missing: run scripts/test.sh build, or set CHATCLI_STAND_IN"
   scripts/tools.sh node
   export NODE_CGROUP=opsdeck-node-$$
   trap remove_cgroups EXIT

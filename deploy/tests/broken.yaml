@@ -1,4 +1,4 @@
-# One workload for each kind of failure. test_node.py lists the expected causes.
+# One workload for each kind of failure. workloads/lifecycle.py lists the expected causes.
 
 # Healthy: must not get an incident.
 apiVersion: apps/v1

@@ -1,12 +1,16 @@
 """Adds the state of the cluster to the report of a failed test."""
 
+import os
 import subprocess
 
 import pytest
 
+assert "NODE_CGROUP" in os.environ, "These tests change the cluster. Run them with: make test-node"
+pytest.register_assert_rewrite("workloads.lifecycle")
+
 LOGS = "logs --selector app.kubernetes.io/name=opsdeck --prefix --tail -1"
 COMMANDS = [
-    "get pods,issues --all-namespaces",
+    "get pods,issues,instances --all-namespaces",
     "events --namespace opsdeck --types Warning",
     f"{LOGS} --namespace opsdeck | grep -v INFO",
     f"{LOGS} --namespace second | grep -v INFO",

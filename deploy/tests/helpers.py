@@ -11,6 +11,7 @@ from socketserver import TCPServer
 
 import requests
 
+IMAGE = "localhost/opsdeck"
 # Longer than the longest back-off of the kubelet, which is five minutes.
 TIMEOUT = 360
 POLL_INTERVAL = 0.5
@@ -37,6 +38,12 @@ def wait_for(read, expected, interval=POLL_INTERVAL):
     while (actual := read()) != expected:
         assert time.monotonic() < deadline, f"timeout: expected {expected}, got {actual}"
         time.sleep(interval)
+
+
+def create_namespace(name):
+    """Creates a namespace, and waits until it accepts pods."""
+    run(f"kubectl create namespace {name}")
+    run(f"kubectl --namespace {name} wait --for create serviceaccount/default --timeout {TIMEOUT}s")
 
 
 def reset_cluster():
@@ -69,6 +76,8 @@ class Release:
         self.url = f"http://{self.ip}:8090"
         self.wait_for_rollout()
         wait_for(self.is_reachable, True)
+        # A pod can start before the API server serves the new custom resources.
+        wait_for(self.unavailable_kinds, set())
 
     def helm(self, arguments):
         return run(f"helm --namespace {self.namespace} {arguments}")
@@ -78,6 +87,10 @@ class Release:
 
     def pods(self):
         return set(self.kubectl("get pods --selector app.kubernetes.io/name=opsdeck --output name").split())
+
+    def pod_addresses(self):
+        pods = objects(f"pods --namespace {self.namespace} --selector app.kubernetes.io/name=opsdeck")
+        return [pod["status"]["podIP"] for pod in pods]
 
     def logs(self):
         """Returns the logs of the pods that have started."""
@@ -93,11 +106,29 @@ class Release:
         self.wait_for_rollout()
         wait_for(lambda: self.pods() & old_pods, set())
 
+    def configure(self, values):
+        """Replaces all values. They must differ from the present ones in the pod template."""
+        self.replace_pods(f"helm upgrade opsdeck deploy/chart --set 'image.repository={IMAGE},{values}'")
+
     def is_reachable(self):
         try:
             return requests.get(f"{self.url}/readyz", timeout=1).ok
         except requests.RequestException:
             return False
+
+    def unavailable_kinds(self):
+        kinds = run("kubectl get customresourcedefinitions --output jsonpath={.items[*].spec.names.kind}").split()
+        pages = [requests.get(f"http://{ip}:8080/metrics", timeout=REQUEST_TIMEOUT) for ip in self.pod_addresses()]
+        return {kind for kind in kinds for page in pages if f'data_age_seconds{{kind="{kind}"}}' not in page.text}
+
+    def add_key(self, role, name):
+        """Creates an API key, and returns it when all pods accept it."""
+        key = self.kubectl(f"exec deployment/opsdeck -- /opsdeck keys add --role {role} --name {name}").strip()
+        urls = [f"http://{ip}:8090/api/v1/whoami" for ip in self.pod_addresses()]
+        options = {"headers": {"X-API-Key": key}, "timeout": REQUEST_TIMEOUT}
+        # Faster attempts would reach the limit for invalid keys.
+        wait_for(lambda: all(requests.get(url, **options).ok for url in urls), True, interval=3)
+        return key
 
     def sign_in(self):
         return Browser(self.url, self.key)

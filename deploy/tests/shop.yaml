@@ -1,4 +1,4 @@
-# Healthy workloads. test_faults.py creates some of them in each namespace, and then breaks one.
+# Healthy workloads. The scenarios create some of them in each namespace, and then break one.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: web, labels: {part: config}}

@@ -1,44 +1,20 @@
 """Tests the Helm chart on a real node: `make test-node`.
 
-The tests share the node. Each starts with an empty cluster and installs its own release.
+The tests share one release. The first two use it as it was installed. Each of the others starts by
+setting all of its values, and the last one uninstalls it.
 """
 
-import json
 import os
 import re
 from pathlib import Path
 
 import pytest
-from helpers import Receiver, Release, load, objects, reset_cluster, run, wait_for
-
-assert "NODE_CGROUP" in os.environ, "These tests change the cluster. Run them with: make test-node"
+from helpers import IMAGE, Receiver, Release, load, objects, reset_cluster, run, wait_for
 
 DOCUMENTED_IMAGE = "registry.example.com/opsdeck"
-IMAGE = "localhost/opsdeck"
-BUSYBOX = "localhost/busybox:1"
-
-# The incidents for broken.yaml.
-FAILURES = {
-    ("Deployment/crashing", "ConfigKeyMissing"),
-    ("Deployment/greedy", "OutOfMemory"),
-    ("Deployment/missing-image", "RegistryUnreachable"),
-    ("Deployment/stuck", "ProbeFailed"),
-    ("Deployment/too-big", "InsufficientCPU"),
-    ("Deployment/unready", "ProbeFailed"),
-    ("Job/import", "JobFailed"),
-    ("Job/slow-report", "JobFailed"),
-    ("PersistentVolumeClaim/data", "StorageClassMissing"),
-    ("Pod/bad-init", "InitContainerFailed"),
-    ("Pod/chatty", "Evicted"),
-    ("Pod/never-pulled", "ImageNotFound"),
-    ("Pod/no-program", "CommandNotFound"),
-    ("Pod/no-variable", "ConfigMapMissing"),
-    ("Pod/no-volume", "ConfigMapMissing"),
-}
-BLOCKED_DRAIN = ("PodDisruptionBudget/web", "DisruptionBudgetBlocksEviction")
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def release():
     """Installs the chart in an empty cluster, with the command of the documentation."""
     reset_cluster()
@@ -46,13 +22,6 @@ def release():
     commands = re.findall(r"^helm install (?:.*\\\n)*.*", pages, re.MULTILINE)
     command = next(command for command in commands if DOCUMENTED_IMAGE in command)
     return Release("opsdeck", command.replace(DOCUMENTED_IMAGE, IMAGE))
-
-
-@pytest.fixture
-def broken_workloads(release):
-    run("kubectl create namespace shop")
-    run("kubectl --namespace shop wait --for create serviceaccount/default --timeout 5m")
-    run("kubectl apply --filename deploy/tests/broken.yaml")
 
 
 @pytest.fixture
@@ -113,27 +82,6 @@ def test_upgrades_lose_no_requests(release, previous_chart):
     assert objects("issues --namespace opsdeck") == []
 
 
-def test_incidents_follow_failures_and_fixes(release, broken_workloads):
-    browser = release.sign_in()
-    wait_for(lambda: FAILURES - browser.open_incidents("shop"), set())
-    # A broken workload can have a second incident for an earlier symptom. A healthy one has none.
-    assert dict(browser.open_incidents("shop")).keys() <= dict(FAILURES).keys()
-    run("kubectl cordon node-1")
-    wait_for(lambda: BLOCKED_DRAIN in browser.open_incidents("shop"), True)
-    run("kubectl uncordon node-1")
-
-    containers = [{"name": "app", "image": BUSYBOX}]
-    patch = json.dumps({"spec": {"template": {"spec": {"containers": containers}}}})
-    run("kubectl --namespace shop create configmap settings")
-    for resource, cause in FAILURES:
-        if resource.startswith("Deployment/"):
-            run(f"kubectl --namespace shop patch {resource} --type merge --patch '{patch}'")
-        elif cause != "ConfigMapMissing":
-            # The specification of the other kinds is immutable.
-            run(f"kubectl --namespace shop delete {resource} --now --wait=false")
-    wait_for(lambda: browser.open_incidents("shop"), set())
-
-
 def test_pods_serve_https_and_protect_metrics(release, tmp_path):
     certificate, key = tmp_path / "tls.crt", tmp_path / "tls.key"
     subject = f"-subj /CN=opsdeck -addext subjectAltName=IP:{release.ip}"
@@ -141,7 +89,7 @@ def test_pods_serve_https_and_protect_metrics(release, tmp_path):
     release.kubectl(f"create secret tls serving --cert {certificate} --key {key}")
     release.kubectl("create secret generic scrape --from-literal key=for-prometheus")
     values = "tls.secretName=serving,monitoring.tls=true,monitoring.key.secretName=scrape"
-    release.replace_pods(f"helm upgrade opsdeck deploy/chart --reuse-values --set {values}")
+    release.configure(values)
 
     release.helm("test opsdeck")
     url = f"https://{release.ip}:8090/api/v1/incidents"
@@ -159,7 +107,7 @@ def test_keys_work_while_provider_is_down(release):
     # Nothing listens on this port of the pod.
     values = "oidc.issuer=http://127.0.0.1:9,oidc.clientId=opsdeck,oidc.clientSecret.secretName=sso"
     values += f",oidc.groups[0].group=sre,oidc.groups[0].role=admin,publicUrl={release.url},retention.incidents=90d"
-    release.replace_pods(f"helm upgrade opsdeck deploy/chart --reuse-values --set '{values}'")
+    release.configure(values)
 
     browser = release.sign_in()
     access = browser.request("GET", "/api/v1/access").json()["spec"]
@@ -187,6 +135,7 @@ def test_release_survives_uninstall_of_another(release, slack):
     values += f",notifications.slack.secretName=slack,notifications.allowedNetworks[0]={slack.ip}"
     second = Release("second", f"helm install opsdeck deploy/chart --namespace second --wait {values}")
     assert second.key != release.key
+    release.configure("clusterName=first")
     release.sign_in().create_runbook("before-uninstall")
 
     # The first release has installed the custom resources.

@@ -1,24 +1,19 @@
-"""Breaks healthy workloads on a real node, and checks the diagnosis and the repair of all at once."""
+"""Checks the diagnosis and the repair of all faults at once."""
 
 import json
 import os
 import re
 import subprocess
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 import pytest
 import requests
 from faults import FAULTS, Outcome
-from helpers import REQUEST_TIMEOUT, TIMEOUT, Release, objects, reset_cluster, run, wait_for
+from helpers import REQUEST_TIMEOUT, TIMEOUT, objects, run, wait_for
 from terminal import CTRL_C, Terminal
 
-assert "NODE_CGROUP" in os.environ, "These tests change the cluster. Run them with: make test-node"
+from .breaking import diagnose, for_each
 
-INSTALL = (
-    "helm install opsdeck deploy/chart --namespace opsdeck --create-namespace --set image.repository=localhost/opsdeck"
-    " --wait --set permissions.remediation=all,remediation.soakTime=10s"
-)
 MIN_REPAIR_RATE = 0.7
 KINDS = "deployments,statefulsets,daemonsets,cronjobs,services,configmaps,secrets,resourcequotas,nodes"
 ENDED = {"Fixed", "Inconclusive", "Failed", "Refused", "Undone"}
@@ -26,42 +21,6 @@ ENDED = {"Fixed", "Inconclusive", "Failed", "Refused", "Undone"}
 
 def select(*outcomes):
     return {name: fault for name, fault in FAULTS.items() if fault.outcome in outcomes}
-
-
-def for_each(names, function):
-    """Calls the function for all names side by side. Returns the results by name."""
-    with ThreadPoolExecutor(8) as pool:
-        return dict(zip(names, pool.map(function, names), strict=True))
-
-
-def create(name):
-    parts = ",".join(["config", *FAULTS[name].parts])
-    run(f"kubectl create namespace {name}")
-    run(f"kubectl -n {name} apply --filename deploy/tests/shop.yaml --selector 'part in ({parts})'")
-
-
-def await_health(name):
-    if FAULTS[name].workload == "cronjob":
-        run(f"kubectl -n {name} create job healthy --from cronjob/web")
-        run(f"kubectl -n {name} wait job/healthy --for condition=Complete --timeout {TIMEOUT}s")
-    else:
-        run(f"kubectl -n {name} rollout status {FAULTS[name].workload}/web")
-
-
-def inject(name):
-    for command in FAULTS[name].commands:
-        run(f"kubectl -n {name} {command}")
-
-
-def diagnose(*flags):
-    """Returns the findings by namespace."""
-    command = [os.environ["OPSDECK_BIN"], "diagnose", "--output", "json", *flags]
-    result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT)
-    assert result.returncode in (0, 1), result.stderr
-    findings = {}
-    for finding in json.loads(result.stdout)["items"]:
-        findings.setdefault(finding["resource"]["namespace"] or finding["resource"]["name"], []).append(finding)
-    return findings
 
 
 def is_expected(fault, finding):
@@ -211,14 +170,7 @@ class Repair:
 
 
 @pytest.fixture(scope="module")
-def dashboard():
-    """Installs the chart, and breaks the workloads while it watches."""
-    reset_cluster()
-    release = Release("opsdeck", INSTALL)
-    for_each(FAULTS, create)
-    for_each(FAULTS, await_health)
-    wait_for(diagnose, {})
-    for_each(FAULTS, inject)
+def dashboard(release, injected_faults):
     return Dashboard(release)
 
 

@@ -1,0 +1,1 @@
+"""Scenarios that share one release, each in its own namespaces, so that their waits overlap."""
