@@ -2,6 +2,7 @@
 
 use super::{
     dependencies::Dependency,
+    project::is_ready,
     tables::{Indexed, Tables},
 };
 use jiff::Timestamp;
@@ -9,7 +10,7 @@ use opsdeck_domain::{
     instances::active::{ActiveInstance, InstanceChoice},
     visibility::Visibility,
 };
-use opsdeck_resources::{Address, Kind};
+use opsdeck_resources::{Address, Instance, Kind};
 use std::{
     cell::{Cell, RefCell},
     sync::{Arc, OnceLock},
@@ -113,6 +114,13 @@ impl<'a> Context<'a> {
     pub fn all<K: Indexed>(&self) -> impl Iterator<Item = &'a Arc<K>> + use<'a, K> {
         self.record(Dependency::Any(K::KIND));
         K::table(self.tables).iter().map(|row| &row.object)
+    }
+
+    /// Returns the ready Instances. The row is only computed again when one is added or removed.
+    pub(super) fn ready_instances(&self) -> impl Iterator<Item = &'a Arc<Instance>> + use<'a> {
+        self.record(Dependency::ReadyInstances);
+        let instances = Instance::table(self.tables).iter().map(|row| &row.object);
+        instances.filter(|instance| is_ready(instance))
     }
 
     pub(super) fn into_dependencies(self) -> Vec<Dependency> {

@@ -12,6 +12,8 @@ pub(super) enum Dependency {
     Object(Address),
     Newest(Kind),
     Any(Kind),
+    /// The names of the ready Instances.
+    ReadyInstances,
 }
 
 /// Dependencies in both directions.

@@ -18,6 +18,7 @@ pub use audit::audit_item;
 pub use cluster::cluster_item;
 pub use incident::incident_item;
 pub use insight::{insight_item, insight_status};
+pub(super) use instance::is_ready;
 pub use instance::{instance_detail, instance_item};
 pub use policy::{Policy, policy_item};
 pub use postmortem::{postmortem_item, timeline};

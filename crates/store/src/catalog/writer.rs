@@ -4,13 +4,14 @@ use super::{
     Context, RowChange, Snapshot, Tables, address,
     dependencies::{Dependencies, Dependency},
     feed::RestrictedChange,
-    project::followers,
+    project::{followers, is_ready},
     table::{ObjectId, RowUpdate},
+    tables::Indexed as _,
 };
 use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_domain::visibility::Visibility;
-use opsdeck_resources::Kind;
+use opsdeck_resources::{Instance, Kind};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Number of rows that are computed before they are stored. Limits memory during a bulk load.
@@ -166,7 +167,16 @@ impl Writer {
             })
             .map(|&kind| Dependency::Newest(kind));
         let any = kinds.iter().map(|&kind| Dependency::Any(kind));
-        (objects.chain(newest).chain(any))
+        let is_ready_in = |tables: &Tables, (namespace, name): &ObjectId| {
+            let row = Instance::table(tables).get(namespace, name);
+            row.is_some_and(|row| is_ready(&row.object))
+        };
+        let ready = changed()
+            .find(|(kind, id)| {
+                *kind == Kind::Instance && is_ready_in(&before.tables, id) != is_ready_in(&self.tables, id)
+            })
+            .map(|_| Dependency::ReadyInstances);
+        (objects.chain(newest).chain(any).chain(ready))
             .flat_map(|dependency| self.dependencies.dependents(&dependency).cloned().collect::<Vec<_>>())
             .map(|row| (row.kind, (row.namespace.as_str().into(), row.name.as_str().into())))
             .filter(|row| !edit.upserted.contains(row) && !edit.due.contains(row))

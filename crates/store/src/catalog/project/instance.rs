@@ -96,14 +96,11 @@ pub fn instance_detail(instance: &Instance, item: InstanceItem, now: Timestamp) 
 /// Returns the instance that drives the AIOps pipeline.
 fn active_instance<'a>(context: &'a Context<'_>) -> &'a ActiveInstance {
     // Read outside `get_or_init`, so that every row records its dependency on these kinds.
-    let instances = context.all::<Instance>();
+    let instances = context.ready_instances();
     let issues = context.newest_first::<Issue>();
     let insights = context.newest_first::<AIInsight>();
     context.active_instance.get_or_init(|| {
-        let ready: Vec<InstanceName> = instances
-            .filter(|instance| is_ready(instance))
-            .map(|instance| name_of(instance))
-            .collect();
+        let ready: Vec<InstanceName> = instances.map(|instance| name_of(instance)).collect();
         let issue = newest_labelled(issues, "incident", context.now);
         let insight = newest_labelled(insights, "insight", context.now);
         let newest = issue.into_iter().chain(insight).max_by_key(|labelled| labelled.at);
@@ -142,7 +139,7 @@ fn name_of(instance: &Instance) -> InstanceName {
     }
 }
 
-fn is_ready(instance: &Instance) -> bool {
+pub(in crate::catalog) fn is_ready(instance: &Instance) -> bool {
     instance.status.as_ref().is_some_and(|status| status.ready)
 }
 
