@@ -59,8 +59,13 @@ async fn reference_pages_share_their_memory() {
 async fn responses_match_document() {
     let app = TestApp::with_sample_data().await;
     for path in readable_paths() {
-        // An event stream does not end, and only a server with a cluster has fixes.
-        if ["/events", "/remediations/{name}/fix", "/remediations/{name}/patch"].contains(&path) {
+        // An event stream does not end, and only a server with a cluster has logs and fixes.
+        let of_cluster = [
+            "/incidents/{name}/logs",
+            "/remediations/{name}/fix",
+            "/remediations/{name}/patch",
+        ];
+        if path == "/events" || of_cluster.contains(&path) {
             continue;
         }
         let mut successes = 0;

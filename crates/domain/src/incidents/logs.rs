@@ -58,8 +58,13 @@ pub fn stored(report: &IncidentDiagnosis, selected: &PodLog) -> Option<String> {
 
 /// Masks a log, and returns its last lines that fit into the limits.
 pub fn masked_end(log: &str, max_lines: usize) -> Vec<String> {
-    // Masked before it is cut, because a private key has several lines.
-    let log = clean(log);
+    // Masked before it is cut, because a private key has several lines. Masked in parts, because
+    // the mask of a key reaches to the end of its text.
+    let lines: Vec<_> = log.split_inclusive('\n').collect();
+    let parts =
+        lines.split_inclusive(|line| line.contains("-----END ") && line.trim_end().ends_with("PRIVATE KEY-----"));
+    let parts: Vec<_> = parts.map(|part| clean(part.concat().trim_end_matches('\n'))).collect();
+    let log = parts.join("\n");
     let mut bytes = 0;
     let lines = log.lines().rev().take(max_lines.min(MAX_LINES));
     let fitting = lines.map(|line| shorten(line, MAX_LINE_CHARS)).take_while(|line| {
@@ -77,8 +82,14 @@ mod tests {
     use serde_json::json;
 
     fn report() -> IncidentDiagnosis {
-        let pod = |namespace, name| json!({"namespace": namespace, "name": name, "ready": false, "status": "", "restarts": 1});
-        let log = json!({"namespace": "shop", "pod": "b", "container": "app", "previous": true, "lines": ["crash"], "totalLines": 1});
+        let pod = |namespace, name| {
+            json!({
+                "namespace": namespace, "name": name, "ready": false, "status": "", "restarts": 1,
+            })
+        };
+        let log = json!({
+            "namespace": "shop", "pod": "b", "container": "app", "previous": true, "lines": ["crash"], "totalLines": 1,
+        });
         let pods = [pod("shop", "a"), pod("shop", "b"), pod("bank", "vault")];
         serde_json::from_value(json!({"pods": pods, "log": log})).unwrap()
     }
@@ -114,8 +125,7 @@ mod tests {
     #[test]
     fn private_key_is_masked_before_cut() {
         let log = "-----BEGIN PRIVATE KEY-----\nfirst\nsecond\n-----END PRIVATE KEY-----\n\x1b[31mpassword=hunter2";
-        let lines = masked_end(log, 3).join("\n");
-        assert!(lines.ends_with("password=***") && !lines.contains("second"), "{lines}");
+        assert_eq!(masked_end(log, 3), ["***", "password=***"]);
     }
 
     #[test]

@@ -116,7 +116,7 @@ async fn remedy(client: Client<'_>, incident: Object<'_>) -> Result<Fix> {
         return match (latest, &fixes.notice) {
             (Some(fix), _) if fix.ended_at.is_none() => Ok(fix.clone()),
             (Some(fix), _) => Err(format!(
-                "Opsdeck's own fix {} has ended as {:?}. Call get_problem, and propose `actions` if the problem remains.",
+                "Opsdeck's own fix {} has ended as {:?}. If the problem remains, propose `actions` from get_problem.",
                 fix.name, fix.state
             )),
             (None, Some(notice)) if !fixes.accepts_proposals => Err(text::short(notice)),
