@@ -34,10 +34,10 @@ dist: build ## Write the release archive to target/dist
 	@scripts/dist.sh "$(TARGET_DIR)/release/opsdeck" "$(TARGET_DIR)/dist"
 
 test: ## Run the lints and the Rust, cluster, conformance and browser tests
-	@scripts/test.sh $(LINTS) bundle build rust +conformance,e2e cluster clippy
+	@scripts/test.sh $(LINTS) bundle build rust +conformance,agents,e2e cluster clippy
 
-test-system: ## Test the archive, the release bundle, every page, the API contract, alerting and a real node; needs root
-	@scripts/test.sh embed archive size in_pod +alerting,every_page,contract real_node
+test-system: ## Test the archive, the release bundle, every page, the API contract, alerting, a model and a real node; needs root
+	@scripts/test.sh embed archive size +in_pod,alerting,model,every_page,contract real_node
 
 test-rust: ## Run the Rust tests that need no other programs
 	@scripts/test.sh rust

@@ -59,7 +59,8 @@ lint_workflows() {
 }
 
 lint_python() {
-  need lint_python || return 0
+  # mypy needs the types of the MCP client.
+  { need lint_python && need agents; } || return 0
   local packages sources
   packages=$(python_packages scripts/lint-requirements.txt)
   "$packages/bin/ruff" check --quiet
@@ -67,7 +68,8 @@ lint_python() {
   # Ruff lists the files, so that ruff.toml holds the only list of excluded ones.
   sources=$("$packages/bin/ruff" check --quiet --show-files | sed "s|^$ROOT/||" |
     awk '/\.py$/ && !/(^|\/)(tests\/|test_[^\/]*$|conftest\.py$)/')
-  [ -z "$sources" ] || PYTHONPATH=$packages xargs python3 -m mypy <<<"$sources"
+  [ -z "$sources" ] || PYTHONPATH=$packages:$(python_packages contract/agents-requirements.txt) \
+    xargs python3 -m mypy <<<"$sources"
 }
 
 lint_js() {
@@ -143,13 +145,18 @@ cluster_tests() {
 
 # More threads than cores, because most of these tests wait for timers.
 cluster() {
-  cluster_tests --skip soak --skip measure --skip interactive --skip in_pod --skip alerting:: --test-threads 4 \
-    ${arguments[@]+"${arguments[@]}"}
+  cluster_tests --skip soak --skip measure --skip interactive --skip in_pod --skip alerting:: --skip llama:: \
+    --test-threads 4 ${arguments[@]+"${arguments[@]}"}
 }
 
 alerting() {
   need alerting || true
   cluster_tests alerting:: --skip soak --skip measure --test-threads 8 ${arguments[@]+"${arguments[@]}"}
+}
+
+model() {
+  need model || true
+  cluster_tests llama::
 }
 
 in_pod() {
@@ -160,6 +167,11 @@ in_pod() {
 conformance() {
   need python || return 0
   scripts/conformance.sh
+}
+
+agents() {
+  need agents || return 0
+  scripts/agents.sh
 }
 
 contract() {
@@ -194,8 +206,9 @@ size() (
 )
 
 real_node() {
-  { can scripts/node.sh --check && need node && need contract; } || return 0
-  PYTHONPATH=$(python_packages contract/requirements.txt) PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 \
+  { can scripts/node.sh --check && need node && need contract && need agents && need browser; } || return 0
+  PYTHONPATH=$(python_packages contract/requirements.txt):$(python_packages contract/agents-requirements.txt) \
+    CHROMIUM=$(find_chromium) PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 \
     scripts/node.sh python3 -m pytest -p no:cacheprovider --verbose --exitfirst --tb=short \
     --durations=0 deploy/tests ${arguments[@]+"${arguments[@]}"} 2>&1 | tee "$log/$stage.log"
 }

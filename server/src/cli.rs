@@ -1,16 +1,21 @@
 //! The command line. Each command has a module with its flags and its implementation.
 
+pub mod aiops;
 pub mod completions;
 pub mod config_check;
 pub mod connection;
 pub mod diagnose;
+pub mod explanations;
 pub mod export;
 pub mod fix;
 pub mod healthcheck;
 pub mod import;
+pub mod instances;
 pub mod keys;
 pub mod manifests;
+pub mod mcp;
 pub mod metrics;
+pub mod model;
 pub mod notifications;
 pub mod oidc;
 mod progress;
@@ -31,6 +36,7 @@ use self::{
     import::ImportArgs,
     keys::KeysCommand,
     manifests::RbacArgs,
+    mcp::McpArgs,
     retention::PruneArgs,
     serve::{PreviewArgs, ServeArgs},
 };
@@ -61,6 +67,8 @@ pub enum Command {
     Diagnose(DiagnoseArgs),
     /// Repair problems: show each change, ask, apply it, and undo it if it does not help.
     Fix(FixArgs),
+    /// Serve an agent through MCP, with your kubeconfig. You approve its fixes in the browser.
+    Mcp(McpArgs),
     /// Import custom resources into the embedded store or a cluster, or a recording's incidents.
     Import(ImportArgs),
     /// Print all objects of the embedded store, or the custom resources of a cluster.

@@ -2,6 +2,7 @@
 
 use crate::{
     auth::{authentication::AccessControl, key_reload::KeyFile, keys::KeySet, session::CookiePolicy},
+    cli::explanations::ExplanationConfig,
     cli::metrics::MetricsAccess,
     cli::remediation::RemediationArgs,
     cli::serve::{
@@ -13,13 +14,15 @@ use crate::{
         listen::tls::{Certificate, CertificateFiles},
         rate_limits::RateLimits,
     },
+    state::SignInLink,
 };
 use axum::BoxError;
 use ipnet::IpNet;
 use opsdeck_channels::Channel;
 use opsdeck_cluster::{ClusterAccess, ClusterConfigError, recording::Recording, runs_in_pod};
-use opsdeck_controllers::{Name, retention, slos::Prometheus};
+use opsdeck_controllers::{Name, instances, retention, slos::Prometheus};
 use opsdeck_domain::fixes::Settings;
+use opsdeck_instances::InstanceName;
 use opsdeck_remediation::proof::ProofTimes;
 use std::{
     collections::BTreeSet,
@@ -64,11 +67,17 @@ pub struct Config {
     pub key_file: Option<KeyFile>,
     /// API key in the link that `opsdeck diagnose --web` prints.
     pub sign_in_token: Option<String>,
+    /// Serve agents at `/mcp`.
+    pub mcp: bool,
     pub source: SourceConfig,
     pub controllers: BTreeSet<Name>,
     pub fixes: FixConfig,
     pub notifications: NotificationConfig,
     pub prometheus: Option<Prometheus>,
+    /// None if no model is configured.
+    pub explanations: Option<ExplanationConfig>,
+    pub instances: instances::Settings,
+    pub aiops_instance: Option<InstanceName>,
     pub retention: retention::Settings,
 }
 
@@ -142,7 +151,7 @@ impl Config {
     /// Returns the configuration of `opsdeck diagnose --web`: a server for this machine, with a
     /// link that signs in.
     pub fn for_diagnosis(input: DiagnosisInput) -> Result<Self, BoxError> {
-        let key = hex::encode(getrandom::u64()?.to_be_bytes()) + &hex::encode(getrandom::u64()?.to_be_bytes());
+        let key = SignInLink::random_token()?;
         let keys = KeySet::parse(&format!("- {{key: {key}, role: admin, name: local}}"), None)?;
         Ok(Self {
             listen: (Ipv4Addr::LOCALHOST, 0).into(),
@@ -155,12 +164,16 @@ impl Config {
             session_secret: None,
             key_file: None,
             sign_in_token: Some(key),
+            instances: instances::Settings::default(),
+            mcp: false,
+            aiops_instance: None,
             source: SourceConfig::Diagnosed(input),
             fixes: FixConfig::default(),
             notifications: NotificationConfig::default(),
             prometheus: None,
             retention: retention::Settings::default(),
-            controllers: [Name::Incidents, Name::PostMortems, Name::Approvals].into(),
+            explanations: None,
+            controllers: [Name::Incidents, Name::PostMortems, Name::Approvals, Name::Explanations].into(),
         })
     }
 }
@@ -215,6 +228,8 @@ impl TryFrom<ServeArgs> for Config {
                 file: store_file(&args.store)?,
             }
         };
+        let instances = args.instances.settings(&source)?;
+        let aiops_instance = args.aiops.instance(has_cluster, !instances.namespaces.is_empty())?;
         let default_listen = SocketAddr::from((Ipv4Addr::UNSPECIFIED, args.port.unwrap_or(DEFAULT_PORT)));
         Ok(Self {
             listen: args.listen.unwrap_or(default_listen),
@@ -230,10 +245,14 @@ impl TryFrom<ServeArgs> for Config {
             session_secret,
             key_file,
             sign_in_token: None,
+            mcp: args.mcp,
             source,
             fixes: fix_config(args.remediation)?,
             notifications: args.notifications.try_into()?,
             prometheus: args.prometheus.prometheus()?,
+            explanations: args.explanations.config()?,
+            instances,
+            aiops_instance,
             retention: retention::Settings {
                 periods: args.retention.periods(),
                 is_dry_run: args.retention_dry_run,
@@ -260,17 +279,21 @@ impl TryFrom<PreviewArgs> for Config {
             session_secret: None,
             key_file: None,
             sign_in_token: None,
+            mcp: true,
+            aiops_instance: None,
             fixes: FixConfig::default(),
             notifications: NotificationConfig::default(),
             prometheus: None,
             retention: retention::Settings::default(),
+            instances: instances::Settings::default(),
+            explanations: (args.test_model_url.as_deref()).map_or(Ok(None), ExplanationConfig::for_tests)?,
             source: SourceConfig::Sample {
                 generated: args.objects,
             },
             controllers: simulator
                 .into_iter()
                 .flatten()
-                .chain([Name::PostMortems, Name::Approvals, Name::Alerts])
+                .chain([Name::PostMortems, Name::Approvals, Name::Alerts, Name::Explanations])
                 .collect(),
         })
     }

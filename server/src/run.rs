@@ -1,6 +1,8 @@
 //! Runs the server: opens the source, starts the listeners and shuts down on a signal.
 
+mod aiops;
 mod controllers;
+mod explanations;
 mod fixes;
 mod notifications;
 mod source;
@@ -12,7 +14,7 @@ use crate::{
         router::router,
     },
     rest,
-    state::{App, AppState, Shutdown},
+    state::{App, AppState, Shutdown, SignInLink},
     telemetry::metrics::{ConnectionMetrics, Metrics},
 };
 use axum::BoxError;
@@ -44,10 +46,11 @@ pub fn run(config: Config) -> Result<(), BoxError> {
     tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()?
-        .block_on(serve(config))
+        .block_on(serve(config, |_, _| {}))
 }
 
-async fn serve(config: Config) -> Result<(), BoxError> {
+/// Calls `on_start` with the state and the address of the server before it serves requests.
+pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, SocketAddr)) -> Result<(), BoxError> {
     if let Err(error) = rlimit::increase_nofile_limit(MAX_OPEN_FILES) {
         tracing::warn!(%error, "failed to raise the limit of open files");
     }
@@ -56,7 +59,8 @@ async fn serve(config: Config) -> Result<(), BoxError> {
     let metrics = Metrics::default();
     metrics.keys.set_loaded(config.access.keys.load().len());
     // The random epoch makes entity tags and event ids of different processes differ.
-    let catalog = Arc::new(Catalog::new(getrandom::u32()?.into()));
+    let catalog = Catalog::new(getrandom::u32()?.into());
+    let catalog = Arc::new(catalog.with_instance_choice(aiops::instance_choice(&config)));
     let opened = source::open(&config, &catalog, &metrics).await?;
     // Before the controllers start, so that a server that cannot listen takes no Lease.
     let socket = bind("--listen", config.listen).await?;
@@ -65,19 +69,24 @@ async fn serve(config: Config) -> Result<(), BoxError> {
         None => None,
     };
     let fixes = fixes::open(&config, &opened).await?;
+    let logs = source::log_reader(&config).await?;
     let notifications = Arc::new(notifications::open(&config, &opened, started).await?);
+    let explainer = explanations::open(&config, &opened).await?;
     let (controllers, diagnosis, alerts) =
-        controllers::start(&config, &catalog, &opened, &fixes, &notifications, &metrics).await?;
+        controllers::start(&config, &catalog, &opened, &fixes, &notifications, explainer.clone(), &metrics).await?;
     let app = Arc::new(App {
         base_path: config.base_path,
         controllers: controllers.statuses(),
         fixes: fixes.store,
         executor: fixes.executor,
+        explainer,
         retention: config.retention,
         notifications,
         diagnosis,
         alerts: (!matches!(config.source, SourceConfig::Diagnosed(_))).then(|| Arc::new(alerts)),
-        sign_in_token: Mutex::new(config.sign_in_token),
+        sign_in_link: Mutex::new(config.sign_in_token.map(SignInLink::with_key)),
+        mcp: config.mcp,
+        logs,
         sign_in_hint: matches!(config.source, SourceConfig::Sample { .. }).then_some(PREVIEW_HINT),
         ..App::new(
             catalog.clone(),
@@ -123,7 +132,9 @@ async fn serve(config: Config) -> Result<(), BoxError> {
         tokio::spawn(metrics_listener.serve(routes, pending()));
     }
     let shutdown = shutdown_signal(app.shutdown.clone(), config.drain_delay)?;
-    log_start(&app, listener.socket.local_addr()?);
+    let address = listener.socket.local_addr()?;
+    log_start(&app, address);
+    on_start(&app, address);
     let requests = async {
         listener.serve(router(app.clone()), shutdown).await;
         finish_writes(app.writer.finish()).await;
@@ -183,9 +194,9 @@ fn log_start(app: &App, address: SocketAddr) {
     }
     tracing::info!(%address, source = app.about.source, keys = keys.len(), "server started");
     let scheme = if app.access.tls { "https" } else { "http" };
-    let token = app.sign_in_token.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let link = app.sign_in_link.lock().unwrap_or_else(PoisonError::into_inner).clone();
     // Writes to standard output ignore errors, because it may be closed.
-    if let Some(token) = token {
+    if let Some(SignInLink { token, .. }) = link {
         let _ = writeln!(
             io::stdout(),
             "Open http://{address}/sign-in/{token}\nThe link works once. Stop with Ctrl+C."
@@ -195,7 +206,8 @@ fn log_start(app: &App, address: SocketAddr) {
     }
 }
 
-/// Resolves at SIGINT, or `drain_delay` after SIGTERM. Another signal ends the process at once.
+/// Resolves at SIGINT or a request from within the process, or `drain_delay` after SIGTERM. Another
+/// signal ends the process at once.
 fn shutdown_signal(shutdown: Shutdown, drain_delay: Duration) -> io::Result<impl Future<Output = ()>> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
@@ -203,6 +215,7 @@ fn shutdown_signal(shutdown: Shutdown, drain_delay: Duration) -> io::Result<impl
         let drain_delay = tokio::select! {
             _ = terminate.recv() => drain_delay,
             _ = interrupt.recv() => Duration::ZERO,
+            () = shutdown.requested.cancelled() => Duration::ZERO,
         };
         tracing::info!(?drain_delay, "shutdown requested");
         tokio::spawn(async move {

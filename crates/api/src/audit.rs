@@ -64,6 +64,8 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
             ("runbook_updated", "Runbook updated"),
             ("runbook_deleted", "Runbook deleted"),
             ("instance_reprobed", "Instance reprobed"),
+            ("instance_applied", "Instance applied"),
+            ("explanation_requested", "Explanation requested"),
             ("cluster_connected", "Cluster connected"),
             ("cluster_disconnected", "Cluster disconnected"),
             ("pattern_learned", "Pattern learned"),

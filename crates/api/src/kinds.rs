@@ -43,6 +43,9 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("/incidents/{name}/timeline", &["Issue", "PostMortem"]),
     ("/incidents/{name}/remediation", &["RemediationPlan"]),
     ("/incidents/{name}/diagnosis", &["Issue", "AIInsight"]),
+    // A tried fix allows a new question.
+    ("/incidents/{name}/explanations", &["Issue", "RemediationPlan"]),
+    ("/incidents/{name}/logs", &["Issue", "AIInsight"]),
     ("/incidents/{name}/history", &["Issue", "RemediationPlan", "AuditEvent"]),
     // A freeze is an audit event.
     (
@@ -98,6 +101,7 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("/federation/status", &["ClusterRegistration", "Issue"]),
     ("/federation/clusters", &["ClusterRegistration"]),
     ("/federation/correlations", &["Issue"]),
+    ("/model", &["Issue"]),
     // Suggestions do not have to be current.
     ("/namespaces", &[]),
     ("/retention", &[]),

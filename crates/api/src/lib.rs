@@ -23,6 +23,7 @@ pub mod insight;
 pub mod instance;
 pub mod json;
 pub mod kinds;
+pub mod log;
 pub mod notification;
 pub mod period;
 pub mod policy;

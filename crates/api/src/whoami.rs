@@ -54,4 +54,7 @@ pub struct ServerInfo {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub data_as_of: Option<String>,
+    /// The server has the endpoint `/mcp` for agents.
+    #[serde(default)]
+    pub mcp: bool,
 }

@@ -96,15 +96,17 @@ impl Connection {
     pub async fn open(target: &Target) -> Result<Self, Error> {
         let origin: Result<Uri, _> = format!("https://{}", target.server_name).parse();
         let origin = origin.map_err(|_| Error::Dns(target.server_name.clone()))?;
-        let stream = within(CONNECT_TIMEOUT, tls::connect(target)).await?;
         let mut builder = Builder::new(TokioExecutor::new());
         builder
             .timer(TokioTimer::new())
             .keep_alive_interval(PING_INTERVAL)
             .keep_alive_timeout(PING_TIMEOUT)
             .keep_alive_while_idle(true);
-        let handshake = builder.handshake(TokioIo::new(stream)).await;
-        let (sender, connection) = handshake.map_err(|_| Error::Disconnected)?;
+        let handshake = within(CONNECT_TIMEOUT, async {
+            let stream = TokioIo::new(tls::connect(target).await?);
+            builder.handshake(stream).await.map_err(|_| Error::Disconnected)
+        });
+        let (sender, connection) = handshake.await?;
         tokio::spawn(connection);
         Ok(Self {
             grpc: Grpc::with_origin(Channel(sender), origin)

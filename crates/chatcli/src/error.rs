@@ -12,7 +12,7 @@ const MAX_QUOTED_CHARS: usize = 300;
 /// changes between two attempts, such as the current time or the address of a pod.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum Error {
-    #[error("{0} has no valid PEM data. Correct it.")]
+    #[error("{0} cannot be read as PEM. Correct it.")]
     InvalidPem(&'static str),
     #[error("No certificate authority is trusted. Add ca.crt to the TLS Secret.")]
     NoAuthority,

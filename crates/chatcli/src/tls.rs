@@ -131,7 +131,8 @@ impl ServerCertVerifier for Verifier {
             .usual
             .verify_server_cert(certificate, intermediates, name, ocsp, now)
         {
-            // webpki has checked the dates before it reports this error.
+            // webpki has checked the dates before it reports this error, for which rustls has no
+            // variant. If its name changes, the certificate is refused.
             Err(rustls::Error::InvalidCertificate(CertificateError::Other(error)))
                 if format!("{:?}", error.0) == "CaUsedAsEndEntity" =>
             {

@@ -4,17 +4,11 @@ use crate::{ClusterAccess, ClusterConfigError};
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client};
 use opsdeck_chatcli::{Bearer, Identity, Target};
-use opsdeck_instances::{BearerSource, Connection, connection};
+use opsdeck_instances::{BearerSource, Connection, InstanceName, connection};
 use opsdeck_resources::Instance;
-use std::{collections::BTreeSet, fmt, str::FromStr, time::Duration};
+use std::{collections::BTreeSet, fmt, time::Duration};
 
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
-
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct InstanceName {
-    pub namespace: String,
-    pub name: String,
-}
 
 /// The Instance of `--aiops-instance`. Needs only the right to get it and its Secrets.
 #[derive(Clone)]
@@ -94,12 +88,17 @@ pub fn target(instance: &Instance, secrets: &[&Secret], address: Option<&str>) -
     })
 }
 
+/// Leaves out texts that cannot be names, because kube puts a name into the URL unescaped.
 fn secret_names<'a>(connection: &Connection<'a>) -> BTreeSet<&'a str> {
     let bearer = connection.bearer.as_ref().map(|bearer| match bearer {
         BearerSource::Token(key) | BearerSource::Jwt { secret: key, .. } => key.secret,
     });
     let names = [connection.tls_secret, bearer, connection.client_certificate_secret];
-    names.into_iter().flatten().collect()
+    let is_name = |text: &&str| {
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.');
+        !text.starts_with('.') && text.chars().all(is_allowed)
+    };
+    names.into_iter().flatten().filter(is_name).collect()
 }
 
 // === impl NamedInstance ===
@@ -149,31 +148,5 @@ async fn read<T>(request: impl Future<Output = kube::Result<T>>, object: String)
             Err(TargetError::Unreadable(object))
         }
         Err(_) => Err(TargetError::Unreadable(object)),
-    }
-}
-
-// === impl InstanceName ===
-
-impl FromStr for InstanceName {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let is_name = |part: &str| {
-            let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || matches!(c, '-' | '.');
-            part.starts_with(|c: char| c.is_ascii_alphanumeric()) && part.chars().all(is_allowed)
-        };
-        match text.trim().split_once('/') {
-            Some((namespace, name)) if is_name(namespace) && is_name(name) => Ok(Self {
-                namespace: namespace.to_owned(),
-                name: name.to_owned(),
-            }),
-            _ => Err("expected NAMESPACE/NAME, such as chatcli/main"),
-        }
-    }
-}
-
-impl fmt::Display for InstanceName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.namespace, self.name)
     }
 }

@@ -1,9 +1,12 @@
 //! Access to Kubernetes clusters and their recordings.
 
+pub mod chatcli;
 pub mod client;
 pub mod executor;
+pub mod instances;
 mod journal;
 pub mod lease;
+pub mod log_reader;
 mod logs;
 mod objects;
 mod rbac;
@@ -11,4 +14,4 @@ pub mod recording;
 
 pub use client::{ClusterAccess, ClusterConfig, ClusterConfigError, runs_in_pod, serves_custom_resources};
 pub use objects::{ObjectWatches, ReadMode, Unreachable};
-pub use rbac::{Permissions, rbac_manifests, remediation_manifests};
+pub use rbac::{Permissions, instance_manifests, rbac_manifests, remediation_manifests};

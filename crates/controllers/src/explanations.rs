@@ -1,5 +1,6 @@
 //! Asks a language model about incidents. No other controller waits for it.
 
+mod automatic;
 mod controller;
 mod metrics;
 

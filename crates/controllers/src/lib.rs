@@ -3,7 +3,10 @@
 pub mod alerts;
 pub mod approvals;
 mod escalations;
+pub mod explanations;
 pub mod incidents;
+pub mod instance_alerts;
+pub mod instances;
 pub mod metrics;
 pub mod notifications;
 mod postmortems;
@@ -31,6 +34,9 @@ pub enum Name {
     Alerts,
     Escalations,
     Slos,
+    Instances,
+    InstanceAlerts,
+    Explanations,
     Retention,
     Simulator,
 }
@@ -51,13 +57,19 @@ pub struct Setup {
     pub directory: Arc<notifications::Directory>,
     /// None if all SLOs are computed from incidents.
     pub prometheus: Option<slos::Prometheus>,
+    /// None if no namespace is managed.
+    pub instances: Option<instances::Instances>,
+    /// None if no Instance is named.
+    pub instance_alerts: Option<instance_alerts::InstanceAlerts>,
+    /// None if no model is configured.
+    pub explanations: Option<explanations::Explanations>,
     /// None if everything is kept for ever.
     pub retention: Option<retention::Retention>,
     pub clock: Clock,
 }
 
 impl Name {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 13] = [
         Self::Incidents,
         Self::Approvals,
         Self::Remediation,
@@ -66,6 +78,9 @@ impl Name {
         Self::Alerts,
         Self::Escalations,
         Self::Slos,
+        Self::Instances,
+        Self::InstanceAlerts,
+        Self::Explanations,
         Self::Retention,
         Self::Simulator,
     ];
@@ -80,6 +95,9 @@ impl Name {
             Self::Alerts => "alerts",
             Self::Escalations => "escalations",
             Self::Slos => "slos",
+            Self::Instances => "instances",
+            Self::InstanceAlerts => "instance-alerts",
+            Self::Explanations => "explanations",
             Self::Retention => "retention",
             Self::Simulator => "simulator",
         }
@@ -96,6 +114,9 @@ impl Name {
             Self::Alerts => Some("Resolves and reopens the incidents of alerts"),
             Self::Escalations => Some("Escalates incidents that nobody acknowledges, and judges SLAs"),
             Self::Slos => Some("Measures SLOs, and opens incidents for their burn rates"),
+            Self::Instances => Some("Runs the servers of Instances. Needs --manage-instances"),
+            Self::InstanceAlerts => Some("Reads the alerts of an Instance. Needs --aiops-instance and `alerts`"),
+            Self::Explanations => Some("Asks a language model. Needs --model-url or --model-from-instance"),
             Self::Retention => Some("Deletes old objects. Needs --keep-incidents or --keep-audit-events"),
             Self::Simulator => None,
         }
@@ -123,6 +144,9 @@ impl Setup {
             Name::Alerts => Box::new(alerts::Alerts),
             Name::Escalations => Box::new(escalations::Escalations::new(self)),
             Name::Slos => Box::new(slos::Objectives::new(self)),
+            Name::Instances => Box::new(self.instances.take()?),
+            Name::InstanceAlerts => Box::new(self.instance_alerts.take()?),
+            Name::Explanations => Box::new(self.explanations.take()?),
             Name::Retention => Box::new(self.retention.take()?),
             Name::Simulator => Box::new(simulator::Simulator::new(
                 self.embedded.clone()?,

@@ -28,6 +28,7 @@ pub enum AuditAction {
     IssueUnacknowledged,
     IssueUnsnoozed,
     InstanceReprobed,
+    InstanceApplied,
     PostMortemCreated,
     PostMortemUpdated,
     PostMortemReviewed,
@@ -44,6 +45,7 @@ pub enum AuditAction {
     SlaBreached,
     NotificationPolicyEnabled,
     NotificationPolicyDisabled,
+    ExplanationRequested,
 }
 
 /// The author of a change.
@@ -89,6 +91,7 @@ impl AuditAction {
             Self::IssueUnacknowledged => ("issue_unacknowledged", "unacknowledge"),
             Self::IssueUnsnoozed => ("issue_unsnoozed", "unsnooze"),
             Self::InstanceReprobed => ("instance_reprobed", "reprobe"),
+            Self::InstanceApplied => ("instance_applied", "apply the objects"),
             Self::PostMortemCreated => ("postmortem_created", "create postmortem"),
             Self::PostMortemUpdated => ("postmortem_updated", "update postmortem"),
             Self::PostMortemReviewed => ("postmortem_reviewed", "review postmortem"),
@@ -105,6 +108,7 @@ impl AuditAction {
             Self::SlaBreached => ("sla_breach", "record the breach"),
             Self::NotificationPolicyEnabled => ("notification_policy_enabled", "enable the policy"),
             Self::NotificationPolicyDisabled => ("notification_policy_disabled", "disable the policy"),
+            Self::ExplanationRequested => ("explanation_requested", "request an explanation"),
         }
     }
 

@@ -9,7 +9,8 @@ pub mod spending;
 #[cfg(test)]
 mod tests;
 
-pub use record::{Record, find, records, write};
+pub(crate) use record::make_room;
+pub use record::{NO_ROOM, Record, find, has_room, pending, records, write};
 
 use crate::{
     incidents::{changes, lifecycle::is_open, origin},

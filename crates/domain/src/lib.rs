@@ -8,6 +8,7 @@ pub mod approvals;
 pub mod audit;
 pub mod duration;
 pub mod escalation;
+pub mod explanations;
 pub mod federation;
 pub mod fixes;
 pub mod incidents;

@@ -66,6 +66,7 @@ pub fn annotations(meta: &ObjectMeta) -> StringMap {
     annotations.remove(crate::notifications::imported::ANNOTATION);
     annotations.remove(crate::approvals::approved_diff::ANNOTATION);
     annotations.retain(|key, _| !key.starts_with(crate::fixes::signature::RECORD));
+    annotations.retain(|key, _| !crate::explanations::is_annotation(key));
     masking::entries(&annotations)
 }
 

@@ -8,8 +8,10 @@ use std::{path::PathBuf, time::Duration};
 pub enum Error {
     #[error("the model did not answer within {0:?}. Try again, or choose a faster model")]
     Timeout(Duration),
+    #[error("{0}. Check that --model-url is an OpenAI-compatible API, or lower --model-max-tokens")]
+    TooLarge(opsdeck_outgoing::Error),
     #[error(transparent)]
-    Connection(#[from] opsdeck_outgoing::Error),
+    Connection(opsdeck_outgoing::Error),
     #[error("cannot read the key of the model from {}: {cause}. Check --model-key-file", path.display())]
     KeyFile { path: PathBuf, cause: String },
     #[error("the key of the model is empty or has invalid characters. Check --model-key-file or $OPSDECK_MODEL_KEY")]
@@ -30,9 +32,18 @@ impl Error {
     /// Returns whether a vendor may charge for the failed request.
     pub(crate) fn may_use_tokens(&self) -> bool {
         match self {
-            Self::Timeout(_) | Self::Connection(opsdeck_outgoing::Error::TooLarge { .. }) => true,
+            Self::Timeout(_) | Self::TooLarge(_) => true,
             Self::Refused { status, .. } => *status == StatusCode::GATEWAY_TIMEOUT,
             _ => false,
+        }
+    }
+}
+
+impl From<opsdeck_outgoing::Error> for Error {
+    fn from(error: opsdeck_outgoing::Error) -> Self {
+        match error {
+            opsdeck_outgoing::Error::TooLarge { .. } => Self::TooLarge(error),
+            _ => Self::Connection(error),
         }
     }
 }

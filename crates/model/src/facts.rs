@@ -5,6 +5,7 @@ use opsdeck_api::{
     diagnosis::IncidentDiagnosis,
     fix::{Fix, FixState},
 };
+use opsdeck_domain::wire;
 use opsdeck_resources::{Issue, Typed as _};
 
 /// Everything that a model is told about an incident.
@@ -23,14 +24,9 @@ pub struct Facts {
 
 impl Facts {
     pub fn of_issue(issue: &Issue, diagnosis: IncidentDiagnosis, fixes: Vec<Fix>) -> Self {
-        let resource = issue.spec.resource.clone();
         Self {
             name: issue.name().to_owned(),
-            resource: ResourceRef {
-                kind: resource.kind,
-                name: resource.name,
-                namespace: resource.namespace,
-            },
+            resource: wire::resource(&issue.spec.resource),
             title: issue.spec.description.clone(),
             signal: issue.spec.signal_type.clone(),
             severity: issue.spec.severity.as_str().to_owned(),

@@ -28,7 +28,7 @@ use std::{sync::Arc, time::Duration};
 
 /// The deadline of a question. A local model on a CPU needs that long.
 pub const TIMEOUT: Duration = Duration::from_secs(120);
-/// A larger count is an error of the server, and would use up the budget.
+/// A larger count is an error of the server. A smaller one may be charged, so it counts.
 const MAX_REPORTED_TOKENS: u64 = 1_000_000;
 
 #[derive(Clone, Debug)]
@@ -115,7 +115,10 @@ impl Model {
         let said = tokio::time::timeout(self.timeout, self.backend.ask(question)).await;
         match said.unwrap_or(Err(Error::Timeout(self.timeout))) {
             Ok(said) => Reply {
-                usage: said.usage.or_else(|| Some(question.estimate_usage(Some(said.bytes)))),
+                usage: (said
+                    .usage
+                    .filter(|usage| usage.input_tokens >= question.min_input_tokens()))
+                .or_else(|| Some(question.estimate_usage(Some(said.bytes)))),
                 answer: said.answer.check(&question.scope),
             },
             Err(error) => Reply {

@@ -19,6 +19,8 @@ const CHAT_TOKENS: u64 = 512;
 const INSTANCE_TOKENS: u64 = 5000;
 /// Typical of logs and names. English prose has about four.
 const BYTES_PER_TOKEN: u64 = 3;
+/// No tokenizer reaches this average.
+const MAX_BYTES_PER_TOKEN: u64 = 32;
 const MAX_TITLE_BYTES: usize = 300;
 
 /// A question that is ready to be sent. It knows which actions its answer may have.
@@ -100,6 +102,11 @@ impl Question {
     /// Returns an upper estimate of the tokens of question and answer. A token has at least one byte.
     pub fn max_tokens(&self) -> u64 {
         self.bytes() + self.added_tokens + u64::from(self.answer_tokens)
+    }
+
+    /// Returns the lowest count that can be true. With a lower one, the budget would limit nothing.
+    pub(crate) fn min_input_tokens(&self) -> u64 {
+        self.bytes() / MAX_BYTES_PER_TOKEN
     }
 
     /// Estimates the usage of an answer. Without its length, the answer counts as the longest one.

@@ -3,6 +3,7 @@
 
 pub mod catalog;
 pub mod document;
+pub mod explanations;
 pub mod fixes;
 pub mod json;
 pub mod notifications;

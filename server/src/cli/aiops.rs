@@ -2,7 +2,7 @@
 
 use crate::config::ConfigError;
 use clap::Args;
-use opsdeck_cluster::chatcli::InstanceName;
+use opsdeck_instances::InstanceName;
 
 #[derive(Debug, Args)]
 pub struct AiopsArgs {

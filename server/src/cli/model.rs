@@ -7,6 +7,7 @@ use opsdeck_outgoing::Client;
 use secrecy::{ExposeSecret as _, SecretString};
 use std::{convert::Infallible, env, fmt::Display};
 
+const URL_VARIABLE: &str = "OPSDECK_MODEL_URL";
 /// The key has no flag, because other users of the machine can read flags.
 const KEY_VARIABLE: &str = "OPSDECK_MODEL_KEY";
 
@@ -16,7 +17,7 @@ pub struct EndpointArgs {
     // Checked later, because the errors of clap quote the value.
     #[arg(
         long,
-        env = "OPSDECK_MODEL_URL",
+        env = URL_VARIABLE,
         hide_env_values = true,
         value_name = "URL",
         value_parser = |text: &str| Ok::<_, Infallible>(SecretString::from(text))
@@ -40,6 +41,11 @@ pub struct EndpointArgs {
 }
 
 impl EndpointArgs {
+    /// Returns whether the URL is certainly from the command line, and thus meant for this call.
+    pub fn has_url_flag(&self) -> bool {
+        self.model_url.is_some() && env::var_os(URL_VARIABLE).is_none()
+    }
+
     /// Returns None if no endpoint is configured.
     pub fn model(&self) -> Result<Option<Model>, ConfigError> {
         let url = non_blank(self.model_url.as_ref().map(|url| url.expose_secret()));

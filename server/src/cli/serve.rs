@@ -1,6 +1,9 @@
 //! The flags of `opsdeck serve` and `opsdeck preview`. The module `config` checks them.
 
 use super::{
+    aiops::AiopsArgs,
+    instances::InstanceArgs,
+    explanations::ExplanationArgs,
     metrics::MetricsArgs,
     notifications::NotificationArgs,
     oidc::OidcArgs,
@@ -77,10 +80,19 @@ pub struct ServeArgs {
     #[command(flatten)]
     pub prometheus: PrometheusArgs,
     #[command(flatten)]
+    pub explanations: ExplanationArgs,
+    #[command(flatten)]
+    pub instances: InstanceArgs,
+    #[command(flatten)]
+    pub aiops: AiopsArgs,
+    #[command(flatten)]
     pub retention: RetentionArgs,
     /// Only log what --keep-incidents and --keep-audit-events would delete.
     #[arg(long, env = "OPSDECK_RETENTION_DRY_RUN", value_parser = BoolishValueParser::new())]
     pub retention_dry_run: bool,
+    /// Serve agents at /mcp. Lets viewers read the masked logs of the pods of open incidents.
+    #[arg(long, env = "OPSDECK_MCP", value_parser = BoolishValueParser::new())]
+    pub mcp: bool,
     /// YAML list of API keys. Reloaded when it changes.
     #[arg(long, env = "OPSDECK_API_KEYS_FILE", value_name = "FILE")]
     pub api_keys_file: Option<PathBuf>,
@@ -178,6 +190,9 @@ pub struct PreviewArgs {
     /// Number of additional resolved incidents, for load tests.
     #[arg(long, default_value_t = 0)]
     pub objects: u32,
+    /// Endpoint of a model, for the browser tests. No variable sets it: the preview contacts no model.
+    #[arg(long, hide = true, value_name = "URL")]
+    pub test_model_url: Option<String>,
     /// Address of the Prometheus metrics [default: no metrics].
     #[arg(long, env = "OPSDECK_METRICS_LISTEN")]
     pub metrics_listen: Option<SocketAddr>,

@@ -11,6 +11,7 @@ pub(super) mod clusters;
 pub(super) mod controllers;
 pub(super) mod diagnosis;
 pub(super) mod events;
+pub(super) mod explanations;
 pub(super) mod federation;
 pub(super) mod fix_settings;
 pub(super) mod fixes;
@@ -18,6 +19,7 @@ pub(super) mod health;
 pub(super) mod incidents;
 pub(super) mod insights;
 pub(super) mod instances;
+pub(super) mod logs;
 pub(super) mod namespaces;
 pub(super) mod notifications;
 pub(super) mod openapi;
@@ -54,6 +56,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(incidents::get_incident_history)),
         (VIEWER, routes!(incidents::get_incident_notifications)),
         (VIEWER, routes!(diagnosis::get_incident_diagnosis)),
+        (VIEWER, routes!(logs::get_incident_logs)),
         (VIEWER, routes!(incidents::list_incident_remediations)),
         (OPERATOR, routes!(incidents::acknowledge_incident)),
         (OPERATOR, routes!(incidents::unacknowledge_incident)),
@@ -64,6 +67,9 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (OPERATOR, routes!(incidents::assign_incident)),
         (OPERATOR, routes!(incidents::comment_on_incident)),
         (OPERATOR, routes!(bulk::update_incidents)),
+        (VIEWER, routes!(explanations::list_explanations)),
+        (OPERATOR, routes!(explanations::request_explanation)),
+        (VIEWER, routes!(explanations::get_model)),
         (VIEWER, routes!(slos::list_slos)),
         (VIEWER, routes!(slos::get_slo)),
         (VIEWER, routes!(slos::get_slo_budget)),

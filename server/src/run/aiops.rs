@@ -4,17 +4,14 @@ use super::source::Opened;
 use crate::config::{Config, ConfigError, SourceConfig};
 use opsdeck_cluster::chatcli::NamedInstance;
 use opsdeck_controllers::{alerts::Intake, instance_alerts::InstanceAlerts, remediation::Latest};
-use opsdeck_domain::instances::active::{InstanceChoice, InstanceName};
+use opsdeck_domain::instances::active::InstanceChoice;
 use opsdeck_store::catalog::Catalog;
 use std::sync::Arc;
 use tokio::sync::watch;
 
 pub(super) fn instance_choice(config: &Config) -> InstanceChoice {
     match &config.aiops_instance {
-        Some(named) => InstanceChoice::Named(InstanceName {
-            namespace: named.namespace.clone(),
-            name: named.name.clone(),
-        }),
+        Some(named) => InstanceChoice::Named(named.clone()),
         None if config.instances.namespaces.is_empty() => InstanceChoice::ByOperator,
         None => InstanceChoice::Unnamed,
     }

@@ -11,12 +11,15 @@ use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_cluster::{
     ObjectWatches, ReadMode,
+    instances::InstanceCluster,
     lease::{Candidate, LeaseRef},
 };
 use opsdeck_controllers::{
     Name, Setup, SimulatedCluster,
     alerts::Intake,
+    explanations::{Explainer, Explanations},
     incidents::Detector,
+    instances::Instances,
     notifications::Directory,
     remediation::{FixCluster, Latest, Remediation},
     retention::Retention,
@@ -33,11 +36,13 @@ pub(super) async fn start(
     opened: &Opened,
     fixes: &Fixes,
     directory: &Arc<Directory>,
+    explainer: Option<Arc<Explainer>>,
     metrics: &Metrics,
 ) -> Result<(Runtime, watch::Receiver<DiagnosisStatus>, Intake), BoxError> {
     let (status, diagnosis) = watch::channel(opened.recorded.clone().unwrap_or_default());
     let (latest, diagnoses) = watch::channel(None);
     let alerts = Intake::new(catalog.clone(), opened.source.clone(), diagnoses.clone());
+    let instance_alerts = super::aiops::instance_alerts(config, catalog, opened, diagnoses.clone()).await?;
     let simulated = (config.controllers.contains(&Name::Simulator))
         .then(|| Arc::new(SimulatedCluster::new(latest.clone(), Timestamp::now())));
     let cluster = match &simulated {
@@ -58,6 +63,12 @@ pub(super) async fn start(
         embedded: opened.embedded.clone(),
         directory: directory.clone(),
         prometheus: config.prometheus.clone(),
+        instances: instances(config, opened).await?,
+        instance_alerts,
+        explanations: explainer.map(|explainer| Explanations {
+            explainer,
+            metrics: metrics.model.clone(),
+        }),
         retention: Retention::new(config.retention, metrics.retention.clone()),
         clock: Clock::system(),
     };
@@ -100,6 +111,22 @@ async fn detector(
         own_namespace,
         status,
         latest,
+    }))
+}
+
+/// Returns None if no namespace is managed.
+async fn instances(config: &Config, opened: &Opened) -> Result<Option<Instances>, ConfigError> {
+    let (SourceConfig::Cluster { access, .. }, false) = (&config.source, config.instances.namespaces.is_empty()) else {
+        return Ok(None);
+    };
+    if opened.embedded.is_some() {
+        return Err(ConfigError(
+            "--manage-instances: the cluster has no custom resources. Install them with `opsdeck crds`".into(),
+        ));
+    }
+    Ok(Some(Instances {
+        cluster: InstanceCluster::connect(access).await?,
+        settings: config.instances.clone(),
     }))
 }
 

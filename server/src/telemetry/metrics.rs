@@ -10,6 +10,7 @@ pub use fixes::FixMetrics;
 
 use super::dropped_lines;
 use opsdeck_controllers::{
+    explanations::ModelMetrics,
     metrics::{self as operator, OperatorMetrics},
     retention::RetentionMetrics,
 };
@@ -39,6 +40,7 @@ pub struct Metrics {
     pub operator: OperatorMetrics,
     pub alerts: AlertMetrics,
     pub retention: RetentionMetrics,
+    pub model: ModelMetrics,
     pub failing_channels: Gauge,
     /// Expiry of the TLS certificate in Unix seconds, or 0 without TLS.
     pub certificate_end: Gauge,
@@ -111,6 +113,7 @@ impl Default for Metrics {
             operator: OperatorMetrics::default(),
             alerts: AlertMetrics::default(),
             retention: RetentionMetrics::default(),
+            model: ModelMetrics::default(),
             failing_channels: Gauge::default(),
             certificate_end: Gauge::default(),
             certificate_failures: Counter::default(),
@@ -180,6 +183,7 @@ impl Default for Metrics {
         metrics.fixes.register(&mut registry);
         metrics.alerts.register(&mut registry);
         metrics.retention.register(&mut registry);
+        metrics.model.register(&mut registry);
         registry.register_collector(Box::new(DroppedLogLines));
         Self {
             registry: registry.into(),

@@ -4,7 +4,7 @@ use crate::{
     leadership::operator_lease,
     objects::objects,
     rbac::{NAMESPACE, apply_rbac},
-    server::TestServer,
+    server::{KEYS, TestServer},
     testbed::{ADMIN, TestCluster, free_port, wait_until},
 };
 use jiff::{SignedDuration, Timestamp};
@@ -22,7 +22,8 @@ use opsdeck_resources::Kind;
 use opsdeck_testkit::authority::Authority;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use std::{fmt::Debug, net::SocketAddr};
+use std::{fmt::Debug, fs, net::SocketAddr};
+use tempfile::NamedTempFile;
 
 fn instance(name: &str, namespaces: &[&str]) -> Value {
     let targets = namespaces
@@ -42,6 +43,15 @@ fn alert(namespace: &str, workload: &str, object: &str) -> Value {
         "type": "OOMKilled", "severity": "CRITICAL", "message": "out of memory", "object": object,
         "namespace": namespace, "deployment": workload, "timestamp_unix": Timestamp::now().as_second(),
     })
+}
+
+fn tls(authority: &Authority) -> Tls {
+    let issued = authority.issue(&["main.ai.svc.cluster.local"]);
+    Tls {
+        certificate: issued.certificate,
+        key: issued.key,
+        ..Tls::default()
+    }
 }
 
 /// Applies the object `login` of a kind in the namespace `ai`.
@@ -66,11 +76,16 @@ pub(crate) async fn allow_get_on_secret(cluster: &TestCluster) {
     apply::<RoleBinding>(cluster, binding).await;
 }
 
+async fn patch_instance(cluster: &TestCluster, patch: Value) {
+    let instances = objects(&cluster.client(ADMIN).await, Kind::Instance, Some("ai"));
+    let (params, patch) = (PatchParams::default(), Patch::Merge(patch));
+    instances.patch("main", &params, &patch).await.unwrap();
+}
+
 /// Makes the controller read the Instance at once, instead of within 30 seconds.
 async fn touch(cluster: &TestCluster) {
-    let instances = objects(&cluster.client(ADMIN).await, Kind::Instance, Some("ai"));
-    let patch = Patch::Merge(json!({"metadata": {"annotations": {"chatcli.io/reprobe": Timestamp::now()}}}));
-    instances.patch("main", &PatchParams::default(), &patch).await.unwrap();
+    let annotations = json!({"chatcli.io/reprobe": Timestamp::now()});
+    patch_instance(cluster, json!({"metadata": {"annotations": annotations}})).await;
 }
 
 async fn wait_for_state(server: &TestServer, state: &str, message: &str) {
@@ -111,13 +126,13 @@ async fn named_instance_feeds_incidents() {
         instance("another", &["unwatched"]),
     ];
     cluster.create_objects(instances).await;
-    let authority = Authority::new("ca");
-    let set_token = async |token: &str| {
-        let data = json!({"ca.crt": authority.pem(), "token": token});
-        apply::<Secret>(&cluster, json!({ "stringData": data })).await;
+    let (authority, file_authority) = (Authority::new("ca"), Authority::new("file"));
+    let ca_file = NamedTempFile::new().unwrap();
+    fs::write(&ca_file, file_authority.pem()).unwrap();
+    let set_secret = async |ca: &str, token: &str| {
+        apply::<Secret>(&cluster, json!({"stringData": {"ca.crt": ca, "token": token}})).await;
     };
-    set_token("first").await;
-    let issued = authority.issue(&["main.ai.svc.cluster.local"]);
+    set_secret(&authority.pem(), "first").await;
     let mut alerts = vec![
         alert("shop", "api", "api-1"),
         alert("shop", "api", "Node/n1"),
@@ -126,11 +141,7 @@ async fn named_instance_feeds_incidents() {
     ];
     let config = Config {
         listen: SocketAddr::from(([127, 0, 0, 1], free_port())),
-        tls: Some(Tls {
-            certificate: issued.certificate,
-            key: issued.key,
-            ..Tls::default()
-        }),
+        tls: Some(tls(&authority)),
         token: Some("first".into()),
         alerts: json!(alerts),
         ..Config::default()
@@ -142,11 +153,15 @@ async fn named_instance_feeds_incidents() {
         config.listen
     );
     let kubeconfig = cluster.kubeconfig(&apply_rbac(&cluster).await);
-    let server = TestServer::start_replica_with(&kubeconfig, "one", &Vec::from_iter(flags.split(' '))).await;
+    let mut command = TestServer::command(&kubeconfig);
+    command
+        .args(flags.split(' '))
+        .env("CHATCLI_GRPC_TLS_CA", ca_file.path());
+    let server = TestServer::run(command, KEYS).await;
 
     wait_for_state(&server, "failing", "needs the right").await;
     allow_get_on_secret(&cluster).await;
-    wait_for_incidents(&server, &["Deployment shop/api", "Node /n1"]).await;
+    wait_for_incidents(&server, &["Deployment shop/api"]).await;
     wait_for_state(&server, "running", "").await;
     wait_until("the list is read after the stream has opened", async || {
         stand_in.calls("StreamAlerts") == 1 && stand_in.calls("GetAlerts") >= 2
@@ -156,13 +171,16 @@ async fn named_instance_feeds_incidents() {
     // Only the stream has this alert, because it leaves the list at once.
     stand_in.set_alerts(json!([alert("ai", "db", "StatefulSet/db")]));
     stand_in.set_alerts(json!(alerts));
-    wait_for_incidents(&server, &["Deployment shop/api", "Node /n1", "StatefulSet ai/db"]).await;
+    wait_for_incidents(&server, &["Deployment shop/api", "StatefulSet ai/db"]).await;
 
-    set_token("second").await;
+    set_secret(&authority.pem(), "second").await;
     touch(&cluster).await;
     wait_for_state(&server, "failing", "refused the credential").await;
     stand_in.stop().await;
+    // Without ca.crt, the file counts.
+    set_secret("", "second").await;
     let older = Config {
+        tls: Some(tls(&file_authority)),
         token: Some("second".into()),
         has_stream: false,
         ..config
@@ -172,15 +190,15 @@ async fn named_instance_feeds_incidents() {
     alerts.push(alert("shop", "web", "web-1"));
     stand_in.set_alerts(json!(alerts));
     touch(&cluster).await;
-    let all = [
-        "Deployment shop/api",
-        "Deployment shop/web",
-        "Node /n1",
-        "StatefulSet ai/db",
-    ];
+    let all = ["Deployment shop/api", "Deployment shop/web", "StatefulSet ai/db"];
     wait_for_incidents(&server, &all).await;
     wait_for_state(&server, "running", "").await;
     assert_eq!(stand_in.calls("StreamAlerts"), 1);
+
+    // A request for this Secret would be forbidden.
+    let token = json!({"name": "../../shop/secrets/login"});
+    patch_instance(&cluster, json!({"spec": {"server": {"token": token}}})).await;
+    wait_for_state(&server, "failing", "Secrets is missing").await;
 
     operator_lease(&cluster, SignedDuration::ZERO).await;
     wait_for_state(&server, "paused", "").await;

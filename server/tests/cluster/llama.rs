@@ -23,6 +23,8 @@ async fn start_server(address: SocketAddr) -> Process {
     // Without randomness, each run gets the same answer.
     command.args("--offline --no-ui --threads 1 --parallel 1 --ctx-size 2048 --temp 0".split(' '));
     command.envs([("MKL_NUM_THREADS", "1"), ("OMP_NUM_THREADS", "1")]);
+    // Adds the grammar of the last request to /slots.
+    command.env("LLAMA_SERVER_SLOTS_DEBUG", "1");
     let mut server = Process::start(command.stdout(Stdio::null()).stderr(Stdio::null()));
     wait_until("the model is loaded", async || {
         assert_eq!(server.exit_status(), None);
@@ -68,6 +70,13 @@ async fn llama_server_answers_and_refuses() {
         (bytes / 8..bytes).contains(&usage["inputTokens"].as_u64().unwrap()),
         "{usage}"
     );
+
+    // After a refusal of the schema, Opsdeck would have asked without it.
+    let bearer = format!("Bearer {KEY}");
+    let slots = client::send(address, "GET", "/slots", &[("authorization", &bearer)], "").unwrap();
+    let slots: Value = serde_json::from_str(&slots.text).unwrap();
+    let grammar = text(&slots[0]["params"]["grammar"]);
+    assert!(grammar.contains("suggestedActions"), "{slots}");
 
     let failure = text(&explain("panic", "wrong-key")["failure"]);
     assert!(failure.contains("401 Unauthorized. Set a valid key"), "{failure}");

@@ -30,9 +30,10 @@ const REQUEST_BODIES: &[(&str, &str, &str)] = &[
     ("PUT", "/runbooks/{name}", RUNBOOK),
 ];
 
-/// Ends of the routes that need a broken workload. `fixes.rs` and `pull_requests.rs` call them,
-/// also with the permissions of `opsdeck rbac`.
-const FIX_ROUTES: [&str; 7] = [
+/// Ends of the routes that need a broken workload or a model. `fixes.rs` and `pull_requests.rs`
+/// call them, also with the permissions of `opsdeck rbac`.
+const FIX_ROUTES: [&str; 8] = [
+    "/explanations",
     "/fixes",
     "/fix",
     "/undo",

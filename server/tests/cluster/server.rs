@@ -12,7 +12,7 @@ const OPSDECK: &str = env!("CARGO_BIN_EXE_opsdeck");
 pub(crate) const MIRA: &str = "sre-mira";
 pub(crate) const TOMASZ: &str = "sre-tomasz";
 pub(crate) const INES: &str = "sre-ines";
-const KEYS: &str = "
+pub(crate) const KEYS: &str = "
 - {key: sre-mira, role: admin, name: sre-mira}
 - {key: sre-tomasz, role: operator, name: sre-tomasz}
 - {key: sre-ines, role: operator, name: sre-ines}

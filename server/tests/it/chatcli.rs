@@ -1,9 +1,11 @@
 //! The gRPC client against the stand-in for the ChatCLI server.
 
+use k8s_openapi::{ByteString, api::core::v1::Secret};
 use opsdeck_chatcli::{
     Bearer, Connection, Error, Identity, Target, analyze_issue, messages::AnalyzeIssueRequest, probe,
 };
 use opsdeck_chatcli_stand_in::{Config, Jwt, StandIn, Tls};
+use opsdeck_cluster::chatcli::{TargetError, target};
 use opsdeck_testkit::authority::{Authority, Issued, self_signed};
 use serde_json::json;
 use std::time::Duration;
@@ -111,6 +113,45 @@ async fn probe_succeeds_with_each_credential() {
 }
 
 #[tokio::test]
+async fn jwt_and_certificate_come_from_secrets() {
+    let mut pair = Pair::new();
+    pair.use_jwt("shared", "chatcli");
+    pair.tls().client_ca = Some(pair.authority.pem());
+    let (ca, client) = (pair.authority.pem(), pair.authority.issue(&["opsdeck"]));
+    let (_server, Target { address, .. }) = pair.start().await;
+    let instance = serde_json::from_value(json!({
+        "apiVersion": "platform.chatcli.io/v1alpha1", "kind": "Instance",
+        "metadata": {"name": "main", "namespace": "ai"},
+        "spec": {"server": {
+            "tls": {"enabled": true, "secretName": "tls"},
+            "security": {
+                "jwtSecretRef": {"name": "jwt"}, "jwtIssuer": "us", "jwtAudience": "chatcli",
+                "operatorClientCertSecretName": "client",
+            },
+        }},
+    }))
+    .unwrap();
+    let secret = |name: &str, entries: &[(&str, &str)]| {
+        let entry = |&(key, value): &(&str, &str)| (key.to_owned(), ByteString(value.into()));
+        let mut secret = Secret::default();
+        (secret.metadata.name, secret.data) = (Some(name.into()), Some(entries.iter().map(entry).collect()));
+        secret
+    };
+    let (tls, jwt) = (
+        secret("tls", &[("ca.crt", &ca)]),
+        secret("jwt", &[("secret", "shared")]),
+    );
+    let identity = secret("client", &[("tls.crt", &client.certificate), ("tls.key", &client.key)]);
+    let target = |secrets: &[&Secret]| target(&instance, secrets, Some(&address));
+
+    let info = probe(&target(&[&tls, &jwt, &identity]).unwrap()).await.unwrap();
+    assert_eq!(info.version, "stand-in");
+    assert_eq!(target(&[&tls, &jwt]), Err(TargetError::NoSecret("client".into())));
+    let empty = target(&[&tls, &secret("jwt", &[("secret", "")]), &identity]).unwrap_err();
+    assert_eq!(empty.to_string(), "The Secret jwt has no key secret. Add it.");
+}
+
+#[tokio::test]
 async fn failed_probe_names_its_cause() {
     let expired = Error::Expired("2020-01-01T00:00:00Z".parse().unwrap());
     let wrong_name = |names: &str| Error::WrongName {
@@ -215,6 +256,20 @@ async fn silent_stream_times_out() {
         [Error::Timeout(Duration::from_secs(60)), Error::Disconnected].contains(&error),
         "{error:?}"
     );
+}
+
+#[tokio::test]
+async fn aborted_stream_is_an_end() {
+    let mut pair = Pair::new();
+    pair.config.alerts = json!([{"type": "OOMKilled"}]);
+    let (server, target) = pair.start().await;
+    let connection = Connection::open(&target).await.unwrap();
+    let mut stream = connection.stream_alerts().await.unwrap();
+    assert!(stream.receive().await.unwrap().is_some());
+
+    // The runtime has one thread, so the server sends nothing before its buffer overflows.
+    server.set_alerts((0..300).map(|time| json!({ "timestamp_unix": time })).collect());
+    assert_eq!(stream.receive().await, Err(Error::StreamEnded));
 }
 
 #[tokio::test]

@@ -120,6 +120,9 @@ fn invalid_flags_fail_before_reading() {
         assert!(output.contains(expected) && !output.contains("hunter2"), "{output}");
         assert_eq!(code, Some(2));
     }
+    let mut unused = diagnose(&empty, &model, &["--web", "--model-url", &model.url()]);
+    unused.env_clear();
+    assert!(run(unused).1.contains("no effect without --explain"));
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ use opsdeck_controllers::{
     explanations::{Explainer, Explanations, Settings},
     runtime::{Clock, Environment, Runtime},
 };
-use opsdeck_domain::explanations::spending::Prices;
+use opsdeck_domain::explanations::{NO_ROOM, spending::Prices};
 use opsdeck_model::{DEFAULT_ANSWER_TOKENS, Endpoint, Key, Model};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{Change, Issue, Typed as _, Verb, issue::CAUSE_LABEL, moment};
@@ -234,7 +234,10 @@ async fn budget_outlasts_restart_and_deletion() {
     assert_eq!(interrupted["usage"]["inputTokens"], reserved);
     installation.change("one", Verb::Delete).await;
     let notice = ask(&app, "two").await.assert_error(409, "conflict");
-    assert!(notice.contains("used up. It starts again at 00:00 UTC"), "{notice}");
+    assert!(
+        notice.contains(&format!("may use {reserved} tokens. It starts again")),
+        "{notice}"
+    );
     let two = list(&app, "two").await;
     assert_eq!(
         (&two["notice"], &two["acceptsRequests"]),
@@ -312,6 +315,37 @@ async fn only_unknown_causes_are_explained_automatically() {
     assert_eq!(result(&app, "older").await["state"], "Answered");
     assert_eq!(installation.model.requests().len(), 4, "a failure is not repeated");
     assert_eq!(list(&app, "backlog").await["items"], json!([]));
+}
+
+#[tokio::test]
+async fn outage_pauses_automatic_questions() {
+    let ago = |minutes| Timestamp::now() - SignedDuration::from_mins(minutes);
+    let objects = [("newer", 1), ("older", 2), ("backlog", 25 * 60)];
+    let objects = objects.map(|(name, minutes)| incident(name, CRASH, ago(minutes), ""));
+    let installation = Installation::new(objects.concat()).await;
+    installation.model.set_mode(Mode::Status(503, String::new()));
+    let app = installation.start(Settings {
+        is_automatic: true,
+        ..Settings::default()
+    });
+    result(&app, "newer").await;
+    ask(&app, "backlog").await;
+    result(&app, "backlog").await;
+    assert_eq!(list(&app, "older").await["items"], json!([]));
+
+    installation.model.set_mode(Mode::Normal);
+    ask(&app, "backlog").await;
+    assert_eq!(result(&app, "older").await["state"], "Answered");
+}
+
+#[tokio::test]
+async fn full_incident_is_not_explained() {
+    let installation = Installation::with_crashes(&["web"]).await;
+    installation.annotate("web", "notes", json!("n".repeat(80_000))).await;
+    let app = installation.start(Settings::default());
+    ask(&app, "web").await;
+    assert_eq!(result(&app, "web").await["failure"], NO_ROOM);
+    assert_eq!((installation.model.requests().len(), used_tokens(&app).await), (0, 0));
 }
 
 #[tokio::test]

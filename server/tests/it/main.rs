@@ -3,6 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod agents;
 mod alerts;
 mod analytics;
 mod approval_diff;
@@ -11,6 +12,7 @@ mod audit;
 mod authorisation;
 mod bulk_writes;
 mod channels;
+mod chatcli;
 mod clusters;
 mod command_line;
 mod compatibility;
@@ -19,7 +21,9 @@ mod database;
 mod decision_forms;
 mod deployment;
 mod detection;
+mod diagnose_explain;
 mod events;
+mod explanations;
 mod fault_injection;
 mod generated_docs;
 mod incident_writes;

@@ -36,13 +36,14 @@ const FOREIGN: &str = "bank-zebrafish";
 
 /// The operations whose responses are the same with and without the foreign objects, even for a
 /// cluster-wide caller. All others must differ, or else the fixtures do not test them.
-const INDEPENDENT: [&str; 9] = [
+const INDEPENDENT: [&str; 10] = [
     "DELETE /session",
     "GET /access",
     "GET /actions",
     "GET /controllers",
     // The stream has a test of its own.
     "GET /events",
+    "GET /model",
     "GET /openapi.json",
     "GET /warnings",
     "GET /whoami",

@@ -384,7 +384,7 @@ fn period_reports_match_upstream() {
         for field in ["periodStart", "periodEnd"] {
             upstream.as_object_mut().unwrap().remove(field);
         }
-        let summary = cost(all::<ConfigMap>(&snapshot), &scope, &Period::of(&scope, 30, now()));
+        let summary = cost(all::<ConfigMap>(&snapshot), [], &scope, &Period::of(&scope, 30, now()));
         assert_same(&summary, &upstream, &response["request"]);
     }
 }

@@ -138,6 +138,9 @@ impl TestApp {
             embedded: Some(store.clone()),
             directory: directory.clone(),
             prometheus: None,
+            instance_alerts: None,
+            instances: None,
+            explanations: None,
             retention: None,
             clock: Clock::system(),
         };

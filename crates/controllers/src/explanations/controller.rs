@@ -3,36 +3,29 @@
 //! A question takes three steps: reserve its tokens, store what is sent, and send it. A new leader
 //! that finds a stored question ends it as interrupted, because the model may have charged for it.
 
-use super::{Explainer, ModelMetrics, current_id};
-use crate::{
-    Name,
-    runtime::{ChangeFeed, Context, Controller, Problem, Run, is_outdated},
-};
+use super::{Explainer, ModelMetrics, automatic};
+use crate::runtime::{ChangeFeed, Context, Controller, Problem, Run, is_outdated};
 use jiff::Timestamp;
 use opsdeck_api::{
     access::Scope,
     explanation::{ModelAnswer, TokenUsage},
 };
 use opsdeck_domain::{
-    audit::{AuditAction, Author},
     explanations::{
         self, Record,
         budget::{self, Reservation},
+        pending,
     },
-    fixes,
-    incidents::report::insight_name,
     redaction,
     status::conditional,
 };
 use opsdeck_model::{Error, Reply};
-use opsdeck_resources::{AIInsight, Address, Issue, Kind, RemediationPlan, Typed as _};
+use opsdeck_resources::{Address, Issue, Kind, Typed as _};
 use opsdeck_store::{
-    catalog::{Catalog, Snapshot},
-    fixes::of_incident,
+    catalog::Snapshot,
     source::{BoxError, SyncState, WriteError},
 };
 use std::{
-    cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
     time::Duration,
@@ -43,6 +36,9 @@ const MAX_CALLS: usize = 4;
 /// One round covers the changes of this time.
 const PAUSE: Duration = Duration::from_millis(250);
 const RETRY_DELAY: Duration = Duration::from_secs(10);
+/// The budget does not limit failures that use no tokens. Without this pause, a short outage of the
+/// model would fail the only automatic question of every incident.
+const OUTAGE_PAUSE: Duration = Duration::from_mins(5);
 
 const NOT_STORED: &str = "Explanations or their budget cannot be stored. `opsdeck rbac` prints the permissions that \
                           Opsdeck needs, and the log of the server has the reason.";
@@ -65,6 +61,8 @@ struct Worker<'a> {
     /// The questions of this replica by their incident, until their results are stored.
     calls: BTreeMap<Address, Call>,
     replies: JoinSet<(Address, Reply)>,
+    /// No automatic request is made before this time.
+    paused_until: Option<Timestamp>,
 }
 
 struct Call {
@@ -82,6 +80,7 @@ impl Controller for Explanations {
                 candidates: BTreeSet::new(),
                 calls: BTreeMap::new(),
                 replies: JoinSet::new(),
+                paused_until: None,
             };
             loop {
                 let failure = worker.reconcile(context).await.err();
@@ -138,8 +137,8 @@ impl Worker<'_> {
         for (issue, record) in pending {
             result = result.and(self.advance(context, issue, record).await);
         }
-        if self.explainer.settings.is_automatic && !has_automatic {
-            result = result.and(self.request_automatically(context, &snapshot, issues).await);
+        if self.explainer.settings.is_automatic && !has_automatic && self.paused_until.is_none_or(|end| end <= now) {
+            result = result.and(automatic::request(self.explainer, context, &snapshot, issues).await);
         }
         result
     }
@@ -181,16 +180,28 @@ impl Worker<'_> {
     async fn start(&mut self, context: &Context, issue: &Issue, record: Record) -> Result<(), BoxError> {
         let Explainer { model, settings, .. } = self.explainer;
         let (question, now) = (self.explainer.question(issue, &context.catalog), context.now());
-        let reservation = (self.explainer.budget).reserve(question.max_tokens(), settings.daily_tokens, now);
-        let Some(reservation) = reservation.await? else {
-            store(context, issue, &record.finished(Err(budget::USED_UP.into()), None, now)).await?;
-            return Ok(());
+        let asked = Record {
+            model: model.name().to_owned(),
+            sent: question.parts.clone(),
+            ..record.clone()
+        };
+        let tokens = question.max_tokens();
+        let reservation = if explanations::has_room(issue, &asked) {
+            let reservation = self.explainer.budget.reserve(tokens, settings.daily_tokens, now);
+            reservation.await?.ok_or_else(|| budget::used_up(tokens))
+        } else {
+            Err(explanations::NO_ROOM.to_owned())
+        };
+        let reservation = match reservation {
+            Ok(reservation) => reservation,
+            Err(reason) => {
+                store(context, issue, &record.finished(Err(reason), None, now)).await?;
+                return Ok(());
+            }
         };
         let record = Record {
-            model: model.name().to_owned(),
-            reserved_tokens: Some(reservation.tokens),
-            sent: question.parts.clone(),
-            ..record
+            reserved_tokens: Some(tokens),
+            ..asked
         };
         let stored = store(context, issue, &record).await;
         if !matches!(stored, Ok(true)) {
@@ -219,6 +230,7 @@ impl Worker<'_> {
         };
         let spent = (reply.usage.as_ref()).map_or(0, |usage| usage.input_tokens.saturating_add(usage.output_tokens));
         self.correct_budget(call.reservation, spent).await;
+        self.paused_until = (spent == 0).then(|| now + OUTAGE_PAUSE);
         let result = reply.answer.map_err(|error| {
             tracing::warn!(%incident, %error, "the model has not explained an incident");
             let origin = self.explainer.model.origin();
@@ -251,71 +263,10 @@ impl Worker<'_> {
             tracing::warn!(%error, "failed to correct the budget of the model: the reserved tokens stay counted");
         }
     }
-
-    /// Stores one automatic request, if one is due and the budget allows it.
-    async fn request_automatically(
-        &self,
-        context: &Context,
-        snapshot: &Snapshot,
-        issues: Vec<&Arc<Issue>>,
-    ) -> Result<(), BoxError> {
-        let (explainer, now) = (self.explainer, context.now());
-        // Without all plans, the id would lack the tried fixes.
-        if context.sync_state(Kind::RemediationPlan) != SyncState::Current {
-            return Ok(());
-        }
-        let Some((issue, id)) = next_unasked(issues, snapshot, &context.catalog, now) else {
-            return Ok(());
-        };
-        let tokens = explainer.question(issue, &context.catalog).max_tokens();
-        let limit = budget::automatic_limit(explainer.settings.daily_tokens);
-        // The first check saves a read in each round while the budget is used up.
-        if !explainer.budget.last_read().allows(tokens, limit, now)
-            || !explainer.budget.read().await.allows(tokens, limit, now)
-        {
-            return Ok(());
-        }
-        let plan = explanations::request(issue, &Record::new(&id, explainer.model.name(), None, now));
-        let (by, action) = (
-            Author::Controller(Name::Explanations.as_str()),
-            AuditAction::ExplanationRequested,
-        );
-        match context.writer.apply(issue.clone(), by, action, plan, now).await {
-            Err(error) if !is_outdated(&error) => Err(error.into()),
-            _ => Ok(()),
-        }
-    }
 }
 
 fn issue_at<'a>(snapshot: &'a Snapshot, at: &Address) -> Option<&'a Arc<Issue>> {
     Some(&snapshot.table::<Issue>().get(&at.namespace, &at.name)?.object)
-}
-
-fn pending(issue: &Issue, now: Timestamp) -> Option<Record> {
-    (explanations::records(issue).into_iter()).find(|record| record.is_pending(now))
-}
-
-/// Returns the newest incident whose present question was never asked, and the id of the question.
-fn next_unasked<'a>(
-    mut issues: Vec<&'a Arc<Issue>>,
-    snapshot: &Snapshot,
-    catalog: &Catalog,
-    now: Timestamp,
-) -> Option<(&'a Arc<Issue>, String)> {
-    issues.sort_by_key(|issue| Reverse(issue.created()));
-    let ready = issues.into_iter().filter(|issue| is_ready(issue, snapshot, now));
-    let mut questions = ready.map(|issue| (issue, current_id(issue, catalog)));
-    questions.find(|(issue, id)| explanations::find(issue, id).is_none())
-}
-
-/// Returns whether an automatic question is due: the evidence is stored, and no result is awaited.
-fn is_ready(issue: &Issue, snapshot: &Snapshot, now: Timestamp) -> bool {
-    let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &insight_name(issue));
-    let plans = of_incident::<RemediationPlan>(snapshot, issue.namespace(), issue.name());
-    explanations::lacks_cause(issue, now)
-        && insight.is_some()
-        && pending(issue, now).is_none()
-        && !plans.into_iter().any(fixes::is_in_progress)
 }
 
 /// Returns false if the incident has changed. Its change starts the next round.

@@ -50,6 +50,8 @@ pub struct Alert {
     pub(super) ends_at: Option<Timestamp>,
     /// The sender is a ChatCLI Instance, which reports no ends.
     pub(super) is_from_instance: bool,
+    /// The diagnosis has a rule for this alert of an Instance, and finds the object healthy.
+    pub(super) is_contradicted: bool,
     /// Masking is slow, so the details are read only for the few alerts that are stored with them.
     json: Box<RawValue>,
 }
@@ -99,6 +101,7 @@ impl Alert {
             starts_at: starts_at.map(|at| at.min(now)),
             ends_at: time(&fields.ends_at).map(|at| at.min(now)),
             is_from_instance: false,
+            is_contradicted: false,
             json: json.to_owned(),
         }
     }
@@ -133,6 +136,7 @@ impl Alert {
             starts_at: None,
             ends_at: Some(ends_at),
             is_from_instance: true,
+            is_contradicted: false,
             json: Box::default(),
         }
     }

@@ -13,6 +13,7 @@ use super::{
 use crate::incidents::lifecycle::is_open;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::Diagnosis;
+use opsdeck_instances::{WatchGrant, may_watch, watched_namespaces};
 use opsdeck_resources::{Instance, Issue, ResourceRef, StringMap, Typed as _};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -50,12 +51,13 @@ pub struct Reported {
     pub raised_at: Option<Timestamp>,
 }
 
-/// The Instance that sends alerts.
+/// The Instance that sends alerts, with what an admin allows it.
 #[derive(Debug)]
-pub struct Sender {
-    pub instance: Instance,
+pub struct Reporter {
+    instance: Instance,
     /// The namespaces that the Instance watches, and may watch.
-    pub namespaces: BTreeSet<String>,
+    namespaces: BTreeSet<String>,
+    may_report_nodes: bool,
 }
 
 /// The state of the objects of the cluster.
@@ -73,31 +75,55 @@ pub struct Endings {
     listed_at: Timestamp,
 }
 
-// === impl Sender ===
+// === impl Reported ===
 
-impl Sender {
-    /// Returns None for an alert about a foreign namespace.
-    pub fn alert(&self, reported: &Reported, inventory: &Inventory, now: Timestamp) -> Option<Alert> {
-        self.namespaces.contains(&reported.namespace).then(|| {
-            let labels = self.labels(reported);
-            Alert::from_instance(labels, &reported.message, reported.raised_at, inventory, now)
-        })?
+impl Reported {
+    fn node(&self) -> Option<&str> {
+        self.object.strip_prefix("Node/")
+    }
+}
+
+// === impl Reporter ===
+
+impl Reporter {
+    pub fn new(instance: Instance, grants: &[WatchGrant]) -> Self {
+        let is_allowed = |namespace: &&str| may_watch(grants, &instance, namespace);
+        let namespaces = watched_namespaces(&instance).into_iter().filter(is_allowed);
+        Self {
+            namespaces: namespaces.map(str::to_owned).collect(),
+            // A node has no namespace, so only a grant of all namespaces includes it.
+            may_report_nodes: is_allowed(&""),
+            instance,
+        }
+    }
+
+    pub fn may_report(&self, reported: &Reported) -> bool {
+        self.namespaces.contains(&reported.namespace) && (self.may_report_nodes || reported.node().is_none())
+    }
+
+    /// Returns None for an alert that the Instance may not report.
+    pub fn alert(&self, reported: &Reported, health: &Health<'_>, now: Timestamp) -> Option<Alert> {
+        let labels = self.may_report(reported).then(|| self.labels(reported))?;
+        let mut alert = Alert::from_instance(labels, &reported.message, reported.raised_at, health.inventory, now)?;
+        alert.is_contradicted =
+            DIAGNOSED_ALERTS.contains(&reported.name.as_str()) && health.is_healthy(&alert.subject.resource);
+        Some(alert)
     }
 
     fn labels(&self, reported: &Reported) -> StringMap {
-        let sender = format!("{}/{}", self.instance.namespace(), self.instance.name());
+        let instance = format!("{}/{}", self.instance.namespace(), self.instance.name());
         let severity = reported.severity.to_ascii_lowercase();
         let mut labels = vec![
             ("alertname", reported.name.as_str()),
             ("severity", &severity),
-            ("chatcli_instance", &sender),
+            ("chatcli_instance", &instance),
         ];
         let namespace = ("namespace", reported.namespace.as_str());
-        match reported.object.split_once('/') {
+        match (reported.node(), reported.object.split_once('/')) {
             // Each watched workload on a node reports it. Without their names, that is one alert.
-            Some(("Node", node)) => labels.push(("node", node)),
-            Some((kind, name)) => labels.extend([namespace, ("workload_type", kind), ("workload", name)]),
-            None => labels.extend([
+            (Some(node), _) => labels.push(("node", node)),
+            (_, Some((kind, name))) => labels.extend([namespace, ("workload_type", kind), ("workload", name)]),
+            _ => labels.extend([
                 namespace,
                 ("workload_type", self.kind_of_workload(reported)),
                 ("workload", &reported.workload),
@@ -153,7 +179,7 @@ impl Endings {
     /// ends of those that are over. Without a list, nothing ends.
     pub fn update<'a>(
         &mut self,
-        sender: &Sender,
+        reporter: &Reporter,
         list: &[Reported],
         issues: impl Iterator<Item = &'a Issue>,
         health: &Health<'_>,
@@ -163,11 +189,10 @@ impl Endings {
         if now.duration_since(std::mem::replace(&mut self.listed_at, now)) > MAX_GAP {
             earlier.clear();
         }
-        let (mut listed, mut ends) = (newest_alerts(sender, list, health.inventory, now), Vec::new());
+        let (mut listed, mut ends) = (newest_alerts(reporter, list, health, now), Vec::new());
         for (id, object) in issues.filter(|issue| is_open(issue)).flat_map(firing_alerts) {
-            let entry = listed.get(&id.fingerprint());
-            let is_over = match entry {
-                Some((reported, _)) => DIAGNOSED_ALERTS.contains(&reported.name.as_str()) && health.is_healthy(object),
+            let is_over = match listed.get(&id.fingerprint()) {
+                Some(alert) => alert.is_contradicted,
                 None => !health.is_troubled(object),
             };
             if is_over {
@@ -175,28 +200,27 @@ impl Endings {
                 self.over_since.insert(id, since);
                 if now.duration_since(since) >= SETTLE_TIME {
                     // After a restart of the Instance, the listed alert has another start.
-                    let id = listed.remove(&id.fingerprint()).map_or(id, |(_, alert)| alert.id);
+                    let id = listed.remove(&id.fingerprint()).map_or(id, |alert| alert.id);
                     ends.push(Alert::end_of(id, object.clone(), since));
                 }
             }
         }
-        listed.into_values().map(|(_, alert)| alert).chain(ends).collect()
+        listed.into_values().chain(ends).collect()
     }
 }
 
-fn newest_alerts<'a>(
-    sender: &Sender,
-    list: &'a [Reported],
-    inventory: &Inventory,
+fn newest_alerts(
+    reporter: &Reporter,
+    list: &[Reported],
+    health: &Health<'_>,
     now: Timestamp,
-) -> BTreeMap<Fingerprint, (&'a Reported, Alert)> {
+) -> BTreeMap<Fingerprint, Alert> {
     let mut oldest_first = Vec::from_iter(list);
     oldest_first.sort_by_key(|reported| reported.raised_at);
     let mut newest = BTreeMap::new();
     for reported in oldest_first {
-        if let Some(alert) = sender.alert(reported, inventory, now) {
-            newest.insert(alert.id.fingerprint(), (reported, alert));
-        }
+        let alert = reporter.alert(reported, health, now);
+        newest.extend(alert.map(|alert| (alert.id.fingerprint(), alert)));
     }
     newest
 }

@@ -189,13 +189,18 @@ impl<'a, I: Incidents> Planner<'a, I> {
         true
     }
 
-    /// An Instance repeats an alert for hours after Opsdeck has ended it.
+    /// An Instance repeats an alert for hours after Opsdeck has ended it. It also raises it anew
+    /// for the same old facts, such as the restart count of a pod.
     fn is_listed_after_end(&self, alert: &Alert) -> bool {
         let objects = alert.subject.related.iter().chain([&alert.subject.resource]);
         let mut records = objects
             .flat_map(|object| self.incidents.about(object))
             .filter_map(Record::of);
-        alert.is_from_instance && records.any(|record| record.ended.contains(&alert.id))
+        let has_ended = |record: Record| match alert.is_contradicted {
+            true => record.has_fired_before(alert),
+            false => record.ended.contains(&alert.id),
+        };
+        alert.is_from_instance && records.any(has_ended)
     }
 
     fn stored_draft(&mut self, address: &Address) -> Option<&mut Draft<'a>> {

@@ -6,9 +6,6 @@
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use serde::{Deserialize, Serialize};
 
-pub const USED_UP: &str = "Today's budget of tokens is used up. It starts again at 00:00 UTC. An admin can raise \
-                           --model-daily-tokens.";
-
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct DailyUsage {
     day: Date,
@@ -24,6 +21,14 @@ pub struct Reservation {
 /// Returns the part of the budget that automatic questions may use. The rest is left to people.
 pub fn automatic_limit(daily_tokens: u64) -> u64 {
     daily_tokens / 4 * 3
+}
+
+/// Tells that a question does not fit. Its size explains a refusal while few tokens are used.
+pub fn used_up(tokens: u64) -> String {
+    format!(
+        "Today's budget has no room for this question, which may use {tokens} tokens. It starts again at 00:00 UTC. \
+         An admin can raise --model-daily-tokens."
+    )
 }
 
 impl DailyUsage {

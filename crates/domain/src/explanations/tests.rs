@@ -1,11 +1,15 @@
 use super::{
     Record, audience,
     budget::DailyUsage,
-    existing, id, lacks_cause, records,
+    existing, has_room, id, lacks_cause, records,
     spending::{self, sum},
     write,
 };
-use crate::{incidents::changes, wire};
+use crate::{
+    alerts,
+    incidents::{changes, triage},
+    wire,
+};
 use jiff::ToSpan as _;
 use opsdeck_api::{
     access::Scope,
@@ -16,7 +20,11 @@ use opsdeck_testkit::fixtures::{incident, noon};
 use serde_json::json;
 
 fn stored(issue: &Issue, record: &Record) -> Issue {
-    let Verb::Patch(patch) = write(issue, record) else {
+    patched(issue, write(issue, record))
+}
+
+fn patched(issue: &Issue, verb: Verb) -> Issue {
+    let Verb::Patch(patch) = verb else {
         panic!("not a patch");
     };
     let mut json = json!(issue);
@@ -80,6 +88,23 @@ fn old_records_go_and_cost_stays() {
 
     let issue = stored(&stored(&issue, &answered(40, 40_000)), &answered(41, 40_000));
     assert_eq!(ids(&issue), ["41"]);
+}
+
+#[test]
+fn records_give_way_to_comments() {
+    let comment = |issue: &Issue| patched(issue, triage::comment(issue, &"c".repeat(30_000), "mira", noon()).verb);
+    let issue = incident().annotated(alerts::stored::ANNOTATION, &"a".repeat(170_000));
+    let mut issue = (0..3).fold(Issue::clone(&issue), |issue, number| {
+        stored(&issue, &answered(number, 20_000))
+    });
+    for (kept, fits) in [(2, true), (1, false), (0, false)] {
+        issue = comment(&issue);
+        assert_eq!(records(&issue).len(), kept);
+        assert_eq!(has_room(&issue, &answered(3, 20_000)), fits);
+        let bytes: usize = issue.metadata.annotations.iter().flatten().map(|it| it.1.len()).sum();
+        assert!(bytes < 256 * 1024, "{bytes}");
+    }
+    assert_eq!(records(&comment(&stored(&issue, &answered(3, 0)))).len(), 1);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use crate::{
     audit::AuditAction,
-    duration,
+    duration, explanations,
     planned_write::{ChangedBy, PlannedWrite, annotations_patch},
 };
 use jiff::{SignedDuration, Timestamp};
@@ -242,10 +242,10 @@ pub fn comment(issue: &Issue, text: &str, by: &str, now: Timestamp) -> PlannedWr
         comments.remove(0);
     }
     let comments = json!(comments).to_string();
-    PlannedWrite::new(Verb::Patch(annotations_patch(
-        json!({ annotation::COMMENTS: comments }),
-    )))
-    .with_audit_detail("text", text)
+    let before = issue.annotation(annotation::COMMENTS).map_or(0, str::len);
+    let mut annotations = explanations::make_room(issue, comments.len().saturating_sub(before));
+    annotations[annotation::COMMENTS] = comments.into();
+    PlannedWrite::new(Verb::Patch(annotations_patch(annotations))).with_audit_detail("text", text)
 }
 
 /// Returns the latest comments, oldest first.

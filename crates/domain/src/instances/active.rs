@@ -3,16 +3,10 @@
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::instance::DrivesAiops;
+pub use opsdeck_instances::InstanceName;
 
 /// Older labels do not count.
 pub const MAX_LABEL_AGE: SignedDuration = SignedDuration::from_hours(24);
-
-/// Namespace and name of an Instance.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct InstanceName {
-    pub namespace: String,
-    pub name: String,
-}
 
 /// How the Instance that handles incidents is chosen.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -115,12 +109,6 @@ impl ActiveInstance {
             ),
             Self::Unnamed => (DrivesAiops::No, "--aiops-instance names no Instance.".into()),
         }
-    }
-}
-
-impl std::fmt::Display for InstanceName {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}/{}", self.namespace, self.name)
     }
 }
 

@@ -3,7 +3,7 @@
 use super::{Store, inventory};
 use jiff::SignedDuration;
 use opsdeck_diagnosis::{Diagnosis, ResourceRef};
-use opsdeck_domain::alerts::instance::{Endings, Health, Reported, Sender};
+use opsdeck_domain::alerts::instance::{Endings, Health, Reported, Reporter};
 use opsdeck_resources::Severity;
 use opsdeck_testkit::fixtures::noon;
 use serde_json::json;
@@ -45,23 +45,22 @@ impl Feed {
         for _ in 0..times {
             self.store.wait(1);
             let (issues, now) = (self.store.issues.iter(), self.store.now);
-            let alerts = self.endings.update(&sender(), list, issues, &health, now);
+            let alerts = self.endings.update(&reporter("shop"), list, issues, &health, now);
             self.store.store(&alerts);
         }
         self.store.states()
     }
 }
 
-fn sender() -> Sender {
+/// Returns an Instance that watches `shop`, and may watch `granted`.
+fn reporter(granted: &str) -> Reporter {
     let targets = json!([{"name": "cache", "kind": "StatefulSet", "namespace": "shop"}]);
     let instance = json!({
         "apiVersion": "platform.chatcli.io/v1alpha1", "kind": "Instance",
-        "metadata": {"name": "main", "namespace": "ai"}, "spec": {"watcher": {"targets": targets}},
+        "metadata": {"name": "main", "namespace": "ai"}, "spec": {"watcher": {"enabled": true, "targets": targets}},
     });
-    Sender {
-        instance: serde_json::from_value(instance).unwrap(),
-        namespaces: ["shop".to_owned()].into(),
-    }
+    let grant = format!("ai/main={granted}").parse().unwrap();
+    Reporter::new(serde_json::from_value(instance).unwrap(), &[grant])
 }
 
 fn reported(name: &str) -> Reported {
@@ -103,7 +102,9 @@ fn alert_names_its_own_object() {
             severity: severity.into(),
             ..reported("Any")
         };
-        let alert = sender().alert(&reported, &inventory(), noon()).unwrap();
+        let inventory = inventory();
+        let health = Health::new(&inventory, None);
+        let alert = reporter("*").alert(&reported, &health, noon()).unwrap();
         let resource = alert.subject.resource;
         let found = format!("{} {}/{}", resource.kind, resource.namespace, resource.name);
         assert_eq!((found.as_str(), alert.severity), expected);
@@ -117,6 +118,41 @@ fn alert_of_foreign_namespace_is_dropped() {
         ..reported("OOMKilled")
     });
     assert!(Feed::new().read(1, &list, Checkout::Troubled).is_empty());
+}
+
+#[test]
+fn alert_needs_grant_of_admin() {
+    let of_node = Reported {
+        object: "Node/n1".into(),
+        ..reported("NodeNotReady")
+    };
+    for (granted, expected) in [("other", [false, false]), ("shop", [true, false]), ("*", [true, true])] {
+        let may_report = [&reported("OOMKilled"), &of_node].map(|alert| reporter(granted).may_report(alert));
+        assert_eq!(may_report, expected, "{granted}");
+    }
+}
+
+#[test]
+fn old_fact_opens_only_one_incident() {
+    let (mut feed, mut list) = (Feed::new(), [reported("HighRestartCount")]);
+    assert_eq!(feed.read(4, &list, Checkout::Healthy), ["Resolved"]);
+    let writes = feed.store.writes;
+    for minutes in [1, 120] {
+        feed.store.wait(minutes);
+        list[0].raised_at = Some(feed.store.now);
+        assert_eq!(feed.read(1, &list, Checkout::Healthy), ["Resolved"]);
+    }
+    assert_eq!(feed.store.writes, writes);
+}
+
+#[test]
+fn lasting_alert_is_written_once() {
+    let (mut feed, mut list) = (Feed::new(), [reported("OOMKilled")]);
+    feed.read(1, &list, Checkout::Troubled);
+    let writes = feed.store.writes;
+    list[0].raised_at = Some(feed.store.now);
+    assert_eq!(feed.read(10, &list, Checkout::Troubled), ["Detected"]);
+    assert_eq!(feed.store.writes, writes);
 }
 
 #[test]

@@ -110,6 +110,7 @@ async fn missing_or_absurd_usage_is_estimated() {
     for usage in [
         Value::Null,
         json!({"prompt_tokens": 0, "completion_tokens": 0}),
+        json!({"prompt_tokens": 1, "completion_tokens": 1}),
         json!({"prompt_tokens": u64::MAX, "completion_tokens": -1}),
     ] {
         let mut body = completion(json!({"content": "It fails."}), "stop");

@@ -139,7 +139,7 @@ async fn slow_or_huge_response_is_abandoned() {
     let huge = setup.ask(Mode::Answer("a".repeat(600_000)), &facts(&[])).await;
     setup.model = setup.model.with_timeout(Duration::from_millis(20));
     let slow = setup.ask(Mode::Hang, &facts(&[])).await;
-    for (reply, expected) in [(huge, "is larger than"), (slow, "did not answer within 20ms")] {
+    for (reply, expected) in [(huge, "524288 bytes. Check that"), (slow, "did not answer within 20ms")] {
         assert!(reply.answer.unwrap_err().to_string().contains(expected));
         assert_eq!(reply.usage.unwrap().output_tokens, 4096);
     }

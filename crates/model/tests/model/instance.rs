@@ -26,7 +26,7 @@ async fn instance_gets_parts_and_is_checked() {
         analysis: json!({
             "analysis": "Wrong mode, see https://a.example.",
             "suggested_actions": [{"action": "RestartDeployment"}, {"action": "DrainNode", "params": {"node": "one"}}],
-            "usage": {"prompt": 10, "completion": 5},
+            "usage": {"prompt": 900, "completion": 5},
         }),
         ..Config::default()
     };
@@ -50,7 +50,7 @@ async fn instance_gets_parts_and_is_checked() {
     let (answer, usage) = (reply.answer.unwrap(), reply.usage.unwrap());
     assert_eq!(answer.analysis, "Wrong mode, see [link removed].");
     assert_eq!((answer.actions.len(), answer.refused_actions.len()), (1, 1));
-    assert_eq!((usage.input_tokens, usage.output_tokens), (10, 5));
+    assert_eq!((usage.input_tokens, usage.output_tokens), (900, 5));
     let request = server.analysis_requests().remove(0);
     let received = [
         request.issue_name,

@@ -79,6 +79,11 @@ impl ExplainArgs {
         const MISSING: &str = "--explain requires --model-url and --model, for example: --model-url \
             http://localhost:11434 --model qwen3. To see only what would be sent, add --dry-run";
         let Some(max_findings) = self.explain else {
+            if self.endpoint.has_url_flag() {
+                return Err(ConfigError(
+                    "--model-url has no effect without --explain. Add it".into(),
+                ));
+            }
             return Ok(None);
         };
         let model = match self.dry_run {

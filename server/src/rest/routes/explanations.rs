@@ -161,6 +161,6 @@ impl ApiRequest {
         }
         let tokens = explainer.question(issue, self.unrestricted_catalog()).max_tokens();
         let usage = explainer.budget.read().await;
-        (!usage.allows(tokens, explainer.settings.daily_tokens, self.now)).then(|| budget::USED_UP.to_owned())
+        (!usage.allows(tokens, explainer.settings.daily_tokens, self.now)).then(|| budget::used_up(tokens))
     }
 }

@@ -88,6 +88,7 @@ pub(crate) async fn propose_fix(
 ) -> Result<Response, Error> {
     body.reason = Some(reason(body.reason.as_deref())?);
     let issue = request.find_for_write::<Issue>(&name)?;
+    request.add_explained_actions(&mut body, &issue)?;
     request.refresh_control().await;
     let create = |snapshot: &Snapshot, incident: &Incident<'_>| {
         request.check_accepts_proposals(incident)?;

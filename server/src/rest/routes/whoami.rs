@@ -47,6 +47,7 @@ pub(crate) async fn get_whoami(request: ApiRequest) -> Result<Response, Error> {
                 revision: last_event_id(&request),
                 kinds_in_use: kinds_in_use(&request),
                 data_as_of: data_as_of(&*request.app.source).map(moment::format),
+                mcp: request.app.mcp,
             },
         },
     );

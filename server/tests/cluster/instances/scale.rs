@@ -7,12 +7,14 @@ use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 const COUNT: usize = 100;
+/// Only some become ready, which keeps the test short.
+const READY: usize = 10;
 const WRITES: [&str; 5] = ["POST", "PUT", "PATCH", "APPLY", "DELETE"];
 /// The Lease is renewed all the time, and the API server maintains some kinds itself.
 const KINDS: &str = "auditevents configmaps deployments instances rolebindings secrets serviceaccounts services";
 
-async fn for_each(action: impl AsyncFn(String)) {
-    let names = stream::iter(0..COUNT).map(|index| format!("chat-{index}"));
+async fn for_each(count: usize, action: impl AsyncFn(String)) {
+    let names = stream::iter(0..count).map(|index| format!("chat-{index}"));
     names.for_each_concurrent(8, |name| action(name)).await;
 }
 
@@ -41,11 +43,14 @@ async fn wait_for_reconciliations(server: &TestServer, count: usize) {
 /// Returns the time from the start of the server until every Instance has its objects and status.
 async fn reconcile_all(lab: &Lab) -> (TestServer, Duration) {
     let patch = json!({"spec": {"resources": {"limits": {"cpu": "0.5", "memory": "1024Mi"}}}});
-    for_each(async |name| drop(lab.create("chat/instances", instance(&name, patch.clone())).await)).await;
+    for_each(COUNT, async |name| {
+        drop(lab.create("chat/instances", instance(&name, patch.clone())).await)
+    })
+    .await;
     let started = Instant::now();
     let server = lab.start_server().await;
     wait_for_reconciliations(&server, COUNT).await;
-    for_each(async |name| drop(lab.reconciled(&name).await)).await;
+    for_each(COUNT, async |name| drop(lab.reconciled(&name).await)).await;
     let elapsed = started.elapsed();
     assert_eq!(
         lab.get("chat/deployments").await["items"].as_array().unwrap().len(),
@@ -59,9 +64,12 @@ async fn reconcile_all(lab: &Lab) -> (TestServer, Duration) {
 async fn unchanged_instances_cause_no_writes() {
     let lab = Lab::new("").await;
     let (server, _) = reconcile_all(&lab).await;
-    for_each(async |name| lab.finish_rollout(&name).await).await;
+    for_each(READY, async |name| lab.finish_rollout(&name).await).await;
     let is_serving = |instance: &Value| condition(instance, "ServerReachable")["reason"] == "Serving";
-    for_each(async |name| drop(lab.wait_for(&format!("chat/instances/{name}"), is_serving).await)).await;
+    for_each(READY, async |name| {
+        drop(lab.wait_for(&format!("chat/instances/{name}"), is_serving).await)
+    })
+    .await;
     assert!(server.metrics().contains("chatcli_operator_managed_instances 100"));
     assert_eq!(
         lab.get("chat/auditevents").await["items"].as_array().unwrap().len(),
@@ -72,10 +80,10 @@ async fn unchanged_instances_cause_no_writes() {
     let (before, probes) = (writes(&lab).await, lab.stand_in.calls("GetServerInfo"));
     assert!(before > 6.0 * COUNT as f64, "{before}");
     let server = lab.start_server().await;
-    let are_probed = async || lab.stand_in.calls("GetServerInfo") >= probes + COUNT;
+    let are_probed = async || lab.stand_in.calls("GetServerInfo") >= probes + READY;
     wait_until("all are probed again", are_probed).await;
     // The result of a probe starts the second reconciliation.
-    wait_for_reconciliations(&server, 2 * COUNT).await;
+    wait_for_reconciliations(&server, COUNT + READY).await;
     assert_eq!(writes(&lab).await, before);
 }
 

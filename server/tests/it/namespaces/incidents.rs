@@ -4,7 +4,10 @@ use super::{FOREIGN, MARKER, OWN, objects::RESOLVED_INCIDENT, recording::recordi
 use crate::test_app::{ABOUT, ADMIN, TestApp, access_control, load};
 use jiff::Timestamp;
 use opsdeck::{state::App, telemetry::metrics::Metrics};
-use opsdeck_controllers::incidents::import_recording;
+use opsdeck_api::access::Scope;
+use opsdeck_controllers::{explanations::Explainer, incidents::import_recording};
+use opsdeck_resources::Issue;
+use opsdeck_testkit::model::ModelStandIn;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -47,6 +50,28 @@ async fn cause_masks_foreign_client() {
             report(&world, "NetworkPolicy", key).await["cause"],
             format!("The policy allows no connections from Deployment {client} to Deployment shop/cart.")
         );
+    }
+}
+
+/// All viewers of an incident read the same question, and the answer to it.
+#[tokio::test]
+async fn model_gets_no_foreign_name() {
+    let world = World::new(true, Timestamp::now()).await;
+    let explainer = Explainer {
+        model: crate::explanations::model(&ModelStandIn::start()),
+        settings: Default::default(),
+        budget: Default::default(),
+    };
+    let snapshot = world.app.catalog().snapshot_of(Scope::Namespaces(vec![OWN.into()]));
+    let question = |issue| json!(explainer.question(issue, world.app.catalog()).parts).to_string();
+    let sent: String = snapshot
+        .table::<Issue>()
+        .iter()
+        .map(|row| question(row.stored()))
+        .collect();
+    assert!(!sent.contains(MARKER), "{sent}");
+    for masked in ["connections from Deployment ***", "has appeared: Deployment ***"] {
+        assert!(sent.contains(masked), "{masked}: {sent}");
     }
 }
 

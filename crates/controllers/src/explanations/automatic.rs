@@ -1,0 +1,78 @@
+//! Chooses the incidents that the model explains without a person's request.
+
+use super::{Explainer, current_id};
+use crate::{
+    Name,
+    runtime::{Context, is_outdated},
+};
+use jiff::Timestamp;
+use opsdeck_domain::{
+    audit::{AuditAction, Author},
+    explanations::{self, Record, budget, pending},
+    fixes,
+    incidents::report::insight_name,
+};
+use opsdeck_resources::{AIInsight, Issue, Kind, RemediationPlan, Typed as _};
+use opsdeck_store::{
+    catalog::{Catalog, Snapshot},
+    fixes::of_incident,
+    source::{BoxError, SyncState},
+};
+use std::{cmp::Reverse, sync::Arc};
+
+/// Stores one request, if one is due and the budget allows it.
+pub(super) async fn request(
+    explainer: &Explainer,
+    context: &Context,
+    snapshot: &Snapshot,
+    issues: Vec<&Arc<Issue>>,
+) -> Result<(), BoxError> {
+    let now = context.now();
+    // Without all plans, the id would lack the tried fixes.
+    if context.sync_state(Kind::RemediationPlan) != SyncState::Current {
+        return Ok(());
+    }
+    let Some((issue, id)) = next_unasked(issues, snapshot, &context.catalog, now) else {
+        return Ok(());
+    };
+    let tokens = explainer.question(issue, &context.catalog).max_tokens();
+    let limit = budget::automatic_limit(explainer.settings.daily_tokens);
+    // The first check saves a read in each round while the budget is used up.
+    if !explainer.budget.last_read().allows(tokens, limit, now)
+        || !explainer.budget.read().await.allows(tokens, limit, now)
+    {
+        return Ok(());
+    }
+    let plan = explanations::request(issue, &Record::new(&id, explainer.model.name(), None, now));
+    let (by, action) = (
+        Author::Controller(Name::Explanations.as_str()),
+        AuditAction::ExplanationRequested,
+    );
+    match context.writer.apply(issue.clone(), by, action, plan, now).await {
+        Err(error) if !is_outdated(&error) => Err(error.into()),
+        _ => Ok(()),
+    }
+}
+
+/// Returns the newest incident whose present question was never asked, and the id of the question.
+fn next_unasked<'a>(
+    mut issues: Vec<&'a Arc<Issue>>,
+    snapshot: &Snapshot,
+    catalog: &Catalog,
+    now: Timestamp,
+) -> Option<(&'a Arc<Issue>, String)> {
+    issues.sort_by_key(|issue| Reverse(issue.created()));
+    let ready = issues.into_iter().filter(|issue| is_ready(issue, snapshot, now));
+    let mut questions = ready.map(|issue| (issue, current_id(issue, catalog)));
+    questions.find(|(issue, id)| explanations::find(issue, id).is_none())
+}
+
+/// Returns whether an automatic question is due: the evidence is stored, and no result is awaited.
+fn is_ready(issue: &Issue, snapshot: &Snapshot, now: Timestamp) -> bool {
+    let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &insight_name(issue));
+    let plans = of_incident::<RemediationPlan>(snapshot, issue.namespace(), issue.name());
+    explanations::lacks_cause(issue, now)
+        && insight.is_some()
+        && pending(issue, now).is_none()
+        && !plans.into_iter().any(fixes::is_in_progress)
+}
