@@ -174,7 +174,7 @@ async fn named_instance_explains_incident() {
             ..Tls::default()
         }),
         token: Some("token".into()),
-        analysis: json!({"analysis": "A lock is held.", "usage": {"prompt": 10, "completion": 5}}),
+        analysis: json!({"analysis": "A lock is held.", "usage": {"prompt": 900, "completion": 5}}),
         ..Config::default()
     };
     let stand_in = StandIn::start(config).await.unwrap();
@@ -208,6 +208,6 @@ async fn named_instance_explains_incident() {
     let model = case.get("/model").body["spec"].take();
     assert_eq!(
         (&model["endpoint"], &model["usedTokens"]),
-        (&json!("Instance ai/main"), &json!(15))
+        (&json!("Instance ai/main"), &json!(905))
     );
 }
