@@ -58,13 +58,8 @@ pub fn stored(report: &IncidentDiagnosis, selected: &PodLog) -> Option<String> {
 
 /// Masks a log, and returns its last lines that fit into the limits.
 pub fn masked_end(log: &str, max_lines: usize) -> Vec<String> {
-    // Masked before it is cut, because a private key has several lines. Masked in parts, because
-    // the mask of a key reaches to the end of its text.
-    let lines: Vec<_> = log.split_inclusive('\n').collect();
-    let parts =
-        lines.split_inclusive(|line| line.contains("-----END ") && line.trim_end().ends_with("PRIVATE KEY-----"));
-    let parts: Vec<_> = parts.map(|part| clean(part.concat().trim_end_matches('\n'))).collect();
-    let log = parts.join("\n");
+    // Masked before it is cut, because a private key has several lines.
+    let log = clean(log);
     let mut bytes = 0;
     let lines = log.lines().rev().take(max_lines.min(MAX_LINES));
     let fitting = lines.map(|line| shorten(line, MAX_LINE_CHARS)).take_while(|line| {

@@ -10,6 +10,11 @@ use std::{borrow::Cow, sync::LazyLock};
 /// The patterns are also applied to serialized JSON. They must not match quotes or backslashes,
 /// except `\\?["']` around the name and before the value of a member.
 const TOKEN_SHAPES: &[&str] = &[
+    // A private key, up to its end, or all that follows if it is cut. It comes first, because the
+    // other patterns would mask only the start of `token=-----BEGIN …`.
+    r"-----BEGIN [A-Z ]*PRIVATE KEY-----(?:(?:[^\\\x22]|\\+[nr/])*?-----END [A-Z ]*PRIVATE KEY-----|(?:[^\\\x22]|\\+[nr/])*)",
+    // The end of a log can start within a key.
+    r"^[A-Za-z0-9+/=\r\n]+-----END [A-Z ]*PRIVATE KEY-----",
     // Authorization: Bearer …, Cookie: …
     r"(?i)(?P<keep>authorization[\\\x22']*\s*[:=]\s*[\\\x22']*(?:basic|bearer|digest|token)\s+)[^\s\\\x22',;]+",
     r"(?i)(?P<keep>(?-u:\b)bearer\s+)[a-z0-9._~+/=-]{8,}",
@@ -37,7 +42,6 @@ const TOKEN_SHAPES: &[&str] = &[
     r"(?P<keep>[{ ][A-Za-z]*(?:Password|Token|APIKey):)[^\s\\\x22'}]+",
     // Options of Redis, curl and MySQL
     r"(?P<keep>--(?:requirepass|masterauth) |redis-cli (?:[^\s\\\x22]+ )*?-a |curl (?:[^\s\\\x22]+ )*?(?:-u|--user) [^\s:\\\x22]+:|mysql[a-z]* (?:[^\s\\\x22]+ )*?-p)[^\s\\\x22']+",
-    r"-----BEGIN [A-Z ]*PRIVATE KEY-----(?:[^\\\x22]|\\[nr])*",
     // JSON Web Token
     r"(?-u:\b)eyJ[A-Za-z0-9_-]+\.[A-Za-z0-9_-]+\.[A-Za-z0-9_-]*",
     // AWS, GitHub, GitLab, Google, Slack, Stripe, OpenAI and Anthropic, npm, PyPI, SendGrid, Vault
@@ -136,6 +140,21 @@ mod tests {
             ("Ana (api-key: key-2e7d2c03a950)", "Ana (api-key: key-***)"),
         ] {
             assert_eq!(text(given), masked);
+        }
+    }
+
+    #[test]
+    fn private_key_is_masked_to_its_end() {
+        for (given, masked) in [
+            ("a\n<\nMII\n>\nb\n<\nMII\n>\nc", "a\n***\nb\n***\nc"),
+            ("a\n<\nMII\ncut", "a\n***"),
+            ("<\ncut\n<\nMII\n>\nb", "***\nb"),
+            ("MII\nQ==\n>\nb", "***\nb"),
+            ("SECRET_KEY=<\nMII\n>\nb", "SECRET_KEY=***\nb"),
+            (r#"{"a":"<\\nM\/I\\n>\\nb"}"#, r#"{"a":"***\\nb"}"#),
+        ] {
+            let given = given.replace('<', "-----BEGIN EC PRIVATE KEY-----");
+            assert_eq!(text(&given.replace('>', "-----END EC PRIVATE KEY-----")), masked);
         }
     }
 
