@@ -34,16 +34,24 @@ test("agent proposes, person approves, fix is proven", async ({ page }) => {
   const problem = await agent.find("ImageNotFound");
   expect((await agent.call("get_problem", problem)).changes[0]).toContain("fare-search:5.41.0");
   const reason = "The tag has two digits swapped.";
-  const fix = await agent.call("propose_fix", { ...problem, reason, actions: [{ type: "RollbackDeployment" }] });
-  expect(fix.outcome).toBe("waiting_for_approval");
-  expect(fix.diff).toContainEqual(expect.stringMatching(/^\+.*fare-search:5.14.0/));
-
-  await page.goto(fix.url);
+  const first = await agent.call("propose_fix", { ...problem, reason: "It hangs.", actions: [{ type: "RestartDeployment" }] });
+  await page.goto(first.url);
   await signIn(page, KEY.operator);
   await hydrated(page);
   const card = page.getByRole("region", { name: "Fix", exact: true });
+  const approve = card.locator("summary", { hasText: /^Approve\s*$/ });
+  const confirm = card.getByRole("button", { name: "Yes, approve" });
+  await approve.click();
+  await expect(confirm).toBeVisible();
+
+  // A click that was meant for the first fix must not approve its replacement.
+  const fix = await agent.call("propose_fix", { ...problem, reason, actions: [{ type: "RollbackDeployment" }] });
+  expect(fix.outcome).toBe("waiting_for_approval");
+  expect(fix.diff).toContainEqual(expect.stringMatching(/^\+.*fare-search:5.14.0/));
   await expect(card).toContainText(reason);
-  await card.getByRole("button", { name: "Approve", exact: true }).click();
+  await expect(confirm).toBeHidden();
+  await approve.click();
+  await confirm.click();
   expect(await agent.call("wait_for_fix", { fix: fix.fix, namespace: fix.namespace })).toMatchObject({ outcome: "proven" });
 });
 

@@ -16,8 +16,8 @@ use tracing_appender::non_blocking::{ErrorCounter, NonBlockingBuilder, WorkerGua
 use tracing_subscriber::EnvFilter;
 
 /// Applies without `RUST_LOG`. While the API server is unreachable, kube logs an error for every
-/// retry, but the store logs it once.
-const DEFAULT_FILTER: &str = "warn,opsdeck=info,kube_client=off,kube_runtime=off";
+/// retry, but the store logs it once. The warnings of rmcp quote requests at any length.
+const DEFAULT_FILTER: &str = "warn,opsdeck=info,kube_client=off,kube_runtime=off,rmcp=off";
 
 /// Limits the memory of lines that are not written yet to a few megabytes.
 const MAX_QUEUED_LINES: usize = 8192;

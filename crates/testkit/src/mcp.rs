@@ -4,7 +4,7 @@ use crate::wait::TIMEOUT;
 use serde_json::{Value, json};
 use std::{
     io::{BufRead as _, BufReader, Read, Write as _},
-    process::{Child, Command, ExitStatus, Stdio},
+    process::{Child, Command, Stdio},
     sync::mpsc::{Receiver, channel},
     thread,
 };
@@ -70,25 +70,20 @@ impl StdioServer {
         answer(&self.receive())
     }
 
-    /// Returns the next line of standard error that contains a text.
-    pub fn log_line(&self, text: &str) -> String {
-        let mut lines = std::iter::repeat_with(|| self.stderr.recv_timeout(TIMEOUT).expect("a line of the log"));
-        lines.find(|line| line.contains(text)).unwrap()
-    }
-
-    /// Ends the input, and waits for the exit.
-    pub fn close(mut self) -> ExitStatus {
+    /// Ends the input, expects a successful exit, and returns standard error.
+    pub fn close(mut self) -> String {
         drop(self.child.stdin.take());
         let end = self.stdout.recv_timeout(TIMEOUT);
         assert_eq!(end, Err(std::sync::mpsc::RecvTimeoutError::Disconnected));
-        self.child.wait().unwrap()
+        assert!(self.child.wait().unwrap().success());
+        self.stderr.iter().collect::<Vec<_>>().join("\n")
     }
 
-    fn send(&mut self, message: &str) {
+    pub fn send(&mut self, message: &str) {
         writeln!(self.child.stdin.as_ref().unwrap(), "{message}").unwrap();
     }
 
-    fn receive(&mut self) -> Value {
+    pub fn receive(&mut self) -> Value {
         let line = self.stdout.recv_timeout(TIMEOUT).expect("a response");
         self.received += &line;
         serde_json::from_str(&line).unwrap_or_else(|_| panic!("no message of the protocol: {line}"))

@@ -38,7 +38,8 @@ pub struct McpArgs {
     /// Time after which a fix that has not ended its problem is undone.
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = parse_proof_timeout)]
     pub proof_timeout: SignedDuration,
-    /// Do not open a proposed fix in the browser. Its link is still written to standard error.
+    /// Write the link that signs in to standard error, instead of opening it in the browser. An
+    /// agent that can read this log can approve fixes.
     #[arg(long)]
     pub no_browser: bool,
 }

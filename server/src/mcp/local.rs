@@ -2,7 +2,7 @@
 //!
 //! It has two API keys, and neither leaves the process. The tools use one with the role `agent`. A
 //! person gets a session of the other through a link that works once, and that goes only to the
-//! browser and to standard error.
+//! browser. Standard error gets it on request, because some clients let the agent read their log.
 
 use super::Agent;
 use crate::{
@@ -38,9 +38,10 @@ const FIRST_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 const INCIDENTS_TIMEOUT: Duration = Duration::from_secs(5);
 
 const OPENER: &str = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
-const OPENED: &str = "Opsdeck has asked the user's browser to open that page. If it has not, the user finds a link \
-                      that signs in in the log of this MCP server.";
-const LOGGED: &str = "The user finds a link that signs in to that page in the log of this MCP server.";
+const OPENED: &str = "Opsdeck has asked the user's browser to open that page. If none opens, the user must start this \
+                      MCP server with --no-browser. The user must keep this client open until the fix has a result.";
+const LOGGED: &str = "The user finds a link that signs in to that page in the log of this MCP server. The user must \
+                      keep this client open until the fix has a result.";
 const NOT_STARTED: &str = "Opsdeck is still reading the cluster. Try again in a few seconds.";
 
 /// Selects whether the page of a proposed fix opens by itself.
@@ -84,7 +85,7 @@ impl LocalServer {
         loop {
             self.start_requested.notified().await;
             let Err(error) = async { self.serve(config().await?).await }.await else {
-                return;
+                return self.warn_of_unproven_fixes();
             };
             tracing::error!(%error, "failed to start");
             let message = format!("Opsdeck cannot read the cluster, so its state is unknown: {error}");
@@ -94,8 +95,13 @@ impl LocalServer {
 
     /// Asks the server to finish its writes and to stop. Returns false if it has not started.
     pub(crate) fn stop(&self) -> bool {
+        let agent = self.agent.get();
+        agent.inspect(|agent| agent.app.shutdown.requested.cancel()).is_some()
+    }
+
+    fn warn_of_unproven_fixes(&self) {
         let Some(Agent { app, .. }) = self.agent.get() else {
-            return false;
+            return;
         };
         let plans = app.fixes.plans(&app.catalog.snapshot());
         for plan in plans.iter().filter(|plan| plan.record.is_running()) {
@@ -105,8 +111,6 @@ impl LocalServer {
                 "stopped before the proof: the change stays, check it with opsdeck diagnose"
             );
         }
-        app.shutdown.requested.cancel();
-        true
     }
 
     async fn serve(&self, config: Config) -> Result<(), BoxError> {
@@ -146,14 +150,13 @@ impl LocalServer {
             page: page.to_owned(),
         };
         *agent.app.sign_in_link.lock().unwrap_or_else(PoisonError::into_inner) = Some(link);
-        let _ = writeln!(
-            io::stderr(),
-            "To decide on the fix, open {url}\nThe link works once. Do not give it to the agent."
-        );
-        if self.browser == Browser::Open
-            && let Err(error) = open_in_browser(&url)
-        {
-            tracing::warn!(%error, program = OPENER, "failed to open the browser");
+        if self.browser == Browser::Skip {
+            let _ = writeln!(
+                io::stderr(),
+                "To decide on the fix, open {url}\nThe link works once. Do not give it to the agent."
+            );
+        } else if let Err(error) = open_in_browser(&url) {
+            tracing::warn!(%error, program = OPENER, "failed to open the browser: use --no-browser");
         }
         Some(())
     }

@@ -19,7 +19,7 @@ const CONTROL_FILE: &str = "fixes.json";
 
 const CONTROLLER_OFF: &str = "Opsdeck proposes no fixes, because its controller remediation or incidents is off. \
                               See --controllers and --detect, or permissions.diagnosis in the Helm chart.";
-const READ_ONLY: &str = "`opsdeck diagnose` only reads. To apply a fix, run `opsdeck fix` against the live cluster.";
+const READ_ONLY: &str = "This command only reads. To apply a fix, run `opsdeck fix` against the live cluster.";
 
 /// The fixes of a server.
 pub(super) struct Fixes {

@@ -211,8 +211,8 @@ async fn limited_key_sees_nothing_foreign() {
     for (tool, more) in [
         ("get_problem", json!({})),
         ("read_logs", json!({})),
-        ("propose_fix", json!({"reason": ""})),
-        ("propose_fix", json!({"reason": "", "actions": actions})),
+        ("propose_fix", json!({"actions": null})),
+        ("propose_fix", json!({"reason": "A test.", "actions": actions})),
     ] {
         assert_fails(
             call(&app, LIMITED, tool, &problem_of(&listed, "loyalty", more)).await,

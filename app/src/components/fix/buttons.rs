@@ -65,9 +65,24 @@ fn vote_forms(fix: &Value, is_reverted: bool) -> AnyView {
         fields: [vote.clone(), vec![required_text("reason", "Reason")]].concat(),
         button: tr("Reject request").into(),
     };
-    let approve = match is_reverted {
-        true => Operation::with_values("approve", "Approve direct fix", "", vote),
-        false => Operation::with_values("approve", "Approve", "go", vote),
+    let (label, class) = match is_reverted {
+        true => ("Approve direct fix", ""),
+        false => ("Approve", "go"),
+    };
+    // An agent can replace the fix on the page just before a click. That closes an open form.
+    let approve = if text(fix, "/suggestedBy") == "agent" {
+        let question = tr_format!(
+            "An agent has proposed “{}”. Is this the fix that you have read?",
+            text(fix, "/title")
+        );
+        let form = Form {
+            consequence: view! { <p>{question}</p> },
+            fields: vote,
+            button: tr("Yes, approve").into(),
+        };
+        Operation::with_form("approve", label, class, form)
+    } else {
+        Operation::with_values("approve", label, class, vote)
     };
     let operations = vec![
         approve.filter(|_| can_vote && may_approve),

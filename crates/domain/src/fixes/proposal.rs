@@ -1,6 +1,6 @@
 //! Proposals by people: actions of their own, a runbook, or an undo.
 
-use super::{IncidentRef, Origin, Plan, Proposed, incident::Incident};
+use super::{FixState, IncidentRef, Origin, Plan, Proposed, incident::Incident};
 use crate::{masking::MASK, principal::Principal};
 use opsdeck_api::fix::{ProposalBody, Suggester};
 use opsdeck_diagnosis::ResourceRef;
@@ -10,6 +10,8 @@ use opsdeck_resources::{Action, Invalid, Issue, Runbook, StringMap, Typed as _};
 const MAX_ACTIONS: usize = 20;
 /// The actions are stored in the record and in the spec of the plan.
 const MAX_PARAM_BYTES: usize = 32 * 1024;
+/// Each proposal is stored and tells the approvers, and an agent can get into a loop.
+const MAX_AGENT_PROPOSALS: usize = 20;
 
 /// Returns the names of the runbooks for an incident, those with its severity first.
 pub fn matching_runbooks<'a>(issue: &Issue, runbooks: impl Iterator<Item = &'a Runbook>) -> Vec<String> {
@@ -72,6 +74,29 @@ pub fn by_person<'a>(
         return Err(invalid("target", super::incident::OUT_OF_SCOPE));
     }
     Ok(proposal)
+}
+
+/// Returns the reason why an agent cannot propose a fix now.
+///
+/// A proposal replaces the one that waits, which would be a vote against what people have decided.
+pub fn agent_refusal(incident: &Incident<'_>) -> Option<String> {
+    let is_by_agent = |plan: &&Plan| plan.record.proposal.suggested_by == Some(Suggester::Agent);
+    let is_backed_by_person = |plan: &&Plan| {
+        let record = &plan.record;
+        let is_by_person = record.proposal.origin != Origin::Rules && !is_by_agent(plan);
+        let has_votes = (record.approval.as_ref()).is_some_and(|approval| !approval.votes.is_empty());
+        let can_run = !record.has_ended() && record.state != FixState::Suggested;
+        can_run && (is_by_person || has_votes || record.state == FixState::WaitingForMerge)
+    };
+    if let Some(plan) = incident.plans().find(is_backed_by_person) {
+        return Some(format!(
+            "a person has proposed or approved the fix {}, so an agent cannot replace it; wait for its result",
+            plan.object.name()
+        ));
+    }
+    (incident.plans().filter(is_by_agent).count() >= MAX_AGENT_PROPOSALS).then(|| {
+        format!("agents have proposed {MAX_AGENT_PROPOSALS} fixes for this incident; only a person can propose more")
+    })
 }
 
 /// Returns the proposal to undo a fix, or the reason why that is not possible.

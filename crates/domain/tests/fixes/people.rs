@@ -12,7 +12,7 @@ use opsdeck_domain::{
         FixRecord, FixState, Origin, Plan,
         approval::{self, Case},
         incident::Incident,
-        mirror,
+        mirror, proposal,
         signature::{RECORD, Signer},
         view, waiting,
     },
@@ -78,6 +78,34 @@ fn own_proposal_goes_by_principal() {
             assert_eq!(approve(&plan, &proposer).unwrap_err(), VoteError::OwnProposal);
         }
         approve(&plan, &person("Ana", "2")).unwrap();
+    });
+}
+
+#[test]
+fn agent_replaces_only_undecided_proposals() {
+    with_incident(&[&enabled_policy("two", 2)], |incident| {
+        let waiting = |record| stored(waiting::prepared(&record, Ok(fix(Risk::Low)), "a".into(), &incident), 1);
+        let mut by_agent = record(Origin::Person(Principal::key("assistant")));
+        by_agent.proposal.suggested_by = Some(Suggester::Agent);
+        let (by_agent, by_rules) = (waiting(by_agent), waiting(record(Origin::Rules)));
+        let by_person = proposed(mira(), &incident);
+        let mut ended = FixRecord::clone(&by_person.record);
+        ended.end(FixState::Expired, "", noon());
+        for (plans, is_refused) in [
+            (vec![by_rules.clone(), stored(ended, 2)], false),
+            (vec![approve(&by_rules, &mira()).unwrap()], true),
+            (vec![by_person], true),
+            (vec![by_agent.clone(); 19], false),
+            (vec![by_agent; 20], true),
+        ] {
+            let incident = Incident {
+                all_plans: &plans,
+                policies: Vec::new(),
+                freezes: Vec::new(),
+                ..incident
+            };
+            assert_eq!(proposal::agent_refusal(&incident).is_some(), is_refused);
+        }
     });
 }
 

@@ -29,12 +29,11 @@ pub(crate) struct ProposeFix {
     /// Name of the problem, from list_problems.
     problem: String,
     namespace: String,
-    /// Tells the person who decides why your actions should help.
-    reason: String,
+    /// Tells the person who decides why your actions should help. Required with `actions`.
+    reason: Option<String>,
     /// From `availableActions` of get_problem. Leave it out for the fix that Opsdeck proposes.
-    #[serde(default)]
-    actions: Vec<ProposedAction>,
-    /// Another object than that of the problem, in the same namespace.
+    actions: Option<Vec<ProposedAction>>,
+    /// Applies `actions` to another object than that of the problem, in the same namespace.
     target: Option<Target>,
 }
 
@@ -65,23 +64,27 @@ impl Tool for ProposeFix {
     const DESCRIPTION: &'static str = "Proposes a fix for a problem, and returns the diff of its dry run and the URL \
         at which a person decides. It changes nothing in the cluster, and you cannot approve it. After the approval, \
         Opsdeck applies the fix, proves that it has helped, and undoes it otherwise. Your actions replace the \
-        proposal that waits. Without actions, it returns the fix that Opsdeck itself proposes: prefer that one.";
+        proposal that waits, unless a person has made or approved it. Without actions, it returns the fix that \
+        Opsdeck itself proposes: prefer that one.";
     const IS_READ_ONLY: bool = false;
 
     type Answer = FixReport;
 
     async fn call(self, client: Client<'_>) -> Result<FixReport> {
         let incident = Object::incident(&self.namespace, &self.problem)?;
-        let fix = match self.actions.is_empty() {
-            true => remedy(client, incident).await?,
-            false => client.propose(incident, &self.body()).await?,
+        let has_reason = self.reason.as_ref().is_some_and(|reason| !reason.trim().is_empty());
+        let fix = match self.actions.as_deref().unwrap_or_default() {
+            [] if self.target.is_some() => return Err("`target` needs `actions`. Give both, or neither.".into()),
+            [] => remedy(client, incident).await?,
+            _ if !has_reason => return Err("`actions` need a `reason` for the person who decides.".into()),
+            actions => client.propose(incident, &self.body(actions)).await?,
         };
         Ok(FixReport::with_diff(client, &fix, &incident.page()))
     }
 }
 
 impl ProposeFix {
-    fn body(&self) -> Value {
+    fn body(&self, actions: &[ProposedAction]) -> Value {
         // Models often write numbers and booleans without quotes.
         let param = |(name, value): (&String, &Value)| {
             (
@@ -89,7 +92,7 @@ impl ProposeFix {
                 value.as_str().map_or_else(|| value.to_string(), Into::into),
             )
         };
-        let actions = self.actions.iter().map(|action| Action {
+        let actions = actions.iter().map(|action| Action {
             kind: action.kind.clone(),
             params: action.params.iter().map(param).collect(),
         });

@@ -92,6 +92,11 @@ pub(crate) async fn propose_fix(
     request.refresh_control().await;
     let create = |snapshot: &Snapshot, incident: &Incident<'_>| {
         request.check_accepts_proposals(incident)?;
+        if request.caller.is_agent
+            && let Some(refusal) = proposal::agent_refusal(incident)
+        {
+            return Err(Error::not_possible(refusal));
+        }
         let runbook = |name: &str| Some(&*snapshot.table::<Runbook>().get(issue.namespace(), name)?.object);
         let proposal = proposal::by_person(&body, &request.caller.principal, incident, runbook);
         let proposal = proposal.map_err(|invalid| Error::invalid(&invalid.field, invalid.message))?;

@@ -42,10 +42,8 @@ pub(super) async fn person_approves_fix_of_local_agent(case: &Case<'_>) {
     let read_link = || fs::read_to_string(&opened).unwrap_or_default();
     wait_until("the browser is opened", async || read_link().ends_with('\n')).await;
     let link = read_link().trim().to_owned();
-    assert!(agent.log_line("/sign-in/").ends_with(&link));
     let (address, token) = link.trim_start_matches("http://").split_once("/sign-in/").unwrap();
     let address: SocketAddr = address.parse().unwrap();
-    assert!(!agent.received.contains(token));
     let as_key = client::send(address, "GET", "/api/v1/whoami", &[("x-api-key", token)], "");
     assert_eq!(as_key.unwrap().status, 401);
 
@@ -89,7 +87,9 @@ pub(super) async fn person_approves_fix_of_local_agent(case: &Case<'_>) {
 
     wait_for_outcome(&mut agent, &fix, "proven").await;
     assert_eq!(case.web().await.0, "good");
-    assert!(agent.close().success());
+    assert!(!agent.received.contains(token));
+    let log = agent.close();
+    assert!(log.contains("server started") && !log.contains(token), "{log}");
 }
 
 async fn wait_for_outcome(agent: &mut StdioServer, fix: &Value, outcome: &str) {

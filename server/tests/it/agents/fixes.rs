@@ -95,6 +95,8 @@ async fn agent_proposes_and_cannot_approve() {
         ("problem", json!(path), "no valid name"),
         ("namespace", json!("travel&x=y"), "no valid name"),
         ("approve", json!(true), "unknown field"),
+        ("target", json!({"kind": "Deployment", "name": "b"}), "needs `actions`"),
+        ("actions", json!([{"type": "RestartDeployment"}]), "need a `reason`"),
     ] {
         let mut arguments = json!({"problem": "a", "namespace": "travel", "reason": ""});
         arguments[member] = value;
@@ -115,6 +117,14 @@ async fn agent_proposes_and_cannot_approve() {
     assert_eq!(wait(0), "waiting_for_approval");
     assert_eq!(vote(address, "preview-operator", &fix, "reject"), 200);
     assert_eq!(wait(50), "rejected");
+
+    let incident = fix["url"].as_str().unwrap().rsplit('/').next().unwrap();
+    let target = format!("/api/v1/incidents/{incident}/fixes?namespace=travel");
+    let restart = json!([{"type": "RestartDeployment"}]);
+    let body = json!({"actions": restart}).to_string();
+    let by_person = client::send(address, "POST", &target, &[("x-api-key", ADMIN)], &body);
+    assert_eq!(by_person.unwrap().status, 200);
+    assert_fails(propose(address, AGENT, restart), "an agent cannot replace it");
 }
 
 #[tokio::test]

@@ -1,13 +1,13 @@
 //! `opsdeck mcp` without a cluster. The cluster tests approve a fix.
 
 use super::assert_fails;
-use opsdeck_testkit::mcp::StdioServer;
+use opsdeck_testkit::mcp::{self, StdioServer};
 use serde_json::json;
 use std::{fs, process::Command};
 
 fn command() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_opsdeck"));
-    command.arg("mcp");
+    command.arg("mcp").env_remove("RUST_LOG");
     command
 }
 
@@ -27,7 +27,15 @@ fn failed_start_is_reported_and_retried() {
     );
     fs::write(&kubeconfig, "contexts: [{name: test, context: {cluster: test}}]").unwrap();
     assert_fails(server.call("list_problems", &json!({})), "no context prod");
-    assert!(server.close().success());
+    server.close();
+}
+
+#[test]
+fn unknown_method_stays_out_of_log() {
+    let mut server = StdioServer::start(&mut command());
+    server.send(&mcp::request("text-of-client", &json!({})));
+    assert_eq!(server.receive()["error"]["code"], -32601);
+    assert!(!server.close().contains("text-of-client"));
 }
 
 #[test]
