@@ -4,7 +4,7 @@ mod key;
 mod ownership;
 mod watches;
 
-pub use key::{InstanceKey, ObjectKey, Resource};
+pub use key::{ObjectKey, Resource};
 pub use ownership::{Claim, claim_on};
 pub use watches::{Changed, Watches};
 
@@ -12,7 +12,7 @@ use crate::client::{ClusterAccess, ClusterConfigError, root_cause};
 use http::{Method, header::CONTENT_TYPE};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::Client;
-use opsdeck_instances::{ObjectKind, binding_names};
+use opsdeck_instances::{InstanceName, ObjectKind, binding_names};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fmt, time::Duration};
@@ -83,7 +83,7 @@ impl InstanceCluster {
     }
 
     /// Lists the bindings of an Instance outside its namespace. A watch can lack the newest one.
-    pub async fn foreign_bindings(&self, instance: &InstanceKey) -> Result<Vec<ObjectKey>, RequestError> {
+    pub async fn foreign_bindings(&self, instance: &InstanceName) -> Result<Vec<ObjectKey>, RequestError> {
         #[derive(serde::Deserialize)]
         struct List {
             items: Vec<Item>,

@@ -5,11 +5,11 @@ use crate::{
     encryption::{self, ManagedKey},
     objects::{bindings, claim::claim, config_maps::config_maps, deployment::deployment, extras::extras, service},
     prerequisites,
-    references::Observed,
+    references::{Observed, references},
     validation,
 };
 use opsdeck_resources::{Instance, Typed as _};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The choices of the admin that apply to all Instances.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -36,11 +36,14 @@ pub struct Desired {
     pub problems: Vec<Problem>,
     /// Name of the operator's Role and RoleBinding for the key.
     key_name: String,
+    /// `mcp.existingConfigMap` can name the ConfigMap that Opsdeck has generated before.
+    referenced_config_maps: BTreeSet<String>,
 }
 
 pub fn desired(instance: &Instance, observed: &Observed<'_>, settings: &Settings) -> Desired {
     let mut desired = Desired {
         key_name: encryption::secret_name(instance),
+        referenced_config_maps: references(instance).config_maps,
         ..Desired::default()
     };
     let facts = certificate::annotation(instance, observed);
@@ -56,6 +59,7 @@ impl Desired {
     pub fn may_delete(&self, kind: ObjectKind, name: &str) -> bool {
         match kind {
             ObjectKind::Deployment | ObjectKind::PersistentVolumeClaim => false,
+            ObjectKind::ConfigMap if self.referenced_config_maps.contains(name) => false,
             _ if self.refusal.is_none() => true,
             // After a refusal the old pods keep what they need. The rights of the watcher are the
             // exception, or an invalid specification would prevent their withdrawal.

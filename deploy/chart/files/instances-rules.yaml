@@ -1,7 +1,7 @@
 # In each namespace whose Instances Opsdeck runs.
 - apiGroups: [platform.chatcli.io]
   resources: [instances, instances/status]
-  verbs: [patch]
+  verbs: [get, patch]
 # Some clusters require this for an owner reference that blocks the deletion.
 - apiGroups: [platform.chatcli.io]
   resources: [instances/finalizers]

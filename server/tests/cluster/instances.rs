@@ -25,6 +25,7 @@ async fn instances_follow_their_specification() {
         Box::pin(refusals::missing_prerequisites_are_named(&lab)),
         Box::pin(refusals::foreign_objects_are_left_alone(&lab)),
         Box::pin(refusals::refused_writes_are_reported(&lab)),
+        Box::pin(refusals::refused_resize_stops_no_rollout(&lab)),
         Box::pin(watchers::other_namespace_needs_an_admin(&lab)),
         Box::pin(watchers::all_namespaces_need_one_binding(&lab)),
     );

@@ -1,15 +1,10 @@
-//! Identifies Instances and the objects that they own or refer to.
+//! Identifies the objects that the controller reads and writes.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::{ApiResource, GroupVersionKind};
 use opsdeck_instances::ObjectKind;
+use opsdeck_resources::API_VERSION;
 use std::fmt;
-
-#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub struct InstanceKey {
-    pub namespace: String,
-    pub name: String,
-}
 
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct ObjectKey {
@@ -25,23 +20,6 @@ pub struct Resource {
     api_version: &'static str,
     kind: &'static str,
     plural: &'static str,
-}
-
-// === impl InstanceKey ===
-
-impl InstanceKey {
-    pub fn new(namespace: &str, name: &str) -> Self {
-        Self {
-            namespace: namespace.to_owned(),
-            name: name.to_owned(),
-        }
-    }
-}
-
-impl fmt::Display for InstanceKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.namespace, self.name)
-    }
 }
 
 // === impl ObjectKey ===
@@ -91,6 +69,11 @@ impl fmt::Display for ObjectKey {
 // === impl Resource ===
 
 impl Resource {
+    pub const INSTANCE: Self = Self {
+        api_version: API_VERSION,
+        kind: "Instance",
+        plural: "instances",
+    };
     pub const SECRET: Self = Self {
         api_version: "v1",
         kind: "Secret",

@@ -2,8 +2,8 @@
 //!
 //! The UID of an owner does not count, because an Instance gets a new one when it is restored.
 
-use super::InstanceKey;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use opsdeck_instances::InstanceName;
 use opsdeck_resources::{API_VERSION, Kind};
 
 const LABELS: [(&str, &str); 2] = [
@@ -14,7 +14,7 @@ const INSTANCE_LABEL: &str = "app.kubernetes.io/instance";
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Claim {
-    pub instance: InstanceKey,
+    pub instance: InstanceName,
     /// The object has only the labels, as after `kubectl delete --cascade=orphan` or a restore. It
     /// may be adopted, but not deleted: a person can have copied the labels.
     pub is_orphan: bool,
@@ -23,7 +23,7 @@ pub struct Claim {
 /// Returns None for an object that belongs to no Instance.
 pub fn claim_on(object: &ObjectMeta) -> Option<Claim> {
     let claim = |namespace: &str, name: &str, is_orphan| Claim {
-        instance: InstanceKey::new(namespace, name),
+        instance: InstanceName::new(namespace, name),
         is_orphan,
     };
     let mut owners = object.owner_references.iter().flatten();
@@ -85,7 +85,7 @@ mod tests {
 
     #[test]
     fn bindings_of_similar_names_stay_apart() {
-        for instance in [InstanceKey::new("a-b", "c"), InstanceKey::new("a", "b-c")] {
+        for instance in [InstanceName::new("a-b", "c"), InstanceName::new("a", "b-c")] {
             let (labels, expected) = (labels(&instance.name, "chatcli-operator"), instance.to_string());
             let [namespaced, cluster_wide] = opsdeck_instances::binding_names(&instance.namespace, &instance.name);
             for metadata in [

@@ -1,9 +1,9 @@
 //! Watches the objects of Instances, and tells which Instances a change concerns.
 //!
 //! Only names are kept. The controller reads an object from the API server when it needs it, so no
-//! Secret stays in memory, and no write rests on an old copy.
+//! Secret is cached, and no write rests on an old copy.
 
-use super::{InstanceKey, ObjectKey, Resource, claim_on};
+use super::{ObjectKey, Resource, claim_on};
 use crate::client::WATCH_TIMEOUT;
 use futures_util::StreamExt as _;
 use kube::{
@@ -15,7 +15,7 @@ use kube::{
         watcher::{self, Event, watcher},
     },
 };
-use opsdeck_instances::ObjectKind;
+use opsdeck_instances::{InstanceName, ObjectKind};
 use serde::de::DeserializeOwned;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -40,7 +40,7 @@ pub struct Watches {
 pub struct Changed {
     /// A list was read, so anything can have changed.
     pub all: bool,
-    pub instances: BTreeSet<InstanceKey>,
+    pub instances: BTreeSet<InstanceName>,
 }
 
 #[derive(Debug, Default)]
@@ -53,13 +53,13 @@ struct Shared {
 struct State {
     lists: BTreeMap<ListKey, List>,
     /// The Instances that have read an object, or have found it missing.
-    readers: BTreeMap<ObjectKey, BTreeSet<InstanceKey>>,
+    readers: BTreeMap<ObjectKey, BTreeSet<InstanceName>>,
     changed: Changed,
 }
 
 /// A kind in a namespace, or in the cluster if the namespace is empty.
 type ListKey = (String, Resource);
-type Owners = BTreeMap<ObjectKey, InstanceKey>;
+type Owners = BTreeMap<ObjectKey, InstanceName>;
 
 #[derive(Debug, Default)]
 struct List {
@@ -103,13 +103,13 @@ impl Watches {
     }
 
     /// Reports the changes of an object from now on. To miss none, call this before the read.
-    pub fn follow(&self, instance: &InstanceKey, object: &ObjectKey) {
+    pub fn follow(&self, instance: &InstanceName, object: &ObjectKey) {
         let mut state = self.shared.state();
         let readers = state.readers.entry(object.clone()).or_default();
         readers.insert(instance.clone());
     }
 
-    pub fn unfollow_all(&self, instance: &InstanceKey) {
+    pub fn unfollow_all(&self, instance: &InstanceName) {
         self.shared.state().readers.retain(|_, readers| {
             readers.remove(instance);
             !readers.is_empty()
@@ -117,14 +117,14 @@ impl Watches {
     }
 
     /// Returns the objects that belong to an Instance, and the autoscalers of its Deployment.
-    pub fn objects_of(&self, instance: &InstanceKey) -> Vec<ObjectKey> {
+    pub fn objects_of(&self, instance: &InstanceName) -> Vec<ObjectKey> {
         let state = self.shared.state();
         let owners = state.lists.values().flat_map(|list| &list.owners);
         let owned = owners.filter(|(_, owner)| *owner == instance);
         owned.map(|(key, _)| key.clone()).collect()
     }
 
-    pub fn is_autoscaled(&self, instance: &InstanceKey) -> bool {
+    pub fn is_autoscaled(&self, instance: &InstanceName) -> bool {
         let state = self.shared.state();
         let list = state.lists.get(&(instance.namespace.clone(), Resource::AUTOSCALER));
         list.is_some_and(|list| list.owners.values().any(|scaled| scaled == instance))
@@ -169,7 +169,7 @@ impl Shared {
         }
     }
 
-    fn set_object(&self, list: &ListKey, key: ObjectKey, owner: Option<InstanceKey>) {
+    fn set_object(&self, list: &ListKey, key: ObjectKey, owner: Option<InstanceName>) {
         let state = &mut *self.state();
         let owners = &mut state.lists.entry(list.clone()).or_default().owners;
         let former = match &owner {
@@ -189,17 +189,17 @@ impl Shared {
 }
 
 /// The type `PartialObjectMeta` makes kube ask for the metadata only.
-fn owning_instance(object: &PartialObjectMeta) -> Option<InstanceKey> {
+fn owning_instance(object: &PartialObjectMeta) -> Option<InstanceName> {
     claim_on(&object.metadata).map(|claim| claim.instance)
 }
 
-fn scaled_instance(autoscaler: &DynamicObject) -> Option<InstanceKey> {
+fn scaled_instance(autoscaler: &DynamicObject) -> Option<InstanceName> {
     let target = &autoscaler.data["spec"]["scaleTargetRef"];
     let name = target["name"].as_str().filter(|_| target["kind"] == "Deployment")?;
-    Some(InstanceKey::new(autoscaler.metadata.namespace.as_deref()?, name))
+    Some(InstanceName::new(autoscaler.metadata.namespace.as_deref()?, name))
 }
 
-async fn run<K>(shared: Arc<Shared>, client: Client, list: ListKey, instance_of: fn(&K) -> Option<InstanceKey>)
+async fn run<K>(shared: Arc<Shared>, client: Client, list: ListKey, instance_of: fn(&K) -> Option<InstanceName>)
 where
     K: kube::Resource<DynamicType = ApiResource, Scope = kube::core::DynamicResourceScope>,
     K: Clone + Debug + DeserializeOwned + Send + 'static,

@@ -14,6 +14,7 @@ const APPLIED: &str = "opsdeck.io/applied";
 const CREATOR_FIELD: &str = "/f:metadata/f:labels/f:app.kubernetes.io~1managed-by";
 /// The parts of an object to which nobody may add a field.
 const EXCLUSIVE: [&str; 3] = ["f:spec", "f:data", "f:binaryData"];
+const OWNERS: &[&str] = &["f:metadata", "f:ownerReferences"];
 const REPLICAS: &[&str] = &["f:spec", "f:replicas"];
 /// `kubectl rollout restart` and sidecar injectors write here.
 const POD_METADATA: &[&str] = &["f:spec", "f:template", "f:metadata"];
@@ -51,7 +52,7 @@ pub(super) fn take_over(manifest: &Value, stored: &Value) -> Option<Value> {
         })
     });
     let before = entries.clone();
-    // The spec of a claim is immutable, and Kubernetes adds the volume to it.
+    // The spec of a claim is immutable, and its annotations and finalizers guard the volume.
     let is_claim = manifest["kind"] == "PersistentVolumeClaim";
     for entry in entries.iter_mut().filter(|entry| entry.get("subresource").is_none()) {
         let set = &mut entry["fieldsV1"];
@@ -59,7 +60,7 @@ pub(super) fn take_over(manifest: &Value, stored: &Value) -> Option<Value> {
         let mut taken = json!({});
         match (is_creator, is_claim) {
             (true, false) => taken = std::mem::replace(set, taken),
-            (true, true) => transfer(set, &mut taken, &["f:metadata"]),
+            (true, true) => transfer(set, &mut taken, OWNERS),
             (false, true) => {}
             (false, false) => {
                 EXCLUSIVE.iter().for_each(|part| transfer(set, &mut taken, &[part]));
@@ -191,6 +192,19 @@ mod tests {
         let metadata = json!({"f:annotations": {"f:restartedAt": {}}});
         let other = json!({"f:metadata": metadata, "f:spec": {"f:template": {"f:metadata": metadata}}});
         assert_eq!(take_over(&manifest(), &stored(other)), None);
+    }
+
+    #[test]
+    fn restored_claim_loses_only_its_owner() {
+        let kept = json!({
+            "f:labels": {"f:app.kubernetes.io/managed-by": {}},
+            "f:annotations": {"f:pv.kubernetes.io/bind-completed": {}},
+            "f:finalizers": {r#"v:"kubernetes.io/pvc-protection""#: {}},
+        });
+        let mut restored = json!({ "f:metadata": kept });
+        restored["f:metadata"]["f:ownerReferences"] = json!({r#"k:{"uid":"0"}"#: {}});
+        let patch = take_over(&json!({"kind": "PersistentVolumeClaim"}), &stored(restored)).unwrap();
+        assert_eq!(entries(&patch)[0]["fieldsV1"], json!({ "f:metadata": kept }));
     }
 
     #[test]

@@ -5,8 +5,8 @@ use super::{
     requests::{Failure, Requests, note},
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use opsdeck_cluster::instances::{Claim, InstanceKey, ObjectKey, Write, claim_on};
-use opsdeck_instances::{Desired, ObjectKind, Problem};
+use opsdeck_cluster::instances::{Claim, ObjectKey, Resource, Write, claim_on};
+use opsdeck_instances::{Desired, InstanceName, ObjectKind, Problem};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -14,16 +14,16 @@ use std::collections::BTreeMap;
 /// The objects that were read in this reconciliation. None for one that does not exist.
 pub(super) type Stored = BTreeMap<ObjectKey, Option<Value>>;
 
-/// Applies the objects that differ, and keeps `stored` current. Returns false if it has stopped at
-/// an object that the pods need.
+/// Applies the objects that differ, and keeps `stored` current. Returns the problem that has stopped
+/// it, if that concerns an object that the pods need.
 pub(super) async fn apply(
     requests: &mut Requests<'_>,
     desired: &Desired,
     stored: &mut Stored,
     problems: &mut Vec<Problem>,
-) -> Result<bool, Failure> {
+) -> Result<Option<Problem>, Failure> {
     // All names are checked first, so that no binding names the ServiceAccount of somebody else.
-    let (mut free, mut is_blocked) = (Vec::new(), false);
+    let (mut free, mut blocker) = (Vec::new(), None);
     for object in &desired.objects {
         let key = ObjectKey::of(object.kind(), object.metadata());
         if !stored.contains_key(&key) {
@@ -32,24 +32,26 @@ pub(super) async fn apply(
         let found = stored.get(&key).and_then(Option::as_ref);
         match found.and_then(|found| obstacle(requests.instance, &key, found)) {
             Some(problem) => {
+                blocker = blocker.or(is_needed_by_pods(requests.instance, &key).then(|| problem.clone()));
                 problems.push(problem);
-                is_blocked |= is_needed_by_pods(requests.instance, &key);
             }
             None => free.push((key, fields::with_hash(json!(object)))),
         }
     }
-    if is_blocked {
-        return Ok(false);
+    if blocker.is_some() {
+        return Ok(blocker);
     }
     for (key, manifest) in free {
         let found = stored.get(&key).cloned().flatten();
+        // The pods can use a claim that may not grow.
+        let is_usable = found.is_some() && is_claim(&key);
         match note(apply_one(requests, &key, manifest, found).await, problems)? {
             Some(applied) => drop(stored.insert(key, Some(applied))),
-            None if is_needed_by_pods(requests.instance, &key) => return Ok(false),
+            None if is_needed_by_pods(requests.instance, &key) && !is_usable => return Ok(problems.last().cloned()),
             None => {}
         }
     }
-    Ok(true)
+    Ok(None)
 }
 
 /// Deletes those of the candidates that the Instance owns. Returns whether all of them are gone.
@@ -73,7 +75,7 @@ pub(super) async fn delete(
 }
 
 /// Returns None if the object does not belong to this Instance.
-pub(super) fn claim(instance: &InstanceKey, object: &Value) -> Option<Claim> {
+pub(super) fn claim(instance: &InstanceName, object: &Value) -> Option<Claim> {
     let metadata = ObjectMeta::deserialize(&object["metadata"]).ok()?;
     claim_on(&metadata).filter(|claim| claim.instance == *instance)
 }
@@ -87,6 +89,9 @@ async fn apply_one(
     let Some(mut stored) = stored else {
         return requests.write(key, Write::Apply(manifest, None)).await;
     };
+    if let Some(owner) = new_owner(&manifest, &stored) {
+        confirm_owner(requests, owner).await?;
+    }
     if differs_in_immutable_field(&manifest, &stored) {
         requests.write(key, Write::Delete(version(&stored))).await?;
         // A finalizer can keep the object.
@@ -104,21 +109,46 @@ async fn apply_one(
     requests.write(key, Write::Apply(manifest, version(&stored))).await
 }
 
+/// Returns the UID of the Instance if the apply makes it the owner of a stored object.
+fn new_owner<'a>(manifest: &'a Value, stored: &Value) -> Option<&'a Value> {
+    let uid = manifest.pointer("/metadata/ownerReferences/0/uid")?;
+    let mut owners = stored["metadata"]["ownerReferences"].as_array().into_iter().flatten();
+    owners.all(|owner| owner["uid"] != *uid).then_some(uid)
+}
+
+/// The cached Instance can be older than `kubectl delete --cascade=orphan`. If it adopted its
+/// objects again, Kubernetes would delete them, and the data of the claim.
+async fn confirm_owner(requests: &Requests<'_>, uid: &Value) -> Result<(), Failure> {
+    let InstanceName { namespace, name } = requests.instance;
+    let current = requests
+        .read(&ObjectKey::new(Resource::INSTANCE, namespace, name))
+        .await?;
+    let may_own = current.is_some_and(|current| may_own(&current, uid));
+    may_own.then_some(()).ok_or(Failure::Outdated)
+}
+
+fn may_own(instance: &Value, uid: &Value) -> bool {
+    instance["metadata"]["uid"] == *uid && !is_being_deleted(instance)
+}
+
 /// Returns the reason why a stored object must not be applied over.
-fn obstacle(instance: &InstanceKey, key: &ObjectKey, stored: &Value) -> Option<Problem> {
+fn obstacle(instance: &InstanceName, key: &ObjectKey, stored: &Value) -> Option<Problem> {
     if claim(instance, stored).is_none() {
         let message = format!("{key} exists and does not belong to this Instance. Rename the Instance or the object.");
         return Some(Problem::new("NameTaken", message));
     }
     // A deleted claim stays for as long as the pods run, and must not stop their updates.
-    let is_claim = key.resource == ObjectKind::PersistentVolumeClaim.into();
-    (is_being_deleted(stored) && !is_claim).then(|| {
+    (is_being_deleted(stored) && !is_claim(key)).then(|| {
         let message = format!("{key} is being deleted. It is created again when its finalizers are done.");
         Problem::new("ObjectTerminating", message)
     })
 }
 
-fn is_needed_by_pods(instance: &InstanceKey, key: &ObjectKey) -> bool {
+fn is_claim(key: &ObjectKey) -> bool {
+    key.resource == ObjectKind::PersistentVolumeClaim.into()
+}
+
+fn is_needed_by_pods(instance: &InstanceName, key: &ObjectKey) -> bool {
     use ObjectKind::{NetworkPolicy, PodDisruptionBudget, ServiceMonitor};
     let is_extra = matches!(
         key.resource.owned_kind(),
@@ -140,4 +170,25 @@ fn is_being_deleted(object: &Value) -> bool {
 
 fn version(object: &Value) -> Option<String> {
     object["metadata"]["resourceVersion"].as_str().map(str::to_owned)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_current_instance_adopts() {
+        let owned_by = |uid: &str| json!({"metadata": {"ownerReferences": [{"uid": uid}]}});
+        let (manifest, uid) = (owned_by("1"), json!("1"));
+        assert_eq!(new_owner(&manifest, &owned_by("1")), None);
+        assert_eq!(new_owner(&manifest, &owned_by("0")), Some(&uid));
+        assert_eq!(new_owner(&manifest, &json!({"metadata": {}})), Some(&uid));
+        assert!(may_own(&json!({"metadata": {"uid": "1"}}), &uid));
+        for metadata in [
+            json!({"uid": "2"}),
+            json!({"uid": "1", "deletionTimestamp": "2026-09-23T12:00:00Z"}),
+        ] {
+            assert!(!may_own(&json!({ "metadata": metadata }), &uid), "{metadata}");
+        }
+    }
 }

@@ -10,8 +10,8 @@ use futures_util::{
 use jiff::Timestamp;
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Secret};
 use opsdeck_chatcli::Target;
-use opsdeck_cluster::{chatcli, instances::InstanceKey};
-use opsdeck_instances::{Probe, ProbeOutcome, REPROBE};
+use opsdeck_cluster::chatcli;
+use opsdeck_instances::{InstanceName, Probe, ProbeOutcome, REPROBE};
 use opsdeck_resources::{Instance, Typed as _};
 use std::{collections::BTreeMap, future::pending, sync::Arc, time::Duration};
 use tokio::{
@@ -48,8 +48,8 @@ enum Trigger {
 }
 
 pub(super) struct Probes {
-    entries: BTreeMap<InstanceKey, Entry>,
-    running: FuturesUnordered<Abortable<BoxFuture<'static, (InstanceKey, Trigger, ProbeOutcome)>>>,
+    entries: BTreeMap<InstanceName, Entry>,
+    running: FuturesUnordered<Abortable<BoxFuture<'static, (InstanceName, Trigger, ProbeOutcome)>>>,
     permits: Arc<Semaphore>,
 }
 
@@ -109,7 +109,7 @@ impl Probes {
         }
     }
 
-    pub(super) fn result(&self, key: &InstanceKey, instance: &Instance) -> Option<Probe> {
+    pub(super) fn result(&self, key: &InstanceName, instance: &Instance) -> Option<Probe> {
         let entry = self.entries.get(key)?;
         entry
             .result
@@ -118,7 +118,7 @@ impl Probes {
     }
 
     /// Starts a probe if one is needed. Otherwise returns the time of the next one, if known.
-    pub(super) fn update(&mut self, key: &InstanceKey, subject: Option<Subject>) -> Option<Instant> {
+    pub(super) fn update(&mut self, key: &InstanceName, subject: Option<Subject>) -> Option<Instant> {
         let Some(subject) = subject else {
             self.entries.remove(key);
             return None;
@@ -151,7 +151,7 @@ impl Probes {
     }
 
     /// Resolves when a probe has ended, with its Instance.
-    pub(super) async fn finished(&mut self, context: &Context) -> InstanceKey {
+    pub(super) async fn finished(&mut self, context: &Context) -> InstanceName {
         while let Some(ended) = self.running.next().await {
             let Ok((key, trigger, outcome)) = ended else { continue };
             let Some(entry) = self.entries.get_mut(&key) else {

@@ -1,35 +1,36 @@
 //! The Instances to reconcile. No Instance is reconciled twice at the same time.
 
-use opsdeck_cluster::instances::InstanceKey;
+use opsdeck_instances::InstanceName;
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::Instant;
 
 const MIN_RETRY_DELAY: Duration = Duration::from_millis(250);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(60);
-/// Limits the writes if another controller keeps changing the objects of an Instance.
-const MAX_CHANGES: u32 = 30;
-const CHANGE_WINDOW: Duration = Duration::from_secs(60);
+/// Limits the rollouts and audit events if another controller keeps changing the objects of an
+/// Instance: after a burst, one reconciliation per interval changes them.
+const CHANGE_BURST: u32 = 30;
+const CHANGE_INTERVAL: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Default)]
-pub(super) struct Queue(BTreeMap<InstanceKey, Entry>);
+pub(super) struct Queue(BTreeMap<InstanceName, Entry>);
 
 #[derive(Debug, Default)]
 struct Entry {
     due: Option<Instant>,
     is_running: bool,
     failures: u32,
-    /// The end of the window, and the reconciliations in it that have changed an object.
-    changes: Option<(Instant, u32)>,
+    /// The time at which a whole burst is allowed again.
+    recovered: Option<Instant>,
 }
 
 impl Queue {
-    pub(super) fn add(&mut self, key: InstanceKey, at: Instant) {
+    pub(super) fn add(&mut self, key: InstanceName, at: Instant) {
         let due = &mut self.0.entry(key).or_default().due;
         *due = Some(due.map_or(at, |due| due.min(at)));
     }
 
     /// Starts the Instance that has waited longest.
-    pub(super) fn start(&mut self, now: Instant, is_ready: impl Fn(&InstanceKey) -> bool) -> Option<InstanceKey> {
+    pub(super) fn start(&mut self, now: Instant, is_ready: impl Fn(&InstanceName) -> bool) -> Option<InstanceName> {
         let due = self
             .0
             .iter_mut()
@@ -41,13 +42,11 @@ impl Queue {
     }
 
     /// Ends a reconciliation. After a failure, the next one follows with a growing delay.
-    pub(super) fn finish(&mut self, key: &InstanceKey, now: Instant, has_changed: bool, has_failed: bool) {
+    pub(super) fn finish(&mut self, key: &InstanceName, now: Instant, has_changed: bool, has_failed: bool) {
         let entry = self.0.entry(key.clone()).or_default();
         entry.is_running = false;
         if has_changed {
-            let window = entry.changes.filter(|(end, _)| now < *end);
-            let (end, count) = window.unwrap_or((now + CHANGE_WINDOW, 0));
-            entry.changes = Some((end, count + 1));
+            entry.recovered = Some(entry.recovered.map_or(now, |at| at.max(now)) + CHANGE_INTERVAL);
         }
         let delay = MIN_RETRY_DELAY.saturating_mul(2_u32.saturating_pow(entry.failures));
         entry.failures = if has_failed {
@@ -60,7 +59,7 @@ impl Queue {
         }
     }
 
-    pub(super) fn remove(&mut self, key: &InstanceKey) {
+    pub(super) fn remove(&mut self, key: &InstanceName) {
         self.0.remove(key);
     }
 
@@ -77,8 +76,8 @@ impl Queue {
 impl Entry {
     fn next_start(&self) -> Option<Instant> {
         let due = self.due.filter(|_| !self.is_running)?;
-        let paused = self.changes.filter(|(_, count)| *count >= MAX_CHANGES);
-        Some(paused.map_or(due, |(end, _)| due.max(end)))
+        let allowed = (self.recovered).and_then(|at| at.checked_sub(CHANGE_INTERVAL * (CHANGE_BURST - 1)));
+        Some(allowed.map_or(due, |allowed| due.max(allowed)))
     }
 }
 
@@ -86,8 +85,8 @@ impl Entry {
 mod tests {
     use super::*;
 
-    fn key() -> InstanceKey {
-        InstanceKey::new("chat", "main")
+    fn key() -> InstanceName {
+        InstanceName::new("chat", "main")
     }
 
     #[test]
@@ -117,18 +116,21 @@ mod tests {
     }
 
     #[test]
-    fn endless_drift_pauses_the_instance() {
-        let (mut queue, now) = (Queue::default(), Instant::now());
+    fn endless_drift_slows_the_instance() {
+        let (mut queue, mut now) = (Queue::default(), Instant::now());
         queue.add(key(), now);
-        let mut changes = 0;
-        while queue.start(now, |_| true).is_some() {
-            queue.finish(&key(), now, true, false);
-            queue.add(key(), now);
-            changes += 1;
+        for expected in [CHANGE_BURST, 1, 1] {
+            let mut changes = 0;
+            while queue.start(now, |_| true).is_some() {
+                queue.finish(&key(), now, true, false);
+                queue.add(key(), now);
+                changes += 1;
+            }
+            assert_eq!(
+                (changes, queue.next_start(now)),
+                (expected, Some(now + CHANGE_INTERVAL))
+            );
+            now += CHANGE_INTERVAL;
         }
-        assert_eq!(
-            (changes, queue.next_start(now)),
-            (MAX_CHANGES, Some(now + CHANGE_WINDOW))
-        );
     }
 }

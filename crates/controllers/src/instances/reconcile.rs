@@ -19,7 +19,6 @@ use opsdeck_instances::{
 use opsdeck_resources::{Instance, Typed as _, Verb};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use std::borrow::Cow;
 
 #[derive(Debug, Default)]
 pub(super) struct Reconciled {
@@ -47,15 +46,15 @@ pub(super) async fn reconcile(
 ) -> Result<Reconciled, Failure> {
     let (mut instance, mut problems) = (instance.clone(), Vec::new());
     let is_deleted = instance.metadata.deletion_timestamp.is_some();
-    // Needs no rights in the namespace, which lose their binding when the namespace is deleted.
+    // Before any read in the namespace: its deletion also removes the rights of Opsdeck there.
     if is_deleted && release(requests, &mut instance, &mut problems).await? {
         return Ok(Reconciled::default());
     }
     let mut stored = Stored::new();
     let mut inputs = Inputs::read(requests, &instance, &mut stored).await?;
-    let desired = desired(&instance, &inputs.observed(), &settings.objects);
+    let mut desired = desired(&instance, &inputs.observed(), &settings.objects);
     if !is_deleted {
-        converge(requests, &mut instance, &desired, &mut stored, &mut problems).await?;
+        converge(requests, &mut instance, &mut desired, &mut stored, &mut problems).await?;
         inputs.set_owned(requests, &instance, &stored)?;
     }
     let observed = inputs.observed();
@@ -70,41 +69,50 @@ pub(super) async fn reconcile(
     })
 }
 
+/// Adds a refusal to `desired` if the Deployment cannot be applied. Its pods then keep what they
+/// need, and no credential is sent to the Service, which can belong to somebody else.
 async fn converge(
     requests: &mut Requests<'_>,
     instance: &mut Instance,
-    desired: &Desired,
+    desired: &mut Desired,
     stored: &mut Stored,
     problems: &mut Vec<Problem>,
 ) -> Result<(), Failure> {
     // Only these objects need the finalizer, which blocks the deletion while no controller runs.
     let is_foreign = |object: &Object| object.metadata().namespace != instance.metadata.namespace;
     let needs_finalizer = desired.objects.iter().any(is_foreign);
-    let mut is_applied = !desired.needs_key || note(create_key(requests, instance).await, problems)?.is_some();
-    if is_applied {
-        let mut metadata = serde_json::Map::new();
-        if !desired.annotations.is_empty() {
-            metadata.insert("annotations".into(), json!(desired.annotations));
-        }
-        if needs_finalizer && !has_finalizer(instance) {
-            let finalizers = other_finalizers(instance).chain([FINALIZER]);
-            metadata.insert("finalizers".into(), finalizers.collect());
-        }
-        if !metadata.is_empty() {
-            patch_metadata(requests, instance, metadata.into()).await?;
-        }
-        is_applied = objects::apply(requests, desired, stored, problems).await?;
-    }
-    let mut desired = Cow::Borrowed(desired);
-    // The pods of a Deployment that was not updated keep what they need, as after a refusal.
-    if !is_applied {
-        desired.to_mut().refusal = problems.last().cloned();
-    }
-    let leftovers = leftovers(requests.watches.objects_of(requests.instance), &desired);
+    let blocker = if desired.needs_key && note(create_key(requests, instance).await, problems)?.is_none() {
+        problems.last().cloned()
+    } else {
+        update_metadata(requests, instance, desired, needs_finalizer).await?;
+        objects::apply(requests, desired, stored, problems).await?
+    };
+    desired.refusal = desired.refusal.take().or(blocker);
+    let leftovers = leftovers(requests.watches.objects_of(requests.instance), desired);
     if objects::delete(requests, leftovers, problems).await? && !needs_finalizer {
         release(requests, instance, problems).await?;
     }
     Ok(())
+}
+
+async fn update_metadata(
+    requests: &Requests<'_>,
+    instance: &mut Instance,
+    desired: &Desired,
+    needs_finalizer: bool,
+) -> Result<(), Failure> {
+    let mut metadata = serde_json::Map::new();
+    if !desired.annotations.is_empty() {
+        metadata.insert("annotations".into(), json!(desired.annotations));
+    }
+    if needs_finalizer && !has_finalizer(instance) {
+        let finalizers = other_finalizers(instance).chain([FINALIZER]);
+        metadata.insert("finalizers".into(), finalizers.collect());
+    }
+    if metadata.is_empty() {
+        return Ok(());
+    }
+    patch_metadata(requests, instance, metadata.into()).await
 }
 
 fn leftovers(mut owned: Vec<ObjectKey>, desired: &Desired) -> Vec<ObjectKey> {

@@ -4,13 +4,13 @@ use crate::{
     Name,
     runtime::{Context, is_outdated},
 };
-use opsdeck_cluster::instances::{InstanceCluster, InstanceKey, ObjectKey, RequestError, Watches, Write};
+use opsdeck_cluster::instances::{InstanceCluster, ObjectKey, RequestError, Watches, Write};
 use opsdeck_domain::{
     audit::{AuditAction, AuditEntry, Author},
     incidents::report::shorten,
     masking,
 };
-use opsdeck_instances::{ObjectKind, Problem};
+use opsdeck_instances::{InstanceName, ObjectKind, Problem};
 use opsdeck_resources::{Change, Instance, Typed as _};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -32,7 +32,7 @@ pub(super) enum Failure {
 pub(super) struct Requests<'a> {
     pub context: &'a Context,
     pub watches: &'a Watches,
-    pub instance: &'a InstanceKey,
+    pub instance: &'a InstanceName,
     cluster: &'a InstanceCluster,
     /// The changed objects, by the detail of the audit event.
     changes: BTreeMap<&'static str, BTreeSet<String>>,
@@ -43,7 +43,7 @@ impl<'a> Requests<'a> {
         context: &'a Context,
         cluster: &'a InstanceCluster,
         watches: &'a Watches,
-        instance: &'a InstanceKey,
+        instance: &'a InstanceName,
     ) -> Self {
         watches.unfollow_all(instance);
         Self {

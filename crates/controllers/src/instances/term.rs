@@ -10,9 +10,9 @@ use super::{
 };
 use crate::runtime::{ChangeFeed, Context};
 use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
-use opsdeck_cluster::instances::{InstanceKey, Watches};
+use opsdeck_cluster::instances::Watches;
 use opsdeck_domain::metrics::{RECONCILIATION_TIME, RECONCILIATIONS};
-use opsdeck_instances::Probe;
+use opsdeck_instances::{InstanceName, Probe};
 use opsdeck_resources::{Instance, Kind, Typed as _};
 use opsdeck_store::{catalog::Snapshot, source::SyncState};
 use std::{collections::BTreeMap, panic::AssertUnwindSafe, sync::Arc, time::Duration};
@@ -29,11 +29,11 @@ struct Term<'a> {
     queue: Queue,
     probes: Probes,
     /// The failures that no condition shows.
-    errors: BTreeMap<InstanceKey, String>,
+    errors: BTreeMap<InstanceName, String>,
 }
 
 struct Finished {
-    key: InstanceKey,
+    key: InstanceName,
     result: Result<Reconciled, Failure>,
     has_changed: bool,
 }
@@ -79,27 +79,27 @@ impl Term<'_> {
         let mut keys = changed.instances;
         if changed.all || addresses.is_none() {
             let instances = snapshot.table::<Instance>().iter().map(|row| &row.object);
-            keys.extend(instances.map(|instance| InstanceKey::new(instance.namespace(), instance.name())));
+            keys.extend(instances.map(|instance| InstanceName::new(instance.namespace(), instance.name())));
         }
         let addresses = addresses
             .iter()
             .flatten()
             .filter(|address| address.kind == Kind::Instance);
-        keys.extend(addresses.map(|address| InstanceKey::new(&address.namespace, &address.name)));
+        keys.extend(addresses.map(|address| InstanceName::new(&address.namespace, &address.name)));
         keys.retain(|key| self.controller.settings.namespaces.contains(&key.namespace));
         keys.into_iter().for_each(|key| self.queue.add(key, Instant::now()));
         snapshot
     }
 
     /// Returns the next Instance that is due, and forgets those that are gone.
-    fn start(&mut self, snapshot: &Snapshot, now: Instant) -> Option<(InstanceKey, Arc<Instance>)> {
+    fn start(&mut self, snapshot: &Snapshot, now: Instant) -> Option<(InstanceName, Arc<Instance>)> {
         if self.context.sync_state(Kind::Instance) != SyncState::Current {
             return None;
         }
-        let find = |key: &InstanceKey| Some(&snapshot.table::<Instance>().get(&key.namespace, &key.name)?.object);
-        let exists = |key: &InstanceKey| find(key).is_some_and(|found| found.metadata.deletion_timestamp.is_none());
+        let find = |key: &InstanceName| Some(&snapshot.table::<Instance>().get(&key.namespace, &key.name)?.object);
+        let exists = |key: &InstanceName| find(key).is_some_and(|found| found.metadata.deletion_timestamp.is_none());
         loop {
-            let is_ready = |key: &InstanceKey| !exists(key) || self.watches.is_ready(&key.namespace);
+            let is_ready = |key: &InstanceName| !exists(key) || self.watches.is_ready(&key.namespace);
             let key = self.queue.start(now, is_ready)?;
             if let Some(instance) = find(&key) {
                 return Some((key, instance.clone()));
@@ -136,7 +136,7 @@ async fn run(
     controller: &Instances,
     context: &Context,
     watches: &Watches,
-    key: InstanceKey,
+    key: InstanceName,
     instance: Arc<Instance>,
     probe: Option<Probe>,
 ) -> Finished {

@@ -107,6 +107,12 @@ fn refusal_deletes_only_watcher_bindings() {
 }
 
 #[test]
+fn referenced_config_map_is_no_leftover() {
+    let cluster = Cluster::with(json!({"mcp": {"enabled": true, "existingConfigMap": "main-mcp"}}));
+    assert!(!cluster.desired().may_delete(ObjectKind::ConfigMap, "main-mcp"));
+}
+
+#[test]
 fn own_security_context_stays_restricted() {
     let cluster = Cluster::with(json!({"securityContext": {"fsGroup": 2000}, "plugins": {"image": "plugins:1"}}));
     let pod = cluster.get("Deployment", "/spec/template/spec");

@@ -95,6 +95,9 @@ pub(super) async fn drift_is_corrected(lab: &Lab) {
     lab.reconciled("drift").await;
     let restart = json!({"spec": {"template": {"metadata": {"annotations": {"restartedAt": "now"}}}}});
     lab.patch("chat/deployments/drift", restart).await;
+    let pull_secrets = json!([{"name": "of-the-cloud"}]);
+    lab.patch("chat/serviceaccounts/drift", json!({"imagePullSecrets": pull_secrets}))
+        .await;
 
     let container = "/spec/template/spec/containers/0";
     let add = |path: &str, value: Value| json!([{"op": "add", "path": path, "value": value}]);
@@ -135,6 +138,10 @@ pub(super) async fn drift_is_corrected(lab: &Lab) {
     }
     let deployment = lab.get("chat/deployments/drift").await;
     assert_eq!(template(&deployment)["metadata"]["annotations"]["restartedAt"], "now");
+    assert_eq!(
+        lab.get("chat/serviceaccounts/drift").await["imagePullSecrets"],
+        pull_secrets
+    );
     for object in ["chat/services/drift", "chat/rolebindings/drift-watcher"] {
         lab.delete(object).await;
         lab.wait_for(object, Value::is_object).await;

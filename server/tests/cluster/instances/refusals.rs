@@ -30,6 +30,8 @@ pub(super) async fn foreign_objects_are_left_alone(lab: &Lab) {
         .await;
     let message = lab.wait_for_reason("admin", "Reconciled", "NameTaken").await;
     assert!(message.starts_with("ServiceAccount chat/admin exists"), "{message}");
+    let available = lab.wait_for_reason("admin", "Available", "NameTaken").await;
+    assert_eq!(available, format!("The Deployment is not created. {message}"));
     assert_eq!(lab.get("chat/serviceaccounts/admin").await, account);
     for object in ["chat/deployments/admin", "chat/rolebindings/admin-watcher"] {
         assert_eq!(lab.get(object).await, Value::Null, "{object}");
@@ -47,6 +49,25 @@ pub(super) async fn foreign_objects_are_left_alone(lab: &Lab) {
     lab.wait_for("chat/instances/admin", is_reconciled).await;
     assert!(lab.get("chat/deployments/admin").await.is_object());
     assert_eq!(lab.get("chat/configmaps/admin-mcp").await, own);
+}
+
+/// Kubernetes refuses to resize a claim without a volume.
+pub(super) async fn refused_resize_stops_no_rollout(lab: &Lab) {
+    let persistent = json!({"spec": {"persistence": {"enabled": true}}});
+    lab.create("chat/instances", instance("full", persistent)).await;
+    lab.reconciled("full").await;
+    let patch = json!({"spec": {"persistence": {"size": "2Gi"}, "model": "newer"}});
+    lab.patch("chat/instances/full", patch).await;
+    let message = lab.wait_for_reason("full", "Reconciled", "WriteRefused").await;
+    assert!(
+        message.starts_with("PersistentVolumeClaim chat/full-sessions"),
+        "{message}"
+    );
+    assert!(
+        lab.get("chat/deployments/full").await["spec"]
+            .to_string()
+            .contains("newer")
+    );
 }
 
 pub(super) async fn refused_writes_are_reported(lab: &Lab) {

@@ -305,6 +305,23 @@ fn active_instance_follows_newest_objects() {
 }
 
 #[test]
+fn readiness_updates_the_other_instances() {
+    use DrivesAiops::{No, Unknown, Yes};
+    let catalog = Catalog::new(1);
+    for (changed, expected) in [
+        (instance("a").ready(), &[("a", Yes)][..]),
+        (instance("b").ready(), &[("a", Unknown), ("b", Unknown)]),
+        (instance("b"), &[("a", Yes), ("b", No)]),
+        (instance("b").ready(), &[("a", Unknown), ("b", Unknown)]),
+    ] {
+        catalog.apply(vec![changed.object()], noon());
+        assert_eq!(activity(&catalog), verdicts(expected));
+    }
+    catalog.delete(vec![instance("b").object().address()], noon());
+    assert_eq!(activity(&catalog), verdicts(&[("a", Yes)]));
+}
+
+#[test]
 fn active_instance_is_updated_each_minute() {
     let catalog = Catalog::new(1);
     let now: Timestamp = at("2026-09-23T12:00:30.5Z");
