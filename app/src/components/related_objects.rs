@@ -19,7 +19,7 @@ use opsdeck_api::{
     incident::{IncidentItem, StatePeriod},
     insight::{InsightItem, RULES_PROVIDER},
     postmortem::PostMortemItem,
-    remediation::{RemediationDetail, RemediationItem},
+    remediation::RemediationDetail,
 };
 use serde_json::Value;
 
@@ -146,7 +146,7 @@ pub(crate) fn add_plans(timeline: &mut TimelineBuilder, plans: &[RemediationDeta
     }
     for plan in plans {
         add_pull_request(timeline, plan);
-        add_run(timeline, &plan.item);
+        add_run(timeline, plan);
     }
 }
 
@@ -162,7 +162,8 @@ fn add_pull_request(timeline: &mut TimelineBuilder, plan: &RemediationDetail) {
     }
 }
 
-fn add_run(timeline: &mut TimelineBuilder, plan: &RemediationItem) {
+fn add_run(timeline: &mut TimelineBuilder, detail: &RemediationDetail) {
+    let plan = &detail.item;
     let mut add = |at, tone, event, detail| {
         timeline.add(at, tone, tr_format!("Plan {} {}", plan.attempt, event), detail);
     };
@@ -172,12 +173,21 @@ fn add_run(timeline: &mut TimelineBuilder, plan: &RemediationItem) {
         tr("started"),
         String::new(),
     );
-    let (tone, outcome) = match plan.state.as_str() {
+    let (tone, outcome) = outcome_of(detail);
+    add(plan.completed_at.as_deref(), tone, outcome, String::new());
+}
+
+fn outcome_of(plan: &RemediationDetail) -> (EventTone, &'static str) {
+    // The schema has no state for a plan that was replaced, rejected or refused.
+    let is_dropped = |kind| matches!(kind, "remediation_withdrawn" | "remediation_refused");
+    match plan.item.state.as_str() {
         "Completed" => (EventTone::Good, tr("completed")),
         "RolledBack" => (EventTone::Bad, tr("rolled back")),
+        _ if plan.item.started_at.is_none() && plan.evidence.iter().any(|step| is_dropped(step.kind.as_str())) => {
+            (EventTone::Automation, tr("not applied"))
+        }
         _ => (EventTone::Bad, tr("failed")),
-    };
-    add(plan.completed_at.as_deref(), tone, outcome, String::new());
+    }
 }
 
 fn add_approval(timeline: &mut TimelineBuilder, approval: &ApprovalItem) {
@@ -248,5 +258,28 @@ fn add_post_mortem(timeline: &mut TimelineBuilder, post_mortem: &PostMortemItem)
             other => (EventTone::Automation, signal_label(other)),
         };
         timeline.add(Some(&event.timestamp), tone, title, event.detail.clone());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use opsdeck_api::remediation::EvidenceItem;
+
+    #[test]
+    fn withdrawn_plan_has_not_failed() {
+        let ended_by = |kind: &str| {
+            let mut plan = RemediationDetail::default();
+            plan.item.state = "Failed".into();
+            plan.evidence.push(EvidenceItem {
+                kind: kind.into(),
+                ..EvidenceItem::default()
+            });
+            outcome_of(&plan).1
+        };
+        assert_eq!(
+            ["remediation_withdrawn", "remediation_failed"].map(ended_by),
+            ["not applied", "failed"]
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! The page of one incident: impact, cause, alerts, changes, explanation, fix, evidence and activity.
+//! The page of one incident: impact, cause, alerts, changes, explanation, fix, evidence and
+//! activity.
 
 mod alerts;
 mod deadlines;

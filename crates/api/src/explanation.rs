@@ -1,4 +1,4 @@
-//! What a language model says about an incident.
+//! The answers of a language model about an incident.
 
 use crate::{Number, insight::SuggestedAction};
 use serde::{Deserialize, Serialize};

@@ -28,7 +28,7 @@ pub struct Resolved {
 pub enum TargetError {
     #[error("The Instance {0} does not exist. Create it, or correct --aiops-instance.")]
     NoInstance(InstanceName),
-    #[error("Opsdeck connects only with TLS. Set server.tls.enabled and server.tls.secretName.")]
+    #[error("Opsdeck connects only with TLS. Set spec.server.tls.enabled and spec.server.tls.secretName.")]
     NoTls,
     #[error("The Secret {0} does not exist. Create it in the namespace of the Instance.")]
     NoSecret(String),

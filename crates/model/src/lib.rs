@@ -1,8 +1,8 @@
 //! The question to a language model, its clients, and the check of its answer.
 //!
-//! Neither the cluster's texts nor the model are trusted. [`Question`] masks, bounds and quotes what
-//! is sent. [`Model::ask`] masks and bounds what comes back, and keeps only actions on the objects of
-//! the incident. Nothing here runs an action.
+//! Neither the cluster's texts nor the model are trusted. [`Question`] masks, bounds and quotes
+//! what is sent. [`Model::ask`] masks and bounds what comes back, and keeps only actions on the
+//! objects of the incident. Nothing here runs an action.
 
 #![forbid(unsafe_code)]
 

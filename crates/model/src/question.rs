@@ -99,7 +99,8 @@ impl Question {
         self.scope.check(&action).map(drop)
     }
 
-    /// Returns an upper estimate of the tokens of question and answer. A token has at least one byte.
+    /// Returns an upper estimate of the tokens of question and answer. A token has at least one
+    /// byte.
     pub fn max_tokens(&self) -> u64 {
         self.bytes() + self.added_tokens + u64::from(self.answer_tokens)
     }

@@ -190,7 +190,8 @@ pub struct PreviewArgs {
     /// Number of additional resolved incidents, for load tests.
     #[arg(long, default_value_t = 0)]
     pub objects: u32,
-    /// Endpoint of a model, for the browser tests. No variable sets it: the preview contacts no model.
+    /// Endpoint of a model, for the browser tests. No variable sets it: the preview contacts no
+    /// model.
     #[arg(long, hide = true, value_name = "URL")]
     pub test_model_url: Option<String>,
     /// Address of the Prometheus metrics [default: no metrics].

@@ -1,5 +1,5 @@
-//! The protocol against a real llama.cpp server. The model is too small to be right, so nothing here
-//! judges the content of its answer.
+//! The protocol against a real llama.cpp server. The model is too small to be right, so nothing
+//! here judges the content of its answer.
 
 use crate::testbed::{free_port, tool_directory, wait_until};
 use opsdeck_testkit::{

@@ -29,10 +29,11 @@ const SERVER_ROUTES: &[&str] = &[
     "/whoami",
 ];
 
-/// Routes that read signed records, freezes or the state of channels. Other kinds only announce
-/// their changes.
+/// Routes that read signed records, freezes, the model's budget or the state of channels. Other
+/// kinds only announce their changes.
 const STATE_ROUTES: &[&str] = &[
     "/fix-settings",
+    "/incidents/{name}/explanations",
     "/incidents/{name}/fixes",
     "/incidents/{name}/notifications",
     "/notifications/channels",

@@ -46,7 +46,8 @@ impl ObjectKey {
         }
     }
 
-    /// The author of an Instance chooses the names of its references, and they become part of a URL.
+    /// The author of an Instance chooses the names of its references, and they become part of a
+    /// URL.
     pub(super) fn has_valid_name(&self) -> bool {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | ':');
         self.name.starts_with(|c: char| c.is_ascii_alphanumeric()) && self.name.chars().all(is_allowed)

@@ -14,7 +14,8 @@ use std::cmp::Reverse;
 pub(super) const PREFIX: &str = "opsdeck.io/explanation-";
 const MAX_RECORDS: usize = 3;
 const MAX_BYTES: usize = 64 * 1024;
-/// Kubernetes allows 256 KiB for all annotations of an object. These can grow to 170 KB at any time.
+/// Kubernetes allows 256 KiB for all annotations of an object. These can grow to 170 KB at any
+/// time.
 const GROWING: [&str; 3] = [
     alerts::stored::ANNOTATION,
     notifications::record::ANNOTATION,

@@ -5,8 +5,8 @@ use std::{fmt, str::FromStr};
 
 const OPERATION: &str = "/chat/completions";
 
-/// The URL of `POST /chat/completions`. Only its origin is shown, because path and query can contain
-/// a credential.
+/// The URL of `POST /chat/completions`. Only its origin is shown, because path and query can
+/// contain a credential.
 #[derive(Clone, Eq, PartialEq)]
 pub struct CompletionsUrl {
     uri: Uri,

@@ -1,4 +1,4 @@
-//! What is sent.
+//! The text that is sent.
 
 use crate::{IMAGE_FIELD, change, facts, resource};
 use opsdeck_api::{

@@ -1,4 +1,4 @@
-//! What a language model says about incidents. The controller `explanations` asks it.
+//! The answers of a language model about incidents. The controller `explanations` asks it.
 
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};

@@ -36,6 +36,7 @@ const CUT: &str = "The newest lines are missing, because the lines of this log a
 )]
 pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
+    request.require_synced::<AIInsight>()?;
     let snapshot = request.snapshot();
     let issue = request.find::<Issue>(&snapshot, &name)?.stored();
     let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));

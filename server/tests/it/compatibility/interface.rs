@@ -13,7 +13,11 @@ use std::{
 };
 
 /// The environment variables that belong to no flag.
-pub(crate) const OTHER_VARIABLES: [(&str, &str); 9] = [
+pub(crate) const OTHER_VARIABLES: [(&str, &str); 11] = [
+    (
+        "CHATCLI_GRPC_TLS_CA",
+        "PEM file with the CA of Instances whose TLS Secret has no `ca.crt`.",
+    ),
     (
         "CHATCLI_OPERATOR_DEV_MODE",
         "`true`, `t` or `1` makes every caller an admin until there are API keys.",
@@ -34,6 +38,10 @@ pub(crate) const OTHER_VARIABLES: [(&str, &str); 9] = [
     (
         "OPSDECK_EXTRA_CA_FILE",
         "PEM file with additional CA certificates of the API server. Only used in a pod.",
+    ),
+    (
+        "OPSDECK_MODEL_KEY",
+        "Key for `--model-url`, instead of `--model-key-file`.",
     ),
     (
         "POD_NAMESPACE",
@@ -185,15 +193,19 @@ fn other_variables_match_the_source() {
     append_sources(&repository_path("server/src"), &mut source);
     for entry in fs::read_dir(repository_path("crates")).unwrap() {
         let directory = entry.unwrap().path();
-        if directory.is_dir() && !directory.ends_with("testkit") {
+        // The crate `instances` reads no variables. It names those of the pods of Instances.
+        if directory.is_dir() && !directory.ends_with("testkit") && !directory.ends_with("instances") {
             append_sources(&directory.join("src"), &mut source);
         }
     }
     // Matches `env::var("NAME")`, and constants that hold the name of a variable of Opsdeck.
     let read = Regex::new(r#"\bvar(?:_os)?\("(\w+)"\)|&str = "((?:OPSDECK|CHATCLI)_\w+)""#).unwrap();
+    let commands = commands();
     for found in read.captures_iter(&source) {
         let (_, [name]) = found.extract();
         let is_listed = OTHER_VARIABLES.iter().any(|(listed, _)| *listed == name);
+        let mut flags = commands.iter().flat_map(|command| &command.flags);
+        let is_listed = is_listed || flags.any(|flag| flag.variable.as_deref() == Some(name));
         assert!(is_listed, "Add {name} to OTHER_VARIABLES");
     }
     for (name, _) in OTHER_VARIABLES {
