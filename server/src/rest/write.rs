@@ -47,7 +47,7 @@ impl ApiRequest {
     }
 
     /// Returns an error if the kind has not been read yet, because a missing object may exist.
-    pub(super) fn require_synced<K: Writable>(&self) -> Result<(), Error> {
+    pub(super) fn require_synced<K: opsdeck_resources::Typed>(&self) -> Result<(), Error> {
         Freshness::of(&[K::KIND], &*self.app.source).map(drop)
     }
 
