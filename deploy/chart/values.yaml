@@ -123,7 +123,7 @@ prometheus:
 instances:
   # Tag of the image for Instances that name none [default: latest].
   imageTag: ""
-  # Namespaces that an Instance may watch besides its own, such as {ai/main: [shop, edge]}. ["*"] means all. Its author can then read the pods and logs there.
+  # Namespaces that an Instance may watch besides its own, such as {ai/main: [shop, edge]}. ["*"] means all. Its author can then read the pods and logs there. [] revokes the access.
   watchNamespaces: {}
   # With `permissions.instances`, create the ClusterRole chatcli-watcher. Disable this if the ChatCLI operator or another release has created it.
   createWatcherRole: true

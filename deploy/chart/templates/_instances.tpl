@@ -13,18 +13,51 @@ OPSDECK_INSTANCE_IMAGE_TAG: {{ (.Values.instances).imageTag | default "" | quote
 OPSDECK_AIOPS_INSTANCE: {{ (.Values.instances).aiops | default "" | quote }}
 {{- end }}
 
-{{- /* The namespaces that managed Instances may watch, and the names of their bindings there, as JSON. */}}
+{{- /* The namespaces that managed Instances may watch, and the names of their bindings there, as JSON.
+`removable` also has the names for an empty list, which revokes the access. */}}
 {{- define "opsdeck.watchers" -}}
 {{- $targets := list }}
 {{- $bindings := list }}
+{{- $removable := list }}
 {{- range $instance, $allowed := (.Values.instances).watchNamespaces }}
-{{- if and $allowed (has (dir $instance) ($.Values.permissions.instances | default list)) }}
+{{- if has (dir $instance) ($.Values.permissions.instances | default list) }}
+{{- $names := list (printf "chatcli-watcher:%s" (replace "/" ":" $instance)) (printf "%s-watcher" (replace "/" "-" $instance)) }}
+{{- $removable = concat $removable $names }}
+{{- if $allowed }}
 {{- $targets = concat $targets $allowed }}
-{{- $bindings = append $bindings (printf "chatcli-watcher:%s" (replace "/" ":" $instance)) }}
-{{- $bindings = append $bindings (printf "%s-watcher" (replace "/" "-" $instance)) }}
+{{- $bindings = concat $bindings $names }}
 {{- end }}
 {{- end }}
-{{- toJson (dict "targets" (uniq $targets) "bindings" (uniq $bindings | sortAlpha)) }}
+{{- end }}
+{{- toJson (dict "targets" (uniq $targets) "bindings" (uniq $bindings | sortAlpha) "removable" (uniq $removable | sortAlpha)) }}
+{{- end }}
+
+{{- /* Refuses an upgrade that takes away the right to delete a binding that Opsdeck has applied. */}}
+{{- define "opsdeck.checkDroppedWatchers" -}}
+{{- $api := "rbac.authorization.k8s.io/v1" }}
+{{- $kept := (include "opsdeck.watchers" . | fromJson).removable }}
+{{- $installed := lookup $api "ClusterRole" "" (printf "%s:instances-cleanup" (include "opsdeck.clusterName" .)) }}
+{{- range $rule := $installed.rules }}
+{{- range $name := $rule.resourceNames }}
+{{- $parts := splitList ":" $name | rest }}
+{{- if and $parts (not (has $name $kept)) (has (first $parts) $.Values.permissions.instances) }}
+{{- $instance := join "/" $parts }}
+{{- $found := list (lookup $api "ClusterRoleBinding" "" (printf "%s-watcher" (join "-" $parts))) }}
+{{- range (lookup $api "RoleBinding" "" "").items }}
+{{- if eq .metadata.name $name }}
+{{- $found = append $found . }}
+{{- end }}
+{{- end }}
+{{- range $binding := compact $found }}
+{{- range $binding.metadata.managedFields }}
+{{- if eq .manager "opsdeck-instances" }}
+{{- fail (printf "instances.watchNamespaces no longer has %s, so its watcher would keep its rights: first upgrade with an empty list (%s: []), or remove the other namespaces from its spec.watcher. Opsdeck then deletes the %s %s. If Opsdeck does not run, delete it yourself." $instance $instance $binding.kind $binding.metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- define "opsdeck.checkInstances" -}}

@@ -1,4 +1,7 @@
 {{- $instances := .Values.instances | default dict }}
+{{- if .Values.permissions.instances }}
+{{- include "opsdeck.checkDroppedWatchers" . }}
+{{- end }}
 {{- if and .Values.permissions.instances (dig "createWatcherRole" true $instances) }}
 {{- /* Only explains a conflict. The manifests never depend on the cluster. */}}
 {{- with lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" "chatcli-watcher" }}

@@ -85,10 +85,13 @@ subjects:
 {{- end }}
 {{- with $watchers.targets }}
 {{- $_ := set $scopes "instances-binding" (has "*" . | ternary list .) }}
+{{- end }}
+{{- /* A rule with an empty list of names would cover all bindings. */}}
+{{- if $watchers.removable }}
 {{- $_ := set $scopes "instances-cleanup" list }}
 {{- end }}
-{{- $bindingNames := toJson $watchers.bindings }}
 {{- range $permission, $namespaces := $scopes }}
+{{- $bindingNames := eq $permission "instances-cleanup" | ternary $watchers.removable $watchers.bindings | toJson }}
 {{- $role := printf "%s:%s" (include "opsdeck.clusterName" $) $permission }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

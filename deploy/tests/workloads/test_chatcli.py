@@ -115,6 +115,13 @@ def test_second_release_can_share_watcher_role():
     run(f"{install} --set instances.createWatcherRole=false")
 
 
+def test_entry_with_binding_cannot_be_dropped(running):
+    wait_for(lambda: running.main.may_list_pods("watched"), True)
+    upgrade = "helm upgrade opsdeck deploy/chart -n opsdeck --dry-run=server --set 'permissions.instances={ai}'"
+    assert "empty list (ai/main: [])" in run(f"! {upgrade} 2>&1")
+    run(f"""{upgrade} --set-json 'instances.watchNamespaces={{"ai/main":[]}}'""")
+
+
 def test_alert_of_named_instance_opens_incident(release, running):
     browser = release.sign_in()
     wait_for(lambda: dict(browser.open_incidents("watched")).keys(), {"Deployment/api"})

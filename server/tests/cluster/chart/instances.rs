@@ -72,6 +72,29 @@ fn instance_rights_match_rbac_command() {
 
 #[test]
 #[ignore = "needs helm"]
+fn empty_list_only_allows_deleting_bindings() {
+    let rights = |allowed: &str| {
+        let values = format!("permissions: {{instances: [ai]}}\ninstances: {{watchNamespaces: {allowed}}}");
+        permissions(&objects(&values))
+    };
+    let rules = json!([{
+        "apiGroups": ["rbac.authorization.k8s.io"],
+        "resources": ["clusterrolebindings", "rolebindings"],
+        "resourceNames": ["ai-main-watcher", "chatcli-watcher:ai:main"],
+        "verbs": ["delete"],
+    }]);
+    let added = Vec::from_iter(&rights("{ai/main: []}") - &rights("{}"));
+    assert!(added.len() == 1 && added[0].contains(&rules.to_string()), "{added:?}");
+
+    let beside_another = Vec::from_iter(&rights("{ai/main: [], ai/b: [shop]}") - &rights("{ai/b: [shop]}"));
+    assert!(
+        beside_another.len() == 1 && !beside_another[0].contains("create"),
+        "{beside_another:?}"
+    );
+}
+
+#[test]
+#[ignore = "needs helm"]
 fn only_watcher_role_can_be_bound() {
     let objects = objects("{permissions: {instances: [ai]}, instances: {watchNamespaces: {ai/main: ['*']}}}");
     for rule in objects.iter().filter_map(|role| role["rules"].as_array()).flatten() {
