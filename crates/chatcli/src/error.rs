@@ -20,7 +20,7 @@ pub enum Error {
     InvalidIdentity(String),
     #[error("The token is empty, or has characters that a header cannot have. Correct its Secret.")]
     InvalidToken,
-    #[error("The JWT secret is empty or a PEM key, so it cannot sign a token. Set server.security.operatorTokenRef.")]
+    #[error("The JWT secret is empty or a PEM key, so it cannot sign. Set spec.server.security.operatorTokenRef.")]
     InvalidJwtSecret,
 
     #[error("DNS has no address for {0}. Check that the Service exists, and that Opsdeck runs in its cluster.")]
@@ -34,7 +34,7 @@ pub enum Error {
     #[error("The connection to the server was lost. Check the log of its pod.")]
     Disconnected,
 
-    #[error("The server does not speak TLS. Set server.tls.enabled and server.tls.secretName.")]
+    #[error("The server does not speak TLS. Set spec.server.tls.enabled and spec.server.tls.secretName.")]
     NoTls,
     #[error("The server speaks only TLS 1.2 or older. Enable TLS 1.3 on it, and on any proxy in between.")]
     OldTls,
@@ -47,19 +47,24 @@ pub enum Error {
     Expired(Timestamp),
     #[error("The server's certificate, or that of its CA, is not valid before {0}. Check the clocks.")]
     NotValidYet(Timestamp),
+    #[error("The server's certificate, or that of its CA, expires before it becomes valid. Renew it.")]
+    NeverValid,
     #[error("The server's certificate is from an unknown CA. Put that CA into ca.crt of the TLS Secret.")]
     UnknownAuthority,
-    #[error("The server requires a client certificate. Set server.security.operatorClientCertSecretName.")]
+    #[error("The server requires a client certificate. Set spec.server.security.operatorClientCertSecretName.")]
     ClientCertificateRequired,
     #[error(
         "The server refused the client certificate. It must be current, and signed by the CA in \
-         server.tls.clientCASecretName."
+         spec.server.tls.clientCASecretName."
     )]
     ClientCertificateRefused,
     #[error("The TLS handshake failed: {0}. Check the TLS Secret and the log of the server.")]
     Tls(String),
 
-    #[error("The server refused the credential. Check the token, or the secret, issuer and audience of the JWT.")]
+    #[error(
+        "The server refused the credential. Check the token, which must not end with a newline, or the secret, \
+         issuer and audience of the JWT."
+    )]
     CredentialRefused,
     #[error("The server denied the call. Give the credential the role operator.")]
     PermissionDenied,
@@ -68,7 +73,7 @@ pub enum Error {
     #[error("The server does not have this call. Check that it is a ChatCLI server, or upgrade it.")]
     Unimplemented,
     #[error(
-        "The server refused the call because of a limit. Check server.security.rateLimitRps and the message sizes."
+        "The server refused the call because of a limit. Check spec.server.security.rateLimitRps and the message sizes."
     )]
     Limited,
     #[error("The server ended the stream.")]
@@ -131,6 +136,8 @@ impl Error {
             },
             CertificateError::ExpiredContext { not_after, .. } => Self::Expired(timestamp(*not_after)),
             CertificateError::NotValidYetContext { not_before, .. } => Self::NotValidYet(timestamp(*not_before)),
+            // rustls has no date for a certificate that ends before it starts.
+            CertificateError::Expired => Self::NeverValid,
             // The signature is bad if the trusted CA has the issuer's name, but another key.
             CertificateError::UnknownIssuer | CertificateError::BadSignature => Self::UnknownAuthority,
             other => Self::Tls(one_line(&format!("invalid certificate: {other}"), MAX_QUOTED_CHARS)),
@@ -154,4 +161,15 @@ fn list_names(presented: &[String]) -> String {
 fn timestamp(time: UnixTime) -> Timestamp {
     let seconds = i64::try_from(time.as_secs()).unwrap_or(i64::MAX);
     Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn certificate_without_validity_needs_renewal() {
+        let error = Error::from_certificate(&CertificateError::Expired);
+        assert!(error.to_string().ends_with("Renew it."), "{error}");
+    }
 }

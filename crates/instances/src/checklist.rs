@@ -2,6 +2,7 @@
 
 use crate::{
     certificate::{Certificate, covers},
+    condition::TLS,
     connection,
     objects::pod::has_digest,
     spec::Spec as _,
@@ -11,7 +12,7 @@ use opsdeck_api::instance::{
     ChecklistItem,
     ChecklistStatus::{self, Failed, NotChecked, Passed},
 };
-use opsdeck_resources::Instance;
+use opsdeck_resources::{ConditionStatus, Instance};
 
 /// A certificate that is renewed automatically does not get this close to its expiry.
 const MIN_VALIDITY: SignedDuration = SignedDuration::from_hours(14 * 24);
@@ -41,12 +42,17 @@ pub fn checklist(instance: &Instance, now: Timestamp) -> Vec<ChecklistItem> {
 }
 
 fn certificate(instance: &Instance) -> Result<Certificate, Finding> {
-    if instance.tls_secret().is_none() {
+    let Some(secret) = instance.tls_secret() else {
         let message = "The server has no certificate. Set spec.server.tls.enabled and spec.server.tls.secretName.";
         return Err((Failed, message.into()));
-    }
-    let message = "Opsdeck has not read a certificate. It does so only for the Instances that it runs.";
-    Certificate::stored(instance).ok_or((NotChecked, message.into()))
+    };
+    let mut conditions = instance.status.iter().flat_map(|status| &status.conditions);
+    let message = if conditions.any(|it| it.type_ == TLS && it.status == ConditionStatus::False) {
+        format!("Opsdeck has no certificate from Secret {secret}. See the condition {TLS}.")
+    } else {
+        "Opsdeck has not read a certificate. It does so only for the Instances that it runs.".into()
+    };
+    Certificate::stored(instance).ok_or((NotChecked, message))
 }
 
 fn names(instance: &Instance, certificate: &Certificate) -> Finding {

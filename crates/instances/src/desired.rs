@@ -50,6 +50,9 @@ pub fn desired(instance: &Instance, observed: &Observed<'_>, settings: &Settings
     desired.annotate(instance, certificate::ANNOTATION, facts);
     desired.refusal = desired.add_objects(instance, observed, settings).err();
     desired
+        .problems
+        .extend(prerequisites::missing_api_keys(instance, observed));
+    desired
 }
 
 // === impl Desired ===

@@ -1,4 +1,4 @@
-//! The three conditions about certificates and credentials.
+//! The checks of certificates and credentials.
 
 use crate::{
     Problem,
@@ -10,6 +10,7 @@ use k8s_openapi::api::core::v1::EnvVar;
 use opsdeck_resources::Instance;
 use std::net::{IpAddr, SocketAddr};
 
+const SECRET_MISSING: &str = "SecretMissing";
 const CREDENTIAL_MISSING: &str = "CredentialMissing";
 const CREDENTIAL_VARIABLES: [&str; 4] = [
     "CHATCLI_SERVER_TOKEN",
@@ -28,9 +29,13 @@ pub(crate) fn tls(instance: &Instance, observed: &Observed<'_>) -> Option<Check>
         let message = "TLS is enabled without a certificate. Name its Secret in spec.server.tls.secretName.";
         return Some(Err(Problem::new("SecretNameMissing", message)));
     };
+    if observed.secret(secret).is_none() {
+        let message = format!("Secret {secret} does not exist. Create it with the keys tls.crt, tls.key and ca.crt.");
+        return Some(Err(Problem::new(SECRET_MISSING, message)));
+    }
     let mut entries = (SecretKey::key_pair(secret).into_iter()).chain(ServerCredentials::of(instance).client_ca);
     Some(match entries.find_map(|entry| observed.missing(entry)) {
-        Some(message) => Err(Problem::new("SecretMissing", message)),
+        Some(message) => Err(Problem::new(SECRET_MISSING, message)),
         None => Ok(format!("The certificate is in Secret {secret}.")),
     })
 }
@@ -81,6 +86,15 @@ pub(crate) fn client_credential(instance: &Instance, observed: &Observed<'_>) ->
         }
     };
     Ok(format!("Opsdeck authenticates with {field}."))
+}
+
+/// Reports a missing Secret of `apiKeys`. The pod starts without it.
+pub(crate) fn missing_api_keys(instance: &Instance, observed: &Observed<'_>) -> Option<Problem> {
+    let secret = instance
+        .api_keys_secret()
+        .filter(|name| observed.secret(name).is_none())?;
+    let message = format!("Secret {secret} does not exist, so the server gets no keys from spec.apiKeys. Create it.");
+    Some(Problem::new(SECRET_MISSING, message))
 }
 
 /// Returns one entry per configured credential: what it lacks, or None if it has a value.

@@ -80,7 +80,11 @@ pub fn status(
     let ready = availability.is_ok();
     let probe = probe.filter(|_| should_probe(instance, observed, desired));
     let before = find(&stored, condition::REACHABLE);
-    let reachability = reachability(instance, ready, probe, before);
+    let reachability = if ready {
+        reachability(instance, probe, before)
+    } else {
+        not_probed(instance, observed)
+    };
     let is_new_result = before.is_none_or(|before| before.message != reachability.message);
     let recorded = probe.filter(|probe| is_new_result || was_requested(instance, probe, stored.server_probe_time));
 
@@ -132,21 +136,38 @@ fn availability(instance: &Instance, observed: &Observed<'_>, desired: &Desired)
             format!("The Deployment is not {effect}. {message}"),
         ));
     }
+    replicas(instance, observed)
+}
+
+fn replicas(instance: &Instance, observed: &Observed<'_>) -> Check {
     let scaled = observed.deployment.filter(|_| observed.is_autoscaled);
     let wanted = scaled.and_then(|deployment| deployment.spec.as_ref()?.replicas);
     let (ready, wanted) = (ready_replicas(observed), wanted.unwrap_or(instance.spec.replicas));
-    if ready > 0 && ready >= wanted {
-        Ok("All replicas are ready.".into())
-    } else {
+    let counts = observed.deployment.and_then(|deployment| deployment.status.as_ref());
+    let has_old_pods = counts.is_some_and(|it| it.updated_replicas.unwrap_or(0) < it.replicas.unwrap_or(0));
+    if ready == 0 || ready < wanted {
         Err(Problem::new(NOT_READY, format!("{ready}/{wanted} replicas ready")))
+    } else if has_old_pods {
+        Ok("Enough replicas are ready, but the rollout is not complete: old pods still run.".into())
+    } else {
+        Ok("All replicas are ready.".into())
     }
 }
 
-fn reachability(instance: &Instance, is_ready: bool, probe: Option<&Probe>, before: Option<&Condition>) -> State {
+/// Explains why the server of an Instance that is not available is not probed.
+fn not_probed(instance: &Instance, observed: &Observed<'_>) -> State {
+    let (reason, message) = match replicas(instance, observed) {
+        Ok(_) => (
+            "ProbeSuspended",
+            "The pods are ready, but the server is probed only while Available is True.",
+        ),
+        Err(_) => (NOT_READY, "The server is probed when its replicas are ready."),
+    };
+    State::new(ConditionStatus::Unknown, reason, message)
+}
+
+fn reachability(instance: &Instance, probe: Option<&Probe>, before: Option<&Condition>) -> State {
     use ConditionStatus::{False, True, Unknown};
-    if !is_ready {
-        return State::new(Unknown, NOT_READY, "The server is probed when its replicas are ready.");
-    }
     if instance.tls().is_none() {
         let message = "Opsdeck connects only with TLS. Set spec.server.tls.enabled and spec.server.tls.secretName.";
         return State::new(False, "ProbeFailed", message);

@@ -61,7 +61,9 @@ fn of_call(error: &Error) -> &'static str {
         }
         E::NoTls | E::OldTls => no_alerts!("it does not speak TLS 1.3."),
         E::WrongName { .. } => no_alerts!("its certificate has the wrong name."),
-        E::Expired(_) | E::NotValidYet(_) => no_alerts!("its certificate has expired, or is not valid yet."),
+        E::Expired(_) | E::NotValidYet(_) | E::NeverValid => {
+            no_alerts!("its certificate has expired, or is not valid yet.")
+        }
         E::UnknownAuthority | E::Tls(_) => no_alerts!("its certificate cannot be verified. Check ca.crt."),
         E::ClientCertificateRequired | E::ClientCertificateRefused | E::CredentialRefused | E::PermissionDenied => {
             no_alerts!("it refused the credential.")

@@ -89,10 +89,11 @@ impl<'a> Requests<'a> {
             )),
             Err(RequestError::NotFound(_)) if change != "created" => Err(Failure::Outdated),
             Err(RequestError::Conflict) => Err(Failure::Outdated),
-            // An admin has withdrawn the permission, or has never given it for the operator's binding.
+            // An admin has withdrawn the permission, or has never given it for the operator's
+            // binding.
             Err(RequestError::Refused(_)) if change == "deleted" && key.namespace != self.instance.namespace => {
                 let message = format!(
-                    "Opsdeck may not delete {key}. An admin can: `{}`.",
+                    "Opsdeck may not delete {key}, so the watcher keeps these rights. An admin can: `{}`.",
                     key.delete_command()
                 );
                 Err(refused("WriteRefused", &message))

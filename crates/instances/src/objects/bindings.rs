@@ -78,8 +78,10 @@ pub(crate) fn refused_namespaces(instance: &Instance, grants: &[WatchGrant]) -> 
     let refused: Vec<&str> = (watched_namespaces(instance).into_iter())
         .filter(|namespace| !may_watch(grants, instance, namespace))
         .collect();
+    // Says nothing about the current rights: a binding that Opsdeck may not delete can remain.
     let message = format!(
-        "The watcher has no rights in {}. An admin can allow a namespace with --instance-watch-namespaces {}/{}={}.",
+        "No admin has allowed the watcher in {}. To allow a namespace, use --instance-watch-namespaces {}/{}={}, \
+         or instances.watchNamespaces in the chart.",
         refused.join(", "),
         instance.namespace(),
         instance.name(),

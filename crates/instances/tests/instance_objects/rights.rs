@@ -46,8 +46,8 @@ fn watcher_is_bound_only_where_allowed() {
     );
     assert_eq!(
         cluster.desired().problems[0].message,
-        "The watcher has no rights in vault. An admin can allow a namespace with --instance-watch-namespaces \
-         chat/main=vault."
+        "No admin has allowed the watcher in vault. To allow a namespace, use --instance-watch-namespaces \
+         chat/main=vault, or instances.watchNamespaces in the chart."
     );
 }
 

@@ -2,12 +2,13 @@
 
 use crate::{Cluster, noon, parse};
 use jiff::{Timestamp, ToSpan as _};
-use opsdeck_instances::{Probe, ProbeOutcome, Problem, REPROBE, should_probe, status};
+use opsdeck_instances::{Probe, ProbeOutcome, Problem, REPROBE, checklist, should_probe, status};
 use opsdeck_resources::{InstanceStatus, Kind, validation_errors};
 use serde_json::json;
 
 fn ready(mut cluster: Cluster) -> Cluster {
-    cluster.deployment = parse(json!({"spec": {"replicas": 1}, "status": {"replicas": 1, "readyReplicas": 1}}));
+    let counts = json!({"replicas": 1, "updatedReplicas": 1, "readyReplicas": 1});
+    cluster.deployment = parse(json!({"spec": {"replicas": 1}, "status": counts}));
     cluster
 }
 
@@ -131,7 +132,7 @@ fn missing_prerequisite_says_what_to_add() {
         ),
         (
             Cluster::plain().without_secret("tls"),
-            "TLSConfigured SecretMissing: Secret tls does not exist.",
+            "TLSConfigured SecretMissing: Secret tls does not exist. Create it with the keys tls.crt, tls.key and",
         ),
         (
             server(json!({"token": null})),
@@ -206,4 +207,42 @@ fn failed_apply_adds_a_sixth_condition() {
     assert_eq!(summary(&failed)[5], "Reconciled False NameTaken");
     cluster.instance.status = Some(failed);
     assert_eq!(status_of(&cluster, None), stored);
+}
+
+#[test]
+fn stuck_rollout_is_available_but_incomplete() {
+    let (mut cluster, stored) = reached();
+    assert_eq!(stored.conditions[3].message, "All replicas are ready.");
+    cluster.deployment = parse(json!({"status": {"replicas": 2, "updatedReplicas": 1, "readyReplicas": 1}}));
+    let status = status_of(&cluster, None);
+    assert_eq!(summary(&status), summary(&stored));
+    assert!(status.conditions[3].message.contains("the rollout is not complete"));
+}
+
+#[test]
+fn missing_api_keys_do_not_block() {
+    let cluster = ready(Cluster::with(json!({"apiKeys": {"name": "keys"}})));
+    let status = status_of(&cluster, None);
+    assert!(status.ready);
+    assert_eq!(summary(&status)[5], "Reconciled False SecretMissing");
+    assert!(status.conditions[5].message.starts_with("Secret keys does not exist"));
+    assert!(cluster.secret("keys", &[]).problems().is_empty());
+}
+
+#[test]
+fn deleted_token_suspends_the_probe() {
+    let cluster = Cluster::plain().without_secret("token");
+    let reachable = |cluster: &Cluster| summary(&status_of(cluster, None)).remove(4);
+    assert_eq!(reachable(&cluster), "ServerReachable Unknown DeploymentNotReady");
+    assert_eq!(reachable(&ready(cluster)), "ServerReachable Unknown ProbeSuspended");
+}
+
+#[test]
+fn checklist_names_missing_tls_secret() {
+    let mut cluster = Cluster::plain().without_secret("tls");
+    cluster.instance.status = Some(status_of(&cluster, None));
+    assert_eq!(
+        checklist(&cluster.instance, noon())[0].message,
+        "Opsdeck has no certificate from Secret tls. See the condition TLSConfigured."
+    );
 }

@@ -29,6 +29,8 @@ use std::sync::Arc;
 
 const INSTANCE_LABEL: &str = "platform.chatcli.io/instance";
 const INSTANCE_NAMESPACE_LABEL: &str = "platform.chatcli.io/instance-namespace";
+const NO_STATUS: &str = "No controller has written a status. Opsdeck does so only in the namespaces of \
+                         --manage-instances (permissions.instances in the chart).";
 const HIDDEN_REASON: &str = "The reason can name other namespaces, so it needs a cluster-wide role.";
 
 pub fn instance_item(instance: &Instance, active_instance: &ActiveInstance) -> InstanceItem {
@@ -184,12 +186,16 @@ fn condition(instance: &Instance, type_: &str) -> Condition {
         },
         None => {
             // The operator removes this condition if TLS is disabled.
-            let is_tls_disabled = type_ == TLS && !tls_enabled(instance);
+            let cause = if type_ == TLS && !tls_enabled(instance) {
+                Some(("TLSDisabled", "TLS is disabled for this instance"))
+            } else {
+                instance.status.is_none().then_some(("NoStatus", NO_STATUS))
+            };
             Condition {
                 kind: type_.to_owned(),
                 status: "Unknown".into(),
-                reason: is_tls_disabled.then(|| "TLSDisabled".into()),
-                message: is_tls_disabled.then(|| "TLS is disabled for this instance".into()),
+                reason: cause.map(|(reason, _)| reason.into()),
+                message: cause.map(|(_, message)| message.into()),
                 last_transition_time: None,
             }
         }

@@ -83,7 +83,13 @@ pub(super) fn fix_commands(instance: &Instance, condition: &Condition) -> Vec<St
             let refer = patch(&format!(r#"{{"security":{{"operatorTokenRef":{reference}}}}}"#));
             [create_token(&format!("{name}-operator"), "token"), vec![refer]].concat()
         }
-        (AVAILABLE, "" | "DeploymentNotReady") => vec![kubectl(&format!("describe deployment {name}"))],
+        (AVAILABLE, "" | "DeploymentNotReady") => vec![
+            kubectl(&format!(
+                "describe pods --selector app.kubernetes.io/name=chatcli,app.kubernetes.io/instance={name}"
+            )),
+            // Tells why there are no pods, for example because of a quota.
+            kubectl(&format!("describe deployment {name}")),
+        ],
         (REACHABLE, _) if connection.tls_secret.is_none() => enable_tls(),
         (REACHABLE, _) => vec![kubectl(&format!("logs deployment/{name}"))],
         _ => Vec::new(),

@@ -68,7 +68,32 @@ fn conditions_have_fixed_order() {
 fn disabled_tls_has_a_reason() {
     let plain = item(&instance("main"));
     assert_eq!(plain.conditions[0].reason.as_deref(), Some("TLSDisabled"));
-    assert_eq!(item(&instance("main").with(encrypted)).conditions[0].reason, None);
+    let partial = instance("main").with(encrypted).condition("Available", True, "");
+    assert_eq!(item(&partial).conditions[0].reason, None);
+}
+
+#[test]
+fn missing_status_has_a_reason() {
+    let stray = item(&instance("main").with(encrypted).with(|main| main.status = None));
+    for condition in stray.conditions {
+        assert_eq!(
+            (&*condition.status, condition.reason.as_deref()),
+            ("Unknown", Some("NoStatus"))
+        );
+        assert!(condition.message.unwrap().contains("--manage-instances"));
+    }
+}
+
+#[test]
+fn unready_instance_suggests_describing_pods() {
+    let unready = instance("main")
+        .condition("Available", False, "0/1 replicas ready")
+        .with(|main| main.status.as_mut().unwrap().conditions[0].reason = "DeploymentNotReady".into());
+    let commands = detail(&unready).fix_commands;
+    assert_eq!(
+        commands[0],
+        "kubectl --namespace shop describe pods --selector app.kubernetes.io/name=chatcli,app.kubernetes.io/instance=main"
+    );
 }
 
 #[test]
