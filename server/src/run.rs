@@ -72,8 +72,16 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     let logs = source::log_reader(&config).await?;
     let notifications = Arc::new(notifications::open(&config, &opened, started).await?);
     let explainer = explanations::open(&config, &opened).await?;
-    let (controllers, diagnosis, alerts) =
-        controllers::start(&config, &catalog, &opened, &fixes, &notifications, explainer.clone(), &metrics).await?;
+    let (controllers, diagnosis, alerts) = controllers::start(
+        &config,
+        &catalog,
+        &opened,
+        &fixes,
+        &notifications,
+        explainer.clone(),
+        &metrics,
+    )
+    .await?;
     let app = Arc::new(App {
         base_path: config.base_path,
         controllers: controllers.statuses(),

@@ -12,7 +12,9 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_cluster::{executor::Executor, log_reader::LogReader};
-use opsdeck_controllers::{alerts::Intake, explanations::Explainer, notifications::Directory, retention, runtime::Statuses};
+use opsdeck_controllers::{
+    alerts::Intake, explanations::Explainer, notifications::Directory, retention, runtime::Statuses,
+};
 use opsdeck_store::{
     catalog::Catalog,
     fixes::FixStore,

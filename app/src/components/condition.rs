@@ -45,7 +45,7 @@ fn explain(condition: &str) -> Explanation {
         },
         "Available" => Explanation {
             name: "Pods",
-            description: "All replicas are ready.",
+            description: "The requested number of replicas is ready.",
             problem: "Pods are not ready",
             when_false: "Some pods are missing or not ready. Check the events of the Deployment and the logs of its pods.",
             when_unknown: "There is no Deployment. See the conditions above.",

@@ -2,8 +2,8 @@
 
 use super::{
     aiops::AiopsArgs,
-    instances::InstanceArgs,
     explanations::ExplanationArgs,
+    instances::InstanceArgs,
     metrics::MetricsArgs,
     notifications::NotificationArgs,
     oidc::OidcArgs,

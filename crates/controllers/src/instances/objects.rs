@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 /// The objects that were read in this reconciliation. None for one that does not exist.
 pub(super) type Stored = BTreeMap<ObjectKey, Option<Value>>;
 
-/// Applies the objects that differ, and keeps `stored` current. Returns the problem that has stopped
-/// it, if that concerns an object that the pods need.
+/// Applies the objects that differ, and keeps `stored` current. Returns the problem that has
+/// stopped it, if that concerns an object that the pods need.
 pub(super) async fn apply(
     requests: &mut Requests<'_>,
     desired: &Desired,

@@ -1,4 +1,5 @@
-//! One reconciliation: reads what an Instance refers to, applies its objects, and writes its status.
+//! One reconciliation: reads what an Instance refers to, applies its objects, and writes its
+//! status.
 
 use super::{
     Settings,
