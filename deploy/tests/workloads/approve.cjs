@@ -9,11 +9,13 @@ async function approve(page) {
   await page.getByRole("button", { name: "Sign in" }).click();
 
   const card = page.getByRole("region", { name: "Fix", exact: true });
-  const button = card.getByRole("button", { name: "Approve", exact: true });
+  const button = card.locator("summary", { hasText: /^Approve\s*$/ });
   await button.waitFor();
   await page.locator("html[data-hydrated]").waitFor({ state: "attached" });
   console.log(await card.innerText());
   await button.click();
+  // The fix of an agent needs a confirmation.
+  await card.getByRole("button", { name: "Yes, approve" }).click();
   await expect(card.locator("> header .state")).toHaveText(/Approved|Applying|Verifying|Fixed/, { timeout: TIMEOUT });
 }
 

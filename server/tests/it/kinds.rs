@@ -36,6 +36,7 @@ const STATE_ROUTES: &[&str] = &[
     "/incidents/{name}/explanations",
     "/incidents/{name}/fixes",
     "/incidents/{name}/notifications",
+    "/model",
     "/notifications/channels",
     "/remediations/{name}/fix",
     "/remediations/{name}/patch",
