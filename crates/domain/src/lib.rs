@@ -29,5 +29,6 @@ pub mod session;
 pub mod sla;
 pub mod slo;
 pub mod status;
+pub mod stored;
 pub mod visibility;
 pub mod wire;
