@@ -64,7 +64,11 @@ cluster: ## Start a real Kubernetes API server with the sample objects
 	@scripts/tools.sh cluster
 	@source scripts/env.sh && $(CARGO_TEST) --quiet --test cluster -- --ignored --nocapture interactive
 
-soak: build ## Attack the release binary, and repeat the race, crash and network fault tests; OPSDECK_SEED=n sets the first seed
+soak: export OPSDECK_SEED := $(or $(OPSDECK_SEED),$(shell echo $$((RANDOM * 32768 + RANDOM))))
+soak: build ## Attack the release binary, and repeat the random, race and crash tests with a new seed, or with OPSDECK_SEED=n
+	@echo "== To repeat this run: make soak OPSDECK_SEED=$$OPSDECK_SEED"
+	@PROPTEST_RNG_SEED=$$OPSDECK_SEED PROPTEST_CASES=$${PROPTEST_CASES:-2048} $(CARGO_TEST) --quiet
+	@OPSDECK_BIN="$(TARGET_DIR)/release/opsdeck" scripts/test.sh contract
 	@OPSDECK_BIN="$(TARGET_DIR)/release/opsdeck" $(CARGO_TEST) --test it -- --ignored --nocapture --test-threads 1 soak
 	@scripts/tools.sh cluster
 	@source scripts/env.sh && $(CARGO_TEST) --test cluster -- --ignored --nocapture soak

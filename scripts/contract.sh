@@ -23,7 +23,8 @@ fuzz() {
   (
     cd "$work"
     python3 -m schemathesis.cli --config-file "$ROOT/contract/schemathesis.toml" run "$address/api/v1/openapi.json" \
-      --header "X-API-Key: $key" --request-timeout 10 --warnings off --no-color --workers 1 "$@"
+      --header "X-API-Key: $key" --request-timeout 10 --warnings off --no-color --workers 1 \
+      ${OPSDECK_SEED:+--seed "$OPSDECK_SEED"} "$@"
   )
   ! grep --quiet panicked "$work/log" || die "the server panicked: $(grep panicked "$work/log")"
 }
