@@ -30,5 +30,6 @@ pub mod sla;
 pub mod slo;
 pub mod status;
 pub mod stored;
+pub mod tenancy;
 pub mod visibility;
 pub mod wire;
