@@ -107,10 +107,19 @@ impl WindowSchedule {
         // An opening that spans midnight belongs to the day on which it starts.
         let today = after.to_zoned(self.zone.clone()).date();
         let first = today.yesterday().unwrap_or(today);
-        std::iter::successors(Some(first), |day| day.tomorrow().ok())
+        let mut daily = std::iter::successors(Some(first), |day| day.tomorrow().ok())
             .filter(|day| self.days.contains(&day.weekday()))
             .filter_map(|day| self.opening(day))
-            .filter(move |opening| opening.closes > after)
+            .peekable();
+        let joined = std::iter::from_fn(move || {
+            let mut opening = daily.next()?;
+            // Daylight saving can skip the closed hour between two days.
+            while let Some(next) = daily.next_if(|next| next.opens <= opening.closes) {
+                opening.closes = next.closes;
+            }
+            Some(opening)
+        });
+        joined.filter(move |opening| opening.closes > after)
     }
 
     /// Returns `None` if daylight saving skips the whole opening.
@@ -236,6 +245,18 @@ mod tests {
             Some(at("2026-04-05T00:00:00Z")),
             "2 o'clock is skipped on 29 March"
         );
+    }
+
+    #[test]
+    fn skipped_closed_hour_joins_openings() {
+        // Cairo's clocks went from 0:00 to 1:00 on Friday, 28 April 2023.
+        let window = WindowSchedule::new("Africa/Cairo", &["Thursday", "Friday"], 1, 0).unwrap();
+        let openings = window.openings(Timestamp::from_second(1_676_671_200).unwrap());
+        let openings: Vec<_> = openings.take(20).collect();
+        assert!(openings.windows(2).all(|pair| pair[0].closes < pair[1].opens));
+        let thursday = at("2023-04-27T12:00:00Z");
+        assert_eq!(window.next_change(thursday), Some(at("2023-04-28T21:00:00Z")));
+        assert_eq!(window.opens_after(thursday), Some(at("2023-05-03T22:00:00Z")));
     }
 
     prop_compose! {
