@@ -7,6 +7,9 @@ pub use typed::parse_typed;
 
 use jiff::SignedDuration;
 
+/// A longer text is invalid.
+const MAX_TEXT_BYTES: usize = 100;
+
 /// Reason why a duration is invalid.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum DurationError {
@@ -16,6 +19,9 @@ pub enum DurationError {
 
 /// Parses a duration. Units range from `ns` to `h`, the maximum is about 292 years.
 pub fn parse(text: &str) -> Result<SignedDuration, DurationError> {
+    if text.len() > MAX_TEXT_BYTES {
+        return Err(DurationError::Invalid);
+    }
     let (negative, digits) = match text.as_bytes().first() {
         Some(b'-') => (true, &text[1..]),
         Some(b'+') => (false, &text[1..]),
@@ -119,6 +125,7 @@ mod tests {
         ] {
             assert_eq!(parse(text), Err(DurationError::Invalid), "{text}");
         }
+        assert_eq!(parse(&"1s".repeat(51)), Err(DurationError::Invalid));
         for text in [
             "2600000h",
             "-2600000h",

@@ -18,6 +18,8 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use yaml::Node;
 
+/// Larger files are generated, such as bundles of CRDs.
+pub(crate) const MAX_FILE_BYTES: usize = 512 * 1024;
 /// A refusal lists no more places than this.
 const MAX_LISTED_PLACES: usize = 5;
 
@@ -127,7 +129,10 @@ impl<'a> Search<'a> {
         }
         format!(
             "No manifest, Kustomization or values file has the cluster's value for {subject}. Check spec.branch and \
-             spec.paths of the SourceRepository, or edit the repository by hand."
+             spec.paths of the SourceRepository, or edit the repository by hand. Files above {} KiB or with more \
+             than {} levels of nesting are not searched.",
+            MAX_FILE_BYTES / 1024,
+            yaml::MAX_DEPTH
         )
     }
 

@@ -24,8 +24,6 @@ use serde_json::Value;
 
 /// Each file takes one request, and GitHub allows 900 per minute.
 const MAX_FILES: usize = 500;
-/// Larger files are generated, such as bundles of CRDs.
-const MAX_FILE_BYTES: usize = 512 * 1024;
 const CONCURRENT_READS: usize = 8;
 
 /// The software of a Git server. Forgejo has the API of Gitea.
@@ -335,7 +333,7 @@ impl Repository {
             .map_err(|_| self.api.unexpected_response())?;
         let text = String::from_utf8(bytes)
             .ok()
-            .filter(|text| text.len() <= MAX_FILE_BYTES);
+            .filter(|text| text.len() <= edit::MAX_FILE_BYTES);
         Ok(text.map(|text| (entry.path, text)))
     }
 }

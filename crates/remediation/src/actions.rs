@@ -30,11 +30,13 @@ use crate::{
     reads::{Objects, Stop, refuse},
 };
 use opsdeck_diagnosis::ResourceRef;
-use opsdeck_resources::{shared::Action, vocabulary::ActionType};
+use opsdeck_resources::{manifest::depth, shared::Action, vocabulary::ActionType};
 use serde_json::Value;
 
 /// Limits the requests that one proposal causes.
 const MAX_ACTIONS: usize = 20;
+/// A fix is stored as JSON with the values that it writes, and serde_json reads 128 levels.
+const MAX_OBJECT_DEPTH: usize = 64;
 
 /// A row of the table.
 #[derive(Debug)]
@@ -135,6 +137,12 @@ pub fn resolve(
             Wait::Proven
         };
         spec.add_to(&mut builder, Input::new(spec, &action.params, &time))?;
+        if builder.steps.iter().any(|step| depth(&step.after) > MAX_OBJECT_DEPTH) {
+            return refuse(format!(
+                "{}: the object would have more than {MAX_OBJECT_DEPTH} levels of nesting. Check the value.",
+                spec.action
+            ));
+        }
     }
     workloads::warn_of_autoscaler(&mut builder)?;
     builder.fix.title = title(&builder);

@@ -42,7 +42,7 @@ pub struct Step {
     pub live: Value,
     /// The object after the earlier steps.
     before: Value,
-    after: Value,
+    pub(crate) after: Value,
     /// Replaces the command that follows from the request.
     pub(crate) command: Option<String>,
     pub(crate) undo_command: Option<String>,

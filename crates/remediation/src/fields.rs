@@ -1,10 +1,14 @@
 //! Reads, writes and compares the fields of an object by their paths.
 
-use crate::{FieldChange, PathSegment};
+use crate::{FieldChange, PathSegment, Refusal, reads::refuse};
 use opsdeck_diagnosis::is_map;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 
+/// The longest key in Kubernetes, that of an annotation, has 317 bytes.
+pub const MAX_PATH_BYTES: usize = 1024;
+/// Limits the recursion of [`set`]. The deepest field of a CronJob has about half as many.
+pub const MAX_PATH_SEGMENTS: usize = 32;
 /// Fields that identify the items of a list.
 const ITEM_KEYS: [&str; 2] = ["name", "key"];
 
@@ -78,13 +82,27 @@ pub fn keys(dotted: &str) -> Vec<PathSegment> {
 /// Parses a path in the notation of the diagnosis, such as `spec.ports[port=80].targetPort`.
 ///
 /// Only `object` tells whether brackets hold the key of a map or the name of an item.
-pub fn parse(text: &str, object: &Value) -> Vec<PathSegment> {
+pub fn parse(text: &str, object: &Value) -> Result<Vec<PathSegment>, Refusal> {
+    let invalid = |problem: &str| {
+        refuse(format!(
+            "The field path {problem}. Write it like spec.template.spec.containers[app].image."
+        ))
+    };
+    if text.len() > MAX_PATH_BYTES {
+        return invalid(&format!("is longer than {MAX_PATH_BYTES} bytes"));
+    }
     let mut path = Vec::new();
     let mut rest = text.trim_matches('.');
     while !rest.is_empty() {
+        if path.len() == MAX_PATH_SEGMENTS {
+            return invalid(&format!("has more than {MAX_PATH_SEGMENTS} parts"));
+        }
         let word;
         if let Some(bracketed) = rest.strip_prefix('[') {
-            (word, rest) = bracketed.split_once(']').unwrap_or((bracketed, ""));
+            let Some(parts) = bracketed.split_once(']') else {
+                return invalid("has a [ without a ]");
+            };
+            (word, rest) = parts;
             let is_key = match get(object, &path) {
                 Some(parent) => parent.is_object(),
                 None => names(&path)
@@ -98,11 +116,14 @@ pub fn parse(text: &str, object: &Value) -> Vec<PathSegment> {
             });
         } else {
             (word, rest) = rest.split_at(rest.find(['.', '[']).unwrap_or(rest.len()));
+            if word.contains(']') {
+                return invalid("has a ] without a [");
+            }
             path.push(PathSegment::Key(word.into()));
         }
         rest = rest.trim_start_matches('.');
     }
-    path
+    Ok(path)
 }
 
 fn item(text: &str) -> PathSegment {
@@ -119,13 +140,13 @@ fn item(text: &str) -> PathSegment {
 
 /// Formats a path so that [`parse`] reads it.
 pub fn text(path: &[PathSegment]) -> String {
-    let is_word = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
+    let is_word = |key: &str| !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
     let parts = path.iter().map(|segment| match segment {
         PathSegment::Key(key) if is_word(key) => format!(".{key}"),
         PathSegment::Key(key) => format!("[{key}]"),
         PathSegment::Index(index) => format!("[{index}]"),
         PathSegment::Item { key, value } => match value.as_str() {
-            Some(name) if key == "name" && name.parse::<usize>().is_err() => format!("[{name}]"),
+            Some(name) if key == "name" && name.parse::<usize>().is_err() && !name.contains('=') => format!("[{name}]"),
             Some(value) => format!("[{key}={value}]"),
             None => format!("[{key}={value}]"),
         },

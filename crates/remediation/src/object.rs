@@ -1,6 +1,6 @@
 //! Kubernetes objects as JSON. Typed structs would drop the fields of newer versions.
 
-use crate::{ObjectRef, Refusal, Rights, fields};
+use crate::{PathSegment, ObjectRef, Refusal, Rights, fields};
 use serde_json::{Value, json};
 
 /// The field manager of all writes.
@@ -226,6 +226,14 @@ pub(crate) fn writable(object: &Value) -> Value {
 pub(crate) fn put(object: &mut Value, dotted: &str, value: impl Into<Value>) {
     let value = Some(value.into()).filter(|value| !value.is_null());
     fields::set(object, &fields::keys(dotted), value);
+}
+
+/// Sets an entry of a map such as `metadata.annotations`. Does nothing if an earlier action has
+/// replaced the map by another type of value, which the API server refuses.
+pub(crate) fn put_entry(object: &mut Value, dotted: &str, key: &str, value: &str) {
+    let mut path = fields::keys(dotted);
+    path.push(PathSegment::Key(key.into()));
+    fields::set(object, &path, Some(value.into()));
 }
 
 /// Removes the labels that the controllers of Kubernetes add to a pod template or a Job.

@@ -6,6 +6,9 @@ use crate::{Address, Invalid, Kind};
 use serde_json::{Map, Value};
 use std::fmt;
 
+/// serde_json reads stored objects up to a depth of 128.
+const MAX_DEPTH: usize = 100;
+
 /// Position of an object in a manifest. Documents and items are counted from 1.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Position {
@@ -40,12 +43,26 @@ pub fn read(input: &[u8]) -> Result<Vec<(Position, Value)>, ParseError> {
         return Err(ParseError::Encoding);
     }
     let json: Result<Vec<Value>, _> = serde_json::Deserializer::from_str(&text).into_iter().collect();
-    let documents = json.or_else(|_| yaml::read(&text))?;
+    // JSON is also YAML, whose reader names the line that is nested too deeply.
+    let documents = match json {
+        Ok(documents) if documents.iter().all(|document| depth(document) <= MAX_DEPTH) => documents,
+        _ => yaml::read(&text)?,
+    };
     Ok(documents
         .into_iter()
         .zip(1..)
         .flat_map(|(document, number)| objects(document, number))
         .collect())
+}
+
+/// Returns the number of lists and objects around the innermost value.
+pub fn depth(value: &Value) -> usize {
+    let deepest = match value {
+        Value::Array(items) => items.iter().map(depth).max(),
+        Value::Object(members) => members.values().map(depth).max(),
+        _ => None,
+    };
+    deepest.map_or(0, |deepest| deepest + 1)
 }
 
 fn objects(document: Value, number: usize) -> Vec<(Position, Value)> {
@@ -196,6 +213,14 @@ mod tests {
         ] {
             assert_eq!(values(text), std::slice::from_ref(&expected), "{text:?}");
         }
+    }
+
+    #[test]
+    fn deep_json_is_refused_like_yaml() {
+        let nested = |levels: usize| r#"{"a":"#.repeat(levels) + "1" + &"}".repeat(levels);
+        assert_eq!(values(&nested(100)).len(), 1);
+        let error = read(nested(101).as_bytes()).expect_err("a deep manifest");
+        assert!(error.to_string().ends_with("more than 100 levels of nesting"), "{error}");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Parses durations as people type them, in English and Portuguese.
 
-use super::{DurationError, parse};
+use super::{DurationError, MAX_TEXT_BYTES, parse};
 use jiff::SignedDuration;
 use regex::Regex;
 use std::sync::LazyLock;
@@ -35,6 +35,9 @@ static TERM: LazyLock<Regex> = LazyLock::new(|| {
 
 /// Parses Go's format, and texts such as `2 hours`, `1d`, `1h30`, `1,5 H` and `1 hora e 30 min`.
 pub fn parse_typed(text: &str) -> Result<SignedDuration, DurationError> {
+    if text.len() > MAX_TEXT_BYTES {
+        return Err(DurationError::Invalid);
+    }
     let mut text = text.trim().to_lowercase();
     match parse(&text) {
         Err(DurationError::Invalid) => {}

@@ -7,7 +7,7 @@ use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, Span, StructureSty
 use std::{collections::HashSet, ops::Range};
 
 /// Limits the recursion. Manifests with schemas reach about half of it.
-const MAX_DEPTH: usize = 100;
+pub(super) const MAX_DEPTH: usize = 100;
 
 #[derive(Debug)]
 pub(super) struct Node {

@@ -4,7 +4,7 @@ use super::{Input, privileges, workloads};
 use crate::{
     ObjectRef, Refusal, Wait, commands,
     draft::Builder,
-    object::Object as _,
+    object::{Object as _, put_entry},
     progress::has_rollout,
     reads::{Stop, refuse},
 };
@@ -17,7 +17,7 @@ pub(super) fn patch_config(builder: &mut Builder<'_>, input: Input<'_>) -> Resul
     let mut after = before.clone();
     let mut keys = Vec::new();
     for (key, value) in input.others() {
-        after["data"][key] = value.into();
+        put_entry(&mut after, "data", key, value);
         keys.push(key);
     }
     if keys.is_empty() {

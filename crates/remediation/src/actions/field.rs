@@ -80,7 +80,7 @@ const NUMBERS_OR_TEXTS: [&str; 5] = ["maxSurge", "maxUnavailable", "minAvailable
 
 pub(super) fn revert(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
     let before = builder.target()?;
-    let path = fields::parse(input.text("field"), &before);
+    let path = fields::parse(input.text("field"), &before)?;
     let field = fields::text(&path);
     let allowed = REVERTIBLE_FIELDS.iter().find(|allowed| allowed.kind == before.kind());
     let (risk, allowed) = allowed.map_or((High, &[][..]), |allowed| (allowed.risk, allowed.fields));

@@ -4,7 +4,7 @@ use super::{Edit, Input, workloads::set_title};
 use crate::{
     Check, Refusal,
     draft::Builder,
-    object::{Object as _, put, remove_job_identity},
+    object::{Object as _, put, put_entry, remove_job_identity},
     reads::{Stop, refuse},
     revisions::Revision,
 };
@@ -83,7 +83,7 @@ pub(super) fn trigger(builder: &mut Builder<'_>, _: Input<'_>) -> Result<(), Sto
         "metadata.annotations",
         template.at("/metadata/annotations").clone(),
     );
-    manifest["metadata"]["annotations"]["cronjob.kubernetes.io/instantiate"] = "manual".into();
+    put_entry(&mut manifest, "metadata.annotations", "cronjob.kubernetes.io/instantiate", "manual");
     set_cron_job(&mut manifest, cron_job.name(), cron_job.uid());
     builder.create(format!("Run {} now as {name}", cron_job.label()), manifest);
     Ok(())

@@ -47,7 +47,7 @@ fn read_document(builder: &Builder<'_>, input: Input<'_>, default_key: &str) -> 
     match serde_saphyr::from_str(text) {
         Ok(document @ Value::Object(_)) => Ok(document),
         _ => refuse(format!(
-            "The key {key} of {} must hold one object as YAML or JSON.",
+            "The key {key} of {} must hold one object as YAML or JSON, with at most 64 levels of nesting.",
             config.label()
         )),
     }

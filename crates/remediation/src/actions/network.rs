@@ -3,7 +3,7 @@
 use super::{Input, privileges};
 use crate::{
     draft::Builder,
-    object::{Object as _, put},
+    object::{Object as _, put, put_entry},
     reads::{Stop, refuse},
 };
 use serde_json::{Value, json};
@@ -34,7 +34,7 @@ pub(super) fn update_ingress(builder: &mut Builder<'_>, input: Input<'_>) -> Res
         }
     }
     for (name, value) in input.others() {
-        ingress["metadata"]["annotations"][name] = value.into();
+        put_entry(&mut ingress, "metadata.annotations", name, value);
     }
     privileges::require_none_added(builder, &before, &ingress)?;
     builder.patch(format!("Update {}", ingress.label()), ingress).map(drop)

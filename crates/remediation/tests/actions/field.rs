@@ -16,7 +16,7 @@ fn service() -> World {
 fn set(mut world: World, field: &str, value: &str) -> Value {
     let fix = world.prepare("RevertField", &[("field", field), ("value", value)]);
     world.patch(&fix);
-    let path = fields::parse(field, &world.0[0]);
+    let path = fields::parse(field, &world.0[0]).unwrap();
     assert_eq!(fields::text(&path), field);
     fields::get(&world.0[0], &path).cloned().unwrap_or_default()
 }
@@ -122,6 +122,50 @@ fn own_pod_runs_no_other_code() {
         &[("field", &format!("{CONTAINER}.image")), ("value", "other:1")],
     );
     assert_contains(&refusal, "image of Opsdeck's container");
+}
+
+#[test]
+fn path_beyond_limits_is_refused() {
+    for (path, reason) in [
+        (".a".repeat(15_000), "longer than 1024 bytes"),
+        (".a".repeat(30), "more than 32 parts"),
+        (".containers[app".into(), "[ without a ]"),
+        (".containers]".into(), "] without a ["),
+    ] {
+        let field = format!("spec.template.spec{path}");
+        let refusal = deployment().refusal("RevertField", &[("field", &field), ("value", "1")]);
+        assert_contains(&refusal, reason);
+    }
+}
+
+#[test]
+fn deeply_nested_value_is_refused() {
+    let nested = |levels: usize| r#"{"a":"#.repeat(levels) + "1" + &"}".repeat(levels);
+    let field = format!("spec.template.spec{}", ".a".repeat(29));
+    let refusal = deployment().refusal("RevertField", &[("field", &field), ("value", &nested(33))]);
+    assert_contains(&refusal, "more than 64 levels");
+
+    let policy = World(vec![object("NetworkPolicy", "web", json!({"spec": {}}))]);
+    let patch = format!(r#"{{"spec": {}}}"#, nested(125));
+    let refusal = policy.refusal("PatchNetworkPolicy", &[("networkPolicy", "web"), ("patch", &patch)]);
+    assert_contains(&refusal, "more than 64 levels");
+
+    // Each alias nests the one before.
+    let levels = (1..100).map(|level| format!("a{level}: &a{level} {}*a{}{}\n", "[".repeat(40), level - 1, "]".repeat(40)));
+    let manifest = format!("a0: &a0 1\n{}", levels.collect::<String>());
+    let config = World(vec![object("ConfigMap", "web", json!({"data": {"manifest.yaml": manifest}}))]);
+    assert_contains(&config.refusal("ApplyManifest", &[("configmap", "web")]), "64 levels");
+}
+
+#[test]
+fn map_of_wrong_type_stays_unchanged() {
+    let world = World(vec![object("ConfigMap", "web", json!({"data": {}}))]);
+    let actions = [
+        action("RevertField", &[("field", "data"), ("value", "1")]),
+        action("PatchConfig", &[("configmap", "web"), ("mode", "safe")]),
+    ];
+    let fix = world.prepare_all(&actions).unwrap();
+    assert_eq!(crate::titles(&fix), ["Set data of ConfigMap web"]);
 }
 
 #[test]

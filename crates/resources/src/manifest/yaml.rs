@@ -1,12 +1,9 @@
 //! Builds JSON values from YAML events. serde-saphyr reads the commit `12e45678`, which kubectl
 //! prints without quotes, as an infinite number.
 
-use super::ParseError;
+use super::{MAX_DEPTH, ParseError};
 use serde_json::{Map, Number, Value};
 use serde_saphyr::granit_parser::{self, Event, Marker, Parser, ScalarStyle, Span, StrInput};
-
-/// serde_json reads stored objects up to a depth of 128.
-const MAX_DEPTH: usize = 100;
 
 pub(super) fn read(text: &str) -> Result<Vec<Value>, ParseError> {
     let options = granit_parser::options! { emit_comments: false };
