@@ -1,7 +1,7 @@
 SHELL := bash
 .DEFAULT_GOAL := help
 .PHONY: help run server build build-static dist test test-system test-rust test-cluster test-e2e test-node \
-	conformance contract generate cluster soak measure measure-diagnosis bench lint fmt deny bundle shots
+	conformance contract generate cluster soak fuzz measure measure-diagnosis bench lint fmt deny bundle shots
 
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),$(CURDIR)/target)
 # A selection of packages would change the features of dependencies, and compile them again.
@@ -76,6 +76,9 @@ soak: build ## Attack the release binary, and repeat the random, race and crash 
 	@OPSDECK_ROUNDS=$${OPSDECK_ROUNDS:-100} $(CARGO_TEST) --test store -- crash
 	@source scripts/env.sh && OPSDECK_ROUNDS=$${OPSDECK_ROUNDS:-100} OPSDECK_SCHEDULES=$${OPSDECK_SCHEDULES:-200} \
 		$(CARGO_TEST) --test cluster -- --ignored --nocapture network_faults concurrent_votes
+
+fuzz: ## Fuzz the parsers with libFuzzer; select some with TARGETS=alerts, and the seconds for each with DURATION=600
+	@scripts/fuzz.sh $(or $(DURATION),600) $(TARGETS)
 
 measure: ## Measure memory and start-up time by number of objects; OPSDECK_OBJECTS='1000 10000'
 	@scripts/tools.sh cluster

@@ -242,6 +242,24 @@ for_node() {
     /usr/lib/cni/bridge:containernetworking-plugins
 }
 
+# install_libfuzzer ROOT. As a dependency of the workspace, libfuzzer-sys would enable a feature of
+# the crate cc, and so compile most other dependencies again.
+install_libfuzzer() {
+  printf '%s\n' '[workspace]' '[package]' 'name = "tool"' 'edition = "2024"' '[lib]' 'path = "lib.rs"' \
+    '[dependencies]' "libfuzzer-sys = '=$LIBFUZZER_SYS'" >"$1/Cargo.toml"
+  touch "$1/lib.rs"
+  "${CARGO:-cargo}" build --quiet --release --manifest-path "$1/Cargo.toml" --target-dir "$1/target"
+  mv "$1"/target/release/deps/*.rlib "$1"
+  mv "$1"/liblibfuzzer_sys-*.rlib "$1/liblibfuzzer_sys.rlib"
+  rm -rf "$1/target"
+}
+
+for_fuzz() {
+  for_rust
+  require c++ "install a C++ compiler, on Debian: apt-get install build-essential"
+  cached "libfuzzer-$LIBFUZZER_SYS-$RUST" install_libfuzzer
+}
+
 for_deny() {
   for_rust
   cached "cargo-deny-$CARGO_DENY" install_crate cargo-deny "$CARGO_DENY" --locked

@@ -3,10 +3,10 @@
 mod data;
 mod instructions;
 
-use crate::{Facts, scope::Scope, text};
+use crate::{Error, Facts, answer, scope::Scope, text};
 use opsdeck_api::{
     ResourceRef,
-    explanation::{SentPart, TokenUsage},
+    explanation::{ModelAnswer, SentPart, TokenUsage},
     insight::SuggestedAction,
 };
 use opsdeck_resources::Action;
@@ -83,6 +83,12 @@ impl Question {
             added_tokens: INSTANCE_TOKENS,
             answer_tokens: DEFAULT_ANSWER_TOKENS,
         }
+    }
+
+    /// Reads and checks the text that a model has sent for this question. `is_cut` tells that the
+    /// model has reached its token limit.
+    pub fn read_answer(&self, text: &str, is_cut: bool) -> Result<ModelAnswer, Error> {
+        answer::parse(text, is_cut).check(&self.scope)
     }
 
     /// Returns the object that all suggested actions refer to.
