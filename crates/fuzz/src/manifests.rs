@@ -42,6 +42,9 @@ fn seeds() -> Vec<Vec<u8>> {
     let documents: Vec<_> = text.split("\n---\n").collect();
     let objects = manifest::read(documents[1].as_bytes()).unwrap();
     let list = json!({"apiVersion": "v1", "kind": "List", "items": [objects[0].1]}).to_string();
-    let utf_16 = format!("\u{feff}{list}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let utf_16 = format!("\u{feff}{list}")
+        .encode_utf16()
+        .flat_map(u16::to_le_bytes)
+        .collect();
     [crate::seeds(documents), vec![list.into_bytes(), utf_16]].concat()
 }

@@ -3,6 +3,7 @@
 mod image;
 mod kustomization;
 mod manifest;
+mod namespaces;
 pub(crate) mod render;
 mod splice;
 mod values;
@@ -31,8 +32,10 @@ pub type Files = BTreeMap<String, String>;
 pub enum Scope {
     /// The target of the fix alone, so any values file can be its own.
     Workload,
-    /// Many workloads.
+    /// Many workloads of the target's namespace.
     Shared,
+    /// Workloads of any namespace, so a file must show that it belongs to that of the target.
+    Cluster,
 }
 
 #[derive(Debug)]
@@ -64,8 +67,13 @@ struct Place<'a> {
 
 /// Returns the files that the fix changes, with their new texts.
 pub fn apply(fix: &PreparedFix, files: &Files, scope: Scope) -> Result<Files, Error> {
-    let documents: Vec<_> = files.iter().flat_map(|(file, text)| documents(file, text)).collect();
+    let mut documents: Vec<_> = files.iter().flat_map(|(file, text)| documents(file, text)).collect();
     let fix = in_git(fix)?;
+    // A fix changes the objects of one namespace, and nodes.
+    let mut changed_namespaces = fields(&fix).map(|(object, _)| object.namespace.as_str());
+    if let (Scope::Cluster, Some(namespace)) = (scope, changed_namespaces.find(|name| !name.is_empty())) {
+        namespaces::retain(&mut documents, namespace);
+    }
     let mut changed = Files::new();
     for (object, field) in fields(&fix) {
         let search = Search {
@@ -127,10 +135,18 @@ impl<'a> Search<'a> {
                  that replaces the value."
             );
         }
+        let namespace = &self.object.namespace;
+        let unassigned = match self.scope {
+            Scope::Cluster if !namespace.is_empty() => format!(
+                " The SourceRepository is for all namespaces, so only files that the repository assigns to \
+                 {namespace} count. An admin can register the paths of {namespace} in another SourceRepository."
+            ),
+            _ => String::new(),
+        };
         format!(
             "No manifest, Kustomization or values file has the cluster's value for {subject}. Check spec.branch and \
              spec.paths of the SourceRepository, or edit the repository by hand. Files above {} KiB or with more \
-             than {} levels of nesting are not searched.",
+             than {} levels of nesting are not searched.{unassigned}",
             MAX_FILE_BYTES / 1024,
             yaml::MAX_DEPTH
         )

@@ -121,10 +121,10 @@ impl Registration {
             forge: forge
                 .map(|name| Kind::from_name(name).ok_or_else(unknown_forge))
                 .transpose()?,
-            scope: if spec.resource.name == ANY {
-                Scope::Shared
-            } else {
-                Scope::Workload
+            scope: match (spec.resource.namespace.as_str(), spec.resource.name.as_str()) {
+                (ANY, _) => Scope::Cluster,
+                (_, ANY) => Scope::Shared,
+                _ => Scope::Workload,
             },
         })
     }

@@ -1,6 +1,6 @@
 //! Kubernetes objects as JSON. Typed structs would drop the fields of newer versions.
 
-use crate::{PathSegment, ObjectRef, Refusal, Rights, fields};
+use crate::{ObjectRef, PathSegment, Refusal, Rights, fields};
 use serde_json::{Value, json};
 
 /// The field manager of all writes.

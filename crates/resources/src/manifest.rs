@@ -220,7 +220,10 @@ mod tests {
         let nested = |levels: usize| r#"{"a":"#.repeat(levels) + "1" + &"}".repeat(levels);
         assert_eq!(values(&nested(100)).len(), 1);
         let error = read(nested(101).as_bytes()).expect_err("a deep manifest");
-        assert!(error.to_string().ends_with("more than 100 levels of nesting"), "{error}");
+        assert!(
+            error.to_string().ends_with("more than 100 levels of nesting"),
+            "{error}"
+        );
     }
 
     #[test]

@@ -84,14 +84,17 @@ fn sets_replicas(search: &Search<'_>, entry: &Node) -> bool {
             .is_some_and(|name| original_names(search).contains(&name))
 }
 
+pub(super) fn has_file_name(document: &Document<'_>) -> bool {
+    FILE_NAMES.contains(&document.file.rsplit('/').next().unwrap_or_default())
+}
+
 /// Returns the Kustomizations that can apply to the namespace of the object.
 fn kustomizations<'a>(search: &Search<'a>) -> impl Iterator<Item = Kustomization<'a>> {
     search.documents.iter().filter_map(move |document| {
         let root = &document.root;
-        let has_file_name = FILE_NAMES.contains(&document.file.rsplit('/').next()?);
         let (path, settings, namespace) = match root.get("spec") {
             Some(spec) if root.string("kind") == Some("Kustomization") => (vec![key("spec")], spec, "targetNamespace"),
-            None if has_file_name => (Vec::new(), root, "namespace"),
+            None if has_file_name(document) => (Vec::new(), root, "namespace"),
             _ => return None,
         };
         search

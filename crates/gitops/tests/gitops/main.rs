@@ -6,6 +6,7 @@ mod charts;
 mod description;
 mod forges;
 mod manifests;
+mod namespaces;
 mod patch;
 mod registration;
 mod stand_in;

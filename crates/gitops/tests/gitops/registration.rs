@@ -12,7 +12,7 @@ use serde_json::{Value, from_value, json};
 const URL: &str = "https://git.test/acme/deploy.git";
 
 /// `resource` is `kind/namespace/name`.
-fn repository(namespace: &str, name: &str, resource: &str, mut spec: Value) -> SourceRepository {
+pub(crate) fn repository(namespace: &str, name: &str, resource: &str, mut spec: Value) -> SourceRepository {
     let parts: Vec<_> = resource.split('/').collect();
     spec["resource"] = json!({"kind": parts[0], "namespace": parts[1], "name": parts[2]});
     spec["secretRef"] = "git".into();
@@ -20,7 +20,7 @@ fn repository(namespace: &str, name: &str, resource: &str, mut spec: Value) -> S
 }
 
 pub(crate) fn registration(spec: Value) -> Result<Registration, opsdeck_gitops::Error> {
-    Registration::new(&repository("opsdeck", "deploy", "*/*/*", spec))
+    Registration::new(&repository("opsdeck", "deploy", "*/shop/*", spec))
 }
 
 fn selected(repositories: &[(&str, &str)]) -> String {

@@ -83,7 +83,12 @@ pub(super) fn trigger(builder: &mut Builder<'_>, _: Input<'_>) -> Result<(), Sto
         "metadata.annotations",
         template.at("/metadata/annotations").clone(),
     );
-    put_entry(&mut manifest, "metadata.annotations", "cronjob.kubernetes.io/instantiate", "manual");
+    put_entry(
+        &mut manifest,
+        "metadata.annotations",
+        "cronjob.kubernetes.io/instantiate",
+        "manual",
+    );
     set_cron_job(&mut manifest, cron_job.name(), cron_job.uid());
     builder.create(format!("Run {} now as {name}", cron_job.label()), manifest);
     Ok(())

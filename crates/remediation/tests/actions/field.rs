@@ -151,9 +151,20 @@ fn deeply_nested_value_is_refused() {
     assert_contains(&refusal, "more than 64 levels");
 
     // Each alias nests the one before.
-    let levels = (1..100).map(|level| format!("a{level}: &a{level} {}*a{}{}\n", "[".repeat(40), level - 1, "]".repeat(40)));
+    let levels = (1..100).map(|level| {
+        format!(
+            "a{level}: &a{level} {}*a{}{}\n",
+            "[".repeat(40),
+            level - 1,
+            "]".repeat(40)
+        )
+    });
     let manifest = format!("a0: &a0 1\n{}", levels.collect::<String>());
-    let config = World(vec![object("ConfigMap", "web", json!({"data": {"manifest.yaml": manifest}}))]);
+    let config = World(vec![object(
+        "ConfigMap",
+        "web",
+        json!({"data": {"manifest.yaml": manifest}}),
+    )]);
     assert_contains(&config.refusal("ApplyManifest", &[("configmap", "web")]), "64 levels");
 }
 
