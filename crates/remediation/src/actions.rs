@@ -24,7 +24,7 @@ pub use opsdeck_api::fix::ParamError;
 
 use self::params::Input;
 use crate::{
-    Refusal, Rights, Risk, Wait,
+    Refusal, Request, Rights, Risk, Wait,
     draft::{Builder, Draft, FixContext, join_titles},
     object::Object as _,
     reads::{Objects, Stop, refuse},
@@ -142,6 +142,12 @@ pub fn resolve(
                 "{}: the object would have more than {MAX_OBJECT_DEPTH} levels of nesting. Check the value.",
                 spec.action
             ));
+        }
+    }
+    // Several actions can restore one earlier value, so only the joined patches are checked.
+    for step in &builder.steps {
+        if matches!(step.operation.request, Request::Patch { .. }) {
+            privileges::require_none_added(&builder, &step.before, &step.after)?;
         }
     }
     workloads::warn_of_autoscaler(&mut builder)?;

@@ -41,7 +41,7 @@ pub struct Step {
     /// The object in the cluster. Null if the operation creates it.
     pub live: Value,
     /// The object after the earlier steps.
-    before: Value,
+    pub(crate) before: Value,
     pub(crate) after: Value,
     /// Replaces the command that follows from the request.
     pub(crate) command: Option<String>,

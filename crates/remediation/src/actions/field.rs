@@ -1,6 +1,6 @@
 //! `RevertField`: sets one field of the target.
 
-use super::{Input, privileges};
+use super::Input;
 use crate::{
     PathSegment, Rights,
     Risk::{self, High, Medium},
@@ -102,7 +102,6 @@ pub(super) fn revert(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), 
     if after.replicas() == 0 && before.replicas() != 0 {
         return refuse("Only the scale actions stop a workload, with containment set to true.");
     }
-    privileges::require_none_added(builder, &before, &after)?;
     let risk = if runs_new_code(builder, &before, &after)? {
         High
     } else {

@@ -81,10 +81,10 @@ pub(super) fn apply(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
             json_patch::merge(&mut manifest["metadata"][name], entries);
         }
     }
-    privileges::require_none_added(builder, existing.as_ref().unwrap_or(&Value::Null), &manifest)?;
     match existing {
         Some(_) => builder.patch(format!("Replace {object}"), manifest).map(drop),
         None => {
+            privileges::require_none_added(builder, &Value::Null, &manifest)?;
             builder.create(format!("Create {object}"), manifest);
             Ok(())
         }
@@ -110,7 +110,6 @@ pub(super) fn replace_job_template(builder: &mut Builder<'_>, input: Input<'_>) 
                 "spec.jobTemplate",
                 read_document(builder, input, JOB_TEMPLATE_KEY)?,
             );
-            privileges::require_none_added(builder, &before, &cron_job)?;
             format!("Replace the template of {}", before.label())
         }
         (Some(_), Some(_)) => return refuse("ReplaceCronJobTemplate: set job or configmap, not both."),

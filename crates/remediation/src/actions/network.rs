@@ -1,6 +1,6 @@
 //! Actions on Ingresses and NetworkPolicies.
 
-use super::{Input, privileges};
+use super::Input;
 use crate::{
     draft::Builder,
     object::{Object as _, put, put_entry},
@@ -36,7 +36,6 @@ pub(super) fn update_ingress(builder: &mut Builder<'_>, input: Input<'_>) -> Res
     for (name, value) in input.others() {
         put_entry(&mut ingress, "metadata.annotations", name, value);
     }
-    privileges::require_none_added(builder, &before, &ingress)?;
     builder.patch(format!("Update {}", ingress.label()), ingress).map(drop)
 }
 

@@ -1,8 +1,8 @@
 //! Keeps a proposal from using Opsdeck's rights to gain rights of its own.
 //!
 //! A pod template may only have the privileges that its workload has or has had. The list follows
-//! the profile "restricted":
-//! <https://kubernetes.io/docs/concepts/security/pod-security-standards/>.
+//! the profile "restricted" (<https://kubernetes.io/docs/concepts/security/pod-security-standards/>),
+//! and adds what a pod can take from other teams: credentials, nodes, priority and data.
 
 use crate::{
     Refusal,
@@ -29,6 +29,30 @@ const SAFE_VOLUME_FIELDS: [&str; 8] = [
     "secret",
 ];
 
+/// Fields of a pod that take a node, its room or its devices, or that redirect connections.
+const GRANTING_FIELDS: [&str; 6] = [
+    "dnsConfig",
+    "hostAliases",
+    "nodeName",
+    "priorityClassName",
+    "resourceClaims",
+    "tolerations",
+];
+/// Starts of the annotations that select AppArmor and seccomp profiles.
+const PROFILE_ANNOTATIONS: [&str; 3] = [
+    "container.apparmor.security.beta.kubernetes.io/",
+    "container.seccomp.security.alpha.kubernetes.io/",
+    "seccomp.security.alpha.kubernetes.io/",
+];
+/// The probes and hooks of a container. The kubelet sends their requests from the node.
+const HANDLERS: [&str; 5] = [
+    "/lifecycle/postStart",
+    "/lifecycle/preStop",
+    "/livenessProbe",
+    "/readinessProbe",
+    "/startupProbe",
+];
+
 fn belongs_to_opsdeck(object: &Value) -> bool {
     object["metadata"]["labels"]["app.kubernetes.io/name"] == "opsdeck"
 }
@@ -53,14 +77,16 @@ pub(super) fn require_none_added(builder: &Builder<'_>, before: &Value, after: &
         added.extend(of_pod(after.template(), is_own));
         if before.is_null() {
             let target = if_readable(builder.target())?;
-            known.extend([service_account(&Value::Null), Privilege::new(TOKEN)]);
+            known.extend(grants(&Value::Null));
             if !belongs_to_opsdeck(&target) {
-                known.extend(credentials(target.template()));
+                known.extend(grants(target.template()));
             }
         } else {
             known.extend(of_pod(before.template(), is_own));
-            for revision in Revisions::read(before, builder.objects)?.all {
-                known.extend(of_pod(&revision.template, is_own));
+            if !added.is_subset(&known) {
+                for revision in Revisions::read(before, builder.objects)?.all {
+                    known.extend(of_pod(&revision.template, is_own));
+                }
             }
         }
     }
@@ -100,9 +126,23 @@ fn of_object(object: &Value) -> BTreeSet<Privilege> {
     let snippets = snippets.map(|(name, value)| Privilege::with_value(format!("annotation {name}"), value));
     // An external IP takes over the traffic of the whole cluster to that address.
     let addresses = object.items("/spec/externalIPs").iter();
-    snippets
-        .chain(addresses.map(|address| Privilege::with_value("externalIPs", address)))
-        .collect()
+    let addresses = addresses.map(|address| Privilege::with_value("externalIPs", address));
+    let service_type =
+        Some(object.text("/spec/type")).filter(|name| object.kind() == "Service" && !["", "ClusterIP"].contains(name));
+    let service_type = service_type.map(|name| Privilege::new(format!("type {name}")));
+    let claims = object.items("/spec/volumeClaimTemplates").iter().flat_map(of_claim);
+    snippets.chain(addresses).chain(service_type).chain(claims).collect()
+}
+
+/// Returns the existing data that the template of a volume claim binds or copies.
+fn of_claim(claim: &Value) -> impl Iterator<Item = Privilege> {
+    let fields = ["dataSource", "dataSourceRef", "selector", "volumeName"].into_iter();
+    fields.filter_map(|field| {
+        Some(Privilege::with_value(
+            format!("{field} of a volume claim"),
+            claim["spec"].get(field)?,
+        ))
+    })
 }
 
 fn entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
@@ -115,13 +155,46 @@ fn service_account(template: &Value) -> Privilege {
     Privilege::new(format!("service account {}", name.unwrap_or("default")))
 }
 
-/// Returns the service account, the Secrets and the volume claims of a pod.
-fn credentials(template: &Value) -> BTreeSet<Privilege> {
+/// Returns the privileges that "restricted" allows. A new workload may have those of the target.
+fn grants(template: &Value) -> BTreeSet<Privilege> {
+    let pod = &template["spec"];
     let objects = ["Secret", "PersistentVolumeClaim"].into_iter().flat_map(|kind| {
         let names = references(template, kind).into_iter();
         names.map(move |name| Privilege::new(format!("{kind} {name}")))
     });
-    objects.chain([service_account(template)]).collect()
+    let mut privileges: BTreeSet<_> = objects.chain([service_account(template)]).collect();
+    for field in GRANTING_FIELDS {
+        let values = pod[field]
+            .as_array()
+            .map_or(std::slice::from_ref(&pod[field]), Vec::as_slice);
+        let values = values.iter().filter(|value| !value.is_null() && *value != "");
+        privileges.extend(values.map(|value| Privilege::with_value(field, value)));
+    }
+    // The default counts too, because it can take a pod out of its sandbox.
+    let runtime = pod["runtimeClassName"].as_str().unwrap_or("default");
+    privileges.insert(Privilege::new(format!("runtime class {runtime}")));
+    if pod["hostUsers"] != false {
+        privileges.insert(Privilege::new("hostUsers is not false"));
+    }
+    if !["", "default-scheduler"].contains(&pod.text("/schedulerName")) {
+        privileges.insert(Privilege::with_value("schedulerName", &pod["schedulerName"]));
+    }
+    if pod["automountServiceAccountToken"] != false {
+        privileges.insert(Privilege::new(TOKEN));
+    }
+    for volume in pod.items("/volumes") {
+        privileges.extend(of_claim(volume.at("/ephemeral/volumeClaimTemplate")));
+        for (field, source) in volume.items("/projected/sources").iter().flat_map(entries) {
+            // Cloud providers and Vault accept a token with their audience as a credential.
+            privileges.extend(match (field.as_str(), source.text("/audience")) {
+                ("serviceAccountToken", "") => Some(Privilege::new(TOKEN)),
+                ("serviceAccountToken", audience) => Some(Privilege::new(format!("{TOKEN} for {audience}"))),
+                ("podCertificate", _) => Some(Privilege::with_value(field, &source["signerName"])),
+                _ => None,
+            });
+        }
+    }
+    privileges
 }
 
 /// Returns the names of the ConfigMaps, Secrets or PersistentVolumeClaims that a pod uses.
@@ -157,7 +230,7 @@ pub(super) fn references<'a>(value: &'a Value, kind: &str) -> Vec<&'a str> {
 /// In Opsdeck's own pod, other code would have Opsdeck's rights.
 fn of_pod(template: &Value, is_own: bool) -> BTreeSet<Privilege> {
     let pod = &template["spec"];
-    let mut privileges = credentials(template);
+    let mut privileges = grants(template);
     let is_enabled = |field: &&str| pod[field] == true;
     privileges.extend(
         ["hostNetwork", "hostPID", "hostIPC"]
@@ -165,24 +238,22 @@ fn of_pod(template: &Value, is_own: bool) -> BTreeSet<Privilege> {
             .filter(is_enabled)
             .map(Privilege::new),
     );
-    let mut sources = pod
-        .items("/volumes")
-        .iter()
-        .flat_map(|volume| volume.items("/projected/sources"));
-    if pod["automountServiceAccountToken"] != false || sources.any(|source| source["serviceAccountToken"].is_object()) {
-        privileges.insert(Privilege::new(TOKEN));
+    for (name, profile) in entries(template.at("/metadata/annotations")) {
+        let is_confined = ["runtime/default", "docker/default", "localhost/"]
+            .iter()
+            .any(|start| profile.text("").starts_with(start));
+        if !is_confined && PROFILE_ANNOTATIONS.iter().any(|start| name.starts_with(start)) {
+            privileges.insert(Privilege::with_value(format!("annotation {name}"), profile));
+        }
     }
     for (field, source) in pod.items("/volumes").iter().flat_map(entries) {
         if !SAFE_VOLUME_FIELDS.contains(&field.as_str()) {
             privileges.insert(Privilege::with_value(format!("{field} volume"), source));
         }
     }
-    for field in ["sysctls", "seLinuxOptions", "windowsOptions"] {
-        let value = pod["securityContext"].get(field);
-        privileges.extend(value.map(|value| Privilege::with_value(field, value)));
-    }
+    privileges.extend(of_context(&pod["securityContext"]));
     for container in pod.items("/initContainers").iter().chain(pod.items("/containers")) {
-        privileges.extend(of_container(container, &pod["securityContext"]));
+        privileges.extend(of_container(container, pod));
         let code = entries(container).filter(|(field, _)| is_own && *field != "resources");
         privileges
             .extend(code.map(|(field, value)| Privilege::with_value(format!("{field} of Opsdeck's container"), value)));
@@ -190,9 +261,25 @@ fn of_pod(template: &Value, is_own: bool) -> BTreeSet<Privilege> {
     privileges
 }
 
-fn of_container(container: &Value, pod_context: &Value) -> Vec<Privilege> {
+/// Checks the settings that a pod and its containers both have. "restricted" forbids these on the
+/// pod even if every container overrides them.
+fn of_context(context: &Value) -> Vec<Privilege> {
+    let is_unconfined = |profile: &str| context[profile]["type"] == "Unconfined";
+    let checks = [
+        ("runAsNonRoot is not true", context["runAsNonRoot"] == false),
+        ("runAsUser 0", context["runAsUser"].as_f64() == Some(0.0)),
+        ("unconfined seccompProfile", is_unconfined("seccompProfile")),
+        ("unconfined appArmorProfile", is_unconfined("appArmorProfile")),
+    ];
+    let failed = checks.into_iter().filter(|(_, applies)| *applies);
+    let options = ["sysctls", "seLinuxOptions", "windowsOptions"].into_iter();
+    let options = options.filter_map(|field| Some(Privilege::with_value(field, context.get(field)?)));
+    failed.map(|(name, _)| Privilege::new(name)).chain(options).collect()
+}
+
+fn of_container(container: &Value, pod: &Value) -> Vec<Privilege> {
     let context = &container["securityContext"];
-    let setting = |pointer| context.pointer(pointer).unwrap_or(pod_context.at(pointer));
+    let setting = |pointer| context.pointer(pointer).unwrap_or(pod["securityContext"].at(pointer));
     let checks = [
         ("privileged", context["privileged"] == true),
         (
@@ -204,16 +291,7 @@ fn of_container(container: &Value, pod_context: &Value) -> Vec<Privilege> {
             !context.items("/capabilities/drop").contains(&"ALL".into()),
         ),
         ("runAsNonRoot is not true", *setting("/runAsNonRoot") != true),
-        ("runAsUser 0", *setting("/runAsUser") == 0),
         ("no seccompProfile", setting("/seccompProfile/type").is_null()),
-        (
-            "unconfined seccompProfile",
-            *setting("/seccompProfile/type") == "Unconfined",
-        ),
-        (
-            "unconfined appArmorProfile",
-            *setting("/appArmorProfile/type") == "Unconfined",
-        ),
         ("unmasked procMount", context["procMount"] == "Unmasked"),
     ];
     let failed = checks.into_iter().filter(|(_, applies)| *applies);
@@ -225,8 +303,21 @@ fn of_container(container: &Value, pod_context: &Value) -> Vec<Privilege> {
     privileges.extend(capabilities.map(|name| Privilege::new(format!("capability {}", name.text("")))));
     let host_ports = container.items("/ports").iter().filter_map(|port| port.get("hostPort"));
     privileges.extend(host_ports.map(|port| Privilege::new(format!("hostPort {port}"))));
-    for field in ["seLinuxOptions", "windowsOptions"] {
-        privileges.extend(context.get(field).map(|value| Privilege::with_value(field, value)));
+    for handler in HANDLERS.map(|pointer| container.at(pointer)) {
+        let hosts = ["/httpGet/host", "/tcpSocket/host"].map(|pointer| handler.text(pointer));
+        let hosts = hosts.into_iter().filter(|host| !host.is_empty());
+        privileges.extend(hosts.map(|host| Privilege::new(format!("host {host} of a probe or hook"))));
     }
+    for volume in pod
+        .items("/volumes")
+        .iter()
+        .filter(|volume| volume["hostPath"].is_object())
+    {
+        let mut mounts = container.items("/volumeMounts").iter();
+        if mounts.any(|mount| mount["name"] == volume["name"] && mount["readOnly"] != true) {
+            privileges.push(Privilege::with_value("writable hostPath volume", &volume["hostPath"]));
+        }
+    }
+    privileges.extend(of_context(context));
     privileges
 }

@@ -7,6 +7,7 @@ mod field;
 mod objects;
 mod operations;
 mod params;
+mod privileges;
 mod progress;
 
 use opsdeck_diagnosis::ResourceRef;
