@@ -90,6 +90,8 @@ pub struct FixConfig {
 
 #[derive(Debug, Default)]
 pub struct NotificationConfig {
+    /// The Secrets that policies may name, each `NAME` or `NAMESPACE/NAME`.
+    pub channel_secrets: Vec<String>,
     /// The channel of `--slack-webhook-url`.
     pub slack: Option<Channel>,
     pub cluster_name: Option<String>,

@@ -10,6 +10,7 @@ mod pager;
 mod pagerduty;
 mod redaction;
 mod response;
+mod secret;
 mod settings;
 mod slack;
 mod teams;
@@ -79,6 +80,11 @@ pub enum Verdict {
     Skipped,
 }
 
+fn keys_of(kind: &ChannelType) -> &'static [&'static str] {
+    let own = KEYS.iter().find(|(other, _)| other == kind);
+    own.map_or(&[], |(_, keys)| keys)
+}
+
 // === impl Channel ===
 
 impl Channel {
@@ -88,13 +94,20 @@ impl Channel {
     /// could turn off a signature or select another receiver.
     pub fn new(kind: &ChannelType, settings: &StringMap) -> Result<Self, InvalidSettings> {
         let settings = Settings(settings);
-        let own = KEYS.iter().find(|(other, _)| other == kind);
-        let own = own.map_or(&[][..], |(_, keys)| keys);
+        let own = keys_of(kind);
         let is_known = |key: &str| KEYS.iter().any(|(_, keys)| keys.contains(&key));
         let vendor = Vendor::new(kind, settings);
         let resembles = if vendor.is_ok() { is_typo } else { is_similar };
         settings.reject_misspelled(own, is_known, resembles)?;
         Ok(Self(Arc::new(vendor?)))
+    }
+
+    /// Like [`Self::new`], for a `config` whose author need not know the entries of the Secret.
+    pub fn with_secret(kind: &ChannelType, config: &StringMap, secret: StringMap) -> Result<Self, InvalidSettings> {
+        secret::check_destination(kind, config, &secret)?;
+        let mut settings = config.clone();
+        settings.extend(secret);
+        Self::new(kind, &settings)
     }
 
     /// Returns the host of the receiver.

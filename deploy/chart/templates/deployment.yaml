@@ -91,6 +91,7 @@ spec:
               "OPSDECK_AUDIT_SECRET" (printf "%s-audit" (include "opsdeck.name" .))
               "OPSDECK_FIXES_SECRET" (printf "%s-fixes" (include "opsdeck.name" .))
               "OPSDECK_NOTIFICATIONS_SECRET" (printf "%s-notifications" (include "opsdeck.name" .))
+              "OPSDECK_CHANNEL_SECRETS" (join "," $notifications.secrets)
               "OPSDECK_ALLOWED_NETWORKS" (join "," $notifications.allowedNetworks)
               "OPSDECK_CLUSTER_NAME" (.Values.clusterName | default "")
               "OPSDECK_PROMETHEUS_URL" ((.Values.prometheus).url | default "")

@@ -37,6 +37,16 @@ pub struct NotificationArgs {
         value_parser = parse_network
     )]
     pub allowed_networks: Vec<NetworkEntry>,
+    /// Secrets that NotificationPolicies may name: NAME in the namespace of the server, or
+    /// NAMESPACE/NAME [default: none].
+    #[arg(
+        long,
+        env = "OPSDECK_CHANNEL_SECRETS",
+        value_name = "NAME,…",
+        value_delimiter = ',',
+        value_parser = parse_secret
+    )]
+    pub channel_secrets: Vec<String>,
     /// Secret with the state of the notification channels, in the namespace of the server.
     #[arg(
         long,
@@ -45,6 +55,21 @@ pub struct NotificationArgs {
         default_value = "opsdeck-notifications"
     )]
     pub notifications_secret: String,
+}
+
+/// An empty entry names no Secret, so the variable can be empty.
+fn parse_secret(text: &str) -> Result<String, &'static str> {
+    let is_name = |name: &str| {
+        !name.is_empty()
+            && name
+                .chars()
+                .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c))
+    };
+    let text = text.trim();
+    match text.is_empty() || text.splitn(2, '/').all(is_name) {
+        true => Ok(text.to_owned()),
+        false => Err("expected a Secret such as pager or shop/pager"),
+    }
 }
 
 impl TryFrom<NotificationArgs> for NotificationConfig {
@@ -65,6 +90,7 @@ impl TryFrom<NotificationArgs> for NotificationConfig {
             slack: slack.transpose().map_err(invalid)?,
             cluster_name: names.map(|name| name.trim().to_owned()).find(|name| !name.is_empty()),
             allowed_networks: args.allowed_networks.into_iter().flatten().collect(),
+            channel_secrets: args.channel_secrets,
             secret: args.notifications_secret,
         })
     }

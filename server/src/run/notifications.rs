@@ -47,7 +47,12 @@ pub(super) async fn open(config: &Config, opened: &Opened, started: Timestamp) -
                 audit_secret,
             ];
             let reserved = reserved.map(str::to_owned);
-            let secrets = SecretCache::new(client.clone(), &namespace, &reserved);
+            let secrets = SecretCache::new(
+                client.clone(),
+                &namespace,
+                &config.notifications.channel_secrets,
+                &reserved,
+            );
             (Location::secret(client, &namespace, state), secrets)
         }
         _ => Default::default(),

@@ -14,7 +14,8 @@ use opsdeck_testkit::receivers::{Receiver, Vendor};
 use serde_json::{Value, json};
 
 const CHANNELS: &str = "/api/v1/notifications/channels";
-const FLAGS: [&str; 3] = [
+const FLAGS: [&str; 4] = [
+    "--channel-secrets=shop/hook",
     "--drain-delay=0",
     "--controllers=notifications",
     "--allowed-networks=127.0.0.1",
@@ -127,6 +128,34 @@ async fn assert_own_secrets_are_refused(cluster: &TestCluster, leader: &TestServ
     assert_eq!(
         channel(leader, "chatcli-system/team/own").get("namespace"),
         Some(&Value::Null)
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs kube-apiserver"]
+async fn only_listed_secret_reaches_own_address() {
+    let cluster = TestCluster::start().await;
+    cluster.install_crds(|_| true).await;
+    cluster.create_namespace("shop").await;
+    let receiver = Receiver::start(Vendor::Opsgenie);
+    let mut policy = policy("shop", &[("hook", "hook"), ("app", "app")]);
+    for channel in policy["spec"]["channels"].as_array_mut().unwrap() {
+        (channel["type"], channel["config"]) = (json!("opsgenie"), json!({"base_url": receiver.url()}));
+        let name = channel["name"].as_str().unwrap();
+        kubectl(
+            &cluster,
+            &format!("-n shop create secret generic {name} --from-literal api_key=k"),
+        );
+    }
+    cluster.create_objects(vec![policy]).await;
+    // This server may read every Secret.
+    let server = TestServer::start_replica_with(&cluster.kubeconfig(ADMIN), "one", &FLAGS).await;
+    wait_for_text(&server, "No admin has listed the Secret shop/app").await;
+    wait_for_text(&server, "base_url must be an entry of the Secret").await;
+    assert!(
+        send_test(&server)
+            .to_string()
+            .contains("must be an entry of the Secret")
     );
 }
 

@@ -154,7 +154,12 @@ async fn hanging_secret_holds_back_no_other_channel() {
     let snapshot = TestApp::with_objects(vec![policy(channels)]).await.catalog().snapshot();
     let silent = tower::service_fn(|_| pending::<io::Result<http::Response<kube::client::Body>>>());
     let directory = Directory {
-        secrets: SecretCache::new(kube::Client::new(silent, "default"), "ops", &[]),
+        secrets: SecretCache::new(
+            kube::Client::new(silent, "default"),
+            "ops",
+            &["default/hook".into()],
+            &[],
+        ),
         ..Directory::default()
     };
     time::pause();

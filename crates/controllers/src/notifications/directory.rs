@@ -275,14 +275,13 @@ impl Directory {
         let Definition::Policy(policy, channel) = definition else {
             return (self.slack.clone()).ok_or_else(|| InvalidSettings("Set --slack-webhook-url.".into()));
         };
-        let mut settings = channel.config.clone();
-        if let Some(secret) = channel.secret_ref.as_ref().filter(|secret| !secret.name.is_empty()) {
-            let (namespace, name) = (policy.namespace(), secret.name.as_str());
-            let entries = self.secrets.get(namespace, name, read.max_age, read.max_wait).await;
-            let describe = |error| secret_errors::describe(error, namespace, name, &self.installation);
-            settings.extend(entries.map_err(describe)?);
-        }
-        Channel::new(&channel.kind, &settings)
+        let Some(secret) = channel.secret_ref.as_ref().filter(|secret| !secret.name.is_empty()) else {
+            return Channel::new(&channel.kind, &channel.config);
+        };
+        let (namespace, name) = (policy.namespace(), secret.name.as_str());
+        let entries = self.secrets.get(namespace, name, read.max_age, read.max_wait).await;
+        let describe = |error| secret_errors::describe(error, namespace, name, &self.installation);
+        Channel::with_secret(&channel.kind, &channel.config, entries.map_err(describe)?)
     }
 
     fn store_warning(&self, failure: &str) -> String {

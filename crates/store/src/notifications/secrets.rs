@@ -28,6 +28,8 @@ pub struct SecretCache {
     client: Option<Client>,
     /// Namespace and name of Opsdeck's own Secrets.
     reserved: Vec<(String, String)>,
+    /// Namespace and name of the Secrets that an admin has allowed.
+    listed: Vec<(String, String)>,
     entries: Mutex<BTreeMap<(String, String), Entry>>,
     changed: Arc<Notify>,
 }
@@ -38,6 +40,7 @@ pub enum SecretError {
     InvalidName,
     /// The Secret is one of Opsdeck's own.
     Reserved,
+    Unlisted,
     Missing,
     Forbidden,
     /// The API server has not responded yet, or with an error that can pass.
@@ -56,12 +59,19 @@ struct Cached {
 }
 
 impl SecretCache {
-    /// Never reads the `reserved` Secrets of `own_namespace`.
-    pub fn new(client: Client, own_namespace: &str, reserved: &[String]) -> Self {
+    /// Reads only the `listed` Secrets, each `NAME` in `own_namespace` or `NAMESPACE/NAME`, and never
+    /// the `reserved` ones of `own_namespace`.
+    pub fn new(client: Client, own_namespace: &str, listed: &[String], reserved: &[String]) -> Self {
+        let listed = listed
+            .iter()
+            .map(|entry| entry.split_once('/').unwrap_or((own_namespace, entry)));
         let reserved = reserved.iter().map(|name| (own_namespace.to_owned(), name.clone()));
         Self {
             client: Some(client),
             reserved: reserved.collect(),
+            listed: listed
+                .map(|(namespace, name)| (namespace.into(), name.into()))
+                .collect(),
             ..Self::default()
         }
     }
@@ -81,6 +91,10 @@ impl SecretCache {
         }
         if self.reserved.contains(&key) {
             return Err(SecretError::Reserved);
+        }
+        // The rights for fixes and Instances cover Secrets that no policy may name.
+        if !self.listed.contains(&key) {
+            return Err(SecretError::Unlisted);
         }
         let entry = self.entry(client, key, max_age);
         let mut cached = entry.cached.subscribe();

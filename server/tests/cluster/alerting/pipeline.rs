@@ -42,7 +42,9 @@ async fn create_policy(cluster: &TestCluster, mailpit: &Mailpit) {
         "spec": {"enabled": true, "channels": [channel], "rules": [{"name": "all", "channels": ["mail"]}]},
     });
     cluster.create_objects(vec![policy]).await;
-    let login = format!("--from-literal username=opsdeck --from-literal password={PASSWORD}");
+    let login = format!(
+        "--from-literal smtp_host=127.0.0.1 --from-literal username=opsdeck --from-literal password={PASSWORD}"
+    );
     let output = cluster
         .shell(&format!("kubectl -n shop create secret generic smtp {login}"))
         .output();
@@ -55,6 +57,8 @@ async fn start_server(cluster: &TestCluster, authority: &NamedTempFile) -> TestS
         .args([
             "--allowed-networks",
             "127.0.0.1/32",
+            "--channel-secrets",
+            "shop/smtp",
             "--cluster-name",
             "prod",
             "--public-url",

@@ -10,6 +10,10 @@ pub(super) fn describe(
     name: &str,
     installation: &Installation,
 ) -> InvalidSettings {
+    let entry = match installation.scope_of(namespace) {
+        Some(_) => format!("{namespace}/{name}"),
+        None => name.to_owned(),
+    };
     InvalidSettings(match error {
         SecretError::NoCluster => "This server has no cluster from which it could read a Secret. Remove secretRef, \
                                    put the settings into config, and import the policy again."
@@ -22,18 +26,16 @@ pub(super) fn describe(
         SecretError::Missing => format!(
             "The Secret {namespace}/{name} does not exist. Create it with the settings of the channel as its keys."
         ),
-        SecretError::Forbidden => {
-            let entry = match installation.scope_of(namespace) {
-                Some(_) => format!("{namespace}/{name}"),
-                None => name.to_owned(),
-            };
-            format!(
-                "Opsdeck may not read the Secret {namespace}/{name}. Add {entry} to the chart value \
-                 notifications.secrets. Without the chart, bind this Role to the service account of Opsdeck: \
-                 `kubectl -n {namespace} create role opsdeck-{name} --verb get --resource secrets \
-                 --resource-name {name}`"
-            )
-        }
+        SecretError::Unlisted => format!(
+            "No admin has listed the Secret {namespace}/{name} for channels. Add {entry} to the chart value \
+             notifications.secrets, or without the chart to --channel-secrets."
+        ),
+        SecretError::Forbidden => format!(
+            "Opsdeck may not read the Secret {namespace}/{name}. Add {entry} to the chart value \
+             notifications.secrets. Without the chart, bind this Role to the service account of Opsdeck: \
+             `kubectl -n {namespace} create role opsdeck-{name} --verb get --resource secrets \
+             --resource-name {name}`"
+        ),
         SecretError::Unavailable => {
             format!("The API server has not returned the Secret {namespace}/{name} yet. Opsdeck keeps trying.")
         }
