@@ -6,8 +6,10 @@ mod requests;
 pub use opsdeck_remediation::FixContext;
 
 use self::requests::{Mode, Rejection};
-use kube::Client;
+use k8s_openapi::api::core::v1::Namespace;
+use kube::{Api, Client};
 use opsdeck_diagnosis::ResourceRef;
+use opsdeck_masking::Credentials;
 use opsdeck_remediation::{
     Draft, DryRun, ObjectRef, Objects, Operation, PreparedFix, Progress, Query, Refusal, Request, State, Step, Stop,
     actions, fingerprint, patch_body,
@@ -40,7 +42,7 @@ pub enum ExecutorError {
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Applied {
-    /// Output and exit status of a command. Not masked.
+    /// Output and exit status of a command, without the credentials of its pod.
     pub output: Option<String>,
 }
 
@@ -90,8 +92,9 @@ impl Executor {
             if let State::Changed(change) = self.decide(|objects| operation.state(objects)).await? {
                 return Err(ExecutorError::Changed(change));
             }
+            let credentials = Credentials::of(&self.read(&operation.object).await?);
             let output = exec::run(&self.client, &operation.object, container, command).await;
-            let output = Some(output.map_err(rejected)?);
+            let output = Some(credentials.mask(&output.map_err(rejected)?));
             return Ok(Applied { output });
         }
         self.send_if_unchanged(operation, Mode::Write)
@@ -131,13 +134,22 @@ impl Executor {
         Ok(requests::read(&self.client, &Query::Get(object.clone())).await?.pop())
     }
 
+    /// Returns whether the cluster says that there is no such namespace.
+    pub async fn lacks_namespace(&self, name: &str) -> bool {
+        let namespaces = Api::<Namespace>::all(self.client.clone());
+        matches!(namespaces.get_opt(name).await, Ok(None))
+    }
+
     /// Calls a pure function until it has all the objects that it asks for.
     async fn decide<T>(&self, decision: impl Fn(&Objects) -> Result<T, Stop>) -> Result<T, ExecutorError> {
         let mut objects = Objects::default();
         loop {
             let query = match decision(&objects) {
                 Ok(decided) => return Ok(decided),
-                Err(Stop::Refused(refusal)) => return Err(refusal.into()),
+                Err(Stop::Refused(refusal)) => {
+                    let reason = objects.credentials().mask(&refusal.reason);
+                    return Err(Refusal { reason, ..refusal }.into());
+                }
                 Err(Stop::Needs(query)) => query,
             };
             let result = match requests::read(&self.client, &query).await {

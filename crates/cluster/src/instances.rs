@@ -163,7 +163,7 @@ impl From<kube::Error> for RequestError {
         let kube::Error::Api(status) = error else {
             return Self::Unavailable(root_cause(&error));
         };
-        let message = status.message.clone();
+        let message = opsdeck_masking::api_error(&status.message, &Default::default());
         match status.code {
             409 => Self::Conflict,
             404 => Self::NotFound(message),

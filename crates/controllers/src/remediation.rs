@@ -168,10 +168,12 @@ async fn dispatch(worker: &Worker<'_>, has_control: &AtomicBool) -> Infallible {
 }
 
 fn not_written(error: &WriteError) -> Problem {
+    let is_about_schema =
+        |cause: &opsdeck_resources::Invalid| cause.field.starts_with("spec") || cause.field.starts_with("status");
     Problem {
         message: match error {
             WriteError::ForbiddenByCluster(_) => NO_PERMISSION,
-            WriteError::Rejected(_) => OLD_DEFINITIONS,
+            WriteError::Rejected(causes) if causes.iter().any(is_about_schema) => OLD_DEFINITIONS,
             _ => NOT_WRITTEN,
         },
         detail: error.to_string(),

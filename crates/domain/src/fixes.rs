@@ -15,8 +15,10 @@ mod proof;
 pub mod proposal;
 pub mod pull_request;
 mod record;
+mod sealed;
 mod settings;
 pub mod signature;
+mod storable;
 pub mod view;
 pub mod waiting;
 

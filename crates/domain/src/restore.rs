@@ -20,7 +20,7 @@ use opsdeck_resources::{
 use serde_json::{Value, json};
 
 /// Annotation with the original creation time.
-const CREATED_AT: &str = "opsdeck.io/created-at";
+pub const CREATED_AT: &str = "opsdeck.io/created-at";
 /// Annotation of an object that servers ignore, because its import is not complete.
 const UNFINISHED: &str = "opsdeck.io/import-unfinished";
 
@@ -204,7 +204,7 @@ impl Item {
         }
         record.original_uid = record.original_uid.or(plan.metadata.uid);
         plan.metadata = stored.clone();
-        match signer.store(&plan, &record).verb {
+        match signer.store(&plan, &record).ok()?.verb {
             Verb::Patch(patch) => Some(patch),
             _ => None,
         }

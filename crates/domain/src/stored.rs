@@ -127,7 +127,7 @@ impl<T: DeserializeOwned + Serialize> RecordKind<T> {
 
 /// Copies to `next` the members of `all` that are missing in `known`. An element of an array gets
 /// them if it is unchanged or has the same `id`.
-fn keep_unknown(all: &Value, known: &Value, next: &mut Value) {
+pub fn keep_unknown(all: &Value, known: &Value, next: &mut Value) {
     match (all, known, next) {
         (Value::Object(all), Value::Object(known), Value::Object(next)) => {
             for (name, value) in all {

@@ -103,7 +103,7 @@ impl Scope {
         if let Some(param) = spec.params.iter().find(is_missing) {
             return Err(format!("The parameter {} is missing.", param.name));
         }
-        if masked_actions(slice::from_ref(action)) != slice::from_ref(action) {
+        if masked_actions(slice::from_ref(action), &Default::default()) != slice::from_ref(action) {
             return Err("A parameter looks like a credential.".into());
         }
         match spec.action {

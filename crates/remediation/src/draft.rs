@@ -12,6 +12,7 @@ use crate::{
     precondition::{eviction, fingerprint},
     reads::refuse,
 };
+use opsdeck_masking::Credentials;
 use serde_json::{Value, json};
 
 /// Restricts and names the operations of a fix.
@@ -87,6 +88,7 @@ impl Draft {
             return refuse("The fix would change nothing, because the cluster already has these values.");
         }
         describe_undo(&mut fix, &steps);
+        let credentials = Credentials::of(steps.iter().flat_map(|step| [&step.live, &step.before, &step.after]));
         for mut step in steps {
             if matches!(step.operation.request, Request::Patch { .. }) {
                 fix.availability = availability::describe(&step.before, &step.after).or(fix.availability);
@@ -99,6 +101,7 @@ impl Draft {
             step.operation.diff = step.diff();
             fix.operations.push(step.operation);
         }
+        fix.set_credentials(&credentials);
         Ok(fix)
     }
 }

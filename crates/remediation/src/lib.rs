@@ -24,6 +24,7 @@ mod reads;
 pub mod revisions;
 
 pub use draft::{Draft, DryRun, FixContext, Step, undo};
+pub use lookup::workload;
 pub use object::FIELD_MANAGER;
 pub use precondition::{State, fingerprint, patch_body};
 pub use prepared::{

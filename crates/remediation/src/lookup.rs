@@ -2,6 +2,7 @@
 
 use k8s_openapi::{api::core::v1::Pod, apimachinery::pkg::apis::meta::v1::OwnerReference};
 use opsdeck_diagnosis::{BuiltInKind, Cluster, ObjectList, ResourceRef};
+use serde_json::{Value, json};
 
 /// Returns None if the list is of another kind than the resource.
 pub(crate) fn find<'c, K: BuiltInKind>(list: &'c ObjectList<K>, resource: &ResourceRef) -> Option<&'c K> {
@@ -9,6 +10,16 @@ pub(crate) fn find<'c, K: BuiltInKind>(list: &'c ObjectList<K>, resource: &Resou
         return None;
     }
     in_namespace(list, &resource.namespace).find(|object| object.metadata().name.as_ref() == Some(&resource.name))
+}
+
+/// Returns a workload or a pod as JSON.
+pub fn workload(cluster: &Cluster, resource: &ResourceRef) -> Option<Value> {
+    (find(&cluster.deployments, resource).map(|found| json!(found)))
+        .or_else(|| find(&cluster.stateful_sets, resource).map(|found| json!(found)))
+        .or_else(|| find(&cluster.daemon_sets, resource).map(|found| json!(found)))
+        .or_else(|| find(&cluster.cron_jobs, resource).map(|found| json!(found)))
+        .or_else(|| find(&cluster.jobs, resource).map(|found| json!(found)))
+        .or_else(|| find(&cluster.pods, resource).map(|found| json!(found)))
 }
 
 pub(crate) fn in_namespace<'c, K: BuiltInKind>(

@@ -1,6 +1,7 @@
 //! A fix after its dry run: the exact requests that people approve and the executor sends.
 
 use opsdeck_diagnosis::ResourceRef;
+use opsdeck_masking::Credentials;
 use opsdeck_resources::shared::Action;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -36,6 +37,9 @@ pub struct PreparedFix {
     pub undo_commands: Vec<String>,
     pub manager: Option<Manager>,
     pub warnings: Vec<String>,
+    /// The credentials of the objects that occur in the actions, requests, diffs or commands.
+    #[serde(default, skip_serializing_if = "Credentials::is_empty")]
+    pub credentials: Credentials,
 }
 
 /// One request to the API server.
@@ -252,6 +256,22 @@ impl PreparedFix {
     /// requests and diffs.
     pub fn hash(&self) -> String {
         digest(json!(self.operations))
+    }
+
+    /// Keeps the credentials that the fix contains, and masks them in its sentences.
+    pub fn set_credentials(&mut self, of_objects: &Credentials) {
+        let titles = self.operations.iter_mut().map(|operation| &mut operation.title);
+        let sentences = titles.chain([&mut self.title, &mut self.undo]);
+        for text in sentences.chain(&mut self.success).chain(&mut self.warnings) {
+            *text = of_objects.mask(text);
+        }
+        let mut texts = json!([self.actions, self.operations]).to_string();
+        let lines = self.operations.iter().flat_map(|operation| &operation.diff);
+        let params = self.actions.iter().flat_map(|action| action.params.values());
+        let commands = self.commands.iter().chain(&self.undo_commands);
+        let unescaped = lines.map(|line| &line.text).chain(params).chain(commands);
+        texts.extend(unescaped.flat_map(|text| ["\n", text.as_str()]));
+        self.credentials = of_objects.within(&texts);
     }
 }
 

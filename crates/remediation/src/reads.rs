@@ -4,6 +4,7 @@
 //! object, adds it to the [`Objects`], and calls the function again.
 
 use crate::{ObjectRef, Refusal, object::Object as _};
+use opsdeck_masking::Credentials;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -58,6 +59,10 @@ pub(crate) fn if_readable<T: Default>(result: Result<T, Stop>) -> Result<T, Stop
 impl Objects {
     pub fn insert(&mut self, query: Query, result: Result<Vec<Value>, Refusal>) {
         self.0.insert(query, result);
+    }
+
+    pub fn credentials(&self) -> Credentials {
+        Credentials::of(self.0.values().flatten().flatten())
     }
 
     pub(crate) fn query(&self, query: Query) -> Result<&[Value], Stop> {

@@ -7,6 +7,7 @@ use kube::{
     Api, Client,
     api::{Patch, PatchParams, PostParams},
 };
+use opsdeck_domain::stored::keep_unknown;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::json;
 use std::{
@@ -111,7 +112,7 @@ async fn update_secret<D: Document>(api: &Api<Secret>, name: &str, change: impl 
         let version = secret.as_ref().map(|secret| &secret.metadata.resource_version);
         let content = json!({
             "metadata": {"name": name, "resourceVersion": version},
-            "data": {(D::ENTRY): ByteString(serde_json::to_vec(&new)?)},
+            "data": {(D::ENTRY): ByteString(encode(&new, entry.map(|json| json.0.as_slice()))?)},
         });
         let written = match secret {
             Some(_) => api.patch(name, &PatchParams::default(), &Patch::Merge(content)).await,
@@ -169,7 +170,18 @@ fn read_file<D: Document>(path: &Path) -> Result<D, BoxError> {
     }
 }
 
-fn write_file(path: &Path, document: &impl Serialize) -> io::Result<()> {
+/// Returns the JSON of a document, with the members of `previous` that only a later release knows.
+fn encode<D: Document>(document: &D, previous: Option<&[u8]>) -> serde_json::Result<Vec<u8>> {
+    let mut next = json!(document);
+    if let Some(previous) = previous {
+        let known: D = serde_json::from_slice(previous)?;
+        keep_unknown(&serde_json::from_slice(previous)?, &json!(known), &mut next);
+    }
+    serde_json::to_vec(&next)
+}
+
+fn write_file(path: &Path, document: &impl Document) -> io::Result<()> {
+    let json = encode(document, fs::read(path).ok().as_deref())?;
     let temporary = path.with_extension("new");
     let mut options = File::options();
     let mut file = options
@@ -178,7 +190,7 @@ fn write_file(path: &Path, document: &impl Serialize) -> io::Result<()> {
         .truncate(true)
         .mode(0o600)
         .open(&temporary)?;
-    file.write_all(&serde_json::to_vec(document)?)?;
+    file.write_all(&json)?;
     file.sync_all()?;
     fs::rename(temporary, path)
 }

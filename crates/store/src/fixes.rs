@@ -8,22 +8,22 @@ use crate::{
     catalog::{Indexed, Selection, Snapshot},
     document::Location,
     lock,
-    source::{BoxError, WriteError},
+    source::{BoxError, WriteError, kubernetes::HIDDEN_ANNOTATIONS},
     writer::Writer,
 };
 use opsdeck_api::access::Scope;
-use opsdeck_domain::fixes::{
-    FixRecord, Plan, Settings,
-    signature::{RECORD, Signer},
-};
+use opsdeck_domain::fixes::{FixRecord, Plan, Settings, signature::Signer};
+use opsdeck_domain::stored;
 use opsdeck_resources::{
     ActionType, Address, ApprovalPolicy, Change, Kind, Object, RemediationPlan, Typed as _, Verb, manifest,
 };
+use serde_json::Value;
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex},
 };
 
+const ANNOTATIONS: &str = "metadata.annotations";
 const NO_CLUSTER: &str = "Opsdeck proposes no fixes, because this server watches no cluster. Use `opsdeck fix`, or \
                           start `opsdeck serve` with a kubeconfig.";
 
@@ -161,14 +161,37 @@ impl FixStore {
         attempt: usize,
         record: FixRecord,
     ) -> Result<Plan, WriteError> {
-        let change = self.signer()?.create(address, attempt, &record);
-        write(writer, change, record).await
+        let signer = self.signer()?;
+        let change = signer.create(address, attempt, &record).map_err(not_storable)?;
+        written_plan(write(writer, change).await?, &signer, record)
     }
 
     /// Replaces the record, on the condition that the plan has not changed.
     pub async fn store(&self, writer: &Writer, plan: &RemediationPlan, record: FixRecord) -> Result<Plan, WriteError> {
-        let change = self.signer()?.store(plan, &record);
-        write(writer, change, record).await
+        let signer = self.signer()?;
+        let change = signer.store(plan, &record).map_err(not_storable)?;
+        let written = match write(writer, change.clone()).await {
+            Err(error) if is_full(&error) => write(writer, without_foreign_annotations(change, plan)).await,
+            written => written,
+        };
+        written_plan(written?, &signer, record)
+    }
+
+    /// Tells why a plan has no fix, if its record is signed but this release cannot read it.
+    pub fn why_unreadable(&self, plan: &RemediationPlan) -> Option<String> {
+        self.control()?.signer().read(plan).err()?;
+        Some(format!(
+            "Another release of Opsdeck has stored the fix {}, and this one cannot read it. Upgrade Opsdeck to \
+             continue it, or delete the plan.",
+            plan.name()
+        ))
+    }
+
+    /// Tells why the incident gets no proposal, if one of its fixes is unreadable and can be running.
+    pub fn why_incident_waits(&self, snapshot: &Snapshot, namespace: &str, name: &str) -> Option<String> {
+        let plans = of_incident::<RemediationPlan>(snapshot, namespace, name).into_iter();
+        let mut open = plans.filter(|plan| plan.status.as_ref().is_none_or(|status| status.completed_at.is_none()));
+        open.find_map(|plan| self.why_unreadable(plan))
     }
 
     fn signer(&self) -> Result<Signer, WriteError> {
@@ -204,7 +227,8 @@ fn verify(object: &Arc<RemediationPlan>, previous: Option<&Plan>, signer: &Signe
     if let Some(previous) = previous.filter(|previous| Arc::ptr_eq(&previous.object, object)) {
         return Some(previous.clone());
     }
-    let (record, is_intact) = match object.annotation(RECORD).and_then(|_| signer.verify(object)) {
+    // An earlier record must not replace an unreadable one.
+    let (record, is_intact) = match signer.read(object).ok()? {
         Some(record) => (Arc::new(record), true),
         None => {
             // After more than one change of the spec, this replica may have missed valid records.
@@ -227,17 +251,47 @@ fn verify(object: &Arc<RemediationPlan>, previous: Option<&Plan>, signer: &Signe
     })
 }
 
-async fn write(writer: &Writer, change: Change, record: FixRecord) -> Result<Plan, WriteError> {
-    let written = match writer.write(change.clone()).await {
-        Err(WriteError::Rejected(_)) => writer.write(for_older_schema(change)).await,
+async fn write(writer: &Writer, change: Change) -> Result<Value, WriteError> {
+    match writer.write(change.clone()).await {
+        Err(error @ WriteError::Rejected(_)) if !is_full(&error) => writer.write(for_older_schema(change)).await,
         written => written,
-    };
-    let stored = Object::parse(Kind::RemediationPlan, written?)?;
+    }
+}
+
+/// Returns the plan with the record as it was stored, which can be shorter than `sent`.
+fn written_plan(written: Value, signer: &Signer, sent: FixRecord) -> Result<Plan, WriteError> {
+    let stored = Object::parse(Kind::RemediationPlan, written)?;
+    let object = RemediationPlan::of(&stored).expect("parsed as this kind").clone();
     Ok(Plan {
-        object: RemediationPlan::of(&stored).expect("parsed as this kind").clone(),
-        record: Arc::new(record),
+        record: Arc::new(signer.verify(&object).unwrap_or(sent)),
+        object,
         is_intact: true,
     })
+}
+
+fn not_storable(error: stored::WriteError) -> WriteError {
+    WriteError::Invalid {
+        field: ANNOTATIONS.into(),
+        message: error.to_string(),
+    }
+}
+
+fn is_full(error: &WriteError) -> bool {
+    matches!(error, WriteError::Rejected(causes) if causes.iter().any(|cause| cause.field == ANNOTATIONS))
+}
+
+/// Whoever may edit a plan can fill its annotations, and must not stop its fix with that.
+fn without_foreign_annotations(mut change: Change, plan: &RemediationPlan) -> Change {
+    tracing::warn!(plan = %change.address, "the plan is full, removing the annotations besides its record");
+    if let Verb::Patch(patch) = &mut change.verb
+        && let Some(annotations) = patch["metadata"]["annotations"].as_object_mut()
+    {
+        let keys = plan.metadata.annotations.iter().flatten().map(|(key, _)| key.as_str());
+        for key in keys.chain(HIDDEN_ANNOTATIONS) {
+            annotations.entry(key).or_insert(Value::Null);
+        }
+    }
+    change
 }
 
 /// The schemas of the ChatCLI operator lack `RevertField`. The record keeps the real action.

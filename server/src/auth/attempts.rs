@@ -91,7 +91,7 @@ mod tests {
 
     fn is_found(change_cookie: fn(String) -> String, state: &str, minutes: i64) -> bool {
         let (policy, secret) = (CookiePolicy::new("", true), CookieSecret::random());
-        let read = |headers: &HeaderMap| Attempts::read(headers, &policy, Cipher::new(&secret, ""));
+        let read = |headers: &HeaderMap| Attempts::read(headers, &policy, secret.cipher(""));
         let attempt = Attempt {
             secrets: PendingSignIn {
                 state: "state".into(),

@@ -1,6 +1,10 @@
 //! The authenticated caller of a request.
 
-use super::{error::AuthError, keys::Key, session::SessionId};
+use super::{
+    error::AuthError,
+    keys::{Key, NoRole},
+    session::SessionId,
+};
 use jiff::Timestamp;
 use opsdeck_api::{Role, access::Grants};
 use opsdeck_domain::principal::Principal;
@@ -16,12 +20,12 @@ pub struct Caller {
     pub principal: Principal,
     /// The id of the API key or of the person. Limits are counted by it.
     pub id: String,
-    /// The highest role in any namespace, or the text of an unknown role, which has no permissions.
-    pub role: Result<Role, String>,
+    /// The highest role in any namespace.
+    pub role: Result<Role, NoRole>,
     pub grants: Grants,
     /// The groups from which a person has the grants. Empty for an API key.
     pub groups: Vec<String>,
-    /// The caller has the role `agent`, or calls through MCP.
+    /// The highest role of the caller is `agent`, or it calls through MCP.
     pub is_agent: bool,
     pub via: AuthMethod,
     pub expires_at: Option<Timestamp>,
@@ -100,6 +104,11 @@ impl Caller {
         Self { is_agent: true, ..self }
     }
 
+    /// Returns whether the caller is an agent in a namespace, whatever its roles in others.
+    pub fn is_agent_in(&self, namespace: &str) -> bool {
+        self.is_agent || self.grants.role_in(namespace) == Some(Role::Agent)
+    }
+
     pub(super) fn unless_alerts_only(self) -> Result<Self, AuthError> {
         match self.role {
             Ok(Role::Alerts) => Err(AuthError::AlertsOnly),
@@ -110,7 +119,7 @@ impl Caller {
     pub fn role_name(&self) -> &str {
         match &self.role {
             Ok(role) => role.as_str(),
-            Err(unknown) => unknown,
+            Err(reason) => reason.name(),
         }
     }
 

@@ -29,6 +29,9 @@ const FIELDS: [&str; 7] = [
     "namespaces",
 ];
 
+/// `name` needs six edits to become `namespaces`.
+const MAX_MISSPELLING_EDITS: usize = 3;
+
 /// HMAC key of the browser sessions. Its length is the block size of SHA-256.
 pub type SessionSecret = [u8; 64];
 
@@ -40,15 +43,24 @@ pub struct KeyDigest([u8; 32]);
 #[derive(Clone)]
 pub struct Key {
     digest: KeyDigest,
-    /// The text of an unknown role, which has no permissions.
-    pub role: Result<Role, String>,
-    /// Empty if the role is unknown.
+    pub role: Result<Role, NoRole>,
+    /// Empty without a role.
     pub grants: Grants,
     /// Recorded in audit events.
     pub identity: String,
     pub expires_at: Option<Timestamp>,
     session_secret: SessionSecret,
     signer: Option<Hmac<Sha256>>,
+}
+
+/// The reason why a key has no permissions. The text continues "the API key".
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum NoRole {
+    #[error("has the unknown role {0:?}")]
+    Unknown(String),
+    /// With its role, the key would cover the whole cluster.
+    #[error("has a field that resembles `namespaces`")]
+    MisspelledNamespaces,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -88,6 +100,8 @@ struct KeyEntry {
     description: Option<String>,
     expires_at: Option<String>,
     namespaces: NamespacesField,
+    #[serde(skip)]
+    has_misspelled_namespaces: bool,
 }
 
 #[derive(Debug)]
@@ -95,6 +109,25 @@ pub struct GeneratedKey {
     pub key: String,
     /// YAML entry for the list of keys.
     pub entry: String,
+}
+
+// === impl NoRole ===
+
+impl NoRole {
+    /// Returns the text that stands for the role in responses and in the log.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Unknown(role) => role,
+            Self::MisspelledNamespaces => "none",
+        }
+    }
+
+    pub fn advice(&self) -> String {
+        match self {
+            Self::Unknown(_) => format!("Valid roles: {}", Role::names()),
+            Self::MisspelledNamespaces => "Write it as `namespaces: [shop]`, or remove it".into(),
+        }
+    }
 }
 
 // === impl InvalidKeyList ===
@@ -215,9 +248,12 @@ impl KeySet {
     pub fn parse(yaml: &str, shared_secret: Option<&[u8]>) -> Result<Self, InvalidKeyList> {
         let entries: Option<Vec<Option<KeyEntry>>> =
             serde_saphyr::from_str(yaml).map_err(|error| InvalidKeyList::at(&error))?;
+        let unknown = unknown_fields(yaml)?;
         let mut keys: Vec<Key> = Vec::new();
         for (index, entry) in entries.unwrap_or_default().into_iter().enumerate() {
-            let entry = entry.unwrap_or_default();
+            let mut entry = entry.unwrap_or_default();
+            let mut fields = unknown.get(index).into_iter().flatten();
+            entry.has_misspelled_namespaces = fields.any(|field| resembles_namespaces(field));
             let key = entry
                 .into_key(shared_secret)
                 .map_err(|error| InvalidKeyList(format!("entry {}: {error}", index + 1)))?;
@@ -226,7 +262,7 @@ impl KeySet {
                 keys.push(key);
             }
         }
-        let warning = describe_unknown_fields(yaml);
+        let warning = describe_unknown_fields(&unknown);
         if let Some(warning) = &warning {
             tracing::warn!("{warning}");
         }
@@ -349,10 +385,17 @@ impl KeyEntry {
         let expires_at = non_empty(self.expires_at)
             .map(|text| moment::parse(&text).ok_or("expiresAt must be an RFC 3339 time"))
             .transpose()?;
-        let role = role.parse::<Role>().map_err(|_| {
-            tracing::warn!(key.id = key_id, role = ?role, valid_roles = Role::names(), "API key has an unknown role and no permissions");
-            role
-        });
+        let role = match self.has_misspelled_namespaces {
+            true => Err(NoRole::MisspelledNamespaces),
+            false => role.parse::<Role>().map_err(|_| NoRole::Unknown(role)),
+        };
+        if let Err(reason) = &role {
+            tracing::warn!(
+                key.id = key_id,
+                "API key {reason} and no permissions. {}",
+                reason.advice()
+            );
+        }
         let identity = [self.name, self.description]
             .into_iter()
             .flatten()
@@ -387,22 +430,30 @@ impl KeyEntry {
     }
 }
 
-/// Unknown fields are not an error, because the ChatCLI operator accepts them. But a misspelled
-/// `namespaces` leaves its key cluster-wide. The text does not name them, because `{key:abc}` is a
-/// field without a value.
-fn describe_unknown_fields(yaml: &str) -> Option<String> {
-    let entries: Vec<Option<BTreeMap<String, IgnoredAny>>> = serde_saphyr::from_str(yaml).ok()?;
+/// Returns the unknown fields of each entry.
+fn unknown_fields(yaml: &str) -> Result<Vec<Vec<String>>, InvalidKeyList> {
+    let entries: Option<Vec<Option<BTreeMap<String, IgnoredAny>>>> =
+        serde_saphyr::from_str(yaml).map_err(|error| InvalidKeyList::at(&error))?;
+    let names = (entries.into_iter().flatten()).map(|entry| entry.unwrap_or_default().into_keys());
     let is_unknown = |field: &String| !FIELDS.contains(&field.as_str());
-    let numbers: Vec<_> = (1_usize..)
-        .zip(entries)
-        .filter(|(_, entry)| entry.as_ref().is_some_and(|fields| fields.keys().any(is_unknown)))
-        .map(|(number, _)| format!("entry {number}"))
-        .collect();
+    Ok(names.map(|names| names.filter(is_unknown).collect()).collect())
+}
+
+fn resembles_namespaces(field: &str) -> bool {
+    let word = field.to_lowercase().replace(['_', '-', ' '], "");
+    word == "ns" || word.contains("namespace") || strsim::osa_distance(&word, "namespaces") <= MAX_MISSPELLING_EDITS
+}
+
+/// Unknown fields are not an error, because the ChatCLI operator accepts them. The text does not
+/// name them, because `{key:abc}` is a field without a value.
+fn describe_unknown_fields(unknown: &[Vec<String>]) -> Option<String> {
+    let entries = (1_usize..).zip(unknown).filter(|(_, fields)| !fields.is_empty());
+    let numbers: Vec<_> = entries.map(|(number, _)| format!("entry {number}")).collect();
     (!numbers.is_empty()).then(|| {
         let (numbers, fields) = (numbers.join(", "), FIELDS.join(", "));
         format!(
             "The list of API keys has unknown fields, which are ignored: {numbers}. A key with a misspelled \
-             namespaces covers the whole cluster. Valid fields: {fields}."
+             namespaces has no permissions. Valid fields: {fields}."
         )
     })
 }

@@ -92,10 +92,7 @@ mod tests {
 
     #[test]
     fn large_session_keeps_first_groups() {
-        let (policy, cipher) = (
-            CookiePolicy::new("/ops", true),
-            Cipher::new(&CookieSecret::random(), ""),
-        );
+        let (policy, cipher) = (CookiePolicy::new("/ops", true), CookieSecret::random().cipher(""));
         let groups: Vec<_> = (0..200).map(|number| format!("{number:036}")).collect();
         let session = PersonSession::new(Identity {
             issuer: "https://login.example.com".into(),

@@ -105,7 +105,7 @@ impl SingleSignOn {
     pub fn cipher(&self, keys: &KeySet) -> Cipher {
         let settings = self.provider.settings();
         let secret = self.shared_secret(keys).unwrap_or(&self.process_secret);
-        Cipher::new(secret, &format!("{} {}", settings.issuer, settings.client_id))
+        secret.cipher(&format!("{} {}", settings.issuer, settings.client_id))
     }
 
     /// Gives a person the roles that their groups have at present.

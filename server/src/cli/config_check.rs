@@ -4,7 +4,6 @@ use super::serve::ServeArgs;
 use crate::config::Config;
 use axum::BoxError;
 use clap::Subcommand;
-use opsdeck_api::Role;
 
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
@@ -17,12 +16,11 @@ pub enum ConfigCommand {
 pub fn run(args: ServeArgs) -> Result<(), BoxError> {
     let config = Config::try_from(args)?;
     for key in config.access.keys.load().iter() {
-        if let Err(role) = &key.role {
+        if let Err(reason) = &key.role {
+            let (name, id) = (&key.identity, key.id());
             eprintln!(
-                "warning: the API key {:?} (id {}) has the unknown role {role:?} and no permissions. Valid roles: {}",
-                key.identity,
-                key.id(),
-                Role::names()
+                "warning: the API key {name:?} (id {id}) {reason} and no permissions. {}",
+                reason.advice()
             );
         }
     }

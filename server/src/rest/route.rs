@@ -55,9 +55,9 @@ impl RequiredRole {
             (Self::Role(_) | Self::ClusterWide(_) | Self::AlertSender, Ok(caller)) => Err(match &caller.role {
                 Ok(_) => Error::forbidden("insufficient permissions"),
                 // Clients of upstream match the text before the colon.
-                Err(role) => Error::forbidden(&format!(
-                    "insufficient permissions: the API key has the unknown role {role:?}. Valid roles: {}",
-                    Role::names()
+                Err(reason) => Error::forbidden(&format!(
+                    "insufficient permissions: the API key {reason}. {}",
+                    reason.advice()
                 )),
             }),
             (_, Err(refusal)) => Err(refusal.clone().into()),

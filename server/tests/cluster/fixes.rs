@@ -3,6 +3,7 @@
 mod agents;
 mod alerts;
 mod backup;
+mod credentials;
 mod explanations;
 mod failover;
 mod forgery;

@@ -231,6 +231,18 @@ fn config_check_warns_about_unknown_role() {
 }
 
 #[test]
+fn misspelled_namespaces_is_explained() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&file, "- {key: team, role: admin, name: shop, namespace: shop}").unwrap();
+    let flag = format!("--api-keys-file={}", file.path().display());
+    let (code, _, error) = run(&["config", "check", &flag], &[("RUST_LOG", "off")]);
+    assert!(
+        code == 0 && error.contains("resembles `namespaces` and no permissions"),
+        "{error}"
+    );
+}
+
+#[test]
 fn unknown_role_returns_403_with_roles() {
     let (status, body) = serve(&[], &[]).get("/incidents", "fixture-unknown-role");
     assert_eq!(status, 403);

@@ -4,6 +4,7 @@ use super::ExecutorError;
 use crate::client::root_cause;
 use http::{Method, header::CONTENT_TYPE};
 use kube::Client;
+use opsdeck_masking::{Credentials, api_error};
 use opsdeck_remediation::{FIELD_MANAGER, ObjectRef, Operation, Query, Refusal, Request, Selector};
 use serde_json::{Value, json};
 
@@ -13,7 +14,8 @@ pub(super) enum Mode {
     Write,
 }
 
-/// The reason why a request has failed, with the message of the API server.
+/// The reason why a request has failed, with the message of the API server, which can quote the
+/// object.
 #[derive(Debug)]
 pub(super) enum Rejection {
     /// The object was changed, created or deleted since it was read.
@@ -60,11 +62,14 @@ impl Rejection {
 
     /// `request` continues "cannot", for example "read Deployment web".
     fn describe(self, request: &str) -> ExecutorError {
+        let with = |start: String, message: &str| format!("{start}: {}", api_error(message, &Credentials::default()));
         match self {
-            Self::NotAuthorized(message) => Refusal::new(format!("No permission to {request}: {message}")).into(),
-            Self::Invalid(message) => Refusal::new(format!("The API server refuses to {request}: {message}")).into(),
+            Self::NotAuthorized(message) => Refusal::new(with(format!("No permission to {request}"), &message)).into(),
+            Self::Invalid(message) => {
+                Refusal::new(with(format!("The API server refuses to {request}"), &message)).into()
+            }
             Self::Conflict(message) | Self::Throttled(message) | Self::Unavailable(message) => {
-                ExecutorError::Unavailable(format!("Cannot {request} at present: {message}"))
+                ExecutorError::Unavailable(with(format!("Cannot {request} at present"), &message))
             }
         }
     }
@@ -131,7 +136,17 @@ pub(super) async fn send(
     }
     let dry_run = if is_dry_run { "&dryRun=All" } else { "" };
     let url = format!("{url}?fieldManager={FIELD_MANAGER}&fieldValidation=Strict{dry_run}");
-    call(client, method, &url, Some(&body)).await
+    match call(client, method, &url, Some(&body)).await {
+        // A webhook can quote any value of the object, in words of its own.
+        Err(Rejection::Invalid(message)) => match call(client, Method::GET, &object.url()?, None).await {
+            Err(Rejection::Unavailable(reason) | Rejection::Throttled(reason)) => Err(Rejection::Unavailable(reason)),
+            live => {
+                let credentials = Credentials::of(live.iter().chain([&body]));
+                Err(Rejection::Invalid(api_error(&message, &credentials)))
+            }
+        },
+        response => response,
+    }
 }
 
 async fn call(client: &Client, method: Method, url: &str, body: Option<&Value>) -> Result<Value, Rejection> {

@@ -107,7 +107,8 @@ impl<'a> Worker<'a> {
 
     /// Stores the record if it differs from that of the plan.
     pub(super) async fn save(&self, plan: &Plan, record: FixRecord) -> Result<Plan, Interruption> {
-        if plan.is_intact && record == *plan.record {
+        let is_stored = |record: &FixRecord| plan.is_intact && !plan.record.needs_rewrite && *record == *plan.record;
+        if is_stored(&record) || is_stored(&record.clone().storable()) {
             return Ok(plan.clone());
         }
         Ok(self.store.store(&self.context.writer, &plan.object, record).await?)
@@ -257,7 +258,9 @@ impl<'a> Worker<'a> {
     async fn propose(&self, round: &Round<'_>) -> Result<(), Interruption> {
         let (snapshot, incident, writer) = (round.snapshot, &round.incident, &self.context.writer);
         for plan in of_incident::<RemediationPlan>(snapshot, incident.namespace, incident.name) {
-            if self.store.plan(snapshot, incident.namespace, plan.name()).is_some() {
+            if self.store.plan(snapshot, incident.namespace, plan.name()).is_some()
+                || self.store.why_unreadable(plan).is_some()
+            {
                 continue;
             }
             if waiting::is_forged(plan) {
@@ -270,7 +273,12 @@ impl<'a> Worker<'a> {
             }
         }
         for proposal in incident.next_proposals() {
-            let Some(issue) = incident.issue else { break };
+            let obstacle = self
+                .store
+                .why_incident_waits(snapshot, incident.namespace, incident.name);
+            let Some(issue) = incident.issue.filter(|_| obstacle.is_none()) else {
+                break;
+            };
             if self.repeats_ruled_out_change(&proposal, incident).await {
                 continue;
             }

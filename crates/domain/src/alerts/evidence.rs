@@ -6,7 +6,7 @@ use crate::{
     fixes::IncidentRef,
     incidents::{
         changes,
-        findings::mask_change,
+        findings::mask_changes,
         lifecycle::{annotate, annotate_insight, create_insight, insight_address, is_open},
         origin, report,
     },
@@ -49,7 +49,7 @@ impl AlertEvidence {
         let mut inspections = inspect(cluster, &problems, MAX_WORKLOADS, now);
         let workloads = issues.into_iter().zip(problems).filter_map(|(issue, (object, since))| {
             let mut inspection = inspections.remove(&object)?;
-            inspection.changes.iter_mut().for_each(mask_change);
+            mask_changes(&mut inspection.changes, &object, cluster);
             let workload = AlertedWorkload {
                 rollback: rollback(&object, &inspection, since),
                 inspection,

@@ -48,7 +48,8 @@ pub fn diff<'a>(
         diff.notes.extend(workload::apply(&mut after, action, &revisions).err());
     }
     let [old, new] = workload::shown(&before, &after);
-    diff.lines = remediation::diff::lines(&old, &new, masking::json_value)
+    let credentials = masking::Credentials::of([&before, &after]);
+    diff.lines = remediation::diff::lines(&old, &new, |version| credentials.mask_json(version))
         .into_iter()
         .map(wire::diff_line)
         .collect();

@@ -168,7 +168,7 @@ impl<'a> Incident<'a> {
             undoes: None,
             suggested_by: None,
         };
-        Some(FixRecord::new(incident, proposal, self.now))
+        Some(FixRecord::new(incident, proposal, self.now).unless_too_large())
     }
 
     /// Returns the record of a fix that has ended, marked as undone if another plan has done that.

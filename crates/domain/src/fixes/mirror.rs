@@ -4,7 +4,7 @@
 use super::{
     CONTROLLER, FixRecord, FixState, Plan, Step, StepKind,
     incident::{Incident, MAX_ATTEMPTS},
-    is_managed, uid, view,
+    is_managed, sealed, uid, view,
     waiting::CHANGED_BY_OTHERS,
 };
 use crate::{
@@ -230,7 +230,7 @@ pub fn freeze_event(freeze: &Freeze, by: Principal, is_frozen: bool, namespace: 
 
 /// Returns the actions with the types that the cluster has accepted in the plan.
 fn stored_actions(plan: &Plan) -> Vec<Action> {
-    let mut actions = view::masked_actions(&plan.record.proposal.actions);
+    let mut actions = sealed::stored_actions(&plan.record);
     for (action, stored) in actions.iter_mut().zip(&plan.object.spec.actions) {
         if (&action.action, &stored.action) == (&ActionType::RevertField, &ActionType::Custom) {
             action.action = ActionType::Custom;
@@ -265,7 +265,7 @@ fn plan_status(record: &FixRecord) -> RemediationPlanStatus {
     let described = record.steps.iter().filter(|step| !step.text.is_empty());
     let evidence = described.map(|step| PlanEvidence {
         kind: event_type(step.kind).into(),
-        data: view::masked(&step.text),
+        data: step.text.clone(),
         timestamp: seconds(step.at),
     });
     let last_applied = record.steps.iter().rfind(|step| step.kind == StepKind::Applied);
@@ -274,7 +274,7 @@ fn plan_status(record: &FixRecord) -> RemediationPlanStatus {
         started_at: record.applied_at().and_then(seconds),
         actions_completed_at: last_applied.filter(|_| is_applied).and_then(|step| seconds(step.at)),
         completed_at: record.ended_at().and_then(seconds),
-        result: view::masked(&record.message),
+        result: record.message.clone(),
         evidence: evidence.collect(),
         rollback_performed: state == PlanState::RolledBack,
         state,

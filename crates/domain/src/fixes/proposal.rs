@@ -1,6 +1,6 @@
 //! Proposals by people: actions of their own, a runbook, or an undo.
 
-use super::{FixState, IncidentRef, Origin, Plan, Proposed, incident::Incident};
+use super::{FixState, IncidentRef, Origin, Plan, Proposed, incident::Incident, storable::actions_fit};
 use crate::{masking::MASK, principal::Principal};
 use opsdeck_api::fix::{ProposalBody, Suggester};
 use opsdeck_diagnosis::ResourceRef;
@@ -153,7 +153,7 @@ fn check_actions(actions: &[Action]) -> Result<(), Invalid> {
         ));
     }
     let params = actions.iter().flat_map(|action| &action.params);
-    if params.map(|(name, value)| name.len() + value.len()).sum::<usize>() > MAX_PARAM_BYTES {
+    if params.map(|(name, value)| name.len() + value.len()).sum::<usize>() > MAX_PARAM_BYTES || !actions_fit(actions) {
         return Err(invalid(
             "actions",
             format!("the parameters may have {MAX_PARAM_BYTES} bytes at most"),

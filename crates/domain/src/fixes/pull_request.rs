@@ -11,6 +11,8 @@ use serde::{Deserialize, Serialize};
 const SYNC_TIMEOUT: SignedDuration = SignedDuration::from_hours(24);
 const MIN_POLL_INTERVAL: SignedDuration = SignedDuration::from_secs(2);
 const MAX_POLL_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
+/// Each step takes room in the record.
+const MAX_LOGGED_REFUSALS: usize = 10;
 
 pub(super) const UNDO: &str = "To undo the change, revert the pull request.";
 const WAITS_FOR_MERGE: &str = "The pull request waits for its merge.";
@@ -70,7 +72,13 @@ impl FixRecord {
     /// Records why the repository cannot take the fix.
     pub fn refuse_pull_request(&mut self, reason: &str, by: &Principal, now: Timestamp) {
         if self.pull_request_refusal.as_deref() != Some(reason) {
-            self.log(StepKind::PullRequestRefused, reason, now).by = Some(by.clone());
+            let refusals = self
+                .steps
+                .iter()
+                .filter(|step| step.kind == StepKind::PullRequestRefused);
+            if refusals.count() < MAX_LOGGED_REFUSALS {
+                self.log(StepKind::PullRequestRefused, reason, now).by = Some(by.clone());
+            }
             self.pull_request_refusal = Some(reason.to_owned());
         }
     }

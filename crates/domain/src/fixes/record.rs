@@ -62,6 +62,12 @@ pub struct FixRecord {
     /// The UID of the plan before it was restored from a backup. The names of its events have it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub original_uid: Option<String>,
+    /// The encrypted values. If present, the actions and the fixes of this record are outlines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sealed: Option<String>,
+    /// An earlier release has stored the record with values or errors in clear.
+    #[serde(skip)]
+    pub needs_rewrite: bool,
 }
 
 /// The incident as it was at the time of the proposal.
@@ -193,6 +199,8 @@ impl FixRecord {
             pull_request_refusal: None,
             steps: Vec::new(),
             original_uid: None,
+            sealed: None,
+            needs_rewrite: false,
         }
     }
 

@@ -4,8 +4,12 @@
 //! also changes the spec, so the API server increases the generation. Nobody can decrease it, so
 //! an earlier record cannot be put back.
 
-use super::{FixRecord, FixState, view};
-use crate::incidents::manifest::{MANAGED_BY_LABEL, MANAGER};
+use super::{FixRecord, FixState, sealed, storable::SHRINKING_STEPS};
+use crate::{
+    cipher::Cipher,
+    incidents::manifest::{MANAGED_BY_LABEL, MANAGER},
+    stored::{MAX_ANNOTATIONS_BYTES, RecordKind, Unreadable, WriteError},
+};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use opsdeck_resources::{API_VERSION, Address, Change, RemediationPlan, Typed as _, Verb};
 use serde_json::{Value, json};
@@ -15,6 +19,11 @@ use std::{fmt, sync::Arc};
 /// Annotation of a RemediationPlan with its record.
 pub const RECORD: &str = "opsdeck.io/fix";
 const SIGNATURE: &str = "opsdeck.io/fix-signature";
+/// The rest is for the signature, and for the annotations of a restore.
+const KIND: RecordKind<FixRecord> = RecordKind::new(RECORD, 1, MAX_ANNOTATIONS_BYTES - 2048);
+/// Starts the signed text of a record with encrypted values. A release that would run the outline
+/// instead of the values cannot verify such a record.
+const SEALED_PREFIX: &str = "sealed\n";
 
 /// The key that all replicas share.
 #[derive(Clone, Eq, PartialEq)]
@@ -25,66 +34,129 @@ impl Signer {
         Self(key.into())
     }
 
-    /// Returns the record of a plan, unless it is missing or somebody else has changed the plan.
+    /// Returns the record of a plan, unless it is missing, changed by somebody else or unreadable.
     pub fn verify(&self, plan: &RemediationPlan) -> Option<FixRecord> {
-        let (json, signature) = (plan.annotation(RECORD)?, plan.annotation(SIGNATURE)?);
-        let generation = plan.metadata.generation?;
-        // A plan has no UID before it is created.
-        let uid = plan.metadata.uid.as_deref().filter(|_| generation > 1);
-        let mac = self.mac(&plan.address(), uid, generation, json)?;
-        mac.verify_slice(&hex::decode(signature).ok()?).ok()?;
-        serde_json::from_str(json).ok()
+        self.read(plan).ok().flatten()
+    }
+
+    /// Returns None if the record is missing or somebody else has changed the plan. An unreadable
+    /// record has a valid signature, so another release of Opsdeck has written it.
+    pub fn read(&self, plan: &RemediationPlan) -> Result<Option<FixRecord>, Unreadable> {
+        let Some(json) = self.signed_json(plan) else {
+            return Ok(None);
+        };
+        let stored = KIND.decode(json)?;
+        let is_sealed = stored.sealed.is_some();
+        let opened = sealed::open(stored, &self.cipher()).ok_or(Unreadable::Damaged { key: RECORD })?;
+        let mut record = opened.clone().storable();
+        record.needs_rewrite = record != opened || (!is_sealed && sealed::has_values(&record));
+        Ok(Some(record))
     }
 
     /// Returns the write that creates a plan. Its record has neither votes nor operations, so a
     /// copy of it is a mere proposal, too.
-    pub fn create(&self, address: Address, attempt: usize, record: &FixRecord) -> Change {
+    pub fn create(&self, address: Address, attempt: usize, record: &FixRecord) -> Result<Change, WriteError> {
         debug_assert_eq!(record.state, FixState::Preparing);
-        let mut manifest = self.content(&address, None, 1, record);
+        let mut manifest = self.content(&address, None, 1, record, None)?;
         let incident = &record.incident;
         let owner = json!({"apiVersion": API_VERSION, "kind": "Issue", "name": incident.name, "uid": incident.uid});
         manifest["metadata"]["ownerReferences"] = json!([owner]);
         manifest["spec"]["attempt"] = attempt.into();
-        Change {
+        Ok(Change {
             address,
             precondition: None,
             verb: Verb::Create(manifest),
-        }
+        })
     }
 
     /// Returns the write that replaces the record of this version of the plan.
-    pub fn store(&self, plan: &RemediationPlan, record: &FixRecord) -> Change {
+    pub fn store(&self, plan: &RemediationPlan, record: &FixRecord) -> Result<Change, WriteError> {
         let (address, metadata) = (plan.address(), &plan.metadata);
         let generation = metadata.generation.unwrap_or_default() + 1;
-        Change {
-            verb: Verb::Patch(self.content(&address, metadata.uid.as_deref(), generation, record)),
+        // The unknown members of a forged record must not get a signature.
+        let previous = self.signed_json(plan);
+        Ok(Change {
+            verb: Verb::Patch(self.content(&address, metadata.uid.as_deref(), generation, record, previous)?),
             precondition: metadata.resource_version.clone(),
             address,
-        }
+        })
     }
 
-    fn content(&self, address: &Address, uid: Option<&str>, generation: i64, record: &FixRecord) -> Value {
-        let json = json!(record).to_string();
-        let mac = self.mac(address, uid, generation, &json);
+    fn signed_json<'a>(&self, plan: &'a RemediationPlan) -> Option<&'a str> {
+        let (json, signature) = (plan.annotation(RECORD)?, hex::decode(plan.annotation(SIGNATURE)?).ok()?);
+        let generation = plan.metadata.generation?;
+        // A plan has no UID before it is created.
+        let uid = plan.metadata.uid.as_deref().filter(|_| generation > 1);
+        let mut macs = (["", SEALED_PREFIX].into_iter())
+            .filter_map(|prefix| self.mac(prefix, &plan.address(), uid, generation, json));
+        macs.any(|mac| mac.verify_slice(&signature).is_ok()).then_some(json)
+    }
+
+    fn content(
+        &self,
+        address: &Address,
+        uid: Option<&str>,
+        generation: i64,
+        record: &FixRecord,
+        previous: Option<&str>,
+    ) -> Result<Value, WriteError> {
+        let mut record = record.clone().storable();
+        let is_sealed = sealed::has_values(&record);
+        let json = self.encode(&mut record, is_sealed, previous)?;
+        let mac = self.mac(
+            if is_sealed { SEALED_PREFIX } else { "" },
+            address,
+            uid,
+            generation,
+            &json,
+        );
         let signature = mac
             .map(|mac| hex::encode(mac.finalize().into_bytes()))
             .unwrap_or_default();
         // Nobody can write this text in advance, which would keep the generation from increasing.
         let constraint = format!("Runs only with the record that Opsdeck has signed as {signature:.16}");
-        json!({
+        Ok(json!({
             "metadata": {"labels": {MANAGED_BY_LABEL: MANAGER}, "annotations": {RECORD: json, SIGNATURE: signature}},
             "spec": {
                 "issueRef": {"name": record.incident.name},
-                "strategy": view::masked(&record.proposal.reason),
-                "actions": view::masked_actions(&record.proposal.actions),
+                "strategy": record.proposal.reason,
+                "actions": sealed::stored_actions(&record),
                 "safetyConstraints": [constraint],
             },
-        })
+        }))
     }
 
-    fn mac(&self, address: &Address, uid: Option<&str>, generation: i64, json: &str) -> Option<Hmac<Sha256>> {
+    /// Shrinks the record until it fits.
+    fn encode(&self, record: &mut FixRecord, is_sealed: bool, previous: Option<&str>) -> Result<String, WriteError> {
+        let previous_values = previous
+            .map(|json| KIND.decode(json))
+            .transpose()?
+            .and_then(|record| record.sealed);
+        let mut steps = SHRINKING_STEPS.iter();
+        loop {
+            let outline = is_sealed.then(|| sealed::seal(record, previous_values.as_deref(), &self.cipher()));
+            let encoded = KIND.encode(previous, outline.transpose()?.as_ref().unwrap_or(record));
+            match (encoded, steps.next()) {
+                (Err(WriteError::TooLarge { .. }), Some(shrink)) => shrink(record),
+                (encoded, _) => return encoded,
+            }
+        }
+    }
+
+    fn cipher(&self) -> Cipher {
+        Cipher::new(&self.0, "opsdeck fixes", RECORD)
+    }
+
+    fn mac(
+        &self,
+        prefix: &str,
+        address: &Address,
+        uid: Option<&str>,
+        generation: i64,
+        json: &str,
+    ) -> Option<Hmac<Sha256>> {
         let mut mac = Hmac::new_from_slice(&self.0).ok()?;
-        mac.update(format!("{address}\n{}\n{generation}\n", uid.unwrap_or_default()).as_bytes());
+        mac.update(format!("{prefix}{address}\n{}\n{generation}\n", uid.unwrap_or_default()).as_bytes());
         mac.update(json.as_bytes());
         Some(mac)
     }
@@ -96,7 +168,8 @@ impl fmt::Debug for Signer {
     }
 }
 
-/// Returns the record without checking its signature. Nothing may run because of it.
+/// Returns the record without checking its signature, and without its encrypted values. Nothing may
+/// run because of it.
 pub fn unverified(plan: &RemediationPlan) -> Option<FixRecord> {
-    serde_json::from_str(plan.annotation(RECORD)?).ok()
+    KIND.read(plan).ok().flatten()
 }

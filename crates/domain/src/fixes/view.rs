@@ -11,7 +11,7 @@ use crate::{
         evaluate::Evaluation,
         vote::{VoteError, earlier_vote},
     },
-    masking::{self, MASK, is_sensitive_name},
+    masking::{self, Credentials, MASK, is_sensitive_name, is_sensitive_variable},
     principal::Principal,
     wire,
 };
@@ -40,7 +40,7 @@ pub fn fix(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &Principal) -> 
         proposed_by: proposal.origin.name().to_owned(),
         suggested_by: proposal.suggested_by,
         target: reference(&proposal.target),
-        actions: masked_actions(&proposal.actions).into_iter().map(action).collect(),
+        actions: actions(record).into_iter().map(action).collect(),
         undoes: proposal.undoes.clone(),
         message: record.message.clone(),
         operations: operations(record.change.as_ref()),
@@ -83,7 +83,9 @@ pub fn approval_diff(record: &FixRecord) -> Option<ApprovalDiff> {
             change: approval::LineChange::Unchanged,
             text: format!("# {}", operation.title),
         };
-        [heading].into_iter().chain(masked_diff(&operation.diff))
+        [heading]
+            .into_iter()
+            .chain(masked_diff(&operation.diff, &fix.credentials))
     });
     Some(ApprovalDiff {
         workload: Some(reference(&fix.target)),
@@ -99,10 +101,20 @@ pub fn masked(text: &str) -> String {
     masking::text(text).into_owned()
 }
 
-pub fn masked_actions(actions: &[Action]) -> Vec<Action> {
+/// Returns the actions of a record without credentials, also without those of its objects.
+pub(super) fn actions(record: &FixRecord) -> Vec<Action> {
+    let none = Credentials::default();
+    masked_actions(
+        &record.proposal.actions,
+        record.fix().map_or(&none, |fix| &fix.credentials),
+    )
+}
+
+pub fn masked_actions(actions: &[Action], credentials: &Credentials) -> Vec<Action> {
     let mask = |action: &Action| {
         let mut params = masking::params(action.action.as_str(), &action.params);
-        let is_sensitive = params.get("field").is_some_and(|field| is_sensitive_field(field));
+        let given = action.params.get("field").zip(action.params.get("value"));
+        let is_sensitive = given.is_some_and(|(field, value)| is_sensitive_field(field, value));
         if let Some(value) = params
             .get_mut("value")
             .filter(|_| action.action == ActionType::RevertField)
@@ -113,6 +125,7 @@ pub fn masked_actions(actions: &[Action]) -> Vec<Action> {
                 _ => {}
             }
         }
+        params.values_mut().for_each(|value| *value = credentials.mask(value));
         Action {
             action: action.action.clone(),
             params,
@@ -121,10 +134,15 @@ pub fn masked_actions(actions: &[Action]) -> Vec<Action> {
     actions.iter().map(mask).collect()
 }
 
-pub fn masked_diff(lines: &[DiffLine]) -> Vec<approval::DiffLine> {
+pub fn masked_diff(lines: &[DiffLine], credentials: &Credentials) -> Vec<approval::DiffLine> {
     let masked = lines.iter().zip(super::masked_diff::texts(lines));
     masked
-        .map(|(line, text)| wire::diff_line(DiffLine { text, ..*line }))
+        .map(|(line, text)| {
+            wire::diff_line(DiffLine {
+                text: credentials.mask(&text),
+                ..*line
+            })
+        })
         .collect()
 }
 
@@ -137,9 +155,11 @@ pub fn reference(object: &ResourceRef) -> opsdeck_api::ResourceRef {
 }
 
 /// In `containers[app].env[DB_PASSWORD].value`, the name of the variable tells what the value is.
-fn is_sensitive_field(field: &str) -> bool {
+fn is_sensitive_field(field: &str, value: &str) -> bool {
     let field = field.strip_suffix(".value").unwrap_or(field).trim_end_matches(']');
-    field.rsplit(['.', '[', '=']).next().is_some_and(is_sensitive_name)
+    let name = field.rsplit(['.', '[', '=']).next().unwrap_or_default();
+    is_sensitive_name(name)
+        || (field.contains(".env[") && !value.starts_with('{') && is_sensitive_variable(name, value))
 }
 
 fn has_secret(value: &Value) -> bool {
@@ -159,14 +179,14 @@ pub fn usable_commands(fix: &PreparedFix, commands: &[String]) -> Vec<String> {
     });
     // Only patches and manifests contain values, and both are JSON.
     let is_usable =
-        |command: &String| masking::text(command) == **command && !(has_credentials && command.contains("{\""));
+        |command: &String| fix.credentials.mask(command) == **command && !(has_credentials && command.contains("{\""));
     Some(commands.to_vec())
         .filter(|commands| commands.iter().all(is_usable))
         .unwrap_or_default()
 }
 
 /// Returns an operation that has not been applied.
-pub fn operation(operation: &Operation) -> FixOperation {
+pub fn operation(fix: &PreparedFix, operation: &Operation) -> FixOperation {
     FixOperation {
         title: operation.title.clone(),
         object: opsdeck_api::ResourceRef {
@@ -174,7 +194,7 @@ pub fn operation(operation: &Operation) -> FixOperation {
             name: operation.object.name.clone(),
             namespace: operation.object.namespace.clone(),
         },
-        diff: masked_diff(&operation.diff),
+        diff: masked_diff(&operation.diff, &fix.credentials),
         ..FixOperation::default()
     }
 }
@@ -186,7 +206,7 @@ fn operations(execution: Option<&Execution>) -> Vec<FixOperation> {
     let with_result = |(index, item): (usize, &Operation)| FixOperation {
         applied: index < results.len(),
         output: results.get(index).cloned().flatten(),
-        ..operation(item)
+        ..operation(fix, item)
     };
     fix.operations.iter().enumerate().map(with_result).collect()
 }

@@ -126,9 +126,14 @@ pub fn is_forged(plan: &RemediationPlan) -> bool {
 fn shows_configuration(record: &FixRecord, fix: Option<&PreparedFix>) -> bool {
     use ActionType::{ApplyManifest, PatchConfig, RevertField, RotateSecret};
     const FIELDS: [&str; 6] = ["args", "binaryData", "command", "data", "env", "httpHeaders"];
+    let reads_config_map = |action: &opsdeck_resources::Action| {
+        action.action == ActionType::ReplaceCronJobTemplate
+            && action.params.get("job").is_none_or(|job| job.trim().is_empty())
+    };
     let mut actions = record.proposal.actions.iter();
     let mut operations = fix.into_iter().flat_map(|fix| &fix.operations);
     actions.any(|action| matches!(action.action, ApplyManifest | PatchConfig | RevertField | RotateSecret))
+        || record.proposal.actions.iter().any(reads_config_map)
         || operations.any(|operation| {
             let fields = operation
                 .diff

@@ -1,6 +1,6 @@
 //! The findings of the diagnosis, as they may be shown and stored.
 
-use crate::masking;
+use crate::masking::{self, Credentials};
 use jiff::Timestamp;
 use k8s_openapi::{ClusterResourceScope, NamespaceResourceScope};
 use opsdeck_api::diagnosis::{DiagnosisStatus, NamespaceCounts};
@@ -29,18 +29,19 @@ static SAFE_COMMAND: LazyLock<Regex> = LazyLock::new(|| {
 pub fn find_problems(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     let mut diagnosis = diagnose(cluster, now);
     let findings = diagnosis.findings.iter_mut().chain(&mut diagnosis.unsettled);
-    findings.for_each(sanitize);
+    findings.for_each(|finding| sanitize(finding, cluster));
     diagnosis
 }
 
-fn sanitize(finding: &mut Finding) {
+fn sanitize(finding: &mut Finding, cluster: &Cluster) {
+    let credentials = mask_changes(&mut finding.changes, &finding.resource, cluster);
+    let mask = |text: &mut String| *text = credentials.mask(&printable(text));
     let evidence = finding.evidence.iter_mut().map(|evidence| &mut evidence.text);
     evidence.chain([&mut finding.detail]).for_each(mask);
-    finding.changes.iter_mut().for_each(mask_change);
     if let Some(fix) = &mut finding.fix {
         mask(&mut fix.text);
         // With a masked value, the command would do harm.
-        let is_usable = |command: &String| SAFE_COMMAND.is_match(command) && masking::text(command) == **command;
+        let is_usable = |command: &String| SAFE_COMMAND.is_match(command) && credentials.mask(command) == **command;
         fix.command = fix.command.take().filter(is_usable);
     }
 }
@@ -60,7 +61,25 @@ pub fn printable(text: &str) -> Cow<'_, str> {
     CONTROL_CHARACTERS.replace_all(text, "")
 }
 
-pub(crate) fn mask_change(change: &mut Change) {
+/// Masks the changes of a workload. Returns the credentials of both, which other texts can repeat.
+pub(crate) fn mask_changes(changes: &mut [Change], workload: &ResourceRef, cluster: &Cluster) -> Credentials {
+    let mut objects = Vec::from_iter(opsdeck_remediation::workload(cluster, workload));
+    for change in changes.iter_mut() {
+        let values = [change.from.clone(), change.to.clone()];
+        mask_change(change);
+        for (value, masked) in values.into_iter().zip([&change.from, &change.to]) {
+            if masked.as_deref() == Some(masking::MASK) {
+                objects.push(serde_json::json!({ "password": value }));
+            }
+        }
+    }
+    let credentials = Credentials::of(&objects);
+    let values = changes.iter_mut().flat_map(|change| [&mut change.from, &mut change.to]);
+    values.flatten().for_each(|value| *value = credentials.mask(value));
+    credentials
+}
+
+fn mask_change(change: &mut Change) {
     // In `containers[app].env[DB_PASSWORD].value`, the variable's name tells what the value is.
     let field = change.field.strip_suffix(".value").unwrap_or(&change.field);
     let name = match field.strip_suffix(']') {
@@ -192,6 +211,19 @@ mod tests {
         ] {
             assert_eq!(SAFE_COMMAND.is_match(command), is_safe, "{command}");
         }
+    }
+
+    #[test]
+    fn renamed_variable_stays_masked() {
+        let workload = super::ResourceRef::default();
+        let change = |name: &str, side: &str| {
+            let field = format!("containers[app].env[{name}]");
+            serde_json::from_value(json!({"resource": workload, "field": field, side: "swordfish"})).unwrap()
+        };
+        let mut changes = [change("NOTE", "to"), change("DB_PASSWORD", "from")];
+        let credentials = super::mask_changes(&mut changes, &workload, &Default::default());
+        assert_eq!(changes[0].to.as_deref(), Some("***"));
+        assert_eq!(credentials.mask("login swordfish failed"), "login *** failed");
     }
 
     #[test]

@@ -4,6 +4,7 @@
 
 mod alerts;
 mod people;
+mod storage;
 mod texts;
 
 use jiff::{SignedDuration, Timestamp};
@@ -179,7 +180,7 @@ fn signature_binds_plan_and_generation() {
     let (signer, record) = (Signer::new(b"one"), record(Origin::Rules));
     let mut plan = RemediationPlan::clone(&fixtures::plan());
     (plan.metadata.uid, plan.metadata.generation) = (Some("a".into()), Some(4));
-    let Verb::Patch(mut patch) = signer.store(&plan, &record).verb else {
+    let Verb::Patch(mut patch) = signer.store(&plan, &record).unwrap().verb else {
         panic!("not a patch");
     };
     plan.metadata.annotations = serde_json::from_value(patch["metadata"]["annotations"].take()).unwrap();

@@ -41,7 +41,10 @@ fn diff_masks_credentials() {
         })
     };
     let diff = opsdeck_remediation::diff::lines(&container("old"), &container("new"), |_| {});
-    let masked: Vec<_> = view::masked_diff(&diff).into_iter().map(|line| line.text).collect();
+    let masked: Vec<_> = view::masked_diff(&diff, &Default::default())
+        .into_iter()
+        .map(|line| line.text)
+        .collect();
     let text = masked.join("\n");
     assert!(!text.contains("old") && !text.contains("new"), "{text}");
     assert!(

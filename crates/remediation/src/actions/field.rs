@@ -6,7 +6,7 @@ use crate::{
     Risk::{self, High, Medium},
     draft::Builder,
     fields,
-    object::Object as _,
+    object::{Object as _, writable},
     reads::{Stop, refuse},
     revisions::Revisions,
 };
@@ -101,6 +101,12 @@ pub(super) fn revert(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), 
     }
     if after.replicas() == 0 && before.replicas() != 0 {
         return refuse("Only the scale actions stop a workload, with containment set to true.");
+    }
+    if opsdeck_masking::unmasks(&writable(&before), &writable(&after)) {
+        return refuse(
+            "After this change, Opsdeck would no longer recognize a credential, and would show it. Keep a name that \
+             marks it, such as DB_PASSWORD, or make the change with kubectl.",
+        );
     }
     let risk = if runs_new_code(builder, &before, &after)? {
         High

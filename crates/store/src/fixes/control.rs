@@ -6,13 +6,17 @@ use crate::{
 };
 use k8s_openapi::ByteString;
 use opsdeck_api::fix::Freeze;
-use opsdeck_domain::fixes::signature::Signer;
+use opsdeck_domain::{fixes::signature::Signer, masking::cut};
 use opsdeck_resources::{Change, Verb};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fmt;
 
 const KEY_BYTES: usize = 32;
+/// These limits keep the control far below the 1 MiB of a Secret, so that a freeze always fits. The
+/// audit event of a freeze has more of its reason.
+const MAX_FREEZE_TEXT_BYTES: usize = 512;
+const MAX_PENDING_EVENTS_BYTES: usize = 256 * 1024;
 
 #[derive(Clone, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -55,8 +59,27 @@ impl Control {
                 control.signing_key.0 = key.to_vec();
             }
             change(control);
+            control.make_room();
         };
         location.update(with_key).await
+    }
+
+    fn make_room(&mut self) {
+        for freeze in &mut self.freezes {
+            cut(&mut freeze.reason, MAX_FREEZE_TEXT_BYTES);
+            cut(&mut freeze.by, MAX_FREEZE_TEXT_BYTES);
+        }
+        let mut bytes = 0;
+        let newest_too_many = self.pending_events.iter().rposition(|event| {
+            bytes += event.to_string().len();
+            bytes > MAX_PENDING_EVENTS_BYTES
+        });
+        for event in self
+            .pending_events
+            .drain(..newest_too_many.map_or(0, |index| index + 1))
+        {
+            tracing::error!(event = %event["spec"], "too many audit events of freezes wait, dropping the oldest");
+        }
     }
 }
 

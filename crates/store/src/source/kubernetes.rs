@@ -116,6 +116,10 @@ async fn within<T>(limit: Duration, request: impl Future<Output = kube::Result<T
     timeout(limit, request).await.map_err(late)?
 }
 
+/// The annotations that an object can have in the cluster, but not in the catalog.
+pub(crate) const HIDDEN_ANNOTATIONS: [&str; 3] =
+    [super::LAST_APPLIED, journal::MARK, opsdeck_domain::restore::CREATED_AT];
+
 /// Returns the object as JSON. Objects in lists lack apiVersion and kind, so both are added.
 fn manifest(kind: Kind, mut object: DynamicObject) -> Value {
     if backup::is_custom(kind) {

@@ -33,7 +33,7 @@ fn last_entry_of_a_key_wins() {
 fn unknown_role_is_kept_as_text() {
     assert_eq!(
         keys("- {key: a, role: Admin}").find("a", now()).unwrap().role,
-        Err("Admin".into())
+        Err(NoRole::Unknown("Admin".into()))
     );
 }
 
@@ -132,6 +132,31 @@ fn generated_entry_keeps_namespaces() {
     let set = keys(&generated.entry);
     assert_eq!(set.find(&generated.key, now()).unwrap().grants.0, [grant]);
     assert_eq!(set.problems().count(), 0);
+}
+
+#[test]
+fn misspelled_namespaces_grants_nothing() {
+    let role = |field: &str| {
+        let set = keys(&format!(
+            "- {{key: a, role: admin}}\n- {{key: b, role: admin, {field}}}"
+        ));
+        assert_eq!(set.find("a", now()).unwrap().role, Ok(Role::Admin));
+        set.find("b", now()).unwrap().grants.highest_role()
+    };
+    for field in [
+        "namespace",
+        "Namespaces",
+        "name_spaces",
+        "namepsace",
+        "allowedNamespaces",
+        "ns",
+    ] {
+        assert_eq!(role(&format!("{field}: [shop]")), None, "{field}");
+    }
+    assert_eq!(role("namespaces:shop"), None);
+    for field in ["names: ana", "team: shop", "namespaces: [shop]"] {
+        assert_eq!(role(field), Some(Role::Admin), "{field}");
+    }
 }
 
 #[test]

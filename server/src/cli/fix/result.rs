@@ -87,10 +87,14 @@ impl ShownFix {
         warnings.extend(of_manager.filter(|warning| !fix.warnings.contains(warning)));
         Self {
             title: view::masked(&fix.title),
-            reason: view::masked(reason),
+            reason: fix.credentials.mask(reason),
             target: fix.target.clone(),
-            actions: view::masked_actions(&fix.actions),
-            operations: fix.operations.iter().map(view::operation).collect(),
+            actions: view::masked_actions(&fix.actions, &fix.credentials),
+            operations: fix
+                .operations
+                .iter()
+                .map(|operation| view::operation(fix, operation))
+                .collect(),
             checked_by_server: fix.is_checked_by_server,
             risk: fix.risk.name(),
             availability: fix.availability.clone(),

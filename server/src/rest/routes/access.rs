@@ -6,7 +6,7 @@ use crate::{
 };
 use axum::response::Response;
 use opsdeck_api::{
-    Single,
+    Role, Single,
     access::{AccessSettings, KeyAccess},
 };
 use opsdeck_resources::moment;
@@ -32,7 +32,7 @@ pub(crate) async fn get_access(request: ApiRequest) -> Result<Response, Error> {
 fn key_access(key: &Key) -> KeyAccess {
     KeyAccess {
         name: key.identity.clone(),
-        role: key.role.clone().map_or_else(|unknown| unknown, |role| role.to_string()),
+        role: (key.role.as_ref()).map_or_else(|reason| reason.name().to_owned(), Role::to_string),
         namespaces: key.grants.0.first().and_then(|grant| grant.namespaces.clone()),
         expires_at: key.expires_at.map(moment::format),
     }

@@ -20,6 +20,7 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 const ACKNOWLEDGEMENT_INTERVAL: Duration = Duration::from_millis(100);
+const NAMESPACE_TIMEOUT: Duration = Duration::from_secs(1);
 const MAX_NAMESPACE_LENGTH: usize = 63;
 /// All freezes are stored in one Secret.
 const MAX_FREEZES: usize = 100;
@@ -43,6 +44,15 @@ pub(crate) async fn freeze_fixes(request: ApiRequest, Json(body): Json<FreezeBod
         return Err(Error::invalid(
             "namespace",
             "too many namespaces are frozen; freeze the cluster instead, or ask an operator of the cluster",
+        ));
+    }
+    // A freeze is urgent, so it does not wait long, and counts if the cluster does not tell.
+    if let Some((name, executor)) = freeze.namespace.as_ref().zip(app.executor.as_ref())
+        && timeout(NAMESPACE_TIMEOUT, executor.lacks_namespace(name)).await == Ok(true)
+    {
+        return Err(Error::invalid(
+            "namespace",
+            format!("there is no namespace {name}; check its name"),
         ));
     }
     let serial = store(&request, freeze, true).await?.serial;

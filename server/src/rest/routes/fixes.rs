@@ -59,6 +59,12 @@ pub(crate) async fn list_fixes(Path(name): Path<String>, request: ApiRequest) ->
     let is_escalated = (issue.status.as_ref()).is_some_and(|status| status.state == IssueState::Escalated);
     let notice = (request.why_no_fixes())
         .or_else(|| request.app.fixes.why_not_simulated(incident.namespace))
+        .or_else(|| {
+            request
+                .app
+                .fixes
+                .why_incident_waits(&snapshot, incident.namespace, incident.name)
+        })
         .or_else(|| freeze_of(&incident.freezes, incident.namespace))
         .or_else(|| is_escalated.then(|| ESCALATED.to_owned()))
         .or_else(|| incident.settings.obstacle(&IncidentRef::of(issue).problem));
@@ -90,11 +96,10 @@ pub(crate) async fn propose_fix(
     let issue = request.find_for_write::<Issue>(&name)?;
     request.add_explained_actions(&mut body, &issue)?;
     request.refresh_control().await;
+    let is_agent = request.caller.is_agent_in(issue.namespace());
     let create = |snapshot: &Snapshot, incident: &Incident<'_>| {
         request.check_accepts_proposals(incident)?;
-        if request.caller.is_agent
-            && let Some(refusal) = proposal::agent_refusal(incident)
-        {
+        if is_agent && let Some(refusal) = proposal::agent_refusal(incident) {
             return Err(Error::not_possible(refusal));
         }
         let runbook = |name: &str| Some(&*snapshot.table::<Runbook>().get(issue.namespace(), name)?.object);
@@ -103,11 +108,7 @@ pub(crate) async fn propose_fix(
         if proposal.target.namespace.is_empty() || changes_node(&proposal.actions) {
             request.require_role_in("")?;
         }
-        let suggested_by = request
-            .caller
-            .is_agent
-            .then_some(Suggester::Agent)
-            .or(proposal.suggested_by);
+        let suggested_by = is_agent.then_some(Suggester::Agent).or(proposal.suggested_by);
         Ok(Proposed {
             suggested_by,
             ..proposal
@@ -150,9 +151,12 @@ impl ApiRequest {
         self.require_synced::<Issue>()?;
         self.load_control().await;
         let snapshot = self.snapshot();
-        let namespace = self.find::<RemediationPlan>(&snapshot, name)?.namespace();
-        let plan = self.app.fixes.plan(&snapshot, namespace, name);
-        plan.ok_or_else(|| Error::not_found(format!("fix not found: Opsdeck does not run the plan {name}")))
+        let row = self.find::<RemediationPlan>(&snapshot, name)?;
+        let plan = self.app.fixes.plan(&snapshot, row.namespace(), name);
+        plan.ok_or_else(|| match self.app.fixes.why_unreadable(&row.object) {
+            Some(reason) => Error::not_possible(reason),
+            None => Error::not_found(format!("fix not found: Opsdeck does not run the plan {name}")),
+        })
     }
 
     /// Returns 403 unless the caller has the role of the route wherever the fix changes something.
@@ -318,6 +322,11 @@ impl ApiRequest {
         };
         self.why_no_fixes()
             .or_else(|| self.app.fixes.why_not_simulated(incident.namespace))
+            .or_else(|| {
+                self.app
+                    .fixes
+                    .why_incident_waits(&self.snapshot(), incident.namespace, incident.name)
+            })
             .or(refusal)
             .map_or(Ok(()), |reason| Err(Error::not_possible(reason)))
     }

@@ -159,7 +159,12 @@ impl ApiRequest {
         let fix = prepared(&plan.record)?;
         let description = self.description(plan, fix)?;
         let repository = connect(registration, executor).await?;
-        let opened = repository.propose(fix, &branch(plan), &description).await?;
+        let opened = repository.propose(fix, &branch(plan), &description).await;
+        // A refusal can quote the values of the fix.
+        let opened = opened.map_err(|error| match error {
+            GitError::Refused(reason) => GitError::Refused(fix.credentials.mask(&reason)),
+            error => error,
+        })?;
         Ok((opened.number, opened.url))
     }
 
@@ -185,9 +190,9 @@ impl ApiRequest {
             title: view::masked(&fix.title),
             incident: format!("{namespace}/{name}"),
             requested_by: self.caller.principal.name.clone(),
-            cause: view::masked(cause.trim()),
-            evidence: evidence.map(|fact| view::masked(&fact)).collect(),
-            diff: committed.iter().flat_map(diff).collect(),
+            cause: fix.credentials.mask(cause.trim()),
+            evidence: evidence.map(|fact| fix.credentials.mask(&fact)).collect(),
+            diff: committed.iter().flat_map(|operation| diff(fix, operation)).collect(),
             remaining_steps: remaining.map(|operation| view::masked(&operation.title)).collect(),
         })
     }
@@ -215,8 +220,8 @@ fn branch(plan: &Plan) -> String {
     format!("opsdeck/{name}-{}", uid.get(..8).unwrap_or(uid))
 }
 
-fn diff(operation: &Operation) -> Vec<String> {
-    let lines = view::operation(operation)
+fn diff(fix: &PreparedFix, operation: &Operation) -> Vec<String> {
+    let lines = view::operation(fix, operation)
         .diff
         .into_iter()
         .map(|line| match line.change {

@@ -267,6 +267,37 @@ async fn token_of_agent_cannot_approve() {
 }
 
 #[tokio::test]
+async fn role_in_namespace_makes_agent() {
+    let company = Installation::new();
+    let groups = "[{group: bot, role: agent, namespaces: [shop-eu]}, {group: bot, role: operator, namespaces: [edge]}]";
+    company.write("groups", groups);
+    let app = start(&company, Vec::new()).await;
+    add_fix(&app, Principal::key("ci"), None).await;
+    let body = r#"{"actions": [{"type": "RestartDeployment"}]}"#;
+    let bot = person(&company, "bot", "Bot", "bot");
+    let refused = post(&app, &bot, "/incidents/hang/fixes?namespace=shop-eu", body).await;
+    assert!(
+        refused.json()["message"]
+            .as_str()
+            .unwrap()
+            .contains("an agent cannot replace it")
+    );
+}
+
+#[tokio::test]
+async fn misspelled_namespaces_returns_403() {
+    let company = Installation::new();
+    company.write("keys", "- {key: team, role: admin, namespace: edge}");
+    let app = start(&company, Vec::new()).await;
+    let refused = post(&app, &("x-api-key", "team".into()), "/incidents/hang/acknowledge", "{}").await;
+    assert!(
+        refused
+            .assert_error(403, "forbidden")
+            .contains("resembles `namespaces`")
+    );
+}
+
+#[tokio::test]
 async fn vote_on_fix_needs_person_with_role() {
     let company = Installation::new();
     let app = start(&company, Vec::new()).await;

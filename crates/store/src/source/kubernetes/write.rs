@@ -192,9 +192,13 @@ fn write_error(address: Address, is_create: bool, error: kube::Error) -> WriteEr
         tracing::warn!(%error, ?address, "outcome of a write is unknown");
         return WriteError::Timeout(address);
     }
-    let kube::Error::Api(status) = error else {
+    let kube::Error::Api(mut status) = error else {
         return WriteError::Unavailable(error.into());
     };
+    let causes = status.details.iter_mut().flat_map(|details| &mut details.causes);
+    for message in causes.map(|cause| &mut cause.message).chain([&mut status.message]) {
+        *message = opsdeck_domain::masking::api_error(message, &Default::default());
+    }
     match status.code {
         409 if is_create => WriteError::Exists(address),
         404 => match &status.details {

@@ -50,7 +50,7 @@ fn collect_settings(config: &Value, settings: &mut Vec<String>) {
 }
 
 /// Replaces every text below `value`. `replace` gets the name of its member and the text.
-fn replace_texts(name: &str, value: &mut Value, replace: &impl Fn(&str, &str) -> String) {
+pub(crate) fn replace_texts(name: &str, value: &mut Value, replace: &impl Fn(&str, &str) -> String) {
     match value {
         Value::Object(members) => members
             .iter_mut()

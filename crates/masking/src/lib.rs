@@ -1,11 +1,17 @@
 //! Masks credentials before objects are shown or searched: values under sensitive names, the
 //! channel settings of notification policies, and texts with the shape of a known token.
 
+#![forbid(unsafe_code)]
+
+mod credentials;
+mod errors;
 mod names;
 mod policy;
 mod tokens;
 mod variables;
 
+pub use credentials::{Credentials, unmasks};
+pub use errors::{api_error, cut, without_values};
 pub use names::is_sensitive_name;
 pub use policy::{mask_urls, policy};
 pub use tokens::text;
@@ -52,6 +58,10 @@ pub fn details(details: &BTreeMap<String, String>, actor: &Actor) -> BTreeMap<St
     ];
     let mut masked = entries(details);
     for (key, value) in &mut masked {
+        // Earlier releases stored the whole error of a refused fix.
+        if key == "message" {
+            *value = without_values(value);
+        }
         if actor.kind != "user" || !FREE_TEXTS.contains(&key.as_str()) {
             *value = mask_urls(value);
         }
@@ -114,6 +124,9 @@ pub fn json_value(value: &mut Value) {
                 {
                     mask_all(member);
                 } else {
+                    if name == "env" {
+                        mask_variables(member);
+                    }
                     json_value(member);
                 }
             }
@@ -133,6 +146,15 @@ pub fn json_value(value: &mut Value) {
         }
         Value::String(string) => *string = text(string).into_owned(),
         Value::Number(_) | Value::Bool(_) | Value::Null => {}
+    }
+}
+
+fn mask_variables(list: &mut Value) {
+    for variable in list.as_array_mut().into_iter().flatten() {
+        let text = |member: &str| variable[member].as_str();
+        if (text("name").zip(text("value"))).is_some_and(|(name, value)| is_sensitive_variable(name, value)) {
+            mask_all(&mut variable["value"]);
+        }
     }
 }
 

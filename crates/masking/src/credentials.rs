@@ -1,0 +1,292 @@
+//! The values that are masked somewhere in an object, so that they can be masked everywhere else.
+
+use crate::{MASK, is_sensitive_name, json_value};
+use aho_corasick::AhoCorasick;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::{collections::BTreeSet, fmt, ops::Range, sync::OnceLock};
+
+/// Shorter values would match ordinary numbers and words, so only their own field is masked.
+const MIN_LENGTH: usize = 4;
+/// Shorter values are masked only as whole words.
+const MIN_LENGTH_WITHIN_WORD: usize = 8;
+/// Every page shows these members. If a variable could mask them, a proposer could hide a new image
+/// from the approvers.
+const PUBLIC_MEMBERS: [&str; 4] = ["image", "kind", "name", "namespace"];
+
+/// Serialized in clear. `Debug` shows no value.
+#[derive(Clone, Default, Deserialize, Serialize)]
+#[serde(transparent)]
+pub struct Credentials {
+    values: BTreeSet<String>,
+    #[serde(skip)]
+    searcher: OnceLock<Option<AhoCorasick>>,
+}
+
+impl Credentials {
+    /// Finds the credentials of Kubernetes objects, or of parts of them.
+    pub fn of<'a>(objects: impl IntoIterator<Item = &'a Value>) -> Self {
+        let (mut found, mut public) = (BTreeSet::new(), String::new());
+        for object in objects {
+            found.extend(find(object));
+            visit_texts("", object, &mut |name, text| {
+                if PUBLIC_MEMBERS.contains(&name) {
+                    public.extend([text, "\n"]);
+                }
+            });
+        }
+        found.retain(|value| value.len() >= MIN_LENGTH);
+        let public = Self::new(found.clone()).within(&public).values;
+        // Commands and errors quote JSON, and JSON within JSON.
+        let forms = found.difference(&public).flat_map(|value| {
+            let once = escaped(value);
+            [value.clone(), escaped(&once), once.replace('\'', r"'\''"), once]
+        });
+        Self::new(forms.collect())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.values.is_empty()
+    }
+
+    /// Returns the credentials that occur in a text.
+    #[must_use]
+    pub fn within(&self, text: &str) -> Self {
+        let found: BTreeSet<_> = self.matches(text).map(|range| &text[range]).collect();
+        Self::new(found.into_iter().map(str::to_owned).collect())
+    }
+
+    /// Masks these credentials in a text, and those with a known shape.
+    pub fn mask(&self, text: &str) -> String {
+        if !self.is_empty() && self.searcher().is_none() {
+            return MASK.to_owned();
+        }
+        // Matches arrive in the order of their ends, and can overlap.
+        let mut ranges: Vec<Range<usize>> = Vec::new();
+        for mut range in self.matches(text) {
+            while let Some(earlier) = ranges.pop_if(|earlier| earlier.end >= range.start) {
+                range.start = range.start.min(earlier.start);
+            }
+            ranges.push(range);
+        }
+        let (mut masked, mut position) = (String::new(), 0);
+        for range in ranges {
+            masked.extend([&text[position..range.start], MASK]);
+            position = range.end;
+        }
+        masked.push_str(&text[position..]);
+        crate::text(&masked).into_owned()
+    }
+
+    /// Masks the sensitive fields of an object, and these credentials in all other fields.
+    pub fn mask_json(&self, object: &mut Value) {
+        json_value(object);
+        crate::policy::replace_texts("", object, &|_, text| self.mask(text));
+    }
+
+    fn new(values: BTreeSet<String>) -> Self {
+        Self {
+            values,
+            searcher: OnceLock::new(),
+        }
+    }
+
+    /// Returns None without values, or if they exceed the limits of the searcher.
+    fn searcher(&self) -> Option<&AhoCorasick> {
+        let build = || AhoCorasick::new(&self.values).ok();
+        (!self.is_empty()).then(|| self.searcher.get_or_init(build).as_ref())?
+    }
+
+    fn matches<'a>(&'a self, text: &'a str) -> impl Iterator<Item = Range<usize>> {
+        let found = (self.searcher().into_iter()).flat_map(move |searcher| searcher.find_overlapping_iter(text));
+        found.map(|found| found.range()).filter(move |range| {
+            let is_word = !text[..range.start].ends_with(char::is_alphanumeric)
+                && !text[range.end..].starts_with(char::is_alphanumeric);
+            is_word || range.len() >= MIN_LENGTH_WITHIN_WORD
+        })
+    }
+}
+
+impl PartialEq for Credentials {
+    fn eq(&self, other: &Self) -> bool {
+        self.values == other.values
+    }
+}
+
+impl fmt::Debug for Credentials {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Credentials({})", self.values.len())
+    }
+}
+
+/// Returns whether a change leaves a credential in its place, but removes the reason to mask it,
+/// such as the name of its variable.
+pub fn unmasks(before: &Value, after: &Value) -> bool {
+    let count = |object: &Value, value: &str| {
+        let mut count = 0;
+        visit_texts("", object, &mut |_, text| count += text.matches(value).count());
+        count
+    };
+    let shown = |object: &Value| {
+        let mut shown = object.clone();
+        Credentials::of([object]).mask_json(&mut shown);
+        shown
+    };
+    let (shown_before, shown_after) = (shown(before), shown(after));
+    find(before).difference(&find(after)).any(|value| {
+        count(after, value) == count(before, value) && count(&shown_after, value) > count(&shown_before, value)
+    })
+}
+
+fn find(object: &Value) -> BTreeSet<String> {
+    let (mut masked, mut found) = (object.clone(), BTreeSet::new());
+    json_value(&mut masked);
+    compare(object, &masked, &mut found);
+    found.retain(|value| !value.contains(MASK) && !matches!(value.as_str(), "" | "true" | "false" | "null"));
+    found
+}
+
+/// Adds the texts that `masked` lacks.
+fn compare(value: &Value, masked: &Value, found: &mut BTreeSet<String>) {
+    match value {
+        Value::Object(members) => {
+            // Every pod has this volume, and it holds only the settings of a token.
+            for (name, member) in members.iter().filter(|(name, _)| *name != "serviceAccountToken") {
+                compare(member, &masked[name], found);
+            }
+        }
+        Value::Array(items) => {
+            for (index, item) in items.iter().enumerate() {
+                compare(item, &masked[index], found);
+            }
+        }
+        Value::String(text) => {
+            for part in masked_parts(text, masked.as_str().unwrap_or_default()) {
+                // A diff shows a text line by line.
+                let lines = part.lines().map(str::trim);
+                found.extend(
+                    lines
+                        .filter(|line| line.len() >= MIN_LENGTH_WITHIN_WORD)
+                        .map(str::to_owned),
+                );
+                found.insert(part.trim().to_owned());
+            }
+            if let Ok(embedded @ Value::Object(_)) = serde_json::from_str(text) {
+                found.extend(find(&embedded));
+            } else if text.contains('\n') {
+                found.extend(text.lines().filter_map(sensitive_setting).map(str::to_owned));
+            }
+        }
+        Value::Number(_) | Value::Bool(_) | Value::Null => {}
+    }
+}
+
+/// Returns the parts of a text in whose place `masked` has the mask.
+fn masked_parts<'a>(text: &'a str, masked: &str) -> Vec<&'a str> {
+    let Some(((start, _), (_, end))) = masked.split_once(MASK).zip(masked.rsplit_once(MASK)) else {
+        return Vec::new();
+    };
+    let Some(mut rest) = text.strip_prefix(start).and_then(|rest| rest.strip_suffix(end)) else {
+        return Vec::new();
+    };
+    let between = masked.get(start.len() + MASK.len()..masked.len() - end.len());
+    let mut parts = Vec::new();
+    for kept in between.unwrap_or_default().split_terminator(MASK) {
+        if let Some((part, after)) = rest.split_once(kept) {
+            parts.push(part);
+            rest = after;
+        }
+    }
+    parts.push(rest);
+    parts
+}
+
+/// Returns the value of a line such as `password: x` or `token = "x"` in a configuration file.
+fn sensitive_setting(line: &str) -> Option<&str> {
+    const PUNCTUATION: [char; 5] = [' ', '\t', '"', '\'', ','];
+    let (name, value) = line.split_once([':', '='])?;
+    let (name, value) = (name.trim_matches(PUNCTUATION), value.trim_matches(PUNCTUATION));
+    (!name.contains(' ') && is_sensitive_name(name)).then_some(value)
+}
+
+/// Calls `visit` for every text below `value`, with the name of its member.
+fn visit_texts(name: &str, value: &Value, visit: &mut impl FnMut(&str, &str)) {
+    match value {
+        Value::Object(members) => members
+            .iter()
+            .for_each(|(name, member)| visit_texts(name, member, visit)),
+        Value::Array(items) => items.iter().for_each(|item| visit_texts(name, item, visit)),
+        Value::String(text) => visit(name, text),
+        Value::Number(_) | Value::Bool(_) | Value::Null => {}
+    }
+}
+
+fn escaped(text: &str) -> String {
+    let json = Value::from(text).to_string();
+    json[1..json.len() - 1].to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn container(variables: &[(&str, &str)]) -> Value {
+        let env = variables
+            .iter()
+            .map(|(name, value)| json!({"name": name, "value": value}));
+        json!({"image": "postgres:16", "env": Value::from_iter(env)})
+    }
+
+    #[test]
+    fn masked_value_is_masked_elsewhere() {
+        let mut object = container(&[
+            ("DB_PASSWORD", "correct \"horse\""),
+            ("PIN", "4711"),
+            ("SMTP", "Tr0ub4dor&3"),
+            ("DSN", "postgres://a:first-one@db,redis://b:second-one@cache"),
+        ]);
+        object["args"] = json!(["--token", "from-flag"]);
+        object["file"] = "level: debug\n  password: 'from-file'\n".into();
+        object["applied"] = container(&[("OLD_PASSWORD", "from-json")]).to_string().into();
+        let credentials = Credentials::of([&object]);
+        for (given, masked) in [
+            ("is correct \"horse\".", "is ***."),
+            (r#"{"a":"correct \"horse\""}"#, r#"{"a":"***"}"#),
+            ("4711, not 47110", "***, not 47110"),
+            ("xTr0ub4dor&3x", "x***x"),
+            ("first-one second-one db", "*** *** db"),
+            ("from-flag from-file from-json debug", "*** *** *** debug"),
+        ] {
+            assert_eq!(credentials.mask(given), masked);
+        }
+    }
+
+    #[test]
+    fn overlapping_values_are_masked_whole() {
+        let object = container(&[("A_TOKEN", "NOTE: swo"), ("B_TOKEN", "swordfish")]);
+        assert_eq!(Credentials::of([&object]).mask("NOTE: swordfish!"), "***!");
+    }
+
+    #[test]
+    fn variable_cannot_mask_image() {
+        let object = container(&[("A_TOKEN", "postgres:16"), ("B_TOKEN", "postgres")]);
+        assert_eq!(
+            Credentials::of([&object]).mask("image: postgres:16"),
+            "image: postgres:16"
+        );
+    }
+
+    #[test]
+    fn only_harmless_name_unmasks() {
+        for value in ["x", "swordfish"] {
+            let before = container(&[("DB_PASSWORD", value)]);
+            assert!(unmasks(&before, &container(&[("NOTE", value)])));
+            assert!(!unmasks(&before, &container(&[("DATABASE_PASSWORD", value)])));
+            assert!(!unmasks(&before, &container(&[("DB_PASSWORD", "other")])));
+            assert!(!unmasks(&before, &container(&[])));
+        }
+        let args = |flag: &str| json!({"args": [flag, "swordfish"]});
+        assert!(unmasks(&args("--password"), &args("--note")));
+    }
+}
