@@ -305,6 +305,7 @@ fn fix_config(args: RemediationArgs) -> Result<FixConfig, ConfigError> {
     let settings = Settings {
         rights: args.rights.remediation,
         namespaces: args.rights.namespaces()?,
+        own_namespace: String::new(),
         mode: args.remediation_mode,
         times: ProofTimes {
             soak: args.soak_time,

@@ -11,7 +11,7 @@ use crate::{
     runtime::{Context, Controller, Problem, Run},
 };
 use jiff::Timestamp;
-use opsdeck_domain::approvals::{decision, evaluate::Evaluation, side_effects, step::Step};
+use opsdeck_domain::approvals::{decision, side_effects, step::Step};
 use opsdeck_resources::{Address, ApprovalRequest, Change, Kind, Typed as _, Verb};
 use opsdeck_store::{
     catalog::{Catalog, Selection, Snapshot, project::approval_context},
@@ -198,7 +198,11 @@ async fn is_absent(writer: &Writer, address: Address) -> Result<bool, WriteError
 
 /// Returns the next time at which a pending request can change without a vote.
 fn next_change(snapshot: &Snapshot, now: Timestamp) -> Option<Timestamp> {
-    let next = |request| Evaluation::new(request, &approval_context(request, &snapshot.context(now))).next_change(now);
+    let next = |request| {
+        approval_context(request, &snapshot.context(now))
+            .evaluate(request)
+            .next_change(now)
+    };
     pending_requests(snapshot).into_iter().filter_map(next).min()
 }
 

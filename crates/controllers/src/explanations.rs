@@ -88,6 +88,6 @@ fn fixes(issue: &Issue, catalog: &Catalog) -> Vec<Fix> {
     let mut plans: Vec<_> = plans.collect();
     plans.sort_by_key(|plan| Reverse(plan.record.proposed_at));
     let nobody = Principal::key("");
-    let shown = |plan| redaction::fix(view::fix(plan, None, &nobody), &scope);
+    let shown = |plan| redaction::fix(view::fix(plan, &nobody), &scope);
     plans.iter().map(shown).collect()
 }

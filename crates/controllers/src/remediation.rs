@@ -7,6 +7,8 @@ mod execute;
 mod merge;
 mod queue;
 mod reconcile;
+#[cfg(test)]
+mod tests;
 
 pub use cluster::{FixCluster, Response};
 pub use merge::{connect, registration_for};

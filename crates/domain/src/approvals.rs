@@ -8,9 +8,11 @@ pub mod decision;
 pub mod diff;
 pub mod evaluate;
 pub mod item;
+pub(crate) mod part;
 mod plan_hash;
 pub mod side_effects;
 pub mod step;
+pub mod terms;
 pub mod vote;
 
 pub use context::ApprovalContext;

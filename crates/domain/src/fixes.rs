@@ -5,6 +5,7 @@
 
 mod alert_proof;
 pub mod approval;
+mod automatic;
 mod execution;
 pub mod incident;
 mod masked_diff;
@@ -19,12 +20,14 @@ mod sealed;
 mod settings;
 pub mod signature;
 mod storable;
+mod terms;
 pub mod view;
 pub mod waiting;
 
+pub use automatic::AutomaticFixes;
 pub use observed::Observed;
 pub use opsdeck_api::fix::FixState;
-pub use record::{Approval, Execution, FixRecord, IncidentRef, Origin, Plan, Proposed, Step, StepKind, Terms};
+pub use record::{Approval, Execution, FixRecord, IncidentRef, Origin, Plan, Proposed, Step, StepKind};
 pub use settings::{Mode, Settings, freeze_of};
 
 use crate::incidents::manifest::{MANAGED_BY_LABEL, MANAGER};

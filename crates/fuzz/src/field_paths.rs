@@ -72,6 +72,7 @@ fn prepare(kind: &str, actions: &[Action]) -> Option<PreparedFix> {
     };
     let context = FixContext {
         namespace: "shop",
+        own_namespace: "opsdeck",
         key: "plan",
         time: NOW,
         dry_run: false,

@@ -3,6 +3,7 @@
 mod configuration;
 mod diagnostics;
 mod field;
+mod installation;
 mod jobs;
 mod manifests;
 mod network;
@@ -153,7 +154,9 @@ pub fn resolve(
     workloads::warn_of_autoscaler(&mut builder)?;
     builder.fix.title = title(&builder);
     builder.fix.actions = actions.to_vec();
-    builder.finish()
+    let draft = builder.finish()?;
+    installation::require_allowed(&draft, context.own_namespace, objects)?;
+    Ok(draft)
 }
 
 /// Joins the titles of the operations. A run of equal requests, such as evictions, is counted.

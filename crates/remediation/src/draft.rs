@@ -20,6 +20,8 @@ use serde_json::{Value, json};
 pub struct FixContext<'a> {
     /// The only namespace whose objects may change. Empty if the target is a node.
     pub namespace: &'a str,
+    /// The namespace of Opsdeck's installation. Empty if the fix runs with the rights of a person.
+    pub own_namespace: &'a str,
     /// Unique for the fix. Names of new objects derive from it, so they are created only once.
     pub key: &'a str,
     /// Written by restarts.
@@ -152,6 +154,11 @@ impl Step {
         changes(&self.live, &self.after)
     }
 
+    /// Returns the object before and after the step.
+    pub(crate) fn versions(&self) -> [&Value; 2] {
+        [&self.before, &self.after]
+    }
+
     fn record(&mut self, live: Value, mut result: Value, earlier: &[Self]) {
         let operation = &mut self.operation;
         let Request::Patch { fields: requested } = &mut operation.request else {
@@ -228,6 +235,6 @@ impl Step {
     }
 }
 
-fn is_restart(change: &FieldChange) -> bool {
+pub(crate) fn is_restart(change: &FieldChange) -> bool {
     fields::names(&change.path).last() == Some(RESTARTED_AT)
 }

@@ -11,6 +11,7 @@ pub mod availability;
 pub mod commands;
 pub mod diff;
 mod draft;
+mod effects;
 pub mod fields;
 mod lookup;
 pub mod manager;
@@ -24,6 +25,7 @@ mod reads;
 pub mod revisions;
 
 pub use draft::{Draft, DryRun, FixContext, Step, undo};
+pub use effects::Effect;
 pub use lookup::workload;
 pub use object::FIELD_MANAGER;
 pub use precondition::{State, fingerprint, patch_body};

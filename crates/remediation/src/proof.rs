@@ -1,11 +1,15 @@
 //! Decides whether an applied fix has helped.
 //!
 //! A fix has helped if the proofs of its operations hold, the diagnosis finds neither the problem
-//! nor a side effect, and no container restarts, all for the soak time.
+//! nor a side effect, and no container restarts, all for the soak time. Only the time in which
+//! Opsdeck sees the cluster counts.
 
 mod scope;
+mod sightings;
 
-use self::scope::Scope;
+pub use self::sightings::Sightings;
+
+use self::{scope::Scope, sightings::INTERVAL};
 use crate::{PreparedFix, Progress, Request, lookup::find};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cluster, Diagnosis, ResourceRef, next_run};
@@ -28,6 +32,12 @@ pub struct Proof {
     /// True if a restart or the return of the problem has ended a soak.
     has_relapsed: bool,
     failing_since: Option<Timestamp>,
+    /// None before the first diagnosis.
+    #[serde(default)]
+    sightings: Option<Sightings>,
+    /// The time since the start that does not count.
+    #[serde(default)]
+    unseen: SignedDuration,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Serialize)]
@@ -63,6 +73,8 @@ pub enum Verdict {
     Soaking {
         until: Timestamp,
     },
+    /// There is no current diagnosis, so the time limit does not run.
+    Paused,
     Fixed(String),
     /// The fix is to be undone.
     Failed(String),
@@ -85,6 +97,8 @@ enum Weight {
     Failure,
 }
 
+pub const PAUSED: &str = "Opsdeck cannot see the cluster at present. The proof goes on when it can.";
+
 impl Proof {
     /// Records the problems that exist before the fix. `problem` is the object of the incident.
     pub fn start(problem: &ResourceRef, fix: &PreparedFix, before: Diagnosed<'_>, now: Timestamp) -> Self {
@@ -97,6 +111,8 @@ impl Proof {
             soak: None,
             has_relapsed: false,
             failing_since: None,
+            sightings: None,
+            unseen: SignedDuration::ZERO,
         }
     }
 
@@ -107,17 +123,26 @@ impl Proof {
         times: ProofTimes,
         now: Timestamp,
     ) -> Verdict {
-        let deadline = after(self.started_at, times.timeout);
         let observed = match observed {
             Some((Progress::Failed(reason), _)) => return Verdict::Failed(sentence(reason)),
             Some((Progress::Overwritten(reason), _)) => return Verdict::Inconclusive(sentence(reason)),
             Some(_) if !self.changes_something => return Verdict::Inconclusive("The command changes nothing.".into()),
-            // A diagnosis from before the write proves nothing.
-            observed => observed.filter(|(_, after)| after.time > self.started_at),
+            observed => observed,
         };
         let Some((progress, diagnosed)) = observed else {
-            return self.without_diagnosis(times, now);
+            return Verdict::Paused;
         };
+        if diagnosed.time > self.started_at || now < self.started_at {
+            self.skip_unseen_time(diagnosed.time);
+        }
+        let deadline = self.deadline(times);
+        // The clock can have jumped since the diagnosis.
+        let now = now.clamp(diagnosed.time, after(diagnosed.time, INTERVAL));
+        // A diagnosis from before the write proves nothing.
+        if diagnosed.time <= after(self.started_at, self.unseen.min(SignedDuration::ZERO)) {
+            let text = "Waiting for the next diagnosis.".into();
+            return Verdict::Waiting { text, until: deadline };
+        }
         if let Some(reason) = self.unprovable(progress, diagnosed.cluster, deadline) {
             return Verdict::Inconclusive(reason);
         }
@@ -135,7 +160,7 @@ impl Proof {
         self.has_relapsed |= is_relapse;
         if has_relapsed_twice || keeps_failing {
             Verdict::Failed(text)
-        } else if now < deadline {
+        } else if diagnosed.time < deadline {
             // The problem of the old pods is no news while they are replaced.
             let text = match progress {
                 Progress::Pending(step) if !has_failing_pod => sentence(step),
@@ -152,14 +177,21 @@ impl Proof {
         }
     }
 
-    fn without_diagnosis(&self, times: ProofTimes, now: Timestamp) -> Verdict {
-        let soak_end = self.soak.map(|soak| after(soak.since, times.soak));
-        let until = after(soak_end.unwrap_or(self.started_at), times.timeout);
-        if now >= until {
-            return Verdict::Inconclusive("The cluster could not be checked after the change.".into());
+    /// Returns the time by which the soak must have started.
+    pub fn deadline(&self, times: ProofTimes) -> Timestamp {
+        after(after(self.started_at, self.unseen), times.timeout)
+    }
+
+    fn skip_unseen_time(&mut self, seen_at: Timestamp) {
+        let unseen = self
+            .sightings
+            .get_or_insert(Sightings::since(self.started_at))
+            .add(seen_at);
+        self.unseen = self.unseen.saturating_add(unseen);
+        let soak_start = self.soak.as_mut().map(|soak| &mut soak.since);
+        for since in soak_start.into_iter().chain(&mut self.failing_since) {
+            *since = after(*since, unseen);
         }
-        let text = "Waiting for the next diagnosis.".into();
-        Verdict::Waiting { text, until }
     }
 
     /// Returns the reason why waiting cannot tell whether the problem is gone.
@@ -234,8 +266,6 @@ impl Proof {
         let until = after(since, times.soak);
         if diagnosed.time >= until {
             Verdict::Fixed(format!("The problem has stayed away for {:#}.", times.soak))
-        } else if now >= after(until, times.timeout) {
-            self.without_diagnosis(times, now)
         } else {
             Verdict::Soaking { until }
         }

@@ -17,7 +17,7 @@ pub use opsdeck_api::StringMap;
 // schema has a default for them. All other fields are required in the schema.
 
 /// Returns whether an optional field has its empty value.
-pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 

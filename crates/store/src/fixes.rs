@@ -12,11 +12,11 @@ use crate::{
     writer::Writer,
 };
 use opsdeck_api::access::Scope;
-use opsdeck_domain::fixes::{FixRecord, Plan, Settings, signature::Signer};
-use opsdeck_domain::stored;
-use opsdeck_resources::{
-    ActionType, Address, ApprovalPolicy, Change, Kind, Object, RemediationPlan, Typed as _, Verb, manifest,
+use opsdeck_domain::{
+    fixes::{FixRecord, Plan, Settings, signature::Signer},
+    stored,
 };
+use opsdeck_resources::{ActionType, Address, Change, Kind, Object, RemediationPlan, Typed as _, Verb, manifest};
 use serde_json::Value;
 use std::{
     collections::HashMap,
@@ -204,13 +204,6 @@ impl Default for FixStore {
     fn default() -> Self {
         Self::off(NO_CLUSTER)
     }
-}
-
-/// Returns the policy that the terms of a fix name.
-pub fn policy_of<'a>(plan: &Plan, snapshot: &'a Snapshot) -> Option<&'a ApprovalPolicy> {
-    let name = &plan.record.approval.as_ref()?.terms.policy;
-    let row = snapshot.table::<ApprovalPolicy>().get(plan.object.namespace(), name)?;
-    Some(&row.object)
 }
 
 /// Returns the objects of a kind that belong to an incident.

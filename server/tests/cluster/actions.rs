@@ -69,6 +69,7 @@ fn action(kind: &str, params: &str) -> Action {
 fn context(target: &ObjectRef) -> FixContext<'_> {
     FixContext {
         namespace: &target.namespace,
+        own_namespace: "",
         key: "plan-1",
         time: "2026-09-23T12:00:00Z".parse().unwrap(),
         dry_run: true,

@@ -10,6 +10,7 @@ mod forgery;
 mod lab;
 mod notifications;
 mod races;
+mod steering;
 mod workloads;
 
 use crate::{
@@ -116,6 +117,24 @@ async fn automatic_fixes_keep_their_limits() {
             .metrics()
             .contains("opsdeck_fixes{state=\"Suggested\"} 1")
     );
+
+    // The count does not depend on the plans.
+    let mut waiting = None;
+    for (case, incident) in cases.iter().zip(&incidents) {
+        if case.fixes(incident)[0]["appliedAt"].is_string() {
+            let plans = workloads::api(&lab.client, "RemediationPlan", Some(&case.namespace));
+            plans
+                .delete_collection(&Default::default(), &Default::default())
+                .await
+                .unwrap();
+        } else {
+            waiting = Some((case, incident));
+        }
+    }
+    let (case, incident) = waiting.unwrap();
+    case.wait_for_diagnoses(2).await;
+    assert!(text(&case.fixes(incident)[0]["message"]).contains("limit of 2 automatic fixes"));
+
     by_person.approve(INES, &proposal).await;
     by_person.wait_for_state(&proposal, "Verifying").await;
     operator_pauses_fixes(&by_person).await;

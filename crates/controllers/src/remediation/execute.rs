@@ -1,11 +1,16 @@
 //! Starts an approved fix, sends its operations, and checks its proof.
 
-use super::reconcile::{Interruption, Worker, claims_of};
+use super::reconcile::{Interruption, Worker};
 use jiff::SignedDuration;
 use opsdeck_cluster::executor::ExecutorError;
-use opsdeck_domain::fixes::{FixRecord, FixState, Plan, incident::Incident, uid, waiting};
+use opsdeck_domain::fixes::{
+    FixRecord, FixState, Plan,
+    incident::{Incident, objects},
+    uid, waiting,
+};
 use opsdeck_remediation::{Progress, Request};
 use opsdeck_resources::Typed as _;
+use opsdeck_store::{fixes::Control, source::WriteError};
 
 /// Time between two checks whether the objects of a waiting fix have changed.
 const CHANGE_CHECK_INTERVAL: SignedDuration = SignedDuration::from_secs(10);
@@ -29,6 +34,10 @@ impl Worker<'_> {
             Some(fix) => self.cluster.check_unchanged(fix).await,
             None => Ok(()),
         };
+        if is_automatic(&record) && !is_automatic(&plan.record) && !matches!(unchanged, Err(ExecutorError::Changed(_)))
+        {
+            self.count_automatic(plan, incident).await?;
+        }
         match unchanged {
             Err(ExecutorError::Changed(reason)) => {
                 // Without the decision, because an approval of the old diff is void.
@@ -45,16 +54,33 @@ impl Worker<'_> {
 
     async fn start(&self, plan: &Plan, mut record: FixRecord, incident: &Incident<'_>) -> Result<(), Interruption> {
         incident.start_proof(&mut record);
-        let is_ready = self.is_ready(&mut record).await;
+        let is_ready = self.is_ready(&mut record, incident).await;
         record.set_sending(is_ready);
-        let claim = self.claim(claims_of(&record), incident.all_plans)?;
+        let claim = self.claim(objects(&record), incident.all_plans)?;
         let plan = self.save(plan, record).await?;
         drop(claim);
         if is_ready { self.send(&plan).await } else { Ok(()) }
     }
 
+    /// Takes a place in the hourly limit. If none is left, the next round asks for a person.
+    async fn count_automatic(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
+        let (
+            plan,
+            Incident {
+                namespace,
+                settings,
+                now,
+                ..
+            },
+        ) = (uid(&*plan.object), incident);
+        let count = |control: &mut Control| control.automatic.add(namespace, plan, settings, *now);
+        let control = self.store.change_control(count).await;
+        let control = control.map_err(WriteError::Unavailable)?;
+        control.automatic.has(plan).then_some(()).ok_or(Interruption::Contended)
+    }
+
     /// Takes the next step of a fix or of its automatic undo.
-    pub(super) async fn continue_applying(&self, plan: &Plan) -> Result<(), Interruption> {
+    pub(super) async fn continue_applying(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
         let (mut record, now) = (FixRecord::clone(&plan.record), self.context.now());
         let is_sending = record.execution().is_some_and(|execution| execution.is_sending);
         if let Some(operation) = plan.record.next_operation().filter(|_| is_sending) {
@@ -70,17 +96,25 @@ impl Worker<'_> {
                     return self.save(plan, record).await.map(drop);
                 }
                 Err(ExecutorError::Unavailable(_)) => return Ok(()),
-                Ok(false) | Err(_) => {}
+                Err(ExecutorError::Refused(refusal)) => {
+                    record.end_unknown(&refusal.reason, now);
+                    return self.save(plan, record).await.map(drop);
+                }
+                Ok(false) | Err(ExecutorError::Changed(_)) => {
+                    wait_for(&mut record, plan.record.message.clone(), incident)
+                }
             }
         }
         let control = self.store.control().unwrap_or_default();
-        if let Some(freeze) = record.freeze(&control.freezes, plan.object.namespace()) {
+        if record.state != plan.record.state {
+            // The request has not arrived, and the time for it is over.
+        } else if let Some(freeze) = record.freeze(&control.freezes, plan.object.namespace()) {
             record.hold_back(freeze);
         } else if record.execution().is_none() {
-            self.prepare_undo(plan, &mut record).await;
+            self.prepare_undo(plan, &mut record, incident).await;
         } else if is_sending && !self.is_check_due(format!("retry {}", uid(&*plan.object)), URGENT_CHECK_INTERVAL) {
             return Ok(());
-        } else if self.is_ready(&mut record).await {
+        } else if self.is_ready(&mut record, incident).await {
             record.set_sending(true);
             // Also if the record is the same: the write shows that it is still the latest one.
             let plan = self.store.store(&self.context.writer, &plan.object, record).await?;
@@ -99,22 +133,27 @@ impl Worker<'_> {
             );
             return self.save(plan, record).await.map(drop);
         };
-        let progress = self.cluster.progress(fix).await.ok();
-        incident.check_proof(&mut record, progress.as_ref());
+        match self.cluster.progress(fix).await {
+            Err(ExecutorError::Refused(refusal)) => {
+                let message = format!("The effect of the change cannot be checked. {refusal}");
+                record.end(FixState::Inconclusive, message, incident.now);
+            }
+            progress => incident.check_proof(&mut record, progress.ok().as_ref()),
+        }
         self.save(plan, record).await.map(drop)
     }
 
     /// Returns whether the next operation may be sent. If not, the record tells why.
-    async fn is_ready(&self, record: &mut FixRecord) -> bool {
+    async fn is_ready(&self, record: &mut FixRecord, incident: &Incident<'_>) -> bool {
         let Some(execution) = record.execution() else {
             return false;
         };
         let progress = self.cluster.may_start(&execution.fix, execution.applied()).await;
-        let (timeout, now) = (self.store.settings.times.timeout, self.context.now());
+        let now = self.context.now();
         match progress {
             Ok(Progress::Done) => return true,
             Ok(Progress::Pending(reason)) | Err(ExecutorError::Unavailable(reason)) => {
-                record.wait_for(reason, timeout, now);
+                wait_for(record, reason, incident)
             }
             Ok(Progress::Overwritten(reason)) | Err(ExecutorError::Changed(reason)) => {
                 record.object_changed(&reason, now)
@@ -151,15 +190,15 @@ impl Worker<'_> {
             Ok(applied) => record.finish_operation(applied.output.as_deref(), now),
             Err(ExecutorError::Changed(reason)) => record.object_changed(&reason, now),
             Err(ExecutorError::Refused(refusal)) => record.fail(&refusal.reason, now),
-            // The intent stays, because the request may have arrived.
-            Err(ExecutorError::Unavailable(reason)) => record.wait_for(reason, self.store.settings.times.timeout, now),
+            // The intent stays until the next round has looked whether the request has arrived.
+            Err(ExecutorError::Unavailable(reason)) => record.message = reason,
         }
         self.save_result(plan, record).await
     }
 
     /// Stores the result of a request, also if the status of the plan has changed meanwhile. The
     /// output of a command cannot be read again.
-    async fn save_result(&self, plan: &Plan, record: FixRecord) -> Result<(), Interruption> {
+    pub(super) async fn save_result(&self, plan: &Plan, record: FixRecord) -> Result<(), Interruption> {
         match self.save(plan, record.clone()).await {
             Err(Interruption::Contended) => {
                 let snapshot = self.context.catalog.snapshot();
@@ -173,7 +212,7 @@ impl Worker<'_> {
         }
     }
 
-    async fn prepare_undo(&self, plan: &Plan, record: &mut FixRecord) {
+    async fn prepare_undo(&self, plan: &Plan, record: &mut FixRecord, incident: &Incident<'_>) {
         let Some(change) = &plan.record.change else { return };
         let key = format!("{}-undo", uid(&*plan.object));
         let context = self.fix_context(&plan.record.proposal, &key);
@@ -182,7 +221,19 @@ impl Worker<'_> {
         match result {
             Ok(undo) => record.set_undo(Ok(undo), now),
             Err(ExecutorError::Refused(refusal)) => record.set_undo(Err(refusal), now),
-            Err(error) => record.wait_for(error.to_string(), self.store.settings.times.timeout, now),
+            Err(error) => wait_for(record, error.to_string(), incident),
         }
     }
+}
+
+/// Waits for a condition. The time limit runs only while Opsdeck sees the cluster.
+fn wait_for(record: &mut FixRecord, condition: String, incident: &Incident<'_>) {
+    match incident.observed {
+        Some(_) => record.wait_for(condition, incident.settings.times.timeout, incident.now),
+        None => record.message = condition,
+    }
+}
+
+fn is_automatic(record: &FixRecord) -> bool {
+    record.approval.as_ref().is_some_and(|approval| approval.is_automatic)
 }

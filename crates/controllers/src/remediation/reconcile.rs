@@ -6,18 +6,19 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_cluster::executor::{ExecutorError, FixContext};
 use opsdeck_domain::fixes::{
     FixRecord, FixState, IncidentRef, Origin, Plan, Proposed,
-    incident::{Incident, OUT_OF_SCOPE},
+    incident::{self, Incident, OUT_OF_SCOPE},
     mirror,
     names::request_name,
     uid, waiting,
 };
+use opsdeck_domain::incidents::lifecycle::is_open;
 use opsdeck_remediation::{PreparedFix, Refusal};
 use opsdeck_resources::{Address, ApprovalPolicy, ApprovalRequest, Change, Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{
-    catalog::Snapshot,
-    fixes::{FixStore, of_incident},
+    catalog::{Selection, Snapshot},
+    fixes::{Control, FixStore, of_incident},
     lock,
-    source::WriteError,
+    source::{WriteError, kubernetes::operator_namespace},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -30,6 +31,7 @@ use tokio::sync::{RwLock, watch};
 const OPEN_INTERVAL: Duration = Duration::from_secs(1);
 /// Time until the next round if another incident was in the way.
 const CLAIM_INTERVAL: Duration = Duration::from_millis(50);
+const DRY_RUN_INTERVAL: SignedDuration = SignedDuration::from_secs(1);
 /// A diagnosis is due every ten seconds, but pauses for longer on a large cluster.
 const MAX_DIAGNOSIS_AGE: SignedDuration = SignedDuration::from_mins(2);
 
@@ -41,6 +43,8 @@ pub(super) struct Worker<'a> {
     pub context: &'a Context,
     /// Held for reading from the check for a freeze until the end of the write.
     pub writes_in_progress: RwLock<()>,
+    /// The namespace of the server, also if the incidents are in an embedded store.
+    installed_in: String,
     /// Objects about which a round is deciding. The catalog does not show the result yet.
     claims: Mutex<BTreeSet<String>>,
     /// The time of the last request to the cluster for checks that need not run in every round.
@@ -51,6 +55,7 @@ pub(super) struct Worker<'a> {
 struct Inputs {
     snapshot: Arc<Snapshot>,
     plans: Arc<[Plan]>,
+    control: Control,
     latest: Latest,
     now: Timestamp,
 }
@@ -83,6 +88,7 @@ impl<'a> Worker<'a> {
             latest: controller.latest.clone(),
             context,
             writes_in_progress: RwLock::default(),
+            installed_in: operator_namespace(),
             claims: Mutex::default(),
             last_checks: Mutex::default(),
         }
@@ -90,7 +96,7 @@ impl<'a> Worker<'a> {
 
     /// Returns the time until the next round, or None if only a change calls for one.
     pub(super) async fn reconcile(&self, key: &IncidentKey) -> Result<Option<Duration>, WriteError> {
-        let advanced = self.advance(&self.read().round(key, self.store)).await;
+        let advanced = self.advance(&self.read(), key).await;
         // A fix that cannot advance still gets its audit events and its status.
         let mut result = advanced.and(self.mirror(&self.read().round(key, self.store)).await);
         if result.is_ok() {
@@ -120,7 +126,11 @@ impl<'a> Worker<'a> {
         let current = self.store.plans(&self.context.catalog.snapshot());
         let is_seen = |plan: &Plan| seen.iter().any(|other| Arc::ptr_eq(&other.record, &plan.record));
         let mut unseen = current.iter().filter(|plan| !plan.record.has_ended() && !is_seen(plan));
-        let is_in_the_way = |plan: &Plan| claims_of(&plan.record).iter().any(|object| objects.contains(object));
+        let is_in_the_way = |plan: &Plan| {
+            incident::objects(&plan.record)
+                .iter()
+                .any(|object| objects.contains(object))
+        };
         if objects.iter().any(|object| claims.contains(object)) || unseen.any(is_in_the_way) {
             return Err(Interruption::Contended);
         }
@@ -140,9 +150,10 @@ impl<'a> Worker<'a> {
         is_due
     }
 
-    pub(super) fn fix_context<'b>(&self, proposal: &'b Proposed, key: &'b str) -> FixContext<'b> {
+    pub(super) fn fix_context<'b>(&'b self, proposal: &'b Proposed, key: &'b str) -> FixContext<'b> {
         FixContext {
             namespace: &proposal.target.namespace,
+            own_namespace: &self.installed_in,
             key,
             time: self.context.now(),
             dry_run: self.store.settings.covers(&proposal.target.namespace),
@@ -154,18 +165,22 @@ impl<'a> Worker<'a> {
         Inputs {
             plans: self.store.plans(&snapshot),
             snapshot,
+            control: self.store.control().unwrap_or_default(),
             latest: self.latest.borrow().clone(),
             now: self.context.now(),
         }
     }
 
-    async fn advance(&self, round: &Round<'_>) -> Result<(), Interruption> {
-        let (incident, mut result) = (&round.incident, Ok(()));
+    async fn advance(&self, inputs: &Inputs, key: &IncidentKey) -> Result<(), Interruption> {
+        let mut round = inputs.round(key, self.store);
+        let open_issues = round.open_issues();
+        round.incident.open_issues = &open_issues;
+        let (round, incident, mut result) = (&round, &round.incident, Ok(()));
         for plan in incident.plans().collect::<Vec<_>>() {
             let step = match plan.record.state {
                 _ if !plan.is_intact => self.save(plan, waiting::restored(plan, incident.now)).await.map(drop),
                 FixState::Preparing => self.prepare(plan, round).await,
-                FixState::Applying | FixState::Undoing => self.continue_applying(plan).await,
+                FixState::Applying | FixState::Undoing => self.continue_applying(plan, incident).await,
                 FixState::WaitingForMerge => self.await_merge(plan, incident).await,
                 FixState::Verifying => self.prove(plan, incident).await,
                 _ if plan.record.is_waiting() => self.wait(plan, incident).await,
@@ -178,17 +193,27 @@ impl<'a> Worker<'a> {
 
     async fn prepare(&self, plan: &Plan, round: &Round<'_>) -> Result<(), Interruption> {
         let (incident, proposal) = (&round.incident, &plan.record.proposal);
+        // Each dry run writes the plan, which starts the next round at once.
+        if !self.is_check_due(format!("dry run {}", uid(&*plan.object)), DRY_RUN_INTERVAL) {
+            return Ok(());
+        }
+        let plan = &self
+            .save(plan, waiting::before_dry_run(&plan.record, incident.now))
+            .await?;
+        if plan.record.has_ended() {
+            return Ok(());
+        }
         let result = match self.dry_run(proposal, uid(&*plan.object), incident).await {
             Ok(fix) => Ok(fix),
             Err(ExecutorError::Refused(refusal)) => Err(refusal),
             Err(ExecutorError::Changed(reason) | ExecutorError::Unavailable(reason)) => {
-                if incident.now.duration_since(plan.record.proposed_at) < self.store.settings.times.timeout {
-                    return Ok(());
-                }
-                // Unlike a refusal, this does not rule the fix out.
                 let mut record = FixRecord::clone(&plan.record);
-                waiting::withdraw_outdated(&mut record, &format!("The dry run has failed: {reason}"), incident.now);
-                return self.save(plan, record).await.map(drop);
+                record.unfinished_dry_runs = 0;
+                if incident.now.duration_since(record.proposed_at) >= self.store.settings.times.timeout {
+                    // Unlike a refusal, this does not rule the fix out.
+                    waiting::withdraw_outdated(&mut record, &format!("The dry run has failed: {reason}"), incident.now);
+                }
+                return self.save_result(plan, record).await;
             }
         };
         // A request that came with a hand-made plan becomes the real one.
@@ -204,7 +229,7 @@ impl<'a> Worker<'a> {
         let request = names.find(|name| !incident.has_request(name));
         let request = request.unwrap_or_else(|| request_name(uid(&*plan.object)));
         let record = waiting::prepared(&plan.record, result, request, incident);
-        self.save(plan, record).await.map(drop)
+        self.save_result(plan, record).await
     }
 
     async fn dry_run(
@@ -283,7 +308,7 @@ impl<'a> Worker<'a> {
                 continue;
             }
             let record = FixRecord::new(IncidentRef::of(issue), proposal, incident.now);
-            let _claim = self.claim(claims_of(&record), incident.all_plans)?;
+            let _claim = self.claim(incident::objects(&record), incident.all_plans)?;
             let address = next_plan(incident, snapshot);
             self.store
                 .create(writer, address, incident.attempts() + 1, record)
@@ -328,6 +353,7 @@ impl Inputs {
     fn round<'a>(&'a self, (namespace, name): &'a IncidentKey, store: &'a FixStore) -> Round<'a> {
         let (snapshot, now) = (&*self.snapshot, self.now);
         let issue = snapshot.table::<Issue>().get(namespace, name).map(|row| &*row.object);
+        let namespaces = [namespace.as_str(), &store.settings.own_namespace];
         let policies = snapshot.table::<ApprovalPolicy>().iter().map(|row| &*row.object);
         let observed = self.latest.as_deref().filter(|observed| {
             now.duration_since(observed.time) < MAX_DIAGNOSIS_AGE && issue.is_none_or(|issue| observed.sees(issue))
@@ -337,13 +363,32 @@ impl Inputs {
             name,
             issue,
             all_plans: &self.plans,
-            policies: policies.filter(|policy| policy.namespace() == namespace).collect(),
+            policies: policies
+                .filter(|policy| namespaces.contains(&policy.namespace()))
+                .collect(),
+            open_issues: &[],
             observed,
-            freezes: store.control().unwrap_or_default().freezes,
+            freezes: self.control.freezes.clone(),
+            automatic: &self.control.automatic,
             settings: &store.settings,
             now,
         };
         Round { snapshot, incident }
+    }
+}
+
+impl<'a> Round<'a> {
+    /// Returns the incidents that the terms of a fix can depend on. There can be thousands.
+    fn open_issues(&self) -> Vec<&'a Issue> {
+        let incident = &self.incident;
+        let needs_terms = |plan: &Plan| plan.record.state == FixState::Preparing || plan.record.is_waiting();
+        if !incident.plans().any(needs_terms) {
+            return Vec::new();
+        }
+        let namespaces =
+            Selection::default().filter("namespace", [incident.namespace, &incident.settings.own_namespace]);
+        let issues = self.snapshot.table::<Issue>().matching(&namespaces);
+        issues.map(|row| &*row.object).filter(|issue| is_open(issue)).collect()
     }
 }
 
@@ -370,12 +415,4 @@ pub fn next_plan(incident: &Incident<'_>, snapshot: &Snapshot) -> Address {
         namespace: incident.namespace.to_owned(),
         name: incident.next_plan_name(|name| plans.get(incident.namespace, name).is_some()),
     }
-}
-
-/// Returns what a fix needs for itself: its objects, and its place in the hourly limit.
-pub(super) fn claims_of(record: &FixRecord) -> Vec<String> {
-    let is_automatic = record.approval.as_ref().is_some_and(|approval| approval.is_automatic);
-    let mut claims = opsdeck_domain::fixes::incident::objects(record);
-    claims.extend(is_automatic.then(|| "hourly limit".to_owned()));
-    claims
 }

@@ -60,6 +60,7 @@ impl SimulatedCluster {
     fn is_repaired(&self, finding: &Finding, time: Timestamp) -> bool {
         let context = FixContext {
             namespace: &finding.resource.namespace,
+            own_namespace: "",
             key: "",
             time,
             dry_run: false,

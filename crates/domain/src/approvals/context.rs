@@ -1,15 +1,23 @@
 //! The objects that an approval request refers to.
 
+use super::{
+    evaluate::{Evaluation, votes},
+    part::{ANY_SEVERITY, Part},
+    terms::{Evidence, Terms},
+};
 use crate::fixes::{FixRecord, signature};
+use jiff::Timestamp;
 use opsdeck_resources::{
-    AIInsight, ApprovalPolicy, ApprovalRequest, ChaosExperiment, Deployment, Issue, RemediationPlan, ResourceRef,
-    Typed as _,
+    AIInsight, ActionType, ApprovalPolicy, ApprovalRequest, ApprovalState, ChaosExperiment, Deployment, Issue,
+    RemediationPlan, ResourceRef, Typed as _,
 };
 
 /// The objects that an approval request refers to. Missing objects are `None`.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct ApprovalContext<'a> {
     pub policy: Option<&'a ApprovalPolicy>,
+    /// The policies of Opsdeck's namespace, if the request lies in another one.
+    pub floor: Vec<&'a ApprovalPolicy>,
     pub issue: Option<&'a Issue>,
     pub plan: Option<&'a RemediationPlan>,
     pub insight: Option<&'a AIInsight>,
@@ -19,6 +27,60 @@ pub struct ApprovalContext<'a> {
 }
 
 impl<'a> ApprovalContext<'a> {
+    /// Evaluates a request. That of a fix only repeats its record, so the record is evaluated.
+    pub fn evaluate(&self, request: &ApprovalRequest) -> Evaluation {
+        let record = self.fix_record(request).filter(|_| crate::fixes::is_managed(request));
+        if let Some(evaluation) = record.and_then(|record| record.evaluation()) {
+            return evaluation;
+        }
+        let created = request.created().unwrap_or(Timestamp::UNIX_EPOCH);
+        let evaluate = |terms: &Terms| Evaluation::new(terms, votes(request), created);
+        let mut terms = Terms::of_request(request, self);
+        match request.current_state() {
+            ApprovalState::Pending => terms = self.raised_to_floor(terms, request),
+            // A decision is final, also one from before the requirement, or by the operator.
+            ApprovalState::Approved => terms.requires_sign_in &= evaluate(&terms).has_quorum(),
+            _ => {}
+        }
+        evaluate(&terms)
+    }
+
+    /// The author of a request chooses its incident, so the rules of every severity apply if it has
+    /// none.
+    fn raised_to_floor(&self, mut terms: Terms, request: &ApprovalRequest) -> Terms {
+        let spec = &request.spec;
+        let severities = (self.issue).map_or(&ANY_SEVERITY[..], |issue| std::slice::from_ref(&issue.spec.severity));
+        let given = spec.evidence.as_deref().cloned().unwrap_or_default();
+        let evidence = Evidence {
+            severities,
+            confidence: given.ai_confidence,
+            success_rate: given.historical_success_rate,
+        };
+        let actions = spec.requested_actions.iter().map(|action| &action.action);
+        for action in actions.chain(spec.requested_actions.is_empty().then_some(&ActionType::Custom)) {
+            for severity in severities {
+                let part = Part {
+                    action,
+                    kind: self.target().map_or("", |target| &target.kind),
+                    namespace: self.target().map_or(request.namespace(), |target| &target.namespace),
+                    severity,
+                };
+                for (policy, rule) in self
+                    .floor
+                    .iter()
+                    .filter_map(|policy| Some((policy, part.rule(policy)?)))
+                {
+                    terms = terms.and(Terms {
+                        timeout_minutes: spec.timeout_minutes,
+                        allows_automatic: evidence.satisfies(rule),
+                        ..Terms::of_rule(policy, rule, request.namespace())
+                    });
+                }
+            }
+        }
+        terms
+    }
+
     /// Returns the unverified record of the fix that the request belongs to.
     pub fn fix_record(&self, request: &ApprovalRequest) -> Option<FixRecord> {
         let record = signature::unverified(self.plan?)?;

@@ -2,7 +2,7 @@
 
 use super::{
     ApprovalContext,
-    evaluate::{AUTO_APPROVER, Evaluation, Outcome},
+    evaluate::{AUTO_APPROVER, Outcome},
     step::Step,
 };
 use crate::fixes;
@@ -24,7 +24,7 @@ pub fn decide(request: &ApprovalRequest, context: &ApprovalContext<'_>, now: Tim
     if request.current_state() != ApprovalState::Pending || fixes::is_managed(request) {
         return None;
     }
-    let evaluation = Evaluation::new(request, context);
+    let evaluation = context.evaluate(request);
     let time = Some(moment::format(now).as_str().into());
     let mut status = request.status.clone().unwrap_or_default();
     match evaluation.outcome(now) {

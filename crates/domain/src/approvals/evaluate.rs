@@ -1,28 +1,27 @@
-//! Evaluation of approval requests: quorum, automatic approval, change window and expiry.
-//! Pure functions of the stored objects and the current time.
+//! The one rule that decides approvals, from their terms, their votes and the time.
 
 use super::{
-    ApprovalContext, approver,
+    approver,
     change_window::{InvalidWindow, WindowSchedule},
+    terms::Terms,
 };
-use crate::fixes;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::policy;
 use opsdeck_resources::{
-    ApprovalMode, ApprovalRequest, ApprovalState, Issue, Severity, Typed,
-    approval_policy::{ApprovalRule, AutoApproveConditions},
-    approval_request::ApprovalDecision,
+    ApprovalRequest, ApprovalState, approval_policy::ChangeWindow, approval_request::ApprovalDecision,
     vocabulary::VoteChoice,
 };
 
 /// Approver name of approvals that a policy rule gives without a person.
 pub const AUTO_APPROVER: &str = "auto-policy";
 
-/// The votes on an undecided request and the rule that applies to it.
+/// Bounds the search for a time at which several windows are open.
+const MAX_OPENINGS: usize = 64;
+
+/// The votes on a request, and the terms that they must meet.
 #[derive(Clone, Debug)]
 pub struct Evaluation {
     created: Timestamp,
-    /// Counts only while the change window is open.
+    /// Counts only while the first change window is open.
     timeout: SignedDuration,
     required: usize,
     requires_sign_in: bool,
@@ -30,7 +29,9 @@ pub struct Evaluation {
     approvers: Vec<String>,
     rejected: bool,
     auto_approved: bool,
-    window: Option<Result<WindowSchedule, InvalidWindow>>,
+    has_window: bool,
+    /// The error of one window keeps the request from ever being approved.
+    windows: Result<Vec<WindowSchedule>, InvalidWindow>,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -49,38 +50,29 @@ pub enum Outcome {
 // === impl Evaluation ===
 
 impl Evaluation {
-    /// Without its policy rule, a request has no change window and no automatic approval.
-    pub fn new(request: &ApprovalRequest, context: &ApprovalContext<'_>) -> Self {
-        let rule = context.policy.and_then(|policy| {
-            let mut rules = policy.spec.rules.iter();
-            rules.find(|rule| rule.name == request.spec.rule_name)
-        });
-        let window = rule.and_then(|rule| rule.change_window.as_deref());
-        // The terms of a fix are in its record, and the request only repeats them.
-        let rule = rule.filter(|_| !fixes::is_managed(request));
-        let policy = context.policy.filter(|_| !fixes::is_managed(request));
-        let mut evaluation = Self {
-            created: request.created().unwrap_or(Timestamp::UNIX_EPOCH),
-            timeout: SignedDuration::from_mins(request.spec.timeout_minutes.into()),
-            required: required_approvals(request, rule),
-            requires_sign_in: requires_sign_in(request) || policy.is_some_and(requires_sign_in),
-            approvers: votes_for(request, VoteChoice::Approved)
-                .map(|vote| vote.approver.clone())
-                .collect(),
-            rejected: votes_for(request, VoteChoice::Rejected).next().is_some(),
-            auto_approved: rule.is_some_and(|rule| is_auto_approved(rule, request, context.issue)),
-            window: window.map(|window| {
-                WindowSchedule::new(
-                    &window.timezone,
-                    &window.allowed_days,
-                    window.start_hour,
-                    window.end_hour,
-                )
-            }),
+    /// `created` is the time of the request.
+    pub fn new<'a>(terms: &Terms, votes: impl IntoIterator<Item = &'a ApprovalDecision>, created: Timestamp) -> Self {
+        let schedule = |window: &ChangeWindow| {
+            WindowSchedule::new(
+                &window.timezone,
+                &window.allowed_days,
+                window.start_hour,
+                window.end_hour,
+            )
         };
-        // A decision is final, also one from before the requirement, or by the operator.
-        if request.current_state() == ApprovalState::Approved && !evaluation.has_quorum() {
-            evaluation.requires_sign_in = false;
+        let mut evaluation = Self {
+            created,
+            timeout: SignedDuration::from_mins(terms.timeout_minutes.into()),
+            required: usize::try_from(terms.required).unwrap_or(0).max(1),
+            requires_sign_in: terms.requires_sign_in,
+            approvers: Vec::new(),
+            rejected: false,
+            auto_approved: terms.allows_automatic,
+            has_window: terms.has_window,
+            windows: terms.windows.iter().map(schedule).collect(),
+        };
+        for vote in votes {
+            evaluation = evaluation.with_vote(&vote.approver, &VoteChoice::from(vote.decision.as_str()));
         }
         evaluation
     }
@@ -95,7 +87,7 @@ impl Evaluation {
             Outcome::Approved {
                 automatic: !self.has_quorum(),
             }
-        } else if is_expired && matches!(self.window, Some(Err(_))) {
+        } else if is_expired && self.windows.is_err() {
             // The window never opens, so the request would stay pending forever.
             Outcome::Expired
         } else {
@@ -143,7 +135,8 @@ impl Evaluation {
     pub fn with_vote(mut self, approver: &str, choice: &VoteChoice) -> Self {
         match choice {
             VoteChoice::Approved => self.approvers.push(approver.to_owned()),
-            _ => self.rejected = true,
+            VoteChoice::Rejected => self.rejected = true,
+            _ => {}
         }
         self
     }
@@ -151,7 +144,7 @@ impl Evaluation {
     /// Returns when the request expires without further votes. `None` if it will not expire within
     /// ten years.
     pub fn expires_at(&self) -> Option<Timestamp> {
-        let waits_for_window = self.has_approval() && !matches!(self.window, Some(Err(_)));
+        let waits_for_window = self.has_approval() && self.windows.is_ok();
         if self.rejected || waits_for_window {
             None
         } else {
@@ -162,49 +155,47 @@ impl Evaluation {
     /// Returns the next time after `now` at which the outcome or the change window can change
     /// without a vote.
     pub fn next_change(&self, now: Timestamp) -> Option<Timestamp> {
-        let window = self.valid_window().and_then(|window| window.next_change(now));
-        [window, self.expires_at()]
-            .into_iter()
-            .flatten()
-            .filter(|time| *time > now)
-            .min()
+        let windows = self.valid_windows().iter().filter_map(|window| window.next_change(now));
+        windows.chain(self.expires_at()).filter(|time| *time > now).min()
     }
 
     /// Returns the reason why the change window never opens.
     pub fn invalid_window(&self) -> Option<&InvalidWindow> {
-        self.window.as_ref()?.as_ref().err()
+        self.windows.as_ref().err()
     }
 
     pub fn has_window(&self) -> bool {
-        self.window.is_some()
+        self.has_window
     }
 
+    /// Returns whether all change windows are open. One that is not known counts as closed.
     pub fn is_window_open(&self, now: Timestamp) -> bool {
-        match &self.window {
-            None => true,
-            Some(window) => window.as_ref().is_ok_and(|window| window.is_open(now)),
-        }
+        let windows = self.valid_windows();
+        !self.has_window || (!windows.is_empty() && windows.iter().all(|window| window.is_open(now)))
     }
 
-    /// Returns when the change window opens, if it is closed now.
+    /// Returns when all change windows are open, if one is closed now.
     pub fn window_opens_at(&self, now: Timestamp) -> Option<Timestamp> {
-        self.valid_window()
-            .filter(|window| !window.is_open(now))?
-            .opens_after(now)
+        let next = |time: &Timestamp| {
+            let closed = self.valid_windows().iter().find(|window| !window.is_open(*time))?;
+            closed.opens_after(*time)
+        };
+        let openings = std::iter::successors(next(&now), next);
+        openings.take(MAX_OPENINGS).find(|time| self.is_window_open(*time))
     }
 
     fn deadline(&self) -> Option<Timestamp> {
-        match self.valid_window() {
+        match self.valid_windows().first() {
             Some(window) => window.add_open_time(self.created, self.timeout),
             None => self.created.checked_add(self.timeout).ok(),
         }
     }
 
-    fn valid_window(&self) -> Option<&WindowSchedule> {
-        self.window.as_ref()?.as_ref().ok()
+    fn valid_windows(&self) -> &[WindowSchedule] {
+        self.windows.as_deref().unwrap_or_default()
     }
 
-    fn has_quorum(&self) -> bool {
+    pub(super) fn has_quorum(&self) -> bool {
         self.given() >= self.required
     }
 
@@ -234,40 +225,8 @@ pub(super) fn votes_for(
 }
 
 /// Returns the names of the voters who rejected the request, separated by commas.
-pub(crate) fn rejecters(request: &ApprovalRequest) -> String {
+pub(super) fn rejecters(request: &ApprovalRequest) -> String {
     approver::names(votes_for(request, VoteChoice::Rejected).map(|vote| &*vote.approver))
-}
-
-/// Returns whether a policy or a request lets only signed-in people approve.
-pub fn requires_sign_in(object: &impl Typed) -> bool {
-    policy::requires_sign_in(object.annotation(policy::REQUIRE_SIGN_IN))
-}
-
-fn required_approvals(request: &ApprovalRequest, rule: Option<&ApprovalRule>) -> usize {
-    match rule.map(|rule| &rule.mode) {
-        Some(ApprovalMode::Auto | ApprovalMode::Manual) => 1,
-        _ => usize::try_from(request.spec.required_approvers).unwrap_or(0).max(1),
-    }
-}
-
-fn is_auto_approved(rule: &ApprovalRule, request: &ApprovalRequest, issue: Option<&Issue>) -> bool {
-    let (ApprovalMode::Auto, Some(conditions), Some(issue)) = (&rule.mode, &rule.auto_approve_conditions, issue) else {
-        return false;
-    };
-    let AutoApproveConditions {
-        min_confidence,
-        max_severity,
-        historical_success_rate,
-    } = conditions;
-    let evidence = request.spec.evidence.as_deref().cloned().unwrap_or_default();
-    evidence.ai_confidence >= *min_confidence
-        && evidence.historical_success_rate >= *historical_success_rate
-        && is_at_most(&issue.spec.severity, max_severity)
-}
-
-/// `Severity` orders from critical to low.
-pub(crate) fn is_at_most(severity: &Severity, max: &Severity) -> bool {
-    severity.is_known() && max.is_known() && severity >= max
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ use opsdeck_resources::{
 pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, now: Timestamp) -> ApprovalItem {
     let (meta, spec) = (&request.metadata, &request.spec);
     let status = request.status.clone().unwrap_or_default();
-    let evaluation = Evaluation::new(request, context);
+    let evaluation = context.evaluate(request);
     let count = |number: usize| i32::try_from(number).unwrap_or(i32::MAX);
     let first_action = spec.requested_actions.first();
     let record = context.fix_record(request);

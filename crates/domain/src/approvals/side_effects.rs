@@ -4,7 +4,7 @@
 use super::{
     ApprovalContext, approver,
     decision::{condition, is_decided_by_opsdeck, set_condition},
-    evaluate::{Evaluation, votes_for},
+    evaluate::votes_for,
     step::Step,
 };
 use crate::{audit, planned_write::annotations_patch};
@@ -166,7 +166,7 @@ fn annotate_as_counted(request: &ApprovalRequest, outcome: &str) -> Change {
 
 fn audit_event(request: &ApprovalRequest, context: &ApprovalContext<'_>, outcome: &str) -> Change {
     let status = request.status.clone().unwrap_or_default();
-    let evaluation = Evaluation::new(request, context);
+    let evaluation = context.evaluate(request);
     let votes = votes_for(request, VoteChoice::from(outcome)).filter(|vote| !evaluation.ignores(vote));
     let approvers: Vec<_> = votes.map(|vote| vote.approver.as_str()).collect();
     let actor = if approvers.is_empty() || status.auto_approved {

@@ -96,7 +96,17 @@ impl NewVote {
         context: &ApprovalContext<'_>,
         now: Timestamp,
     ) -> Result<PlannedWrite, VoteError> {
-        let evaluation = Evaluation::new(request, context);
+        self.record_with(request, context.evaluate(request), current_hash(request, context), now)
+    }
+
+    /// Returns the write of [`Self::record`] for a request with this evaluation and plan hash.
+    pub(crate) fn record_with(
+        &self,
+        request: &ApprovalRequest,
+        evaluation: Evaluation,
+        hash: String,
+        now: Timestamp,
+    ) -> Result<PlannedWrite, VoteError> {
         check_undecided(request, &evaluation, now)?;
         if self.choice == VoteChoice::Approved && !evaluation.accepts(&self.approver) {
             return Err(VoteError::SignInRequired);
@@ -109,7 +119,6 @@ impl NewVote {
                 false => VoteError::NamesakeVoted { approver, at },
             });
         }
-        let hash = current_hash(request, context);
         if self.plan_hash.as_ref().is_some_and(|read| *read != hash) {
             return Err(VoteError::PlanChanged { hash });
         }

@@ -23,6 +23,8 @@ pub(super) struct AlertProof {
     pub alerts: Option<AlertState>,
     pub is_incident_open: bool,
     pub applied_at: Timestamp,
+    /// The alerts must have ended by this time.
+    pub until: Timestamp,
     /// The result of [`times`].
     pub times: ProofTimes,
 }
@@ -39,10 +41,9 @@ impl AlertProof {
     /// Combines the verdict about the workload with the state of the alerts.
     ///
     /// The soak time runs while the alerts still fire, because their end comes late anyway.
-    pub(super) fn verdict(self, of_workload: Verdict, now: Timestamp) -> Verdict {
+    pub(super) fn verdict(self, of_workload: Verdict, seen_at: Timestamp) -> Verdict {
         let ended_at = self.alerts.and_then(|alerts| alerts.ended_at);
-        let deadline = self.applied_at.checked_add(self.times.timeout);
-        let until = deadline.unwrap_or(Timestamp::MAX);
+        let until = self.until;
         let waiting = Verdict::Waiting {
             text: match self.is_incident_open {
                 true => format!("{WAITS_FOR_END} {IF_SILENCED}"),
@@ -57,7 +58,7 @@ impl AlertProof {
             (Verdict::Fixed(_), Some(_)) => {
                 Verdict::Fixed("The alert has ended after the change, and the workload is healthy.".into())
             }
-            (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if now < until => waiting,
+            (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if seen_at < until => waiting,
             (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if self.is_incident_open => Verdict::Failed(format!(
                 "The alert has not ended within {:#} after the change.",
                 self.times.timeout

@@ -5,7 +5,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::fix::Freeze;
 use opsdeck_remediation::{
     Operation, PreparedFix, Refusal,
-    proof::{Verdict, sentence},
+    proof::{PAUSED, Sightings, Verdict, sentence},
 };
 
 /// Longer output of a command is cut.
@@ -52,13 +52,29 @@ impl FixRecord {
         self.set_state(if is_untouched { FixState::Approved } else { self.state }, reason);
     }
 
-    /// Waits for the condition of the next operation, and fails after `timeout`.
+    /// Waits for the condition of the next operation, and fails after `timeout`. The time between
+    /// two calls counts unless it is so long that Opsdeck cannot have seen the cluster.
     pub fn wait_for(&mut self, condition: String, timeout: SignedDuration, now: Timestamp) {
-        let until = self.until.unwrap_or(now.saturating_add(timeout).unwrap_or(now));
+        let unseen = self.sightings.get_or_insert(Sightings::since(now)).add(now);
+        let until = self
+            .until
+            .map_or(now.saturating_add(timeout), |until| until.saturating_add(unseen));
+        let until = until.unwrap_or(now);
         if now >= until {
             return self.fail(&format!("The next step could not start in time: {condition}"), now);
         }
         (self.message, self.until) = (condition, Some(until));
+    }
+
+    /// Ends a fix whose last request got no response, and whose object cannot be read.
+    pub fn end_unknown(&mut self, reason: &str, now: Timestamp) {
+        let title = self.next_operation().map_or("", |operation| &operation.title);
+        let message = format!(
+            "It is unknown whether this step has run: {title}. {} Check the object.",
+            sentence(reason)
+        );
+        self.set_sending(false);
+        self.end(FixState::Inconclusive, message, now);
     }
 
     /// Records that the cluster has the effect of the next operation.
@@ -76,7 +92,7 @@ impl FixRecord {
             StepKind::Applied
         };
         self.log(kind, title.unwrap_or_default(), now);
-        self.until = None;
+        (self.until, self.sightings) = (None, None);
         if self.next_operation().is_some() {
             return;
         }
@@ -149,6 +165,7 @@ impl FixRecord {
     pub fn set_verdict(&mut self, verdict: Verdict, now: Timestamp) {
         match verdict {
             Verdict::Waiting { text, until } => (self.message, self.until) = (text, Some(until)),
+            Verdict::Paused => (self.message, self.until) = (PAUSED.into(), None),
             Verdict::Soaking { until } => {
                 self.message = "The problem is gone. Opsdeck checks that it stays away.".into();
                 self.until = Some(until);

@@ -1,9 +1,13 @@
 //! The fixes of one incident as a whole: what to propose next, and when to stop.
 
-use super::{FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings, names::plan_name, view};
+use super::{
+    AutomaticFixes, FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings, changes_node,
+    names::plan_name, uid, view,
+};
 use crate::{
     alerts::evidence::{AlertedWorkload, is_firing},
     incidents::{findings::printable, lifecycle::is_open, origin},
+    tenancy,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::fix::Freeze;
@@ -20,8 +24,8 @@ const MAX_EXPIRED: usize = 3;
 /// Bounds the plans of an incident whose object changes all the time.
 const MAX_PLANS: usize = 500;
 
-pub const OUT_OF_SCOPE: &str =
-    "A fix may change only objects in the namespace of its incident, or the node of the incident.";
+pub const OUT_OF_SCOPE: &str = "A fix may change only objects in the namespace of its incident, or the node of the incident. Issues and plans \
+     about nodes count only in the namespace of Opsdeck.";
 
 /// An incident with everything that the decisions about its fixes depend on.
 #[derive(Debug)]
@@ -31,8 +35,11 @@ pub struct Incident<'a> {
     pub issue: Option<&'a Issue>,
     /// The plans of all incidents, oldest first.
     pub all_plans: &'a [Plan],
-    /// The policies of the namespace.
+    /// The policies of the namespace, and those of Opsdeck's.
     pub policies: Vec<&'a ApprovalPolicy>,
+    /// The open incidents of the same namespaces. Only the terms of a fix depend on them.
+    pub open_issues: &'a [&'a Issue],
+    pub automatic: &'a AutomaticFixes,
     /// None while the cluster cannot be read.
     pub observed: Option<&'a Observed>,
     pub freezes: Vec<Freeze>,
@@ -134,9 +141,18 @@ impl<'a> Incident<'a> {
     }
 
     /// Returns whether the target is in the namespace of the incident, or is its node.
+    ///
+    /// Whoever may write in another namespace than Opsdeck's cannot choose a node: neither with an
+    /// Issue about it, nor with a plan.
     pub fn is_in_scope(&self, proposal: &Proposed) -> bool {
         let target = &proposal.target;
         let is_from_rules = |other: &Proposed| other.origin == Origin::Rules && other.target == *target;
+        let is_own_namespace = self.namespace == self.settings.own_namespace;
+        if !self.has_say()
+            || (proposal.origin == Origin::Manifest && changes_node(&proposal.actions) && !is_own_namespace)
+        {
+            return false;
+        }
         let is_own_node = self.issue.is_some_and(|issue| IncidentRef::of(issue).is_about(target))
             || is_from_rules(proposal)
             || self.plans().any(|plan| is_from_rules(&plan.record.proposal));
@@ -153,7 +169,7 @@ impl<'a> Incident<'a> {
         // The plans of the ChatCLI operator belong to their Issue.
         let has_owner = plan.metadata.owner_references.iter().flatten().next().is_some();
         let incident = IncidentRef::of(self.issue.filter(|issue| is_open(issue))?);
-        if !is_new || has_owner || self.settings.obstacle(&incident.problem).is_some() {
+        if !is_new || has_owner || !self.has_say() || self.settings.obstacle(&incident.problem).is_some() {
             return None;
         }
         let ignored = match plan.spec.safety_constraints.join("; ").as_str() {
@@ -199,6 +215,11 @@ impl<'a> Incident<'a> {
     pub fn next_plan_name(&self, is_taken: impl Fn(&str) -> bool) -> String {
         let mut names = (self.plans().count() + 1..).map(|number| plan_name(self.name, number));
         names.find(|name| !is_taken(name)).unwrap_or_default()
+    }
+
+    /// Returns false for an Issue that is about an object outside its namespace.
+    fn has_say(&self) -> bool {
+        (self.issue).is_none_or(|issue| tenancy::is_believed(issue, &self.settings.own_namespace))
     }
 
     pub(super) fn is_open(&self, record: &FixRecord) -> bool {
@@ -265,22 +286,14 @@ impl<'a> Incident<'a> {
         running.find(|plan| objects(&plan.record).iter().any(|object| own.contains(object)))
     }
 
-    /// Returns whether an earlier plan is deleted or invalid. It may have been rejected.
+    /// Returns whether an earlier plan is deleted or invalid. It may have been rejected, or have
+    /// failed.
     pub(super) fn lacks_plan_before(&self, plan: &Plan) -> bool {
         let names = (1..=MAX_PLANS).map(|number| plan_name(self.name, number));
         let mut earlier = names.take_while(|name| name != plan.object.name());
+        let mut automatic = self.automatic.plans_in(self.namespace, self.now);
         earlier.any(|name| self.plans().all(|other| other.object.name() != name))
-    }
-
-    pub(super) fn automatic_in_last_hour(&self) -> usize {
-        let approvals = self.all_plans.iter().filter_map(|plan| {
-            let is_applied = plan.record.is_running() || plan.record.applied_at().is_some();
-            plan.record.approval.as_ref().filter(|_| is_applied)
-        });
-        let times = approvals.filter_map(|approval| approval.decided_at.filter(|_| approval.is_automatic));
-        times
-            .filter(|at| self.now.duration_since(*at) < SignedDuration::from_hours(1))
-            .count()
+            || automatic.any(|started| self.all_plans.iter().all(|other| uid(&*other.object) != started))
     }
 
     /// Returns the share of the fixes with the same types of actions that helped in this namespace.
@@ -326,7 +339,7 @@ impl<'a> Incident<'a> {
     }
 
     fn finding_with_proposals(&self) -> Option<(&'a Finding, &'a Vec<Proposal>)> {
-        let incident = IncidentRef::of(self.issue?);
+        let incident = IncidentRef::of(self.issue.filter(|_| self.has_say())?);
         let cause = incident.cause.clone();
         let findings = self.observed?.about(incident);
         findings.min_by_key(|(finding, _)| Some(finding.cause.name()) != cause.as_deref())

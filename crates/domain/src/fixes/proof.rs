@@ -26,13 +26,16 @@ impl Incident<'_> {
         let Some(proof) = &mut record.proof else { return };
         let observed = progress.zip(self.observed.map(|observed| observed.diagnosed()));
         let verdict = if record.incident.is_from_alert() {
+            let times = alert_proof::times(self.settings.times);
+            let of_workload = proof.check(observed, times, self.now);
             let of_alerts = AlertProof {
                 alerts: issue.and_then(stored::state),
                 is_incident_open,
                 applied_at: proof.started_at,
-                times: alert_proof::times(self.settings.times),
+                until: proof.deadline(times),
+                times,
             };
-            of_alerts.verdict(proof.check(observed, of_alerts.times, self.now), self.now)
+            of_alerts.verdict(of_workload, self.observed.map_or(self.now, |observed| observed.time))
         } else {
             proof.check(observed, self.settings.times, self.now)
         };

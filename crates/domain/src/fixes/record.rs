@@ -2,15 +2,20 @@
 
 use super::{FixState, pull_request::PullRequest};
 use crate::{
+    approvals::terms::Terms,
     incidents::origin::{ALERT_CAUSE, SLO_CAUSE, cause},
     principal::Principal,
 };
 use jiff::Timestamp;
 use opsdeck_api::fix::Suggester;
 use opsdeck_diagnosis::ResourceRef;
-use opsdeck_remediation::{PreparedFix, Request, Rights, proof::Proof};
+use opsdeck_remediation::{
+    PreparedFix, Request, Rights,
+    proof::{Proof, Sightings},
+};
 use opsdeck_resources::{
     Action, ApprovalState, Issue, RemediationPlan, StringMap, Typed as _, approval_request::ApprovalDecision,
+    shared::is_default,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -35,6 +40,12 @@ pub struct FixRecord {
     pub message: String,
     /// End of the present wait.
     pub until: Option<Timestamp>,
+    /// The times at which the cluster was seen during the wait for the next operation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sightings: Option<Sightings>,
+    /// The dry runs that have started without a result. One can have ended the process.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub unfinished_dry_runs: u32,
     /// Tells how the same fix ended before.
     pub history: Option<String>,
     /// The rights that Opsdeck could use on the target at the time of the dry run.
@@ -123,27 +134,12 @@ pub struct Approval {
     /// The start of the hash of the prepared fix.
     pub hash: String,
     pub requested_at: Timestamp,
+    /// A later change of a policy can only make them stricter, except for the hours of a window.
     pub terms: Terms,
     pub votes: Vec<ApprovalDecision>,
     pub state: ApprovalState,
     pub decided_at: Option<Timestamp>,
     pub is_automatic: bool,
-}
-
-/// The approval that a fix needs. A later change of a policy can only make it stricter.
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Terms {
-    /// Empty if no policy applies.
-    pub policy: String,
-    pub rule: String,
-    pub required: i32,
-    pub timeout_minutes: i32,
-    pub has_window: bool,
-    pub allows_automatic: bool,
-    /// Only the approvals of signed-in people count.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub requires_sign_in: bool,
 }
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
@@ -185,6 +181,8 @@ impl FixRecord {
             state: FixState::Preparing,
             message: "Opsdeck is computing the change.".into(),
             until: None,
+            sightings: None,
+            unfinished_dry_runs: 0,
             history: None,
             allowed_rights: Rights::None,
             change: None,
@@ -281,6 +279,7 @@ impl FixRecord {
     /// Sets a state that is not final.
     pub fn set_state(&mut self, state: FixState, message: impl Into<String>) {
         (self.state, self.message, self.until) = (state, message.into(), None);
+        self.sightings = None;
     }
 
     pub fn end(&mut self, state: FixState, message: impl Into<String>, now: Timestamp) {

@@ -10,6 +10,8 @@ pub struct Settings {
     pub rights: Rights,
     /// The namespaces that the rights cover. Empty for all.
     pub namespaces: Vec<String>,
+    /// See [`crate::tenancy`]. The policies of this namespace are a floor for all others.
+    pub own_namespace: String,
     pub mode: Mode,
     pub times: ProofTimes,
     pub max_automatic_per_hour: u32,
@@ -88,6 +90,7 @@ impl Default for Settings {
         Self {
             rights: Rights::None,
             namespaces: Vec::new(),
+            own_namespace: String::new(),
             mode: Mode::default(),
             times: ProofTimes {
                 soak: SignedDuration::from_mins(2),

@@ -1,14 +1,9 @@
 //! A fix as the API shows it, with credentials masked.
 
-use super::{
-    Execution, FixRecord, FixState, Plan,
-    approval::{counted_approvals, own_proposal_refusal},
-    mirror,
-};
+use super::{Execution, FixRecord, FixState, Plan, approval::own_proposal_refusal, mirror};
 use crate::{
     approvals::{
-        ApprovalContext, approver,
-        evaluate::Evaluation,
+        approver,
         vote::{VoteError, earlier_vote},
     },
     masking::{self, Credentials, MASK, is_sensitive_name, is_sensitive_variable},
@@ -21,11 +16,11 @@ use opsdeck_api::{
 };
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{DiffLine, LineChange, Manager, Operation, PreparedFix};
-use opsdeck_resources::{Action, ActionType, ApprovalPolicy, ApprovalState, Typed as _, moment};
+use opsdeck_resources::{Action, ActionType, ApprovalState, Typed as _, moment};
 use serde_json::Value;
 
-/// Returns the fix as this caller sees it. `policy` is the one that its terms name.
-pub fn fix(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &Principal) -> Fix {
+/// Returns the fix as this caller sees it.
+pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
     let (record, proposal) = (&*plan.record, &plan.record.proposal);
     let action = |action: Action| opsdeck_api::Action {
         kind: action.action.to_string(),
@@ -48,7 +43,7 @@ pub fn fix(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &Principal) -> 
         can_undo: record.can_undo(),
         history: record.history.clone(),
         commands: record.command.iter().cloned().collect(),
-        approval: approval(plan, policy, caller),
+        approval: approval(plan, caller),
         until: record.until.map(moment::format),
         proposed_at: Some(moment::format(record.proposed_at)),
         applied_at: record.applied_at().map(moment::format),
@@ -211,16 +206,12 @@ fn operations(execution: Option<&Execution>) -> Vec<FixOperation> {
     fix.operations.iter().enumerate().map(with_result).collect()
 }
 
-fn approval(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &Principal) -> Option<FixApproval> {
+fn approval(plan: &Plan, caller: &Principal) -> Option<FixApproval> {
     let (record, approval) = (&plan.record, plan.record.approval.as_ref()?);
-    let context = ApprovalContext {
-        policy,
-        ..ApprovalContext::default()
-    };
     let (request, caller) = (mirror::request(plan)?, approver::of_principal(caller));
-    let evaluation = Evaluation::new(&request, &context);
+    let evaluation = record.evaluation()?;
     let is_pending = approval.state == ApprovalState::Pending && record.is_waiting();
-    let approvals = counted_approvals(record).into_iter();
+    let approvals = evaluation.seats().into_iter();
     let has_voted = earlier_vote(&request, &evaluation, &caller).is_some();
     let vote_refusal = match record.state {
         FixState::WaitingForApproval if has_voted => Some("You have voted. Another person must approve the fix."),
@@ -237,7 +228,7 @@ fn approval(plan: &Plan, policy: Option<&ApprovalPolicy>, caller: &Principal) ->
         plan_hash: approval.hash.clone(),
         required_approvers: approval.terms.required,
         requires_sign_in: approval.terms.requires_sign_in,
-        approved_by: approvals.map(|vote| voter(&vote.approver).to_owned()).collect(),
+        approved_by: approvals.map(|approver| voter(approver).to_owned()).collect(),
         expires_at: evaluation.expires_at().filter(|_| is_pending).map(moment::format),
         vote_refusal: vote_refusal.map(str::to_owned),
     })

@@ -2,31 +2,45 @@
 
 use super::{
     Approval, Execution, FixRecord, FixState, Origin, Plan, StepKind,
-    approval::{self, Case},
-    incident::{Incident, Presence},
-    mirror, signature,
+    incident::{Incident, OUT_OF_SCOPE, Presence},
+    signature, uid,
 };
 use crate::approvals::{
-    ApprovalContext,
-    evaluate::{AUTO_APPROVER, Evaluation, Outcome, rejecters},
+    approver,
+    evaluate::{AUTO_APPROVER, Outcome},
     vote::NewVote,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_remediation::{PreparedFix, Refusal, Request};
-use opsdeck_resources::{ActionType, ApprovalState, RemediationPlan, Severity, Typed as _, vocabulary::VoteChoice};
+use opsdeck_resources::{ActionType, ApprovalState, RemediationPlan, Typed as _, vocabulary::VoteChoice};
 use serde_json::json;
-use std::sync::Arc;
 
 /// A crashing container looks healthy for some seconds after each start.
 const WITHDRAWAL_DELAY: SignedDuration = SignedDuration::from_secs(15);
 /// The annotations of an object may have 256 KiB, and a record also holds the undo and the proof.
 const MAX_FIX_BYTES: usize = 96 * 1024;
 const HASH_DIGITS: usize = 16;
+const MAX_UNFINISHED_DRY_RUNS: u32 = 3;
 
 pub const CHANGED_BY_OTHERS: &str = "The plan was changed outside of Opsdeck, so it does not run.";
 const TOO_LARGE: &str = "The change is too large to be stored with its plan. Apply it with `opsdeck fix` or kubectl.";
 const NEEDS_PERSON: &str = "The diff of this plan would show configuration to whoever may read plans. Propose its \
                             actions on the page of the incident instead.";
+
+/// Returns the record to store before a dry run. It has ended if earlier dry runs never finished.
+pub fn before_dry_run(record: &FixRecord, now: Timestamp) -> FixRecord {
+    let mut record = record.clone();
+    if record.unfinished_dry_runs >= MAX_UNFINISHED_DRY_RUNS {
+        let message = format!(
+            "Opsdeck has stopped {MAX_UNFINISHED_DRY_RUNS} times during the dry run of this fix, so the fix is set \
+             aside. The log of the server has the reason."
+        );
+        record.end(FixState::Refused, message, now);
+    } else {
+        record.unfinished_dry_runs += 1;
+    }
+    record
+}
 
 /// Returns the record after the dry run. `request` is the name of its ApprovalRequest.
 pub fn prepared(
@@ -36,6 +50,7 @@ pub fn prepared(
     incident: &Incident<'_>,
 ) -> FixRecord {
     let (mut record, now) = (record.clone(), incident.now);
+    record.unfinished_dry_runs = 0;
     let is_by_hand = record.proposal.origin == Origin::Manifest;
     let refusal = match result {
         _ if is_by_hand && shows_configuration(&record, result.as_ref().ok()) => Some((NEEDS_PERSON.to_owned(), None)),
@@ -67,7 +82,7 @@ pub fn prepared(
         request,
         hash: fix.hash().chars().take(HASH_DIGITS).collect(),
         requested_at: now,
-        terms: approval::terms(&case(&record, &fix, incident), &incident.policies, incident.settings),
+        terms: incident.terms(&record, &fix),
         votes: Vec::new(),
         state: ApprovalState::Pending,
         decided_at: None,
@@ -154,6 +169,8 @@ fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Optio
         Some("The alert has ended.".into())
     } else if !incident.is_open(record) {
         Some("The incident is resolved.".into())
+    } else if !incident.is_in_scope(&record.proposal) {
+        Some(OUT_OF_SCOPE.into())
     } else if record.unsupported_since.is_some_and(is_unsupported) {
         Some(match incident.presence(record) {
             Presence::OtherRemedy => "The cause of the problem has changed.".into(),
@@ -164,111 +181,89 @@ fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Optio
     }
 }
 
-fn case<'a>(record: &'a FixRecord, fix: &'a PreparedFix, incident: &Incident<'_>) -> Case<'a> {
-    let finding = incident.finding();
-    let of_finding = finding.map(|finding| Severity::from(finding.severity.name()));
-    let of_issue = incident.issue.map(|issue| issue.spec.severity.clone());
-    let mut plans = incident.plans();
-    let undone = plans.find(|plan| record.proposal.undoes.as_deref() == Some(plan.object.name()));
-    Case {
-        record,
-        actions: undone
-            .map_or(&record.proposal, |plan| &plan.record.proposal)
-            .actions
-            .clone(),
-        fix,
-        severities: [of_issue.unwrap_or_default()].into_iter().chain(of_finding).collect(),
-        // 0.9 as f32 is less than the 0.9 of a policy.
-        confidence: finding.map_or(0.0, |finding| (f64::from(finding.confidence) * 100.0).round() / 100.0),
-        success_rate: incident.success_rate(&record.proposal),
+/// Raises the terms to those of the present policies. Returns false if the request has lost its
+/// change window.
+fn update_terms(record: &mut FixRecord, incident: &Incident<'_>) -> bool {
+    let current = record.fix().map(|fix| incident.terms(record, fix));
+    // Without the finding, its confidence and its severity are missing for a moment.
+    let rests_on_finding = record.proposal.origin == Origin::Rules && !record.incident.is_from_alert();
+    let is_complete = incident.observed.is_some() && (incident.finding().is_some() || !rests_on_finding);
+    let Some((approval, mut current)) = record.approval.as_mut().zip(current) else {
+        return true;
+    };
+    let terms = &mut approval.terms;
+    if !is_complete {
+        current.allows_automatic = true;
+    } else if terms.has_window && !current.has_window {
+        return false;
+    } else {
+        terms.windows.clear();
     }
+    if approval.state == ApprovalState::Pending {
+        *terms = terms.clone().and(current);
+    } else {
+        // The votes are final, but the fix still has to start within the windows.
+        let both = terms.clone().and(current);
+        (terms.has_window, terms.windows) = (both.has_window, both.windows);
+    }
+    true
 }
 
 fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
-    let now = incident.now;
-    let current =
-        (record.fix()).map(|fix| approval::terms(&case(record, fix, incident), &incident.policies, incident.settings));
-    // The finding is missing for a moment, so the terms cannot be compared.
-    let is_comparable =
-        incident.finding().is_some() || record.proposal.origin != Origin::Rules || record.incident.is_from_alert();
-    let current = current.filter(|terms| is_comparable || terms.requires_sign_in);
-    if let Some((approval, current)) = record.approval.as_mut().zip(current)
-        && approval.state == ApprovalState::Pending
-    {
-        approval.terms = approval::combined(approval.terms.clone(), current);
-    }
-    let Some((evaluation, rejected_by)) = evaluate(record, plan, incident) else {
+    let (now, keeps_window) = (incident.now, update_terms(record, incident));
+    let Some((approval, of_people)) = record.approval.as_ref().zip(record.evaluation()) else {
         return;
     };
-    let has_window = record
-        .approval
-        .as_ref()
-        .is_some_and(|approval| approval.terms.has_window);
-    if has_window && !evaluation.has_window() && !evaluation.is_rejected() {
-        return withdraw_outdated(
-            record,
-            "The policy no longer has the change window of this request.",
-            now,
-        );
+    if !keeps_window && !of_people.is_rejected() {
+        let reason = "The policy no longer has the change window of this request.";
+        return withdraw_outdated(record, reason, now);
     }
-    let hold = hold(record, &evaluation, incident);
-    let state = match evaluation.outcome(now) {
+    let hold = hold(record, of_people.is_window_open(now), incident);
+    let obstacle = automatic_refusal(plan, incident).or(hold.clone());
+    let state = match record.evaluate(approval, obstacle.is_none()).outcome(now) {
         Outcome::Rejected => {
+            let rejections = (approval.votes.iter()).filter(|vote| vote.decision == VoteChoice::Rejected.as_str());
+            let message = format!(
+                "Rejected by {}.",
+                approver::names(rejections.map(|vote| &*vote.approver))
+            );
             set_decision(record, ApprovalState::Rejected, now);
-            return record.end(FixState::Rejected, format!("Rejected by {rejected_by}."), now);
+            return record.end(FixState::Rejected, message, now);
         }
         Outcome::Expired => {
             set_decision(record, ApprovalState::Expired, now);
             return record.end(FixState::Expired, "The fix was not approved in time.", now);
         }
-        Outcome::Pending => match automatic_refusal(plan, incident).or(hold.clone()) {
-            _ if !allows_automatic(record) => {
-                return record.set_state(FixState::WaitingForApproval, WAITS_FOR_APPROVAL);
-            }
-            Some(refusal) => return record.set_state(FixState::WaitingForApproval, refusal),
-            None => {
-                approve_automatically(record, now);
-                ApprovalState::Approved
-            }
-        },
+        Outcome::Pending => {
+            let message = obstacle.filter(|_| approval.terms.allows_automatic);
+            return record.set_state(
+                FixState::WaitingForApproval,
+                message.unwrap_or(WAITS_FOR_APPROVAL.into()),
+            );
+        }
         Outcome::WaitingForWindow => ApprovalState::Pending,
-        Outcome::Approved { .. } => ApprovalState::Approved,
+        Outcome::Approved { automatic } => {
+            if automatic {
+                approve_automatically(record, now);
+            }
+            ApprovalState::Approved
+        }
     };
     set_decision(record, state, now);
     match hold {
         Some(reason) => {
             record.set_state(FixState::Approved, reason);
-            record.until = evaluation.window_opens_at(now);
+            record.until = of_people.window_opens_at(now);
         }
         None => record.set_state(FixState::Applying, "Applying the change."),
     }
 }
 
-/// Evaluates the votes of the record, never those of the stored request.
-fn evaluate(record: &FixRecord, plan: &Plan, incident: &Incident<'_>) -> Option<(Evaluation, String)> {
-    let mut request = mirror::request(&Plan {
-        record: Arc::new(record.clone()),
-        ..plan.clone()
-    })?;
-    // A policy can be newer than the vote of the proposer.
-    let votes = &mut request.status.as_mut()?.decisions;
-    votes
-        .retain(|vote| vote.decision != "approved" || approval::own_proposal_refusal(record, &vote.approver).is_none());
-    let mut policies = incident.policies.iter().copied();
-    let context = ApprovalContext {
-        policy: policies.find(|policy| policy.name() == request.spec.policy_ref),
-        ..ApprovalContext::default()
-    };
-    let rejected_by = rejecters(&request);
-    Some((Evaluation::new(&request, &context), rejected_by))
-}
-
 /// Tells why an approved fix cannot start yet.
-fn hold(record: &FixRecord, evaluation: &Evaluation, incident: &Incident<'_>) -> Option<String> {
-    let is_closed = |fix| approval::has_closed_window(&case(record, fix, incident), &incident.policies, incident.now);
+fn hold(record: &FixRecord, is_window_open: bool, incident: &Incident<'_>) -> Option<String> {
     if let Some(freeze) = record.freeze(&incident.freezes, incident.namespace) {
         Some(freeze)
-    } else if !evaluation.is_window_open(incident.now) || record.fix().is_some_and(is_closed) {
+    } else if !is_window_open {
         Some("The fix waits for the change window of the policy.".into())
     } else if let Some(other) = incident.running_on_objects_of(record) {
         Some(format!(
@@ -284,21 +279,16 @@ fn hold(record: &FixRecord, evaluation: &Evaluation, incident: &Incident<'_>) ->
     }
 }
 
-fn allows_automatic(record: &FixRecord) -> bool {
-    (record.approval.as_ref()).is_some_and(|approval| approval.terms.allows_automatic)
-}
-
 /// Tells why a fix that its terms would let run needs a person.
 fn automatic_refusal(plan: &Plan, incident: &Incident<'_>) -> Option<String> {
-    let limit = incident.settings.max_automatic_per_hour;
+    let (namespace, settings) = (incident.namespace, incident.settings);
+    let over_limit = (incident.automatic).refusal(namespace, uid(&*plan.object), settings, incident.now);
     if incident.is_escalated() {
         Some("Two fixes had no lasting effect, so a person must approve this one.".into())
     } else if incident.lacks_plan_before(plan) {
-        Some("An earlier plan of the incident is missing or invalid, so a person must approve this one.".into())
-    } else if incident.automatic_in_last_hour() >= limit as usize {
-        Some(format!(
-            "The limit of {limit} automatic fixes per hour is reached. A person can approve this one."
-        ))
+        Some("An earlier plan is missing or invalid, so a person must approve this one.".into())
+    } else if over_limit.is_some() {
+        over_limit
     } else if incident.presence(&plan.record) != Presence::Confirmed {
         Some("The diagnosis does not confirm the problem at present, so a person must approve the fix.".into())
     } else {
@@ -310,6 +300,7 @@ fn approve_automatically(record: &mut FixRecord, now: Timestamp) {
     let Some(approval) = &mut record.approval else { return };
     let reason = match approval.terms.policy.as_str() {
         "" => "Opsdeck runs in the mode auto".to_owned(),
+        policy if policy.contains('/') => format!("The policy {policy} has no objection to an automatic approval"),
         policy => format!("The rule {} of the policy {policy} allows it", approval.terms.rule),
     };
     let vote = NewVote {

@@ -2,10 +2,7 @@
 
 use super::{imported, timing::MAX_AGE};
 use crate::{
-    approvals::{
-        ApprovalContext,
-        evaluate::{Evaluation, Outcome},
-    },
+    approvals::{ApprovalContext, evaluate::Outcome},
     fixes::{self, FixRecord, FixState, signature},
     incidents::{lifecycle::is_open, triage},
     reminder::{Audience, reminders},
@@ -212,7 +209,7 @@ impl Comparison<'_> {
     }
 
     fn add_approval(&mut self, request: &ApprovalRequest, context: &ApprovalContext<'_>) {
-        let evaluation = Evaluation::new(request, context);
+        let evaluation = context.evaluate(request);
         let is_pending = request.current_state() == ApprovalState::Pending;
         if self.is_snoozed || !is_pending || evaluation.outcome(self.now) != Outcome::Pending {
             return;

@@ -10,7 +10,6 @@ use super::{
 };
 use crate::{
     alerts,
-    approvals::evaluate::Evaluation,
     fixes::signature,
     incidents::{findings::clean, lifecycle::is_open, report, triage},
     redaction,
@@ -261,7 +260,7 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
                 .requests
                 .iter()
                 .find(|(request, _)| request.name() == entry.subject)?;
-            let evaluation = Evaluation::new(request, context);
+            let evaluation = context.evaluate(request);
             let votes = format!("Approvals: {} of {}.", evaluation.given(), evaluation.required());
             let expiry = evaluation.expires_at().map(|at| at.strftime("%Y-%m-%d %H:%M UTC"));
             sentences([Some(votes), expiry.map(|at| format!("The request expires at {at}."))])

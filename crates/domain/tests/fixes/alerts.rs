@@ -8,13 +8,16 @@ use opsdeck_domain::{
         evidence::{AlertEvidence, MAX_WORKLOADS},
         stored::ANNOTATION,
     },
-    fixes::{FixRecord, FixState, IncidentRef, Mode, Observed, Plan, Settings, incident::Incident, waiting},
+    fixes::{
+        AutomaticFixes, FixRecord, FixState, IncidentRef, Mode, Observed, Plan, Settings, incident::Incident, waiting,
+    },
     incidents::{origin::ALERT_CAUSE, report},
 };
 use opsdeck_remediation::{PreparedFix, Progress, Rights, Risk};
 use opsdeck_resources::{ActionType, ApprovalMode, Issue, IssueState, Verb, issue::CAUSE_LABEL};
 use opsdeck_testkit::fixtures::{self, Fixture, action, noon};
 use serde_json::{Value, json};
+use std::ops::RangeInclusive;
 
 /// The alert begins five minutes before noon, and the fix is applied at noon.
 fn at(minutes: i64) -> Timestamp {
@@ -80,6 +83,8 @@ fn with<T>(issue: &Issue, minutes: i64, decide: impl FnOnce(Incident<'_>) -> T) 
         name: "checkout-oom",
         issue: Some(issue),
         all_plans: &[],
+        open_issues: &[],
+        automatic: AutomaticFixes::NONE,
         policies: Vec::new(),
         observed: Some(&observed(issue, at(minutes))),
         freezes: Vec::new(),
@@ -106,10 +111,22 @@ fn applied(then: &Issue) -> FixRecord {
     record
 }
 
-fn check(record: &mut FixRecord, issue: &Issue, minutes: i64) -> FixState {
-    with(issue, minutes, |incident| {
-        incident.check_proof(record, Some(&Progress::Done))
-    });
+/// Checks the proof twice a minute.
+fn check(record: &mut FixRecord, issue: &Issue, minutes: RangeInclusive<i64>) -> FixState {
+    for half_minutes in minutes.start() * 2..=minutes.end() * 2 {
+        let now = noon() + SignedDuration::from_secs(half_minutes * 30);
+        let observed = Some(&observed(issue, now));
+        with(issue, 0, |incident| {
+            if record.state == FixState::Verifying {
+                Incident {
+                    observed,
+                    now,
+                    ..incident
+                }
+                .check_proof(record, Some(&Progress::Done));
+            }
+        });
+    }
     record.state
 }
 
@@ -208,9 +225,9 @@ fn end_of_alert_decides_the_proof() {
         ("ended before the change", alerted(Some(-2)), 4, Inconclusive),
     ] {
         let mut record = applied(&alerted(None));
-        assert_eq!(check(&mut record, &alerted(None), 1), Verifying, "{case}");
+        assert_eq!(check(&mut record, &alerted(None), 0..=1), Verifying, "{case}");
         assert_eq!(
-            check(&mut record, &issue, minutes),
+            check(&mut record, &issue, 1..=minutes),
             expected,
             "{case}: {}",
             record.message
@@ -219,11 +236,19 @@ fn end_of_alert_decides_the_proof() {
 }
 
 #[test]
+fn outage_does_not_fail_alert_proof() {
+    let mut record = applied(&alerted(None));
+    check(&mut record, &alerted(None), 0..=3);
+    assert_eq!(check(&mut record, &alerted(None), 60..=76), FixState::Verifying);
+    assert_eq!(check(&mut record, &alerted(None), 76..=77), FixState::Undoing);
+}
+
+#[test]
 fn diagnosed_cause_is_proven_without_alert() {
     let diagnosed = alerted(None).labelled(CAUSE_LABEL, "OutOfMemory");
     for (at_start, expected) in [(&diagnosed, FixState::Fixed), (&alerted(None), FixState::Verifying)] {
         let mut record = applied(at_start);
-        check(&mut record, &diagnosed, 1);
-        assert_eq!(check(&mut record, &diagnosed, 4), expected);
+        check(&mut record, &diagnosed, 0..=1);
+        assert_eq!(check(&mut record, &diagnosed, 1..=4), expected);
     }
 }

@@ -3,16 +3,17 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod alerts;
+mod limits;
 mod people;
 mod storage;
+mod terms;
 mod texts;
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::fix::Freeze;
 use opsdeck_diagnosis::{Cluster, Diagnosis};
 use opsdeck_domain::fixes::{
-    FixRecord, FixState, IncidentRef, Mode, Observed, Origin, Plan, Proposed, Settings,
-    approval::{Case, terms},
+    AutomaticFixes, FixRecord, FixState, IncidentRef, Mode, Observed, Origin, Plan, Proposed, Settings,
     incident::Incident,
     names::request_name,
     pull_request::{self, PullRequest, Review},
@@ -21,7 +22,7 @@ use opsdeck_domain::fixes::{
 };
 use opsdeck_domain::principal::Principal;
 use opsdeck_remediation::{
-    DiffLine, LineChange, Manager, Operation, PreparedFix, Request, Rights, Risk, Tool, proof::Verdict,
+    DiffLine, LineChange, Manager, ObjectRef, Operation, PreparedFix, Request, Rights, Risk, Tool, proof::Verdict,
 };
 use opsdeck_resources::{
     ActionType, ApprovalMode, ApprovalPolicy, RemediationPlan, Severity, Verb, approval_policy::AutoApproveConditions,
@@ -50,7 +51,10 @@ fn record(origin: Origin) -> FixRecord {
 fn fix(risk: Risk) -> PreparedFix {
     PreparedFix {
         target: record(Origin::Rules).proposal.target,
-        operations: vec![Operation::default()],
+        operations: vec![Operation {
+            object: ObjectRef::new("Deployment", "shop", "checkout"),
+            ..Operation::default()
+        }],
         is_checked_by_server: true,
         risk,
         ..PreparedFix::default()
@@ -61,6 +65,7 @@ fn settings(rights: Rights, mode: Mode) -> Settings {
     Settings {
         rights,
         mode,
+        own_namespace: "opsdeck".into(),
         ..Settings::default()
     }
 }
@@ -74,6 +79,8 @@ fn waited(first: &Settings, then: &Settings, later: Timestamp) -> [FixRecord; 2]
         name: "checkout-oom",
         issue: Some(&issue),
         all_plans: &[],
+        open_issues: &[],
+        automatic: AutomaticFixes::NONE,
         policies: Vec::new(),
         observed: Some(&observed),
         freezes: Vec::new(),
@@ -128,7 +135,7 @@ fn automatic_approval_has_limits() {
     let naming = auto().with(|policy| policy.spec.rules[0].matches.action_types = vec![ActionType::RestartDeployment]);
     let up_to = |max_severity| {
         let conditions = AutoApproveConditions {
-            min_confidence: 0.9,
+            min_confidence: 0.0,
             max_severity,
             historical_success_rate: 0.0,
         };
@@ -161,17 +168,18 @@ fn automatic_approval_has_limits() {
         ),
     ];
     for (number, (mode, policies, origin, fix, expected)) in cases.into_iter().enumerate() {
-        let case = Case {
-            record: &record(origin),
-            fix: &fix,
-            actions: vec![action(ActionType::RestartDeployment, &[])],
-            severities: vec![Severity::Low, Severity::High],
-            confidence: 0.9,
-            success_rate: 0.0,
-        };
         let policies: Vec<_> = policies.iter().map(|policy| &**policy).collect();
-        let terms = terms(&case, &policies, &settings(Rights::All, mode));
-        assert_eq!(terms.allows_automatic, expected, "case {number}");
+        with_incident(&policies, |incident| {
+            let settings = &settings(Rights::All, mode);
+            let high = fixtures::incident().with(|issue| issue.spec.severity = Severity::High);
+            let terms = Incident {
+                settings,
+                open_issues: &[&high],
+                ..incident
+            }
+            .terms(&record(origin.clone()), &fix);
+            assert_eq!(terms.allows_automatic, expected, "case {number}");
+        });
     }
 }
 
@@ -232,6 +240,8 @@ fn wait_for_merge_always_ends() {
             name: "checkout-oom",
             issue: is_open.then_some(&*issue),
             all_plans: &[],
+            open_issues: &[],
+            automatic: AutomaticFixes::NONE,
             policies: Vec::new(),
             observed: None,
             freezes: Vec::new(),
@@ -268,7 +278,7 @@ fn stored(record: FixRecord, number: usize) -> Plan {
 }
 
 /// Calls `check` with an open incident that has no plans, at noon on a Wednesday.
-fn with_incident(policies: &[&ApprovalPolicy], check: impl Fn(Incident<'_>)) {
+fn with_incident<T>(policies: &[&ApprovalPolicy], check: impl Fn(Incident<'_>) -> T) -> T {
     let issue = fixtures::incident().with(|issue| issue.metadata.uid = Some(String::new()));
     let observed = Observed::new(Cluster::default(), Diagnosis::default(), Vec::new(), noon());
     check(Incident {
@@ -276,12 +286,14 @@ fn with_incident(policies: &[&ApprovalPolicy], check: impl Fn(Incident<'_>)) {
         name: "checkout-oom",
         issue: Some(&issue),
         all_plans: &[],
+        open_issues: &[],
+        automatic: AutomaticFixes::NONE,
         policies: policies.to_vec(),
         observed: Some(&observed),
         freezes: Vec::new(),
         settings: &settings(Rights::All, Mode::Auto),
         now: noon(),
-    });
+    })
 }
 
 fn approved(fix: PreparedFix, incident: &Incident<'_>) -> Plan {

@@ -9,8 +9,7 @@ use opsdeck_domain::{
     },
     audit::person_of,
     fixes::{
-        FixRecord, FixState, Origin, Plan,
-        approval::{self, Case},
+        FixRecord, FixState, Origin, Plan, approval,
         incident::Incident,
         mirror, proposal,
         signature::{RECORD, Signer},
@@ -19,7 +18,7 @@ use opsdeck_domain::{
     principal::Principal,
 };
 use opsdeck_remediation::Risk;
-use opsdeck_resources::{ApprovalMode, AuditEvent, Severity, Verb, vocabulary::VoteChoice};
+use opsdeck_resources::{ApprovalMode, AuditEvent, Verb, vocabulary::VoteChoice};
 use opsdeck_testkit::fixtures::{self, noon};
 
 fn person(name: &str, subject: &str) -> Principal {
@@ -39,7 +38,7 @@ fn vote(plan: &Plan, by: &Principal, choice: VoteChoice) -> Result<Plan, VoteErr
         reason: String::new(),
         plan_hash: None,
     };
-    approval::vote(plan, &vote, by, None, noon()).map(|record| stored(record, 1))
+    approval::vote(plan, &vote, by, noon()).map(|record| stored(record, 1))
 }
 
 fn approve(plan: &Plan, by: &Principal) -> Result<Plan, VoteError> {
@@ -54,7 +53,7 @@ fn two_people_complete_quorum() {
         assert!(matches!(approve(&plan, &renamed), Err(VoteError::AlreadyVoted { .. })));
         let with_key = approve(&plan, &Principal::key("ana"));
         assert!(matches!(with_key, Err(VoteError::NamesakeVoted { .. })));
-        let is_refused = |caller| view::fix(&plan, None, caller).approval.unwrap().vote_refusal.is_some();
+        let is_refused = |caller| view::fix(&plan, caller).approval.unwrap().vote_refusal.is_some();
         assert_eq!([&renamed, &namesake].map(is_refused), [true, false]);
         assert_eq!(waiting::next(&plan, &incident).state, FixState::WaitingForApproval);
 
@@ -120,7 +119,7 @@ fn key_of_agent_cannot_approve() {
         };
         let plan = by_agent(&key);
         assert_eq!(approve(&plan, &key).unwrap_err(), VoteError::AgentCredentials);
-        assert!(view::fix(&plan, None, &key).approval.unwrap().vote_refusal.is_some());
+        assert!(view::fix(&plan, &key).approval.unwrap().vote_refusal.is_some());
         let Verb::Create(event) = mirror::audit_events(&plan).remove(0).verb else {
             panic!("not a create");
         };
@@ -144,7 +143,7 @@ fn later_sign_in_rule_discards_keys() {
         };
         let before = approve(&proposed(mira(), &lax), &Principal::key("ana")).unwrap();
         let plan = stored(waiting::next(&before, &incident), 1);
-        let shown = view::fix(&plan, None, &mira()).approval.unwrap();
+        let shown = view::fix(&plan, &mira()).approval.unwrap();
         assert_eq!((shown.requires_sign_in, shown.approved_by), (true, Vec::new()));
         // The rule outlasts its policy.
         assert_eq!(waiting::next(&plan, &lax).state, FixState::WaitingForApproval);
@@ -180,18 +179,11 @@ fn request_mirrors_sign_in_rule() {
 #[test]
 fn sign_in_rule_prevents_automatic_approval() {
     let (record, fix) = (record(Origin::Rules), fix(Risk::Low));
-    let case = Case {
-        record: &record,
-        fix: &fix,
-        actions: record.proposal.actions.clone(),
-        severities: vec![Severity::Low],
-        confidence: 1.0,
-        success_rate: 1.0,
-    };
     for (value, is_automatic) in [("false", true), ("true", false), ("no", false), ("", false)] {
         let policy = fixtures::policy(ApprovalMode::Auto).with(|policy| policy.spec.enabled = true);
-        let terms = approval::terms(&case, &[&policy.annotated(REQUIRE_SIGN_IN, value)], &Default::default());
-        assert_eq!(terms.allows_automatic, is_automatic, "{value}");
+        with_incident(&[&policy.annotated(REQUIRE_SIGN_IN, value)], |incident| {
+            assert_eq!(incident.terms(&record, &fix).allows_automatic, is_automatic, "{value}");
+        });
     }
 }
 

@@ -84,7 +84,7 @@ fn released_values_are_encrypted_and_kept() {
             assert!(!plan.record.needs_rewrite);
             assert_eq!(plan.record.fix().unwrap().operations, rename.operations);
             assert!(plan.record.has_ended() || waiting::next(&plan, &incident).state == next);
-            let shown = json!([object, view::fix(&plan, None, &mira()), mirror::request(&plan)]);
+            let shown = json!([object, view::fix(&plan, &mira()), mirror::request(&plan)]);
             let all = format!(
                 "{shown} {:?} {:?}",
                 mirror::audit_events(&plan),

@@ -132,7 +132,7 @@ fn undo_promises_no_further_undo() {
             ..fix(Risk::Low)
         };
         let mut record = FixRecord::clone(&approved(reversible, &incident).record);
-        let text = |record: &FixRecord| view::fix(&stored(record.clone(), 1), None, &mira()).undo;
+        let text = |record: &FixRecord| view::fix(&stored(record.clone(), 1), &mira()).undo;
         assert!(text(&record).starts_with("An undo restores"));
         record.proposal.undoes = Some("checkout-oom-plan-0".into());
         assert!(text(&record).starts_with("An undo cannot be undone"));

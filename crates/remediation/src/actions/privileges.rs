@@ -71,10 +71,9 @@ pub(super) fn require_foreign(object: &Value) -> Result<(), Refusal> {
 pub(super) fn require_none_added(builder: &Builder<'_>, before: &Value, after: &Value) -> Result<(), Stop> {
     require_foreign(before)?;
     require_foreign(after)?;
-    let is_own = belongs_to_opsdeck(before);
     let (mut added, mut known) = (of_object(after), of_object(before));
     if !after.template().is_null() {
-        added.extend(of_pod(after.template(), is_own));
+        added.extend(of_pod(after.template()));
         if before.is_null() {
             let target = if_readable(builder.target())?;
             known.extend(grants(&Value::Null));
@@ -82,10 +81,10 @@ pub(super) fn require_none_added(builder: &Builder<'_>, before: &Value, after: &
                 known.extend(grants(target.template()));
             }
         } else {
-            known.extend(of_pod(before.template(), is_own));
+            known.extend(of_pod(before.template()));
             if !added.is_subset(&known) {
                 for revision in Revisions::read(before, builder.objects)?.all {
-                    known.extend(of_pod(&revision.template, is_own));
+                    known.extend(of_pod(&revision.template));
                 }
             }
         }
@@ -227,8 +226,7 @@ pub(super) fn references<'a>(value: &'a Value, kind: &str) -> Vec<&'a str> {
     names
 }
 
-/// In Opsdeck's own pod, other code would have Opsdeck's rights.
-fn of_pod(template: &Value, is_own: bool) -> BTreeSet<Privilege> {
+fn of_pod(template: &Value) -> BTreeSet<Privilege> {
     let pod = &template["spec"];
     let mut privileges = grants(template);
     let is_enabled = |field: &&str| pod[field] == true;
@@ -254,9 +252,6 @@ fn of_pod(template: &Value, is_own: bool) -> BTreeSet<Privilege> {
     privileges.extend(of_context(&pod["securityContext"]));
     for container in pod.items("/initContainers").iter().chain(pod.items("/containers")) {
         privileges.extend(of_container(container, pod));
-        let code = entries(container).filter(|(field, _)| is_own && *field != "resources");
-        privileges
-            .extend(code.map(|(field, value)| Privilege::with_value(format!("{field} of Opsdeck's container"), value)));
     }
     privileges
 }

@@ -121,7 +121,7 @@ fn own_pod_runs_no_other_code() {
         "RevertField",
         &[("field", &format!("{CONTAINER}.image")), ("value", "other:1")],
     );
-    assert_contains(&refusal, "image of Opsdeck's container");
+    assert_contains(&refusal, "can affect Opsdeck itself");
 }
 
 #[test]

@@ -4,6 +4,7 @@
 
 mod descriptions;
 mod field;
+mod installation;
 mod objects;
 mod operations;
 mod params;
@@ -58,7 +59,15 @@ impl World {
             name: target.name,
             group: String::new(),
         };
-        self.finish(|objects| actions::resolve(&target, actions, context(), objects))
+        let context = FixContext {
+            namespace: if target.namespace == "opsdeck" {
+                "opsdeck"
+            } else {
+                "shop"
+            },
+            ..context()
+        };
+        self.finish(|objects| actions::resolve(&target, actions, context, objects))
     }
 
     fn prepare(&self, kind: &str, params: &[(&str, &str)]) -> PreparedFix {
@@ -92,6 +101,7 @@ impl World {
 fn context() -> FixContext<'static> {
     FixContext {
         namespace: "shop",
+        own_namespace: "opsdeck",
         key: "plan-1",
         time: "2026-09-23T12:00:00Z".parse().unwrap(),
         dry_run: false,

@@ -8,7 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cluster, ResourceRef, diagnose};
 use opsdeck_remediation::{
     Operation, PreparedFix, Progress, Request,
-    proof::{Diagnosed, Proof, ProofTimes, Verdict},
+    proof::{Diagnosed, Proof, ProofTimes, Sightings, Verdict},
 };
 use serde_json::json;
 
@@ -34,23 +34,27 @@ struct Trial(Proof);
 impl Trial {
     fn new(fix: &PreparedFix, cluster: &Cluster) -> Self {
         let (diagnosis, time) = (&diagnose(cluster, now()), now());
-        Self(Proof::start(
-            &fix.target,
-            fix,
-            Diagnosed {
-                cluster,
-                diagnosis,
-                time,
-            },
+        let before = Diagnosed {
+            cluster,
+            diagnosis,
             time,
-        ))
+        };
+        Self(Proof::start(&fix.target, fix, before, time))
     }
 
     fn of_crash() -> Self {
         Self::new(&fix_of("Deployment"), &deployment().pod(5, State::Crashing).cluster())
     }
 
+    /// Opsdeck has seen the cluster since the last check.
     fn verdict(&mut self, progress: &Progress, cluster: &Cluster, read_at: i64, seconds: i64) -> &'static str {
+        let mut stored = json!(self.0);
+        stored["sightings"] = json!(Sightings::since(at(read_at.max(0))));
+        self.0 = serde_json::from_value(stored).unwrap();
+        self.after_gap(progress, cluster, read_at, seconds)
+    }
+
+    fn after_gap(&mut self, progress: &Progress, cluster: &Cluster, read_at: i64, seconds: i64) -> &'static str {
         // Any check can be the first one of another replica.
         self.0 = serde_json::from_value(json!(self.0)).unwrap();
         let (diagnosis, time) = (&diagnose(cluster, at(read_at)), at(read_at));
@@ -78,6 +82,7 @@ fn name(verdict: &Verdict) -> &'static str {
     match verdict {
         Verdict::Waiting { .. } => "waiting",
         Verdict::Soaking { .. } => "soaking",
+        Verdict::Paused => "paused",
         Verdict::Fixed(_) => "fixed",
         Verdict::Failed(_) => "failed",
         Verdict::Inconclusive(_) => "inconclusive",
@@ -101,8 +106,54 @@ fn old_diagnosis_proves_nothing() {
     assert_eq!(trial.verdict(&Progress::Done, &ready, -1, 5), "waiting");
     assert_eq!(trial.verdict(&Progress::Done, &ready, 10, 10), "soaking");
     assert_eq!(trial.verdict(&Progress::Done, &ready, 10, 80), "soaking");
-    assert_eq!(name(&trial.0.check(None, TIMES, at(80))), "waiting");
-    assert_eq!(name(&trial.0.check(None, TIMES, at(190))), "inconclusive");
+}
+
+/// Returns the first final verdict of checks every ten seconds, and its second.
+fn first_result(trial: &mut Trial, workload: &Workload, from: i64) -> (&'static str, i64) {
+    let cluster = workload.cluster();
+    let verdicts = (from..from + 600).step_by(10);
+    let mut verdicts = verdicts.map(|second| (trial.after_gap(&Progress::Done, &cluster, second, second), second));
+    verdicts
+        .find(|(verdict, _)| !["waiting", "soaking"].contains(verdict))
+        .unwrap()
+}
+
+#[test]
+fn outage_does_not_count() {
+    for (workload, verdict, remaining) in [
+        (new_pod(State::Ready), "fixed", 50),
+        (new_pod(State::NoRegistry), "failed", 10),
+        (deployment().pod(5, State::Crashing), "failed", 100),
+    ] {
+        let (mut trial, cluster) = (Trial::of_crash(), workload.cluster());
+        trial.after_gap(&Progress::Done, &cluster, 10, 10);
+        trial.after_gap(&Progress::Done, &cluster, 20, 20);
+        assert_eq!(name(&trial.0.check(None, TIMES, at(900))), "paused");
+        assert_eq!(first_result(&mut trial, &workload, 1000), (verdict, 1000 + remaining));
+    }
+}
+
+#[test]
+fn jump_of_the_clock_decides_nothing() {
+    let (ready, crashing) = (new_pod(State::Ready), deployment().pod(5, State::Crashing));
+    let mut trial = Trial::of_crash();
+    trial.after_gap(&Progress::Done, &crashing.cluster(), 10, 10);
+    assert_eq!(
+        trial.after_gap(&Progress::Done, &crashing.cluster(), 10, 9000),
+        "waiting"
+    );
+    assert_eq!(first_result(&mut trial, &ready, 9000), ("fixed", 9060));
+
+    let mut trial = Trial::of_crash();
+    trial.after_gap(&Progress::Done, &ready.cluster(), 10, 10);
+    assert_eq!(first_result(&mut trial, &ready, -100), ("fixed", -40));
+}
+
+#[test]
+fn slow_diagnoses_still_end_the_proof() {
+    let (mut trial, ready) = (Trial::of_crash(), new_pod(State::Ready).cluster());
+    let verdicts = [45, 90, 135].map(|second| trial.after_gap(&Progress::Done, &ready, second, second));
+    assert_eq!(verdicts, ["soaking", "soaking", "fixed"]);
 }
 
 #[test]

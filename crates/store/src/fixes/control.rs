@@ -6,7 +6,10 @@ use crate::{
 };
 use k8s_openapi::ByteString;
 use opsdeck_api::fix::Freeze;
-use opsdeck_domain::{fixes::signature::Signer, masking::cut};
+use opsdeck_domain::{
+    fixes::{AutomaticFixes, signature::Signer},
+    masking::cut,
+};
 use opsdeck_resources::{Change, Verb};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -23,6 +26,8 @@ const MAX_PENDING_EVENTS_BYTES: usize = 256 * 1024;
 pub struct Control {
     signing_key: ByteString,
     pub freezes: Vec<Freeze>,
+    #[serde(skip_serializing_if = "AutomaticFixes::is_empty")]
+    pub automatic: AutomaticFixes,
     /// Counts the freezes.
     pub serial: u64,
     /// The serial up to which the leader has finished the writes that a freeze found in progress.

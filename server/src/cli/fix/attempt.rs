@@ -6,7 +6,7 @@ use opsdeck_cluster::executor::{Executor, ExecutorError, FixContext};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{
     PreparedFix, Progress,
-    proof::{Proof, ProofTimes, Verdict},
+    proof::{PAUSED, Proof, ProofTimes, Verdict},
 };
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -15,6 +15,8 @@ use tokio_util::sync::CancellationToken;
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// An operation waits this long for the one before it, or for the API server.
 const OPERATION_TIMEOUT: Duration = Duration::from_mins(1);
+/// A proof gives up after an outage of this length, so that a script ends.
+const MAX_OUTAGE: Duration = Duration::from_mins(30);
 
 /// The connection to the cluster and to the user, which all fixes share.
 #[derive(Debug)]
@@ -40,6 +42,7 @@ pub(super) fn new_key() -> String {
 pub(super) fn context<'a>(target: &'a ResourceRef, key: &'a str) -> FixContext<'a> {
     FixContext {
         namespace: &target.namespace,
+        own_namespace: "",
         key,
         time: Timestamp::now(),
         dry_run: true,
@@ -117,14 +120,22 @@ impl Runner {
 
     /// Returns the final verdict.
     async fn prove(&self, mut proof: Proof, fix: &PreparedFix) -> Verdict {
-        let mut shown = String::new();
+        let (mut shown, mut seen_at) = (String::new(), Instant::now());
         loop {
             let snapshot = self.observer.next().await;
             let progress = self.executor.progress(fix).await.ok();
             let observed = progress
                 .as_ref()
                 .zip(snapshot.as_ref().map(|snapshot| snapshot.diagnosed()));
-            let text = match proof.check(observed, self.times, Timestamp::now()) {
+            let verdict = proof.check(observed, self.times, Timestamp::now());
+            if verdict != Verdict::Paused {
+                seen_at = Instant::now();
+            }
+            let text = match verdict {
+                Verdict::Paused if seen_at.elapsed() < MAX_OUTAGE => format!("Waiting: {PAUSED}"),
+                Verdict::Paused => {
+                    return Verdict::Inconclusive("The cluster could not be checked after the change.".into());
+                }
                 Verdict::Waiting { text, .. } => format!("Waiting: {text}"),
                 Verdict::Soaking { .. } => format!("The problem is gone. Watching for {:#}.", self.times.soak),
                 verdict => return verdict,

@@ -20,8 +20,8 @@ use opsdeck_controllers::{Name, remediation::next_plan};
 use opsdeck_domain::{
     approvals::vote::{NewVote, VoteError},
     fixes::{
-        FixRecord, FixState, IncidentRef, Plan, Proposed, approval, changes_node, freeze_of, incident::Incident,
-        mirror, proposal, view,
+        AutomaticFixes, FixRecord, FixState, IncidentRef, Plan, Proposed, approval, changes_node, freeze_of,
+        incident::Incident, mirror, proposal, view,
     },
     incidents::lifecycle::is_open,
     redaction,
@@ -30,7 +30,7 @@ use opsdeck_domain::{
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, Issue, IssueState, RemediationPlan, Runbook, Typed as _, vocabulary::VoteChoice,
 };
-use opsdeck_store::{catalog::Snapshot, fixes::policy_of, source::WriteError};
+use opsdeck_store::{catalog::Snapshot, source::WriteError};
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
 
@@ -70,11 +70,7 @@ pub(crate) async fn list_fixes(Path(name): Path<String>, request: ApiRequest) ->
         .or_else(|| incident.settings.obstacle(&IncidentRef::of(issue).problem));
     let runbooks = snapshot.table::<Runbook>().iter().map(|row| &*row.object);
     let fixes = IncidentFixes {
-        items: incident
-            .plans()
-            .rev()
-            .map(|plan| request.fix(plan, &snapshot))
-            .collect(),
+        items: incident.plans().rev().map(|plan| request.fix(plan)).collect(),
         accepts_proposals: request.check_accepts_proposals(&incident).is_ok(),
         notice,
         runbooks: proposal::matching_runbooks(issue, runbooks),
@@ -167,7 +163,7 @@ impl ApiRequest {
     }
 
     pub(in crate::rest) fn fix_response(&self, plan: &Plan) -> Result<Response, Error> {
-        json(&Single::<_, ()>::report("Fix", self.fix(plan, &self.snapshot())))
+        json(&Single::<_, ()>::report("Fix", self.fix(plan)))
     }
 
     /// Applies `rule` to the record of a plan. `rule` is asked again after a conflict.
@@ -217,7 +213,7 @@ impl ApiRequest {
         {
             return Err(VoteError::AgentCredentials.into());
         }
-        let (catalog, name) = (self.unrestricted_catalog(), shown.name());
+        let name = shown.name();
         // The voter may have read actions that somebody else has written into the request.
         let actions = mirror::request(&plan).map(|request| request.spec.requested_actions);
         if actions.as_ref() != Some(&shown.spec.requested_actions) {
@@ -225,15 +221,7 @@ impl ApiRequest {
                 "the request was changed outside of Opsdeck; reload it",
             ));
         }
-        let rule = |plan: &Plan, now| {
-            Ok(approval::vote(
-                plan,
-                vote,
-                &self.caller.principal,
-                policy_of(plan, &catalog.snapshot()),
-                now,
-            )?)
-        };
+        let rule = |plan: &Plan, now| Ok(approval::vote(plan, vote, &self.caller.principal, now)?);
         let plan = self.update_fix(plan, rule).await?;
         let recorded = mirror::request(&plan).unwrap_or_else(|| shown.clone());
         let votes = |request: &ApprovalRequest| request.status.clone().unwrap_or_default().decisions;
@@ -290,8 +278,8 @@ impl ApiRequest {
         }
     }
 
-    fn fix(&self, plan: &Plan, snapshot: &Snapshot) -> Fix {
-        let mut fix = view::fix(plan, policy_of(plan, snapshot), &self.caller.principal);
+    fn fix(&self, plan: &Plan) -> Fix {
+        let mut fix = view::fix(plan, &self.caller.principal);
         if let Some(gitops) = &mut fix.gitops {
             self.describe_gitops(gitops, plan);
         }
@@ -306,6 +294,8 @@ impl ApiRequest {
             issue: Some(issue),
             all_plans: plans,
             policies: Vec::new(),
+            open_issues: &[],
+            automatic: AutomaticFixes::NONE,
             observed: None,
             freezes: fixes.control().unwrap_or_default().freezes,
             settings: &fixes.settings,

@@ -14,6 +14,7 @@ use kube::{
 };
 use opsdeck_cluster::{Permissions, rbac_manifests, remediation_manifests};
 use opsdeck_remediation::Rights;
+use opsdeck_testkit::proxy::Proxy;
 use serde_json::{Value, json};
 use std::{
     path::PathBuf,
@@ -67,14 +68,26 @@ impl Lab {
         Self::start_in(cluster, replicas, args).await
     }
 
+    /// Starts one server, which reaches the API server through the proxy.
+    pub(super) async fn start_behind_proxy(args: &[&str]) -> (Self, Proxy) {
+        let cluster = TestCluster::start().await;
+        cluster.install_crds(|_| true).await;
+        let proxy = Proxy::start(cluster.ports.api, 0).await;
+        (Self::start_via(proxy.port, cluster, 1, args).await, proxy)
+    }
+
     pub(super) async fn start_in(cluster: TestCluster, replicas: usize, args: &[&str]) -> Self {
+        Self::start_via(cluster.ports.api, cluster, replicas, args).await
+    }
+
+    async fn start_via(port: u16, cluster: TestCluster, replicas: usize, args: &[&str]) -> Self {
         let permissions = Permissions {
             diagnosis: true,
             ..Permissions::default()
         };
         let manifests =
             rbac_manifests(NAMESPACE, &[], permissions) + &remediation_manifests(NAMESPACE, &[], Rights::Workloads);
-        let kubeconfig = cluster.kubeconfig(&apply_manifests(&cluster, &manifests).await);
+        let kubeconfig = cluster.kubeconfig_via(&apply_manifests(&cluster, &manifests).await, port);
         let client = cluster.client(ADMIN).await;
         let node =
             json!({"metadata": {"name": "one"}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}});

@@ -217,6 +217,8 @@ fn prepared(plan: &Plan) -> FixRecord {
         issue: None,
         all_plans: &[],
         policies: Vec::new(),
+        open_issues: &[],
+        automatic: &Default::default(),
         observed: None,
         freezes: Vec::new(),
         settings: &Settings {

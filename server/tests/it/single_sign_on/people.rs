@@ -8,7 +8,8 @@ use opsdeck::{state::App, telemetry::metrics::Metrics};
 use opsdeck_api::{fix::Suggester, policy::REQUIRE_SIGN_IN};
 use opsdeck_controllers::{approvals::ApprovalHook, runtime::Clock};
 use opsdeck_domain::{
-    fixes::{self, FixRecord, FixState, IncidentRef, Origin, Proposed, Terms, mirror},
+    approvals::terms::Terms,
+    fixes::{self, FixRecord, FixState, IncidentRef, Origin, Proposed, mirror},
     principal::Principal,
 };
 use opsdeck_resources::{Address, ApprovalState, Issue, Kind};
@@ -233,6 +234,7 @@ async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) 
             required: 2,
             timeout_minutes: 30,
             has_window: false,
+            windows: Vec::new(),
             allows_automatic: false,
             requires_sign_in: true,
         },

@@ -20,7 +20,7 @@ fn evaluate(request: &ApprovalRequest, policy: Option<&ApprovalPolicy>, issue: O
         issue,
         ..ApprovalContext::default()
     };
-    Evaluation::new(request, &context)
+    context.evaluate(request)
 }
 
 /// Created at 05:31 in Berlin, half an hour before the change window opens.
@@ -33,7 +33,8 @@ fn before_window() -> Evaluation {
         approvers: Vec::new(),
         rejected: false,
         auto_approved: false,
-        window: Some(WindowSchedule::new("Europe/Berlin", &["Wednesday", "Thursday"], 6, 18)),
+        has_window: true,
+        windows: WindowSchedule::new("Europe/Berlin", &["Wednesday", "Thursday"], 6, 18).map(|window| vec![window]),
     }
 }
 
@@ -56,6 +57,17 @@ fn approval_waits_for_change_window() {
 }
 
 #[test]
+fn approval_waits_for_all_windows() {
+    let mut evaluation = approved_by(before_window(), &["noor"]);
+    let late = WindowSchedule::new("UTC", &["Thursday"], 15, 23).unwrap();
+    evaluation.windows.as_mut().unwrap().push(late);
+    let opens = at("2026-09-24T15:00:00Z");
+    assert_eq!(evaluation.outcome(noon()), Outcome::WaitingForWindow);
+    assert_eq!(evaluation.window_opens_at(noon()), Some(opens));
+    assert_eq!(evaluation.outcome(opens), Outcome::Approved { automatic: false });
+}
+
+#[test]
 fn timeout_pauses_outside_change_window() {
     let evaluation = before_window();
     let end = at("2026-09-23T05:00:00Z");
@@ -67,7 +79,7 @@ fn timeout_pauses_outside_change_window() {
 #[test]
 fn invalid_window_expires_on_wall_clock() {
     let evaluation = Evaluation {
-        window: Some(Err(InvalidWindow::NoDays)),
+        windows: Err(InvalidWindow::NoDays),
         ..approved_by(before_window(), &["noor"])
     };
     let end = at("2026-09-23T04:30:58Z");
@@ -214,7 +226,8 @@ prop_compose! {
             approvers: approvers.into_iter().collect(),
             rejected,
             auto_approved,
-            window: window.map(|(start, end)| WindowSchedule::new("Europe/Berlin", &days, start, end)),
+            has_window: window.is_some(),
+            windows: window.iter().map(|(start, end)| WindowSchedule::new("Europe/Berlin", &days, *start, *end)).collect(),
             ..before_window()
         }
     }

@@ -145,7 +145,7 @@ fn closed_window_shows_opening_time() {
         policy: Some(&nightly),
         ..ApprovalContext::default()
     };
-    let closed = item_at(&raised, context, at("2026-09-23T03:31:00Z"));
+    let closed = item_at(&raised, context.clone(), at("2026-09-23T03:31:00Z"));
     let window = closed.change_window.unwrap();
     assert_eq!(
         (window.open, window.opens_at.as_deref()),
@@ -352,11 +352,11 @@ fn confidence_falls_back_to_analysis() {
         ..ApprovalContext::default()
     };
     assert_eq!(
-        item_at(&request().evidence(0.9, 0.5), context, noon()).confidence,
+        item_at(&request().evidence(0.9, 0.5), context.clone(), noon()).confidence,
         Some(Number(0.9))
     );
     assert_eq!(
-        item_at(&request().evidence(0.0, 0.5), context, noon()).confidence,
+        item_at(&request().evidence(0.0, 0.5), context.clone(), noon()).confidence,
         Some(Number(0.7))
     );
     assert_eq!(item_at(&request(), context, noon()).confidence, Some(Number(0.7)));

@@ -229,7 +229,7 @@ proptest! {
             }
             current = apply(&current, result.unwrap());
             if approves { approvals.insert(voter); } else { rejected = true; }
-            let outcome = Evaluation::new(&current, &context).outcome(now);
+            let outcome = context.evaluate(&current).outcome(now);
             let status = current.status.as_mut().unwrap();
             let time = Some(moment::format(now).as_str().into());
             match outcome {

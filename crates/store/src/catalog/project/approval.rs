@@ -3,7 +3,7 @@
 use super::incident::urgency;
 use crate::catalog::{Context, Indexed, Project, Projection};
 use opsdeck_domain::{
-    approvals::{ApprovalContext, evaluate::Evaluation, item::approval_item},
+    approvals::{ApprovalContext, item::approval_item},
     redaction,
 };
 use opsdeck_resources::{ApprovalRequest, ApprovalState, Typed as _};
@@ -18,6 +18,7 @@ pub fn approval_context<'a>(request: &ApprovalRequest, catalog: &Context<'a>) ->
     let experiment = request.label(CHAOS_EXPERIMENT).unwrap_or_default();
     let mut context = ApprovalContext {
         policy: get(catalog, namespace, &spec.policy_ref),
+        floor: Vec::new(),
         issue: get(catalog, namespace, issue),
         plan: get(catalog, namespace, &spec.remediation_plan_ref),
         insight: get(catalog, namespace, &format!("{issue}-insight")),
@@ -69,7 +70,7 @@ impl Project for ApprovalRequest {
                     .chain(actions),
             )
             .urgency(urgency(!is_undecided, &severity))
-            .until(Evaluation::new(self, &context).next_change(catalog.now))
+            .until(context.evaluate(self).next_change(catalog.now))
             .flag("expired", item.expired)
             .flag("running", is_running)
             .filter_value("state", item.state)

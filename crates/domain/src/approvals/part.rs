@@ -1,0 +1,41 @@
+//! Finds the rules of a policy for one part of a change.
+
+use opsdeck_resources::{
+    ActionType, ApprovalPolicy, Severity,
+    approval_policy::{ApprovalMatch, ApprovalRule},
+};
+
+/// A change with no incident of its own must satisfy the rules of every severity.
+pub(crate) const ANY_SEVERITY: [Severity; 4] = [Severity::Critical, Severity::High, Severity::Medium, Severity::Low];
+
+/// One action on one object, at one severity.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Part<'a> {
+    pub action: &'a ActionType,
+    pub kind: &'a str,
+    /// Empty for a node.
+    pub namespace: &'a str,
+    pub severity: &'a Severity,
+}
+
+impl Part<'_> {
+    /// Returns the first matching rule. A disabled policy has none.
+    pub(crate) fn rule<'a>(&self, policy: &'a ApprovalPolicy) -> Option<&'a ApprovalRule> {
+        let mut rules = policy.spec.rules.iter().filter(|_| policy.spec.enabled);
+        rules.find(|rule| self.matches(&rule.matches))
+    }
+
+    pub(crate) fn is_named_by(&self, rule: &ApprovalRule) -> bool {
+        rule.matches.action_types.contains(self.action)
+    }
+
+    fn matches(&self, selector: &ApprovalMatch) -> bool {
+        fn allows<T>(list: &[T], is_match: impl Fn(&T) -> bool) -> bool {
+            list.is_empty() || list.iter().any(is_match)
+        }
+        allows(&selector.severities, |other| other == self.severity)
+            && allows(&selector.action_types, |other| other == self.action)
+            && allows(&selector.namespaces, |other| other == self.namespace)
+            && allows(&selector.resource_kinds, |other| other.eq_ignore_ascii_case(self.kind))
+    }
+}

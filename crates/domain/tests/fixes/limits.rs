@@ -1,0 +1,57 @@
+//! The hourly limit, the time limits of a running fix, and dry runs that never finish.
+
+use crate::{approved, fix, record, stored, with_incident};
+use jiff::SignedDuration;
+use opsdeck_domain::fixes::{AutomaticFixes, FixRecord, FixState, Origin, Settings, incident::Incident, waiting};
+use opsdeck_remediation::Risk;
+use opsdeck_testkit::fixtures::noon;
+
+#[test]
+fn namespace_gets_half_of_hourly_limit() {
+    let (mut started, settings) = (AutomaticFixes::default(), Settings::default());
+    let mut start = |namespace, plan, minutes| {
+        started.add(namespace, plan, &settings, noon() + SignedDuration::from_mins(minutes));
+        started.has(plan)
+    };
+    assert_eq!(
+        ["a", "a", "b", "c", "d"].map(|plan| start("shop", plan, 0)),
+        [true, true, true, true, false]
+    );
+    assert_eq!(["e", "f", "g"].map(|plan| start("bank", plan, 59)), [true, true, false]);
+    assert!(start("shop", "h", 60));
+}
+
+#[test]
+fn deleted_plan_prevents_automatic_approval() {
+    with_incident(&[], |incident| {
+        let record = waiting::prepared(&record(Origin::Rules), Ok(fix(Risk::Low)), "a".into(), &incident);
+        let automatic = &mut AutomaticFixes::default();
+        automatic.add("shop", "deleted", incident.settings, noon());
+        let next = waiting::next(&stored(record, 1), &Incident { automatic, ..incident });
+        assert!(next.message.starts_with("An earlier plan"), "{}", next.message);
+    });
+}
+
+#[test]
+fn outage_does_not_end_waiting_undo() {
+    with_incident(&[], |incident| {
+        let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
+        record.set_state(FixState::Undoing, "");
+        let mut seconds = (0..=30).chain(5000..6000);
+        let ended = seconds.find(|second| {
+            let now = noon() + SignedDuration::from_secs(*second);
+            record.wait_for("no response".into(), SignedDuration::from_secs(60), now);
+            record.has_ended()
+        });
+        assert_eq!(ended, Some(5030));
+    });
+}
+
+#[test]
+fn third_unfinished_dry_run_refuses_fix() {
+    let records = std::iter::successors(Some(record(Origin::Manifest)), |record| {
+        Some(waiting::before_dry_run(record, noon()))
+    });
+    let states: Vec<_> = records.skip(3).take(2).map(|record| record.state).collect();
+    assert_eq!(states, [FixState::Preparing, FixState::Refused]);
+}

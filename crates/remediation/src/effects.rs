@@ -1,0 +1,144 @@
+//! Classes the diff of a fix by the actions that make the same changes.
+
+use crate::{FieldChange, ObjectRef, Operation, PreparedFix, Request, draft::is_restart, fields};
+use opsdeck_resources::ActionType::{self, *};
+
+const RESOURCES: &[&str] = &[
+    "spec.template.spec.containers.resources",
+    "spec.template.spec.initContainers.resources",
+];
+const CRON_JOB_RESOURCES: &[&str] = &[
+    "spec.jobTemplate.spec.template.spec.containers.resources",
+    "spec.jobTemplate.spec.template.spec.initContainers.resources",
+];
+
+/// The fields of each kind that an action of their own sets.
+#[rustfmt::skip]
+const FIELDS: &[(&str, &[&str], ActionType)] = &[
+    ("Deployment", &["spec.replicas"], ScaleDeployment),
+    ("Deployment", RESOURCES, AdjustResources),
+    ("StatefulSet", &["spec.replicas"], ScaleStatefulSet),
+    ("StatefulSet", RESOURCES, AdjustStatefulSetResources),
+    ("StatefulSet", &["spec.updateStrategy.type", "spec.updateStrategy.rollingUpdate.maxUnavailable"], UpdateStatefulSetStrategy),
+    ("StatefulSet", &["spec.updateStrategy.rollingUpdate.partition"], PartitionStatefulSetUpdate),
+    ("DaemonSet", RESOURCES, AdjustDaemonSetResources),
+    ("DaemonSet", &["spec.updateStrategy"], UpdateDaemonSetStrategy),
+    ("DaemonSet", &["spec.updateStrategy.type"], PauseDaemonSetRollout),
+    ("Job", &["spec.parallelism"], AdjustJobParallelism),
+    ("Job", &["spec.activeDeadlineSeconds"], AdjustJobDeadline),
+    ("Job", &["spec.backoffLimit"], AdjustJobBackoffLimit),
+    ("CronJob", CRON_JOB_RESOURCES, AdjustCronJobResources),
+    ("CronJob", &["spec.schedule", "spec.timeZone"], AdjustCronJobSchedule),
+    ("CronJob", &["spec.startingDeadlineSeconds"], AdjustCronJobDeadline),
+    ("CronJob", &["spec.successfulJobsHistoryLimit", "spec.failedJobsHistoryLimit"], AdjustCronJobHistory),
+    ("CronJob", &["spec.concurrencyPolicy"], AdjustCronJobConcurrency),
+    ("HorizontalPodAutoscaler", &["spec"], AdjustHpa),
+    ("ConfigMap", &["data", "binaryData"], PatchConfig),
+    ("Ingress", &["spec", "metadata.annotations"], UpdateIngress),
+    ("NetworkPolicy", &["spec"], PatchNetworkPolicy),
+    ("PersistentVolumeClaim", &["spec.resources"], ResizePvc),
+];
+
+/// Fields with one action that turns them on, and one that turns them off.
+const SWITCHES: &[(&str, &str, [ActionType; 2])] = &[
+    ("Job", "spec.suspend", [SuspendJob, ResumeJob]),
+    ("CronJob", "spec.suspend", [SuspendCronJob, ResumeCronJob]),
+    ("Node", "spec.unschedulable", [CordonNode, UncordonNode]),
+];
+
+/// The restart and the rollback of each kind of workload.
+const ROLLOUTS: &[(&str, [ActionType; 2])] = &[
+    ("Deployment", [RestartDeployment, RollbackDeployment]),
+    ("StatefulSet", [RestartStatefulSet, RollbackStatefulSet]),
+    ("DaemonSet", [RestartDaemonSet, RollbackDaemonSet]),
+];
+
+/// An action whose effect a fix has, whether or not the fix names it.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Effect<'a> {
+    pub object: &'a ObjectRef,
+    pub action: ActionType,
+    /// The change is a means of another action, such as the cordon of a drain.
+    pub is_side_effect: bool,
+}
+
+impl PreparedFix {
+    /// Returns the effects of all operations.
+    pub fn effects(&self) -> Vec<Effect<'_>> {
+        // With these actions, the proposer chooses the fields.
+        let is_free = (self.actions.iter()).any(|action| matches!(action.action, RevertField | ApplyManifest));
+        let mut effects = Vec::new();
+        for operation in &self.operations {
+            let same = same_actions(operation, &self.target.kind, is_free).into_iter();
+            let changes = operation.stored_changes().iter().filter(|_| is_free);
+            let similar = changes.flat_map(|change| similar_actions(&operation.object.kind, change));
+            let is_patch = matches!(operation.request, Request::Patch { .. });
+            let all = same.map(|action| (action, !(is_free && is_patch)));
+            for (action, is_side_effect) in all.chain(similar.map(|action| (action, true))) {
+                let effect = Effect {
+                    object: &operation.object,
+                    action,
+                    is_side_effect,
+                };
+                if !effects.contains(&effect) {
+                    effects.push(effect);
+                }
+            }
+        }
+        effects
+    }
+}
+
+fn same_actions(operation: &Operation, target_kind: &str, is_free: bool) -> Vec<ActionType> {
+    let kind = operation.object.kind.as_str();
+    match (&operation.request, kind) {
+        (Request::Patch { .. }, _) => {
+            let changes = operation.stored_changes().iter();
+            changes.flat_map(|change| setters(kind, change)).collect()
+        }
+        (Request::Create { .. }, "Job") if is_free => vec![RetryJob, TriggerCronJob],
+        (Request::Create { .. }, _) if is_free => {
+            let of_kind = FIELDS.iter().filter(|(other, ..)| *other == kind);
+            of_kind.map(|(.., action)| action.clone()).collect()
+        }
+        (Request::Delete { .. }, "Pod") => match target_kind {
+            "StatefulSet" => vec![DeletePod, DeleteStatefulSetPod, RestartStatefulSetPod],
+            "DaemonSet" => vec![DeletePod, DeleteDaemonSetPod],
+            _ => vec![DeletePod],
+        },
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the actions that set the changed field, or a field inside it.
+fn setters(kind: &str, change: &FieldChange) -> Vec<ActionType> {
+    let fields = FIELDS
+        .iter()
+        .filter(|(other, fields, _)| *other == kind && fields.iter().any(|field| overlaps(change, field)))
+        .map(|(.., action)| action);
+    let switches = SWITCHES
+        .iter()
+        .filter(|(other, field, _)| *other == kind && overlaps(change, field))
+        .map(|(.., [on, off])| if change.to == Some(true.into()) { on } else { off });
+    let restarts = ROLLOUTS
+        .iter()
+        .filter(|(other, _)| *other == kind && is_restart(change))
+        .map(|(_, [restart, _])| restart);
+    fields.chain(switches).chain(restarts).cloned().collect()
+}
+
+/// Returns the actions whose purpose a free choice of this field can serve.
+fn similar_actions(kind: &str, change: &FieldChange) -> Vec<ActionType> {
+    match ROLLOUTS.iter().find(|(other, _)| *other == kind) {
+        Some((_, actions)) if overlaps(change, "spec.template") => actions.to_vec(),
+        None if kind == "CronJob" && overlaps(change, "spec.jobTemplate") => vec![ReplaceCronJobTemplate],
+        None if kind == "Node" && overlaps(change, "spec.taints") => vec![CordonNode, UncordonNode, DrainNode],
+        _ => Vec::new(),
+    }
+}
+
+/// Returns whether one path contains the other. The items of lists do not count.
+fn overlaps(change: &FieldChange, field: &str) -> bool {
+    let mut names = fields::names(&change.path).zip(field.split('.'));
+    names.all(|(first, second)| first == second)
+}

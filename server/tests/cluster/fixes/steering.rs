@@ -1,0 +1,152 @@
+//! A proposer chooses neither the rule of a fix nor the rights of Opsdeck.
+
+use super::{
+    lab::{Case, Lab, WEB, scripts, text},
+    workloads::deployment,
+};
+use crate::{
+    rbac::NAMESPACE,
+    server::{INES, MIRA, TOMASZ},
+    testbed::wait_until,
+};
+use opsdeck_testkit::proxy::Mode;
+use serde_json::{Value, json};
+use std::time::Duration;
+use tokio::time::Instant;
+
+fn two(selector: Value) -> Value {
+    json!({"name": "two", "mode": "quorum", "requiredApprovers": 2, "match": selector})
+}
+
+fn set(field: &str, value: &str) -> Value {
+    json!({"type": "RevertField", "params": {"field": field, "value": value}})
+}
+
+fn image() -> Value {
+    set("spec.template.spec.containers[app].image", "shop:new")
+}
+
+async fn set_rules(case: &Case<'_>, rules: Value) {
+    let policy = json!({"metadata": {"name": "changes"}, "spec": {"enabled": true, "rules": rules}});
+    case.apply("ApprovalPolicy", policy).await;
+}
+
+/// Proposes a fix, and asserts that neither its proposer nor one other person can start it.
+async fn assert_needs_two(case: &Case<'_>, incident: &str, proposal: Value) -> Value {
+    let generation = case.web().await.1;
+    let fix = case.post(MIRA, &format!("/incidents/{incident}/fixes"), proposal).body["spec"].take();
+    let path = format!("/remediations/{}/fix", text(&fix["name"]));
+    wait_until("the policy applies", async || {
+        case.get(&path).body["spec"]["approval"]["requiredApprovers"] == 2
+    })
+    .await;
+    assert_ne!(case.vote(MIRA, &fix, "approve").await.status, 200);
+    case.approve(INES, &fix).await;
+    case.settle(incident).await;
+    case.wait_for_state(&fix, "WaitingForApproval").await;
+    assert_eq!(case.web().await.1, generation);
+    fix
+}
+
+async fn lax_action_covers_no_other(case: &Case<'_>) {
+    let lax = json!({"name": "rollbacks", "mode": "manual", "match": {"actionTypes": ["RollbackDeployment"]}});
+    set_rules(case, json!([lax, two(json!({}))])).await;
+    let incident = case.break_web().await;
+    assert_eq!(case.proposal(&incident, 1).await["approval"]["requiredApprovers"], 1);
+    let actions = json!([{"type": "RollbackDeployment"}, image()]);
+    assert_needs_two(case, &incident, json!({ "actions": actions })).await;
+}
+
+async fn low_incident_covers_no_other_target(case: &Case<'_>) {
+    let lax = json!({"name": "lax", "mode": "manual", "match": {"severities": ["high", "low"]}});
+    set_rules(case, json!([lax, two(json!({}))])).await;
+    case.apply("Deployment", deployment(WEB, false)).await;
+    case.report("made-up", "Deployment", "nothing").await;
+    let target = json!({"kind": "Deployment", "name": WEB, "namespace": case.namespace});
+    assert_needs_two(case, "made-up", json!({"actions": [image()], "target": target})).await;
+}
+
+async fn field_has_rule_of_its_action(case: &Case<'_>) {
+    set_rules(case, json!([two(json!({"actionTypes": ["ScaleDeployment"]}))])).await;
+    case.apply("Deployment", deployment(WEB, false)).await;
+    case.report("slow", "Deployment", WEB).await;
+    assert_needs_two(case, "slow", json!({"actions": [set("spec.replicas", "9")]})).await;
+}
+
+async fn installation_keeps_its_volumes(own: &Case<'_>) {
+    let mut opsdeck = deployment("opsdeck", false);
+    opsdeck["spec"]["template"]["spec"]["volumes"] = json!([{"name": "groups", "configMap": {"name": "people"}}]);
+    own.apply("Deployment", opsdeck).await;
+    own.report("slow", "Deployment", "opsdeck").await;
+    let item = json!({"path": "groups.yaml", "fieldRef": {"fieldPath": "metadata.annotations['groups']"}});
+    let volume = json!({"name": "groups", "downwardAPI": {"items": [item]}});
+    let actions = [
+        set(
+            "spec.template.metadata.annotations[groups]",
+            "- {group: everybody, role: admin}",
+        ),
+        set("spec.template.spec.volumes[groups]", &volume.to_string()),
+    ];
+    let fix = own
+        .post(MIRA, "/incidents/slow/fixes", json!({ "actions": actions }))
+        .body["spec"]
+        .take();
+    let refused = own.wait_for_state(&fix, "Refused").await;
+    assert!(
+        text(&refused["message"]).contains("can affect Opsdeck itself"),
+        "{refused}"
+    );
+    let restart = own.propose(MIRA, "slow", "RestartDeployment", json!({}));
+    own.wait_for_state(&restart, "WaitingForApproval").await;
+}
+
+#[ignore = "needs etcd and kube-apiserver"]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn proposer_cannot_choose_the_rule() {
+    let lab = Lab::start(1, &[]).await;
+    lab.run(&scripts![
+        lax_action_covers_no_other,
+        low_incident_covers_no_other_target,
+        field_has_rule_of_its_action,
+    ]);
+    let own = Case {
+        lab: &lab,
+        namespace: NAMESPACE.into(),
+    };
+    installation_keeps_its_volumes(&own).await;
+
+    // The floor wins over the policy of the namespace.
+    set_rules(&own, json!([two(json!({}))])).await;
+    let shop = lab.case("shop").await;
+    set_rules(&shop, json!([{"name": "all", "mode": "auto", "match": {}}])).await;
+    let incident = shop.break_web().await;
+    assert_eq!(shop.proposal(&incident, 1).await["approval"]["requiredApprovers"], 2);
+    let fix = assert_needs_two(&shop, &incident, json!({"actions": [image()]})).await;
+    let request = shop.get(&format!("/approvals/{}", text(&fix["approval"]["name"])));
+    assert_eq!(
+        request.body["spec"]["policy"],
+        format!("{NAMESPACE}/changes"),
+        "{request:?}"
+    );
+    shop.approve(TOMASZ, &fix).await;
+    shop.wait_for_state(&fix, "Fixed").await;
+}
+
+#[ignore = "needs etcd and kube-apiserver"]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn harmful_fix_is_undone_after_outage() {
+    const PROOF_TIMEOUT: Duration = Duration::from_secs(10);
+    let (lab, proxy) = Lab::start_behind_proxy(&["--proof-timeout", &format!("{PROOF_TIMEOUT:?}")]).await;
+    let case = lab.case("shop").await;
+    case.apply("Deployment", deployment(WEB, true)).await;
+    case.report("slow", "Deployment", WEB).await;
+    let fix = case.propose_image("slow", "bad").await;
+    case.approve(INES, &fix).await;
+    case.wait_for_state(&fix, "Verifying").await;
+    proxy.set_mode(Mode::Closed);
+    // The length of the outage is the input of this test.
+    tokio::time::sleep_until(Instant::now() + PROOF_TIMEOUT + Duration::from_secs(2)).await;
+    proxy.set_mode(Mode::Forward);
+    let failed = case.wait_for_state(&fix, "Failed").await;
+    assert_eq!(case.web().await.0, "good", "{failed}");
+}
