@@ -174,3 +174,16 @@ impl From<kube::Error> for RequestError {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::RequestError;
+    use kube::core::Status;
+
+    #[test]
+    fn refusal_keeps_field_and_reason() {
+        let status = Status::failure(r#"spec: Invalid value: {"a":"swordfish"}: immutable"#, "Invalid");
+        let error = RequestError::from(kube::Error::Api(Box::new(status.with_code(422))));
+        assert!(matches!(error, RequestError::Refused(message) if message == "spec: Invalid value: ***: immutable"));
+    }
+}

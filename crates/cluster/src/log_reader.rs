@@ -3,8 +3,10 @@
 use crate::{ClusterAccess, ClusterConfigError};
 use http::{Request, StatusCode};
 use http_body_util::BodyExt as _;
-use kube::{Client, client::Body};
-use serde_json::Value;
+use k8s_openapi::api::core::v1::Pod;
+use kube::{Api, Client, client::Body};
+use opsdeck_masking::Credentials;
+use serde_json::{Value, json};
 use std::{fmt, time::Duration};
 use tokio::time::timeout;
 
@@ -24,6 +26,8 @@ pub struct RawLog {
     pub text: String,
     /// The newest lines are missing, because the lines before them have used up the size limit.
     pub is_cut: bool,
+    /// The credentials of the pod, which its log can repeat.
+    pub credentials: Credentials,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -67,8 +71,21 @@ impl LogReader {
             StatusCode::FORBIDDEN => Err(LogError::Unavailable(
                 "Opsdeck may not read logs. `opsdeck rbac` prints the permissions that it needs".into(),
             )),
-            _ if status.is_success() => Ok(whole_lines(&body)),
+            _ if status.is_success() => Ok(RawLog {
+                credentials: self.credentials(namespace, pod).await?,
+                ..whole_lines(&body)
+            }),
             _ => Err(LogError::Unavailable(message(status, &body))),
+        }
+    }
+
+    async fn credentials(&self, namespace: &str, pod: &str) -> Result<Credentials, LogError> {
+        let pods = Api::<Pod>::namespaced(self.client.clone(), namespace);
+        match timeout(READ_TIMEOUT, pods.get(pod)).await {
+            Ok(Ok(pod)) => Ok(Credentials::of([&json!(pod)])),
+            _ => Err(LogError::Unavailable(
+                "the pod cannot be read, so its log cannot be masked".into(),
+            )),
         }
     }
 }
@@ -99,6 +116,7 @@ fn whole_lines(log: &[u8]) -> RawLog {
     RawLog {
         text: String::from_utf8_lossy(&log[..end]).into_owned(),
         is_cut,
+        credentials: Credentials::default(),
     }
 }
 

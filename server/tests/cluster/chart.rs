@@ -454,6 +454,7 @@ fn ports_of_receivers_are_open() {
 #[ignore = "needs helm"]
 fn channel_secrets_are_granted_by_name() {
     let objects = objects("notifications: {secrets: [pager, shop/mail, ops/teams]}");
+    assert!(environment(&objects).contains(&("OPSDECK_CHANNEL_SECRETS", "pager,shop/mail,ops/teams")));
     let is_for_channels = |object: &&Value| object["metadata"]["name"] == "ops:opsdeck:channel-secrets";
     let describe = |object: &Value| {
         let (kind, names) = (&object["kind"], &object["rules"][0]["resourceNames"]);

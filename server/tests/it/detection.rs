@@ -450,7 +450,7 @@ fn crashing_pod(name: &str, log: &str) -> Cluster {
     let conditions = json!([{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": "False"}]);
     let pod = json!({
         "metadata": {"name": name, "namespace": "shop", "creationTimestamp": START},
-        "spec": {"nodeName": "one", "containers": [{"name": "app"}]},
+        "spec": {"nodeName": "one", "containers": [{"name": "app", "env": [{"name": "TOKEN", "value": "swordfish"}]}]},
         "status": {"phase": "Running", "conditions": conditions, "containerStatuses": [container]},
     });
     cluster.add("Pod", vec![pod]).unwrap();
@@ -469,6 +469,18 @@ fn colored_credential_is_masked() {
     let finding = &find_problems(&cluster, START.parse().unwrap()).findings[0];
     assert_eq!(finding.evidence[0].text, "password=***");
     assert!(finding.fix.as_ref().unwrap().command.is_some());
+}
+
+#[test]
+fn variable_is_masked_in_log() {
+    let (cluster, now) = (
+        crashing_pod("checkout", "error: swordfish was refused"),
+        START.parse().unwrap(),
+    );
+    let finding = &find_problems(&cluster, now).findings[0];
+    let report = opsdeck_domain::incidents::report::of_finding(finding, &cluster, now);
+    assert_eq!(report.log.as_ref().unwrap().lines, ["error: *** was refused"]);
+    assert!(!json!(report).to_string().contains("swordfish"));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use crate::{
     fixes::IncidentRef,
     incidents::{
         changes,
-        findings::mask_changes,
+        findings::{mask_changes, printable},
         lifecycle::{annotate, annotate_insight, create_insight, insight_address, is_open},
         origin, report,
     },
@@ -49,7 +49,10 @@ impl AlertEvidence {
         let mut inspections = inspect(cluster, &problems, MAX_WORKLOADS, now);
         let workloads = issues.into_iter().zip(problems).filter_map(|(issue, (object, since))| {
             let mut inspection = inspections.remove(&object)?;
-            mask_changes(&mut inspection.changes, &object, cluster);
+            let credentials = mask_changes(&mut inspection.changes, &object, cluster);
+            for event in &mut inspection.situation.events {
+                event.message = credentials.mask(&printable(&event.message));
+            }
             let workload = AlertedWorkload {
                 rollback: rollback(&object, &inspection, since),
                 inspection,

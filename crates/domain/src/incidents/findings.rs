@@ -37,7 +37,8 @@ fn sanitize(finding: &mut Finding, cluster: &Cluster) {
     let credentials = mask_changes(&mut finding.changes, &finding.resource, cluster);
     let mask = |text: &mut String| *text = credentials.mask(&printable(text));
     let evidence = finding.evidence.iter_mut().map(|evidence| &mut evidence.text);
-    evidence.chain([&mut finding.detail]).for_each(mask);
+    let events = finding.situation.events.iter_mut().map(|event| &mut event.message);
+    evidence.chain(events).chain([&mut finding.detail]).for_each(mask);
     if let Some(fix) = &mut finding.fix {
         mask(&mut fix.text);
         // With a masked value, the command would do harm.

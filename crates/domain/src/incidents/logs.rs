@@ -1,6 +1,7 @@
 //! Selects the logs that a caller may read for an incident, and masks them.
 
-use super::{findings::clean, report::shorten};
+use super::{findings::printable, report::shorten};
+use crate::masking::Credentials;
 use opsdeck_api::{diagnosis::IncidentDiagnosis, log::PodLog};
 
 pub const DEFAULT_LINES: usize = 50;
@@ -57,9 +58,9 @@ pub fn stored(report: &IncidentDiagnosis, selected: &PodLog) -> Option<String> {
 }
 
 /// Masks a log, and returns its last lines that fit into the limits.
-pub fn masked_end(log: &str, max_lines: usize) -> Vec<String> {
+pub fn masked_end(log: &str, max_lines: usize, credentials: &Credentials) -> Vec<String> {
     // Masked before it is cut, because a private key has several lines.
-    let log = clean(log);
+    let log = credentials.mask(&printable(log));
     let mut bytes = 0;
     let lines = log.lines().rev().take(max_lines.min(MAX_LINES));
     let fitting = lines.map(|line| shorten(line, MAX_LINE_CHARS)).take_while(|line| {
@@ -120,7 +121,7 @@ mod tests {
     #[test]
     fn private_key_is_masked_before_cut() {
         let log = "-----BEGIN PRIVATE KEY-----\nfirst\nsecond\n-----END PRIVATE KEY-----\n\x1b[31mpassword=hunter2";
-        assert_eq!(masked_end(log, 3), ["***", "password=***"]);
+        assert_eq!(masked_end(log, 3, &Credentials::default()), ["***", "password=***"]);
     }
 
     #[test]
@@ -128,8 +129,11 @@ mod tests {
         let log: Vec<_> = (0..300)
             .map(|number| format!("{number} {}", "x ".repeat(500)))
             .collect();
-        let lines = masked_end(&log.join("\n"), usize::MAX);
+        let lines = masked_end(&log.join("\n"), usize::MAX, &Credentials::default());
         assert!(lines.concat().len() <= MAX_BYTES && lines.last().unwrap().starts_with("299 "));
-        assert_eq!(masked_end(&"x\n".repeat(300), usize::MAX).len(), MAX_LINES);
+        assert_eq!(
+            masked_end(&"x\n".repeat(300), usize::MAX, &Credentials::default()).len(),
+            MAX_LINES
+        );
     }
 }

@@ -154,7 +154,7 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
         evidence: facts.take(MAX_EVIDENCE).map(evidence).collect(),
         affected: finding.affected.iter().take(MAX_AFFECTED).map(resource).collect(),
         affected_count: finding.affected.len(),
-        log: log::excerpt(finding, &cluster.logs),
+        log: log::excerpt(finding, cluster),
         ..of_situation(&finding.situation, now)
     }
 }

@@ -99,3 +99,17 @@ impl fmt::Debug for Control {
             .finish_non_exhaustive()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn waiting_events_leave_room_for_freeze() {
+        let event = |number: usize| serde_json::json!({"number": number, "text": "x".repeat(16 * 1024)});
+        let fill = |control: &mut Control| control.pending_events = (0..100).map(event).collect();
+        let control = Control::update(&Location::default(), fill).await.unwrap();
+        assert!(serde_json::to_vec(&control).unwrap().len() < 300_000);
+        assert_eq!(control.pending_events.last(), Some(&event(99)));
+    }
+}

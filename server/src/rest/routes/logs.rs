@@ -49,21 +49,22 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     let lines = request.params.positive_integer("lines");
     let lines = lines.map_or(logs::DEFAULT_LINES, |lines| lines.try_into().unwrap_or(logs::MAX_LINES));
     let mut log = logs::select(&report, issue.namespace(), choice).map_err(not_found)?;
-    let text = match read_current(&request, issue, &log).await {
+    let (text, credentials) = match read_current(&request, issue, &log).await {
         Ok(current) => {
             log.notice = current.is_cut.then(|| CUT.to_owned());
-            current.text
+            (current.text, current.credentials)
         }
         Err(error) => {
             log.notice = Some(format!("These lines were stored by the diagnosis, because {error}."));
-            logs::stored(&report, &log).ok_or_else(|| match error {
+            let stored = logs::stored(&report, &log).map(|text| (text, Default::default()));
+            stored.ok_or_else(|| match error {
                 LogError::Missing(cause) => not_found(cause),
                 LogError::Unavailable(cause) => Error::unavailable(format!("the log cannot be read: {cause}")),
             })?
         }
     };
     let respond = move |request: &ApiRequest| {
-        log.lines = logs::masked_end(&text, lines);
+        log.lines = logs::masked_end(&text, lines, &credentials);
         let mut response = json(&Single::<_, ()>::report("PodLog", log))?;
         request.add_warnings(&mut response);
         Ok(response)

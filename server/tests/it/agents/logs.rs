@@ -18,7 +18,14 @@ async fn reader() -> LogReader {
             StatusCode::BAD_REQUEST,
             json!({"message": "container missing is not valid"}).to_string(),
         ),
-        false => (StatusCode::OK, format!("old\n{uri}\n\x1b[31mDB_PASSWORD=hunter2\n")),
+        false if uri.path().ends_with(POD) => {
+            let container = json!({"name": "proxy", "env": [{"name": "API_TOKEN", "value": "swordfish"}]});
+            (StatusCode::OK, json!({"spec": {"containers": [container]}}).to_string())
+        }
+        false => (
+            StatusCode::OK,
+            format!("old\n{uri}\n\x1b[31mDB_PASSWORD=hunter2 swordfish\n"),
+        ),
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let kubeconfig = json!({
@@ -52,7 +59,7 @@ async fn only_open_incident_has_current_logs() {
     let request = format!(
         "/api/v1/namespaces/travel/pods/{POD}/log?previous=true&tailLines=400&limitBytes=1048576&container=proxy"
     );
-    assert_eq!(log["lines"], json!([request, "DB_PASSWORD=***"]));
+    assert_eq!(log["lines"], json!([request, "DB_PASSWORD=*** ***"]));
     assert_fails(read(json!({"pod": "booking-api-7c9d6f5b48-x2m4q"})).await, POD);
     assert_fails(
         read(json!({"container": "missing"})).await,

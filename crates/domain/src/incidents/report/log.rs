@@ -1,9 +1,9 @@
 //! Selects the part of a log that an incident keeps.
 
 use super::{MAX_LINE_CHARS, line, shorten};
-use crate::incidents::findings::clean;
+use crate::{incidents::findings::printable, masking::Credentials};
 use opsdeck_api::diagnosis::IncidentLog;
-use opsdeck_diagnosis::{ContainerRef, Finding, Logs};
+use opsdeck_diagnosis::{Cluster, ContainerRef, Finding, Logs};
 
 const MAX_LINES: usize = 100;
 const MAX_BYTES: usize = 8 * 1024;
@@ -21,16 +21,18 @@ struct Run<'a> {
 
 /// Returns the lines around the one that a finding quotes, or else the end of the log of the first
 /// failing container.
-pub(super) fn excerpt(finding: &Finding, logs: &Logs) -> Option<IncidentLog> {
+pub(super) fn excerpt(finding: &Finding, cluster: &Cluster) -> Option<IncidentLog> {
+    let credentials = Credentials::of(&opsdeck_remediation::workload(cluster, &finding.resource));
+    let runs = |container| runs(&cluster.logs, container, &credentials);
     let mut containers = finding.situation.logs.iter();
     let quoted = quote(finding).and_then(|quote| {
-        let mut runs = containers.clone().flat_map(|container| runs(logs, container));
+        let mut runs = containers.clone().flat_map(runs);
         runs.find_map(|run| {
             let position = run.lines.iter().rposition(|line| line.contains(&quote))?;
             Some(run.excerpt(Some(position)))
         })
     });
-    quoted.or_else(|| containers.find_map(|container| Some(runs(logs, container).next()?.excerpt(None))))
+    quoted.or_else(|| containers.find_map(|container| Some(runs(container).next()?.excerpt(None))))
 }
 
 /// Returns the start of the first evidence that is from a log.
@@ -41,12 +43,16 @@ fn quote(finding: &Finding) -> Option<String> {
 }
 
 /// Returns the runs that have logged something. The previous run comes first: it shows the crash.
-fn runs<'a>(logs: &'a Logs, container: &'a ContainerRef) -> impl Iterator<Item = Run<'a>> {
+fn runs<'a>(
+    logs: &'a Logs,
+    container: &'a ContainerRef,
+    credentials: &'a Credentials,
+) -> impl Iterator<Item = Run<'a>> {
     let runs = logs.runs(container).into_iter().flatten().zip([true, false]);
     runs.filter(|(lines, _)| !lines.is_empty())
         .map(move |(lines, is_previous)| {
             // As one text, because a private key has several lines.
-            let text = clean(&lines.join("\n")).replace('\t', " ");
+            let text = credentials.mask(&printable(&lines.join("\n"))).replace('\t', " ");
             Run {
                 container,
                 is_previous,
