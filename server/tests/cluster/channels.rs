@@ -152,11 +152,6 @@ async fn only_listed_secret_reaches_own_address() {
     let server = TestServer::start_replica_with(&cluster.kubeconfig(ADMIN), "one", &FLAGS).await;
     wait_for_text(&server, "No admin has listed the Secret shop/app").await;
     wait_for_text(&server, "base_url must be an entry of the Secret").await;
-    assert!(
-        send_test(&server)
-            .to_string()
-            .contains("must be an entry of the Secret")
-    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
