@@ -117,6 +117,8 @@ notifications:
 prometheus:
   # URL of the Prometheus that answers the queries of SLOs, such as http://prometheus.monitoring:9090.
   url: ""
+  # Namespaces whose SLOs may query it, besides that of Opsdeck [default: all]. A query can read the metrics of all namespaces.
+  namespaces: []
   # Ports of its pods. With `url`, the NetworkPolicy opens these and the port of the URL.
   ports: [9090]
 

@@ -177,18 +177,26 @@ impl App {
         let Some(session) = caller.session else {
             return;
         };
-        let namespace = self.source.default_namespace();
-        let now = Timestamp::now();
-        let Some(change) = sign_out::end_session(&self.catalog, &caller.principal, session, namespace, now) else {
-            tracing::warn!(
-                identity = caller.principal.name,
-                "too many sign-outs today: the session stays valid until it expires"
-            );
-            return;
-        };
-        match self.writer.write(change).await {
-            Ok(_) | Err(WriteError::Exists(_)) => {}
-            Err(error) => tracing::error!(%error, "sign-out not stored: the session stays valid until it expires"),
+        let (own, now) = (self.catalog.snapshot().own_namespace().to_owned(), Timestamp::now());
+        // A tenant could delete the event in `default`, so that is only for a server whose
+        // namespace is missing or forbidden.
+        for namespace in [&own, self.source.default_namespace()] {
+            let Some(change) = sign_out::end_session(&self.catalog, &caller.principal, session, namespace, now) else {
+                tracing::warn!(
+                    identity = caller.principal.name,
+                    "too many sign-outs today: the session stays valid until it expires"
+                );
+                return;
+            };
+            match self.writer.write(change).await {
+                Ok(_) | Err(WriteError::Exists(_)) => return,
+                Err(WriteError::NoNamespace(_) | WriteError::ForbiddenByCluster(_))
+                    if namespace != self.source.default_namespace() => {}
+                Err(error) => {
+                    tracing::error!(%error, "sign-out not stored: the session stays valid until it expires");
+                    return;
+                }
+            }
         }
     }
 }

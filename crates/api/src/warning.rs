@@ -25,4 +25,6 @@ pub enum WarningKind {
     Access,
     /// The custom resources will soon be a burden for etcd.
     Storage,
+    /// Incidents are ignored or cannot be stored, because of their namespace.
+    Namespace,
 }

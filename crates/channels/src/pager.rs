@@ -7,6 +7,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
 use opsdeck_domain::notifications::message::{IncidentFacts, Message, Subject};
+use opsdeck_domain::notifications::page_key::PageKey;
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{IssueState, Severity};
 use sha2::{Digest as _, Sha256};
@@ -73,7 +74,12 @@ pub(crate) async fn send(pager: &impl Pager, client: &Client, message: &Message,
     match &message.subject {
         Subject::Incident(event, incident) => match action(*event, &incident.state) {
             Ok(action) => {
-                let page = page(action, &incident.namespace, &incident.name);
+                let page = match &incident.page_key {
+                    PageKey::Plain => page(action, &incident.namespace, &incident.name),
+                    PageKey::Moved(namespace) => page(action, namespace, &incident.name),
+                    // No namespace or name has an underscore.
+                    PageKey::Separated => page(action, &format!("{}_", incident.namespace), &incident.name),
+                };
                 pager.page(client, &page, now).await
             }
             Err(reason) => skipped(reason),

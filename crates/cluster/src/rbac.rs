@@ -57,6 +57,7 @@ pub struct Permissions {
 /// Returns the manifests for a server in `namespace`.
 ///
 /// With `watched` namespaces, the cluster-wide permissions are granted in these namespaces only.
+/// Those for incidents are also granted in `namespace`, which has the incidents about nodes.
 pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissions) -> String {
     let mut documents = vec![format!(
         "apiVersion: v1\nkind: ServiceAccount\nmetadata:\n  name: opsdeck\n  namespace: {namespace}\n"
@@ -91,8 +92,14 @@ pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissi
         ("opsdeck-all-groups", ALL_GROUPS_RULES, permissions.all_groups),
         ("opsdeck-retention", RETENTION_RULES, permissions.retention),
     ];
+    let mut with_own = watched.to_vec();
+    if !watched.is_empty() && !watched.iter().any(|name| name == namespace) {
+        with_own.push(namespace.to_owned());
+    }
     for (name, rules, _) in roles.into_iter().filter(|(.., is_granted)| *is_granted) {
-        documents.extend(grant(name, rules, watched, namespace));
+        let reads_secrets = [SECRET_METADATA_RULES, ALL_GROUPS_RULES].contains(&rules);
+        let scopes = if reads_secrets { watched } else { &with_own };
+        documents.extend(grant(name, rules, scopes, namespace));
     }
     documents.join("---\n")
 }

@@ -7,6 +7,7 @@ pub use intake::{Intake, IntakeError, Stored};
 
 use crate::{
     Name,
+    incidents::Relocation,
     runtime::{ChangeFeed, Context, Controller, Run, WriteFailures, is_outdated},
 };
 use futures_util::{StreamExt as _, stream};
@@ -22,7 +23,7 @@ use opsdeck_store::{
     source::{SyncState, WriteError},
 };
 use serde_json::json;
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use tokio::{task::spawn_blocking, time::sleep};
 
 /// The embedded store commits parallel writes together.
@@ -36,7 +37,9 @@ const NOT_WRITTEN: &str = "Some incidents of alerts cannot be updated. `opsdeck 
 
 /// The controller `alerts`.
 #[derive(Debug)]
-pub(crate) struct Alerts;
+pub(crate) struct Alerts {
+    pub relocation: Option<Arc<Relocation>>,
+}
 
 /// Incidents, each with the time at which it needs a write.
 type Schedule = BTreeSet<(Timestamp, Address)>;
@@ -50,6 +53,9 @@ impl Controller for Alerts {
                 let is_active = context.may_write() && context.sync_state(Kind::Issue) == SyncState::Current;
                 let mut errors = Vec::new();
                 if is_active {
+                    if let Some(relocation) = &self.relocation {
+                        relocation.run(context).await;
+                    }
                     let ((snapshot, changed), now) = (feed.read().await, context.now());
                     // After a start or a storm, all incidents are read.
                     let found = spawn_blocking(move || schedule_of(&changed_issues(&snapshot, changed.as_ref()), now));
@@ -72,15 +78,17 @@ impl Controller for Alerts {
     }
 }
 
-/// Returns the incidents among the changed objects, or all if the changes are unknown.
+/// Returns the believed incidents among the changed objects, or all if the changes are unknown.
 fn changed_issues<'a>(snapshot: &'a Snapshot, changed: Option<&BTreeSet<Address>>) -> Vec<&'a Issue> {
     let table = snapshot.table::<Issue>();
     let Some(changed) = changed else {
-        return table.iter().map(|row| &*row.object).collect();
+        return snapshot.believed_issues().collect();
     };
     let issues = changed.iter().filter(|address| address.kind == Kind::Issue);
     let rows = issues.filter_map(|address| table.get(&address.namespace, &address.name));
-    rows.map(|row| &*row.object).collect()
+    rows.map(|row| &*row.object)
+        .filter(|issue| snapshot.believes(issue))
+        .collect()
 }
 
 fn schedule_of(issues: &[&Issue], now: Timestamp) -> Schedule {
@@ -118,7 +126,8 @@ async fn update_due(context: &Context, schedule: &mut Schedule) -> Vec<WriteErro
 async fn update(context: &Context, address: &Address) -> Result<(), WriteError> {
     for _ in 0..MAX_WRITES {
         let (snapshot, now) = (context.catalog.snapshot(), context.now());
-        let Some(row) = snapshot.table::<Issue>().get(&address.namespace, &address.name) else {
+        let row = snapshot.table::<Issue>().get(&address.namespace, &address.name);
+        let Some(row) = row.filter(|row| snapshot.believes(&row.object)) else {
             break;
         };
         let issue = row.object.clone();

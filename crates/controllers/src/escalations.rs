@@ -152,7 +152,8 @@ impl Escalations {
         policies: &Policies,
         context: &Context,
     ) -> Result<Option<Timestamp>, WriteError> {
-        let Some(issue) = snapshot.table::<Issue>().get(namespace, name).map(|row| &row.object) else {
+        let issue = snapshot.table::<Issue>().get(namespace, name).map(|row| &row.object);
+        let Some(issue) = issue.filter(|issue| snapshot.believes(issue)) else {
             return Ok(None);
         };
         let now = context.now();

@@ -2,9 +2,11 @@
 
 mod alerts;
 mod recording;
+mod relocation;
 mod writes;
 
 pub use recording::{import_recording, write_recorded_incidents};
+pub use relocation::Relocation;
 pub use writes::write_incidents;
 
 use crate::{
@@ -18,10 +20,8 @@ use opsdeck_diagnosis::{Cluster, Diagnosis};
 use opsdeck_domain::incidents::{
     findings::{find_problems, status},
     lifecycle::{IncidentTracker, Observation},
-    manifest::IncidentNamespaces,
 };
 use opsdeck_domain::{alerts::evidence::AlertEvidence, fixes::Observed};
-use opsdeck_resources::Issue;
 use opsdeck_store::{catalog::Snapshot, source::BoxError};
 use std::{mem, sync::Arc, time::Duration};
 use tokio::{
@@ -50,8 +50,8 @@ pub struct Detector {
     pub watches: ObjectWatches,
     /// Open incidents although the ChatCLI operator opens its own.
     pub beside_operator: bool,
-    /// The namespace of the server, if it reads the incidents there.
-    pub own_namespace: Option<String>,
+    /// None for an embedded store.
+    pub relocation: Option<Arc<Relocation>>,
     pub status: watch::Sender<DiagnosisStatus>,
     /// Shares each diagnosis with the controller `remediation`.
     pub latest: watch::Sender<Latest>,
@@ -68,9 +68,7 @@ struct Diagnosed {
 impl Controller for Detector {
     fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
         Box::pin(async move {
-            let default = context.default_namespace().to_owned();
-            let own = self.own_namespace.clone().unwrap_or_else(|| default.clone());
-            let mut tracker = IncidentTracker::new(IncidentNamespaces { default, own });
+            let mut tracker = IncidentTracker::default();
             loop {
                 let next_check = Instant::now() + RESYNC_INTERVAL;
                 let (catalog, snapshot) = (context.catalog.clone(), context.catalog.snapshot());
@@ -122,12 +120,19 @@ impl Detector {
         };
         let mut problem = None;
         if context.may_write() {
+            if let Some(relocation) = &self.relocation {
+                relocation.run(context).await;
+            }
             let written = write_incidents(tracker, observation, &context.catalog, &context.writer).await;
             let of_alerts = alerts::write_evidence(&alerts, now, &context.catalog, &context.writer).await;
             problem = written.and(of_alerts).err().map(|error| Problem {
                 message: NOT_WRITTEN,
                 detail: error.to_string(),
             });
+            // The Issues of the ChatCLI operator stay as they are.
+            if !self.beside_operator {
+                writes::explain_ignored(now, &context.catalog, &context.writer).await;
+            }
         } else {
             // A new leader must know since when a problem is gone.
             writes::next_writes(tracker, observation, &context.catalog.snapshot());
@@ -163,8 +168,7 @@ impl Detector {
         let diagnosed = spawn_blocking(move || {
             let started = Instant::now();
             let diagnosis = find_problems(&cluster, now);
-            let issues = snapshot.table::<Issue>().iter().map(|row| &*row.object);
-            let alerts = AlertEvidence::collect(issues, &cluster, now);
+            let alerts = AlertEvidence::collect(snapshot.believed_issues(), &cluster, now);
             Diagnosed {
                 cluster,
                 diagnosis,

@@ -18,7 +18,7 @@ pub mod slos;
 
 pub use simulator::SimulatedCluster;
 
-use incidents::Detector;
+use incidents::{Detector, Relocation};
 use opsdeck_store::{catalog::Catalog, source::embedded::Embedded};
 use runtime::{Clock, Controller};
 use std::{collections::BTreeSet, sync::Arc};
@@ -48,6 +48,8 @@ pub struct Setup {
     pub catalog: Arc<Catalog>,
     /// None if there is no cluster to diagnose.
     pub detector: Option<Detector>,
+    /// None for an embedded store.
+    pub relocation: Option<Arc<Relocation>>,
     /// None if there is no cluster to change.
     pub remediation: Option<remediation::Remediation>,
     /// The cluster of the preview.
@@ -141,7 +143,9 @@ impl Setup {
             Name::Notifications => Box::new(notifications::Notifications {
                 directory: self.directory.clone(),
             }),
-            Name::Alerts => Box::new(alerts::Alerts),
+            Name::Alerts => Box::new(alerts::Alerts {
+                relocation: self.relocation.clone(),
+            }),
             Name::Escalations => Box::new(escalations::Escalations::new(self)),
             Name::Slos => Box::new(slos::Objectives::new(self)),
             Name::Instances => Box::new(self.instances.take()?),

@@ -93,6 +93,7 @@ impl PostMortems {
             None => snapshot.table::<Issue>().iter().map(|row| &*row.object).collect(),
         };
         let mut seen = BTreeSet::new();
+        ended.retain(|issue| snapshot.believes(issue));
         ended.retain(|issue| writing::resolved_at(issue) >= Some(since) && seen.insert(issue.address()));
         let mut result = Ok(());
         for issue in ended {

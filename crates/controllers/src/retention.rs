@@ -111,7 +111,7 @@ impl Retention {
             writer: &context.writer,
             periods,
             actor: Author::Controller(Name::Retention.as_str()).actor(),
-            namespace: context.default_namespace(),
+            namespace: &context.own_namespace(),
         };
         let outcome = run.delete(decision.due, || context.now()).await;
         if !outcome.deleted.is_empty() {

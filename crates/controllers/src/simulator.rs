@@ -12,10 +12,7 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_domain::{
     fixes::is_managed,
-    incidents::{
-        lifecycle::{IncidentTracker, Observation},
-        manifest::IncidentNamespaces,
-    },
+    incidents::lifecycle::{IncidentTracker, Observation},
 };
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, Change, Issue, IssueState, PlanState, RemediationPlan, Typed, Verb,
@@ -77,7 +74,7 @@ impl Simulator {
             unread_kinds: &[],
             time: observed.time,
         };
-        let mut tracker = IncidentTracker::new(IncidentNamespaces::only(context.default_namespace()));
+        let mut tracker = IncidentTracker::default();
         write_incidents(&mut tracker, observation, &context.catalog, &context.writer).await
     }
 }

@@ -10,10 +10,13 @@ use crate::{
     runtime::{Context, Controller, Run, WriteFailures, is_outdated},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_domain::slo::{
-    downtime,
-    plan::{Failure, MAX_INTERVAL, Measurement, Plan},
-    status,
+use opsdeck_domain::{
+    slo::{
+        downtime, incidents,
+        plan::{Failure, MAX_INTERVAL, Measurement, Plan},
+        status,
+    },
+    tenancy,
 };
 use opsdeck_resources::{Address, Issue, Kind, ServiceLevelObjective, Typed as _};
 use opsdeck_store::{
@@ -30,6 +33,9 @@ const CONFLICT_RETRY_DELAY: SignedDuration = SignedDuration::from_secs(1);
 
 const NOT_STORED: &str = "The status or an incident of an SLO cannot be stored. `opsdeck rbac` prints the \
     permissions that Opsdeck needs, and the log of the server has the reason.";
+
+const NO_QUERIES: &str = "Objectives of this namespace may not query Prometheus. An admin can allow that with \
+    --prometheus-namespaces, or prometheus.namespaces in the chart.";
 
 /// The controller `slos`.
 #[derive(Debug)]
@@ -173,7 +179,20 @@ async fn measure(
     snapshot: Arc<Snapshot>,
     now: Timestamp,
 ) -> Measured {
-    let plan = Plan::new(&objective.spec, prometheus.is_some());
+    let plan = Plan::new(&objective.spec, prometheus.is_some()).and_then(|plan| {
+        let (namespace, own_namespace) = (objective.namespace(), snapshot.own_namespace());
+        if !tenancy::has_say(namespace, &incidents::resource(&objective), own_namespace) {
+            return Err(Failure::InvalidSpec(tenancy::refusal(
+                "indicator.resource",
+                own_namespace,
+            )));
+        }
+        let may_query = |prometheus: &Prometheus| namespace == own_namespace || prometheus.scope.contains(namespace);
+        match plan.uses_query && !prometheus.as_ref().is_some_and(may_query) {
+            true => Err(Failure::InvalidSpec(NO_QUERIES.into())),
+            false => Ok(plan),
+        }
+    });
     let next_at = after(now, plan.as_ref().map_or(MAX_INTERVAL, Plan::interval));
     let result = match (plan, prometheus) {
         (Err(failure), _) => Err(failure),

@@ -11,6 +11,7 @@ pub mod manifest;
 pub mod numbers;
 pub mod origin;
 pub mod recovery;
+pub mod relocation;
 pub mod report;
 pub(crate) mod status;
 pub mod triage;

@@ -5,6 +5,7 @@ pub mod events;
 pub mod imported;
 pub mod message;
 pub mod outbox;
+pub mod page_key;
 pub mod record;
 pub mod render;
 pub mod route;

@@ -48,6 +48,11 @@ pub fn is_unfinished(metadata: &ObjectMeta) -> bool {
     (metadata.annotations.as_ref()).is_some_and(|all| all.contains_key(UNFINISHED))
 }
 
+/// Returns the patch that makes an object visible to servers.
+pub fn finish() -> Value {
+    annotations_patch(json!({ UNFINISHED: null }))
+}
+
 /// Returns when the objects of a kind become visible, lowest first. A controller must find the
 /// objects that its decision rests on.
 pub fn stage(kind: Kind) -> u8 {
@@ -151,7 +156,7 @@ impl Item {
         signer: Option<&Signer>,
         now: Timestamp,
     ) -> Value {
-        let mut patch = annotations_patch(json!({ UNFINISHED: null }));
+        let mut patch = finish();
         if let Some(signed) = signer.and_then(|signer| self.signed_record(stored, &uid_of, signer, now)) {
             patch["metadata"]["annotations"] = signed["metadata"]["annotations"].clone();
             patch["metadata"]["annotations"][UNFINISHED] = Value::Null;

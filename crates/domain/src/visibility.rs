@@ -10,7 +10,7 @@ const SEPARATOR: &str = "/";
 /// Some namespaces, all of which a caller needs, or the whole cluster. The default is the cluster.
 ///
 /// It is one text, so that the catalog can index it like the value of a filter.
-#[derive(Clone, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
+#[derive(Clone, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Visibility(Arc<str>);
 
 impl Visibility {

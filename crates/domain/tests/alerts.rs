@@ -45,7 +45,7 @@ impl Incidents for Store {
         false
     }
 
-    fn default_namespace(&self) -> &'static str {
+    fn own_namespace(&self) -> &'static str {
         "default"
     }
 }
@@ -530,4 +530,31 @@ fn numbers_continue_after_the_stored_ones() {
         [(); 2].map(|()| numbers.take(noon())),
         ["INC-20260923-008", "INC-20260923-009"]
     );
+}
+
+#[test]
+fn highest_number_does_not_end_counting() {
+    let mut numbers = IncidentNumbers::default();
+    for stored in ["INC-20260923-4294967295", "INC-20260923-999999", "INC-20260923-1000001"] {
+        numbers.mark_used(stored);
+    }
+    assert_eq!(
+        [(); 2].map(|()| numbers.take(noon())),
+        ["INC-20260923-1000000", "INC-20260923-1000002"]
+    );
+}
+
+#[test]
+fn copied_fingerprint_captures_no_alert() {
+    let (start, end) = (firing("Slow", 0), resolved("Slow", 0));
+    for history in [vec![start.clone()], vec![start.clone(), end]] {
+        let mut store = Store::new();
+        for alert in history {
+            store.send(&[alert]);
+        }
+        store.issues[0].metadata.namespace = Some("spy".into());
+        store.issues[0].spec.resource.namespace = "spy".into();
+        assert_eq!(store.send(std::slice::from_ref(&start)), [Opened]);
+        assert_eq!(store.issues[1].namespace(), "shop");
+    }
 }

@@ -81,6 +81,20 @@ impl Catalog {
         self
     }
 
+    /// Sets the namespace of a server whose objects are in a cluster. Call it before the source
+    /// connects.
+    pub fn set_own_namespace(&self, name: &str) {
+        self.edit(Timestamp::now(), |tables| {
+            tables.own_namespace = Some(name.into());
+            Edit::default()
+        });
+    }
+
+    /// Returns the name that [`Self::set_own_namespace`] has set.
+    pub(crate) fn server_namespace(&self) -> Option<String> {
+        self.snapshot().tables.own_namespace.as_deref().map(str::to_owned)
+    }
+
     /// Adds or updates objects. Ignores objects that are not newer than the stored ones.
     pub fn apply(&self, objects: Vec<Object>, now: Timestamp) {
         self.mark_numbers_used(&objects);

@@ -7,6 +7,7 @@ pub mod explanations;
 pub mod fixes;
 pub mod json;
 pub mod notifications;
+pub mod relocation;
 pub mod source;
 pub mod writer;
 

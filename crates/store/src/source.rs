@@ -139,7 +139,13 @@ pub trait Source: Send + Sync {
         None
     }
 
-    /// Returns a namespace that exists, for objects that belong to no other object.
+    /// Returns whether the objects of Opsdeck's namespace are missing for lack of permissions,
+    /// while other namespaces are watched.
+    fn lacks_own_namespace(&self) -> bool {
+        false
+    }
+
+    /// Returns a namespace that exists. On a cluster, it can belong to a tenant.
     fn default_namespace(&self) -> &str {
         "default"
     }

@@ -5,6 +5,8 @@
 #[cfg(feature = "system")]
 pub mod authority;
 #[cfg(feature = "system")]
+pub mod calls;
+#[cfg(feature = "system")]
 pub mod catalog;
 #[cfg(feature = "system")]
 mod certificate;

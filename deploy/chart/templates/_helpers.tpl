@@ -193,11 +193,8 @@ tlsConfig:
 {{- if and (or (.Values.retention).incidents (.Values.retention).auditEvents) (not .Values.permissions.console) }}
 {{- fail "retention needs permissions.console: enable it, or remove the retention." }}
 {{- end }}
-{{- if and (.Values.gitops).secrets .Values.watchNamespaces (not (has .Release.Namespace .Values.watchNamespaces)) }}
-{{- fail (printf "gitops.secrets needs the SourceRepositories in %s: add that namespace to watchNamespaces." .Release.Namespace) }}
-{{- end }}
 {{- range $namespace, $_ := include "opsdeck.channelSecrets" . | fromJson }}
-{{- if and $.Values.watchNamespaces (not (has $namespace $.Values.watchNamespaces)) }}
+{{- if and $.Values.watchNamespaces (ne $namespace $.Release.Namespace) (not (has $namespace $.Values.watchNamespaces)) }}
 {{- fail (printf "notifications.secrets needs the NotificationPolicies in %s: add that namespace to watchNamespaces." $namespace) }}
 {{- end }}
 {{- end }}

@@ -95,6 +95,7 @@ spec:
               "OPSDECK_ALLOWED_NETWORKS" (join "," $notifications.allowedNetworks)
               "OPSDECK_CLUSTER_NAME" (.Values.clusterName | default "")
               "OPSDECK_PROMETHEUS_URL" ((.Values.prometheus).url | default "")
+              "OPSDECK_PROMETHEUS_NAMESPACES" (join "," ((.Values.prometheus).namespaces | default list))
               "OPSDECK_KEEP_INCIDENTS" ((.Values.retention).incidents | default "")
               "OPSDECK_KEEP_AUDIT_EVENTS" ((.Values.retention).auditEvents | default "")
               "OPSDECK_MCP" ((.Values.mcp).enabled | default "")

@@ -61,14 +61,19 @@ subjects:
   - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote .Release.Namespace }}}
 {{- /* The namespaces of each file of rules. An empty list stands for the whole cluster. */}}
 {{- $scopes := dict }}
+{{- /* Opsdeck's namespace has the incidents about nodes. */}}
+{{- $withOwn := list }}
+{{- with .Values.watchNamespaces }}
+{{- $withOwn = append . $.Release.Namespace | uniq }}
+{{- end }}
 {{- $needs := dict "approvals" "console" "secretMetadata" "diagnosis" "allGroups" "diagnosis" }}
 {{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" "instances" }}
 {{- if and $granted (get $.Values.permissions (get $needs $value | default $value)) }}
-{{- $_ := set $scopes (kebabcase $value) $.Values.watchNamespaces }}
+{{- $_ := set $scopes (kebabcase $value) (has $value (list "secretMetadata" "allGroups") | ternary $.Values.watchNamespaces $withOwn) }}
 {{- end }}
 {{- end }}
 {{- if or (.Values.retention).incidents (.Values.retention).auditEvents }}
-{{- $_ := set $scopes "retention" .Values.watchNamespaces }}
+{{- $_ := set $scopes "retention" $withOwn }}
 {{- end }}
 {{- $fixed := .Values.permissions.remediationNamespaces | default .Values.watchNamespaces }}
 {{- if ne (include "opsdeck.remediation" .) "none" }}

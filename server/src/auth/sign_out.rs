@@ -35,6 +35,7 @@ pub fn end_session(
     let snapshot = catalog.snapshot();
     let today = Selection::default()
         .filter("type", [SIGN_OUT_EVENT])
+        .filter("namespace", [namespace])
         .between(Some(now - SignedDuration::from_hours(24)), None);
     let sign_outs = snapshot.table::<AuditEvent>().matching(&today);
     let count = sign_outs.filter(|event| is_by(&event.object, principal)).count();

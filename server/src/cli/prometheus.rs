@@ -2,6 +2,7 @@
 
 use crate::config::ConfigError;
 use clap::Args;
+use opsdeck_api::access::Scope;
 use opsdeck_controllers::slos::Prometheus;
 use opsdeck_outgoing::Client;
 use secrecy::{ExposeSecret as _, SecretString};
@@ -14,6 +15,16 @@ pub struct PrometheusArgs {
     /// password [default: $PROMETHEUS_URL].
     #[arg(long, env = "OPSDECK_PROMETHEUS_URL", hide_env_values = true, value_name = "URL", value_parser = secret)]
     pub prometheus_url: Option<SecretString>,
+    /// Namespaces whose SLOs may query Prometheus, besides Opsdeck's own. * stands for any text. A
+    /// query can read the metrics of all namespaces.
+    #[arg(
+        long,
+        env = "OPSDECK_PROMETHEUS_NAMESPACES",
+        value_name = "NAMESPACE,…",
+        value_delimiter = ',',
+        default_value = "*"
+    )]
+    pub prometheus_namespaces: Vec<String>,
     /// URL of Prometheus, for compatibility with the ChatCLI operator.
     #[arg(long, env = "PROMETHEUS_URL", hide = true, hide_env_values = true, value_parser = secret)]
     pub operator_prometheus_url: Option<SecretString>,
@@ -29,6 +40,12 @@ impl PrometheusArgs {
         };
         let invalid = |error| ConfigError(format!("--prometheus-url or $PROMETHEUS_URL: {error}"));
         Ok(Some(Prometheus {
+            scope: Scope::Namespaces(
+                self.prometheus_namespaces
+                    .iter()
+                    .map(|name| name.trim().into())
+                    .collect(),
+            ),
             url: url.parse().map_err(invalid)?,
             client: Client::from_environment().map_err(|error| ConfigError(error.to_string()))?,
         }))

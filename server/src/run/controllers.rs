@@ -18,14 +18,14 @@ use opsdeck_controllers::{
     Name, Setup, SimulatedCluster,
     alerts::Intake,
     explanations::{Explainer, Explanations},
-    incidents::Detector,
+    incidents::{Detector, Relocation},
     instances::Instances,
     notifications::Directory,
     remediation::{FixCluster, Latest, Remediation},
     retention::Retention,
     runtime::{Clock, Environment, Runtime},
 };
-use opsdeck_store::{catalog::Catalog, source::kubernetes::operator_namespace};
+use opsdeck_store::{catalog::Catalog, relocation::RelocationStore, source::kubernetes::operator_namespace};
 use std::sync::Arc;
 use tokio::sync::watch;
 
@@ -54,10 +54,12 @@ pub(super) async fn start(
         cluster,
         latest: diagnoses,
     });
+    let relocation = relocation(config, opened).await?;
     let setup = Setup {
         selected: config.controllers.clone(),
         catalog: catalog.clone(),
-        detector: detector(config, status, latest).await?,
+        detector: detector(config, relocation.clone(), status, latest).await?,
+        relocation,
         remediation,
         simulated,
         embedded: opened.embedded.clone(),
@@ -85,10 +87,11 @@ pub(super) async fn start(
 /// Returns None if there is no cluster to diagnose.
 async fn detector(
     config: &Config,
+    relocation: Option<Arc<Relocation>>,
     status: watch::Sender<DiagnosisStatus>,
     latest: watch::Sender<Latest>,
 ) -> Result<Option<Detector>, BoxError> {
-    let (watches, beside_operator, own_namespace) = match &config.source {
+    let (watches, beside_operator) = match &config.source {
         _ if !config.controllers.contains(&Name::Incidents) => return Ok(None),
         SourceConfig::Cluster {
             access,
@@ -97,21 +100,30 @@ async fn detector(
             ..
         } => {
             let watches = ObjectWatches::connect(access, namespaces).await;
-            let own = Some(operator_namespace()).filter(|own| namespaces.is_empty() || namespaces.contains(own));
-            (watches.map_err(ConfigError::from)?, *detect_beside_operator, own)
+            (watches.map_err(ConfigError::from)?, *detect_beside_operator)
         }
         SourceConfig::Diagnosed(DiagnosisInput::Cluster(access, namespaces)) => {
-            (read_cluster(access, namespaces, ReadMode::Watch).await?, true, None)
+            (read_cluster(access, namespaces, ReadMode::Watch).await?, true)
         }
         _ => return Ok(None),
     };
     Ok(Some(Detector {
         watches,
         beside_operator,
-        own_namespace,
+        relocation,
         status,
         latest,
     }))
+}
+
+/// Returns None for an embedded store, whose incidents stay where they are.
+async fn relocation(config: &Config, opened: &Opened) -> Result<Option<Arc<Relocation>>, ConfigError> {
+    let (SourceConfig::Cluster { access, namespaces, .. }, None) = (&config.source, &opened.embedded) else {
+        return Ok(None);
+    };
+    let (client, secret) = (access.config().await?.client().await?, &config.notifications.secret);
+    let store = RelocationStore::new(client, &operator_namespace(), secret, namespaces.clone());
+    Ok(Some(Arc::new(Relocation::new(store))))
 }
 
 /// Returns None if no namespace is managed.

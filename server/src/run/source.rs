@@ -69,6 +69,7 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
             ..
         } => {
             if serves_custom_resources(access).await.map_err(ConfigError::from)? {
+                catalog.set_own_namespace(&operator_namespace());
                 let cluster = Kubernetes::connect(access, namespaces.clone(), catalog.clone()).await;
                 let mut cluster = cluster.map_err(ConfigError::from)?;
                 cluster.keep_journal(&operator_namespace(), audit_secret);

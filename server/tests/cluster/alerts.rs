@@ -2,6 +2,7 @@
 
 use crate::{
     leadership::{Replicas, operator_lease},
+    rbac::NAMESPACE,
     server::{MIRA, TestServer},
     testbed::{ADMIN, TestCluster},
 };
@@ -49,7 +50,7 @@ async fn wait_for_all(replicas: &Replicas, state: &str) -> Vec<Value> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs kube-apiserver"]
-async fn limited_sender_avoids_default_namespace() {
+async fn limited_sender_avoids_opsdeck_namespace() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|_| true).await;
     cluster.create_namespace("shop").await;
@@ -89,7 +90,7 @@ async fn replicas_share_incidents_beside_the_operator() {
     let moved = incidents
         .iter()
         .find(|incident| incident["resource"]["namespace"] == "missing");
-    assert_eq!(moved.unwrap()["namespace"], "default");
+    assert_eq!(moved.unwrap()["namespace"], NAMESPACE);
 
     let different = ["Errors", "Full"].map(|name| webhook(name, "firing"));
     assert_eq!(send_to_both(&replicas, different, "joined"), 2 * WORKLOADS);

@@ -428,8 +428,6 @@ fn git_secrets_open_the_git_ports() {
     assert_eq!(egress("gitops: {ports: [3000]}"), Value::Null);
     let ports = json!({"ports": [{"port": 3000, "protocol": "TCP"}]});
     assert_eq!(egress("gitops: {secrets: [git], ports: [3000]}"), ports);
-    let error = render("opsdeck", "ops", "{gitops: {secrets: [git]}, watchNamespaces: [shop]}").unwrap_err();
-    assert!(error.contains("add that namespace to watchNamespaces"), "{error}");
 }
 
 #[test]

@@ -63,13 +63,14 @@ impl DetectingReplica {
     async fn start(cluster: &TestCluster) -> Self {
         let access = access(cluster.kubeconfig(ADMIN));
         let catalog = new_catalog();
+        catalog.set_own_namespace(OPERATOR_NAMESPACE);
         let source = Kubernetes::connect(&access, Vec::new(), catalog.clone()).await.unwrap();
         let source = Arc::new(source);
         let (status_sender, status) = watch::channel(DiagnosisStatus::default());
         let detector = Detector {
             watches: ObjectWatches::connect(&access, &[]).await.unwrap(),
             beside_operator: false,
-            own_namespace: None,
+            relocation: None,
             status: status_sender,
             latest: watch::channel(None).0,
         };

@@ -11,7 +11,7 @@ mod lab;
 mod notifications;
 mod races;
 mod steering;
-mod workloads;
+pub(crate) mod workloads;
 
 use crate::{
     leadership::operator_lease,

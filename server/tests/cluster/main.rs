@@ -40,6 +40,7 @@ mod rbac;
 mod retention;
 mod routes;
 mod server;
+mod tenants;
 mod watches;
 mod writes;
 

@@ -2,6 +2,7 @@
 
 mod alerts;
 mod reports;
+mod tenants;
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_controllers::incidents::write_incidents;
@@ -9,7 +10,6 @@ use opsdeck_diagnosis::{Cause, Cluster, ContainerRef, Finding, Severity, diagnos
 use opsdeck_domain::incidents::{
     findings::find_problems,
     lifecycle::{IncidentTracker, Observation},
-    manifest::IncidentNamespaces,
     triage::Triage,
 };
 use opsdeck_resources::{
@@ -39,13 +39,11 @@ struct Test {
 impl Test {
     fn new() -> Self {
         let catalog = Arc::new(Catalog::new(1));
+        catalog.set_own_namespace("opsdeck");
         Self {
             store: Arc::new(Embedded::temporary(catalog.clone()).unwrap()),
             catalog,
-            tracker: IncidentTracker::new(IncidentNamespaces {
-                default: "default".into(),
-                own: "opsdeck".into(),
-            }),
+            tracker: IncidentTracker::default(),
             unsettled: Vec::new(),
             unread_kinds: Vec::new(),
             cluster: Cluster::default(),

@@ -12,7 +12,7 @@ mod recording;
 mod world;
 
 use self::{
-    calls::{Answer, Call, addresses, calls},
+    calls::{Answer, SendCall as _, addresses, calls},
     world::World,
 };
 use crate::{
@@ -25,14 +25,13 @@ use jiff::Timestamp;
 use opsdeck_api::kinds::KINDS;
 use opsdeck_resources::{Address, Issue, Kind, Typed as _, Verb};
 use opsdeck_store::source::Source as _;
-use opsdeck_testkit::wait::TIMEOUT;
+use opsdeck_testkit::{
+    calls::{Call, FOREIGN, MARKER, OWN},
+    wait::TIMEOUT,
+};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::time::timeout;
-
-const MARKER: &str = "zebrafish";
-const OWN: &str = "shop";
-const FOREIGN: &str = "bank-zebrafish";
 
 /// The operations whose responses are the same with and without the foreign objects, even for a
 /// cluster-wide caller. All others must differ, or else the fixtures do not test them.

@@ -260,3 +260,26 @@ fn invalid_prometheus_url_is_not_quoted() {
         );
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn objective_reads_only_what_it_may() {
+    let url = prometheus(Arc::new(Mutex::new("0.5"))).await;
+    let installation = Installation::new(vec![
+        ("PROMETHEUS_URL", url),
+        ("OPSDECK_PROMETHEUS_NAMESPACES", "bank-*".into()),
+    ]);
+    let (mut foreign, mut allowed) = (objective("foreign", ""), objective("allowed", "good / all"));
+    foreign["spec"]["indicator"]["resource"] = json!({"kind": "Deployment", "namespace": "bank-eu", "name": "web"});
+    allowed["metadata"]["namespace"] = "bank-eu".into();
+    installation.import(&[foreign, allowed, objective("refused", "good / all")]);
+    let server = installation.serve().await;
+    for (name, reason) in [
+        ("foreign", "indicator.resource is outside"),
+        ("refused", "--prometheus-namespaces"),
+    ] {
+        let item = || server.call("GET", &format!("/slos?q={name}")).to_string();
+        wait_until(reason, async || item().contains(reason)).await;
+    }
+    let incidents = server.wait_for("/incidents", "/items/0/namespace", "bank-eu").await;
+    assert_eq!(incidents["items"].as_array().unwrap().len(), 1);
+}

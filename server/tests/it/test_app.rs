@@ -133,6 +133,7 @@ impl TestApp {
             selected: controllers.iter().copied().collect(),
             catalog: catalog.clone(),
             detector: None,
+            relocation: None,
             remediation: None,
             simulated: None,
             embedded: Some(store.clone()),

@@ -1,4 +1,5 @@
 use super::*;
+use opsdeck_domain::notifications::page_key::PageKey;
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::TestRunner};
 
 /// These grow when they are escaped or encoded, or vanish when they are cleaned.
@@ -29,6 +30,7 @@ fn messages(text: &str, link_length: usize, count: usize) -> [Message; 3] {
     let link = Some(format!("{LINK}{}", "&".repeat(link_length)));
     let text = || text.to_owned();
     let facts = IncidentFacts {
+        page_key: PageKey::Plain,
         namespace: text(),
         name: text(),
         number: text(),

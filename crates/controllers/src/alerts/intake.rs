@@ -40,7 +40,7 @@ const CONFLICT_DELAY: Duration = Duration::from_millis(20);
 pub struct Intake {
     writer: Writer,
     /// Gets the incidents that cannot be stored beside their object.
-    default_namespace: String,
+    own_namespace: String,
     latest: watch::Receiver<Latest>,
     /// The inventory of the diagnosis of this time.
     inventory: Mutex<(Option<Timestamp>, Arc<Inventory>)>,
@@ -69,15 +69,15 @@ struct StoredIncidents<'a> {
     snapshot: &'a Snapshot,
     /// Other incidents do not exist for the sender, whatever fingerprint its alerts have.
     scope: &'a Scope,
-    default_namespace: &'a str,
 }
 
 // === impl Intake ===
 
 impl Intake {
     pub fn new(catalog: Arc<Catalog>, source: Arc<dyn Source>, latest: watch::Receiver<Latest>) -> Self {
+        let own_namespace = catalog.snapshot().own_namespace().to_owned();
         Self {
-            default_namespace: source.default_namespace().to_owned(),
+            own_namespace,
             writer: Writer::new(source),
             latest,
             inventory: Mutex::default(),
@@ -178,7 +178,6 @@ impl Intake {
     async fn plan(&self, alerts: Arc<[Alert]>, scope: Scope) -> Result<Plan, IntakeError> {
         let mut guard = self.index.clone().lock_owned().await;
         let (snapshot, changed) = guard.0.read().await;
-        let default_namespace = self.default_namespace.clone();
         run_blocking(move || {
             let (index, now) = (&mut guard.1, Timestamp::now());
             if changed.is_none() {
@@ -190,7 +189,6 @@ impl Intake {
             let incidents = StoredIncidents {
                 snapshot: &snapshot,
                 scope: &scope,
-                default_namespace: &default_namespace,
                 now,
             };
             intake::plan(&alerts, &incidents, index, now)
@@ -199,12 +197,12 @@ impl Intake {
     }
 
     /// Returns the step with the address at which its incident is stored. A sender that is limited
-    /// to namespaces cannot move it to the default namespace, so its alerts are then ignored.
+    /// to namespaces cannot move it to Opsdeck's namespace, so its alerts are then ignored.
     async fn write(&self, mut step: Step, scope: &Scope) -> Result<Step, WriteError> {
         let Some(change) = step.change.take() else {
             return Ok(step);
         };
-        let may_move = matches!(change.verb, Verb::Create(_)) && change.address.namespace != self.default_namespace;
+        let may_move = matches!(change.verb, Verb::Create(_)) && change.address.namespace != self.own_namespace;
         let verb = may_move.then(|| change.verb.clone());
         match (self.writer.write(change).await, verb) {
             // The namespace is missing, is not watched, or is being deleted.
@@ -221,7 +219,7 @@ impl Intake {
                     (step.outcomes.iter_mut()).for_each(|(_, outcome)| *outcome = Outcome::Ignored);
                     return Ok(step);
                 }
-                step.incident.namespace.clone_from(&self.default_namespace);
+                step.incident.namespace.clone_from(&self.own_namespace);
                 let change = Change {
                     address: step.incident.clone(),
                     precondition: None,
@@ -244,7 +242,8 @@ async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
 
 impl StoredIncidents<'_> {
     fn is_visible(&self, issue: &Issue) -> bool {
-        self.scope.contains(issue.namespace()) && self.scope.contains(&issue.spec.resource.namespace)
+        let is_in_scope = self.scope.contains(issue.namespace()) && self.scope.contains(&issue.spec.resource.namespace);
+        is_in_scope && self.snapshot.believes(issue)
     }
 }
 
@@ -257,17 +256,17 @@ impl Incidents for StoredIncidents<'_> {
     fn about(&self, resource: &ResourceRef) -> Vec<&Issue> {
         let selection = Selection::default()
             .filter("resource", [&resource.name])
-            .filter("namespace", [&resource.namespace, self.default_namespace]);
+            .filter("namespace", [&resource.namespace, self.own_namespace()]);
         let rows = self.snapshot.table::<Issue>().matching(&selection);
         let issues = rows.map(|row| &*row.object);
         (issues.filter(|issue| issue.spec.resource == *resource && self.is_visible(issue))).collect()
     }
 
     fn is_name_used(&self, address: &Address) -> bool {
-        is_name_used(self.snapshot, address, self.now)
+        self.snapshot.metadata(address).is_some() || is_name_used(self.snapshot, address, self.now)
     }
 
-    fn default_namespace(&self) -> &str {
-        self.default_namespace
+    fn own_namespace(&self) -> &str {
+        self.snapshot.own_namespace()
     }
 }

@@ -36,7 +36,7 @@ pub(super) async fn new_incident(catalog: &Catalog, before: &Snapshot) {
     let (mut revisions, mut seen) = (catalog.subscribe(), before.revision());
     let is_wanted_in = |snapshot: &Snapshot, change: &RowChange| {
         let row = snapshot.table::<Issue>().get(&change.namespace, &change.name);
-        change.kind == Kind::Issue && row.is_some_and(|row| is_wanted(&row.object))
+        change.kind == Kind::Issue && row.is_some_and(|row| is_wanted(&row.object) && snapshot.believes(&row.object))
     };
     while let Since::Changes(changes) = catalog.changes_since(seen) {
         let snapshot = catalog.snapshot();

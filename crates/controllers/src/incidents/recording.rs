@@ -10,7 +10,6 @@ use opsdeck_domain::{
         findings::{find_problems, status},
         imports,
         lifecycle::{IncidentTracker, Observation},
-        manifest::IncidentNamespaces,
     },
     notifications::imported,
 };
@@ -61,7 +60,7 @@ pub async fn write_recorded_incidents(
 ) -> Result<Diagnosis, WriteError> {
     let diagnosis = find_problems(&recording.cluster, recording.time);
     let before = catalog.snapshot();
-    let mut tracker = IncidentTracker::new(IncidentNamespaces::only(store.default_namespace()));
+    let mut tracker = IncidentTracker::default();
     let observation = Observation {
         cluster: &recording.cluster,
         findings: &diagnosis.findings,

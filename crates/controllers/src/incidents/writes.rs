@@ -8,6 +8,7 @@ use opsdeck_domain::{
     audit::{AuditAction, Author},
     fixes,
     incidents::lifecycle::{IncidentTracker, IncidentWrite, Observation, StoredIncidents},
+    tenancy,
 };
 use opsdeck_resources::{AIInsight, Address, Issue, Kind, RemediationPlan, Typed as _, Verb};
 use opsdeck_store::{
@@ -34,6 +35,18 @@ pub async fn write_incidents(
 ) -> Result<(), WriteError> {
     let next = |snapshot: &Snapshot| next_writes(tracker, observation, snapshot);
     write_until_done(next, observation.time, catalog, writer).await
+}
+
+/// Tells in each ignored Issue why it is ignored.
+pub(super) async fn explain_ignored(now: Timestamp, catalog: &Catalog, writer: &Writer) {
+    let next = |snapshot: &Snapshot| {
+        let rows = snapshot.table::<Issue>().iter();
+        let changes = rows.filter_map(|row| tenancy::explain(&row.object, snapshot.own_namespace()));
+        changes.take(PARALLEL_WRITES).map(IncidentWrite::Update).collect()
+    };
+    if let Err(error) = write_until_done(next, now, catalog, writer).await {
+        tracing::debug!(%error, "failed to annotate an ignored Issue");
+    }
 }
 
 /// Writes what `next` returns for the catalog, until it returns nothing.
@@ -79,6 +92,7 @@ pub(super) fn next_writes(
     let insights = snapshot.table::<AIInsight>();
     let stored = StoredIncidents {
         issues: snapshot.table::<Issue>().iter().map(|row| &*row.object).collect(),
+        own_namespace: snapshot.own_namespace(),
         insight_at: &|at: &Address| insights.get(&at.namespace, &at.name).map(|row| &*row.object),
         is_name_used: &|at: &Address| is_name_used(snapshot, at, observation.time),
     };
@@ -97,10 +111,20 @@ pub(super) fn next_writes(
 async fn write(catalog: &Catalog, writer: &Writer, write: IncidentWrite, now: Timestamp) -> Result<Value, WriteError> {
     match write {
         IncidentWrite::Update(mut change) => {
-            if let (Kind::Issue, Verb::Create(manifest)) = (change.address.kind, &mut change.verb) {
-                manifest["metadata"]["labels"][NUMBER_LABEL] = catalog.next_incident_number(now).into();
+            let (Kind::Issue, Verb::Create(manifest)) = (change.address.kind, &mut change.verb) else {
+                return writer.write(change).await;
+            };
+            manifest["metadata"]["labels"][NUMBER_LABEL] = catalog.next_incident_number(now).into();
+            let mut fallback = change.clone();
+            (catalog.snapshot().own_namespace()).clone_into(&mut fallback.address.namespace);
+            let may_move = fallback.address != change.address;
+            match writer.write(change).await {
+                // A full quota of the namespace must not stop the page.
+                Err(WriteError::ForbiddenByCluster(_) | WriteError::NoNamespace(_)) if may_move => {
+                    writer.write(fallback).await
+                }
+                result => result,
             }
-            writer.write(change).await
         }
         IncidentWrite::Transition(issue, action, plan) => {
             let by = Author::Controller(Name::Incidents.as_str());

@@ -10,7 +10,7 @@ use opsdeck_domain::alerts::{
     Alert,
     instance::{Health, Reported, Reporter},
 };
-use opsdeck_resources::{Instance, Issue, StringMap};
+use opsdeck_resources::{Instance, StringMap};
 use std::{
     convert::Infallible,
     sync::{Arc, Once, PoisonError},
@@ -123,9 +123,8 @@ impl Session<'_> {
         self.warn_about_drops(&list);
         let (endings, snapshot) = (self.controller.endings.clone(), self.context.catalog.snapshot());
         self.store(move |reporter, health, now| {
-            let issues = snapshot.table::<Issue>().iter().map(|row| &*row.object);
             let mut endings = endings.lock().unwrap_or_else(PoisonError::into_inner);
-            endings.update(reporter, &list, issues, health, now)
+            endings.update(reporter, &list, snapshot.believed_issues(), health, now)
         })
         .await?;
         self.context.report(None);

@@ -110,7 +110,12 @@ impl Context {
         self.source.sync_state(kind)
     }
 
-    /// Returns a namespace that exists, for objects that belong to no other object.
+    /// Returns Opsdeck's namespace, whose objects have a say about the whole cluster.
+    pub fn own_namespace(&self) -> String {
+        self.catalog.snapshot().own_namespace().to_owned()
+    }
+
+    /// Returns the namespace in which earlier releases have stored the incidents about nodes.
     pub fn default_namespace(&self) -> &str {
         self.source.default_namespace()
     }

@@ -4,6 +4,7 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use bytes::Bytes;
 use http::{HeaderValue, Request, Uri, header};
 use jiff::SignedDuration;
+use opsdeck_api::access::Scope;
 use opsdeck_domain::slo::{
     plan::{Failure, Measurement, Plan, Readings},
     query,
@@ -35,6 +36,8 @@ pub struct InvalidUrl;
 pub struct Prometheus {
     pub url: PrometheusUrl,
     pub client: Client,
+    /// The namespaces whose objectives may send queries. A query can read the metrics of all.
+    pub scope: Scope,
 }
 
 impl FromStr for PrometheusUrl {

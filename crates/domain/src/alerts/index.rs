@@ -8,6 +8,7 @@ use super::{
     id::{AlertId, Fingerprint},
     stored::Record,
 };
+use crate::visibility::Visibility;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::{Address, Issue, Typed as _};
 use std::{collections::HashMap, sync::Arc};
@@ -21,7 +22,8 @@ pub struct AlertIndex {
     /// Can name incidents that are deleted, or in which the alert has expired.
     firing: HashMap<Fingerprint, Vec<Arc<Address>>>,
     /// The recent ends, each with the time at which the last end of its incident has arrived.
-    ended: HashMap<AlertId, Timestamp>,
+    /// An end counts only for the namespace that its incident is about.
+    ended: HashMap<(AlertId, Visibility), Timestamp>,
     pruned_at: Timestamp,
 }
 
@@ -44,7 +46,8 @@ impl AlertIndex {
                 }
             }
             if let Some(at) = record.end_received_at.filter(|at| is_recent(*at, now)) {
-                self.ended.insert(*id, at);
+                self.ended
+                    .insert((*id, Visibility::of_resource(&issue.spec.resource)), at);
             }
         }
         for id in &record.firing {
@@ -63,7 +66,8 @@ impl AlertIndex {
     /// Returns whether the end of the alert is stored already. Alerts without a start all have the
     /// same id, so they never count as ended.
     pub(super) fn has_ended(&self, alert: &Alert, now: Timestamp) -> bool {
-        alert.starts_at.is_some() && self.ended.get(&alert.id).is_some_and(|at| is_recent(*at, now))
+        let key = (alert.id, Visibility::of_resource(&alert.subject.resource));
+        alert.starts_at.is_some() && self.ended.get(&key).is_some_and(|at| is_recent(*at, now))
     }
 }
 

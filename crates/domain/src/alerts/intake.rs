@@ -18,6 +18,7 @@ use crate::{
         triage::SILENCING_ANNOTATIONS,
     },
     planned_write::annotations_patch,
+    visibility::Visibility,
 };
 use jiff::Timestamp;
 use opsdeck_resources::{Address, Change, Issue, Kind, ResourceRef, Typed as _, Verb, issue::CAUSE_LABEL};
@@ -26,18 +27,18 @@ use std::collections::{BTreeMap, HashMap};
 
 const SIGNAL: &str = "alert";
 
-/// The incidents in the store.
+/// The incidents in the store that have a say about their resource.
 pub trait Incidents {
     fn at(&self, address: &Address) -> Option<&Issue>;
 
     /// Returns the incidents of an object, newest first.
     fn about(&self, resource: &ResourceRef) -> Vec<&Issue>;
 
-    /// Returns whether a deleted incident has left objects under a name, such as its post-mortem.
+    /// Returns whether an ignored Issue has a name, or a deleted one has left objects under it.
     fn is_name_used(&self, address: &Address) -> bool;
 
     /// Returns the namespace for incidents that cannot be stored beside their object.
-    fn default_namespace(&self) -> &str;
+    fn own_namespace(&self) -> &str;
 }
 
 #[derive(Debug, Default)]
@@ -133,7 +134,10 @@ impl<'a, I: Incidents> Planner<'a, I> {
             let Some(draft) = self.stored_draft(address) else {
                 continue;
             };
-            let Some((issue, id)) = draft.issue.zip(draft.record.firing_id(alert)) else {
+            // Without a namespace in its labels, the object of an alert is unknown once it is gone.
+            let is_unplaced = Visibility::of_resource(&alert.subject.resource) == Visibility::cluster();
+            let issue = draft.issue.filter(|issue| is_unplaced || may_have(issue, alert));
+            let Some((issue, id)) = issue.zip(draft.record.firing_id(alert)) else {
                 continue;
             };
             let is_earlier_end =
@@ -227,6 +231,16 @@ impl<'a, I: Incidents> Planner<'a, I> {
     }
 }
 
+/// Returns whether an incident and an alert are about the same namespace. The author of an Issue
+/// can list the fingerprint of any alert in it.
+fn may_have(issue: &Issue, alert: &Alert) -> bool {
+    let (own, subject) = (&issue.spec.resource, &alert.subject.resource);
+    // The labels have no namespace, and the objects of the cluster are not read yet.
+    let is_unplaced_workload = subject.namespace.is_empty() && !["Node", NO_OBJECT].contains(&subject.kind.as_str());
+    Visibility::of_resource(own) == Visibility::of_resource(subject)
+        || (is_unplaced_workload && own.name == subject.name)
+}
+
 /// Only a return of the same problem may keep the description and the acknowledgement.
 fn reopens(alert: &Alert, issue: &Issue, now: Timestamp) -> bool {
     let is_recent = |at: Timestamp| now.duration_since(at) <= REOPEN_TIME;
@@ -251,7 +265,7 @@ fn new_address(resource: &ResourceRef, stored: &[&Issue], incidents: &impl Incid
     let mut address = Address {
         kind: Kind::Issue,
         namespace: match namespace.as_str() {
-            "" => incidents.default_namespace().to_owned(),
+            "" => incidents.own_namespace().to_owned(),
             _ => namespace.clone(),
         },
         name: stored.first().map_or("", |issue| issue.name()).to_owned(),
@@ -280,7 +294,8 @@ impl<'a> Draft<'a> {
 
     /// Returns whether this incident accounts for a firing alert.
     fn has(&self, alert: &Alert) -> bool {
-        let Some((issue, id)) = self.issue.zip(self.record.firing_id(alert)) else {
+        let issue = self.issue.filter(|issue| may_have(issue, alert));
+        let Some((issue, id)) = issue.zip(self.record.firing_id(alert)) else {
             return false;
         };
         if is_open(issue) {

@@ -6,7 +6,7 @@
 
 use super::{
     changes, insight,
-    manifest::{self, IncidentNamespaces, MANAGED_BY_LABEL, MANAGER, NewIncidents},
+    manifest::{self, MANAGED_BY_LABEL, MANAGER, NewIncidents},
     origin, recovery, report, status,
 };
 use crate::{
@@ -14,6 +14,7 @@ use crate::{
     audit::AuditAction,
     incidents::triage,
     planned_write::{PlannedWrite, annotations_patch},
+    tenancy,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::insight::RULES_PROVIDER;
@@ -57,7 +58,10 @@ pub struct Observation<'a> {
 /// The incidents in the store.
 #[expect(missing_debug_implementations, reason = "contains closures")]
 pub struct StoredIncidents<'a> {
+    /// Includes the Issues without a say, which only use up their names.
     pub issues: Vec<&'a Issue>,
+    /// Gets the incidents that cannot be stored beside their object.
+    pub own_namespace: &'a str,
     pub insight_at: &'a dyn Fn(&Address) -> Option<&'a AIInsight>,
     /// Tells whether a deleted incident has left objects under a name, such as its post-mortem.
     pub is_name_used: &'a dyn Fn(&Address) -> bool,
@@ -73,9 +77,8 @@ pub enum IncidentWrite {
 }
 
 /// Compares findings with the stored incidents.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct IncidentTracker {
-    namespaces: IncidentNamespaces,
     /// Open incidents without a finding, and since when.
     recovering: BTreeMap<Address, Timestamp>,
 }
@@ -94,27 +97,22 @@ impl IncidentWrite {
 }
 
 impl IncidentTracker {
-    pub fn new(namespaces: IncidentNamespaces) -> Self {
-        Self {
-            namespaces,
-            recovering: BTreeMap::new(),
-        }
-    }
-
     /// Returns the writes that bring the incidents up to date.
     ///
     /// Call it again after the writes: a new incident gets its status and insight in later steps.
     pub fn next_writes(&mut self, observation: Observation<'_>, stored: &StoredIncidents<'_>) -> Vec<IncidentWrite> {
         let now = observation.time;
-        let latest = latest_incidents(&stored.issues);
+        let mut believed = stored.issues.clone();
+        believed.retain(|issue| tenancy::is_believed(issue, stored.own_namespace));
+        let latest = latest_incidents(&believed);
         let mut present = BTreeSet::new();
         let mut findings: Vec<_> = observation.findings.iter().collect();
         // Kinds of two API groups can have the same name, and an Issue has no group.
         findings.retain(|finding| finding.is_relevant() && present.insert(problem_of_finding(finding)));
         let mut absent = latest.clone();
         absent.retain(|problem, issue| !present.contains(problem) && !is_unverifiable(issue, observation));
-        let new_incidents = NewIncidents::new(stored, &self.namespaces, observation);
-        let mut alerted = open_alert_incidents(&stored.issues);
+        let new_incidents = NewIncidents::new(stored, observation);
+        let mut alerted = open_alert_incidents(&believed);
         let mut writes = Vec::new();
         for finding in findings {
             let previous = latest.get(&problem_of_finding(finding)).copied();

@@ -15,55 +15,32 @@ pub(crate) const MANAGER: &str = "opsdeck";
 /// Limit of Kubernetes for names that are also used as labels.
 const MAX_NAME_LENGTH: usize = 63;
 
-/// Namespaces for the incidents that cannot be stored beside their object.
-#[derive(Clone, Debug)]
-pub struct IncidentNamespaces {
-    /// For cluster-scoped objects, such as nodes.
-    pub default: String,
-    /// For objects of a terminating namespace, in which nothing can be created.
-    pub own: String,
-}
-
-impl IncidentNamespaces {
-    /// Uses one namespace for both purposes.
-    pub fn only(namespace: &str) -> Self {
-        Self {
-            default: namespace.to_owned(),
-            own: namespace.to_owned(),
-        }
-    }
-
-    fn of<'a>(&'a self, finding: &'a Finding, cluster: &Cluster) -> &'a str {
-        let resource = &finding.resource;
-        let name = match resource.kind.as_str() {
-            "Namespace" => &resource.name,
-            _ if resource.namespace.is_empty() => &self.default,
-            _ => &resource.namespace,
-        };
-        let mut all = cluster.namespaces.iter().map(|namespace| &namespace.metadata);
-        let is_terminating = all.any(|other| other.name.as_ref() == Some(name) && other.deletion_timestamp.is_some());
-        if is_terminating { &self.own } else { name }
-    }
+/// Returns the namespace of a finding's object, if it has one in which an Issue can be created.
+fn namespace_of<'a>(finding: &'a Finding, cluster: &Cluster) -> Option<&'a str> {
+    let resource = &finding.resource;
+    let name = match resource.kind.as_str() {
+        "Namespace" => &resource.name,
+        _ => &resource.namespace,
+    };
+    let mut all = cluster.namespaces.iter().map(|namespace| &namespace.metadata);
+    let is_terminating = all.any(|other| other.name.as_ref() == Some(name) && other.deletion_timestamp.is_some());
+    (!name.is_empty() && !is_terminating).then_some(name)
 }
 
 /// Creates incidents whose names the stored ones do not use.
 pub(super) struct NewIncidents<'a> {
     stored: &'a [&'a Issue],
     is_name_used: &'a dyn Fn(&Address) -> bool,
-    namespaces: &'a IncidentNamespaces,
+    own_namespace: &'a str,
     cluster: &'a Cluster,
 }
 
 impl<'a> NewIncidents<'a> {
-    pub(super) fn new(
-        stored: &'a StoredIncidents<'_>,
-        namespaces: &'a IncidentNamespaces,
-        observation: Observation<'a>,
-    ) -> Self {
+    pub(super) fn new(stored: &'a StoredIncidents<'_>, observation: Observation<'a>) -> Self {
         Self {
             stored: &stored.issues,
             is_name_used: stored.is_name_used,
-            namespaces,
+            own_namespace: stored.own_namespace,
             cluster: observation.cluster,
         }
     }
@@ -82,7 +59,9 @@ impl<'a> NewIncidents<'a> {
         let mut address = Address {
             kind: Kind::Issue,
             name: name_of_problem(finding, previous.map_or("", Issue::name)),
-            namespace: self.namespaces.of(finding, self.cluster).to_owned(),
+            namespace: namespace_of(finding, self.cluster)
+                .unwrap_or(self.own_namespace)
+                .to_owned(),
         };
         // An incident keeps its name when its cause changes.
         while self.stored.iter().any(|issue| issue.name() == address.name) || (self.is_name_used)(&address) {

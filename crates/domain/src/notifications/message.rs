@@ -3,6 +3,7 @@
 //! Every text is plain and masked already. It can contain any character, so each channel escapes it
 //! for its own format.
 
+use super::page_key::PageKey;
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
 use opsdeck_resources::{IssueState, ResourceRef, Severity};
@@ -54,6 +55,7 @@ pub struct IncidentFacts {
     pub cause: String,
     pub changes: Vec<String>,
     pub fix: String,
+    pub page_key: PageKey,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

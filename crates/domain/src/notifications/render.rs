@@ -4,6 +4,7 @@ use super::{
     events::Incident,
     message::{IncidentFacts, Message, Subject, Summary, SummaryLine},
     outbox::message_id,
+    page_key::PageKey,
     record::Entry,
     route::Route,
     template,
@@ -165,6 +166,7 @@ fn facts(entry: &Entry, incident: &Incident<'_>, insight: Option<&AIInsight>, sc
     let acknowledged_by = issue.annotation(annotation::ACKNOWLEDGED_BY);
     let acknowledged_by = acknowledged_by.filter(|_| triage::is_acknowledged(issue));
     IncidentFacts {
+        page_key: PageKey::Plain,
         namespace: issue.namespace().to_owned(),
         name: issue.name().to_owned(),
         number: text(issue.label(NUMBER_LABEL).unwrap_or_default()),

@@ -6,7 +6,7 @@ use super::{
     route::Route,
     timing::later,
 };
-use crate::{duration, reminder::Audience};
+use crate::{duration, reminder::Audience, tenancy};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::notification::{DeliveryState, EventKind};
 use opsdeck_resources::{ChannelType, Issue, IssueState, Severity, Typed as _, notification_policy::NotificationRule};
@@ -23,12 +23,7 @@ pub(super) fn is_pager(kind: &ChannelType) -> bool {
 /// Returns whether an incident is within the scope of a channel. Incidents about nodes or other
 /// namespaces can be stored in a namespace, and are not its own.
 pub(crate) fn covers(scope: Option<&str>, issue: &Issue) -> bool {
-    let resource = &issue.spec.resource;
-    let about = match resource.kind.as_str() {
-        "Namespace" => &resource.name,
-        _ => &resource.namespace,
-    };
-    scope.is_none_or(|namespace| namespace == issue.namespace() && namespace == about)
+    scope.is_none_or(|namespace| namespace == issue.namespace() && tenancy::is_in(namespace, &issue.spec.resource))
 }
 
 /// Returns whether a rule selects an incident in one of these states.

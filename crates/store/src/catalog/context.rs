@@ -74,6 +74,10 @@ impl<'a> Context<'a> {
         }
     }
 
+    pub(super) fn own_namespace(&self) -> &str {
+        self.tables.own_namespace()
+    }
+
     pub(super) fn instance_choice(&self) -> &InstanceChoice {
         &self.tables.instance_choice
     }

@@ -4,8 +4,8 @@ use super::{Context, Indexed, Table, Tables, address};
 use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::access::Scope;
-use opsdeck_domain::visibility::Visibility;
-use opsdeck_resources::{Address, Kind, ObjectMeta};
+use opsdeck_domain::{tenancy, visibility::Visibility};
+use opsdeck_resources::{Address, Issue, Kind, ObjectMeta};
 use std::sync::Arc;
 
 /// The state at one revision. Cheap to keep, because unchanged parts are shared between snapshots.
@@ -35,6 +35,22 @@ impl Snapshot {
     /// Returns the part of the cluster whose objects the snapshot has.
     pub fn scope(&self) -> &Scope {
         &self.tables.scope
+    }
+
+    /// Returns Opsdeck's namespace, whose objects have a say about the whole cluster.
+    pub fn own_namespace(&self) -> &str {
+        self.tables.own_namespace()
+    }
+
+    /// Returns whether an Issue has a say about its resource. Controllers ignore the others.
+    pub fn believes(&self, issue: &Issue) -> bool {
+        tenancy::is_believed(issue, self.own_namespace())
+    }
+
+    /// Returns the Issues that have a say about their resource, newest first.
+    pub fn believed_issues(&self) -> impl Iterator<Item = &Issue> {
+        let issues = self.table::<Issue>().iter().map(|row| &*row.object);
+        issues.filter(|issue| self.believes(issue))
     }
 
     /// Returns the same state for another scope, which can also be wider.

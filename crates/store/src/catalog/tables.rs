@@ -54,19 +54,35 @@ macro_rules! kinds {
             /// The tables lack the rows outside this scope.
             pub(super) scope: Scope,
             pub(super) instance_choice: Arc<InstanceChoice>,
+            /// None for an embedded store.
+            pub(super) own_namespace: Option<Arc<str>>,
             $($table: LazyTable<$kind>,)*
         }
 
         impl Default for Tables {
             fn default() -> Self {
-                Self { scope: Scope::Cluster, instance_choice: Arc::default(), $($table: LazyTable::default(),)* }
+                Self {
+                    scope: Scope::Cluster,
+                    instance_choice: Arc::default(),
+                    own_namespace: None,
+                    $($table: LazyTable::default(),)*
+                }
             }
         }
 
         impl Tables {
             /// Returns the same state for another scope, which can also be wider.
             pub(super) fn with_scope(&self, scope: Scope) -> Self {
-                Self { scope, instance_choice: self.instance_choice.clone(), $($table: self.$table.reset(),)* }
+                Self {
+                    scope,
+                    instance_choice: self.instance_choice.clone(),
+                    own_namespace: self.own_namespace.clone(),
+                    $($table: self.$table.reset(),)*
+                }
+            }
+
+            pub(super) fn own_namespace(&self) -> &str {
+                self.own_namespace.as_deref().unwrap_or(opsdeck_domain::tenancy::EMBEDDED_NAMESPACE)
             }
 
             pub(super) fn any(&self, kind: Kind) -> &dyn AnyTable {

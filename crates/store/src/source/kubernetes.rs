@@ -47,13 +47,17 @@ pub struct Kubernetes {
 
 impl Kubernetes {
     /// Starts watching all kinds. Succeeds even if the API server is unreachable.
+    ///
+    /// A server also watches its own namespace, as far as it may.
     pub async fn connect(
         access: &ClusterAccess,
-        namespaces: Vec<String>,
+        mut namespaces: Vec<String>,
         catalog: Arc<Catalog>,
     ) -> Result<Self, ClusterConfigError> {
         let config = access.config().await?;
         let client = config.client().await?;
+        let added = (catalog.server_namespace()).filter(|own| !namespaces.is_empty() && !namespaces.contains(own));
+        namespaces.extend(added.clone());
         let scopes: Vec<_> = match namespaces.as_slice() {
             [] => vec![None],
             names => names.iter().cloned().map(Some).collect(),
@@ -61,7 +65,7 @@ impl Kubernetes {
         let ids: Vec<_> = (Kind::ALL.into_iter())
             .flat_map(|kind| scopes.iter().map(move |namespace| (kind, namespace.clone())))
             .collect();
-        let status = Arc::new(WatchStatus::new(ids.iter().cloned()));
+        let status = Arc::new(WatchStatus::new(ids.iter().cloned()).with_optional(added));
         let mut tasks = JoinSet::new();
         for id in ids {
             tasks.spawn(Watch::new(&client, id, catalog.clone(), status.clone()).run());

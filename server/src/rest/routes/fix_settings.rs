@@ -124,8 +124,9 @@ fn freeze_of(request: &ApiRequest, body: FreezeBody) -> Result<Freeze, Error> {
 /// Adds or removes a freeze. Continues if the client disconnects, so that it gets its audit event.
 async fn store(request: &ApiRequest, freeze: Freeze, is_frozen: bool) -> Result<Control, Error> {
     let (app, by) = (request.app.clone(), request.caller.principal.clone());
+    let own_namespace = request.snapshot().own_namespace().to_owned();
     let stored = tokio::spawn(async move {
-        let event = freeze_event(&freeze, by, is_frozen, app.source.default_namespace(), Timestamp::now());
+        let event = freeze_event(&freeze, by, is_frozen, &own_namespace, Timestamp::now());
         let change = |control: &mut Control| {
             control.add_event(&event);
             control.freezes.retain(|other| other.namespace != freeze.namespace);

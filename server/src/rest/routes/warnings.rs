@@ -8,7 +8,8 @@ use opsdeck_api::{
     warning::{Warning, WarningKind},
 };
 use opsdeck_controllers::retention::usage;
-use opsdeck_domain::retention::usage::is_high;
+use opsdeck_domain::{incidents::lifecycle::is_open, retention::usage::is_high};
+use opsdeck_resources::{Issue, Typed as _};
 use std::env;
 
 const SET_RETENTION: &str = "Old objects will soon be a burden for etcd. Set `--keep-incidents` and \
@@ -27,6 +28,7 @@ pub(crate) async fn list_warnings(request: ApiRequest) -> Result<Response, Error
     if request.caller.grants.cluster_role().is_some() {
         warnings.extend(request.app.access.problems().into_iter().map(access_warning));
         warnings.extend(storage_warning(&request));
+        warnings.extend(namespace_warning(&request));
     }
     json(&List::whole("WarningList", warnings))
 }
@@ -38,6 +40,36 @@ fn access_warning(message: String) -> Warning {
         pod: env::var("HOSTNAME").unwrap_or_default(),
         usage: None,
     }
+}
+
+fn namespace_warning(request: &ApiRequest) -> Option<Warning> {
+    let (app, snapshot) = (&request.app, request.snapshot());
+    let own = snapshot.own_namespace();
+    let message = if app.source.lacks_own_namespace() {
+        format!(
+            "Opsdeck may not read the Issues of its namespace {own}, so it cannot store incidents about nodes or \
+             alerts without a namespace. Apply the output of `opsdeck rbac` again."
+        )
+    } else if app.about.source == "kubernetes" && !app.controllers.report().operator_active {
+        let issues = snapshot.table::<Issue>().iter().map(|row| &*row.object);
+        let mut ignored = issues.filter(|issue| is_open(issue) && !snapshot.believes(issue));
+        let newest = ignored.next()?;
+        format!(
+            "Opsdeck ignores open Issues about objects outside their namespace: {} in all, such as {}/{}. They get \
+             no report, fix or notification. Resolve them, or create them beside their object or in {own}.",
+            ignored.count() + 1,
+            newest.namespace(),
+            newest.name()
+        )
+    } else {
+        return None;
+    };
+    Some(Warning {
+        kind: WarningKind::Namespace,
+        message,
+        pod: String::new(),
+        usage: None,
+    })
 }
 
 fn storage_warning(request: &ApiRequest) -> Option<Warning> {

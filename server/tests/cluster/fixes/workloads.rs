@@ -17,13 +17,14 @@ fn resource(kind: &str) -> ApiResource {
         "Deployment" | "ReplicaSet" => ("apps", "v1"),
         "CronJob" | "Job" => ("batch", "v1"),
         "Lease" => ("coordination.k8s.io", "v1"),
-        "Pod" | "Node" => ("", "v1"),
+        "Pod" | "Node" | "ServiceAccount" => ("", "v1"),
+        "Role" | "RoleBinding" => ("rbac.authorization.k8s.io", "v1"),
         _ => (opsdeck_resources::GROUP, "v1alpha1"),
     };
     ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind))
 }
 
-pub(super) fn api(client: &Client, kind: &str, namespace: Option<&str>) -> Api<DynamicObject> {
+pub(crate) fn api(client: &Client, kind: &str, namespace: Option<&str>) -> Api<DynamicObject> {
     let resource = resource(kind);
     match namespace {
         Some(namespace) => Api::namespaced_with(client.clone(), namespace, &resource),
@@ -32,7 +33,7 @@ pub(super) fn api(client: &Client, kind: &str, namespace: Option<&str>) -> Api<D
 }
 
 /// Creates or updates an object and its status.
-pub(super) async fn apply(
+pub(crate) async fn apply(
     client: &Client,
     kind: &str,
     namespace: Option<&str>,
@@ -57,7 +58,7 @@ pub(super) async fn apply(
     Ok(json!(stored))
 }
 
-pub(super) fn deployment(name: &str, is_simulated: bool) -> Value {
+pub(crate) fn deployment(name: &str, is_simulated: bool) -> Value {
     let labels = json!({ "app": name });
     let containers = json!([{"name": "app", "image": "shop:good"}]);
     let template = json!({"metadata": {"labels": labels}, "spec": {"containers": containers}});
@@ -67,13 +68,13 @@ pub(super) fn deployment(name: &str, is_simulated: bool) -> Value {
     })
 }
 
-pub(super) fn image(deployment: &Value) -> &str {
+pub(crate) fn image(deployment: &Value) -> &str {
     deployment["spec"]["template"]["spec"]["containers"][0]["image"]
         .as_str()
         .unwrap()
 }
 
-pub(super) async fn run(client: Client) {
+pub(crate) async fn run(client: Client) {
     let selector = ListParams::default().labels(&format!("{SIMULATED}=true"));
     loop {
         let deployments = api(&client, "Deployment", None).list(&selector).await;

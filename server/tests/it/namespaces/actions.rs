@@ -2,7 +2,7 @@
 
 use super::{
     FOREIGN, MARKER, OWN,
-    calls::{alert, calls},
+    calls::{SendCall as _, calls},
     objects::{OPEN_INCIDENT, RESOLVED_INCIDENT},
     world::World,
 };
@@ -14,6 +14,7 @@ use crate::{
 use http::Method;
 use jiff::Timestamp;
 use opsdeck::auth::authentication::AccessControl;
+use opsdeck_testkit::calls::alert;
 use opsdeck_testkit::oidc::Provider;
 use serde_json::{Value, json};
 

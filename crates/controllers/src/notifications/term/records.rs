@@ -74,10 +74,12 @@ pub(super) fn insight<'a>(issue: &Issue, snapshot: &'a Snapshot) -> Option<&'a A
 }
 
 impl Term<'_> {
-    /// Returns the Issue of an incident, or the replacement of a deleted one.
+    /// Returns the Issue of an incident, or the replacement of a deleted one. None if the Issue has
+    /// no say about its resource.
     pub(super) fn issue(&self, key: &IncidentKey, snapshot: &Snapshot) -> Option<Arc<Issue>> {
         let stored = snapshot.table::<Issue>().get(&key.0, &key.1);
-        (stored.map(|row| row.object.clone())).or_else(|| self.memories.get(key)?.deleted.clone())
+        let issue = (stored.map(|row| row.object.clone())).or_else(|| self.memories.get(key)?.deleted.clone());
+        issue.filter(|issue| snapshot.believes(issue))
     }
 
     /// Keeps what only the former version of a changed or deleted Issue tells.

@@ -16,11 +16,12 @@ use opsdeck_api::notification::{Attempt, DeliveryState};
 use opsdeck_channels::{Outcome, Verdict};
 use opsdeck_domain::notifications::{
     message::{Message, Subject},
+    page_key::PageKey,
     record::Attempted,
     render::Sender,
     route::Route,
 };
-use opsdeck_resources::moment;
+use opsdeck_resources::{Issue, moment};
 use opsdeck_store::catalog::Snapshot;
 use tokio::time::Instant;
 
@@ -53,7 +54,13 @@ impl Term<'_> {
             Load::Message(job) => {
                 let issue = self.issue(&job.key, snapshot)?;
                 let incident = incident(&issue, snapshot, now);
-                Some(sender.message(job.entries.first()?, &incident, insight(&issue, snapshot), route))
+                let mut message = sender.message(job.entries.first()?, &incident, insight(&issue, snapshot), route);
+                if let Subject::Incident(_, facts) = &mut message.subject {
+                    let issues = snapshot.table::<Issue>();
+                    let at = |namespace: &str, name: &str| Some(&*issues.get(namespace, name)?.object);
+                    facts.page_key = PageKey::of(&issue, snapshot.own_namespace(), at);
+                }
+                Some(message)
             }
             Load::Summary(jobs) => {
                 let with_issue = |job: &Job| self.issue(&job.key, snapshot);

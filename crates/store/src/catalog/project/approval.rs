@@ -4,7 +4,7 @@ use super::incident::urgency;
 use crate::catalog::{Context, Indexed, Project, Projection};
 use opsdeck_domain::{
     approvals::{ApprovalContext, item::approval_item},
-    redaction,
+    redaction, tenancy,
 };
 use opsdeck_resources::{ApprovalRequest, ApprovalState, Typed as _};
 use std::sync::Arc;
@@ -27,7 +27,7 @@ pub fn approval_context<'a>(request: &ApprovalRequest, catalog: &Context<'a>) ->
     };
     context.deployment = context
         .target()
-        .filter(|target| target.kind == "Deployment")
+        .filter(|target| target.kind == "Deployment" && tenancy::has_say(namespace, target, catalog.own_namespace()))
         .and_then(|target| get(catalog, &target.namespace, &target.name));
     context
 }
@@ -88,6 +88,16 @@ mod tests {
     fn stored_item(catalog: &Catalog) -> ApprovalItem {
         let snapshot = catalog.snapshot();
         serde_json::from_slice(&snapshot.table::<ApprovalRequest>().iter().next().unwrap().item).unwrap()
+    }
+
+    #[test]
+    fn workload_of_other_namespace_is_not_read() {
+        let foreign = deployment(3, &["api"]).with(|it| it.metadata.namespace = Some("bank".into()));
+        let claim = incident().with(|issue| issue.spec.resource.namespace = "bank".into());
+        let request = request().with_action(action(A::ScaleDeployment, &[("replicas", "5")]));
+        let catalog = Catalog::new(1);
+        catalog.apply(vec![request.object(), claim.object(), foreign.object()], noon());
+        assert_eq!(stored_item(&catalog).actions[0].before, None);
     }
 
     #[test]

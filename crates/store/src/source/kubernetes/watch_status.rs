@@ -17,6 +17,8 @@ pub(super) type WatchId = (Kind, Option<String>);
 pub(super) struct WatchStatus {
     watches: Mutex<HashMap<WatchId, WatchState>>,
     has_synced: AtomicBool,
+    /// A namespace whose unavailable watches leave their kinds available.
+    optional: Option<String>,
 }
 
 #[derive(Default)]
@@ -43,7 +45,18 @@ impl WatchStatus {
         Self {
             watches: Mutex::new(watches.map(|id| (id, WatchState::default())).collect()),
             has_synced: AtomicBool::new(false),
+            optional: None,
         }
+    }
+
+    pub(super) fn with_optional(self, optional: Option<String>) -> Self {
+        Self { optional, ..self }
+    }
+
+    /// Returns whether the Issues of the optional namespace may not be read.
+    pub(super) fn lacks_optional(&self) -> bool {
+        let is_forbidden = |status: &WatchState| status.phase == Phase::Unavailable(UnavailableReason::Forbidden);
+        self.optional.is_some() && (self.lock().get(&(Kind::Issue, self.optional.clone()))).is_some_and(is_forbidden)
     }
 
     /// Records a complete list.
@@ -94,9 +107,10 @@ impl WatchStatus {
     pub(super) fn sync_state(&self, kind: Kind) -> SyncState {
         let watches = self.lock();
         let (mut is_syncing, mut unavailable, mut stale_since) = (false, None, None);
-        for (_, status) in watches.iter().filter(|((of, _), _)| *of == kind) {
+        for ((_, namespace), status) in watches.iter().filter(|((of, _), _)| *of == kind) {
             match status.phase {
                 Phase::Syncing => is_syncing = true,
+                Phase::Unavailable(_) if self.optional.is_some() && *namespace == self.optional => {}
                 Phase::Unavailable(reason) => unavailable = unavailable.max(Some(reason)),
                 Phase::Synced => stale_since = stale_since.into_iter().chain(status.stale_since).min(),
             }
@@ -143,6 +157,17 @@ mod tests {
         let id = |namespace: &str| (Kind::Issue, Some(namespace.to_owned()));
         let (shop, edge) = (id("shop"), id("edge"));
         (WatchStatus::new([shop.clone(), edge.clone()].into_iter()), shop, edge)
+    }
+
+    #[test]
+    fn optional_namespace_may_be_forbidden() {
+        let (status, shop, edge) = watches();
+        let status = status.with_optional(edge.1.clone());
+        status.set_synced(&shop);
+        assert!(!status.lacks_optional());
+        status.set_unavailable(&edge, UnavailableReason::Forbidden);
+        assert_eq!(status.sync_state(Kind::Issue), SyncState::Current);
+        assert!(status.lacks_optional());
     }
 
     #[test]

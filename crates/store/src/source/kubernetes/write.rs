@@ -8,6 +8,7 @@ use kube::{
     api::{DeleteParams, DynamicObject, Patch, PatchParams, PostParams, Preconditions},
     core::Status,
 };
+use opsdeck_domain::restore::is_unfinished;
 use opsdeck_resources::{Address, Change, Invalid, Kind, ObjectMeta, Verb};
 use serde_json::Value;
 use std::{error::Error as _, iter, time::Duration};
@@ -77,7 +78,7 @@ impl Kubernetes {
     /// Waits until the watch has delivered a write, so that the caller's next read shows it.
     /// Gives up after [`VISIBILITY_TIMEOUT`], because the write has succeeded in any case.
     async fn wait_until_visible(&self, address: &Address, written: &Written) {
-        if self.sync_state(address.kind) != SyncState::Current {
+        if self.sync_state(address.kind) != SyncState::Current || is_unfinished(&written.object.metadata) {
             return;
         }
         let version = |metadata: &ObjectMeta| metadata.resource_version.as_ref()?.parse::<u64>().ok();
@@ -117,6 +118,10 @@ impl Source for Kubernetes {
 
     fn has_synced(&self) -> bool {
         self.status.has_synced()
+    }
+
+    fn lacks_own_namespace(&self) -> bool {
+        self.status.lacks_optional()
     }
 
     fn default_namespace(&self) -> &str {

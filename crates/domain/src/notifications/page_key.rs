@@ -1,0 +1,66 @@
+//! The key by which a pager knows an incident.
+//!
+//! The key of the ChatCLI operator joins namespace and name with a dash, so `shop/eu-web` and
+//! `shop-eu/web` have the same. With it, one team could acknowledge or resolve the page of another.
+
+use crate::incidents::relocation::moved_from;
+use opsdeck_resources::{Issue, Typed as _};
+
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub enum PageKey {
+    #[default]
+    Plain,
+    /// The plain key in this former namespace, with which the incident has paged.
+    Moved(String),
+    /// A key that no other incident can have.
+    Separated,
+}
+
+impl PageKey {
+    /// Returns the key of an incident. `at` finds an Issue by namespace and name.
+    pub fn of<'a>(issue: &Issue, own_namespace: &str, at: impl Fn(&str, &str) -> Option<&'a Issue>) -> Self {
+        if let Some(former) = moved_from(issue, own_namespace) {
+            return Self::Moved(former.to_owned());
+        }
+        let key = format!("{}-{}", issue.namespace(), issue.name());
+        let is_shared = key.match_indices('-').any(|(position, _)| {
+            let (namespace, name) = (&key[..position], &key[position + 1..]);
+            let moved = at(own_namespace, name).and_then(|other| moved_from(other, own_namespace));
+            moved == Some(namespace) || (namespace != issue.namespace() && at(namespace, name).is_some())
+        });
+        if is_shared { Self::Separated } else { Self::Plain }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use opsdeck_resources::IssueSpec;
+
+    #[test]
+    fn teams_never_share_a_key() {
+        let issues = [
+            ("shop", "api", None),
+            ("shop", "eu-web", None),
+            ("shop-eu", "web", None),
+            ("opsdeck", "node", Some("default")),
+            ("default", "node", None),
+            ("shop", "forged", Some("bank")),
+        ];
+        let issues = issues.map(|(namespace, name, former)| {
+            let mut issue = Issue::new(name, IssueSpec::default());
+            issue.metadata.namespace = Some(namespace.into());
+            issue.metadata.annotations = former.map(|former| [("opsdeck.io/moved-from".into(), former.into())].into());
+            issue
+        });
+        let at = |namespace: &str, name: &str| {
+            issues
+                .iter()
+                .find(|it| it.namespace() == namespace && it.name() == name)
+        };
+        let keys = issues.each_ref().map(|issue| PageKey::of(issue, "opsdeck", at));
+        let (plain, separated) = (|| PageKey::Plain, || PageKey::Separated);
+        let moved = PageKey::Moved("default".into());
+        assert_eq!(keys, [plain(), separated(), separated(), moved, separated(), plain()]);
+    }
+}
