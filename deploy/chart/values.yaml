@@ -67,6 +67,18 @@ retention:
   # Delete audit events after this time, such as 400d [default: never]. Lets Opsdeck delete custom resources.
   auditEvents: ""
 
+audit:
+  # Also write each audit event to the log, as one line of JSON.
+  log: false
+
+admission:
+  # Add ValidatingAdmissionPolicies: only Opsdeck writes its records, and audit events cannot be changed, or deleted by others.
+  enabled: false
+  # Users that may also write records and delete audit events, such as [system:serviceaccount:velero:velero].
+  exemptUsers: []
+  # Groups that may do so, such as that of the admins who run `opsdeck import` or `opsdeck prune`.
+  exemptGroups: []
+
 permissions:
   # Let Opsdeck read the custom resources, and store what people do in the dashboard, incidents from alerts, and the status of policies and SLOs.
   console: true

@@ -26,8 +26,9 @@ fn main() -> ExitCode {
             return exit_code.into();
         }
     };
+    let has_audit_events = matches!(&cli.command, Command::Serve(args) if args.log_audit_events);
     // `prune` starts the watches of a server, but reports their state itself.
-    let log = telemetry::init_logging(cli.log, matches!(cli.command, Command::Prune(_)));
+    let log = telemetry::init_logging(cli.log, matches!(cli.command, Command::Prune(_)), has_audit_events);
     let result = match cli.command {
         Command::Serve(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),
         Command::Preview(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),

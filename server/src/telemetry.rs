@@ -38,7 +38,7 @@ pub enum LogFormat {
 struct CountingStderr;
 
 /// Starts the log. `RUST_LOG` overrides `only_errors`. Dropping the guard writes the queued lines.
-pub fn init_logging(format: LogFormat, only_errors: bool) -> WorkerGuard {
+pub fn init_logging(format: LogFormat, only_errors: bool, has_audit_events: bool) -> WorkerGuard {
     let default = if only_errors { "error" } else { DEFAULT_FILTER };
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(default));
     let (writer, guard) = NonBlockingBuilder::default()
@@ -47,6 +47,11 @@ pub fn init_logging(format: LogFormat, only_errors: bool) -> WorkerGuard {
         .finish(CountingStderr);
     // A process has only one log, so this is the first call.
     let _ = QUEUE_OVERFLOWS.set(writer.error_counter());
+    if has_audit_events {
+        let writer = writer.clone();
+        // The queue counts the lines that it drops.
+        opsdeck_store::audit_log::enable(move |line| drop(writer.clone().write_all(line.as_bytes())));
+    }
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(writer)

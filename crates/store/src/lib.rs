@@ -1,6 +1,7 @@
 //! Reads and writes of objects: the catalog in memory, the sources that fill it, and the audited
 //! write that handlers and controllers share.
 
+pub mod audit_log;
 pub mod catalog;
 pub mod document;
 pub mod explanations;

@@ -98,6 +98,7 @@ spec:
               "OPSDECK_PROMETHEUS_NAMESPACES" (join "," ((.Values.prometheus).namespaces | default list))
               "OPSDECK_KEEP_INCIDENTS" ((.Values.retention).incidents | default "")
               "OPSDECK_KEEP_AUDIT_EVENTS" ((.Values.retention).auditEvents | default "")
+              "OPSDECK_LOG_AUDIT_EVENTS" ((.Values.audit).log | default "")
               "OPSDECK_MCP" ((.Values.mcp).enabled | default "")
               "OPSDECK_METRICS_TLS" (.Values.monitoring.tls | default "")
               "OPSDECK_PUBLIC_URL" .Values.publicUrl

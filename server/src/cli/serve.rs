@@ -90,6 +90,9 @@ pub struct ServeArgs {
     /// Only log what --keep-incidents and --keep-audit-events would delete.
     #[arg(long, env = "OPSDECK_RETENTION_DRY_RUN", value_parser = BoolishValueParser::new())]
     pub retention_dry_run: bool,
+    /// Also write each audit event to the log, as one line of JSON.
+    #[arg(long, env = "OPSDECK_LOG_AUDIT_EVENTS", value_parser = BoolishValueParser::new())]
+    pub log_audit_events: bool,
     /// Serve agents at /mcp. Lets viewers read the masked logs of the pods of open incidents.
     #[arg(long, env = "OPSDECK_MCP", value_parser = BoolishValueParser::new())]
     pub mcp: bool,

@@ -1,6 +1,7 @@
 //! Renders the Helm chart, and compares it with the binary.
 
 mod access;
+mod admission;
 mod instances;
 
 use crate::helm::{render, template};
@@ -31,6 +32,8 @@ permissions: {instances: [ai]}
 instances: {imageTag: 1.214.0, aiops: ai/main, watchNamespaces: {ai/main: [shop]}}
 model: {url: 'https://llm.example.com/v1', name: small, key: {secretName: llm}, automatic: true, prices: {input: 1, output: 2}}
 mcp: {enabled: true}
+admission: {enabled: true, exemptUsers: [backup], exemptGroups: [operators]}
+audit: {log: true}
 podLabels: {team: ops}
 podAnnotations: {note: a}
 priorityClassName: high
@@ -85,6 +88,7 @@ fn environment_variables_exist() {
         ("OPSDECK_BASE_PATH", "/opsdeck"),
         ("OPSDECK_TRUSTED_PROXIES", "10.0.0.0/8,192.0.2.1"),
         ("OPSDECK_LOG", "text"),
+        ("OPSDECK_LOG_AUDIT_EVENTS", "true"),
         ("OPSDECK_CLUSTER_NAME", "production"),
         ("OPSDECK_SLACK_WEBHOOK_URL", "slack"),
         ("OPSDECK_ALLOWED_NETWORKS", "10.96.0.0/12,fd00::/8"),
@@ -475,7 +479,7 @@ fn values_of_earlier_releases_still_render() {
     let unset = "{openshift: null, remediation: null, gitops: null, oidc: null, retention: null, \
         monitoring: {key: null, tls: null, tlsConfig: null}, \
         clusterName: null, notifications: null, prometheus: null, \
-        instances: null, model: null, mcp: null, permissions: {instances: null, \
+        instances: null, model: null, mcp: null, admission: null, audit: null, permissions: {instances: null, \
         approvals: null, secretMetadata: null, allGroups: null, remediation: null, remediationNamespaces: null}}";
     assert_eq!(of_kind(&objects(unset), "Service"), of_kind(&objects("{}"), "Service"));
 }

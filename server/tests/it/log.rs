@@ -1,7 +1,12 @@
-//! Requests work even if nobody reads the log of the process.
+//! The log of the process. Requests work even if nobody reads it.
 
-use crate::preview::{get, preview};
-use opsdeck_testkit::{process::ServerProcess, wait::wait_until};
+use crate::{
+    preview::{get, preview},
+    test_app::{ADMIN, KEYS},
+};
+use opsdeck_testkit::{catalog::issue, client, process::ServerProcess, wait::wait_until};
+use serde_json::{Value, json};
+use std::{fs, process::Command};
 
 fn assert_ok(server: &ServerProcess) {
     let response = get(server.address, "/api/v1/whoami");
@@ -30,5 +35,50 @@ async fn unread_log_does_not_block_requests() {
     let (server, _pipe) = ServerProcess::start_with_log_pipe(&mut preview()).await;
     for _ in 0..REQUESTS {
         assert_ok(&server);
+    }
+}
+
+#[tokio::test]
+async fn audit_event_is_one_masked_line() {
+    let mut incident = issue();
+    let identity = json!({
+        "apiVersion": "platform.chatcli.io/v1alpha1", "kind": "Issue", "metadata": {"name": "cart", "namespace": "shop"},
+    });
+    json_patch::merge(&mut incident, &identity);
+    for (setting, expected_lines) in [("true", 1), ("false", 0)] {
+        let directory = tempfile::TempDir::new().unwrap();
+        fs::write(directory.path().join("keys.yaml"), KEYS).unwrap();
+        fs::write(directory.path().join("issue.json"), incident.to_string()).unwrap();
+        let opsdeck = |args: &[&str]| {
+            let mut command = Command::new(env!("CARGO_BIN_EXE_opsdeck"));
+            command.args(args).current_dir(&directory).env_clear();
+            command.envs([("OPSDECK_DATA_DIR", "data"), ("OPSDECK_LOG_AUDIT_EVENTS", setting)]);
+            command
+        };
+        let imported = opsdeck(&["import", "--file", "issue.json"]).output().unwrap();
+        assert!(imported.status.success(), "{imported:?}");
+        let server = ServerProcess::start(&mut opsdeck(&[
+            "serve",
+            "--source",
+            "embedded",
+            "--api-keys-file",
+            "keys.yaml",
+        ]))
+        .await;
+        server.wait_until_ready().await;
+        let send = |method, target, body| client::send(server.address, method, target, &[("x-api-key", ADMIN)], body);
+        let body = r#"{"resolution": "leak of\npassword=hunter2"}"#;
+        let resolved = send("POST", "/api/v1/incidents/cart/resolve", body).unwrap();
+        assert_eq!(resolved.status, 200, "{resolved:?}");
+
+        let mut event = send("GET", "/api/v1/audit", "").unwrap().body["items"][0].clone();
+        // The log keeps its order, so a line of the event comes before that of a later request.
+        send("GET", "/api/v1/whoami", "").unwrap();
+        wait_until("the log is written", async || server.log().contains("/whoami")).await;
+        json_patch::merge(&mut event, &json!({"level": "INFO", "message": "audit event"}));
+        let log = server.log();
+        let lines: Vec<Value> = log.lines().filter_map(|line| line.parse().ok()).collect();
+        assert_eq!(lines, vec![event.clone(); expected_lines], "{log}");
+        assert!(event["detail"].as_str().unwrap().contains("password=***"), "{event}");
     }
 }

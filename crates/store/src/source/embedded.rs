@@ -9,12 +9,13 @@ pub(crate) use store::Upserted;
 pub use store::{Store, StoreError};
 
 use crate::{
+    audit_log,
     catalog::Catalog,
     lock,
     source::{Batch, CatalogUpdate, CommitFuture, Committed, Source, WriteError},
 };
 use jiff::Timestamp;
-use opsdeck_resources::{Change, Kind, Object, manifest};
+use opsdeck_resources::{AuditEvent, Change, Kind, Object, Typed as _, manifest};
 use serde_json::Value;
 use std::{
     fmt, fs, io, mem,
@@ -272,6 +273,9 @@ impl SyncedStore {
     }
 
     fn publish(&mut self, update: CatalogUpdate) {
+        for event in update.0.values().flatten().filter_map(AuditEvent::of) {
+            audit_log::write(event);
+        }
         update.publish(&self.catalog);
         self.poll();
     }

@@ -1,7 +1,10 @@
 //! Conditional writes to the cluster.
 
 use super::{Journal, Kubernetes, api, journal, manifest};
-use crate::source::{Batch, CommitFuture, Committed, Source, SyncState, WriteError};
+use crate::{
+    audit_log,
+    source::{Batch, CommitFuture, Committed, Source, SyncState, WriteError},
+};
 use hyper_util::client::legacy;
 use kube::{
     Api,
@@ -158,7 +161,13 @@ pub(super) async fn send(
                 ..PostParams::default()
             };
             let object = serde_json::from_value(object).map_err(kube::Error::SerdeError)?;
-            api.create(&params, &object).await?
+            let created = api.create(&params, &object).await?;
+            if address.kind == Kind::AuditEvent
+                && let Ok(event) = created.clone().try_parse()
+            {
+                audit_log::write(&event);
+            }
+            created
         }
         Verb::Patch(patch) => api.patch(name, &params, &merge_patch(patch)).await?,
         Verb::PatchStatus(patch) => api.patch_status(name, &params, &merge_patch(patch)).await?,
