@@ -14,21 +14,18 @@ fn check(bytes: &[u8]) {
     for (_, object) in manifest::read(bytes).unwrap_or_default() {
         assert!(manifest::depth(&object) <= 100);
         let stored: Value = serde_json::from_str(&object.to_string()).expect("a stored object can be read");
-        // The comment keeps the reader from taking the text for JSON.
-        let yaml = format!("# YAML\n{}", json!([stored]));
-        if is_plain(&yaml) && manifest::depth(&object) < 100 {
-            let json = manifest::read(json!([stored]).to_string().as_bytes());
-            assert_eq!(manifest::read(yaml.as_bytes()).unwrap(), json.unwrap());
+        // The comment keeps the reader from taking the text for JSON. YAML refuses some JSON, such
+        // as a key of more than 1024 characters, and has further line breaks outside of ASCII.
+        let json = json!([stored]).to_string();
+        if json.is_ascii()
+            && let Ok(as_yaml) = manifest::read(format!("# YAML\n{json}").as_bytes())
+        {
+            assert_eq!(as_yaml, manifest::read(json.as_bytes()).unwrap());
         }
         if let Ok(address) = manifest::address(&object) {
             let _ = Object::parse(address.kind, object);
         }
     }
-}
-
-/// YAML forbids some characters that JSON writes without an escape.
-fn is_plain(text: &str) -> bool {
-    text.is_ascii() && !text.contains('\x7f')
 }
 
 fn seeds() -> Vec<Vec<u8>> {
