@@ -68,7 +68,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         Some(address) => Some(bind("--metrics-listen", address).await?),
         None => None,
     };
-    let fixes = fixes::open(&config, &opened).await?;
+    let fixes = fixes::open(&config, &opened, catalog.snapshot().own_namespace()).await?;
     let logs = source::log_reader(&config).await?;
     let notifications = Arc::new(notifications::open(&config, &opened, started).await?);
     let explainer = explanations::open(&config, &opened).await?;

@@ -25,6 +25,8 @@ pub enum WarningKind {
     Access,
     /// The custom resources will soon be a burden for etcd.
     Storage,
+    /// A controller has set an object aside.
+    Controller,
     /// Incidents are ignored or cannot be stored, because of their namespace.
     Namespace,
 }

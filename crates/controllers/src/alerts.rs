@@ -57,8 +57,12 @@ impl Controller for Alerts {
                         relocation.run(context).await;
                     }
                     let ((snapshot, changed), now) = (feed.read().await, context.now());
+                    let isolation = context.isolation.clone();
                     // After a start or a storm, all incidents are read.
-                    let found = spawn_blocking(move || schedule_of(&changed_issues(&snapshot, changed.as_ref()), now));
+                    let found = spawn_blocking(move || {
+                        let issues = changed_issues(&snapshot, changed.as_ref());
+                        isolation.decide_all(issues, |issue| issue.address(), |issues| schedule_of(issues, now))
+                    });
                     schedule.extend(found.await?);
                     errors = update_due(context, &mut schedule).await;
                 }
@@ -105,7 +109,12 @@ async fn update_due(context: &Context, schedule: &mut Schedule) -> Vec<WriteErro
     while schedule.first().is_some_and(|(at, _)| *at <= now) {
         due.extend(schedule.pop_first().map(|(_, address)| address));
     }
-    let updates = stream::iter(due.clone()).map(|address| async { (update(context, &address).await, address) });
+    let updates = stream::iter(due.clone()).map(|address| async {
+        (
+            context.isolation.run(&address, update(context, &address)).await,
+            address,
+        )
+    });
     let (mut results, mut errors) = (updates.buffer_unordered(PARALLEL_WRITES), Vec::new());
     while !errors.last().is_some_and(WriteError::is_outage)
         && let Some((result, address)) = results.next().await

@@ -8,7 +8,7 @@ pub use hook::ApprovalHook;
 
 use crate::{
     Setup,
-    runtime::{Context, Controller, Problem, Run},
+    runtime::{Context, Controller, Isolation, Problem, Run},
 };
 use jiff::Timestamp;
 use opsdeck_domain::approvals::{decision, side_effects, step::Step};
@@ -95,7 +95,7 @@ impl Approvals {
             .as_ref()
             .is_none_or(|(retry_at, _)| *retry_at <= Instant::now())
         {
-            let written = write_due(&context.catalog, &context.writer, || context.now()).await;
+            let written = write_due(&context.catalog, &context.writer, &context.isolation, || context.now()).await;
             self.failed = written.err().map(|error| (Instant::now() + RETRY_DELAY, error));
         }
         self.failed
@@ -114,12 +114,17 @@ fn not_written(error: &WriteError) -> Problem {
 
 /// Stores the decisions that are due, and the side effects of earlier ones, including those that
 /// another leader has left. A request that cannot be written does not stop the others.
-async fn write_due(catalog: &Catalog, writer: &Writer, clock: impl Fn() -> Timestamp) -> Result<(), WriteError> {
+async fn write_due(
+    catalog: &Catalog,
+    writer: &Writer,
+    isolation: &Isolation,
+    clock: impl Fn() -> Timestamp,
+) -> Result<(), WriteError> {
     let mut result = Ok(());
     for address in open_requests(&catalog.snapshot()) {
         // The writes for the previous request take time, and can change the policy.
-        let steps = next_steps(&catalog.snapshot(), &address, clock());
-        match run_steps(writer, steps).await {
+        let steps = isolation.decide(&address, || next_steps(&catalog.snapshot(), &address, clock()));
+        match run_steps(writer, steps.unwrap_or_default()).await {
             Err(error) if error.is_outage() => return Err(error),
             other => result = result.and(other),
         }

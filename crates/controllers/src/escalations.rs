@@ -127,7 +127,8 @@ impl Escalations {
         let policies = self.policies(&snapshot);
         let due = queue.take(INCIDENTS_PER_ROUND, context.now());
         let reconciled = due.into_iter().map(|address| async {
-            let result = self.reconcile(&address, &snapshot, &policies, context).await;
+            let work = self.reconcile(&address, &snapshot, &policies, context);
+            let result = context.isolation.run(&address, work).await;
             (address, result)
         });
         let results: Vec<_> = stream::iter(reconciled)

@@ -11,7 +11,7 @@ pub use writes::write_incidents;
 
 use crate::{
     remediation::Latest,
-    runtime::{Context, Controller, Problem, Run},
+    runtime::{Context, Controller, Isolation, Problem, Run},
 };
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
@@ -22,6 +22,7 @@ use opsdeck_domain::incidents::{
     lifecycle::{IncidentTracker, Observation},
 };
 use opsdeck_domain::{alerts::evidence::AlertEvidence, fixes::Observed};
+use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_store::{catalog::Snapshot, source::BoxError};
 use std::{mem, sync::Arc, time::Duration};
 use tokio::{
@@ -104,7 +105,7 @@ impl Detector {
         }
         let now = context.now();
         let unread_kinds = self.watches.unread_kinds();
-        let diagnosed = self.diagnose(snapshot, now).await;
+        let diagnosed = self.diagnose(snapshot, context.isolation.clone(), now).await;
         let Diagnosed {
             cluster,
             diagnosis,
@@ -118,12 +119,14 @@ impl Detector {
             unread_kinds: &unread_kinds,
             time: now,
         };
+        let mut next =
+            |snapshot: &Snapshot| writes::next_isolated_writes(tracker, observation, snapshot, &context.isolation);
         let mut problem = None;
         if context.may_write() {
             if let Some(relocation) = &self.relocation {
                 relocation.run(context).await;
             }
-            let written = write_incidents(tracker, observation, &context.catalog, &context.writer).await;
+            let written = writes::write_until_done(next, now, &context.catalog, &context.writer).await;
             let of_alerts = alerts::write_evidence(&alerts, now, &context.catalog, &context.writer).await;
             problem = written.and(of_alerts).err().map(|error| Problem {
                 message: NOT_WRITTEN,
@@ -135,7 +138,7 @@ impl Detector {
             }
         } else {
             // A new leader must know since when a problem is gone.
-            writes::next_writes(tracker, observation, &context.catalog.snapshot());
+            next(&context.catalog.snapshot());
         }
         self.report(context, problem);
         if !self.latest.is_closed() {
@@ -162,13 +165,19 @@ impl Detector {
         Ok(())
     }
 
-    async fn diagnose(&mut self, snapshot: Arc<Snapshot>, now: Timestamp) -> Result<Diagnosed, BoxError> {
+    async fn diagnose(
+        &mut self,
+        snapshot: Arc<Snapshot>,
+        isolation: Isolation,
+        now: Timestamp,
+    ) -> Result<Diagnosed, BoxError> {
         let mut cluster = self.watches.cluster();
         self.watches.add_logs(&mut cluster, now).await;
         let diagnosed = spawn_blocking(move || {
             let started = Instant::now();
             let diagnosis = find_problems(&cluster, now);
-            let alerts = AlertEvidence::collect(snapshot.believed_issues(), &cluster, now);
+            let collect = |issues: &[&Issue]| AlertEvidence::collect(issues.iter().copied(), &cluster, now);
+            let alerts = isolation.decide_all(snapshot.believed_issues().collect(), |issue| issue.address(), collect);
             Diagnosed {
                 cluster,
                 diagnosis,

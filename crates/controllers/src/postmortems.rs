@@ -97,7 +97,11 @@ impl PostMortems {
         ended.retain(|issue| writing::resolved_at(issue) >= Some(since) && seen.insert(issue.address()));
         let mut result = Ok(());
         for issue in ended {
-            match write_postmortem(context, issue, since).await {
+            match context
+                .isolation
+                .run(&issue.address(), write_postmortem(context, issue, since))
+                .await
+            {
                 Err(error) if error.is_outage() => return Err(error),
                 // The update of the catalog starts the next round.
                 Err(WriteError::Conflict(..) | WriteError::Exists(_) | WriteError::NotFound(_)) => {}

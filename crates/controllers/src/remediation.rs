@@ -17,7 +17,7 @@ pub use reconcile::next_plan;
 use crate::runtime::{Context, Controller, Problem, Run};
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use opsdeck_domain::fixes::Observed;
-use opsdeck_resources::Kind;
+use opsdeck_resources::{Address, Kind};
 use opsdeck_store::{
     fixes::FixStore,
     source::{SyncState, WriteError},
@@ -136,7 +136,12 @@ async fn dispatch(worker: &Worker<'_>, has_control: &AtomicBool) -> Infallible {
         if context.may_write() && is_current && store.control().is_some() {
             queue.add_changed(&context.catalog, &snapshot, &plans);
             running.extend(queue.take_due().into_iter().map(|key| async move {
-                let result = worker.reconcile(&key).await;
+                let issue = Address {
+                    kind: Kind::Issue,
+                    namespace: key.0.clone(),
+                    name: key.1.clone(),
+                };
+                let result = context.isolation.run(&issue, worker.reconcile(&key)).await;
                 (key, result)
             }));
         } else {

@@ -8,6 +8,7 @@ mod changes;
 mod context;
 mod election;
 mod failures;
+mod isolation;
 mod status;
 #[cfg(test)]
 mod tests;
@@ -16,6 +17,7 @@ pub use changes::ChangeFeed;
 pub(crate) use changes::incident_of;
 pub use context::{Clock, Context, Problem};
 pub(crate) use failures::{WriteFailures, is_outdated};
+pub use isolation::{Isolation, Panicked};
 pub use status::Statuses;
 
 use crate::metrics::{self, OperatorMetrics};
@@ -27,6 +29,7 @@ use futures_util::{
 use opsdeck_cluster::lease::Candidate;
 use opsdeck_store::{
     catalog::Catalog,
+    set_aside::SetAside,
     source::{BoxError, Source},
     writer::Writer,
 };
@@ -68,6 +71,7 @@ pub struct Environment {
     pub candidate: Option<Candidate>,
     pub clock: Clock,
     pub metrics: OperatorMetrics,
+    pub set_aside: Arc<SetAside>,
 }
 
 /// The running controllers. They are aborted on drop.
@@ -89,7 +93,9 @@ impl Runtime {
             candidate,
             clock,
             metrics,
+            set_aside,
         } = environment;
+        let isolation = Isolation::new(catalog.clone(), clock.clone(), set_aside);
         let initial = if candidate.is_some() {
             Authority::FOLLOWER
         } else {
@@ -100,9 +106,18 @@ impl Runtime {
         let new_context = |name, acts_beside_operator| {
             let permission = Permission::new(authority.clone(), acts_beside_operator);
             let (catalog, source) = (catalog.clone(), source.clone());
-            Context::new(name, catalog, source, permission, clock.clone(), metrics.clone())
+            Context::new(
+                name,
+                catalog,
+                source,
+                permission,
+                clock.clone(),
+                metrics.clone(),
+                isolation.of(name),
+            )
         };
         tasks.spawn(metrics::count_changes(new_context("metrics", false)));
+        tasks.spawn(isolation.clone().synchronize());
         for (name, controller) in controllers {
             let Some(controller) = controller else {
                 entries.push((name, None));
@@ -115,7 +130,10 @@ impl Runtime {
             entries.push((name, Some(health)));
             tasks.spawn(supervise(controller, context));
         }
-        let (statuses, end_of_election) = (Statuses::new(authority, entries), CancellationToken::new());
+        let (statuses, end_of_election) = (
+            Statuses::new(authority, entries, Some(isolation)),
+            CancellationToken::new(),
+        );
         let election = candidate.map(|candidate| {
             tokio::spawn(election::run(
                 candidate,

@@ -7,7 +7,7 @@ pub use prometheus::{Prometheus, PrometheusUrl};
 
 use crate::{
     Setup,
-    runtime::{Context, Controller, Run, WriteFailures, is_outdated},
+    runtime::{Context, Controller, Panicked, Run, WriteFailures, is_outdated},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_domain::{
@@ -31,6 +31,7 @@ const TICK: Duration = Duration::from_millis(250);
 const MAX_PARALLEL_OBJECTIVES: usize = 16;
 const CONFLICT_RETRY_DELAY: SignedDuration = SignedDuration::from_secs(1);
 
+const PANICKED: &str = "Opsdeck has failed on this objective. The log of the server has the reason";
 const NOT_STORED: &str = "The status or an incident of an SLO cannot be stored. `opsdeck rbac` prints the \
     permissions that Opsdeck needs, and the log of the server has the reason.";
 
@@ -129,7 +130,16 @@ impl Objectives {
             });
             (schedule.measured, schedule.due) = (objective.clone(), None);
             let measurement = measure(objective.clone(), self.prometheus.clone(), snapshot.clone(), now);
-            term.measuring.spawn(measurement);
+            let (isolation, objective) = (context.isolation.clone(), objective.clone());
+            term.measuring.spawn(async move {
+                let measurement = async { Ok::<_, Panicked>(Some(measurement.await)) };
+                let measured = isolation.run(&objective.address(), measurement).await;
+                measured.ok().flatten().unwrap_or_else(|| Measured {
+                    objective,
+                    result: Err(Failure::InvalidSpec(PANICKED.into())),
+                    next_at: after(now, MAX_INTERVAL),
+                })
+            });
         }
     }
 
@@ -153,8 +163,8 @@ impl Term {
         let Some(current) = current.filter(|row| is_same(&row.object, &measured.objective)) else {
             return;
         };
-        let result = writes::store(context, &current.object, &measured.result, &mut schedule.written_at).await;
-        schedule.error = result.err();
+        let work = writes::store(context, &current.object, &measured.result, &mut schedule.written_at);
+        schedule.error = context.isolation.run(&address, work).await.err();
         if schedule.error.take_if(|error| is_outdated(error)).is_some() {
             schedule.due = Some(after(context.now(), CONFLICT_RETRY_DELAY));
         }

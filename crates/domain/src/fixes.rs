@@ -29,6 +29,7 @@ pub use observed::Observed;
 pub use opsdeck_api::fix::FixState;
 pub use record::{Approval, Execution, FixRecord, IncidentRef, Origin, Plan, Proposed, Step, StepKind};
 pub use settings::{Mode, Settings, freeze_of};
+pub use terms::former_node_policy;
 
 use crate::incidents::manifest::{MANAGED_BY_LABEL, MANAGER};
 use opsdeck_resources::{Action, ActionType, PlanState, RemediationPlan, Typed};

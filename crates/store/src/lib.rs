@@ -9,6 +9,7 @@ pub mod fixes;
 pub mod json;
 pub mod notifications;
 pub mod relocation;
+pub mod set_aside;
 pub mod source;
 pub mod writer;
 

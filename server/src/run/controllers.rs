@@ -25,9 +25,14 @@ use opsdeck_controllers::{
     retention::Retention,
     runtime::{Clock, Environment, Runtime},
 };
-use opsdeck_store::{catalog::Catalog, relocation::RelocationStore, source::kubernetes::operator_namespace};
+use opsdeck_store::{
+    catalog::Catalog, document::Location, relocation::RelocationStore, set_aside::SetAside,
+    source::kubernetes::operator_namespace,
+};
 use std::sync::Arc;
 use tokio::sync::watch;
+
+const FAILURES_FILE: &str = "failures.json";
 
 /// Returns the running controllers, the latest result of the diagnosis, and the intake of alerts.
 pub(super) async fn start(
@@ -80,6 +85,7 @@ pub(super) async fn start(
         candidate: candidate(config, opened).await?,
         clock: Clock::system(),
         metrics: metrics.operator.clone(),
+        set_aside: Arc::new(set_aside(config, opened).await?),
     };
     Ok((Runtime::start(environment, setup.controllers()), diagnosis, alerts))
 }
@@ -124,6 +130,18 @@ async fn relocation(config: &Config, opened: &Opened) -> Result<Option<Arc<Reloc
     let (client, secret) = (access.config().await?.client().await?, &config.notifications.secret);
     let store = RelocationStore::new(client, &operator_namespace(), secret, namespaces.clone());
     Ok(Some(Arc::new(Relocation::new(store))))
+}
+
+/// The counts of failures lie beside the key of the fixes.
+async fn set_aside(config: &Config, opened: &Opened) -> Result<SetAside, ConfigError> {
+    Ok(SetAside::new(match (&opened.file, &config.source) {
+        (Some(file), _) => Location::file(file.with_file_name(FAILURES_FILE)),
+        (None, SourceConfig::Cluster { access, .. }) => {
+            let client = access.config().await?.client().await?;
+            Location::secret(client, &operator_namespace(), &config.fixes.secret)
+        }
+        (None, _) => Location::default(),
+    }))
 }
 
 /// Returns None if no namespace is managed.

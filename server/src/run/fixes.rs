@@ -5,7 +5,7 @@ use crate::config::{Config, ConfigError, DiagnosisInput, SourceConfig};
 use jiff::SignedDuration;
 use opsdeck_cluster::executor::Executor;
 use opsdeck_controllers::Name;
-use opsdeck_domain::{fixes::Settings, tenancy::EMBEDDED_NAMESPACE};
+use opsdeck_domain::fixes::Settings;
 use opsdeck_remediation::{Rights, proof::ProofTimes};
 use opsdeck_store::{
     document::Location,
@@ -28,7 +28,7 @@ pub(super) struct Fixes {
     pub executor: Option<Executor>,
 }
 
-pub(super) async fn open(config: &Config, opened: &Opened) -> Result<Fixes, ConfigError> {
+pub(super) async fn open(config: &Config, opened: &Opened, own_namespace: &str) -> Result<Fixes, ConfigError> {
     let without_cluster = |store| Fixes {
         store: Arc::new(store),
         executor: None,
@@ -58,13 +58,8 @@ pub(super) async fn open(config: &Config, opened: &Opened) -> Result<Fixes, Conf
         None if matches!(config.source, SourceConfig::Diagnosed(_)) => Location::default(),
         None => Location::secret(executor.client.clone(), &operator_namespace(), &config.fixes.secret),
     };
-    let is_embedded = opened.file.is_some() || matches!(config.source, SourceConfig::Diagnosed(_));
     let settings = Settings {
-        own_namespace: if is_embedded {
-            EMBEDDED_NAMESPACE.into()
-        } else {
-            operator_namespace()
-        },
+        own_namespace: own_namespace.to_owned(),
         ..config.fixes.settings.clone()
     };
     Ok(Fixes {

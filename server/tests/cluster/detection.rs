@@ -87,6 +87,7 @@ impl DetectingReplica {
             candidate: Some(Candidate::connect(&access, &lease).await.unwrap()),
             clock: Clock::new(clock),
             metrics: Default::default(),
+            set_aside: Default::default(),
         };
         let runtime = Runtime::start(environment, vec![("incidents", Some(Box::new(detector)))]);
         Self {

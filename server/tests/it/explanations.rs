@@ -97,6 +97,7 @@ impl Installation {
             candidate: None,
             clock: Clock::system(),
             metrics: metrics.operator.clone(),
+            set_aside: Default::default(),
         };
         let runtime = Runtime::start(
             environment,

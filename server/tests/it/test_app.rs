@@ -152,6 +152,7 @@ impl TestApp {
             candidate: None,
             clock: Clock::system(),
             metrics: metrics.operator.clone(),
+            set_aside: Default::default(),
         };
         let runtime = Runtime::start(environment, setup.controllers());
         let app = App {

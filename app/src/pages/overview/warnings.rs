@@ -32,5 +32,10 @@ fn notice(warning: &Value) -> AnyView {
         "" => message.to_owned(),
         pod => format!("{pod}: {message}"),
     };
-    settings_notice("notice bad", &message, "access")
+    let section = match text(warning, "/type") {
+        "controller" => "controllers",
+        "namespace" => "cluster",
+        _ => "access",
+    };
+    settings_notice("notice bad", &message, section)
 }

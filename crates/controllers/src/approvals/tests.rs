@@ -1,5 +1,5 @@
 use super::{ApprovalHook, Approvals, next_change, write_due};
-use crate::runtime::{Clock, Environment, Runtime};
+use crate::runtime::{Clock, Environment, Isolation, Runtime};
 use jiff::Timestamp;
 use opsdeck_api::controller::ControllerState;
 use opsdeck_resources::{
@@ -168,7 +168,9 @@ async fn rejection_is_recorded_on_plan() {
 #[tokio::test]
 async fn expiry_leaves_plan_waiting() {
     let (catalog, store) = store().await;
-    write_due(&catalog, &Writer::new(store), overdue).await.unwrap();
+    write_due(&catalog, &Writer::new(store), &Isolation::default(), overdue)
+        .await
+        .unwrap();
     assert_eq!(
         stored(&catalog, "first").status.as_ref().unwrap().state,
         ApprovalState::Expired
@@ -234,7 +236,7 @@ impl Source for Dying {
 async fn lead(catalog: &Catalog, source: Arc<dyn Source>) -> Result<(), WriteError> {
     let writer = Writer::new(source);
     for _ in 0..3 {
-        write_due(catalog, &writer, overdue).await?;
+        write_due(catalog, &writer, &Isolation::default(), overdue).await?;
     }
     Ok(())
 }
@@ -367,7 +369,9 @@ async fn outdated_policy_decides_nothing() {
 #[tokio::test]
 async fn side_effects_wait_for_unseen_plan() {
     let (catalog, store) = store_with_votes().await;
-    write_due(&catalog, &Writer::new(store.clone()), noon).await.unwrap();
+    write_due(&catalog, &Writer::new(store.clone()), &Isolation::default(), noon)
+        .await
+        .unwrap();
     let without_plan = frozen([stored(&catalog, "first")], Some(&catalog));
     without_plan.reset(Kind::RemediationPlan, Vec::new(), noon());
     lead(&without_plan, store.clone()).await.unwrap();
@@ -380,7 +384,9 @@ async fn deleted_objects_do_not_block_decisions() {
     for (kind, name) in [(Kind::ApprovalRequest, "first"), (Kind::ApprovalPolicy, "shop-changes")] {
         let (catalog, store) = store_with_votes().await;
         for _ in 0..2 {
-            write_due(&catalog, &Writer::new(store.clone()), noon).await.unwrap();
+            write_due(&catalog, &Writer::new(store.clone()), &Isolation::default(), noon)
+                .await
+                .unwrap();
         }
         assert_eq!(totals(&catalog).total_approved, 1);
         let address = Address {
@@ -421,7 +427,9 @@ async fn decision_of_operator_is_left_alone() {
     let mut decided = json!(*stored(&catalog, "first"));
     decided["status"] = json!({"state": "Approved", "approvedAt": WHEN, "autoApproved": false});
     store.load(vec![decided]).await.unwrap();
-    write_due(&catalog, &Writer::new(store), noon).await.unwrap();
+    write_due(&catalog, &Writer::new(store), &Isolation::default(), noon)
+        .await
+        .unwrap();
     assert_eq!((audit_events(&catalog).len(), totals(&catalog).total_approved), (0, 0));
 }
 
@@ -435,6 +443,7 @@ async fn failed_expiry_is_reported_and_retried() {
         candidate: None,
         clock: Clock::new(overdue),
         metrics: Default::default(),
+        set_aside: Default::default(),
     };
     let runtime = Runtime::start(environment, vec![("approvals", Some(Box::new(Approvals::default())))]);
     let state = || runtime.statuses().report().controllers[0].state;

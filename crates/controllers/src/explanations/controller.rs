@@ -135,7 +135,8 @@ impl Worker<'_> {
         });
         let has_automatic = pending.iter().any(|(_, record)| record.requested_by.is_none());
         for (issue, record) in pending {
-            result = result.and(self.advance(context, issue, record).await);
+            let work = self.advance(context, issue, record);
+            result = result.and(context.isolation.run(&issue.address(), work).await);
         }
         if self.explainer.settings.is_automatic && !has_automatic && self.paused_until.is_none_or(|end| end <= now) {
             result = result.and(automatic::request(self.explainer, context, &snapshot, issues).await);

@@ -1,6 +1,6 @@
 //! Brings the stored incidents up to date with the findings of one diagnosis.
 
-use crate::{Name, retention::is_name_used};
+use crate::{Name, retention::is_name_used, runtime::Isolation};
 use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
 use opsdeck_api::incident::NUMBER_LABEL;
@@ -33,7 +33,7 @@ pub async fn write_incidents(
     catalog: &Catalog,
     writer: &Writer,
 ) -> Result<(), WriteError> {
-    let next = |snapshot: &Snapshot| next_writes(tracker, observation, snapshot);
+    let next = |snapshot: &Snapshot| next_writes(tracker, observation, snapshot, all_issues(snapshot));
     write_until_done(next, observation.time, catalog, writer).await
 }
 
@@ -84,17 +84,41 @@ pub(super) async fn write_until_done(
     first_error.map_or(Ok(()), Err)
 }
 
-pub(super) fn next_writes(
+/// Leaves out the Issues on which the decision panics. Their problems get new incidents.
+pub(super) fn next_isolated_writes(
     tracker: &mut IncidentTracker,
     observation: Observation<'_>,
     snapshot: &Snapshot,
+    isolation: &Isolation,
+) -> Vec<IncidentWrite> {
+    let decision = |issues: &[&Issue]| {
+        let mut tracker = tracker.clone();
+        (
+            next_writes(&mut tracker, observation, snapshot, issues.to_vec()),
+            tracker,
+        )
+    };
+    let writes;
+    (writes, *tracker) = isolation.decide_all(all_issues(snapshot), |issue| issue.address(), decision);
+    writes
+}
+
+fn all_issues(snapshot: &Snapshot) -> Vec<&Issue> {
+    snapshot.table::<Issue>().iter().map(|row| &*row.object).collect()
+}
+
+fn next_writes<'a>(
+    tracker: &mut IncidentTracker,
+    observation: Observation<'_>,
+    snapshot: &'a Snapshot,
+    issues: Vec<&'a Issue>,
 ) -> Vec<IncidentWrite> {
     let insights = snapshot.table::<AIInsight>();
     let stored = StoredIncidents {
-        issues: snapshot.table::<Issue>().iter().map(|row| &*row.object).collect(),
+        issues,
         own_namespace: snapshot.own_namespace(),
         insight_at: &|at: &Address| insights.get(&at.namespace, &at.name).map(|row| &*row.object),
-        is_name_used: &|at: &Address| is_name_used(snapshot, at, observation.time),
+        is_name_used: &|at: &Address| snapshot.metadata(at).is_some() || is_name_used(snapshot, at, observation.time),
     };
     let mut writes = tracker.next_writes(observation, &stored);
     // The proof of a fix decides whether its incident is resolved.

@@ -8,14 +8,14 @@ use super::{
     reconcile::{Reconciled, reconcile},
     requests::{Failure, Requests},
 };
-use crate::runtime::{ChangeFeed, Context};
-use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
+use crate::runtime::{ChangeFeed, Context, Panicked};
+use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use opsdeck_cluster::instances::Watches;
 use opsdeck_domain::metrics::{RECONCILIATION_TIME, RECONCILIATIONS};
 use opsdeck_instances::{InstanceName, Probe};
 use opsdeck_resources::{Instance, Kind, Typed as _};
 use opsdeck_store::{catalog::Snapshot, source::SyncState};
-use std::{collections::BTreeMap, panic::AssertUnwindSafe, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep_until};
 
 const MAX_CONCURRENT_INSTANCES: usize = 16;
@@ -142,14 +142,13 @@ async fn run(
 ) -> Finished {
     let started = Instant::now();
     let mut requests = Requests::new(context, &controller.cluster, watches, &key);
-    let reconciled = AssertUnwindSafe(reconcile(
-        &mut requests,
-        &controller.settings,
-        &instance,
-        probe.as_ref(),
-    ));
-    // One Instance must not stop the others. The panic hook has printed the message.
-    let result = (reconciled.catch_unwind().await).unwrap_or_else(|_| Err(Failure::Unavailable("panic".into())));
+    let work = async {
+        reconcile(&mut requests, &controller.settings, &instance, probe.as_ref())
+            .await
+            .map(Some)
+    };
+    let result = context.isolation.run(&instance.address(), work).await;
+    let result = result.and_then(|reconciled| reconciled.ok_or(Failure::Unavailable("set aside".into())));
     let has_changed = requests.audit(&instance).await;
     let label = match &result {
         Ok(Reconciled {
@@ -166,5 +165,11 @@ async fn run(
         key,
         result,
         has_changed,
+    }
+}
+
+impl From<Panicked> for Failure {
+    fn from(_: Panicked) -> Self {
+        Self::Unavailable("panic".into())
     }
 }

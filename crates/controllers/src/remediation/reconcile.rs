@@ -1,7 +1,7 @@
 //! One round for one incident: a step of each fix, the derived objects, and the next proposal.
 
 use super::{FixCluster, Latest, Remediation, queue::IncidentKey};
-use crate::runtime::Context;
+use crate::runtime::{Context, Panicked};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_cluster::executor::{ExecutorError, FixContext};
 use opsdeck_domain::fixes::{
@@ -177,16 +177,18 @@ impl<'a> Worker<'a> {
         round.incident.open_issues = &open_issues;
         let (round, incident, mut result) = (&round, &round.incident, Ok(()));
         for plan in incident.plans().collect::<Vec<_>>() {
-            let step = match plan.record.state {
-                _ if !plan.is_intact => self.save(plan, waiting::restored(plan, incident.now)).await.map(drop),
-                FixState::Preparing => self.prepare(plan, round).await,
-                FixState::Applying | FixState::Undoing => self.continue_applying(plan, incident).await,
-                FixState::WaitingForMerge => self.await_merge(plan, incident).await,
-                FixState::Verifying => self.prove(plan, incident).await,
-                _ if plan.record.is_waiting() => self.wait(plan, incident).await,
-                _ => self.save(plan, incident.after_undo(plan)).await.map(drop),
+            let step = async {
+                match plan.record.state {
+                    _ if !plan.is_intact => self.save(plan, waiting::restored(plan, incident.now)).await.map(drop),
+                    FixState::Preparing => self.prepare(plan, round).await,
+                    FixState::Applying | FixState::Undoing => self.continue_applying(plan, incident).await,
+                    FixState::WaitingForMerge => self.await_merge(plan, incident).await,
+                    FixState::Verifying => self.prove(plan, incident).await,
+                    _ if plan.record.is_waiting() => self.wait(plan, incident).await,
+                    _ => self.save(plan, incident.after_undo(plan)).await.map(drop),
+                }
             };
-            result = result.and(step);
+            result = result.and(self.context.isolation.run(&plan.object.address(), step).await);
         }
         result
     }
@@ -398,6 +400,12 @@ impl From<WriteError> for Interruption {
             WriteError::Conflict(..) | WriteError::Exists(_) | WriteError::NotFound(_) => Self::Contended,
             error => Self::Write(error),
         }
+    }
+}
+
+impl From<Panicked> for Interruption {
+    fn from(panicked: Panicked) -> Self {
+        Self::Write(panicked.into())
     }
 }
 

@@ -111,6 +111,7 @@ async fn apply_fix(cluster: SilentCluster) -> FixRecord {
         candidate: None,
         clock: Clock::new(move || clock.now()),
         metrics: Default::default(),
+        set_aside: Default::default(),
     };
     let controller = Remediation {
         store: store.clone(),

@@ -1,6 +1,7 @@
 //! The part of the runtime that a controller sees.
 
 use super::{
+    Isolation,
     authority::{Guarded, Permission},
     status::Health,
 };
@@ -32,6 +33,8 @@ pub struct Context {
     /// Refuses writes while [`Context::may_write`] is false.
     pub writer: Writer,
     pub metrics: OperatorMetrics,
+    /// Every step that reads what others have stored runs inside it.
+    pub isolation: Isolation,
     name: &'static str,
     source: Arc<dyn Source>,
     clock: Clock,
@@ -70,6 +73,7 @@ impl Context {
         permission: Permission,
         clock: Clock,
         metrics: OperatorMetrics,
+        isolation: Isolation,
     ) -> Self {
         let guarded = Guarded {
             source: source.clone(),
@@ -79,6 +83,7 @@ impl Context {
             catalog,
             writer: Writer::new(Arc::new(guarded)),
             metrics,
+            isolation,
             name,
             source,
             clock,

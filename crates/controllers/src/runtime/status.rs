@@ -1,7 +1,11 @@
 //! The state of the controllers, for the API and the metrics.
 
-use super::authority::{Authority, Permission, Role};
+use super::{
+    Isolation,
+    authority::{Authority, Permission, Role},
+};
 use opsdeck_api::controller::{ControllerReport, ControllerState, ControllerStatus};
+use opsdeck_resources::Address;
 use std::{
     mem,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -20,6 +24,7 @@ pub struct Statuses {
     authority: watch::Receiver<Authority>,
     /// None for a controller that is off.
     controllers: Vec<(&'static str, Option<Health>)>,
+    isolation: Option<Isolation>,
 }
 
 /// The state of one controller. Clones share it.
@@ -39,8 +44,21 @@ struct Failures {
 // === impl Statuses ===
 
 impl Statuses {
-    pub(super) fn new(authority: watch::Receiver<Authority>, controllers: Vec<(&'static str, Option<Health>)>) -> Self {
-        Self { authority, controllers }
+    pub(super) fn new(
+        authority: watch::Receiver<Authority>,
+        controllers: Vec<(&'static str, Option<Health>)>,
+        isolation: Option<Isolation>,
+    ) -> Self {
+        Self {
+            authority,
+            controllers,
+            isolation,
+        }
+    }
+
+    /// Returns the objects that a controller skips because it has failed on them, and its name.
+    pub fn set_aside(&self) -> Vec<(String, Address)> {
+        self.isolation.iter().flat_map(Isolation::all).collect()
     }
 
     pub(super) fn are_all_off(&self) -> bool {
@@ -92,7 +110,7 @@ impl Statuses {
 
 impl Default for Statuses {
     fn default() -> Self {
-        Self::new(watch::channel(Authority::SOLE).1, Vec::new())
+        Self::new(watch::channel(Authority::SOLE).1, Vec::new(), None)
     }
 }
 

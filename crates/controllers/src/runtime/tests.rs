@@ -111,6 +111,7 @@ fn start(controller: impl Controller + 'static) -> (Runtime, Arc<SlowSource>) {
         candidate: None,
         clock: Clock::new(noon),
         metrics: Default::default(),
+        set_aside: Default::default(),
     };
     let runtime = Runtime::start(environment, vec![("test", Some(Box::new(controller))), ("other", None)]);
     (runtime, source)
@@ -152,6 +153,7 @@ fn context_with(authority: watch::Receiver<Authority>, beside_operator: bool) ->
             permission,
             Clock::new(noon),
             OperatorMetrics::default(),
+            Default::default(),
         ),
         source,
     )

@@ -1,6 +1,6 @@
 //! The terms of a fix: the strictest rule of all its parts, in all policies that have a say.
 
-use super::{FixRecord, Mode, Origin, incident::Incident};
+use super::{FixRecord, Mode, Origin, Settings, incident::Incident};
 use crate::approvals::{
     part::{ANY_SEVERITY, Part},
     terms::{Evidence, Terms},
@@ -151,6 +151,40 @@ impl Incident<'_> {
         severities.dedup();
         severities
     }
+}
+
+/// Returns a policy outside Opsdeck's namespace that looks meant for nodes, unless Opsdeck's
+/// namespace has a rule for them. Earlier releases stored the incidents of nodes in `default`.
+pub fn former_node_policy<'a>(
+    policies: impl Iterator<Item = &'a ApprovalPolicy>,
+    settings: &Settings,
+) -> Option<&'a ApprovalPolicy> {
+    use ActionType::{CordonNode, DrainNode, UncordonNode};
+    let rules_for_nodes = |policy: &'a ApprovalPolicy| {
+        let actions = [CordonNode, UncordonNode, DrainNode].into_iter();
+        actions.flat_map(move |action| {
+            ANY_SEVERITY.into_iter().filter_map(move |severity| {
+                let part = Part {
+                    action: &action,
+                    kind: "Node",
+                    namespace: "",
+                    severity: &severity,
+                };
+                part.rule(policy)
+            })
+        })
+    };
+    let is_meant_for_nodes = |policy: &&'a ApprovalPolicy| {
+        let is_selective =
+            |rule: &ApprovalRule| rule.matches.action_types.len() + rule.matches.resource_kinds.len() > 0;
+        rules_for_nodes(policy).any(|rule| policy.namespace() == "default" || is_selective(rule))
+    };
+    let (own, others): (Vec<_>, Vec<_>) = policies.partition(|policy| policy.namespace() == settings.own_namespace);
+    let is_covered = own.into_iter().flat_map(rules_for_nodes).next().is_some();
+    others
+        .into_iter()
+        .find(is_meant_for_nodes)
+        .filter(|_| settings.covers("") && !is_covered)
 }
 
 /// Returns whether a manifest can have named a Job that does not belong to the target.

@@ -77,7 +77,7 @@ pub enum IncidentWrite {
 }
 
 /// Compares findings with the stored incidents.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct IncidentTracker {
     /// Open incidents without a finding, and since when.
     recovering: BTreeMap<Address, Timestamp>,

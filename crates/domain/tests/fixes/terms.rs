@@ -5,7 +5,7 @@ use opsdeck_api::policy::REQUIRE_SIGN_IN;
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{
     approvals::{ApprovalContext, evaluate::Outcome, terms::Terms},
-    fixes::{FixRecord, FixState, IncidentRef, Mode, Origin, incident::Incident, waiting},
+    fixes::{FixRecord, FixState, IncidentRef, Mode, Origin, former_node_policy, incident::Incident, waiting},
 };
 use opsdeck_remediation::{DryRun, FixContext, Objects, PreparedFix, Query, Rights, Stop, actions};
 use opsdeck_resources::{Action, ActionType as A, ApprovalMode, ApprovalPolicy, Issue, Severity, Typed as _};
@@ -270,6 +270,28 @@ fn only_own_policies_decide_about_nodes() {
     }
     let blocking = [policy("shop", json!([quorum(json!({}))]))];
     assert_eq!(Case::new(&[field()], &blocking).on_node().terms().required, 1);
+}
+
+#[test]
+fn misplaced_node_policy_is_found() {
+    let (all, drains) = (
+        json!([quorum(json!({}))]),
+        json!([quorum(json!({"actionTypes": ["DrainNode"]}))]),
+    );
+    for (policies, rights, expected) in [
+        (vec![policy("default", all.clone())], Rights::All, true),
+        (vec![policy("shop", drains.clone())], Rights::All, true),
+        (vec![policy("shop", all.clone())], Rights::All, false),
+        (vec![policy("default", all.clone())], Rights::Workloads, false),
+        (
+            vec![policy("default", all), policy("opsdeck", drains)],
+            Rights::All,
+            false,
+        ),
+    ] {
+        let found = former_node_policy(policies.iter(), &settings(rights, Mode::Approve));
+        assert_eq!(found.is_some(), expected, "{policies:?}");
+    }
 }
 
 #[test]

@@ -8,8 +8,8 @@ use opsdeck_api::{
     warning::{Warning, WarningKind},
 };
 use opsdeck_controllers::retention::usage;
-use opsdeck_domain::{incidents::lifecycle::is_open, retention::usage::is_high};
-use opsdeck_resources::{Issue, Typed as _};
+use opsdeck_domain::{fixes, incidents::lifecycle::is_open, retention::usage::is_high};
+use opsdeck_resources::{ApprovalPolicy, Issue, Typed as _};
 use std::env;
 
 const SET_RETENTION: &str = "Old objects will soon be a burden for etcd. Set `--keep-incidents` and \
@@ -29,6 +29,8 @@ pub(crate) async fn list_warnings(request: ApiRequest) -> Result<Response, Error
         warnings.extend(request.app.access.problems().into_iter().map(access_warning));
         warnings.extend(storage_warning(&request));
         warnings.extend(namespace_warning(&request));
+        warnings.extend(node_policy_warning(&request));
+        warnings.extend(set_aside_warning(&request));
     }
     json(&List::whole("WarningList", warnings))
 }
@@ -66,6 +68,39 @@ fn namespace_warning(request: &ApiRequest) -> Option<Warning> {
     };
     Some(Warning {
         kind: WarningKind::Namespace,
+        message,
+        pod: String::new(),
+        usage: None,
+    })
+}
+
+/// Earlier releases took the policies for a node from the namespace of its incident.
+fn node_policy_warning(request: &ApiRequest) -> Option<Warning> {
+    let (settings, snapshot) = (&request.app.fixes.settings, request.snapshot());
+    let policies = snapshot.table::<ApprovalPolicy>().iter().map(|row| &*row.object);
+    let (former, own) = (fixes::former_node_policy(policies, settings)?, &settings.own_namespace);
+    let message = format!(
+        "{} does not apply to fixes of nodes, so one vote approves them. Create an ApprovalPolicy for nodes in {own}.",
+        former.address()
+    );
+    Some(Warning {
+        kind: WarningKind::Namespace,
+        message,
+        pod: String::new(),
+        usage: None,
+    })
+}
+
+fn set_aside_warning(request: &ApiRequest) -> Option<Warning> {
+    let objects = request.app.controllers.set_aside();
+    let (controller, object) = objects.first()?;
+    let message = format!(
+        "The controller {controller} has failed three times on {object}, and skips it. Objects set aside: {}. The \
+         log of the server has the reason. Correct or delete the object.",
+        objects.len()
+    );
+    Some(Warning {
+        kind: WarningKind::Controller,
         message,
         pod: String::new(),
         usage: None,

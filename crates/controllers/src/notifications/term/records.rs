@@ -16,7 +16,7 @@ use opsdeck_domain::{
         timing::later,
     },
 };
-use opsdeck_resources::{AIInsight, ApprovalRequest, Issue, Severity, Typed as _};
+use opsdeck_resources::{AIInsight, Address, ApprovalRequest, Issue, Kind, Severity, Typed as _};
 use opsdeck_store::{
     catalog::{Snapshot, project::approval_context},
     fixes::of_incident,
@@ -109,7 +109,19 @@ impl Term<'_> {
             let Some(key) = self.queue.take_due(now) else { break };
             // The end of its write queues the incident again.
             if !self.writing.contains(&key) {
-                self.reconcile(key, snapshot, now);
+                let (context, (namespace, name)) = (self.context, key.clone());
+                let issue = Address {
+                    kind: Kind::Issue,
+                    namespace,
+                    name,
+                };
+                if context
+                    .isolation
+                    .decide(&issue, || self.reconcile(key.clone(), snapshot, now))
+                    .is_none()
+                {
+                    self.queue.add_at(key, later(now, RETRY_DELAY));
+                }
             }
         }
         self.queue.next_at(now)

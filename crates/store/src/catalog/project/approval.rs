@@ -4,9 +4,9 @@ use super::incident::urgency;
 use crate::catalog::{Context, Indexed, Project, Projection};
 use opsdeck_domain::{
     approvals::{ApprovalContext, item::approval_item},
-    redaction, tenancy,
+    fixes, redaction, tenancy,
 };
-use opsdeck_resources::{ApprovalRequest, ApprovalState, Typed as _};
+use opsdeck_resources::{ApprovalPolicy, ApprovalRequest, ApprovalState, Typed as _};
 use std::sync::Arc;
 
 const CHAOS_EXPERIMENT: &str = "platform.chatcli.io/chaos-experiment";
@@ -18,7 +18,7 @@ pub fn approval_context<'a>(request: &ApprovalRequest, catalog: &Context<'a>) ->
     let experiment = request.label(CHAOS_EXPERIMENT).unwrap_or_default();
     let mut context = ApprovalContext {
         policy: get(catalog, namespace, &spec.policy_ref),
-        floor: Vec::new(),
+        floor: floor(request, catalog),
         issue: get(catalog, namespace, issue),
         plan: get(catalog, namespace, &spec.remediation_plan_ref),
         insight: get(catalog, namespace, &format!("{issue}-insight")),
@@ -30,6 +30,18 @@ pub fn approval_context<'a>(request: &ApprovalRequest, catalog: &Context<'a>) ->
         .filter(|target| target.kind == "Deployment" && tenancy::has_say(namespace, target, catalog.own_namespace()))
         .and_then(|target| get(catalog, &target.namespace, &target.name));
     context
+}
+
+/// The record of a fix has the floor in its terms.
+fn floor<'a>(request: &ApprovalRequest, catalog: &Context<'a>) -> Vec<&'a ApprovalPolicy> {
+    if request.current_state() != ApprovalState::Pending || fixes::is_managed(request) {
+        return Vec::new();
+    }
+    let own = catalog.own_namespace();
+    let policies = catalog.all::<ApprovalPolicy>().map(Arc::as_ref);
+    policies
+        .filter(|policy| policy.namespace() == own && own != request.namespace())
+        .collect()
 }
 
 fn get<'a, K: Indexed>(catalog: &Context<'a>, namespace: &str, name: &str) -> Option<&'a K> {
