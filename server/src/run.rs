@@ -19,6 +19,7 @@ use crate::{
 };
 use axum::BoxError;
 use jiff::Timestamp;
+use opsdeck_controllers::Name;
 use opsdeck_store::{catalog::Catalog, source::kubernetes::WRITE_TIMEOUT};
 use std::{
     future::pending,
@@ -82,6 +83,13 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         &metrics,
     )
     .await?;
+    // A second installation that only shows the incidents must leave their signatures alone.
+    let writers = [Name::Notifications, Name::Escalations, Name::Explanations];
+    let writes_records = writers.iter().any(|name| config.controllers.contains(name));
+    if let Some(signing) = opened.source.signing().filter(|_| writes_records) {
+        let statuses = controllers.statuses();
+        signing.repair_while(move || statuses.report().leader);
+    }
     let app = Arc::new(App {
         base_path: config.base_path,
         controllers: controllers.statuses(),

@@ -29,4 +29,6 @@ pub enum WarningKind {
     Controller,
     /// Incidents are ignored or cannot be stored, because of their namespace.
     Namespace,
+    /// Records of incidents cannot be read, or are not protected by a signature.
+    Records,
 }

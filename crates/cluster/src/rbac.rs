@@ -64,13 +64,8 @@ pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissi
     )];
     let mut own_rules = [KEY_RULES, LEADER_RULES].concat();
     // The state of the notification channels; the journal of audited writes; the key that signs
-    // fixes, and the freezes.
-    let secrets = [
-        ("opsdeck-notifications", true),
-        ("opsdeck-audit", true),
-        ("opsdeck-fixes", permissions.diagnosis),
-    ];
-    for (name, _) in secrets.into_iter().filter(|(_, is_needed)| *is_needed) {
+    // fixes and records, and the freezes.
+    for name in ["opsdeck-notifications", "opsdeck-audit", "opsdeck-fixes"] {
         own_rules.push_str(&format!(
             "- apiGroups: [\"\"]\n  resources: [secrets]\n  resourceNames: [{name}]\n  verbs: [get, patch]\n"
         ));

@@ -6,14 +6,14 @@ mod statuses;
 
 use crate::{
     Name, Setup,
-    notifications::Directory,
+    notifications::{Directory, Kept},
     runtime::{ChangeFeed, Context, Controller, Run, WriteFailures, is_outdated},
 };
 use futures_util::{StreamExt as _, stream};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_domain::{
     audit::Author,
-    reminder::{self, Inputs, Policies, Scoped, Step},
+    reminder::{self, Inputs, Policies, RECORD, Record, Scoped, Step},
     status::{conditional, whole_second},
 };
 use opsdeck_resources::{Address, Issue, Kind};
@@ -138,7 +138,10 @@ impl Escalations {
         for (address, result) in results {
             let after = |delay| context.now().checked_add(delay).ok();
             match result {
-                Ok(due) => queue.schedule(address, due, None),
+                Ok((due, kept)) => {
+                    let (retry_at, error) = kept.map(|Kept { retry_at, error }| (retry_at, error)).unzip();
+                    queue.schedule(address, due.into_iter().chain(retry_at).min(), error);
+                }
                 Err(error) if is_outdated(&error) => queue.schedule(address, after(CONFLICT_RETRY_DELAY), None),
                 Err(error) => queue.schedule(address, after(RETRY_DELAY), Some(error)),
             }
@@ -152,10 +155,12 @@ impl Escalations {
         snapshot: &Snapshot,
         policies: &Policies,
         context: &Context,
-    ) -> Result<Option<Timestamp>, WriteError> {
+    ) -> Result<(Option<Timestamp>, Option<Kept>), WriteError> {
+        let unstored = &self.directory.activity.unstored;
         let issue = snapshot.table::<Issue>().get(namespace, name).map(|row| &row.object);
         let Some(issue) = issue.filter(|issue| snapshot.believes(issue)) else {
-            return Ok(None);
+            unstored.forget((namespace.clone(), name.clone()), RECORD.key);
+            return Ok((None, None));
         };
         let now = context.now();
         let inputs = Inputs {
@@ -165,14 +170,28 @@ impl Escalations {
             responsible_since: self.responsible_since,
             now,
         };
-        let Step { write, audit, due } = reminder::next_step(issue, &inputs);
+        let overlaid = unstored.overlay(issue);
+        let Step {
+            record,
+            write,
+            audit,
+            due,
+        } = reminder::next_step(&overlaid, &inputs);
+        let retry_at = unstored.retry_at(issue, RECORD.key);
+        let is_changed = record.is_some();
+        let Some(record) = record.or_else(|| retry_at.filter(|at| *at <= now).map(|_| Record::of(&overlaid))) else {
+            return Ok((due.into_iter().chain(retry_at).min(), None));
+        };
         let by = Author::Controller(Name::Escalations.as_str());
-        match (write, audit) {
-            (Some(write), Some(action)) => drop(context.writer.apply(issue.clone(), by, action, write, now).await?),
-            (Some(write), None) => drop(context.writer.write(conditional(&**issue, write.verb)).await?),
-            (None, _) => {}
-        }
-        Ok(due)
+        let write = write.map(|write| async move {
+            match audit {
+                Some(action) => (context.writer.apply(issue.clone(), by, action, write, now).await).map(drop),
+                None => context.writer.write(conditional(&**issue, write.verb)).await.map(drop),
+            }
+        });
+        let kept = unstored.store(context, issue, &RECORD, &record, write).await?;
+        // No change of the Issue starts the next step.
+        Ok((if is_changed && kept.is_some() { Some(now) } else { due }, kept))
     }
 
     fn policies(&self, snapshot: &Snapshot) -> Policies {

@@ -5,8 +5,10 @@ mod lane;
 mod policy_status;
 mod queue;
 mod term;
+mod unstored;
 
 pub use directory::{Activity, Destination, Directory, TestError};
+pub(crate) use unstored::Kept;
 
 use crate::runtime::{Context, Controller, Run};
 use std::{future::poll_fn, pin::pin, sync::Arc, task::Poll, time::Duration};

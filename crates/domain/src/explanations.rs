@@ -9,12 +9,13 @@ pub mod spending;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use record::make_room;
-pub use record::{NO_ROOM, Record, find, has_room, pending, records, write};
+pub(crate) use record::{MIN_BYTES, RECORD, make_room, unreadable};
+pub use record::{NO_ROOM, Record, find, has_room, pending, records, was_asked, write};
 
 use crate::{
     incidents::{changes, lifecycle::is_open, origin},
     planned_write::PlannedWrite,
+    stored::WriteError,
     visibility::Visibility,
 };
 use jiff::{SignedDuration, Timestamp};
@@ -29,7 +30,7 @@ const MAX_AUTOMATIC_AGE: SignedDuration = SignedDuration::from_hours(24);
 
 /// Returns whether an annotation belongs to this module.
 pub fn is_annotation(key: &str) -> bool {
-    key.starts_with(record::PREFIX) || key == spending::ANNOTATION
+    key.starts_with(RECORD.key) || key == spending::RECORD.key
 }
 
 /// Identifies the question about an incident with its changes, after the fixes with these names.
@@ -62,10 +63,10 @@ pub fn existing(issue: &Issue, id: &str, now: Timestamp) -> Option<Record> {
 }
 
 /// Returns the write that stores a new request.
-pub fn request(issue: &Issue, record: &Record) -> PlannedWrite {
-    PlannedWrite::new(write(issue, record))
+pub fn request(issue: &Issue, record: &Record) -> Result<PlannedWrite, WriteError> {
+    Ok(PlannedWrite::new(write(issue, record)?)
         .with_audit_detail("explanation", &record.id)
-        .with_audit_detail("model", &record.model)
+        .with_audit_detail("model", &record.model))
 }
 
 /// Returns whether the rules have found the problem of a recent incident, but not its cause.

@@ -19,6 +19,7 @@ pub mod notifications;
 pub mod planned_write;
 pub mod postmortem;
 pub mod principal;
+pub mod records;
 pub mod redaction;
 pub mod reminder;
 pub mod restore;

@@ -14,6 +14,7 @@ use crate::{
     incidents::{report::shorten, triage},
     masking,
     sla::Judgement,
+    stored::{RecordKind, TolerantList},
 };
 use counts::Count;
 use jiff::Timestamp;
@@ -21,11 +22,12 @@ use opsdeck_api::{
     notification::{EventKind, IncidentNotifications},
     reminder::{DeadlineState, ReminderItem},
 };
-use opsdeck_resources::{Issue, Typed as _, moment};
+use opsdeck_resources::{Issue, moment};
 use serde::{Deserialize, Serialize};
 
 /// Annotation of an Issue with its [`Record`].
 pub const ANNOTATION: &str = "opsdeck.io/reminders";
+pub const RECORD: RecordKind<Record> = RecordKind::new(ANNOTATION, 1, 12_000);
 const MAX_HISTORY: usize = 20;
 const MAX_TEXT_CHARS: usize = 400;
 
@@ -62,7 +64,7 @@ pub struct Record {
     pub escalation: Option<Escalation>,
     pub sla: Option<Judgement>,
     /// Oldest first.
-    history: Vec<Entry>,
+    history: TolerantList<Entry>,
     pub(crate) counts: Vec<Count>,
 }
 
@@ -89,10 +91,9 @@ pub(crate) struct Entry {
 }
 
 impl Record {
-    /// Returns an empty record if the annotation is missing or damaged.
+    /// Returns an empty record if the annotation is missing or unreadable.
     pub fn of(issue: &Issue) -> Self {
-        let stored = issue.annotation(ANNOTATION).map(serde_json::from_str);
-        stored.and_then(Result::ok).unwrap_or_default()
+        RECORD.read_or_default(issue)
     }
 
     /// Returns whether an escalation or an SLA waits for the end of the incident.
@@ -116,9 +117,7 @@ impl Record {
     ) -> &mut Entry {
         let number = self.history.last().map_or(1, |last| last.number.wrapping_add(1));
         if self.history.len() >= MAX_HISTORY {
-            let is_replaced = |entry: &Entry| self.latest(entry.topic) != Some(entry);
-            let oldest = self.history.iter().position(is_replaced).unwrap_or(0);
-            self.history.remove(oldest);
+            self.remove_replaced();
         }
         let index = self.history.len();
         self.history.push(Entry {
@@ -131,6 +130,13 @@ impl Record {
             is_first_level: false,
         });
         &mut self.history[index]
+    }
+
+    /// Removes the oldest reminder that a newer one has replaced. Returns whether there was one.
+    fn remove_replaced(&mut self) -> bool {
+        let is_replaced = |entry: &Entry| self.latest(entry.topic) != Some(entry);
+        let oldest = self.history.iter().position(is_replaced);
+        oldest.map(|index| self.history.remove(index)).is_some()
     }
 
     fn latest(&self, topic: Topic) -> Option<&Entry> {

@@ -12,10 +12,11 @@ use crate::{
     },
     notifications::imported,
     planned_write::annotations_patch,
+    records::signature::{RecordKey, TrustedRecords},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::{
-    Address, ApprovalRequest, Kind, Object, ObjectMeta, PlanState, RemediationPlan, Typed, Verb, moment,
+    Address, ApprovalRequest, Issue, Kind, Object, ObjectMeta, PlanState, RemediationPlan, Typed, Verb, moment,
 };
 use serde_json::{Value, json};
 
@@ -146,6 +147,22 @@ impl Item {
         let (original, is_copy) = (record(&plan), plan.metadata.uid != stored.uid);
         plan.metadata = stored.clone();
         is_copy && record(&plan) == original && signer.verify(&plan).is_none()
+    }
+
+    /// Returns whether the item is an Issue with records that count only with a signature.
+    pub fn has_signed_records(&self) -> bool {
+        (self.parse::<Issue>()).is_some_and(|issue| !TrustedRecords::unchecked(&issue.metadata).is_empty())
+    }
+
+    /// Adds to the [`Self::completion`] of an Issue the signature of its records. The person who
+    /// imports a file vouches for it, so the records are those of the file.
+    pub fn sign_records(&self, completion: &mut Value, stored: &ObjectMeta, key: &RecordKey, now: Timestamp) {
+        let records = self
+            .parse::<Issue>()
+            .map(|issue| TrustedRecords::unchecked(&issue.metadata));
+        if let Some((records, uid)) = records.filter(|records| !records.is_empty()).zip(stored.uid.as_ref()) {
+            records.sign(completion, uid, key, now);
+        }
     }
 
     /// Returns the last patch of the `stored` object. `uid_of` finds the objects in the cluster.

@@ -3,8 +3,11 @@
 //! A release can add members to a record without a new version, because other releases keep the
 //! members that they do not know. Any other change needs a new version.
 
+mod list;
 #[cfg(test)]
 mod tests;
+
+pub use list::TolerantList;
 
 use opsdeck_resources::Typed;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -23,7 +26,7 @@ pub struct RecordKind<T> {
     pub key: &'static str,
     /// The version that is written. `T` must read all earlier ones.
     pub version: u64,
-    /// Applies to writes only, so that a lower limit loses nothing.
+    /// A stored record that is larger can be read and changed, but cannot grow.
     pub max_bytes: usize,
     content: PhantomData<fn() -> T>,
 }
@@ -31,9 +34,9 @@ pub struct RecordKind<T> {
 /// A record exists, but this release cannot read it. The text quotes nothing of the record.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum Unreadable {
-    #[error("the annotation {key} has version {version} of a later release; upgrade Opsdeck")]
+    #[error("the annotation {key} has version {version} of a later release")]
     Newer { key: &'static str, version: u64 },
-    #[error("the annotation {key} is damaged or from a later release; upgrade Opsdeck, or remove the annotation")]
+    #[error("the annotation {key} is damaged or from a later release")]
     Damaged { key: &'static str },
 }
 
@@ -64,6 +67,15 @@ impl<T: DeserializeOwned + Serialize> RecordKind<T> {
     /// Returns None if the object has no such record.
     pub fn read(&self, object: &impl Typed) -> Result<Option<T>, Unreadable> {
         object.annotation(self.key).map(|text| self.decode(text)).transpose()
+    }
+
+    /// Returns the default for a missing or unreadable record. Safe, because [`Self::write`] checks
+    /// again.
+    pub fn read_or_default(&self, object: &impl Typed) -> T
+    where
+        T: Default,
+    {
+        self.read(object).ok().flatten().unwrap_or_default()
     }
 
     /// Returns the new value of the annotation.
@@ -114,7 +126,7 @@ impl<T: DeserializeOwned + Serialize> RecordKind<T> {
             members.insert(VERSION.to_owned(), self.version.into());
         }
         let text = next.to_string();
-        if text.len() > self.max_bytes {
+        if text.len() > self.max_bytes.max(previous.map_or(0, str::len)) {
             return Err(WriteError::TooLarge {
                 key: self.key,
                 bytes: text.len(),

@@ -1,9 +1,6 @@
 //! Metadata and times in API responses.
 
-use crate::{
-    incidents::{changes, report},
-    masking,
-};
+use crate::{masking, records};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::{
@@ -58,15 +55,8 @@ pub fn labels(meta: &ObjectMeta) -> StringMap {
 pub fn annotations(meta: &ObjectMeta) -> StringMap {
     let mut annotations = meta.annotations.clone().unwrap_or_default();
     annotations.remove("kubectl.kubernetes.io/last-applied-configuration");
-    annotations.remove(changes::ANNOTATION);
-    annotations.remove(report::ANNOTATION);
-    annotations.remove(crate::reminder::ANNOTATION);
-    annotations.remove(crate::alerts::stored::ANNOTATION);
-    annotations.remove(crate::notifications::record::ANNOTATION);
-    annotations.remove(crate::notifications::imported::ANNOTATION);
-    annotations.remove(crate::approvals::approved_diff::ANNOTATION);
     annotations.retain(|key, _| !key.starts_with(crate::fixes::signature::RECORD));
-    annotations.retain(|key, _| !crate::explanations::is_annotation(key));
+    annotations.retain(|key, _| !records::is_internal(key));
     masking::entries(&annotations)
 }
 

@@ -558,3 +558,15 @@ fn copied_fingerprint_captures_no_alert() {
         assert_eq!(store.issues[1].namespace(), "shop");
     }
 }
+
+#[test]
+fn full_or_unreadable_incident_hides_no_alert() {
+    for (key, value) in [(stored::ANNOTATION, "?".to_owned()), ("filler", "x".repeat(255 * 1024))] {
+        let mut store = Store::new();
+        store.send(&[firing("Slow", 0)]);
+        let annotations = store.issues[0].metadata.annotations.as_mut().unwrap();
+        annotations.insert(key.into(), value.clone());
+        assert_eq!(store.send(&[firing("Down", 0)]), [Opened]);
+        assert_eq!(store.issues[0].annotation(key), Some(value.as_str()));
+    }
+}

@@ -124,6 +124,11 @@ pub trait Source: Send + Sync {
         None
     }
 
+    /// Returns None if only Opsdeck can write to the source, so that records need no signature.
+    fn signing(&self) -> Option<&kubernetes::Signing> {
+        None
+    }
+
     /// Returns how current the objects of this kind in the catalog are.
     fn sync_state(&self, _: Kind) -> SyncState {
         SyncState::Current

@@ -1,6 +1,5 @@
-{{- if .Values.permissions.diagnosis }}
-# The server stores the key that signs fixes here, and the freezes. The chart sets no data, so
-# upgrades keep both.
+# The server stores the key that signs fixes and records here, and the freezes. The chart sets no
+# data, so upgrades keep both.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -8,4 +7,3 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
   labels: {{- include "opsdeck.labels" . | nindent 4 }}
 type: Opaque
-{{- end }}

@@ -38,13 +38,11 @@ rules:
     resources: [secrets]
     resourceNames: [{{ $name }}-audit]
     verbs: [get, patch]
-  {{- if .Values.permissions.diagnosis }}
-  # The key that signs fixes, and the freezes.
+  # The key that signs fixes and records, and the freezes.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ $name }}-fixes]
     verbs: [get, patch]
-  {{- end }}
   {{- with (.Values.gitops).secrets }}
   # Tokens for pull requests.
   - apiGroups: [""]

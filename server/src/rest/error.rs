@@ -303,6 +303,7 @@ impl From<TriageError> for Error {
     fn from(refusal: TriageError) -> Self {
         match refusal {
             TriageError::AlreadyResolved(resolved) => resolved.into(),
+            TriageError::NotStored(_) => Self::not_possible(refusal.to_string()),
             TriageError::NothingToUndo(_) => {
                 Self::new(StatusCode::CONFLICT, Reason::NothingToUndo, refusal.to_string())
             }

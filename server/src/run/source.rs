@@ -17,7 +17,7 @@ use opsdeck_store::{
     source::{
         Source,
         embedded::Embedded,
-        kubernetes::{Kubernetes, operator_namespace},
+        kubernetes::{Kubernetes, SigningSecrets, operator_namespace},
         sample,
     },
 };
@@ -70,7 +70,13 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
         } => {
             if serves_custom_resources(access).await.map_err(ConfigError::from)? {
                 catalog.set_own_namespace(&operator_namespace());
-                let cluster = Kubernetes::connect(access, namespaces.clone(), catalog.clone()).await;
+                let secrets = SigningSecrets {
+                    namespace: operator_namespace(),
+                    fixes: config.fixes.secret.clone(),
+                    notifications: config.notifications.secret.clone(),
+                };
+                let cluster =
+                    Kubernetes::connect_with(access, namespaces.clone(), catalog.clone(), Some(&secrets)).await;
                 let mut cluster = cluster.map_err(ConfigError::from)?;
                 cluster.keep_journal(&operator_namespace(), audit_secret);
                 return open_cluster(config, cluster, key_secret, metrics).await;

@@ -79,6 +79,7 @@ fn comparable(backup: &Output) -> BTreeMap<Address, Value> {
         let metadata = &mut object["metadata"];
         metadata["uid"].take();
         metadata["annotations"]["opsdeck.io/notifications"].take();
+        metadata["annotations"]["opsdeck.io/records-signature"].take();
         for owner in metadata["ownerReferences"].as_array_mut().into_iter().flatten() {
             owner["uid"] = uids.contains(&owner["uid"]).into();
         }

@@ -37,6 +37,7 @@ mod namespaces;
 mod network_faults;
 mod pull_requests;
 mod rbac;
+mod records;
 mod retention;
 mod routes;
 mod server;

@@ -375,7 +375,7 @@ async fn oldest_comments_are_dropped() {
         assert_eq!(triage(&app, "comment", OPERATOR, &body).await.status, 200);
     }
     let stored = annotations(&app)["aiops.chatcli.io/comments"].as_str().unwrap().len();
-    assert!((90_000..=100_000).contains(&stored), "{stored}");
+    assert!((58_000..=64_000).contains(&stored), "{stored}");
     assert_eq!(audit_entries(&app).len(), 30);
 }
 

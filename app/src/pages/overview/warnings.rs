@@ -35,6 +35,7 @@ fn notice(warning: &Value) -> AnyView {
     let section = match text(warning, "/type") {
         "controller" => "controllers",
         "namespace" => "cluster",
+        "records" => "notifications",
         _ => "access",
     };
     settings_notice("notice bad", &message, section)

@@ -43,7 +43,7 @@ pub(super) async fn request(
     {
         return Ok(());
     }
-    let plan = explanations::request(issue, &Record::new(&id, explainer.model.name(), None, now));
+    let plan = explanations::request(issue, &Record::new(&id, explainer.model.name(), None, now))?;
     let (by, action) = (
         Author::Controller(Name::Explanations.as_str()),
         AuditAction::ExplanationRequested,
@@ -64,7 +64,7 @@ fn next_unasked<'a>(
     issues.sort_by_key(|issue| Reverse(issue.created()));
     let ready = issues.into_iter().filter(|issue| is_ready(issue, snapshot, now));
     let mut questions = ready.map(|issue| (issue, current_id(issue, catalog)));
-    questions.find(|(issue, id)| explanations::find(issue, id).is_none())
+    questions.find(|(issue, id)| !explanations::was_asked(issue, id))
 }
 
 /// Returns whether an automatic question is due: the evidence is stored, and no result is awaited.

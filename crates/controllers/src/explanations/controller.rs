@@ -23,7 +23,7 @@ use opsdeck_model::{Error, Reply};
 use opsdeck_resources::{Address, Issue, Kind, Typed as _};
 use opsdeck_store::{
     catalog::Snapshot,
-    source::{BoxError, SyncState, WriteError},
+    source::{BoxError, SyncState},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -207,7 +207,7 @@ impl Worker<'_> {
         let stored = store(context, issue, &record).await;
         if !matches!(stored, Ok(true)) {
             self.correct_budget(reservation, 0).await;
-            return Ok(stored.map(drop)?);
+            return stored.map(drop);
         }
         let (model, incident) = (model.clone(), issue.address());
         let audience = explanations::audience(issue);
@@ -271,11 +271,11 @@ fn issue_at<'a>(snapshot: &'a Snapshot, at: &Address) -> Option<&'a Arc<Issue>> 
 }
 
 /// Returns false if the incident has changed. Its change starts the next round.
-async fn store(context: &Context, issue: &Issue, record: &Record) -> Result<bool, WriteError> {
-    let change = conditional(issue, explanations::write(issue, record));
+async fn store(context: &Context, issue: &Issue, record: &Record) -> Result<bool, BoxError> {
+    let change = conditional(issue, explanations::write(issue, record)?);
     match context.writer.write(change).await {
         Ok(_) => Ok(true),
         Err(error) if is_outdated(&error) => Ok(false),
-        Err(error) => Err(error),
+        Err(error) => Err(error.into()),
     }
 }

@@ -3,6 +3,7 @@
 
 mod secret_errors;
 
+use super::unstored::Unstored;
 use futures_util::future::join_all;
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -16,14 +17,17 @@ use opsdeck_domain::notifications::{
     route::Route,
 };
 use opsdeck_outgoing::Client;
-use opsdeck_resources::{NotificationPolicy, Typed as _, moment};
+use opsdeck_resources::{Issue, NotificationPolicy, Typed as _, moment};
 use opsdeck_store::{
     catalog::Snapshot,
     lock,
     notifications::{ATTEMPT_INTERVAL, ChannelStore, SecretCache},
     source::BoxError,
 };
-use std::{sync::Mutex, time::Duration};
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 use tokio::{sync::Notify, time::sleep};
 
 /// A rotated Secret is used after this time.
@@ -69,6 +73,7 @@ pub struct Activity {
     /// Number of failing and invalid channels in the last round.
     failing: Mutex<usize>,
     policy_enabled: Notify,
+    pub(crate) unstored: Unstored,
 }
 
 /// A channel that is turned on.
@@ -137,6 +142,12 @@ impl Directory {
         self.store.reconcile(SharedState::pause).await;
     }
 
+    /// Lets the messages about deleted incidents count for the limits of their successors.
+    pub(super) async fn count_deleted(&self, issues: Vec<Arc<Issue>>, routes: Vec<Route>, now: Timestamp) {
+        let count = |state: &mut SharedState| issues.iter().for_each(|issue| state.count_deleted(issue, &routes, now));
+        self.store.reconcile(count).await;
+    }
+
     /// Resolves when `destinations` is due although no policy has changed.
     pub async fn changed(&self) {
         let wait = match self.store.has_unsaved_attempts() {
@@ -184,8 +195,17 @@ impl Directory {
             return settings;
         }
         let mut reads = Vec::new();
-        for definition in &definitions {
-            reads.push(self.channel(*definition, FOR_PAGE));
+        for (definition, exceeded) in definitions
+            .iter()
+            .copied()
+            .zip(self.installation.exceeded_limits(&definitions))
+        {
+            reads.push(async move {
+                match exceeded {
+                    Some(limit) => Err(InvalidSettings(limit.into())),
+                    None => self.channel(definition, FOR_PAGE).await,
+                }
+            });
         }
         let ((state, failure), channels) = tokio::join!(self.store.read(), join_all(reads));
         for (definition, channel) in definitions.into_iter().zip(channels) {
@@ -214,6 +234,11 @@ impl Directory {
             && self.installation.awaits_admin(policy, &self.store.read().await.0)
         {
             return Err(TestError::NotEnabled);
+        }
+        let definitions = self.definitions(snapshot);
+        let mut limits = definitions.iter().zip(self.installation.exceeded_limits(&definitions));
+        if let Some((_, Some(limit))) = limits.find(|(other, _)| other.id() == id) {
+            return Err(TestError::Invalid(InvalidSettings(limit.into())));
         }
         let channel = self.channel(definition, FOR_TEST).await.map_err(TestError::Invalid)?;
         let message = Message {

@@ -7,7 +7,7 @@ mod records;
 mod requests;
 
 use super::{
-    Destination, Directory,
+    Destination, Directory, Kept,
     lane::{Lane, Load},
     policy_status::PolicyStatuses,
     queue::{IncidentKey, Queue},
@@ -47,6 +47,8 @@ pub(super) struct Term<'a> {
     /// `previous` is from the last round.
     is_previous_current: bool,
     memories: BTreeMap<IncidentKey, Memory>,
+    /// The deleted Issues whose messages do not count for their successors yet.
+    uncounted: Vec<Arc<Issue>>,
     /// The incidents with a write in progress.
     writing: BTreeSet<IncidentKey>,
     writes_paused_until: Option<Timestamp>,
@@ -56,7 +58,7 @@ pub(super) struct Term<'a> {
 }
 
 enum Done {
-    Record(Box<RecordWrite>, Result<(), WriteError>),
+    Record(Box<RecordWrite>, Result<Option<Kept>, WriteError>),
     Request {
         channel: String,
         load: Load,
@@ -76,6 +78,7 @@ impl<'a> Term<'a> {
             previous: None,
             is_previous_current: false,
             memories: BTreeMap::new(),
+            uncounted: Vec::new(),
             writing: BTreeSet::new(),
             writes_paused_until: None,
             statuses: PolicyStatuses::default(),
@@ -90,6 +93,12 @@ impl<'a> Term<'a> {
             let (snapshot, changed) = feed.read().await;
             let destinations = self.meanwhile(directory.destinations(&snapshot, context.now())).await;
             self.follow(&snapshot, changed, destinations);
+            if !self.uncounted.is_empty() {
+                let (issues, routes) = (std::mem::take(&mut self.uncounted), self.routes.clone());
+                self.meanwhile(directory.count_deleted(issues, routes, context.now()))
+                    .await;
+                self.set_channels_again(&snapshot).await;
+            }
             let next_at = self.start_work(&snapshot);
             let pause = next_at.map(|at| at.duration_since(context.now()).try_into().unwrap_or_default());
             yield_now().await;
@@ -102,6 +111,14 @@ impl<'a> Term<'a> {
             while let Some(Some(done)) = self.tasks.next().now_or_never() {
                 self.finish(done);
             }
+        }
+    }
+
+    async fn set_channels_again(&mut self, snapshot: &Snapshot) {
+        let (directory, now) = (self.directory, self.context.now());
+        let destinations = self.meanwhile(directory.destinations(snapshot, now)).await;
+        if self.set_channels(destinations) {
+            self.queue.add_all(snapshot, now);
         }
     }
 
@@ -125,10 +142,12 @@ impl<'a> Term<'a> {
         if has_other_channels || (changed.is_none() && !self.routes.is_empty()) {
             self.queue.add_all(snapshot, now);
         }
+        let unstored = self.directory.activity.unstored.take_changed();
         if self.routes.is_empty() {
             self.previous = None;
             return;
         }
+        unstored.into_iter().for_each(|key| self.queue.add(key));
         if let Some(changed) = &changed {
             self.queue.add_changed(changed, snapshot);
         }

@@ -84,9 +84,13 @@ impl AlertedWorkload {
         let report = self.report(issue);
         let facts = json!([report.cause, report.fix]);
         let digest = report::digest_of(&facts, &self.inspection.situation);
-        let annotations = || report::to_annotations(&report, &digest, self.time);
+        let annotations = |insight| report::to_annotations(insight, &report, &digest, self.time);
         let Some(insight) = insight else {
-            return Some(create_insight(issue, insight_address(issue), &annotations()));
+            return Some(create_insight(
+                issue,
+                insight_address(issue),
+                &annotations(None).unwrap_or_default(),
+            ));
         };
         if insight
             .status
@@ -100,7 +104,8 @@ impl AlertedWorkload {
                 verb: Verb::PatchStatus(json!({ "status": status })),
             });
         }
-        report::is_due(insight, &digest, self.time).then(|| annotate_insight(issue, annotations()))
+        let is_due = report::is_due(insight, &digest, self.time);
+        Some(annotate_insight(issue, is_due.then(|| annotations(Some(insight)))??))
     }
 
     fn report(&self, issue: &Issue) -> IncidentDiagnosis {

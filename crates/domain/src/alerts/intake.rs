@@ -7,7 +7,7 @@ use super::{
     alert::Alert,
     index::AlertIndex,
     lifecycle,
-    stored::{Record, is_as_severe},
+    stored::{Record, has_room, is_as_severe},
     subject::NO_OBJECT,
 };
 use crate::{
@@ -217,14 +217,15 @@ impl<'a, I: Incidents> Planner<'a, I> {
     fn target(&mut self, alert: &'a Alert) -> Address {
         let (incidents, resource) = (self.incidents, &alert.subject.resource);
         let mut related = alert.subject.related.iter().flat_map(|object| incidents.about(object));
-        if let Some(open) = related.find(|issue| is_open(issue)) {
+        if let Some(open) = related.find(|issue| is_open(issue) && has_room(issue)) {
             return open.address();
         }
         let now = self.now;
         let target = self.targets.entry(resource).or_insert_with(|| {
             let stored = incidents.about(resource);
-            let open = stored.iter().find(|issue| is_open(issue));
-            let found = open.or_else(|| stored.iter().find(|issue| reopens(alert, issue, now)));
+            let usable = || stored.iter().filter(|issue| has_room(issue));
+            let open = usable().find(|issue| is_open(issue));
+            let found = open.or_else(|| usable().find(|issue| reopens(alert, issue, now)));
             found.map_or_else(|| new_address(resource, &stored, incidents), |issue| issue.address())
         });
         target.clone()
@@ -311,10 +312,17 @@ impl<'a> Draft<'a> {
 
     fn into_step(mut self, incident: Address, now: Timestamp) -> Step {
         self.record.received_at = now;
-        let verb = match (self.issue, self.worst) {
-            _ if !self.is_changed => None,
-            (Some(issue), worst) => Some(Verb::Patch(patch(issue, &self.record, worst, now))),
-            (None, worst) => worst.map(|worst| Verb::Create(manifest(&self.record, worst, now))),
+        let annotations = self.is_changed.then(|| self.record.into_annotations(self.issue));
+        let verb = match (annotations, self.issue) {
+            (None, _) => None,
+            (Some(None), _) => {
+                (self.outcomes.iter_mut()).for_each(|(_, outcome)| *outcome = Outcome::Untracked);
+                None
+            }
+            (Some(Some(annotations)), Some(issue)) => Some(Verb::Patch(patch(issue, annotations, self.worst, now))),
+            (Some(Some(annotations)), None) => {
+                (self.worst).map(|worst| Verb::Create(manifest(&annotations, worst, now)))
+            }
         };
         Step {
             change: verb.map(|verb| Change {
@@ -328,7 +336,7 @@ impl<'a> Draft<'a> {
     }
 }
 
-fn manifest(record: &Record, worst: &Alert, now: Timestamp) -> Value {
+fn manifest(annotations: &Value, worst: &Alert, now: Timestamp) -> Value {
     let source = if worst.is_from_instance {
         "watcher"
     } else {
@@ -337,7 +345,7 @@ fn manifest(record: &Record, worst: &Alert, now: Timestamp) -> Value {
     json!({
         "metadata": {
             "labels": {MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: ALERT_CAUSE, "platform.chatcli.io/signal": SIGNAL},
-            "annotations": record.to_annotations(),
+            "annotations": annotations,
         },
         "spec": {
             "severity": worst.severity, "source": source, "signalType": SIGNAL,
@@ -346,8 +354,8 @@ fn manifest(record: &Record, worst: &Alert, now: Timestamp) -> Value {
     })
 }
 
-fn patch(issue: &Issue, record: &Record, worst: Option<&Alert>, now: Timestamp) -> Value {
-    let mut patch = annotations_patch(record.to_annotations());
+fn patch(issue: &Issue, annotations: Value, worst: Option<&Alert>, now: Timestamp) -> Value {
+    let mut patch = annotations_patch(annotations);
     // Severities are ordered from critical to low.
     if let Some(worst) = worst.filter(|worst| worst.severity < issue.spec.severity) {
         patch["spec"]["severity"] = json!(worst.severity);

@@ -53,7 +53,8 @@ pub fn next(issue: &Issue, now: Timestamp) -> Option<Next> {
     let expires_at = record.expires_at().filter(|_| imported_at < Some(record.received_at));
     if expires_at.is_some_and(|at| at <= now) {
         record.expire(now);
-        return Some(Next::Update(Verb::Patch(annotations_patch(record.to_annotations()))));
+        let annotations = record.into_annotations(Some(issue))?;
+        return Some(Next::Update(Verb::Patch(annotations_patch(annotations))));
     }
     // The proof of a running fix resolves the incident. After a person has reopened it, only a
     // person does.

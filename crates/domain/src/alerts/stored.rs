@@ -5,7 +5,10 @@ use super::{
     alert::Alert,
     id::{AlertId, joined},
 };
-use crate::incidents::origin;
+use crate::{
+    incidents::origin,
+    stored::{MAX_ANNOTATIONS_BYTES, RecordKind},
+};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::alert::IncidentAlert;
 use opsdeck_resources::{Issue, Typed as _, moment};
@@ -15,8 +18,11 @@ use std::collections::{BTreeSet, VecDeque};
 
 /// Annotation of an Issue with its alerts as JSON.
 pub const ANNOTATION: &str = "opsdeck.io/alerts";
+pub(crate) const RECORD: RecordKind<Record> = RecordKind::new(ANNOTATION, 1, 136_000);
+/// An Issue with less room for annotations takes no new alerts.
+const MIN_FREE_BYTES: usize = 8 * 1024;
 
-/// Kubernetes limits all annotations to 256 KB. These ids need 110 KB.
+/// These ids need 110 KB.
 pub const MAX_TRACKED: usize = 10_000;
 /// These ids are stored twice.
 const MAX_FROM_INSTANCE: usize = 1000;
@@ -43,7 +49,7 @@ pub struct AlertState {
 /// The content of [`ANNOTATION`].
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Record {
+pub(crate) struct Record {
     started_at: Option<Timestamp>,
     /// The latest end of an alert that is as severe as the incident.
     last_end: Option<Timestamp>,
@@ -56,13 +62,13 @@ pub(super) struct Record {
     pub expired: bool,
     count: usize,
     #[serde(with = "joined")]
-    pub firing: BTreeSet<AlertId>,
+    pub(super) firing: BTreeSet<AlertId>,
     /// The firing alerts of a ChatCLI Instance, which Opsdeck must end itself.
     #[serde(with = "joined", skip_serializing_if = "BTreeSet::is_empty")]
-    pub from_instance: BTreeSet<AlertId>,
+    pub(super) from_instance: BTreeSet<AlertId>,
     /// Oldest first.
     #[serde(with = "joined")]
-    pub ended: VecDeque<AlertId>,
+    pub(super) ended: VecDeque<AlertId>,
     details: Vec<Details>,
 }
 
@@ -96,6 +102,14 @@ pub fn count(issue: &Issue) -> usize {
     Record::of(issue).map_or(0, |record| record.count)
 }
 
+/// Returns whether a new alert can be stored in an incident. Otherwise it opens another one, so that
+/// a full Issue or an unreadable record hides no alert.
+pub(super) fn has_room(issue: &Issue) -> bool {
+    let annotations = issue.meta().annotations.iter().flatten();
+    let used: usize = annotations.map(|(key, value)| key.len() + value.len()).sum();
+    used + MIN_FREE_BYTES <= MAX_ANNOTATIONS_BYTES && RECORD.read(issue).is_ok()
+}
+
 /// Severities are ordered from critical to low.
 pub(super) fn is_as_severe(id: AlertId, issue: &Issue) -> bool {
     id.severity() <= issue.spec.severity
@@ -103,11 +117,18 @@ pub(super) fn is_as_severe(id: AlertId, issue: &Issue) -> bool {
 
 impl Record {
     pub(super) fn of(issue: &Issue) -> Option<Self> {
-        serde_json::from_str(issue.annotation(ANNOTATION)?).ok()
+        RECORD.read(issue).ok().flatten()
     }
 
-    pub(super) fn to_annotations(&self) -> Value {
-        json!({ ANNOTATION: json!(self).to_string() })
+    /// Drops details until the record fits. `issue` is None for a new incident.
+    pub(super) fn into_annotations(mut self, issue: Option<&Issue>) -> Option<Value> {
+        let previous = issue.and_then(|issue| issue.annotation(ANNOTATION));
+        loop {
+            match RECORD.encode(previous, &self) {
+                Ok(text) => return Some(json!({ ANNOTATION: text })),
+                Err(_) => drop(self.details.pop()?),
+            }
+        }
     }
 
     pub(super) fn started_at(&self) -> Timestamp {

@@ -1,29 +1,24 @@
 //! Keeps the diff of a request as it was approved. After the plan has started, the workload no
 //! longer tells what it was before.
 
-use crate::planned_write::PlannedWrite;
+use crate::{planned_write::PlannedWrite, stored::RecordKind};
 use opsdeck_api::approval::ApprovalDiff;
-use opsdeck_resources::{ApprovalRequest, ApprovalState, Typed as _};
+use opsdeck_resources::{ApprovalRequest, ApprovalState};
 use serde_json::json;
 
 /// Annotation of a request with the diff of its last approving vote, as JSON.
-pub(crate) const ANNOTATION: &str = "opsdeck.io/approved-diff";
+pub(crate) const RECORD: RecordKind<ApprovalDiff> = RecordKind::new("opsdeck.io/approved-diff", 1, 64 * 1024);
 
-/// Kubernetes allows 256 KiB for all annotations of an object.
-const MAX_BYTES: usize = 64 * 1024;
-
-/// Adds the diff to the write of a vote.
-pub fn store(vote: PlannedWrite, diff: &ApprovalDiff) -> PlannedWrite {
-    let text = json!(diff).to_string();
-    if diff.lines.is_empty() || text.len() > MAX_BYTES {
-        return vote;
+/// Adds the diff to the write of a vote. The vote counts also if the diff cannot be stored.
+pub fn store(vote: PlannedWrite, request: &ApprovalRequest, diff: &ApprovalDiff) -> PlannedWrite {
+    match RECORD.write(request, diff) {
+        Ok(text) if !diff.lines.is_empty() => vote.with_annotations(json!({ RECORD.key: text })),
+        _ => vote,
     }
-    vote.with_annotations(json!({ ANNOTATION: text }))
 }
 
 /// Returns the stored diff of an approved request.
 pub fn read(request: &ApprovalRequest) -> Option<ApprovalDiff> {
-    let text = request.annotation(ANNOTATION)?;
-    let diff = serde_json::from_str(text).ok();
+    let diff = RECORD.read(request).ok().flatten();
     diff.filter(|_| request.current_state() == ApprovalState::Approved)
 }

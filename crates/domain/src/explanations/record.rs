@@ -1,30 +1,23 @@
-//! One question with its result, as it is stored. Whoever can edit the Issue can write a record, so
-//! nothing may rely on its content.
+//! One question with its result, as it is stored.
 
 use super::spending;
-use crate::{alerts, notifications, planned_write::annotations_patch, reminder};
+use crate::{
+    planned_write::annotations_patch,
+    records::{FIXED_SHARES, SHARED_BYTES},
+    stored::{RecordKind, Unreadable, WriteError},
+};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::explanation::{Explanation, ExplanationState, ModelAnswer, SentPart, TokenUsage};
-use opsdeck_resources::{Issue, Verb, moment};
+use opsdeck_resources::{Issue, Typed as _, Verb, moment};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::cmp::Reverse;
 
-/// The key of an annotation is this prefix and the id.
-pub(super) const PREFIX: &str = "opsdeck.io/explanation-";
+/// The key of an annotation is this key and the id. The limit also applies to all records together.
+pub(crate) const RECORD: RecordKind<Record> = RecordKind::new("opsdeck.io/explanation-", 1, 64 * 1024);
 const MAX_RECORDS: usize = 3;
-const MAX_BYTES: usize = 64 * 1024;
-/// Kubernetes allows 256 KiB for all annotations of an object. These can grow to 170 KB at any
-/// time.
-const GROWING: [&str; 3] = [
-    alerts::stored::ANNOTATION,
-    notifications::record::ANNOTATION,
-    reminder::ANNOTATION,
-];
-/// The rest, which the records share with comments and all other annotations.
-const SHARED_BYTES: usize = 84 * 1024;
 /// Keeps a request and its failure, so that it is not repeated automatically.
-const MIN_BYTES: usize = 2 * 1024;
+pub(crate) const MIN_BYTES: usize = 2 * 1024;
 const ANSWER_BYTES: usize = 16 * 1024;
 /// Ends a request even if no controller runs any more.
 const MAX_WAIT: SignedDuration = SignedDuration::from_hours(1);
@@ -54,16 +47,34 @@ pub struct Record {
 
 /// Returns the valid records of an incident, newest first.
 pub fn records(issue: &Issue) -> Vec<Record> {
-    let parse = |(key, json): (&String, &String)| {
+    let with_id = |(id, record): (&str, Result<Record, _>)| {
         Some(Record {
-            id: key.strip_prefix(PREFIX)?.to_owned(),
-            ..serde_json::from_str(json).ok()?
+            id: id.to_owned(),
+            ..record.ok()?
         })
     };
-    let mut records: Vec<_> = issue.metadata.annotations.iter().flatten().filter_map(parse).collect();
+    let mut records: Vec<_> = read_all(issue).filter_map(with_id).collect();
     records.sort_by_key(|record| Reverse(record.requested_at));
     records.truncate(MAX_RECORDS);
     records
+}
+
+pub(crate) fn unreadable(issue: &Issue) -> Option<Unreadable> {
+    read_all(issue).find_map(|(_, record)| record.err())
+}
+
+fn read_all(issue: &Issue) -> impl Iterator<Item = (&str, Result<Record, Unreadable>)> {
+    let annotations = issue.metadata.annotations.iter().flatten();
+    annotations.filter_map(|(key, text)| Some((key.strip_prefix(RECORD.key)?, RECORD.decode(text))))
+}
+
+/// Returns whether the question is stored, even if its record cannot be read.
+pub fn was_asked(issue: &Issue, id: &str) -> bool {
+    issue.annotation(&key(id)).is_some()
+}
+
+fn key(id: &str) -> String {
+    format!("{}{id}", RECORD.key)
 }
 
 pub fn find(issue: &Issue, id: &str) -> Option<Record> {
@@ -87,37 +98,41 @@ pub(crate) fn make_room(issue: &Issue, bytes: usize) -> Value {
 
 /// Returns the patch that stores a record and counts its usage. It removes the oldest records that
 /// exceed the limits.
-pub fn write(issue: &Issue, record: &Record) -> Verb {
-    let json = json!(record).to_string();
+pub fn write(issue: &Issue, record: &Record) -> Result<Verb, WriteError> {
+    let json = RECORD.encode(issue.annotation(&key(&record.id)), record)?;
     let others = records(issue).into_iter().filter(|other| other.id != record.id);
     let room = room(issue, 0).saturating_sub(json.len());
     let mut annotations = keep_only(issue, others.take(MAX_RECORDS - 1).collect(), room);
-    annotations[format!("{PREFIX}{}", record.id)] = json.into();
-    if let (Some(usage), Some(at)) = (&record.usage, record.finished_at) {
-        annotations[spending::ANNOTATION] = spending::added(issue, usage, at).into();
+    annotations[key(&record.id)] = json.into();
+    if let (Some(usage), Some(at)) = (&record.usage, record.finished_at)
+        && let Some(text) = spending::added(issue, usage, at)
+    {
+        annotations[spending::RECORD.key] = text.into();
     }
-    Verb::Patch(annotations_patch(annotations))
+    Ok(Verb::Patch(annotations_patch(annotations)))
 }
 
 /// Returns the bytes that all records may have once the other annotations have grown.
 fn room(issue: &Issue, growth: usize) -> usize {
     let others = issue.metadata.annotations.iter().flatten();
-    let others = others.filter(|(key, _)| !key.starts_with(PREFIX) && !GROWING.contains(&key.as_str()));
+    let others =
+        others.filter(|(key, _)| !key.starts_with(RECORD.key) && FIXED_SHARES.iter().all(|(fixed, _)| key != fixed));
     let used: usize = others.map(|(key, value)| key.len() + value.len()).sum();
-    SHARED_BYTES.saturating_sub(used + growth).clamp(MIN_BYTES, MAX_BYTES)
+    SHARED_BYTES
+        .saturating_sub(used + growth)
+        .clamp(MIN_BYTES, RECORD.max_bytes)
 }
 
-/// Returns the annotations of a patch that removes all records but the first of `kept` that fit.
+/// Returns the annotations of a patch that removes all readable records but the first of `kept`
+/// that fit.
 fn keep_only(issue: &Issue, mut kept: Vec<Record>, room: usize) -> Value {
     let mut bytes = 0;
     kept.retain(|record| {
         bytes += json!(record).to_string().len();
         bytes <= room
     });
-    let keys = issue.metadata.annotations.iter().flatten().map(|(key, _)| key);
-    let is_removed = |id: &str| kept.iter().all(|record| record.id != id);
-    let removed = keys.filter(|key| key.strip_prefix(PREFIX).is_some_and(is_removed));
-    removed.map(|key| (key.clone(), Value::Null)).collect()
+    let removed = read_all(issue).filter(|(id, record)| record.is_ok() && kept.iter().all(|kept| kept.id != *id));
+    removed.map(|(id, _)| (key(id), Value::Null)).collect()
 }
 
 impl Record {

@@ -1,13 +1,13 @@
 //! The cost of an incident's questions. It has an annotation of its own, because later records
 //! replace earlier ones.
 
+use crate::stored::RecordKind;
 use jiff::Timestamp;
 use opsdeck_api::{Number, analytics::ModelCost, explanation::TokenUsage};
-use opsdeck_resources::{Issue, Typed as _};
+use opsdeck_resources::Issue;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
-pub(super) const ANNOTATION: &str = "opsdeck.io/model-usage";
+pub(crate) const RECORD: RecordKind<Vec<Spending>> = RecordKind::new("opsdeck.io/model-usage", 1, 5_000);
 const MAX_ENTRIES: usize = 30;
 
 /// US dollars per million tokens.
@@ -25,13 +25,12 @@ pub struct Spending {
 
 /// Returns the entries of an incident, oldest first.
 pub fn stored(issue: &Issue) -> Vec<Spending> {
-    let stored = issue.annotation(ANNOTATION).map(serde_json::from_str);
-    stored.and_then(Result::ok).unwrap_or_default()
+    RECORD.read_or_default(issue)
 }
 
 /// Returns the annotation with one more entry. A full list keeps its sums: its oldest entries
-/// become one.
-pub(super) fn added(issue: &Issue, usage: &TokenUsage, at: Timestamp) -> String {
+/// become one. None if the stored list cannot be read.
+pub(super) fn added(issue: &Issue, usage: &TokenUsage, at: Timestamp) -> Option<String> {
     let mut entries = stored(issue);
     let spent = ModelCost {
         requests: 1,
@@ -41,10 +40,18 @@ pub(super) fn added(issue: &Issue, usage: &TokenUsage, at: Timestamp) -> String 
     };
     entries.push(Spending { at, spent });
     while entries.len() > MAX_ENTRIES {
-        let oldest = entries.remove(0);
-        entries[0].spent = sum(&oldest.spent, &entries[0].spent);
+        merge_oldest(&mut entries);
     }
-    json!(entries).to_string()
+    RECORD.write_shrinking(issue, &mut entries, merge_oldest).ok()
+}
+
+fn merge_oldest(entries: &mut Vec<Spending>) -> bool {
+    let [oldest, next, ..] = entries.as_mut_slice() else {
+        return false;
+    };
+    next.spent = sum(&oldest.spent, &next.spent);
+    entries.remove(0);
+    true
 }
 
 pub fn sum(one: &ModelCost, other: &ModelCost) -> ModelCost {

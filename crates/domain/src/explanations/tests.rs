@@ -20,7 +20,7 @@ use opsdeck_testkit::fixtures::{incident, noon};
 use serde_json::json;
 
 fn stored(issue: &Issue, record: &Record) -> Issue {
-    patched(issue, write(issue, record))
+    patched(issue, write(issue, record).unwrap())
 }
 
 fn patched(issue: &Issue, verb: Verb) -> Issue {
@@ -92,8 +92,18 @@ fn old_records_go_and_cost_stays() {
 
 #[test]
 fn records_give_way_to_comments() {
-    let comment = |issue: &Issue| patched(issue, triage::comment(issue, &"c".repeat(30_000), "mira", noon()).verb);
-    let issue = incident().annotated(alerts::stored::ANNOTATION, &"a".repeat(170_000));
+    let comment = |issue: &Issue| {
+        patched(
+            issue,
+            triage::comment(issue, &"c".repeat(21_000), "mira", noon())
+                .unwrap()
+                .verb,
+        )
+    };
+    let issue = incident().annotated(
+        alerts::stored::ANNOTATION,
+        &"a".repeat(alerts::stored::RECORD.max_bytes),
+    );
     let mut issue = (0..3).fold(Issue::clone(&issue), |issue, number| {
         stored(&issue, &answered(number, 20_000))
     });

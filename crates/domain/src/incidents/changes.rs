@@ -1,17 +1,17 @@
 //! Stores with an incident the changes that preceded its problem.
 
+use crate::stored::RecordKind;
 use opsdeck_diagnosis::Change;
-use opsdeck_resources::{Issue, Typed as _};
-use serde_json::json;
+use opsdeck_resources::Issue;
 
 /// Annotation of an Issue with its changes as JSON.
 pub const ANNOTATION: &str = "opsdeck.io/changes";
+pub(crate) const RECORD: RecordKind<Vec<Change>> = RecordKind::new(ANNOTATION, 1, 12_000);
 const MAX_CHANGES: usize = 10;
 
 /// Returns the changes of an incident, most likely cause first.
 pub fn stored(issue: &Issue) -> Vec<Change> {
-    let stored = issue.annotation(ANNOTATION).map(serde_json::from_str::<Vec<Change>>);
-    let mut stored = stored.and_then(Result::ok).unwrap_or_default();
+    let mut stored = RECORD.read_or_default(issue);
     stored.truncate(MAX_CHANGES);
     stored
 }
@@ -25,8 +25,12 @@ pub(crate) fn updated(issue: &Issue, found: &[Change]) -> Option<String> {
     let is_new = |change: &&Change| !stored.iter().any(|known| covers(known, change));
     let new = found.iter().filter(is_new);
     // A full list stays as it is, so that the first changes are never lost.
-    let all: Vec<_> = stored.iter().chain(new).take(MAX_CHANGES).collect();
-    (all.len() > stored.len()).then(|| json!(all).to_string())
+    let mut all: Vec<_> = stored.iter().chain(new).take(MAX_CHANGES).cloned().collect();
+    if all.len() == stored.len() {
+        return None;
+    }
+    let keep_a_new_one = |all: &mut Vec<Change>| all.pop().is_some() && all.len() > stored.len();
+    RECORD.write_shrinking(issue, &mut all, keep_a_new_one).ok()
 }
 
 /// Returns whether a stored change tells all that another one does.

@@ -1,17 +1,20 @@
 //! The result of the diagnosis of a recording. It is stored as an audit event, so that a server can
 //! tell where the incidents of its store come from, even if the recording had no problem.
 
-use crate::audit::{self, Author};
+use crate::{
+    audit::{self, Author},
+    stored::RecordKind,
+};
 use jiff::Timestamp;
-use opsdeck_api::diagnosis::{DiagnosisStatus, Origin};
-use opsdeck_resources::{AuditEvent, AuditEventSpec, Change, Typed as _, Verb, audit_event::AuditedResource, moment};
+use opsdeck_api::diagnosis::{DiagnosisStatus, NamespaceCounts, Origin};
+use opsdeck_resources::{AuditEvent, AuditEventSpec, Change, Verb, audit_event::AuditedResource, moment};
 use serde_json::json;
+use std::collections::BTreeMap;
 
 pub const EVENT_TYPE: &str = "recording_imported";
 /// Annotation with the numbers of each namespace. As a detail, they would fill the audit log.
-const COUNTS: &str = "opsdeck.io/namespace-counts";
-/// The annotations of an object may have 256 KiB.
-const MAX_COUNTS_BYTES: usize = 200 * 1024;
+pub(crate) const COUNTS: RecordKind<BTreeMap<String, NamespaceCounts>> =
+    RecordKind::new("opsdeck.io/namespace-counts", 1, 200 * 1024);
 
 /// Returns the write that stores the result of a recording.
 pub fn record(status: &DiagnosisStatus, namespace: &str, now: Timestamp) -> Change {
@@ -37,11 +40,10 @@ pub fn record(status: &DiagnosisStatus, namespace: &str, now: Timestamp) -> Chan
         ..AuditEventSpec::default()
     };
     let mut change = audit::create_event(format!("audit-{}-import", now.as_nanosecond()), event);
-    let counts = json!(status.namespaces).to_string();
     if let Verb::Create(manifest) = &mut change.verb
-        && counts.len() <= MAX_COUNTS_BYTES
+        && let Ok(counts) = COUNTS.encode(None, &status.namespaces)
     {
-        manifest["metadata"]["annotations"][COUNTS] = counts.into();
+        manifest["metadata"]["annotations"][COUNTS.key] = counts.into();
     }
     change
 }
@@ -57,9 +59,7 @@ pub fn status(event: &AuditEvent) -> Option<DiagnosisStatus> {
         healthy_workloads: detail("healthyWorkloads")?.parse().ok()?,
         checked: serde_json::from_str(detail("checked")?).ok()?,
         unchecked: detail("unchecked")?.split_whitespace().map(Into::into).collect(),
-        namespaces: (event.annotation(COUNTS))
-            .and_then(|counts| serde_json::from_str(counts).ok())
-            .unwrap_or_default(),
+        namespaces: COUNTS.read_or_default(event),
         ..DiagnosisStatus::default()
     })
 }

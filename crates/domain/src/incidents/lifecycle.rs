@@ -236,15 +236,16 @@ fn update(
     if leftovers.iter().any(|key| issue.annotation(key).is_some()) {
         return Some(annotate(issue, triage::without_resolution()));
     }
+    // Before the annotations, which a full Issue refuses.
+    if is_more_severe(finding, issue) {
+        let severity = finding.severity.name();
+        return Some(change(issue, Verb::Patch(json!({"spec": {"severity": severity}}))));
+    }
     if let Some(changes) = changes::updated(issue, &finding.changes) {
         return Some(annotate(issue, json!({ changes::ANNOTATION: changes })));
     }
     if is_unverifiable(issue, observation) {
         return Some(annotate(issue, json!({ FOUND_INDIRECTLY: "true" })));
-    }
-    if is_more_severe(finding, issue) {
-        let severity = finding.severity.name();
-        return Some(change(issue, Verb::Patch(json!({"spec": {"severity": severity}}))));
     }
     update_insight(issue, finding, stored, observation)
 }
@@ -256,9 +257,9 @@ fn update_insight(
     observation: Observation<'_>,
 ) -> Option<Change> {
     let (address, now) = (insight_address(issue), observation.time);
-    let annotations = || report::annotations(finding, observation.cluster, now);
+    let annotations = |insight| report::annotations(insight, finding, observation.cluster, now);
     let Some(current) = (stored.insight_at)(&address) else {
-        return Some(create_insight(issue, address, &annotations()));
+        return Some(create_insight(issue, address, &annotations(None).unwrap_or_default()));
     };
     if insight::is_outdated(current.status.as_ref(), finding, cause_changed_at(issue), now) {
         return Some(Change {
@@ -267,7 +268,11 @@ fn update_insight(
             verb: Verb::PatchStatus(json!({"status": insight::status(finding, now)})),
         });
     }
-    report::is_outdated(current, finding, cause_changed_at(issue), now).then(|| annotate_insight(issue, annotations()))
+    let is_outdated = report::is_outdated(current, finding, cause_changed_at(issue), now);
+    Some(annotate_insight(
+        issue,
+        is_outdated.then(|| annotations(Some(current)))??,
+    ))
 }
 
 pub(crate) fn insight_address(issue: &Issue) -> Address {

@@ -8,7 +8,10 @@ mod log;
 
 pub(crate) use self::legacy::parse_resource;
 use super::{changes, findings::clean, origin};
-use crate::alerts::{self, evidence as alert_evidence};
+use crate::{
+    alerts::{self, evidence as alert_evidence},
+    stored::RecordKind,
+};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     ResourceRef,
@@ -23,6 +26,7 @@ use sha2::{Digest as _, Sha256};
 
 /// Annotation of an AIInsight with the report.
 pub const ANNOTATION: &str = "opsdeck.io/report";
+pub(crate) const RECORD: RecordKind<IncidentDiagnosis> = RecordKind::new(ANNOTATION, 1, 200 * 1024);
 /// Annotation with the [`digest`] of the reported finding, or [`GONE`].
 const DIGEST: &str = "opsdeck.io/report-digest";
 const WRITTEN_AT: &str = "opsdeck.io/report-written-at";
@@ -65,13 +69,18 @@ pub fn of_finding(finding: &Finding, cluster: &Cluster, now: Timestamp) -> Incid
 
 /// Returns the report of an insight. It lacks the changes, which are part of the Issue.
 pub fn stored(insight: &AIInsight) -> IncidentDiagnosis {
-    let report = insight.annotation(ANNOTATION).map(serde_json::from_str);
-    report.and_then(Result::ok).unwrap_or_else(|| legacy::report(insight))
+    let report = RECORD.read(insight).ok().flatten();
+    report.unwrap_or_else(|| legacy::report(insight))
 }
 
 /// Returns the annotations that store the report of a finding.
-pub(super) fn annotations(finding: &Finding, cluster: &Cluster, now: Timestamp) -> Value {
-    to_annotations(&report(finding, cluster, now), &digest(finding), now)
+pub(super) fn annotations(
+    insight: Option<&AIInsight>,
+    finding: &Finding,
+    cluster: &Cluster,
+    now: Timestamp,
+) -> Option<Value> {
+    to_annotations(insight, &report(finding, cluster, now), &digest(finding), now)
 }
 
 /// Returns whether a finding says more than the stored report, and may be written already.
@@ -99,11 +108,19 @@ pub(super) fn mark_gone(insight: &AIInsight, since: Timestamp, now: Timestamp) -
         gone_since: Some(moment::format(since)),
         ..stored(insight)
     };
-    Some(to_annotations(&report, GONE, now))
+    to_annotations(Some(insight), &report, GONE, now)
 }
 
-pub(crate) fn to_annotations(report: &IncidentDiagnosis, digest: &str, now: Timestamp) -> Value {
-    json!({ANNOTATION: json!(report).to_string(), DIGEST: digest, WRITTEN_AT: moment::format(now)})
+/// Returns None if the report cannot be stored. `insight` is None for a new one.
+pub(crate) fn to_annotations(
+    insight: Option<&AIInsight>,
+    report: &IncidentDiagnosis,
+    digest: &str,
+    now: Timestamp,
+) -> Option<Value> {
+    let previous = insight.and_then(|insight| insight.annotation(ANNOTATION));
+    let text = RECORD.encode(previous, report).ok()?;
+    Some(json!({ANNOTATION: text, DIGEST: digest, WRITTEN_AT: moment::format(now)}))
 }
 
 fn written_at(insight: &AIInsight) -> Option<Timestamp> {

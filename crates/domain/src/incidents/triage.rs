@@ -4,6 +4,7 @@ use crate::{
     audit::AuditAction,
     duration, explanations,
     planned_write::{ChangedBy, PlannedWrite, annotations_patch},
+    stored::{RecordKind, WriteError},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::Comment;
@@ -12,8 +13,7 @@ use serde_json::{Value, json};
 
 /// Default text of a resolution.
 const DEFAULT_RESOLUTION: &str = "Manually resolved via dashboard";
-/// Kubernetes limits the size of all annotations to 256 KB.
-const MAX_COMMENTS_BYTES: usize = 100_000;
+pub(crate) const COMMENTS: RecordKind<Vec<Comment>> = RecordKind::new(annotation::COMMENTS, 1, 64_000);
 
 /// An action on an incident.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -40,6 +40,8 @@ pub enum TriageError {
     AlreadyResolved(#[from] AlreadyResolved),
     #[error("issue is not {0}: there is nothing to undo")]
     NothingToUndo(&'static str),
+    #[error("the comment was not added: {0}. Upgrade Opsdeck, or correct the annotation")]
+    NotStored(#[from] WriteError),
 }
 
 /// The incident is already resolved.
@@ -86,7 +88,7 @@ impl Triage {
             Self::Resolve(how) => Ok(resolve(issue, how, by, now)?),
             Self::Reopen(reason) => reopen(issue, reason, by, now),
             Self::Assign(to) => Ok(assign(issue, to, by, now)),
-            Self::Comment(text) => Ok(comment(issue, text, by, now)),
+            Self::Comment(text) => Ok(comment(issue, text, by, now)?),
         }
     }
 }
@@ -230,7 +232,7 @@ pub fn assign(issue: &Issue, to: &str, by: &str, now: Timestamp) -> PlannedWrite
 }
 
 /// Adds a comment. Allowed in every state.
-pub fn comment(issue: &Issue, text: &str, by: &str, now: Timestamp) -> PlannedWrite {
+pub fn comment(issue: &Issue, text: &str, by: &str, now: Timestamp) -> Result<PlannedWrite, WriteError> {
     let mut comments = comments(issue);
     comments.push(Comment {
         by: by.to_owned(),
@@ -238,22 +240,17 @@ pub fn comment(issue: &Issue, text: &str, by: &str, now: Timestamp) -> PlannedWr
         text: text.to_owned(),
     });
     // The audit log keeps the older ones.
-    while json!(comments).to_string().len() > MAX_COMMENTS_BYTES {
-        comments.remove(0);
-    }
-    let comments = json!(comments).to_string();
+    let drop_oldest = |comments: &mut Vec<Comment>| comments.len() > 1 && comments.drain(..1).count() > 0;
+    let comments = COMMENTS.write_shrinking(issue, &mut comments, drop_oldest)?;
     let before = issue.annotation(annotation::COMMENTS).map_or(0, str::len);
     let mut annotations = explanations::make_room(issue, comments.len().saturating_sub(before));
     annotations[annotation::COMMENTS] = comments.into();
-    PlannedWrite::new(Verb::Patch(annotations_patch(annotations))).with_audit_detail("text", text)
+    Ok(PlannedWrite::new(Verb::Patch(annotations_patch(annotations))).with_audit_detail("text", text))
 }
 
 /// Returns the latest comments, oldest first.
 pub fn comments(issue: &Issue) -> Vec<Comment> {
-    let comments = issue.annotation(annotation::COMMENTS);
-    comments
-        .and_then(|text| serde_json::from_str(text).ok())
-        .unwrap_or_default()
+    COMMENTS.read_or_default(issue)
 }
 
 /// Reopens a resolved incident, in the state that it had before a person resolved it.

@@ -1,17 +1,23 @@
 //! Decides which channels a server has, which of them are on, and since when.
 
-use super::{route::Route, template};
+use super::{
+    outbox::message_id,
+    record::Record,
+    route::{Route, SentMessage, object_hash},
+    template,
+};
 use crate::{
     audit::{AuditAction, AuditEntry, Author},
     duration,
+    incidents::report::shorten,
     masking::mask_urls,
     reminder::reference,
     status::whole_second,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::notification::{Attempt, ChannelState, ChannelStatus};
+use opsdeck_api::notification::{Attempt, ChannelState, ChannelStatus, DeliveryState};
 use opsdeck_resources::{
-    Change, ChannelType, NotificationPolicy, Severity, StringMap, Typed as _,
+    Change, ChannelType, Issue, NotificationPolicy, Severity, StringMap, Typed as _,
     notification_policy::{NotificationChannel, NotificationRule},
 };
 use serde::{Deserialize, Serialize};
@@ -24,7 +30,15 @@ pub const FLAG_CHANNEL: &str = "slack";
 /// A new channel gets no events that are older than this when a leader first sees the channel.
 /// Covers a change of leader and a rolling update.
 const MAX_CATCH_UP: SignedDuration = SignedDuration::from_mins(10);
+/// The record of an incident names each of its channels.
+const MAX_NAME_BYTES: usize = 253;
+const MAX_CHANNELS_PER_NAMESPACE: usize = 50;
+/// More than the id of any valid channel has.
+const MAX_SHOWN_CHARS: usize = 600;
+const MAX_SENT_ABOUT_DELETED: usize = 1000;
 
+const NAME_TOO_LONG: &str = "The name of the channel has more than 253 bytes. Shorten it.";
+const TOO_MANY: &str = "The policies of this namespace have more than 50 channels. Remove or disable some.";
 const IMPORTED: &str = "The policy was imported, and sends nothing until an admin enables it.";
 const DISABLED: &str = "The policy has enabled: false.";
 const WITHOUT_RULE: &str = "No rule names this channel, so it gets only escalations that name it.";
@@ -57,6 +71,13 @@ pub struct SharedState {
     last_attempts: BTreeMap<String, Attempt>,
     /// The imported policies that an admin has enabled, with a hash of their channels at that time.
     enabled_imports: BTreeMap<String, String>,
+    /// Oldest first.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    sent_about_deleted: BTreeSet<SentMessage>,
+    /// The id of the key with which the records of all Issues are signed. A release that does not
+    /// sign drops this member, so its records are trusted after the next upgrade.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub records_signed_with: Option<String>,
 }
 
 // === impl Installation ===
@@ -79,6 +100,21 @@ impl Installation {
     /// Returns whether a policy was imported, and no admin has enabled its present channels.
     pub fn awaits_admin(&self, policy: &NotificationPolicy, state: &SharedState) -> bool {
         self.is_embedded && state.enabled_imports.get(&policy_id(policy)) != Some(&hash_of_channels(policy))
+    }
+
+    /// Returns for each channel the limit that it exceeds, if any. Such a channel stays off.
+    pub fn exceeded_limits(&self, channels: &[Definition<'_>]) -> Vec<Option<&'static str>> {
+        let mut counts = BTreeMap::<_, usize>::new();
+        let exceeded = |channel: &Definition<'_>| {
+            if channel.name().len() > MAX_NAME_BYTES {
+                return Some(NAME_TOO_LONG);
+            }
+            let policy = channel.policy().filter(|policy| policy.spec.enabled)?;
+            let count = counts.entry(self.scope_of(policy.namespace())?).or_default();
+            *count += 1;
+            (*count > MAX_CHANNELS_PER_NAMESPACE).then_some(TOO_MANY)
+        };
+        channels.iter().map(exceeded).collect()
     }
 
     /// Notes since when each channel is on, and forgets the channels that are gone. `able_since` is
@@ -107,10 +143,10 @@ impl Installation {
             let since = state.since.get(&id).copied();
             (id, since.unwrap_or(whole_second(turned_on.max(earliest).min(now))))
         };
-        let on = channels
-            .iter()
-            .filter(|channel| self.why_off(**channel, state).is_none());
-        state.since = on.map(since).collect();
+        let limited = channels.iter().zip(self.exceeded_limits(channels));
+        let on = limited.filter(|(channel, exceeded)| exceeded.is_none() && self.why_off(**channel, state).is_none());
+        state.since = on.map(|(channel, _)| since(channel)).collect();
+        state.sent_about_deleted.retain(|sent| is_of_last_hour(sent.at, now));
         let ids: BTreeSet<_> = channels.iter().map(|channel| channel.id()).collect();
         state.last_attempts.retain(|id, _| ids.contains(id));
     }
@@ -118,8 +154,11 @@ impl Installation {
     /// Returns None for a channel that is off in the reconciled `state`.
     pub fn route(&self, channel: Definition<'_>, state: &SharedState) -> Option<Route> {
         let (id, policy) = (channel.id(), channel.policy());
+        let (since, hash) = (*state.since.get(&id)?, message_id(&id));
+        let sent = state.sent_about_deleted.iter().filter(|sent| sent.channel == hash);
         Some(Route {
-            since: *state.since.get(&id)?,
+            since,
+            sent_about_deleted: sent.cloned().collect(),
             id,
             name: channel.name().to_owned(),
             kind: channel.kind(),
@@ -148,8 +187,8 @@ impl Installation {
             _ => (ChannelState::Ready, ""),
         };
         ChannelStatus {
-            id,
-            name: channel.name().to_owned(),
+            id: shorten(&id, MAX_SHOWN_CHARS),
+            name: shorten(channel.name(), MAX_SHOWN_CHARS),
             kind: channel.kind().to_string(),
             policy: policy.map(reference),
             namespace: policy.and_then(|policy| self.scope_of(policy.namespace())),
@@ -243,6 +282,25 @@ impl SharedState {
         }
     }
 
+    /// Keeps the recent messages of a deleted incident to those of `routes` that have a throttle.
+    pub fn count_deleted(&mut self, issue: &Issue, routes: &[Route], now: Timestamp) {
+        for entry in Record::of(issue).deliveries.into_known() {
+            let is_limited = |route: &Route| route.id == entry.channel && route.throttle.is_some();
+            if entry.state != DeliveryState::Skipped && is_of_last_hour(entry.at, now) && routes.iter().any(is_limited)
+            {
+                self.sent_about_deleted.insert(SentMessage {
+                    at: entry.at,
+                    id: message_id(&entry.id),
+                    channel: message_id(&entry.channel),
+                    object: object_hash(issue),
+                });
+            }
+        }
+        while self.sent_about_deleted.len() > MAX_SENT_ABOUT_DELETED {
+            self.sent_about_deleted.pop_first();
+        }
+    }
+
     /// Enables an imported policy with its present channels.
     pub fn enable(&mut self, policy: &NotificationPolicy, now: Timestamp) {
         let hash = hash_of_channels(policy);
@@ -313,6 +371,10 @@ pub fn enabling_event(policy: &NotificationPolicy, is_enabled: bool, by: Author,
 
 pub fn policy_id(policy: &NotificationPolicy) -> String {
     format!("{}/{}", policy.namespace(), policy.name())
+}
+
+fn is_of_last_hour(at: Timestamp, now: Timestamp) -> bool {
+    now.duration_since(at) < SignedDuration::from_hours(1)
 }
 
 fn hash_of_channels(policy: &NotificationPolicy) -> String {

@@ -9,7 +9,7 @@ use super::{
     timing::MAX_AGE,
 };
 use crate::{
-    fixes::uid,
+    fixes::{is_managed, uid},
     incidents::{lifecycle::is_open, origin, triage},
     reminder::{Audience, reminders},
     status::whole_second,
@@ -37,7 +37,7 @@ pub fn advance(record: &mut Record, incident: &Incident<'_>, routes: &[Route], n
         .filter(|route| routing::covers(route.namespace.as_deref(), issue));
     let routes: Vec<_> = covering.collect();
     let is_unseen = record.seen.phase == Phase::Unseen;
-    if is_unseen && routes.is_empty() {
+    if is_unseen && (routes.is_empty() || record::RECORD.read(issue).is_err()) {
         return None;
     }
     if record.imported_at != imported_at(issue) {
@@ -66,7 +66,7 @@ pub fn advance(record: &mut Record, incident: &Incident<'_>, routes: &[Route], n
     if is_unseen && !is_open(issue) && record.deliveries.is_empty() {
         *record = Record::default();
     }
-    record.trim();
+    record.trim(issue);
     let deferred = record.deliveries.iter().filter(|entry| entry.is_deferred());
     let resumed = deferred.filter_map(|entry| entry.retry_at.max(triage::snoozed_until(issue, now)));
     record
@@ -121,7 +121,10 @@ fn add(record: &mut Record, event: &Event, issue: &Issue, route: &Route, now: Ti
     // An alert that stays open keeps paging, so nothing holds back its acknowledgement or its end.
     let calms_pager = is_pager(&route.kind) && !routing::is_trigger(event);
     let is_awaited = calms_pager && is_follower;
-    if event.is_sent && !is_awaited {
+    // Everybody who may edit the Issue can claim that the operator has sent an event. The operator
+    // has not run since the channel was turned on.
+    let is_own = is_managed(issue) && events::opened_at(issue) > route.since;
+    if event.is_sent && !is_own && !is_awaited {
         record.followers.extend(follows.filter(|_| is_pager(&route.kind)));
         return;
     }

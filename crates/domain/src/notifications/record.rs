@@ -2,20 +2,17 @@
 
 use super::events::Seen;
 use crate::{
-    planned_write::annotations_patch,
-    status::{conditional, whole_second},
+    status::whole_second,
+    stored::{RecordKind, TolerantList},
 };
 use jiff::Timestamp;
 use opsdeck_api::notification::{DeliveryState, EventKind};
-use opsdeck_resources::{Change, ChannelType, Issue, IssueState, StringMap, Typed as _, Verb};
+use opsdeck_resources::{ChannelType, Issue, IssueState, StringMap, Typed as _};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use std::collections::BTreeSet;
 
 pub const ANNOTATION: &str = "opsdeck.io/notifications";
-
-/// Kubernetes limits all annotations of an object to 256 KB, and alerts and comments need most.
-const MAX_BYTES: usize = 24_000;
+pub const RECORD: RecordKind<Record> = RecordKind::new(ANNOTATION, 1, 24_000);
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -27,7 +24,7 @@ pub struct Record {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub imported_at: Option<Timestamp>,
     /// Oldest first.
-    pub deliveries: Vec<Entry>,
+    pub deliveries: TolerantList<Entry>,
     /// The channels that know of the open incident, and must learn of its end.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub followers: BTreeSet<String>,
@@ -81,18 +78,9 @@ pub struct Attempted {
 // === impl Record ===
 
 impl Record {
-    /// Returns an empty record if the incident has none, or a damaged one.
+    /// Returns an empty record if the incident has none, or an unreadable one.
     pub fn of(issue: &Issue) -> Self {
-        let stored = issue.annotation(ANNOTATION).map(serde_json::from_str);
-        stored.and_then(Result::ok).unwrap_or_default()
-    }
-
-    /// Returns the write that stores the record, on the condition that the Issue is unchanged.
-    pub fn write(&self, issue: &Issue) -> Change {
-        conditional(
-            issue,
-            Verb::Patch(annotations_patch(json!({ ANNOTATION: self.to_json() }))),
-        )
+        RECORD.read_or_default(issue)
     }
 
     pub fn pending(&self) -> impl Iterator<Item = &Entry> {
@@ -126,25 +114,25 @@ impl Record {
     }
 
     /// Removes the oldest entries until the record fits, finished ones first. The last pending
-    /// entry of each channel stays, so that its receiver ends in the right state.
-    pub(super) fn trim(&mut self) {
-        let mut size = self.to_json().len();
-        while size > MAX_BYTES {
-            let entries = &self.deliveries;
-            let has_successor = |index: &usize| {
-                let mut later = entries[index + 1..].iter();
-                later.any(|later| later.channel == entries[*index].channel)
+    /// entry of each channel stays, so that its receiver ends in the right state. The channels of
+    /// the incident's namespace go first, so that they cannot displace those of the cluster.
+    pub(super) fn trim(&mut self, issue: &Issue) {
+        let local = format!("{}/", issue.namespace());
+        let shrink = |record: &mut Self| {
+            let entries = &record.deliveries;
+            let is_removable = |(index, entry): &(usize, &Entry)| {
+                !entry.is_pending() || entries[index + 1..].iter().any(|later| later.channel == entry.channel)
             };
-            let finished = entries.iter().position(|entry| !entry.is_pending());
-            let Some(index) = finished.or_else(|| (0..entries.len()).find(has_successor)) else {
-                return;
-            };
-            size = size.saturating_sub(json!(self.deliveries.remove(index)).to_string().len());
-        }
-    }
-
-    fn to_json(&self) -> String {
-        json!(self).to_string()
+            let removable = entries.iter().enumerate().filter(is_removable);
+            let first = removable.min_by_key(|(_, entry)| (!entry.channel.starts_with(&local), entry.is_pending()));
+            match first.map(|(index, _)| index) {
+                Some(index) => drop(record.deliveries.remove(index)),
+                None => return record.deliveries.remove_unknown(),
+            }
+            true
+        };
+        // The controller keeps a record in memory if it is still too large.
+        let _ = RECORD.write_shrinking(issue, self, shrink);
     }
 }
 

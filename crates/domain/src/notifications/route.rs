@@ -1,11 +1,14 @@
 //! A channel with the rules that select its incidents.
 
+use super::outbox::message_id;
 use jiff::Timestamp;
 use opsdeck_api::notification::PolicyRef;
 use opsdeck_resources::{
-    ChannelType, StringMap,
+    ChannelType, Issue, StringMap, Typed as _,
     notification_policy::{NotificationRule, Throttle},
 };
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 /// A channel that is turned on. It has no credentials.
 #[derive(Clone, Debug, PartialEq)]
@@ -24,4 +27,22 @@ pub struct Route {
     pub templates: StringMap,
     /// Time at which the channel was turned on. It gets no earlier events.
     pub since: Timestamp,
+    /// The recent messages about deleted incidents, which still count for `maxPerHour`.
+    pub sent_about_deleted: Vec<SentMessage>,
+}
+
+/// A message as far as a limit needs it. Hashes keep its size fixed.
+#[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+pub struct SentMessage {
+    pub(super) at: Timestamp,
+    pub(super) id: String,
+    /// Hash of the id of the channel.
+    pub(super) channel: String,
+    /// The [`object_hash`] of the incident.
+    pub(super) object: String,
+}
+
+/// Identifies the object of an incident, which its successor has too.
+pub(super) fn object_hash(issue: &Issue) -> String {
+    message_id(&json!([issue.namespace(), issue.spec.resource]).to_string())
 }

@@ -3,7 +3,7 @@
 use super::{
     events::Event,
     record::{Entry, Record},
-    route::Route,
+    route::{Route, object_hash},
     timing::later,
 };
 use crate::{duration, reminder::Audience, tenancy};
@@ -132,7 +132,14 @@ pub(super) fn throttled(
     let limit = usize::try_from(throttle.max_per_hour).ok();
     let limit = limit.filter(|limit| *limit > 0).unwrap_or(MAX_PER_HOUR);
     let hour = SignedDuration::from_hours(1);
-    let oldest = within(hour).nth_back(limit - 1)?;
+    let object = object_hash(issue);
+    let inherited = route.sent_about_deleted.iter().filter(|sent| sent.object == object);
+    let inherited = inherited
+        .map(|sent| sent.at)
+        .filter(|at| now.duration_since(*at) < hour);
+    let oldest = inherited
+        .chain(within(hour).map(|entry| entry.at))
+        .nth_back(limit - 1)?;
     let reason = format!("The policy allows {limit} messages per hour about one incident (maxPerHour).");
-    Some((reason, later(oldest.at, hour)))
+    Some((reason, later(oldest, hour)))
 }

@@ -3,7 +3,7 @@
 use super::{
     events::{self, OPERATOR_STATE, Phase},
     imported::imported_at,
-    record::{Entry, Record},
+    record::{Entry, RECORD, Record},
     render::headline,
     route::Route,
     routing::{covers, has_rule, states_of},
@@ -54,7 +54,7 @@ pub fn timeline(issue: &Issue, scope: &Scope) -> Vec<TimelineItem> {
 
 /// Returns the deliveries. Of a channel outside the scope, only the type and the result are left.
 fn entries(issue: &Issue, scope: &Scope) -> Vec<Entry> {
-    let mut entries = Record::of(issue).deliveries;
+    let mut entries = Record::of(issue).deliveries.into_known();
     for entry in &mut entries {
         let namespace = entry.channel.split_once('/').map_or("", |(namespace, _)| namespace);
         if !scope.contains(namespace) {
@@ -82,7 +82,9 @@ pub fn why_nobody(issue: &Issue, channels: &[ChannelStatus], routes: &[Route], n
     let start = states_of(EventKind::Opened, &events::state(issue));
     let selecting: Vec<_> = covering().filter(|route| has_rule(route, issue, &start)).collect();
     let was_on = |route: &&Route| whole_second(route.since) <= events::opened_at(issue);
-    if !record.deliveries.is_empty() {
+    if RECORD.read(issue).is_err() {
+        "The record of the deliveries cannot be read. Messages are still sent, but not shown here."
+    } else if !record.deliveries.is_empty() {
         "No message has reached a channel. Each delivery names the reason."
     } else if issue.annotation(OPERATOR_STATE).is_some() {
         "The ChatCLI operator was responsible for the notifications about this incident."

@@ -1,6 +1,6 @@
 //! Decides the next write of an incident's record.
 
-use super::{ANNOTATION, Policies, Record};
+use super::{ANNOTATION, Policies, RECORD, Record};
 use crate::{
     audit::AuditAction,
     escalation, fixes,
@@ -27,6 +27,8 @@ pub struct Inputs<'a> {
 #[derive(Debug, Default)]
 pub struct Step {
     /// None if the record is up to date.
+    pub record: Option<Record>,
+    /// Stores `record`. None also if the record is too large.
     pub write: Option<PlannedWrite>,
     /// None if the write needs no audit event.
     pub audit: Option<AuditAction>,
@@ -50,7 +52,9 @@ pub fn next_step(issue: &Issue, inputs: &Inputs<'_>) -> Step {
     if is_imported || is_incomplete {
         return Step::default();
     }
-    let stored = Record::of(issue);
+    let Ok(stored) = RECORD.read(issue).map(Option::unwrap_or_default) else {
+        return Step::default();
+    };
     let mut record = stored.clone();
     let mut outcome = sla::judge(&mut record, issue, inputs);
     if outcome.audit.is_none() {
@@ -61,9 +65,16 @@ pub fn next_step(issue: &Issue, inputs: &Inputs<'_>) -> Step {
         outcome = Outcome { audit, due };
     }
     let (audit, details) = outcome.audit.unzip();
-    let write = (record != stored).then(|| {
-        record.counts.retain(|count| count.is_waiting(inputs.policies));
-        let mut annotations = json!({ ANNOTATION: json!(record).to_string() });
+    if record == stored {
+        return Step {
+            due: outcome.due,
+            ..Step::default()
+        };
+    }
+    record.counts.retain(|count| count.is_waiting(inputs.policies));
+    let text = RECORD.write_shrinking(issue, &mut record, Record::remove_replaced);
+    let write = text.ok().map(|text| {
+        let mut annotations = json!({ ANNOTATION: text });
         let of_escalation = record.escalation.iter().flat_map(escalation::Escalation::annotations);
         for (key, value) in of_escalation.chain(record.sla.iter().flat_map(sla::Judgement::annotations)) {
             annotations[key] = value.into();
@@ -74,6 +85,7 @@ pub fn next_step(issue: &Issue, inputs: &Inputs<'_>) -> Step {
         }
     });
     Step {
+        record: Some(record),
         write,
         audit,
         due: outcome.due,

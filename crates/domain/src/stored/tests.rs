@@ -59,10 +59,13 @@ fn unknown_members_survive_a_write() {
 }
 
 #[test]
-fn limit_applies_to_writes_only() {
+fn oversized_record_changes_but_cannot_grow() {
     let issue = holding(&json!({"text": "x".repeat(300)}).to_string());
     let mut node = NODE.read(&issue).unwrap().unwrap();
+    assert!(NODE.write(&issue, &node).is_ok());
+    node.text.push('x');
     assert!(matches!(NODE.write(&issue, &node), Err(WriteError::TooLarge { .. })));
+    let issue = holding("{}");
     let shrunk = NODE.write_shrinking(&issue, &mut node, |node| node.text.pop().is_some());
     assert_eq!(shrunk.unwrap().len(), 200);
 }

@@ -1,6 +1,6 @@
 //! The events of an incident, and those of the past that are not sent.
 
-use crate::{Case, minutes};
+use crate::{Case, Route, minutes};
 use opsdeck_api::notification::{DeliveryState, EventKind::*};
 use opsdeck_domain::{
     fixes::{FixRecord, FixState, IncidentRef, Origin, Proposed, signature::RECORD},
@@ -9,7 +9,7 @@ use opsdeck_domain::{
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState,
     ChannelType::{Pagerduty, Slack, Webhook},
-    IssueState, PlanState, RemediationPlan, Severity,
+    Issue, IssueState, PlanState, RemediationPlan, Severity,
     issue::annotation,
     moment,
 };
@@ -285,4 +285,42 @@ fn flapping_keeps_the_record_small() {
     for events in case.send_all() {
         assert_eq!(events.last(), Some(&Resolved));
     }
+}
+
+#[test]
+fn unknown_event_keeps_history() {
+    let mut case = Case::new(&[Webhook]);
+    assert_eq!(case.acknowledge().send(), [Opened, Acknowledged]);
+    let later = serde_json::to_string(&case.record)
+        .unwrap()
+        .replace("\"opened\"", "\"future\"");
+    case.record = Record::of(&case.annotate(crate::ANNOTATION, &later).issue);
+    assert_eq!(case.set_state(IssueState::Resolved).send(), [Resolved]);
+    let stored = json!(case.record)["deliveries"].take();
+    let events = Vec::from_iter(stored.as_array().unwrap().iter().map(|entry| &entry["event"]));
+    assert_eq!(events, ["future", "acknowledged", "resolved"]);
+}
+
+#[test]
+fn claim_of_operator_silences_no_own_incident() {
+    let mut case = Case::new(&[Pagerduty]);
+    case.issue = Issue::clone(&fixtures::incident().labelled("app.kubernetes.io/managed-by", "opsdeck"));
+    assert_eq!(case.annotate(OPERATOR_STATE, "Detected").send(), [Opened]);
+}
+
+#[test]
+fn local_channels_displace_no_others() {
+    let mut case = Case::new(&[Pagerduty]);
+    case.send();
+    case.routes.extend((0..50).map(|number| Route {
+        id: format!("shop/team/{number:0>100}"),
+        ..crate::route(Webhook)
+    }));
+    for state in [IssueState::Escalated, IssueState::Resolved, IssueState::Detected] {
+        case.set_state(state).send();
+    }
+    case.advance();
+    let first = &case.record.deliveries[0];
+    assert_eq!((first.channel.as_str(), first.event), ("pagerduty", Opened));
+    assert!(json!(case.record).to_string().len() <= 24_000);
 }

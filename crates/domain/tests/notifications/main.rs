@@ -51,6 +51,7 @@ fn route(kind: ChannelType) -> Route {
         throttle: None,
         templates: StringMap::new(),
         since: minutes(-180),
+        sent_about_deleted: Vec::new(),
     }
 }
 

@@ -110,7 +110,7 @@ fn summary_starts_with_open_critical_incidents() {
     cases.iter_mut().for_each(Case::advance);
     let waiting: Vec<_> = cases
         .iter()
-        .map(|case| (&case.issue, &*case.record.deliveries))
+        .map(|case| (&case.issue, case.record.deliveries.as_slice()))
         .collect();
     let message = SENDER.summary(&waiting, noon());
     assert_eq!(message.title, "20 incidents: 19 open, 1 resolved");

@@ -40,6 +40,7 @@ fn route(name: &str, namespace: &str) -> Route {
         throttle: None,
         templates: Default::default(),
         since: minute(0),
+        sent_about_deleted: Vec::new(),
     }
 }
 

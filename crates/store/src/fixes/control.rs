@@ -9,6 +9,7 @@ use opsdeck_api::fix::Freeze;
 use opsdeck_domain::{
     fixes::{AutomaticFixes, signature::Signer},
     masking::cut,
+    records::signature::RecordKey,
 };
 use opsdeck_resources::{Change, Verb};
 use serde::{Deserialize, Serialize};
@@ -42,10 +43,15 @@ impl Control {
         Signer::new(&self.signing_key.0)
     }
 
-    /// Reads the stored key. Returns None if there is none.
-    pub(crate) async fn read_signer(location: &Location<Self>) -> Result<Option<Signer>, BoxError> {
+    /// Returns the key for the records of Issues. None if there is no stored key.
+    pub(crate) fn record_key(&self) -> Option<RecordKey> {
+        RecordKey::derive(&self.signing_key.0).filter(|_| self.signing_key.0.len() >= KEY_BYTES)
+    }
+
+    /// Reads the stored control. Returns None if it has no key.
+    pub(crate) async fn read_with_key(location: &Location<Self>) -> Result<Option<Self>, BoxError> {
         let control = location.update(|_| {}).await?;
-        Ok((control.signing_key.0.len() >= KEY_BYTES).then(|| control.signer()))
+        Ok((control.signing_key.0.len() >= KEY_BYTES).then_some(control))
     }
 
     /// Keeps an audit event for `FixStore::write_pending_events`.
@@ -56,7 +62,7 @@ impl Control {
     }
 
     /// Changes the stored control, and gives it a key if it has none.
-    pub(super) async fn update(location: &Location<Self>, change: impl Fn(&mut Self) + Sync) -> Result<Self, BoxError> {
+    pub(crate) async fn update(location: &Location<Self>, change: impl Fn(&mut Self) + Sync) -> Result<Self, BoxError> {
         let mut key = [0; KEY_BYTES];
         getrandom::fill(&mut key)?;
         let with_key = |control: &mut Self| {

@@ -5,12 +5,14 @@ pub mod backup;
 mod journal;
 mod probe;
 pub mod restore;
+mod signing;
 mod watch;
 mod watch_status;
 mod write;
 
 pub use api_keys::{KeySecret, StoredKeys, operator_namespace};
 pub use journal::{Intent, Journal};
+pub use signing::{Signing, SigningSecrets};
 pub use write::WRITE_TIMEOUT;
 
 use crate::{
@@ -39,6 +41,7 @@ pub struct Kubernetes {
     catalog: Arc<Catalog>,
     status: Arc<WatchStatus>,
     journal: Option<Arc<Journal>>,
+    signing: Option<Arc<Signing>>,
     /// Background tasks. They are aborted on drop.
     tasks: JoinSet<()>,
 }
@@ -51,8 +54,18 @@ impl Kubernetes {
     /// A server also watches its own namespace, as far as it may.
     pub async fn connect(
         access: &ClusterAccess,
+        namespaces: Vec<String>,
+        catalog: Arc<Catalog>,
+    ) -> Result<Self, ClusterConfigError> {
+        Self::connect_with(access, namespaces, catalog, None).await
+    }
+
+    /// Like [`Self::connect`]. With `secrets`, the records of Issues are signed and checked.
+    pub async fn connect_with(
+        access: &ClusterAccess,
         mut namespaces: Vec<String>,
         catalog: Arc<Catalog>,
+        secrets: Option<&SigningSecrets>,
     ) -> Result<Self, ClusterConfigError> {
         let config = access.config().await?;
         let client = config.client().await?;
@@ -67,8 +80,13 @@ impl Kubernetes {
             .collect();
         let status = Arc::new(WatchStatus::new(ids.iter().cloned()).with_optional(added));
         let mut tasks = JoinSet::new();
+        let signing = secrets.map(|secrets| Arc::new(Signing::new(&client, secrets)));
+        if let Some(signing) = &signing {
+            tasks.spawn(signing.clone().keep_up(status.clone()));
+        }
         for id in ids {
-            tasks.spawn(Watch::new(&client, id, catalog.clone(), status.clone()).run());
+            let signing = signing.clone().filter(|_| id.0 == Kind::Issue);
+            tasks.spawn(Watch::new(&client, id, catalog.clone(), status.clone(), signing).run());
         }
         tasks.spawn(probe::probe_loop(client.clone(), status.clone()));
         Ok(Self {
@@ -78,6 +96,7 @@ impl Kubernetes {
             catalog,
             status,
             journal: None,
+            signing,
             tasks,
         })
     }

@@ -61,7 +61,13 @@ fn print_details(report: &RestoreReport, secret: &str) {
         "fixes lose their details, because the Secret {secret} is missing, forbidden or has another key. Restore it \
          or set --fixes-secret, and repeat the import"
     );
+    let unsigned = format!(
+        "a server that has run before ignores the deliveries, reminders and explanations of incidents, because the \
+         Secret {secret} is missing or forbidden. Set --fixes-secret, and delete these Issues before you repeat \
+         the import"
+    );
     for (count, text) in [
+        (report.unsigned_incidents, unsigned.as_str()),
         (report.unverified_fixes, unverified.as_str()),
         (report.stopped_plans, "plans that had not ended are stored as failed"),
         (report.without_owner, "objects lose their reference to a missing owner"),

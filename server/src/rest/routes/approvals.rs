@@ -125,7 +125,7 @@ async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoi
         let context = approval_context(approval, &snapshot.context(now));
         let write = vote.record(approval, &context, now)?;
         Ok(match vote.choice {
-            VoteChoice::Approved => approved_diff::store(write, &current_diff(approval, &snapshot, now)),
+            VoteChoice::Approved => approved_diff::store(write, approval, &current_diff(approval, &snapshot, now)),
             _ => write,
         })
     };

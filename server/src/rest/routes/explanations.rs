@@ -77,7 +77,8 @@ pub(crate) async fn request_explanation(Path(name): Path<String>, request: ApiRe
             let record = new.clone();
             let rule = move |issue: &Issue, now: Timestamp| {
                 let is_new = explanations::existing(issue, &record.id, now).is_none();
-                Ok(is_new.then(|| explanations::request(issue, &record)))
+                let write = is_new.then(|| explanations::request(issue, &record)).transpose();
+                write.map_err(|error| Error::not_possible(format!("The model was not asked: {error}.")))
             };
             let stored = (request.update_object(issue, AuditAction::ExplanationRequested, rule)).await?;
             explanations::existing(&stored, &id, request.now).unwrap_or(new)
@@ -104,7 +105,7 @@ pub(crate) async fn get_model(request: ApiRequest) -> Result<Response, Error> {
 
 impl ApiRequest {
     /// Fills a proposal that names an explanation with the actions of its answer. They are checked
-    /// like a new answer, because others can edit the Issue.
+    /// like a new answer, because an import can bring any answer.
     pub(super) fn add_explained_actions(&self, body: &mut ProposalBody, issue: &Issue) -> Result<(), Error> {
         let Some(id) = &body.explanation else {
             return Ok(());

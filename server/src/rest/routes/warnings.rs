@@ -8,8 +8,13 @@ use opsdeck_api::{
     warning::{Warning, WarningKind},
 };
 use opsdeck_controllers::retention::usage;
-use opsdeck_domain::{fixes, incidents::lifecycle::is_open, retention::usage::is_high};
-use opsdeck_resources::{ApprovalPolicy, Issue, Typed as _};
+use opsdeck_domain::{
+    fixes,
+    incidents::{lifecycle::is_open, report::insight_name},
+    records,
+    retention::usage::is_high,
+};
+use opsdeck_resources::{AIInsight, ApprovalPolicy, Issue, Typed as _};
 use std::env;
 
 const SET_RETENTION: &str = "Old objects will soon be a burden for etcd. Set `--keep-incidents` and \
@@ -17,6 +22,9 @@ const SET_RETENTION: &str = "Old objects will soon be a burden for etcd. Set `--
 const SHORTEN_RETENTION: &str = "Old objects will soon be a burden for etcd. Shorten `--keep-incidents` and \
                                  `--keep-audit-events`, or `retention.incidents` and `retention.auditEvents` in the \
                                  chart.";
+const NOT_SIGNED: &str = "Everybody who may edit an Issue can forge its deliveries and explanations, because Opsdeck \
+                          cannot use the Secret of `--fixes-secret` or `--notifications-secret`. Upgrade the Helm \
+                          chart, or apply the output of `opsdeck rbac`.";
 
 /// List warnings
 ///
@@ -31,6 +39,7 @@ pub(crate) async fn list_warnings(request: ApiRequest) -> Result<Response, Error
         warnings.extend(namespace_warning(&request));
         warnings.extend(node_policy_warning(&request));
         warnings.extend(set_aside_warning(&request));
+        warnings.extend(record_warnings(&request));
     }
     json(&List::whole("WarningList", warnings))
 }
@@ -120,4 +129,40 @@ fn storage_warning(request: &ApiRequest) -> Option<Warning> {
         pod: String::new(),
         usage: Some(total),
     })
+}
+
+/// Names one open incident for each kind of problem, so that their number cannot fill the page.
+fn record_warnings(request: &ApiRequest) -> impl Iterator<Item = Warning> + use<> {
+    let (snapshot, signing) = (request.snapshot(), request.app.source.signing());
+    let (issues, insights) = (snapshot.table::<Issue>(), snapshot.table::<AIInsight>());
+    let unreadable = issues.iter().filter(|row| is_open(&row.object)).find_map(|row| {
+        let issue = &*row.object;
+        let insight = insights.get(issue.namespace(), &insight_name(issue));
+        let error = records::unreadable(issue, insight.map(|row| &*row.object))?;
+        let address = issue.address();
+        Some(format!(
+            "{address}: {error}. Opsdeck leaves it as it is, and still sends messages."
+        ))
+    });
+    let mut ignored = signing.into_iter().flat_map(|signing| signing.with_ignored_records());
+    let ignored = ignored.find(|at| {
+        issues
+            .get(&at.namespace, &at.name)
+            .is_some_and(|row| is_open(&row.object))
+    });
+    let ignored = ignored.map(|address| {
+        format!("{address} has records that Opsdeck has not signed, and ignores. Check who may edit this Issue.")
+    });
+    let unsigned = signing
+        .filter(|signing| signing.is_refused())
+        .map(|_| NOT_SIGNED.to_owned());
+    [unsigned, ignored, unreadable]
+        .into_iter()
+        .flatten()
+        .map(|message| Warning {
+            kind: WarningKind::Records,
+            message,
+            pod: String::new(),
+            usage: None,
+        })
 }

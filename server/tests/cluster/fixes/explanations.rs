@@ -7,6 +7,7 @@ use super::{
 use crate::{
     backup::{export, import},
     chatcli,
+    rbac::NAMESPACE,
     server::INES,
     testbed::{ADMIN, wait_until},
 };
@@ -134,7 +135,8 @@ async fn restore_keeps_the_answer(case: &Case<'_>, model: &ModelStandIn) {
         case.get("/incidents/slow").status == 404
     })
     .await;
-    import(&kubeconfig, &backup, &[]);
+    let secret = format!("{NAMESPACE}/opsdeck-fixes");
+    import(&kubeconfig, &backup, &["--fixes-secret", &secret]);
     wait_until("the incident is back", async || {
         case.get("/incidents/slow").status == 200
     })

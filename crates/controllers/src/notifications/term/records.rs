@@ -2,17 +2,19 @@
 
 use super::{Done, Term};
 use crate::{
-    notifications::queue::{IncidentKey, key_of},
+    notifications::{
+        Kept,
+        queue::{IncidentKey, key_of},
+    },
     runtime::{Problem, is_outdated},
 };
-use futures_util::FutureExt as _;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_domain::{
     incidents::{lifecycle::is_open, report::insight_name},
     notifications::{
         events::Incident,
         outbox,
-        record::{Attempted, Record},
+        record::{ANNOTATION, Attempted, RECORD, Record},
         timing::later,
     },
 };
@@ -22,7 +24,7 @@ use opsdeck_store::{
     fixes::of_incident,
     source::WriteError,
 };
-use std::sync::Arc;
+use std::{future::Ready, sync::Arc};
 
 const MAX_PARALLEL_WRITES: usize = 8;
 /// Keeps a pass over all incidents from blocking the requests.
@@ -32,8 +34,8 @@ const REPORT_TIMEOUT: SignedDuration = SignedDuration::from_millis(900);
 const CONFLICT_DELAY: SignedDuration = SignedDuration::from_millis(100);
 const RETRY_DELAY: SignedDuration = SignedDuration::from_secs(2);
 
-const NOT_STORED: &str = "Some notifications are not sent, because they cannot be stored in their incident. `opsdeck \
-    rbac` prints the permissions that Opsdeck needs, and the log of the server has the reason.";
+const NOT_STORED: &str = "Some notifications cannot be stored in their incident, so they can be late or repeated. \
+    `opsdeck rbac` prints the permissions that Opsdeck needs, and the log of the server has the reason.";
 
 /// The facts about an incident that its Issue does not have yet.
 #[derive(Debug, Default)]
@@ -78,18 +80,26 @@ impl Term<'_> {
     /// no say about its resource.
     pub(super) fn issue(&self, key: &IncidentKey, snapshot: &Snapshot) -> Option<Arc<Issue>> {
         let stored = snapshot.table::<Issue>().get(&key.0, &key.1);
-        let issue = (stored.map(|row| row.object.clone())).or_else(|| self.memories.get(key)?.deleted.clone());
+        let issue = (stored.map(|row| self.directory.activity.unstored.overlay(&row.object)))
+            .or_else(|| self.memories.get(key)?.deleted.clone());
         issue.filter(|issue| snapshot.believes(issue))
     }
 
     /// Keeps what only the former version of a changed or deleted Issue tells.
-    pub(super) fn remember_former(&mut self, former: &Issue, snapshot: &Snapshot, now: Timestamp) {
-        let key = key_of(former);
-        match snapshot.table::<Issue>().get(&key.0, &key.1) {
+    pub(super) fn remember_former(&mut self, former: &Arc<Issue>, snapshot: &Snapshot, now: Timestamp) {
+        let (key, unstored) = (key_of(former), &self.directory.activity.unstored);
+        let current = snapshot.table::<Issue>().get(&key.0, &key.1);
+        let is_deleted = current.is_none_or(|row| row.object.metadata.uid != former.metadata.uid);
+        if is_deleted && self.routes.iter().any(|route| route.throttle.is_some()) {
+            self.uncounted.push(unstored.overlay(former));
+        }
+        match current {
             None => {
-                self.memories.entry(key.clone()).or_default().deleted = Some(Arc::new(outbox::as_deleted(former, now)));
+                let deleted = outbox::as_deleted(&unstored.overlay(former), now);
+                self.memories.entry(key.clone()).or_default().deleted = Some(Arc::new(deleted));
+                unstored.forget(key.clone(), ANNOTATION);
             }
-            Some(row) if row.object.metadata.uid == former.metadata.uid && !is_open(former) && is_open(&row.object) => {
+            Some(row) if !is_deleted && !is_open(former) && is_open(&row.object) => {
                 self.memories.entry(key.clone()).or_default().was_closed = true;
             }
             Some(_) => return,
@@ -136,7 +146,8 @@ impl Term<'_> {
             severity: Severity::default(),
             attempts: memory.attempts.len(),
         };
-        let is_deleted = snapshot.table::<Issue>().get(&key.0, &key.1).is_none();
+        let current = (snapshot.table::<Issue>().get(&key.0, &key.1)).map(|row| row.object.clone());
+        let is_deleted = current.is_none();
         let written = memory.written.as_ref().filter(|_| is_deleted).cloned();
         let stored = written
             .or_else(|| Some(Record::of(issue.as_ref()?)))
@@ -162,32 +173,42 @@ impl Term<'_> {
         if let Some(next_at) = outbox::advance(&mut write.record, &incident, &self.routes, now) {
             self.queue.add_at(key.clone(), next_at);
         }
-        if is_deleted {
+        let Some(current) = current else {
             if !write.record.is_awaited() {
                 self.queue.add(key);
             }
             return self.hand_over(write);
-        }
+        };
         memory.deleted = None;
         let has = |channel: &String, id: &str| self.lanes.get(channel).is_some_and(|lane| lane.has(&key, id));
         let is_handed_over = write.record.pending().all(|entry| has(&entry.channel, &entry.id));
-        if write.record == stored && write.attempts == 0 && is_handed_over {
+        let (context, unstored) = (self.context, &self.directory.activity.unstored);
+        let retry_at = unstored.retry_at(&current, ANNOTATION);
+        if write.record == stored && write.attempts == 0 && is_handed_over && retry_at.is_none_or(|at| now < at) {
             self.memories.remove(&key);
+            if let Some(at) = retry_at {
+                self.queue.add_at(key, at);
+            }
             return;
         }
         self.writing.insert(key);
-        let written = self.context.writer.write(write.record.write(&issue));
-        (self.tasks).push(Box::pin(
-            written.map(|result| Done::Record(Box::new(write), result.map(drop))),
-        ));
+        self.tasks.push(Box::pin(async move {
+            let result = (unstored.store(context, &current, &RECORD, &write.record, None::<Ready<_>>)).await;
+            Done::Record(Box::new(write), result)
+        }));
     }
 
-    pub(super) fn finish_write(&mut self, write: RecordWrite, result: Result<(), WriteError>) {
+    pub(super) fn finish_write(&mut self, write: RecordWrite, result: Result<Option<Kept>, WriteError>) {
         let now = self.context.now();
         self.writing.remove(&write.key);
         match result {
-            Ok(()) => {
-                self.context.report(None);
+            Ok(kept) => {
+                if kept.is_some() || !self.directory.activity.unstored.has_any(ANNOTATION) {
+                    self.context.report(kept.map(|kept| Problem {
+                        message: NOT_STORED,
+                        detail: kept.error.to_string(),
+                    }));
+                }
                 self.queue.add(write.key.clone());
                 self.hand_over(write);
             }

@@ -18,6 +18,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client, api::PostParams};
 use opsdeck_domain::{
     fixes::signature::Signer,
+    records::signature::RecordKey,
     restore::{self, Item},
 };
 use opsdeck_resources::{Address, ObjectMeta, Verb};
@@ -61,6 +62,7 @@ pub async fn restore(
         items,
         mut stored,
         signer,
+        record_key,
         mut report,
     } = Survey::of(client, objects, options).await?;
     if options.is_dry_run {
@@ -89,7 +91,7 @@ pub async fn restore(
     let now = Timestamp::now();
     for items in stages.into_values() {
         let completions = items.into_iter().map(async |item| {
-            let completed = complete(client, item, &stored, signer.as_ref(), now).await;
+            let completed = complete(client, item, &stored, signer.as_ref(), record_key.as_ref(), now).await;
             completed.map_err(|error| write_failed(&item.address, &error))
         });
         let mut completions = stream::iter(completions).buffer_unordered(PARALLEL_WRITES);
@@ -124,6 +126,7 @@ async fn complete(
     item: &Item,
     stored: &Stored,
     signer: Option<&Signer>,
+    record_key: Option<&RecordKey>,
     now: Timestamp,
 ) -> kube::Result<()> {
     let is_signable = |metadata| signer.is_some_and(|signer| item.awaits_signature(metadata, signer));
@@ -131,7 +134,10 @@ async fn complete(
     let Some(metadata) = metadata.filter(|metadata| restore::is_unfinished(metadata) || is_signable(metadata)) else {
         return Ok(());
     };
-    let patch = item.completion(metadata, |address| stored.get(address)?.uid.as_deref(), signer, now);
+    let mut patch = item.completion(metadata, |address| stored.get(address)?.uid.as_deref(), signer, now);
+    if let Some(key) = record_key {
+        item.sign_records(&mut patch, metadata, key, now);
+    }
     let version = metadata.resource_version.clone();
     write(client, item, version, Verb::Patch(patch)).await.map(drop)
 }

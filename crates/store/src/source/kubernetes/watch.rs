@@ -1,7 +1,7 @@
 //! Watches one kind and keeps its objects in the catalog up to date.
 
 use super::{
-    address, api,
+    Signing, address, api,
     backup::is_custom,
     manifest,
     watch_status::{WatchId, WatchStatus},
@@ -11,7 +11,7 @@ use crate::{
     source::{CatalogUpdate, UnavailableReason},
 };
 use backon::ExponentialBuilder;
-use futures_util::StreamExt as _;
+use futures_util::{StreamExt as _, future::select};
 use http::Request;
 use jiff::Timestamp;
 use kube::{
@@ -48,24 +48,39 @@ pub(super) struct Watch {
     api: Api<DynamicObject>,
     catalog: Arc<Catalog>,
     status: Arc<WatchStatus>,
+    /// None for other kinds than Issue.
+    signing: Option<Arc<Signing>>,
 }
 
 // === impl Watch ===
 
 impl Watch {
-    pub(super) fn new(client: &Client, id: WatchId, catalog: Arc<Catalog>, status: Arc<WatchStatus>) -> Self {
+    pub(super) fn new(
+        client: &Client,
+        id: WatchId,
+        catalog: Arc<Catalog>,
+        status: Arc<WatchStatus>,
+        signing: Option<Arc<Signing>>,
+    ) -> Self {
         let client = report_connection(client.clone(), id.clone(), status.clone());
         Self {
             api: api(&client, id.0, id.1.as_deref()),
             id,
             catalog,
             status,
+            signing,
         }
     }
 
     pub(super) async fn run(self) {
         loop {
-            self.sync().await;
+            match &self.signing {
+                Some(signing) => {
+                    let mut relist = signing.ready().await;
+                    select(pin!(self.sync()), pin!(relist.changed())).await;
+                }
+                None => self.sync().await,
+            }
             tracing::debug!(kind = %self.id.0, namespace = self.id.1, "restarting watch");
         }
     }
@@ -85,6 +100,7 @@ impl Watch {
         let mut events = pin!(events.ready_chunks(MAX_EVENTS_PER_UPDATE));
         let mut listed = Vec::new();
         let mut last_refusal = None;
+        let (signing, namespace) = (self.signing.as_deref(), self.id.1.as_deref());
         while let Some(chunk) = events.next().await {
             let mut update = CatalogUpdate::default();
             for event in chunk {
@@ -93,10 +109,18 @@ impl Watch {
                         Ok(object) => update.apply(object),
                         Err(address) => update.delete(address),
                     },
-                    Ok(Event::Delete(object)) => update.delete(address(self.id.0, &object)),
-                    Ok(Event::Init) => listed.clear(),
+                    Ok(Event::Delete(object)) => {
+                        let address = address(self.id.0, &object);
+                        signing.inspect(|signing| signing.forget(&address));
+                        update.delete(address);
+                    }
+                    Ok(Event::Init) => {
+                        signing.inspect(|signing| signing.begin_list(namespace));
+                        listed.clear();
+                    }
                     Ok(Event::InitApply(object)) => listed.extend(self.parse(object)),
                     Ok(Event::InitDone) => {
+                        signing.inspect(|signing| signing.end_list(namespace));
                         // The list is newer than the previous events.
                         update = CatalogUpdate::default();
                         self.reset(std::mem::take(&mut listed)).await;
@@ -114,8 +138,11 @@ impl Watch {
     }
 
     /// Returns the address of the object if it is invalid, or if its import is not complete.
-    fn parse(&self, object: DynamicObject) -> Result<Object, Address> {
+    fn parse(&self, mut object: DynamicObject) -> Result<Object, Address> {
         let (kind, address) = (self.id.0, address(self.id.0, &object));
+        if let Some(signing) = &self.signing {
+            signing.admit(&address, &mut object.metadata);
+        }
         if is_custom(kind) && is_unfinished(&object.metadata) {
             return Err(address);
         }
@@ -237,7 +264,7 @@ mod tests {
         let catalog = Arc::new(Catalog::new(1));
         let client = Client::new(api_server, "default");
         let mut tasks = JoinSet::new();
-        tasks.spawn(Watch::new(&client, id, catalog.clone(), status.clone()).run());
+        tasks.spawn(Watch::new(&client, id, catalog.clone(), status.clone(), None).run());
 
         let wait_for = async |count: usize, state: SyncState| {
             let reached = async {

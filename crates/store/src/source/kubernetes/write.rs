@@ -1,6 +1,6 @@
 //! Conditional writes to the cluster.
 
-use super::{Journal, Kubernetes, api, journal, manifest};
+use super::{Journal, Kubernetes, Signing, api, journal, manifest};
 use crate::{
     audit_log,
     source::{Batch, CommitFuture, Committed, Source, SyncState, WriteError},
@@ -32,7 +32,10 @@ pub(super) struct Written {
 // === impl Kubernetes ===
 
 impl Kubernetes {
-    async fn write_one(&self, change: Change) -> Result<Value, WriteError> {
+    async fn write_one(&self, mut change: Change) -> Result<Value, WriteError> {
+        if let Some(signing) = &self.signing {
+            signing.sign(&mut change).await;
+        }
         let Change {
             address,
             precondition,
@@ -59,7 +62,15 @@ impl Kubernetes {
             Err(_) => return Err(WriteError::Timeout(address)),
         };
         self.wait_until_visible(&address, &written).await;
-        Ok(manifest(address.kind, written.object))
+        Ok(self.admitted(&address, written))
+    }
+
+    /// Returns the object as the catalog gets it.
+    fn admitted(&self, address: &Address, mut written: Written) -> Value {
+        if let (Some(signing), Kind::Issue, false) = (&self.signing, address.kind, written.is_deleted) {
+            signing.admit(address, &mut written.object.metadata);
+        }
+        manifest(address.kind, written.object)
     }
 
     /// Returns a conflict with the object that is stored now.
@@ -69,7 +80,7 @@ impl Kubernetes {
                 let is_deleted = false;
                 let stored = Written { object, is_deleted };
                 self.wait_until_visible(&address, &stored).await;
-                let stored = manifest(address.kind, stored.object);
+                let stored = self.admitted(&address, stored);
                 WriteError::Conflict(address, Box::new(stored))
             }
             Ok(Err(kube::Error::Api(status))) if status.code == 404 => WriteError::NotFound(address),
@@ -117,6 +128,10 @@ impl Source for Kubernetes {
 
     fn journal(&self) -> Option<&Journal> {
         self.journal.as_deref()
+    }
+
+    fn signing(&self) -> Option<&Signing> {
+        self.signing.as_deref()
     }
 
     fn has_synced(&self) -> bool {

@@ -19,6 +19,8 @@ pub struct RestoreReport {
     pub without_owner: usize,
     pub stopped_plans: usize,
     pub unverified_fixes: usize,
+    /// Issues whose records cannot be signed, for the lack of the key.
+    pub unsigned_incidents: usize,
     pub notification_policies: usize,
 }
 

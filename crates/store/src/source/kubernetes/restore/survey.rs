@@ -14,6 +14,7 @@ use kube::{Api, Client, api::DynamicObject};
 use opsdeck_cluster::lease::find_running_operator;
 use opsdeck_domain::{
     fixes::signature::Signer,
+    records::signature::RecordKey,
     restore::{self, Item},
 };
 use opsdeck_resources::{Address, Kind, ObjectMeta};
@@ -25,6 +26,7 @@ pub(super) struct Survey {
     pub items: Vec<Item>,
     pub stored: Stored,
     pub signer: Option<Signer>,
+    pub record_key: Option<RecordKey>,
     pub report: RestoreReport,
 }
 
@@ -49,10 +51,13 @@ impl Survey {
         if let Some(namespace) = operator.map_err(|error| not_readable("Leases", &error))? {
             return Err(RestoreError::OperatorRuns(namespace));
         }
-        let signer = match items.iter().any(|item| item.is_unverified_fix(None)) {
-            true => read_signer(client, options).await?,
+        let needs_key = |item: &Item| item.is_unverified_fix(None) || item.has_signed_records();
+        let control = match items.iter().any(needs_key) {
+            true => read_control(client, options).await?,
             false => None,
         };
+        let signer = control.as_ref().map(Control::signer);
+        let record_key = control.and_then(|control| control.record_key());
         let known: BTreeSet<_> = items.iter().map(|item| item.address.clone()).collect();
         let is_known = |owner: &Address| known.contains(owner) || stored.contains_key(owner);
         items.retain(|item| match stored.get(&item.address) {
@@ -68,6 +73,7 @@ impl Survey {
             report.without_owner += usize::from(has_lost_owner);
             report.stopped_plans += usize::from(item.would_run());
             report.unverified_fixes += usize::from(item.is_unverified_fix(signer.as_ref()));
+            report.unsigned_incidents += usize::from(record_key.is_none() && item.has_signed_records());
             report.notification_policies += usize::from(item.address.kind == Kind::NotificationPolicy);
         }
         report.new_namespaces = missing_namespaces(client, &items).await?;
@@ -75,6 +81,7 @@ impl Survey {
             items,
             stored,
             signer,
+            record_key,
             report,
         })
     }
@@ -106,9 +113,9 @@ async fn read_stored(client: &Client, items: &[Item]) -> Result<Stored, RestoreE
 }
 
 /// Returns None if the Secret is missing or forbidden.
-async fn read_signer(client: &Client, options: &RestoreOptions) -> Result<Option<Signer>, RestoreError> {
+async fn read_control(client: &Client, options: &RestoreOptions) -> Result<Option<Control>, RestoreError> {
     let (namespace, name) = &options.fixes_secret;
-    match Control::read_signer(&Location::secret(client.clone(), namespace, name)).await {
+    match Control::read_with_key(&Location::secret(client.clone(), namespace, name)).await {
         Err(error) if error.downcast_ref().is_some_and(is_forbidden) => Ok(None),
         read => read.map_err(|error| RestoreError::Check("the Secret of --fixes-secret", error)),
     }

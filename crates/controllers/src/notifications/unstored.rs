@@ -1,0 +1,164 @@
+//! Keeps the deliveries and reminders that their Issue does not take, so that no full Issue and no
+//! unreadable record stops a page. A new leader lacks them, and sends their messages once more.
+
+use super::queue::{IncidentKey, key_of};
+use crate::runtime::Context;
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_domain::{
+    incidents::lifecycle::is_open,
+    notifications::{record as deliveries, timing::later},
+    planned_write::annotations_patch,
+    reminder,
+    status::conditional,
+    stored::RecordKind,
+};
+use opsdeck_resources::{Issue, Typed as _, Verb};
+use opsdeck_store::{lock, source::WriteError};
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::json;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex},
+};
+
+/// Somebody who keeps changing an Issue can make every write conflict, and etcd refuses an object
+/// that is too large with the status of an internal error.
+const MAX_ATTEMPTS: u32 = 5;
+const RETRY_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
+
+#[derive(Debug, Default)]
+pub(crate) struct Unstored {
+    /// By the incident and the key of the annotation.
+    failures: Mutex<BTreeMap<(IncidentKey, &'static str), Failure>>,
+    changed: Mutex<BTreeSet<IncidentKey>>,
+}
+
+/// The failed writes of one record.
+#[derive(Debug)]
+struct Failure {
+    uid: Option<String>,
+    /// The stored record that the writes would have replaced.
+    replaced: Option<String>,
+    attempts: u32,
+    /// The record, and the time of its next write. None while further attempts come first.
+    kept: Option<(String, Timestamp)>,
+}
+
+/// The record is only in memory.
+#[derive(Debug)]
+pub(crate) struct Kept {
+    pub retry_at: Timestamp,
+    pub error: WriteError,
+}
+
+impl Unstored {
+    /// Returns the Issue with the kept records. An open one loses the records that cannot be read.
+    pub(crate) fn overlay(&self, issue: &Arc<Issue>) -> Arc<Issue> {
+        let mut result = issue.clone();
+        for (key, is_unreadable) in [
+            (deliveries::ANNOTATION, deliveries::RECORD.read(&**issue).is_err()),
+            (reminder::ANNOTATION, reminder::RECORD.read(&**issue).is_err()),
+        ] {
+            let kept = self.kept(issue, key);
+            if kept.is_some() || (is_unreadable && is_open(issue)) {
+                let annotations = Arc::make_mut(&mut result).metadata.annotations.get_or_insert_default();
+                annotations.remove(key);
+                annotations.extend(kept.map(|(text, _)| (key.to_owned(), text)));
+            }
+        }
+        result
+    }
+
+    /// Returns the time of the next write of a kept record.
+    pub(crate) fn retry_at(&self, issue: &Issue, key: &'static str) -> Option<Timestamp> {
+        self.kept(issue, key).map(|(_, at)| at)
+    }
+
+    pub(crate) fn has_any(&self, key: &str) -> bool {
+        (lock(&self.failures).iter()).any(|((_, other), failure)| *other == key && failure.kept.is_some())
+    }
+
+    /// Returns the incidents whose kept records have changed, which the catalog does not show.
+    pub(crate) fn take_changed(&self) -> BTreeSet<IncidentKey> {
+        std::mem::take(&mut lock(&self.changed))
+    }
+
+    pub(crate) fn forget(&self, incident: IncidentKey, key: &'static str) {
+        lock(&self.failures).remove(&(incident, key));
+    }
+
+    /// Stores a record in this version of the Issue, or else keeps it. `write` replaces the plain
+    /// write of the annotation. After an error, nothing may be sent because of the record.
+    pub(crate) async fn store<T: DeserializeOwned + Serialize>(
+        &self,
+        context: &Context,
+        issue: &Issue,
+        kind: &RecordKind<T>,
+        record: &T,
+        write: Option<impl Future<Output = Result<(), WriteError>>>,
+    ) -> Result<Option<Kept>, WriteError> {
+        let written = match (kind.write(issue, record), write) {
+            (Ok(_), Some(write)) => write.await,
+            (Ok(text), None) => {
+                let patch = Verb::Patch(annotations_patch(json!({ kind.key: text })));
+                context.writer.write(conditional(issue, patch)).await.map(drop)
+            }
+            (Err(error), _) => Err(WriteError::Invalid {
+                field: "metadata.annotations".into(),
+                message: error.to_string(),
+            }),
+        };
+        let Err(error) = written else {
+            self.forget(key_of(issue), kind.key);
+            return Ok(None);
+        };
+        let attempts = match &error {
+            _ if !is_current(issue, kind.key, &error, context) => return Err(error),
+            WriteError::Conflict(..) | WriteError::Timeout(_) => 1,
+            WriteError::Invalid { .. } | WriteError::Rejected(_) | WriteError::ForbiddenByCluster(_) => MAX_ATTEMPTS,
+            _ => return Err(error),
+        };
+        let (mut failures, id) = (lock(&self.failures), (key_of(issue), kind.key));
+        let earlier = failures.get(&id).filter(|failure| failure.applies_to(issue, kind.key));
+        let attempts = earlier.map_or(0, |failure| failure.attempts).saturating_add(attempts);
+        let retry_at = (attempts >= MAX_ATTEMPTS).then(|| later(context.now(), RETRY_INTERVAL));
+        let failure = Failure {
+            uid: issue.metadata.uid.clone(),
+            replaced: issue.annotation(kind.key).map(str::to_owned),
+            attempts,
+            kept: retry_at.map(|at| (json!(record).to_string(), at)),
+        };
+        failures.insert(id, failure);
+        let Some(retry_at) = retry_at else {
+            return Err(error);
+        };
+        lock(&self.changed).insert(key_of(issue));
+        Ok(Some(Kept { retry_at, error }))
+    }
+
+    fn kept(&self, issue: &Issue, key: &'static str) -> Option<(String, Timestamp)> {
+        let failures = lock(&self.failures);
+        let failure = failures.get(&(key_of(issue), key))?;
+        failure.kept.clone().filter(|_| failure.applies_to(issue, key))
+    }
+}
+
+impl Failure {
+    /// Returns false for another Issue of this name, and after another leader has stored a record.
+    fn applies_to(&self, issue: &Issue, key: &str) -> bool {
+        let stored = issue.annotation(key);
+        self.uid == issue.metadata.uid && (stored.is_none() || stored == self.replaced.as_deref())
+    }
+}
+
+/// Returns whether the record that a failed write was based on is still the stored one.
+fn is_current(issue: &Issue, key: &str, error: &WriteError, context: &Context) -> bool {
+    let expected = (issue.metadata.uid.as_deref(), issue.annotation(key));
+    if let WriteError::Conflict(_, stored) = error {
+        let metadata = &stored["metadata"];
+        return (metadata["uid"].as_str(), metadata["annotations"][key].as_str()) == expected;
+    }
+    let snapshot = context.catalog.snapshot();
+    let row = snapshot.table::<Issue>().get(issue.namespace(), issue.name());
+    row.is_some_and(|row| (row.object.metadata.uid.as_deref(), row.object.annotation(key)) == expected)
+}

@@ -1,0 +1,104 @@
+use super::{
+    signature::{RecordKey, TrustedRecords},
+    *,
+};
+use crate::incidents::imports;
+use jiff::ToSpan as _;
+use opsdeck_diagnosis::Change;
+use opsdeck_resources::ObjectMeta;
+use opsdeck_testkit::fixtures::{incident, insight, noon};
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+
+const DELIVERIES: &str = notifications::record::ANNOTATION;
+
+/// The files are the output of the last release without versions. Never change them.
+#[test]
+fn released_records_are_read_whole() {
+    fn check<T: DeserializeOwned + Serialize>(kind: &RecordKind<T>, text: &str) {
+        let written = kind.encode(None, &kind.decode(text).unwrap()).unwrap();
+        assert_eq!(written, text.trim_end(), "{}", kind.key);
+    }
+    check(&alerts::stored::RECORD, include_str!("released/alerts.json"));
+    check(&approved_diff::RECORD, include_str!("released/approved-diff.json"));
+    check(&changes::RECORD, include_str!("released/changes.json"));
+    check(&triage::COMMENTS, include_str!("released/comments.json"));
+    check(&explanations::RECORD, include_str!("released/explanation.json"));
+    check(&spending::RECORD, include_str!("released/model-usage.json"));
+    check(&imports::COUNTS, include_str!("released/namespace-counts.json"));
+    check(
+        &notifications::record::RECORD,
+        include_str!("released/notifications.json"),
+    );
+    check(&reminder::RECORD, include_str!("released/reminders.json"));
+    check(&report::RECORD, include_str!("released/report.json"));
+}
+
+#[test]
+fn unreadable_records_are_reported_and_kept() {
+    let damaged = |key| incident().annotated(key, "?");
+    for key in FIXED_SHARES.map(|(key, _)| key) {
+        assert_eq!(unreadable(&damaged(key), None), Some(Unreadable::Damaged { key }));
+    }
+    assert!(triage::comment(&damaged(triage::COMMENTS.key), "text", "mira", noon()).is_err());
+    let found: Vec<Change> = changes::RECORD.decode(include_str!("released/changes.json")).unwrap();
+    assert_eq!(changes::updated(&damaged(changes::ANNOTATION), &found), None);
+    let question = explanations::Record::new("a", "small", None, noon());
+    assert!(explanations::write(&damaged("opsdeck.io/explanation-a"), &question).is_err());
+    let insight = insight().annotated(report::ANNOTATION, "?");
+    assert_eq!(
+        report::to_annotations(Some(&insight), &Default::default(), "", noon()),
+        None
+    );
+}
+
+fn key() -> RecordKey {
+    RecordKey::derive(b"secret").unwrap()
+}
+
+fn metadata(uid: &str, annotations: &Value) -> ObjectMeta {
+    serde_json::from_value(json!({"uid": uid, "annotations": annotations})).unwrap()
+}
+
+/// Returns the annotations of the Issue `one` after a write of its deliveries.
+fn signed(deliveries: &str, second: i64) -> Value {
+    let mut patch = json!({"metadata": {"annotations": {DELIVERIES: deliveries}}});
+    TrustedRecords::default().sign(&mut patch, "one", &key(), noon() + second.seconds());
+    patch["metadata"]["annotations"].take()
+}
+
+#[test]
+fn only_signed_records_are_admitted() {
+    let mut edited = signed("sent", 0);
+    edited[DELIVERIES] = "forged".into();
+    for (uid, secret, annotations, expected) in [
+        ("one", "secret", signed("sent", 0), json!("sent")),
+        ("two", "secret", signed("sent", 0), Value::Null),
+        ("one", "other", signed("sent", 0), Value::Null),
+        ("one", "secret", edited, Value::Null),
+        ("one", "secret", json!({DELIVERIES: "forged"}), Value::Null),
+    ] {
+        let (mut metadata, key) = (metadata(uid, &annotations), RecordKey::derive(secret.as_bytes()));
+        let admission = TrustedRecords::default().admit(&mut metadata, key.as_ref(), true);
+        assert_eq!(json!(metadata.annotations)[DELIVERIES], expected);
+        assert_eq!(
+            (admission.has_ignored, admission.needs_write),
+            (expected.is_null(), false)
+        );
+    }
+}
+
+#[test]
+fn removed_or_earlier_records_are_replaced() {
+    let mut trusted = TrustedRecords::default();
+    trusted.admit(&mut metadata("one", &signed("latest", 1)), Some(&key()), true);
+    for annotations in [signed("earlier", 0), Value::Null, json!({imported::ANNOTATION: noon()})] {
+        let mut metadata = metadata("one", &annotations);
+        assert!(trusted.admit(&mut metadata, Some(&key()), true).needs_write);
+        let shown = json!(metadata.annotations);
+        assert_eq!(
+            (&shown[DELIVERIES], &shown[imported::ANNOTATION]),
+            (&json!("latest"), &Value::Null)
+        );
+    }
+}

@@ -1,0 +1,177 @@
+//! Signs the records in every write of an Issue, and checks them in every Issue that is read. The
+//! rest of the server sees only trusted records.
+
+mod upkeep;
+
+use crate::{document::Location, fixes::Control, lock};
+use jiff::Timestamp;
+use kube::Client;
+use opsdeck_domain::{
+    notifications::channels::SharedState,
+    records::signature::{Admission, RecordKey, TrustedRecords, is_signed},
+    restore::is_unfinished,
+};
+use opsdeck_resources::{Address, Change, Kind, ObjectMeta, Verb};
+use std::{
+    collections::BTreeMap,
+    fmt,
+    sync::{Mutex, OnceLock},
+    time::Duration,
+};
+use tokio::{sync::watch, time::Instant};
+
+/// The Secrets with the key, and with the note that all records are signed.
+#[derive(Clone, Debug)]
+pub struct SigningSecrets {
+    pub namespace: String,
+    pub fixes: String,
+    pub notifications: String,
+}
+
+pub struct Signing {
+    client: Client,
+    control: Location<Control>,
+    channels: Location<SharedState>,
+    /// None until the API server has responded.
+    mode: watch::Sender<Option<Mode>>,
+    /// Tells the watches that they have admitted the Issues under rules that no longer apply.
+    relist: watch::Sender<()>,
+    is_leader: OnceLock<Box<dyn Fn() -> bool + Send + Sync>>,
+    issues: Mutex<BTreeMap<Address, Known>>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Mode {
+    key: Option<RecordKey>,
+    /// The leader has signed the records of earlier releases and keys.
+    is_required: bool,
+    /// One of the Secrets is forbidden or damaged.
+    is_refused: bool,
+}
+
+/// The latest version of an Issue that this replica has seen.
+#[derive(Clone, Default)]
+struct Known {
+    uid: String,
+    /// None from the start of a list until the list has the Issue.
+    version: Option<String>,
+    records: TrustedRecords,
+    admission: Admission,
+    /// The time of the last repair, and the pause that follows it.
+    repaired: Option<(Instant, Duration)>,
+}
+
+impl Signing {
+    pub(super) fn new(client: &Client, secrets: &SigningSecrets) -> Self {
+        Self {
+            client: client.clone(),
+            control: Location::secret(client.clone(), &secrets.namespace, &secrets.fixes),
+            channels: Location::secret(client.clone(), &secrets.namespace, &secrets.notifications),
+            mode: watch::Sender::new(None),
+            relist: watch::Sender::new(()),
+            is_leader: OnceLock::new(),
+            issues: Mutex::default(),
+        }
+    }
+
+    /// Lets this replica sign unsigned records and put back changed ones while it leads. A leader
+    /// of an earlier release would repeat each message whose record another replica puts back.
+    pub fn repair_while(&self, is_leader: impl Fn() -> bool + Send + Sync + 'static) {
+        let _ = self.is_leader.set(Box::new(is_leader));
+    }
+
+    /// Returns whether records are trusted without a signature, because a Secret cannot be used.
+    pub fn is_refused(&self) -> bool {
+        let mode = self.mode();
+        mode.is_refused && !mode.is_required
+    }
+
+    /// Returns the Issues with records that are ignored for the lack of a valid signature.
+    pub fn with_ignored_records(&self) -> Vec<Address> {
+        let issues = lock(&self.issues);
+        let ignored = issues.iter().filter(|(_, known)| known.admission.has_ignored);
+        ignored.map(|(address, _)| address.clone()).collect()
+    }
+
+    /// Resolves when Issues can be checked. The receiver tells when to list them again.
+    pub(super) async fn ready(&self) -> watch::Receiver<()> {
+        let _ = self.mode.subscribe().wait_for(Option::is_some).await;
+        self.relist.subscribe()
+    }
+
+    /// Replaces the records of an Issue by the trusted ones.
+    pub(super) fn admit(&self, address: &Address, metadata: &mut ObjectMeta) {
+        let (mode, mut issues) = (self.mode(), lock(&self.issues));
+        let known = issues.entry(address.clone()).or_default();
+        let mut next = match metadata.uid.as_ref() == Some(&known.uid) {
+            true => known.clone(),
+            false => Known::default(),
+        };
+        next.uid = metadata.uid.clone().unwrap_or_default();
+        next.version.clone_from(&metadata.resource_version);
+        next.admission = next.records.admit(metadata, mode.key.as_ref(), mode.is_required);
+        // The last write of an import signs the records, and must not conflict with a repair.
+        next.admission.needs_write &= !is_unfinished(metadata);
+        // The responses to writes and the events of the watch can overtake each other.
+        let number = |known: &Known| known.version.as_ref()?.parse::<u64>().ok();
+        if number(&next) >= number(known) {
+            *known = next;
+        }
+    }
+
+    pub(super) fn forget(&self, address: &Address) {
+        lock(&self.issues).remove(address);
+    }
+
+    /// Starts a list of one namespace, or of all. After a restore of etcd, its versions are lower.
+    pub(super) fn begin_list(&self, namespace: Option<&str>) {
+        let mut issues = lock(&self.issues);
+        for (_, known) in issues.iter_mut().filter(|(address, _)| is_in(address, namespace)) {
+            known.version = None;
+        }
+    }
+
+    pub(super) fn end_list(&self, namespace: Option<&str>) {
+        lock(&self.issues).retain(|address, known| known.version.is_some() || !is_in(address, namespace));
+    }
+
+    /// Adds the signature to a change of signed records.
+    pub(super) async fn sign(&self, change: &mut Change) {
+        let (Kind::Issue, Verb::Patch(patch)) = (change.address.kind, &mut change.verb) else {
+            return;
+        };
+        let annotations = patch["metadata"]["annotations"].as_object();
+        if !annotations.is_some_and(|all| all.keys().any(|key| is_signed(key))) {
+            return;
+        }
+        if matches!(
+            self.mode(),
+            Mode {
+                key: None,
+                is_refused: false,
+                ..
+            }
+        ) {
+            self.refresh(true).await;
+        }
+        if let (Some(key), Some(known)) = (self.mode().key, lock(&self.issues).get(&change.address)) {
+            known.records.sign(patch, &known.uid, &key, Timestamp::now());
+            // The patch repeats the other records, which must not have changed.
+            change.precondition = change.precondition.take().or_else(|| known.version.clone());
+        }
+    }
+
+    fn mode(&self) -> Mode {
+        self.mode.borrow().clone().unwrap_or_default()
+    }
+}
+
+impl fmt::Debug for Signing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Signing").field(&self.mode()).finish()
+    }
+}
+
+fn is_in(address: &Address, namespace: Option<&str>) -> bool {
+    namespace.is_none_or(|namespace| address.namespace == namespace)
+}
