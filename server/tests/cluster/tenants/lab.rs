@@ -142,7 +142,8 @@ impl Lab {
 
     /// Cordons the node, for which a pod of the other team has waited for a long time.
     pub(super) async fn cordon_node(&self) {
-        let node = json!({"metadata": {"name": NODE}, "spec": {"unschedulable": true}});
+        // The API server taints a new node as not ready.
+        let node = json!({"metadata": {"name": NODE}, "spec": {"unschedulable": true, "taints": []}});
         apply(&self.admin, "Node", None, node).await.unwrap();
         let condition = json!({
             "type": "PodScheduled", "status": "False", "reason": "Unschedulable",
