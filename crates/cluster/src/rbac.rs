@@ -273,7 +273,7 @@ mod tests {
             .collect();
         assert_eq!(
             bindings,
-            ["ops", "edge", "shop", "edge", "shop"].map(|namespace| ("RoleBinding", namespace))
+            ["ops", "edge", "shop", "ops", "edge", "shop", "ops"].map(|namespace| ("RoleBinding", namespace))
         );
     }
 }

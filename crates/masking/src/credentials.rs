@@ -119,8 +119,8 @@ impl fmt::Debug for Credentials {
     }
 }
 
-/// Returns whether a change leaves a credential in its place, but removes the reason to mask it,
-/// such as the name of its variable.
+/// Returns whether a change leaves a credential or a copy of it, but removes the reason to mask
+/// it, such as the name of its variable.
 pub fn unmasks(before: &Value, after: &Value) -> bool {
     let count = |object: &Value, value: &str| {
         let mut count = 0;
@@ -134,7 +134,9 @@ pub fn unmasks(before: &Value, after: &Value) -> bool {
     };
     let (shown_before, shown_after) = (shown(before), shown(after));
     find(before).difference(&find(after)).any(|value| {
-        count(after, value) == count(before, value) && count(&shown_after, value) > count(&shown_before, value)
+        // A short value, such as `true`, can stand in another field by chance.
+        let is_same_secret = value.len() >= MIN_LENGTH_WITHIN_WORD || count(after, value) == count(before, value);
+        is_same_secret && count(&shown_after, value) > count(&shown_before, value)
     })
 }
 
@@ -287,6 +289,11 @@ mod tests {
             assert!(!unmasks(&before, &container(&[])));
         }
         let args = |flag: &str| json!({"args": [flag, "swordfish"]});
+        let copy = ("PLAIN", "x-sunshine");
+        assert!(unmasks(
+            &container(&[("DB_PASSWORD", "sunshine"), copy]),
+            &container(&[copy])
+        ));
         assert!(unmasks(&args("--password"), &args("--note")));
     }
 }

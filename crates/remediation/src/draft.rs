@@ -154,11 +154,6 @@ impl Step {
         changes(&self.live, &self.after)
     }
 
-    /// Returns the object before and after the step.
-    pub(crate) fn versions(&self) -> [&Value; 2] {
-        [&self.before, &self.after]
-    }
-
     fn record(&mut self, live: Value, mut result: Value, earlier: &[Self]) {
         let operation = &mut self.operation;
         let Request::Patch { fields: requested } = &mut operation.request else {

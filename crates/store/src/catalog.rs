@@ -4,6 +4,7 @@
 mod context;
 mod dependencies;
 mod feed;
+mod hidden;
 mod index;
 mod order;
 pub mod project;

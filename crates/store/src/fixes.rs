@@ -1,6 +1,7 @@
 //! Reads and writes the records of fixes. Handlers and the controller share one [`FixStore`].
 
 mod control;
+mod lost;
 
 pub use control::Control;
 
@@ -17,7 +18,7 @@ use opsdeck_domain::{
     stored,
 };
 use opsdeck_resources::{ActionType, Address, Change, Kind, Object, RemediationPlan, Typed as _, Verb, manifest};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex},
@@ -34,6 +35,8 @@ pub struct FixStore {
     pub off_reason: Option<&'static str>,
     /// In the preview, the only namespace that has objects to change.
     pub simulated_namespace: Option<&'static str>,
+    /// The namespaces that the server watches. Empty for all.
+    pub watched: Vec<String>,
     location: Location<Control>,
     /// The control as last read.
     control: Mutex<Option<Control>>,
@@ -46,6 +49,7 @@ struct Verified {
     revision: u64,
     signer: Option<Signer>,
     plans: Arc<[Plan]>,
+    lost: lost::LostPlans,
 }
 
 impl FixStore {
@@ -54,6 +58,7 @@ impl FixStore {
             settings,
             off_reason: None,
             simulated_namespace: None,
+            watched: Vec::new(),
             location,
             control: Mutex::default(),
             verified: Mutex::default(),
@@ -139,7 +144,12 @@ impl FixStore {
             });
             let mut plans: Vec<_> = read.collect();
             plans.sort_by_key(|plan| plan.record.proposed_at);
+            let mut lost = std::mem::take(&mut verified.lost);
+            if verified.signer == signer {
+                lost.update(&verified.plans, &plans);
+            }
             *verified = Verified {
+                lost,
                 revision,
                 signer,
                 plans: plans.into(),
@@ -170,6 +180,7 @@ impl FixStore {
     pub async fn store(&self, writer: &Writer, plan: &RemediationPlan, record: FixRecord) -> Result<Plan, WriteError> {
         let signer = self.signer()?;
         let change = signer.store(plan, &record).map_err(not_storable)?;
+        let change = without_bulky_metadata(change, plan);
         let written = match write(writer, change.clone()).await {
             Err(error) if is_full(&error) => write(writer, without_foreign_annotations(change, plan)).await,
             written => written,
@@ -273,7 +284,7 @@ fn is_full(error: &WriteError) -> bool {
     matches!(error, WriteError::Rejected(causes) if causes.iter().any(|cause| cause.field == ANNOTATIONS))
 }
 
-/// Whoever may edit a plan can fill its annotations, and must not stop its fix with that.
+/// Removes the annotations with which an editor of the plan could stop its fix.
 fn without_foreign_annotations(mut change: Change, plan: &RemediationPlan) -> Change {
     tracing::warn!(plan = %change.address, "the plan is full, removing the annotations besides its record");
     if let Verb::Patch(patch) = &mut change.verb
@@ -282,6 +293,25 @@ fn without_foreign_annotations(mut change: Change, plan: &RemediationPlan) -> Ch
         let keys = plan.metadata.annotations.iter().flatten().map(|(key, _)| key.as_str());
         for key in keys.chain(HIDDEN_ANNOTATIONS) {
             annotations.entry(key).or_insert(Value::Null);
+        }
+    }
+    change
+}
+
+/// Labels, finalizers and owners have no limit but that of etcd for the whole object.
+fn without_bulky_metadata(mut change: Change, plan: &RemediationPlan) -> Change {
+    const MAX_BYTES: usize = 64 * 1024;
+    let metadata = &plan.metadata;
+    let size = json!([metadata.labels, metadata.finalizers, metadata.owner_references])
+        .to_string()
+        .len();
+    if let (true, Verb::Patch(patch)) = (size > MAX_BYTES, &mut change.verb) {
+        let patch = &mut patch["metadata"];
+        (patch["finalizers"], patch["ownerReferences"]) = (Value::Null, Value::Null);
+        for (key, _) in metadata.labels.iter().flatten() {
+            if patch["labels"].get(key).is_none() {
+                patch["labels"][key] = Value::Null;
+            }
         }
     }
     change

@@ -13,7 +13,7 @@ spec:
   {{- with .root.Values.watchNamespaces }}
   matchResources:
     namespaceSelector:
-      matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}]
+      matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: {{ append . $.root.Release.Namespace | uniq | toJson }}}]
   {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1

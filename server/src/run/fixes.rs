@@ -62,8 +62,12 @@ pub(super) async fn open(config: &Config, opened: &Opened, own_namespace: &str) 
         own_namespace: own_namespace.to_owned(),
         ..config.fixes.settings.clone()
     };
+    let mut store = FixStore::new(settings, location);
+    if let SourceConfig::Cluster { namespaces, .. } = &config.source {
+        store.watched.clone_from(namespaces);
+    }
     Ok(Fixes {
-        store: Arc::new(FixStore::new(settings, location)),
+        store: Arc::new(store),
         executor: Some(executor),
     })
 }

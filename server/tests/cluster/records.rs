@@ -207,6 +207,9 @@ async fn edited_records_change_nothing() {
     wait_for_text(&server, "incidents/copy/explanations", "Answered").await;
     assert_eq!(it.model.requests().len(), 1);
 
+    // The new leader notices a deletion only once its channels are on, which a message shows.
+    it.open("probe", "probe", json!({})).await;
+    it.assert_sent("probe", &["opened"]).await;
     // The successor of a deleted incident inherits its count.
     it.issues.delete("web", &DeleteParams::default()).await.unwrap();
     it.assert_sent("web", &["opened", "more_severe", "resolved"]).await;

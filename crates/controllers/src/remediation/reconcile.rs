@@ -104,6 +104,7 @@ impl<'a> Worker<'a> {
         }
         let inputs = self.read();
         let is_open = (inputs.round(key, self.store).incident.plans()).any(|plan| !plan.record.has_ended());
+        let is_open = is_open || self.store.lost_plan(&key.0, &key.1).is_some();
         match result {
             Ok(()) => Ok(is_open.then_some(OPEN_INTERVAL)),
             Err(Interruption::Contended) => Ok(Some(CLAIM_INTERVAL)),
@@ -176,6 +177,12 @@ impl<'a> Worker<'a> {
         let open_issues = round.open_issues();
         round.incident.open_issues = &open_issues;
         let (round, incident, mut result) = (&round, &round.incident, Ok(()));
+        // A plan that another release has continued is not lost.
+        let is_readable = self.store.why_incident_waits(round.snapshot, &key.0, &key.1).is_none();
+        if let Some(lost) = self.store.lost_plan(&key.0, &key.1).filter(|_| is_readable) {
+            let address = next_plan(incident, round.snapshot);
+            return Ok(self.store.replace_lost(&self.context.writer, &lost, address).await?);
+        }
         for plan in incident.plans().collect::<Vec<_>>() {
             let step = async {
                 match plan.record.state {
@@ -358,7 +365,12 @@ impl Inputs {
         let namespaces = [namespace.as_str(), &store.settings.own_namespace];
         let policies = snapshot.table::<ApprovalPolicy>().iter().map(|row| &*row.object);
         let observed = self.latest.as_deref().filter(|observed| {
-            now.duration_since(observed.time) < MAX_DIAGNOSIS_AGE && issue.is_none_or(|issue| observed.sees(issue))
+            // A running fix goes by its record, because others can change the object of the Issue.
+            let is_running = |plan: &Plan| {
+                plan.record.is_running() && plan.record.incident.name == *name && plan.object.namespace() == namespace
+            };
+            let is_seen = issue.is_none_or(|issue| observed.sees(&IncidentRef::of(issue)));
+            now.duration_since(observed.time) < MAX_DIAGNOSIS_AGE && (is_seen || self.plans.iter().any(is_running))
         });
         let incident = Incident {
             namespace,
@@ -390,7 +402,10 @@ impl<'a> Round<'a> {
         let namespaces =
             Selection::default().filter("namespace", [incident.namespace, &incident.settings.own_namespace]);
         let issues = self.snapshot.table::<Issue>().matching(&namespaces);
-        issues.map(|row| &*row.object).filter(|issue| is_open(issue)).collect()
+        issues
+            .map(|row| &*row.object)
+            .filter(|issue| is_open(issue) && self.snapshot.believes(issue))
+            .collect()
     }
 }
 

@@ -92,7 +92,8 @@ pub(crate) fn is_name_used(snapshot: &Snapshot, incident: &Address, now: Timesta
         .filter("namespace", [&incident.namespace])
         .filter("issue", [&incident.name])
         .between(None, now.checked_sub(MAX_WATCH_DELAY).ok());
-    has::<PostMortem>(snapshot, &selection)
+    snapshot.hides(incident)
+        || has::<PostMortem>(snapshot, &selection)
         || has::<AuditEvent>(snapshot, &selection)
         || has::<RemediationPlan>(snapshot, &selection)
         || has::<ApprovalRequest>(snapshot, &selection)

@@ -33,7 +33,7 @@ pub struct Context {
     /// Refuses writes while [`Context::may_write`] is false.
     pub writer: Writer,
     pub metrics: OperatorMetrics,
-    /// Every step that reads what others have stored runs inside it.
+    /// Wraps the work on each stored object.
     pub isolation: Isolation,
     name: &'static str,
     source: Arc<dyn Source>,

@@ -55,15 +55,27 @@ impl FixRecord {
     /// Waits for the condition of the next operation, and fails after `timeout`. The time between
     /// two calls counts unless it is so long that Opsdeck cannot have seen the cluster.
     pub fn wait_for(&mut self, condition: String, timeout: SignedDuration, now: Timestamp) {
-        let unseen = self.sightings.get_or_insert(Sightings::since(now)).add(now);
-        let until = self
-            .until
-            .map_or(now.saturating_add(timeout), |until| until.saturating_add(unseen));
-        let until = until.unwrap_or(now);
-        if now >= until {
+        if self.is_wait_over(timeout, now) {
             return self.fail(&format!("The next step could not start in time: {condition}"), now);
         }
-        (self.message, self.until) = (condition, Some(until));
+        self.message = condition;
+    }
+
+    /// Pauses a proof while the diagnosis lacks the kind of its object, for at most `timeout`.
+    pub(super) fn wait_for_kind(&mut self, timeout: SignedDuration, now: Timestamp) {
+        self.until = self.until.filter(|_| self.sightings.is_some());
+        self.message = format!("Opsdeck cannot read objects of kind {}.", self.incident.problem.kind);
+        if self.is_wait_over(timeout, now) {
+            let message = format!("{} The effect of the change is unknown.", self.message);
+            self.end(FixState::Inconclusive, message, now);
+        }
+    }
+
+    fn is_wait_over(&mut self, timeout: SignedDuration, now: Timestamp) -> bool {
+        let unseen = self.sightings.get_or_insert(Sightings::since(now)).add(now);
+        let until = (self.until).map_or(now.saturating_add(timeout), |until| until.saturating_add(unseen));
+        self.until = until.ok();
+        self.until <= Some(now)
     }
 
     /// Ends a fix whose last request got no response, and whose object cannot be read.

@@ -8,7 +8,6 @@ use opsdeck_remediation::{
     proof::Diagnosed,
     propose::{Proposal, proposals},
 };
-use opsdeck_resources::Issue;
 
 /// A diagnosis of the cluster, with the proposals of the rules.
 #[derive(Debug)]
@@ -49,8 +48,8 @@ impl Observed {
     }
 
     /// Returns whether a missing finding would mean that the problem of this incident is gone.
-    pub fn sees(&self, issue: &Issue) -> bool {
-        !self.unread_kinds.contains(&issue.spec.resource.kind) || self.about(IncidentRef::of(issue)).next().is_some()
+    pub fn sees(&self, incident: &IncidentRef) -> bool {
+        !self.unread_kinds.contains(&incident.problem.kind) || self.about(incident.clone()).next().is_some()
     }
 
     /// Returns the findings about the object of an incident, with their proposals.

@@ -22,6 +22,10 @@ impl Incident<'_> {
 
     /// Stores the next verdict of the proof. `progress` is None if the cluster has not responded.
     pub fn check_proof(&self, record: &mut FixRecord, progress: Option<&Progress>) {
+        if self.observed.is_some_and(|observed| !observed.sees(&record.incident)) {
+            return record.wait_for_kind(self.settings.times.timeout, self.now);
+        }
+        record.sightings = None;
         let (issue, is_incident_open) = (self.issue_of(record), self.is_open(record));
         let Some(proof) = &mut record.proof else { return };
         let observed = progress.zip(self.observed.map(|observed| observed.diagnosed()));

@@ -70,7 +70,7 @@ pub struct FixRecord {
     pub pull_request_refusal: Option<String>,
     /// Oldest first. Each step has one audit event.
     pub steps: Vec<Step>,
-    /// The UID of the plan before it was restored from a backup. The names of its events have it.
+    /// The UID of the plan before it was restored or replaced. The names of its events have it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub original_uid: Option<String>,
     /// The encrypted values. If present, the actions and the fixes of this record are outlines.

@@ -13,6 +13,8 @@ use std::collections::BTreeSet;
 /// Nobody may be at work when a fix is proposed. A changed object ends the request earlier.
 const DEFAULT_TIMEOUT_MINUTES: i32 = 24 * 60;
 
+const NODE_ACTIONS: [ActionType; 3] = [ActionType::CordonNode, ActionType::UncordonNode, ActionType::DrainNode];
+
 /// Kind, namespace and name of an object.
 type Subject<'a> = (&'a str, &'a str, &'a str);
 
@@ -53,7 +55,8 @@ impl Incident<'_> {
                 };
                 let rules = self.rules(&part, role);
                 // The `auto` rules of Opsdeck's namespace grant nothing in another one.
-                let has_local_rule = rules.iter().any(|(policy, _)| policy.namespace() == self.namespace);
+                let mut local = rules.iter().filter(|(policy, _)| policy.namespace() == self.namespace);
+                let has_local_rule = local.any(|(_, rule)| kind != "Node" || names_nodes(rule));
                 is_granted &= role != Role::Named || has_local_rule || is_granted_by_mode;
                 let of_rules = rules.into_iter().map(|(policy, rule)| Terms {
                     allows_automatic: evidence.satisfies(rule) && (fix.risk != Risk::High || part.is_named_by(rule)),
@@ -159,9 +162,8 @@ pub fn former_node_policy<'a>(
     policies: impl Iterator<Item = &'a ApprovalPolicy>,
     settings: &Settings,
 ) -> Option<&'a ApprovalPolicy> {
-    use ActionType::{CordonNode, DrainNode, UncordonNode};
     let rules_for_nodes = |policy: &'a ApprovalPolicy| {
-        let actions = [CordonNode, UncordonNode, DrainNode].into_iter();
+        let actions = NODE_ACTIONS.into_iter();
         actions.flat_map(move |action| {
             ANY_SEVERITY.into_iter().filter_map(move |severity| {
                 let part = Part {
@@ -175,9 +177,7 @@ pub fn former_node_policy<'a>(
         })
     };
     let is_meant_for_nodes = |policy: &&'a ApprovalPolicy| {
-        let is_selective =
-            |rule: &ApprovalRule| rule.matches.action_types.len() + rule.matches.resource_kinds.len() > 0;
-        rules_for_nodes(policy).any(|rule| policy.namespace() == "default" || is_selective(rule))
+        rules_for_nodes(policy).any(|rule| policy.namespace() == "default" || names_nodes(rule))
     };
     let (own, others): (Vec<_>, Vec<_>) = policies.partition(|policy| policy.namespace() == settings.own_namespace);
     let is_covered = own.into_iter().flat_map(rules_for_nodes).next().is_some();
@@ -185,6 +185,12 @@ pub fn former_node_policy<'a>(
         .into_iter()
         .find(is_meant_for_nodes)
         .filter(|_| settings.covers("") && !is_covered)
+}
+
+fn names_nodes(rule: &ApprovalRule) -> bool {
+    let selector = &rule.matches;
+    selector.action_types.iter().any(|action| NODE_ACTIONS.contains(action))
+        || (selector.resource_kinds.iter()).any(|kind| kind.eq_ignore_ascii_case("Node"))
 }
 
 /// Returns whether a manifest can have named a Job that does not belong to the target.

@@ -19,6 +19,8 @@ use opsdeck_remediation::{DiffLine, LineChange, Manager, Operation, PreparedFix}
 use opsdeck_resources::{Action, ActionType, ApprovalState, Typed as _, moment};
 use serde_json::Value;
 
+const IMAGE: &str = "image: ";
+
 /// Returns the fix as this caller sees it.
 pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
     let (record, proposal) = (&*plan.record, &plan.record.proposal);
@@ -134,7 +136,11 @@ pub fn masked_diff(lines: &[DiffLine], credentials: &Credentials) -> Vec<approva
     masked
         .map(|(line, text)| {
             wire::diff_line(DiffLine {
-                text: credentials.mask(&text),
+                // A proposer could hide a new image behind a credential that spells the whole line.
+                text: match text.split_once(IMAGE).filter(|(indent, _)| indent.trim().is_empty()) {
+                    Some((indent, image)) => format!("{indent}{IMAGE}{}", credentials.mask(image)),
+                    None => credentials.mask(&text),
+                },
                 ..*line
             })
         })

@@ -9,8 +9,8 @@ use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::C
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-pub(crate) const MANAGED_BY_LABEL: &str = "app.kubernetes.io/managed-by";
-pub(crate) const MANAGER: &str = "opsdeck";
+pub const MANAGED_BY_LABEL: &str = "app.kubernetes.io/managed-by";
+pub const MANAGER: &str = "opsdeck";
 
 /// Limit of Kubernetes for names that are also used as labels.
 const MAX_NAME_LENGTH: usize = 63;

@@ -3,13 +3,14 @@
 
 use super::{lifecycle::is_open, origin, status};
 use crate::{
+    notifications::{imported, timing::later},
     planned_write::PlannedWrite,
     restore::{self, Item},
     tenancy,
 };
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::SUPERSEDED_PREFIX;
-use opsdeck_resources::{Address, AuditEvent, Issue, Typed, Verb};
+use opsdeck_resources::{Address, AuditEvent, Issue, Typed, Verb, moment};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -58,7 +59,10 @@ pub fn copy_event(event: &AuditEvent, own_namespace: &str) -> (Address, Verb) {
 
 /// Returns the write that closes the original. Opsdeck may not be allowed to delete it.
 pub fn close(issue: &Issue, own_namespace: &str, now: Timestamp) -> PlannedWrite {
-    let removed: Map<_, _> = records(issue).map(|(key, _)| (key.clone(), Value::Null)).collect();
+    let mut removed: Map<_, _> = records(issue).map(|(key, _)| (key.clone(), Value::Null)).collect();
+    // After a rollback, the earlier release would otherwise resolve the page of the moved incident.
+    let after_end = later(now, SignedDuration::from_secs(1));
+    removed.insert(imported::ANNOTATION.into(), moment::format(after_end).into());
     let resolution = format!("{SUPERSEDED_PREFIX}continues as {own_namespace}/{}", issue.name());
     status::resolved(resolution, now).with_annotations(removed.into())
 }

@@ -33,12 +33,15 @@ const MAX_CATCH_UP: SignedDuration = SignedDuration::from_mins(10);
 /// The record of an incident names each of its channels.
 const MAX_NAME_BYTES: usize = 253;
 const MAX_CHANNELS_PER_NAMESPACE: usize = 50;
+const MAX_ID_BYTES_PER_NAMESPACE: usize = 3000;
 /// More than the id of any valid channel has.
 const MAX_SHOWN_CHARS: usize = 600;
 const MAX_SENT_ABOUT_DELETED: usize = 1000;
 
 const NAME_TOO_LONG: &str = "The name of the channel has more than 253 bytes. Shorten it.";
 const TOO_MANY: &str = "The policies of this namespace have more than 50 channels. Remove or disable some.";
+const NAMES_TOO_LONG: &str =
+    "The names of the policies and channels of this namespace are too long in all. Shorten them.";
 const IMPORTED: &str = "The policy was imported, and sends nothing until an admin enables it.";
 const DISABLED: &str = "The policy has enabled: false.";
 const WITHOUT_RULE: &str = "No rule names this channel, so it gets only escalations that name it.";
@@ -104,15 +107,16 @@ impl Installation {
 
     /// Returns for each channel the limit that it exceeds, if any. Such a channel stays off.
     pub fn exceeded_limits(&self, channels: &[Definition<'_>]) -> Vec<Option<&'static str>> {
-        let mut counts = BTreeMap::<_, usize>::new();
+        let mut counts = BTreeMap::<_, (usize, usize)>::new();
         let exceeded = |channel: &Definition<'_>| {
             if channel.name().len() > MAX_NAME_BYTES {
                 return Some(NAME_TOO_LONG);
             }
             let policy = channel.policy().filter(|policy| policy.spec.enabled)?;
-            let count = counts.entry(self.scope_of(policy.namespace())?).or_default();
-            *count += 1;
-            (*count > MAX_CHANNELS_PER_NAMESPACE).then_some(TOO_MANY)
+            let (count, bytes) = counts.entry(self.scope_of(policy.namespace())?).or_default();
+            (*count, *bytes) = (*count + 1, *bytes + channel.id().len());
+            let too_many = (*count > MAX_CHANNELS_PER_NAMESPACE).then_some(TOO_MANY);
+            too_many.or((*bytes > MAX_ID_BYTES_PER_NAMESPACE).then_some(NAMES_TOO_LONG))
         };
         channels.iter().map(exceeded).collect()
     }

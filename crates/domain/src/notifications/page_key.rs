@@ -3,6 +3,7 @@
 //! The key of the ChatCLI operator joins namespace and name with a dash, so `shop/eu-web` and
 //! `shop-eu/web` have the same. With it, one team could acknowledge or resolve the page of another.
 
+use super::record::Record;
 use crate::incidents::relocation::moved_from;
 use opsdeck_resources::{Issue, Typed as _};
 
@@ -17,8 +18,17 @@ pub enum PageKey {
 }
 
 impl PageKey {
-    /// Returns the key of an incident. `at` finds an Issue by namespace and name.
-    pub fn of<'a>(issue: &Issue, own_namespace: &str, at: impl Fn(&str, &str) -> Option<&'a Issue>) -> Self {
+    /// Returns the key that an incident was given at its first event.
+    pub fn of(issue: &Issue, own_namespace: &str) -> Self {
+        match moved_from(issue, own_namespace) {
+            Some(former) => Self::Moved(former.to_owned()),
+            None if Record::of(issue).has_separate_key => Self::Separated,
+            None => Self::Plain,
+        }
+    }
+
+    /// Returns the key for a new incident. `at` finds an Issue by namespace and name.
+    pub fn choose<'a>(issue: &Issue, own_namespace: &str, at: impl Fn(&str, &str) -> Option<&'a Issue>) -> Self {
         if let Some(former) = moved_from(issue, own_namespace) {
             return Self::Moved(former.to_owned());
         }
@@ -58,7 +68,7 @@ mod tests {
                 .iter()
                 .find(|it| it.namespace() == namespace && it.name() == name)
         };
-        let keys = issues.each_ref().map(|issue| PageKey::of(issue, "opsdeck", at));
+        let keys = issues.each_ref().map(|issue| PageKey::choose(issue, "opsdeck", at));
         let (plain, separated) = (|| PageKey::Plain, || PageKey::Separated);
         let moved = PageKey::Moved("default".into());
         assert_eq!(keys, [plain(), separated(), separated(), moved, separated(), plain()]);

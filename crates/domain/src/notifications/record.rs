@@ -28,6 +28,9 @@ pub struct Record {
     /// The channels that know of the open incident, and must learn of its end.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub followers: BTreeSet<String>,
+    /// Another Issue had the same key for pagers at the first event. A later one changes nothing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_separate_key: bool,
     /// By channel, the receiver's reference to its message about the incident.
     #[serde(skip_serializing_if = "StringMap::is_empty")]
     pub references: StringMap,

@@ -2,8 +2,10 @@
 
 use crate::{approved, fix, record, stored, with_incident};
 use jiff::SignedDuration;
-use opsdeck_domain::fixes::{AutomaticFixes, FixRecord, FixState, Origin, Settings, incident::Incident, waiting};
-use opsdeck_remediation::Risk;
+use opsdeck_domain::fixes::{
+    AutomaticFixes, FixRecord, FixState, Observed, Origin, Settings, incident::Incident, waiting,
+};
+use opsdeck_remediation::{Progress, Risk};
 use opsdeck_testkit::fixtures::noon;
 
 #[test]
@@ -44,6 +46,29 @@ fn outage_does_not_end_waiting_undo() {
             record.has_ended()
         });
         assert_eq!(ended, Some(5030));
+    });
+}
+
+#[test]
+fn unreadable_kind_ends_proof_in_time() {
+    with_incident(&[], |incident| {
+        let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
+        incident.start_proof(&mut record);
+        record.finish_operation(None, noon());
+        let ended = (0..900).step_by(10).find(|second| {
+            let now = noon() + SignedDuration::from_secs(*second);
+            let observed = Observed::new(Default::default(), Default::default(), vec!["Deployment".into()], now);
+            let later = Incident {
+                observed: Some(&observed),
+                policies: Vec::new(),
+                freezes: Vec::new(),
+                now,
+                ..incident
+            };
+            later.check_proof(&mut record, Some(&Progress::Done));
+            record.has_ended()
+        });
+        assert_eq!((ended, record.state), (Some(300), FixState::Inconclusive));
     });
 }
 

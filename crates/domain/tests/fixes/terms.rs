@@ -5,7 +5,7 @@ use opsdeck_api::policy::REQUIRE_SIGN_IN;
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{
     approvals::{ApprovalContext, evaluate::Outcome, terms::Terms},
-    fixes::{FixRecord, FixState, IncidentRef, Mode, Origin, former_node_policy, incident::Incident, waiting},
+    fixes::{FixRecord, FixState, IncidentRef, Mode, Origin, former_node_policy, incident::Incident, view, waiting},
 };
 use opsdeck_remediation::{DryRun, FixContext, Objects, PreparedFix, Query, Rights, Stop, actions};
 use opsdeck_resources::{Action, ActionType as A, ApprovalMode, ApprovalPolicy, Issue, Severity, Typed as _};
@@ -220,6 +220,18 @@ fn severity_is_that_of_the_target() {
 }
 
 #[test]
+fn credential_cannot_hide_an_image() {
+    let variable = set("spec.template.spec.containers[app].env[A_TOKEN]", "image: shop:3");
+    let case = Case::new(&[variable, image()], &[]);
+    let record = case.decide(|incident| waiting::prepared(&case.record, Ok(case.fix()), "a".into(), incident));
+    let shown = view::fix(&stored(record, 1), &mira()).operations.remove(0).diff;
+    assert!(
+        shown.iter().any(|line| line.text.trim() == "image: shop:3"),
+        "{shown:?}"
+    );
+}
+
+#[test]
 fn floor_applies_in_every_namespace() {
     let mut rule = quorum(json!({}));
     rule["changeWindow"] = json!({"timezone": "UTC", "startHour": 1, "endHour": 2});
@@ -260,11 +272,16 @@ fn only_own_policies_decide_about_nodes() {
     let rule = json!([auto(&["RevertField", "UncordonNode"])]);
     let (of_tenant, of_admin) = ([policy("shop", rule.clone())], [policy("opsdeck", rule)]);
     let field = || set("spec.unschedulable", "null");
+    let (of_fields, label) = (
+        [policy("opsdeck", json!([auto(&["RevertField"])]))],
+        set("metadata.labels[pool]", "a"),
+    );
     for (case, expected) in [
         (Case::new(&[field()], &of_tenant).on_node(), false),
         (Case::new(&[uncordon()], &of_tenant).about_node_in("shop"), false),
         (Case::new(&[field()], &of_admin).on_node(), false),
         (Case::new(&[uncordon()], &of_admin).about_node_in("opsdeck"), true),
+        (Case::new(&[label], &of_fields).about_node_in("opsdeck"), false),
     ] {
         assert_eq!(case.terms().allows_automatic, expected, "{:?}", case.record.proposal);
     }

@@ -1,5 +1,6 @@
 //! Keeps fixes from changing Opsdeck's own installation, which decides who may approve them.
 
+use super::privileges::belongs_to_opsdeck;
 use crate::{
     FieldChange, Request,
     draft::{Draft, Step, is_restart},
@@ -17,7 +18,9 @@ pub(super) fn require_allowed(draft: &Draft, own_namespace: &str, objects: &Obje
     for step in &draft.steps {
         let object = &step.operation.object;
         let is_beside = !own_namespace.is_empty() && object.namespace == own_namespace;
-        if (step.versions().into_iter()).any(|version| is_part(version, is_beside))
+        if [&step.before, &step.after]
+            .into_iter()
+            .any(|version| is_part(version, is_beside))
             && let Some(change) = forbidden_change(step, objects)?
         {
             return refuse(format!(
@@ -37,14 +40,13 @@ fn is_part(object: &Value, is_beside: bool) -> bool {
     } else {
         object.template()
     };
-    let is_labelled = |object: &Value| object["metadata"]["labels"]["app.kubernetes.io/name"] == NAME;
     let images = pod
         .items("/spec/containers")
         .iter()
         .map(|container| container.text("/image"));
     let mut names = images.chain([object.name(), pod.text("/spec/serviceAccountName")]);
     let is_other_program = !pod.is_null() && !names.any(|name| name.contains(NAME));
-    is_labelled(object) || is_labelled(pod) || (is_beside && !object.is_null() && !is_other_program)
+    belongs_to_opsdeck(object) || belongs_to_opsdeck(pod) || (is_beside && !object.is_null() && !is_other_program)
 }
 
 fn forbidden_change(step: &Step, objects: &Objects) -> Result<Option<String>, Stop> {

@@ -53,7 +53,7 @@ const HANDLERS: [&str; 5] = [
     "/startupProbe",
 ];
 
-fn belongs_to_opsdeck(object: &Value) -> bool {
+pub(super) fn belongs_to_opsdeck(object: &Value) -> bool {
     object["metadata"]["labels"]["app.kubernetes.io/name"] == "opsdeck"
 }
 

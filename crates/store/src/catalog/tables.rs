@@ -56,6 +56,7 @@ macro_rules! kinds {
             pub(super) instance_choice: Arc<InstanceChoice>,
             /// None for an embedded store.
             pub(super) own_namespace: Option<Arc<str>>,
+            pub(super) hidden: Arc<super::hidden::HiddenIssues>,
             $($table: LazyTable<$kind>,)*
         }
 
@@ -65,6 +66,7 @@ macro_rules! kinds {
                     scope: Scope::Cluster,
                     instance_choice: Arc::default(),
                     own_namespace: None,
+                    hidden: Arc::default(),
                     $($table: LazyTable::default(),)*
                 }
             }
@@ -77,6 +79,7 @@ macro_rules! kinds {
                     scope,
                     instance_choice: self.instance_choice.clone(),
                     own_namespace: self.own_namespace.clone(),
+                    hidden: self.hidden.clone(),
                     $($table: self.$table.reset(),)*
                 }
             }

@@ -46,6 +46,13 @@ pub(crate) async fn freeze_fixes(request: ApiRequest, Json(body): Json<FreezeBod
             "too many namespaces are frozen; freeze the cluster instead, or ask an operator of the cluster",
         ));
     }
+    // With a list of namespaces, the cluster does not tell whether another one exists.
+    let (watched, own) = (&app.fixes.watched, &app.fixes.settings.own_namespace);
+    let is_unwatched = |name: &&String| !watched.is_empty() && !watched.contains(name) && *name != own;
+    if let Some(name) = freeze.namespace.as_ref().filter(is_unwatched) {
+        let message = format!("Opsdeck does not watch the namespace {name}; check its name");
+        return Err(Error::invalid("namespace", message));
+    }
     // A freeze is urgent, so it does not wait long, and counts if the cluster does not tell.
     if let Some((name, executor)) = freeze.namespace.as_ref().zip(app.executor.as_ref())
         && timeout(NAMESPACE_TIMEOUT, executor.lacks_namespace(name)).await == Ok(true)

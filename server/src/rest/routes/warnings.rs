@@ -13,8 +13,9 @@ use opsdeck_domain::{
     incidents::{lifecycle::is_open, report::insight_name},
     records,
     retention::usage::is_high,
+    slo, tenancy,
 };
-use opsdeck_resources::{AIInsight, ApprovalPolicy, Issue, Typed as _};
+use opsdeck_resources::{AIInsight, ApprovalPolicy, Issue, ServiceLevelObjective, Typed as _};
 use std::env;
 
 const SET_RETENTION: &str = "Old objects will soon be a burden for etcd. Set `--keep-incidents` and \
@@ -37,11 +38,21 @@ pub(crate) async fn list_warnings(request: ApiRequest) -> Result<Response, Error
         warnings.extend(request.app.access.problems().into_iter().map(access_warning));
         warnings.extend(storage_warning(&request));
         warnings.extend(namespace_warning(&request));
+        warnings.extend(objective_warning(&request));
         warnings.extend(node_policy_warning(&request));
         warnings.extend(set_aside_warning(&request));
         warnings.extend(record_warnings(&request));
     }
     json(&List::whole("WarningList", warnings))
+}
+
+fn warning(kind: WarningKind, message: String) -> Warning {
+    Warning {
+        kind,
+        message,
+        pod: String::new(),
+        usage: None,
+    }
 }
 
 fn access_warning(message: String) -> Warning {
@@ -75,12 +86,20 @@ fn namespace_warning(request: &ApiRequest) -> Option<Warning> {
     } else {
         return None;
     };
-    Some(Warning {
-        kind: WarningKind::Namespace,
-        message,
-        pod: String::new(),
-        usage: None,
-    })
+    Some(warning(WarningKind::Namespace, message))
+}
+
+fn objective_warning(request: &ApiRequest) -> Option<Warning> {
+    let snapshot = request.snapshot();
+    let own = snapshot.own_namespace();
+    let mut objectives = snapshot.table::<ServiceLevelObjective>().iter().map(|row| &*row.object);
+    let foreign = objectives.find(|it| !tenancy::has_say(it.namespace(), &slo::incidents::resource(it), own))?;
+    let message = format!(
+        "{} is about an object outside its namespace, so it is not measured and opens no incident. Create it beside \
+         its object or in {own}.",
+        foreign.address()
+    );
+    (request.app.about.source == "kubernetes").then(|| warning(WarningKind::Namespace, message))
 }
 
 /// Earlier releases took the policies for a node from the namespace of its incident.
@@ -92,12 +111,7 @@ fn node_policy_warning(request: &ApiRequest) -> Option<Warning> {
         "{} does not apply to fixes of nodes, so one vote approves them. Create an ApprovalPolicy for nodes in {own}.",
         former.address()
     );
-    Some(Warning {
-        kind: WarningKind::Namespace,
-        message,
-        pod: String::new(),
-        usage: None,
-    })
+    Some(warning(WarningKind::Namespace, message))
 }
 
 fn set_aside_warning(request: &ApiRequest) -> Option<Warning> {
@@ -108,12 +122,7 @@ fn set_aside_warning(request: &ApiRequest) -> Option<Warning> {
          log of the server has the reason. Correct or delete the object.",
         objects.len()
     );
-    Some(Warning {
-        kind: WarningKind::Controller,
-        message,
-        pod: String::new(),
-        usage: None,
-    })
+    Some(warning(WarningKind::Controller, message))
 }
 
 fn storage_warning(request: &ApiRequest) -> Option<Warning> {
@@ -159,10 +168,5 @@ fn record_warnings(request: &ApiRequest) -> impl Iterator<Item = Warning> + use<
     [unsigned, ignored, unreadable]
         .into_iter()
         .flatten()
-        .map(|message| Warning {
-            kind: WarningKind::Records,
-            message,
-            pod: String::new(),
-            usage: None,
-        })
+        .map(|message| warning(WarningKind::Records, message))
 }

@@ -2,7 +2,7 @@
 
 use super::{
     lab::{Case, Lab, WEB, scripts, text},
-    workloads::deployment,
+    workloads::{api, deployment},
 };
 use crate::{
     rbac::NAMESPACE,
@@ -10,7 +10,7 @@ use crate::{
     testbed::wait_until,
 };
 use opsdeck_testkit::proxy::Mode;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -73,6 +73,40 @@ async fn field_has_rule_of_its_action(case: &Case<'_>) {
     assert_needs_two(case, "slow", json!({"actions": [set("spec.replicas", "9")]})).await;
 }
 
+async fn deleted_plan_is_still_undone(case: &Case<'_>) {
+    case.apply("Deployment", deployment(WEB, true)).await;
+    case.report("slow", "Deployment", WEB).await;
+    let fix = case.propose_image("slow", "bad").await;
+    case.approve(INES, &fix).await;
+    case.wait_for_state(&fix, "Verifying").await;
+    let name = text(&fix["name"]);
+    for (kind, name) in [("Issue", "slow"), ("RemediationPlan", &name)] {
+        let objects = api(&case.lab.client, kind, Some(&case.namespace));
+        objects.delete(name, &Default::default()).await.unwrap();
+    }
+    case.wait_for("RemediationPlan", &name, "/status/state", json!("Verifying"))
+        .await;
+    let labels: Map<_, _> = (0..2000).map(|number| (format!("{number:060}"), json!(""))).collect();
+    case.apply("RemediationPlan", json!({"metadata": {"name": name, "labels": labels}}))
+        .await;
+    case.wait_for("RemediationPlan", &name, "/status/state", json!("RolledBack"))
+        .await;
+    assert_eq!(case.web().await.0, "good");
+    let plan = case.object("RemediationPlan", &name).await;
+    assert_eq!(plan["metadata"]["labels"].as_object().unwrap().len(), 1);
+}
+
+async fn hidden_issue_stops_no_incident(case: &Case<'_>) {
+    let name = case.break_web().await;
+    let hiding = json!({"name": name, "annotations": {"opsdeck.io/import-unfinished": "true"}});
+    case.apply("Issue", json!({ "metadata": hiding })).await;
+    wait_until("the problem has another incident", async || {
+        let other = case.get("/incidents").body["items"][0]["name"].clone();
+        other.is_string() && other != name
+    })
+    .await;
+}
+
 async fn installation_keeps_its_volumes(own: &Case<'_>) {
     let mut opsdeck = deployment("opsdeck", false);
     opsdeck["spec"]["template"]["spec"]["volumes"] = json!([{"name": "groups", "configMap": {"name": "people"}}]);
@@ -108,6 +142,8 @@ async fn proposer_cannot_choose_the_rule() {
         lax_action_covers_no_other,
         low_incident_covers_no_other_target,
         field_has_rule_of_its_action,
+        deleted_plan_is_still_undone,
+        hidden_issue_stops_no_incident,
     ]);
     let own = Case {
         lab: &lab,

@@ -14,6 +14,7 @@ use opsdeck_domain::{
     notifications::{
         events::Incident,
         outbox,
+        page_key::PageKey,
         record::{ANNOTATION, Attempted, RECORD, Record},
         timing::later,
     },
@@ -165,6 +166,10 @@ impl Term<'_> {
             }
         }
         (write.record, write.severity) = (stored.clone(), issue.spec.severity.clone());
+        if stored == Record::default() {
+            let at = |namespace: &str, name: &str| Some(&*snapshot.table::<Issue>().get(namespace, name)?.object);
+            write.record.has_separate_key = PageKey::choose(&issue, snapshot.own_namespace(), at) == PageKey::Separated;
+        }
         memory.attempts.iter().for_each(|attempt| write.record.apply(attempt));
         let incident = Incident {
             was_closed: memory.was_closed,

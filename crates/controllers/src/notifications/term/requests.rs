@@ -21,7 +21,7 @@ use opsdeck_domain::notifications::{
     render::Sender,
     route::Route,
 };
-use opsdeck_resources::{Issue, moment};
+use opsdeck_resources::moment;
 use opsdeck_store::catalog::Snapshot;
 use tokio::time::Instant;
 
@@ -56,9 +56,7 @@ impl Term<'_> {
                 let incident = incident(&issue, snapshot, now);
                 let mut message = sender.message(job.entries.first()?, &incident, insight(&issue, snapshot), route);
                 if let Subject::Incident(_, facts) = &mut message.subject {
-                    let issues = snapshot.table::<Issue>();
-                    let at = |namespace: &str, name: &str| Some(&*issues.get(namespace, name)?.object);
-                    facts.page_key = PageKey::of(&issue, snapshot.own_namespace(), at);
+                    facts.page_key = PageKey::of(&issue, snapshot.own_namespace());
                 }
                 Some(message)
             }

@@ -30,6 +30,7 @@ pub struct SigningSecrets {
 
 pub struct Signing {
     client: Client,
+    started: Instant,
     control: Location<Control>,
     channels: Location<SharedState>,
     /// None until the API server has responded.
@@ -65,6 +66,7 @@ impl Signing {
     pub(super) fn new(client: &Client, secrets: &SigningSecrets) -> Self {
         Self {
             client: client.clone(),
+            started: Instant::now(),
             control: Location::secret(client.clone(), &secrets.namespace, &secrets.fixes),
             channels: Location::secret(client.clone(), &secrets.namespace, &secrets.notifications),
             mode: watch::Sender::new(None),

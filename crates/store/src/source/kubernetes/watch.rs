@@ -112,6 +112,7 @@ impl Watch {
                     Ok(Event::Delete(object)) => {
                         let address = address(self.id.0, &object);
                         signing.inspect(|signing| signing.forget(&address));
+                        self.catalog.set_hidden(&address, false);
                         update.delete(address);
                     }
                     Ok(Event::Init) => {
@@ -143,13 +144,14 @@ impl Watch {
         if let Some(signing) = &self.signing {
             signing.admit(&address, &mut object.metadata);
         }
-        if is_custom(kind) && is_unfinished(&object.metadata) {
-            return Err(address);
-        }
-        Object::parse(kind, manifest(kind, object)).map_err(|error| {
+        let is_complete = !is_custom(kind) || !is_unfinished(&object.metadata);
+        let parsed = is_complete.then(|| Object::parse(kind, manifest(kind, object)));
+        if let Some(Err(error)) = &parsed {
             tracing::warn!(%kind, address.namespace, address.name, %error, "skipping invalid object");
-            address
-        })
+        }
+        let parsed = parsed.and_then(Result::ok);
+        self.catalog.set_hidden(&address, parsed.is_none());
+        parsed.ok_or(address)
     }
 
     /// Replaces all objects of the watch. Runs on a blocking thread, because indexing a long list

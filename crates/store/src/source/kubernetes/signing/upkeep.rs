@@ -22,6 +22,7 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(10);
 /// The pause doubles with each repair of an Issue, in case another program keeps changing it back.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const MAX_PAUSE: Duration = Duration::from_mins(10);
+const MAX_START_DELAY: Duration = Duration::from_secs(30);
 const PARALLEL_WRITES: usize = 4;
 
 impl Signing {
@@ -50,7 +51,10 @@ impl Signing {
         };
         let channels = self.channels.update(|_| {}).await;
         let errors = [control.as_ref().err(), channels.as_ref().err()];
-        if errors.iter().flatten().any(|error| !is_refusal(error)) {
+        // A Secret that the API server cannot decrypt must not keep the Issues unread for ever.
+        let has_waited = self.mode.borrow().is_none() && self.started.elapsed() > MAX_START_DELAY;
+        let is_final = |error: &BoxError| is_refusal(error) || (has_waited && status_code(error) == Some(500));
+        if errors.iter().flatten().any(|error| !is_final(error)) {
             return;
         }
         let is_refused = errors.iter().any(Option::is_some);
@@ -125,10 +129,17 @@ impl Signing {
         match within(WRITE_TIMEOUT, write).await {
             Ok(_) if self.mode().is_required => tracing::warn!(%address, "put back the records of an incident"),
             Ok(_) => {}
-            Err(kube::Error::Api(status)) if !matches!(status.code, 401 | 429 | 503) => {
+            Err(kube::Error::Api(status))
+                if !matches!(status.code, 401 | 429 | 502..=504)
+                    && (status.code != 500 || known.repaired.is_some()) =>
+            {
                 tracing::debug!(%address, code = status.code, "cannot sign the records of an incident");
             }
-            Err(_) => return None,
+            Err(_) => {
+                // An internal error gets one more try, because a full object also causes it.
+                lock(&self.issues).get_mut(&address)?.repaired = Some((Instant::now(), FIRST_PAUSE));
+                return None;
+            }
         }
         if let Some(current) = lock(&self.issues).get_mut(&address) {
             // A later version of the Issue has been judged anew.
@@ -148,8 +159,12 @@ impl Signing {
 
 /// Returns whether waiting would not help. The Issues are then read without the key.
 fn is_refusal(error: &BoxError) -> bool {
-    match error.downcast_ref() {
-        Some(kube::Error::Api(status)) => matches!(status.code, 400 | 403 | 404 | 413 | 422 | 500),
-        _ => error.is::<serde_json::Error>(),
+    matches!(status_code(error), Some(400 | 403 | 404 | 413 | 422)) || error.is::<serde_json::Error>()
+}
+
+fn status_code(error: &BoxError) -> Option<u16> {
+    match error.downcast_ref()? {
+        kube::Error::Api(status) => Some(status.code),
+        _ => None,
     }
 }
