@@ -68,10 +68,9 @@ impl Lab {
         Self::start_in(cluster, replicas, args).await
     }
 
-    /// Starts one server, which reaches the API server through the proxy.
+    /// Starts one server behind the proxy. Its embedded store keeps working during an outage.
     pub(super) async fn start_behind_proxy(args: &[&str]) -> (Self, Proxy) {
         let cluster = TestCluster::start().await;
-        cluster.install_crds(|_| true).await;
         let proxy = Proxy::start(cluster.ports.api, 0).await;
         (Self::start_via(proxy.port, cluster, 1, args).await, proxy)
     }

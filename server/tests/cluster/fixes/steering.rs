@@ -172,11 +172,18 @@ async fn proposer_cannot_choose_the_rule() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn harmful_fix_is_undone_after_outage() {
     const PROOF_TIMEOUT: Duration = Duration::from_secs(10);
-    let (lab, proxy) = Lab::start_behind_proxy(&["--proof-timeout", &format!("{PROOF_TIMEOUT:?}")]).await;
+    let (directory, timeout) = (tempfile::TempDir::new().unwrap(), format!("{PROOF_TIMEOUT:?}"));
+    let args = [
+        "--proof-timeout",
+        &timeout,
+        "--data-dir",
+        directory.path().to_str().unwrap(),
+    ];
+    let (lab, proxy) = Lab::start_behind_proxy(&args).await;
     let case = lab.case("shop").await;
-    case.apply("Deployment", deployment(WEB, true)).await;
-    case.report("slow", "Deployment", WEB).await;
-    let fix = case.propose_image("slow", "bad").await;
+    let incident = case.break_web().await;
+    case.proposal(&incident, 1).await;
+    let fix = case.propose_image(&incident, "bad-too").await;
     case.approve(INES, &fix).await;
     case.wait_for_state(&fix, "Verifying").await;
     proxy.set_mode(Mode::Closed);
@@ -184,5 +191,5 @@ async fn harmful_fix_is_undone_after_outage() {
     tokio::time::sleep_until(Instant::now() + PROOF_TIMEOUT + Duration::from_secs(2)).await;
     proxy.set_mode(Mode::Forward);
     let failed = case.wait_for_state(&fix, "Failed").await;
-    assert_eq!(case.web().await.0, "good", "{failed}");
+    assert_eq!(case.web().await.0, "bad", "{failed}");
 }
