@@ -83,17 +83,31 @@ async fn refusal_quotes_no_object(case: &Case<'_>) {
 
 async fn copy_of_credential_is_masked(case: &Case<'_>) {
     report_web(case, PASSWORD, 1).await;
-    for (variable, value) in [
-        ("NOTE", format!("use {PASSWORD}")),
-        ("DB_PASSWORD", NEW_PASSWORD.into()),
-    ] {
+    let set = |variable: &str, value: &str| {
         let params = json!({"field": format!("{VARIABLES}[{variable}].value"), "value": value});
-        let fix = case.propose(MIRA, "slow", "RevertField", params);
-        let fix = case.wait_for_state(&fix, "WaitingForApproval").await;
-        assert!(fix["operations"].to_string().contains("***"), "{fix}");
+        json!({"type": "RevertField", "params": params})
+    };
+    for (actions, state) in [
+        (vec![set("NOTE", &format!("use {PASSWORD}"))], "WaitingForApproval"),
+        // The copy of the old password would no longer be masked.
+        (vec![set("DB_PASSWORD", NEW_PASSWORD)], "Refused"),
+        (
+            vec![set("NOTE", "ask us"), set("DB_PASSWORD", NEW_PASSWORD)],
+            "WaitingForApproval",
+        ),
+    ] {
+        let fix = case
+            .post(MIRA, "/incidents/slow/fixes", json!({ "actions": actions }))
+            .body["spec"]
+            .take();
+        let fix = case.wait_for_state(&fix, state).await;
+        assert!(
+            state == "Refused" || fix["operations"].to_string().contains("***"),
+            "{fix}"
+        );
         assert_no_password(case).await;
     }
-    let fix = case.proposal("slow", 2).await;
+    let fix = case.proposal("slow", 3).await;
     case.approve(MIRA, &fix).await;
     case.wait_for_state(&fix, "Inconclusive").await;
     assert_eq!(password(case).await, NEW_PASSWORD);
