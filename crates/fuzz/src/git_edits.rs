@@ -1,6 +1,7 @@
 //! Edits of YAML files in a Git repository. The reader of manifests judges the result.
 //!
-//! The first line of an input is a field path, a tab, and the new value as JSON. The rest is a file.
+//! The first line of an input is a field path, a tab, and the new value as JSON. The rest is a
+//! file.
 
 use crate::Target;
 use opsdeck_gitops::{

@@ -10,7 +10,8 @@ type Sink = Box<dyn Fn(&str) + Send + Sync>;
 /// Global like the log itself. It bypasses `tracing`, whose format and filter must not apply.
 static SINK: OnceLock<Sink> = OnceLock::new();
 
-/// Passes each later event to `write`, as a line of JSON with its line feed. `write` must not block.
+/// Passes each later event to `write`, as a line of JSON with its line feed. `write` must not
+/// block.
 pub fn enable(write: impl Fn(&str) + Send + Sync + 'static) {
     // A process has only one log, so this is the first call.
     let _ = SINK.set(Box::new(write));

@@ -198,7 +198,8 @@ impl FixStore {
         ))
     }
 
-    /// Tells why the incident gets no proposal, if one of its fixes is unreadable and can be running.
+    /// Tells why the incident gets no proposal, if one of its fixes is unreadable and can be
+    /// running.
     pub fn why_incident_waits(&self, snapshot: &Snapshot, namespace: &str, name: &str) -> Option<String> {
         let plans = of_incident::<RemediationPlan>(snapshot, namespace, name).into_iter();
         let mut open = plans.filter(|plan| plan.status.as_ref().is_none_or(|status| status.completed_at.is_none()));

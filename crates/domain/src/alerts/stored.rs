@@ -102,8 +102,8 @@ pub fn count(issue: &Issue) -> usize {
     Record::of(issue).map_or(0, |record| record.count)
 }
 
-/// Returns whether a new alert can be stored in an incident. Otherwise it opens another one, so that
-/// a full Issue or an unreadable record hides no alert.
+/// Returns whether a new alert can be stored in an incident. Otherwise it opens another one, so
+/// that a full Issue or an unreadable record hides no alert.
 pub(super) fn has_room(issue: &Issue) -> bool {
     let annotations = issue.meta().annotations.iter().flatten();
     let used: usize = annotations.map(|(key, value)| key.len() + value.len()).sum();

@@ -1,8 +1,9 @@
 //! Keeps a proposal from using Opsdeck's rights to gain rights of its own.
 //!
 //! A pod template may only have the privileges that its workload has or has had. The list follows
-//! the profile "restricted" (<https://kubernetes.io/docs/concepts/security/pod-security-standards/>),
-//! and adds what a pod can take from other teams: credentials, nodes, priority and data.
+//! the profile "restricted"
+//! (<https://kubernetes.io/docs/concepts/security/pod-security-standards/>), and adds what a pod
+//! can take from other teams: credentials, nodes, priority and data.
 
 use crate::{
     Refusal,

@@ -59,8 +59,8 @@ struct Cached {
 }
 
 impl SecretCache {
-    /// Reads only the `listed` Secrets, each `NAME` in `own_namespace` or `NAMESPACE/NAME`, and never
-    /// the `reserved` ones of `own_namespace`.
+    /// Reads only the `listed` Secrets, each `NAME` in `own_namespace` or `NAMESPACE/NAME`, and
+    /// never the `reserved` ones of `own_namespace`.
     pub fn new(client: Client, own_namespace: &str, listed: &[String], reserved: &[String]) -> Self {
         let listed = listed
             .iter()
