@@ -8,7 +8,7 @@ import httpx2
 from mcp import Client, StdioServerParameters
 from mcp.client.streamable_http import streamable_http_client
 
-TOOLS = ["list_problems", "get_problem", "read_logs", "propose_fix", "wait_for_fix"]
+TOOLS = ["list_problems", "get_problem", "read_logs", "list_changes", "propose_fix", "wait_for_fix"]
 # "auto" selects the stateless protocol of 2026-07-28, and "legacy" the one with `initialize`.
 MODES = ["auto", "legacy"]
 

@@ -163,7 +163,8 @@ import_shop_images() {
   cp --archive "$TOOLS/shop-$SHOP_PROGRAMS" $files
   cp --recursive deploy/tests/shops/programs $files/app
   cp "$(command -v coredns)" $files/usr/sbin
-  for name in {client,coredns,nginx,payments,postgres,redis}:stable orders:{1.4.0,1.4.1,1.5.0,2.0.0}; do
+  for name in {client,coredns,nginx,operator,payments,postgres,redis}:stable carts:{1.0.0,2.0.0} \
+    orders:{1.4.0,1.4.1,1.5.0,2.0.0,2.1.0}; do
     images+=("[\"localhost/$name\"]" "$(printf '{"WorkingDir": "/app", "Labels": {"name": "%s"}, "Env": [%s]}' \
       "$name" "\"PATH=/usr/sbin:/usr/bin:/bin\", \"VERSION=${name#*:}\"")")
   done
@@ -198,6 +199,7 @@ authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
 authorization: {mode: AlwaysAllow}
 cgroupRoot: /$NODE_CGROUP
 failSwapOn: false
+maxPods: 200
 makeIPTablesUtilChains: false
 volumePluginDir: $STATE/plugins
 clusterDomain: cluster.local

@@ -40,7 +40,7 @@ async function hydrate() {
   document.documentElement.setAttribute("data-hydrated", "");
 }
 
-// Only the server renders the editors and the settings.
+// Only the server renders the pages of `ServerPage`.
 if (!document.documentElement.hasAttribute("data-server-only")) {
   // Browsers do not paint hidden tabs.
   if (document.hidden) hydrate();

@@ -17,6 +17,8 @@ pub(crate) struct Fields<'a> {
 pub(crate) enum Control<'a> {
     /// A text field with this placeholder.
     Text(&'a str),
+    /// An editor for the text of a file.
+    File,
     /// A menu of these values. The function returns the label of a value.
     Select(&'a [&'a str], fn(&str) -> String),
 }
@@ -32,6 +34,11 @@ impl Fields<'_> {
             // Only a textarea keeps line breaks. Browsers drop a leading one, so one is added.
             Control::Text(_) if value.contains('\n') => view! {
                 <textarea id=id name=name rows="4" aria-invalid=invalid aria-describedby=error_id.clone()
+                    inner_html=format!("\n{}", escape_html(&value))></textarea>
+            },
+            Control::File => view! {
+                <textarea class="file" id=id name=name rows=(value.lines().count() + 1).clamp(2, 30).to_string()
+                    spellcheck="false" autocapitalize="off" aria-invalid=invalid aria-describedby=error_id.clone()
                     inner_html=format!("\n{}", escape_html(&value))></textarea>
             },
             Control::Text(example) => view! {

@@ -1,6 +1,7 @@
 //! The page that proposes a fix. It is a plain form: every button posts it, and the server renders
 //! it again or sends the proposal.
 
+mod files;
 mod form;
 
 use crate::{
@@ -12,9 +13,9 @@ use crate::{
     tr,
 };
 use opsdeck_api::{
-    Action, ErrorBody, List, ResourceRef, Single, StringMap,
+    Action, ErrorBody, List, Single, StringMap,
     fix::{ActionInfo, Fix, FixState, IncidentFixes},
-    incident::IncidentItem,
+    fix_options::FixOptions,
 };
 use serde_json::{Value, json};
 
@@ -26,9 +27,8 @@ const MASK: &str = "***";
 pub struct FixEditor {
     namespace: String,
     incident: String,
-    /// The object that the actions refer to.
-    target: ResourceRef,
-    offered_actions: Vec<ActionInfo>,
+    options: FixOptions,
+    known_actions: Vec<ActionInfo>,
     runbooks: Vec<String>,
     /// The reason why the form is not shown.
     unavailable: Option<ApiError>,
@@ -56,14 +56,18 @@ impl FixEditor {
     }
 
     async fn load(&mut self, api: &ServerApi, from: Option<&str>) -> Result<(), ApiError> {
-        let incident = object_path("/incidents", &self.namespace, &self.incident, "");
-        self.target = api.get::<Single<IncidentItem>>(&incident).await?.spec.resource;
-        self.offered_actions = api.get::<List<ActionInfo>>("/actions").await?.items;
+        let mut options = object_path("/incidents", &self.namespace, &self.incident, "/fix-options");
+        self.known_actions = api.get::<List<ActionInfo>>("/actions").await?.items;
         let fixes = api.get::<Single<IncidentFixes>>(&self.api_path()).await?.spec;
         self.runbooks = fixes.runbooks;
         let mut earlier = fixes.items.into_iter().filter(|fix| !fix.actions.is_empty());
         if let Some(fix) = earlier.find(|fix| Some(fix.name.as_str()) == from) {
-            (self.target, self.actions) = (fix.target, fix.actions);
+            options = format!("{options}&fix={}", encode_segment(&fix.name));
+            self.actions = fix.actions;
+        }
+        self.options = api.get::<Single<FixOptions>>(&options).await?.spec;
+        if from.is_none() && self.options.target.kind == "ConfigMap" {
+            self.actions[0] = self.prefilled(files::ACTION).unwrap_or_default();
         }
         match fixes.accepts_proposals {
             true => Ok(()),
@@ -87,7 +91,7 @@ impl FixEditor {
             "propose" => {
                 self.errors = self.field_errors();
                 if self.errors.is_empty() {
-                    return Some(json!({"actions": self.actions, "target": self.target, "reason": reason}));
+                    return Some(json!({"actions": self.actions, "target": self.options.target, "reason": reason}));
                 }
                 self.failure = Some(ApiError::new(400, tr("Correct the marked fields.")));
             }
@@ -96,9 +100,23 @@ impl FixEditor {
                 self.actions.push(Action::default());
             }
             "remove" if self.actions.len() > 1 => drop(self.actions.remove(index)),
-            _ => self.focus = action_id(index),
+            "file" => self.open_file(argument),
+            _ => {
+                self.focus = action_id(index);
+                let Action { kind, params } = &self.actions[index];
+                if let Some(action) = self.prefilled(kind).filter(|_| params.is_empty()) {
+                    self.actions[index] = action;
+                }
+            }
         }
         None
+    }
+
+    /// Returns an offered action with the present values of the target.
+    fn prefilled(&self, kind: &str) -> Option<Action> {
+        let action = self.options.actions.iter().find(|action| action.kind == kind)?;
+        let with_file = self.file_actions().next().filter(|_| kind == files::ACTION);
+        Some(with_file.map_or_else(|| action.clone(), |(_, action)| action))
     }
 
     /// Returns the pressed button. Parameters belong to the action that precedes them.
@@ -114,16 +132,12 @@ impl FixEditor {
                     kind: value.clone(),
                     ..Action::default()
                 }),
+                // The preceding fields were those of the previously selected action.
+                ("shown", Some(action)) if action.kind != *value => action.params.clear(),
                 ("other.key", _) => other_key = value.trim(),
                 (name, Some(action)) if !value.is_empty() => {
-                    // The fields of the previously selected action are posted, too.
-                    let is_foreign = |key: &&str| {
-                        let info = self.info(action);
-                        info.is_some_and(|info| info.params.iter().all(|param| param.name != *key))
-                    };
                     let key = name
                         .strip_prefix("param.")
-                        .filter(|key| !is_foreign(key))
                         .or((name == "other.value").then_some(other_key));
                     // Browsers send the line breaks of a textarea as CRLF.
                     action
@@ -202,7 +216,7 @@ impl FixEditor {
     }
 
     fn info(&self, action: &Action) -> Option<&ActionInfo> {
-        self.offered_actions.iter().find(|info| info.kind == action.kind)
+        self.known_actions.iter().find(|info| info.kind == action.kind)
     }
 }
 

@@ -17,6 +17,8 @@ pub(crate) use erased_view as view;
 pub(crate) use language::{tr, tr_format};
 
 mod access;
+#[cfg(feature = "ssr")]
+mod changes;
 mod client;
 mod codec;
 mod components;
@@ -45,6 +47,8 @@ mod submission;
 mod theme;
 #[cfg(feature = "ssr")]
 mod wallboard;
+#[cfg(feature = "ssr")]
+mod workloads;
 
 pub use language::Language;
 pub use routes::App;

@@ -1,7 +1,13 @@
 //! Pages for rare tasks. Only the server renders them, so they add nothing to the bundle.
 
-use crate::{FixEditor, RunbookEditor, settings::settings};
+use crate::{
+    FixEditor, RunbookEditor,
+    changes::changes,
+    settings::settings,
+    workloads::{workload, workloads},
+};
 use leptos::prelude::*;
+use percent_encoding::percent_decode_str;
 
 /// The server provides the page as context. Links to it need `rel="external"`, because the router
 /// of the browser does not know it.
@@ -10,12 +16,25 @@ pub enum ServerPage {
     RunbookEditor(Box<RunbookEditor>),
     FixEditor(Box<FixEditor>),
     Settings,
+    Changes,
+    Workloads,
+    Workload { namespace: String, name: String },
 }
 
 impl ServerPage {
     /// Returns the page at `path`, if it loads its data itself.
     pub fn at(path: &str) -> Option<Self> {
-        (path == "/settings").then_some(Self::Settings)
+        let decode = |segment| percent_decode_str(segment).decode_utf8_lossy().into_owned();
+        Some(match path.split_terminator('/').skip(1).collect::<Vec<_>>()[..] {
+            ["settings"] => Self::Settings,
+            ["changes"] => Self::Changes,
+            ["workloads"] => Self::Workloads,
+            ["workloads", namespace, name] => Self::Workload {
+                namespace: decode(namespace),
+                name: decode(name),
+            },
+            _ => return None,
+        })
     }
 
     pub(crate) fn view(&self) -> AnyView {
@@ -23,6 +42,9 @@ impl ServerPage {
             Self::RunbookEditor(editor) => editor.view(),
             Self::FixEditor(editor) => editor.view(),
             Self::Settings => settings(),
+            Self::Changes => changes(),
+            Self::Workloads => workloads(),
+            Self::Workload { namespace, name } => workload(namespace, name),
         }
     }
 }

@@ -88,6 +88,8 @@ permissions:
   console: true
   # Let Opsdeck read built-in objects, logs and well-known custom resources, and open incidents.
   diagnosis: true
+  # Let Opsdeck list ConfigMaps, to remember and show their changes. Needs `diagnosis`.
+  configMaps: false
   # Let Opsdeck list Secrets and ConfigMaps. Of Secrets, it requests only metadata, but RBAC grants the values, too. Needs `diagnosis`.
   secretMetadata: false
   # Let Opsdeck list all API groups, to check every custom resource. RBAC then grants all Secrets, too. Needs `diagnosis`.
@@ -98,11 +100,13 @@ permissions:
   remediation: none
   # Namespaces in which Opsdeck may apply fixes [default: all that it watches].
   remediationNamespaces: []
+  # API groups whose custom resources Opsdeck may set back, such as postgresql.cnpg.io. Needs `remediation: all`.
+  remediationGroups: []
   # Namespaces whose Instances Opsdeck runs [default: none]. It may then read all Secrets and write Deployments there. Needs `console`.
   instances: []
 
 remediation:
-  # observe only suggests fixes, approve waits for a person or a policy, and auto applies the proposals of the rules unless their risk is high.
+  # observe only suggests fixes, approve waits for a person or a policy, and auto applies the proposals of the rules unless they need a person.
   mode: approve
   # How long a problem must stay away until a fix counts as proven.
   soakTime: 2m

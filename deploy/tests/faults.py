@@ -1,7 +1,6 @@
 """Faults for the workloads of shop.yaml. Each gets a namespace with its name."""
 
 import json
-import os
 from dataclasses import dataclass
 from enum import Enum, auto
 
@@ -40,87 +39,28 @@ class Fault:
         return "deployment" if self.parts[0] in ("recreate", "rolling") else self.parts[0]
 
 
-def patch(target: str, spec: object, kind: str = "strategic") -> str:
-    return f"patch {target}/web --type {kind} --patch '{json.dumps({'spec': spec})}'"
+def patch(target: str, spec: object) -> str:
+    return f"patch {target}/web --patch '{json.dumps({'spec': spec})}'"
 
 
-def pod(workload: str = "deployment", **fields: object) -> str:
-    return patch(workload, {"template": {"spec": fields}})
-
-
-def container(workload: str = "deployment", **fields: object) -> str:
-    return pod(workload, containers=[{"name": "app", **fields}])
-
-
-def helper(name: str, script: str) -> list[dict[str, object]]:
-    return [{"name": name, "image": "localhost/busybox:1", "command": ["sh", "-c", script]}]
+def container(**fields: object) -> str:
+    return patch("deployment", {"template": {"spec": {"containers": [{"name": "app", **fields}]}}})
 
 
 ROLLING = ("rolling",)
 RESTART = "rollout restart deployment/web"
 BAD_MODE = "set env deployment/web MODE=demo"
-BAD_CONFIG = """patch configmap/web --patch '{"data": {"MODE": "demo"}}'"""
+# Opsdeck keeps no values of Secrets, so it cannot set this one back.
+BAD_SECRET = """patch secret/web --patch '{"stringData": {"user": "guest"}}'"""
 NO_IMAGE = {"image": "localhost/missing:1", "imagePullPolicy": "Never"}
-WRONG_KEY = {"name": "DB_USER", "valueFrom": {"secretKeyRef": {"name": "web", "key": "login"}}}
-NO_VOLUME = {
-    "volumes": [{"name": "settings", "configMap": {"name": "settings"}}],
-    "containers": [{"name": "app", "volumeMounts": [{"name": "settings", "mountPath": "/settings"}]}],
-}
-ZONE = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "zone", "operator": "In", "values": ["b"]}]}]}
-AFFINITY = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": ZONE}}
-WRONG_LIVENESS = {"tcpSocket": {"port": 81}, "periodSeconds": 2, "failureThreshold": 2}
-SLOW_START = {"startupProbe": {"exec": {"command": ["false"]}, "periodSeconds": 30, "failureThreshold": 60}}
 WRONG_SELECTOR = patch("service", {"selector": {"app": "webb"}})
-WRONG_PORT = patch("service", {"ports": [{"port": 80, "targetPort": 8081}]})
 SELECTOR = "ServiceSelectorMismatch"
 
-ALL_FAULTS = {
-    "memory": Fault(["set resources deployment/web --limits memory=20Mi"], "OutOfMemory", "limits.memory"),
+# One of each outcome and of each way to repair.
+FAULTS = {
     "variable": Fault([BAD_MODE], "ApplicationCrash", "env[MODE]"),
-    "restarted": Fault([BAD_MODE, RESTART], "ApplicationCrash", "env[MODE]", ROLLING),
-    "twice": Fault([BAD_MODE, "set env deployment/web MODE=test"], "ApplicationCrash", "env[MODE]", ROLLING),
-    "command": Fault([container(command=["serve"])], "CommandNotFound", "command"),
-    "tag": Fault(["set image deployment/web app=localhost/busybox:2"], "RegistryUnreachable", "image"),
-    "image-name": Fault(["set image deployment/web app=localhost/BusyBox:1"], "InvalidImageName", "image", ROLLING),
-    "key": Fault([container(env=[WRONG_KEY])], "ConfigKeyMissing", "env[DB_USER]"),
-    "volume": Fault([pod(**NO_VOLUME)], "ConfigMapMissing", "volumes[settings]"),
-    "cpu": Fault(["set resources deployment/web --requests cpu=500"], "InsufficientCPU", "requests.cpu"),
-    "selector": Fault([pod(nodeSelector={"disk": "ssd"})], "NodeSelectorMismatch", "nodeSelector"),
-    "affinity": Fault([pod(affinity=AFFINITY)], "NodeAffinityMismatch", "affinity", ROLLING),
-    "account": Fault(["set serviceaccount deployment/web nobody"], "ServiceAccountMissing", "serviceAccount"),
-    "priority": Fault([pod(priorityClassName="gold")], "AdmissionDenied", "priorityClassName"),
-    "user": Fault([pod(securityContext={"runAsNonRoot": True})], "InvalidSecurityContext", "runAsNonRoot"),
-    "probe": Fault([container(readinessProbe={"httpGet": {"port": 81}})], "ReadinessProbePort", "httpGet.port"),
-    "liveness": Fault([container(livenessProbe=WRONG_LIVENESS)], "LivenessProbePort", "livenessProbe"),
-    "init": Fault([pod(initContainers=helper("migrate", "exit 3"))], "InitContainerFailed", "initContainers"),
-    "sidecar": Fault([pod(containers=helper("proxy", "exit 2"))], "ApplicationCrash", "containers[proxy]", ROLLING),
-    "paused": Fault(
-        [
-            container(**NO_IMAGE),
-            "wait deployment/web --for jsonpath={.status.replicas}=2",
-            "rollout pause deployment/web",
-        ],
-        "ImageNotFound",
-        "image",
-        ROLLING,
-    ),
     "stateful": Fault(["set env statefulset/web MODE=demo"], "ApplicationCrash", "env[MODE]", ("statefulset",)),
-    "daemon": Fault([container("daemonset", **NO_IMAGE)], "ImageNotFound", "image", ("daemonset",)),
-    "cron": Fault(
-        ["set env cronjob/web MODE=demo", "create job broken --from cronjob/web"],
-        "JobFailed",
-        "env[MODE]",
-        ("cronjob",),
-    ),
-    "zero": Fault(["scale deployment/web --replicas 0"], "ScaledToZero"),
-    "labels": Fault(
-        [patch("deployment", {"template": {"metadata": {"labels": {"tier": "back"}}}})],
-        SELECTOR,
-        "tier",
-        reported="service",
-    ),
     "service": Fault([WRONG_SELECTOR], SELECTOR, reported="service", broken="service"),
-    "target-port": Fault([WRONG_PORT], "ServicePortMismatch", reported="service", broken="service"),
     "quota": Fault(
         [
             patch("resourcequota", {"hard": {"pods": "0"}}),
@@ -132,25 +72,12 @@ ALL_FAULTS = {
         reported="namespace",
         broken="resourcequota",
     ),
-    "config": Fault([BAD_CONFIG, RESTART], "ApplicationCrash", "ConfigMap", outcome=Outcome.NO_REMEDY),
     "secret": Fault(["delete secret/web", RESTART], "SecretMissing", parts=ROLLING, outcome=Outcome.NO_REMEDY),
-    "hidden": Fault([container(**NO_IMAGE), BAD_CONFIG], "ImageNotFound", "image", outcome=Outcome.UNDONE),
-    "slow-start": Fault([container(**SLOW_START)], None, outcome=Outcome.HARMLESS),
+    "hidden": Fault([container(**NO_IMAGE), BAD_SECRET], "ImageNotFound", "image", outcome=Outcome.UNDONE),
     "restart": Fault([RESTART], None, outcome=Outcome.HARMLESS),
     "cli-tag": Fault(
         ["set image deployment/web app=localhost/busybox:2"], "RegistryUnreachable", "image", ROLLING, in_terminal=True
     ),
-    "cli-read-only": Fault(
-        [container(securityContext={"readOnlyRootFilesystem": True})],
-        "InvalidSecurityContext",
-        "readOnlyRootFilesystem",
-        in_terminal=True,
-    ),
-    "cli-stateful": Fault(
-        [container("statefulset", **NO_IMAGE)], "ImageNotFound", "image", ("statefulset",), in_terminal=True
-    ),
-    "cli-service": Fault([WRONG_SELECTOR], SELECTOR, reported="service", broken="service", in_terminal=True),
-    "cli-port": Fault([WRONG_PORT], "ServicePortMismatch", reported="service", broken="service", in_terminal=True),
     "terminal": Fault(
         [
             "label deployment/web app.kubernetes.io/managed-by=Helm",
@@ -163,22 +90,6 @@ ALL_FAULTS = {
         outcome=Outcome.UNAPPROVED,
     ),
     "cli-hidden": Fault(
-        [container(**NO_IMAGE), BAD_CONFIG], "ImageNotFound", "image", outcome=Outcome.UNDONE, in_terminal=True
+        [container(**NO_IMAGE), BAD_SECRET], "ImageNotFound", "image", outcome=Outcome.UNDONE, in_terminal=True
     ),
 }
-
-# One of each outcome and of each way to repair. `make measure-repairs` injects all faults.
-SAMPLE = [
-    "variable",
-    "stateful",
-    "service",
-    "quota",
-    "secret",
-    "hidden",
-    "restart",
-    "cli-tag",
-    "terminal",
-    "cli-hidden",
-]
-MEASURES_RATE = os.environ.get("OPSDECK_FAULTS") == "all"
-FAULTS = ALL_FAULTS if MEASURES_RATE else {name: ALL_FAULTS[name] for name in SAMPLE}

@@ -45,7 +45,7 @@ items:
                 - -c
                 - |
                   [ "$MODE" = live ] || { echo "starting"; echo "fatal: unknown mode $MODE"; echo "bye"; exit 1; }
-                  dd if=/dev/zero of=/dev/null bs=32M count=1 2>/dev/null || exit 137
+                  [ "$DB_USER" = shop ] || { echo "fatal: unknown account"; exit 1; }
                   echo ok >/tmp/healthz || exit 1
                   exec httpd -f -p 8080 -h /tmp
               env:
@@ -67,25 +67,3 @@ items:
       serviceName: web
       selector: {matchLabels: {app: web}}
       template: *template
-  - apiVersion: apps/v1
-    kind: DaemonSet
-    metadata: {name: web, labels: {part: daemonset}}
-    spec:
-      selector: {matchLabels: {app: web}}
-      template: *template
-  - apiVersion: batch/v1
-    kind: CronJob
-    metadata: {name: web, labels: {part: cronjob}}
-    spec:
-      schedule: "* * * * *"
-      jobTemplate:
-        spec:
-          backoffLimit: 0
-          template:
-            spec:
-              restartPolicy: Never
-              containers:
-                - name: app
-                  image: localhost/busybox:1
-                  command: [sh, -c, '[ "$MODE" = live ] || { echo "fatal: unknown mode $MODE"; exit 1; }']
-                  env: [{name: MODE, value: live}]

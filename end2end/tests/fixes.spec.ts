@@ -99,6 +99,8 @@ test("changed values replace the proposal", async ({ page }) => {
   await expect(page.locator("[name='param.toRevision']")).toHaveValue("30");
   await page.getByLabel("Action", { exact: true }).selectOption("ScaleDeployment");
   const replicas = page.locator("[name='param.replicas']");
+  await expect(replicas).toHaveValue("1");
+  await expect(page.locator("option[value=DrainNode]")).toHaveCount(0);
   await replicas.fill("many");
   await page.getByLabel("Why it should help").fill("More <capacity>");
   await button(page, "Propose fix").click();

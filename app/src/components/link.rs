@@ -1,9 +1,9 @@
 //! URLs of pages and of the API, below the base path.
 
-use crate::{client::API_ROOT, shell::PageContext, view};
+use crate::{client::API_ROOT, components::format::resource_label, shell::PageContext, view};
 use leptos::prelude::*;
 use leptos_router::hooks::{use_location, use_params_map};
-use opsdeck_api::Query;
+use opsdeck_api::{Query, ResourceRef};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -17,6 +17,21 @@ pub(crate) fn href(path: &str) -> String {
 pub(crate) fn object_href(list: &str, namespace: &str, name: &str) -> String {
     let (namespace, name) = (encode_segment(namespace), encode_segment(name));
     href(&format!("{list}/{namespace}/{name}"))
+}
+
+pub(crate) fn workload_href(workload: &ResourceRef) -> String {
+    let page = object_href("/workloads", &workload.namespace, &workload.name);
+    Query::default().with("kind", &workload.kind).on(&page)
+}
+
+/// Renders the name of an object of the cluster. That of a workload links to its page.
+pub(crate) fn resource_link(resource: &ResourceRef) -> AnyView {
+    const WORKLOADS: [&str; 6] = ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "Rollout"];
+    let label = resource_label(resource);
+    match WORKLOADS.contains(&resource.kind.as_str()) && !resource.namespace.is_empty() {
+        true => view! { <a class="go" href=workload_href(resource) rel="external">{label}</a> },
+        false => label.into_any(),
+    }
 }
 
 /// Renders a link to an object, unless the current page shows the object.

@@ -1,6 +1,6 @@
 //! Renders the page that proposes a fix.
 
-use super::{FixEditor, action_id, param_id};
+use super::{FixEditor, action_id, files, param_id};
 use crate::{
     PageContext,
     access::{has_role, read_only_reason},
@@ -8,7 +8,7 @@ use crate::{
     components::{
         format::{action_label, capitalize, resource_label},
         link::{href, object_href},
-        notice::ErrorNotice,
+        notice::{ErrorNotice, settings_notice},
     },
     editor_field::{Control, Fields, failure_notice},
     shell::set_status,
@@ -26,12 +26,12 @@ impl FixEditor {
             }) => {
                 view! { <p class="notice">{tr("This incident accepts no proposals. ")} {message.clone()}</p> }
             }
-            Some(error) => view! { <ErrorNotice what=tr("this incident") error=error.clone() /> },
-            None if has_role(Role::Operator, &self.namespace) => self.form(),
-            None => {
+            Some(ApiError { status: 403, .. }) if !has_role(Role::Operator, &self.namespace) => {
                 set_status(403);
                 view! { <p class="notice">{read_only_reason(&self.namespace, tr("propose fixes"))}</p> }
             }
+            Some(error) => view! { <ErrorNotice what=tr("this incident") error=error.clone() /> },
+            None => self.form(),
         };
         view! {
             <Title text=tr("Propose a fix") />
@@ -53,9 +53,8 @@ impl FixEditor {
             failure_notice(tr("Not proposed. "), &capitalize(&error.message), &self.errors)
         });
         let is_changed = self.failure.is_some() || !self.focus.is_empty();
-        let (errors, focus) = (&self.errors, &self.focus);
-        let fields = Fields { errors, focus };
-        let actions = self.actions.iter().enumerate();
+        let has_steps = !self.options.actions.is_empty() || self.actions.iter().any(|action| !action.kind.is_empty());
+        let no_steps = || view! { <p>{tr_format!("This installation has no action for {}.", resource_label(&self.options.target))}</p> };
         view! {
             // Browsers ignore `autofocus` if the URL points to a field. `#` removes such a target.
             <form class="editor" method="post" action="#" data-changed=is_changed.then_some("true")>
@@ -63,25 +62,36 @@ impl FixEditor {
                 <button type="submit" name="button" value="propose" hidden></button>
                 <input type="hidden" name="caller" value=caller.unwrap_or_default() />
                 {failure}
-                <p>{tr_format!("The actions apply to {}. The next page shows their diff. Your proposal replaces the one that waits.", resource_label(&self.target))}</p>
-                {actions.map(|(index, action)| self.action(index, action, fields)).collect_view()}
-                {fields.field("reason", "reason", tr("Why it should help"), &self.reason, Control::Text(""))}
-                <div class="buttons">
-                    {button("propose".into(), "btn go", tr("Propose fix").into())}
-                    {button("add".into(), "btn", tr("Add step").into())}
-                    <a class="go" href=href(&self.incident_path())>{tr("Cancel")}</a>
-                </div>
+                {if has_steps { self.steps() } else { no_steps() }}
+                {self.options.notice.as_ref().map(|notice| settings_notice("notice", notice, "fixes"))}
+                {self.options.config_maps.iter().map(files::panel).collect_view()}
                 {(!self.runbooks.is_empty()).then(|| self.runbook_buttons())}
             </form>
         }
     }
 
+    fn steps(&self) -> AnyView {
+        let (errors, focus) = (&self.errors, &self.focus);
+        let fields = Fields { errors, focus };
+        let actions = self.actions.iter().enumerate();
+        view! {
+            <p>{tr_format!("The actions apply to {}. The next page shows their diff. Your proposal replaces the one that waits.", resource_label(&self.options.target))}</p>
+            {actions.map(|(index, action)| self.action(index, action, fields)).collect_view()}
+            {fields.field("reason", "reason", tr("Why it should help"), &self.reason, Control::Text(""))}
+            <div class="buttons">
+                {button("propose".into(), "btn go", tr("Propose fix").into())}
+                {button("add".into(), "btn", tr("Add step").into())}
+                <a class="go" href=href(&self.incident_path())>{tr("Cancel")}</a>
+            </div>
+        }
+    }
+
     fn action(&self, index: usize, action: &Action, fields: Fields<'_>) -> AnyView {
-        let offered = self.offered_actions.iter().filter(|info| {
-            let fits = info.kinds.is_empty() || info.kinds.contains(&self.target.kind);
-            fits && info.refusal.is_none()
-        });
-        let kinds: Vec<_> = offered.map(|info| info.kind.as_str()).collect();
+        let kinds: Vec<_> = self.options.actions.iter().map(|it| it.kind.as_str()).collect();
+        let (key_label, control) = match action.kind.as_str() {
+            files::ACTION => (tr("File or key"), Control::File),
+            _ => (tr("Other parameter"), Control::Text("")),
+        };
         let mut others = action.params.clone();
         let params = self.info(action).into_iter().flat_map(|info| &info.params);
         let params = params.map(|param| {
@@ -98,8 +108,8 @@ impl FixEditor {
                 let id = param_id(index, &key);
                 view! {
                     <div class="pair">
-                        {fields.field(&format!("key-{id}"), "other.key", tr("Other parameter"), &key, Control::Text(""))}
-                        {fields.field(&id, "other.value", tr("Value"), &value, Control::Text(""))}
+                        {fields.field(&format!("key-{id}"), "other.key", key_label, &key, Control::Text(""))}
+                        {fields.field(&id, "other.value", tr("Value"), &value, control)}
                     </div>
                 }
             });
@@ -110,6 +120,7 @@ impl FixEditor {
                 {fields.field(&action_id(index), "action", tr("Action"), &action.kind, Control::Select(&kinds, action_label))}
                 <div class="parameters">
                     {params} {others.collect_view()}
+                    <input type="hidden" name="shown" value=action.kind.clone() hidden />
                     {accepts_any.then(|| view! { <div class="buttons">{show("btn", tr("Add parameter"))}</div> })}
                 </div>
                 <div class="buttons">
@@ -138,6 +149,6 @@ impl FixEditor {
     }
 }
 
-fn button(value: String, class: &'static str, label: String) -> AnyView {
+pub(super) fn button(value: String, class: &'static str, label: String) -> AnyView {
     view! { <button class=class type="submit" name="button" value=value>{label}</button> }
 }

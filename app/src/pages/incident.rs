@@ -3,10 +3,10 @@
 
 mod alerts;
 mod deadlines;
-mod diagnosis;
+pub(crate) mod diagnosis;
 mod explanation;
 mod facts;
-mod graph;
+pub(crate) mod graph;
 
 use crate::{
     access::has_role,
@@ -225,6 +225,7 @@ fn details_view(details: IncidentDetails) -> AnyView {
                 {insights.into_iter().map(insight_panel).collect_view()}
                 {fix::fix_card(&incident, &fixes, &diagnosis["fix"])}
                 {plans.collect_view()}
+                {diagnosis::earlier_panel(&incident, &diagnosis)}
                 {diagnosis::evidence_panel(&diagnosis)}
                 {post_mortems.collect_view()}
                 {diagnosis::panel(tr("Activity timeline"), ().into_any(), view! { <Timeline events=timeline /> {channels::pending_deliveries(&notifications)} {untold} })}

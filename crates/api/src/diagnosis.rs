@@ -153,6 +153,20 @@ pub struct IncidentDiagnosis {
     /// Absent if no signal of the problem was measured.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub graph: Option<IncidentGraph>,
+    /// The closed incidents with the same cause and object, newest first. At most 5.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub earlier: Vec<EarlierIncident>,
+}
+
+/// A closed incident in the same namespace.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct EarlierIncident {
+    pub name: String,
+    #[schema(format = DateTime)]
+    pub resolved_at: String,
+    /// Names the fix, the last change before the recovery, or has the note of a person.
+    pub resolution: String,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

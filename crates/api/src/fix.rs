@@ -60,6 +60,8 @@ pub struct Fix {
     /// Tells how the fix is undone, or why it cannot be.
     pub undo: String,
     pub can_undo: bool,
+    #[serde(default)]
+    pub can_save_as_runbook: bool,
     /// Tells how the same fix of the same object ended before.
     pub history: Option<String>,
     pub warnings: Vec<String>,

@@ -1,6 +1,7 @@
 //! The command line. Each command has a module with its flags and its implementation.
 
 pub mod aiops;
+pub mod changes;
 pub mod completions;
 pub mod config_check;
 pub mod connection;
@@ -28,6 +29,7 @@ mod storage;
 mod values;
 
 use self::{
+    changes::ChangesArgs,
     completions::CompletionsArgs,
     config_check::ConfigCommand,
     diagnose::DiagnoseArgs,
@@ -68,6 +70,8 @@ pub enum Command {
     Preview(PreviewArgs),
     /// Print the problems of a cluster and their causes.
     Diagnose(DiagnoseArgs),
+    /// Print the recent changes that the objects of a cluster reveal.
+    Changes(ChangesArgs),
     /// Write what the diagnosis reads to a file, for `opsdeck diagnose -f`.
     Record(RecordArgs),
     /// Repair problems: show each change, ask, apply it, and undo it if it does not help.

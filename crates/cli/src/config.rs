@@ -121,6 +121,8 @@ pub enum SourceConfig {
         lease_name: String,
         /// Name of the Secret with the journal of audited writes.
         audit_secret: String,
+        /// Start of the names of the Secrets with the changes and healthy states.
+        memory_secrets: String,
         key_secret: KeySecretConfig,
         /// The directory of embedded stores for clusters without the custom resources.
         fallback: Result<PathBuf, ConfigError>,
@@ -242,6 +244,7 @@ impl TryFrom<ServeArgs> for Config {
                 },
                 lease_name: args.lease,
                 audit_secret: args.audit_secret,
+                memory_secrets: args.memory_secrets,
                 key_secret: KeySecretConfig {
                     name: args.key_secret.api_keys_secret,
                     create_admin_key: args.create_admin_key,

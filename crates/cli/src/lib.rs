@@ -6,7 +6,7 @@ pub mod run;
 
 use crate::{
     cli::{
-        Cli, Command, completions,
+        Cli, Command, changes, completions,
         config_check::{self, ConfigCommand},
         diagnose, export, fix, healthcheck, import,
         keys::{self, KeysCommand},
@@ -37,6 +37,7 @@ pub fn main() -> ExitCode {
         Command::Serve(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),
         Command::Preview(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),
         Command::Diagnose(args) => return diagnose::run(&args),
+        Command::Changes(args) => return changes::run(&args),
         Command::Record(args) => return record::run(&args),
         Command::Fix(args) => return fix::run(&args),
         Command::Mcp(args) => mcp::run(&args),

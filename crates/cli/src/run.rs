@@ -4,6 +4,7 @@ mod aiops;
 mod controllers;
 mod explanations;
 mod fixes;
+mod memory;
 mod notifications;
 mod source;
 
@@ -70,7 +71,13 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     let logs = source::log_reader(&config).await?;
     let notifications = Arc::new(notifications::open(&config, &opened, started).await?);
     let explainer = explanations::open(&config, &opened).await?;
-    let (controllers, diagnosis, alerts) = controllers::start(
+    let controllers::Started {
+        controllers,
+        diagnosis,
+        latest,
+        alerts,
+        journal,
+    } = controllers::start(
         &config,
         &catalog,
         &opened,
@@ -80,6 +87,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         &metrics,
     )
     .await?;
+    let memory = memory::open(&config, &opened, journal.clone()).await?;
     // A second installation that only shows the incidents must leave their signatures alone.
     let writers = [Name::Notifications, Name::Escalations, Name::Explanations];
     let writes_records = writers.iter().any(|name| config.controllers.contains(name));
@@ -96,10 +104,12 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         retention: config.retention,
         notifications,
         diagnosis,
+        latest,
         alerts: (!matches!(config.source, SourceConfig::Diagnosed(_))).then(|| Arc::new(alerts)),
         sign_in_link: Mutex::new(config.sign_in_token.map(SignInLink::with_key)),
         mcp: config.mcp,
         logs,
+        journal,
         sign_in_hint: matches!(config.source, SourceConfig::Sample { .. }).then_some(PREVIEW_HINT),
         ..App::new(
             catalog.clone(),
@@ -153,6 +163,10 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         finish_writes(app.writer.finish()).await;
     };
     let controllers = async {
+        if let Some(memory) = memory {
+            let is_leader = || app.controllers.report().leader;
+            memory.run(is_leader, app.shutdown.requested.cancelled()).await;
+        }
         app.shutdown.requested.cancelled().await;
         finish_writes(controllers.stop()).await;
     };

@@ -1,106 +1,150 @@
-//! Remembers the changes that the watches have seen.
+//! Remembers the changes that the watches have seen, and the last healthy state of each object.
 
-use jiff::{SignedDuration, Timestamp};
-use opsdeck_diagnosis::{BuiltInKind, Change, changes_between};
-use std::{
-    collections::VecDeque,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+mod budget;
+mod record;
+mod shards;
+mod state;
+
+pub use self::{
+    record::Entry,
+    shards::{MAX_SHARD_BYTES, SHARD_KEY, SHARDS, Shard, shard_names},
 };
 
-/// With values of at most 512 bytes, the journal stays below 4 MB.
-const MAX_CHANGES: usize = 2000;
-/// Keeps an autoscaler that sets the replicas every minute from displacing other changes.
-const MAX_CHANGES_PER_FIELD: usize = 3;
-/// Keeps one large update from displacing other changes.
-const MAX_CHANGES_PER_UPDATE: usize = 20;
-const MAX_AGE: SignedDuration = SignedDuration::from_hours(24);
+use self::state::State;
+use jiff::Timestamp;
+use opsdeck_diagnosis::{Change, Cluster, ObjectVersion, ResourceRef, Standings};
+use serde_json::{Value, json};
+use std::{
+    fmt,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+use tokio::sync::watch;
 
-/// The latest changes of objects, oldest first. Clones share the changes.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Journal(Arc<Mutex<VecDeque<Change>>>);
+/// The memory of one cluster. Clones share it. Its values are not masked.
+#[derive(Clone, Default)]
+pub struct Journal {
+    state: Arc<Mutex<State>>,
+    changed: watch::Sender<()>,
+}
 
 impl Journal {
-    /// Records the difference between two versions of an object. `new` is None after a deletion.
-    pub(crate) fn record<K: BuiltInKind>(&self, old: &K, new: Option<&K>, now: Timestamp) {
-        let changes = changes_between(old, new, now);
-        let mut journal = self.lock();
-        let is_expired = |change: &Change| change.time.is_none_or(|time| now.duration_since(time) > MAX_AGE);
-        while journal.front().is_some_and(is_expired) {
-            journal.pop_front();
+    /// Returns the selected changes of the last seven days, oldest first.
+    pub fn entries(&self, keep: impl Fn(&Change) -> bool) -> Vec<Arc<Entry>> {
+        self.lock().entries(keep)
+    }
+
+    /// Returns a receiver that is notified of new entries.
+    pub fn subscribe(&self) -> watch::Receiver<()> {
+        self.changed.subscribe()
+    }
+
+    /// Returns false if no watch feeds the journal.
+    pub fn is_recording(&self) -> bool {
+        !self.lock().lists.is_empty()
+    }
+
+    /// Returns the kinds that the diagnosis can do without, and whose changes no watch delivers.
+    pub fn unread_optional_kinds(&self) -> Vec<&'static str> {
+        let mut kinds = vec![
+            "ConfigMap",
+            "Secret",
+            "LimitRange",
+            "MutatingWebhookConfiguration",
+            "ValidatingWebhookConfiguration",
+        ];
+        let state = self.lock();
+        kinds.retain(|kind| state.lists.iter().all(|list| list.kind != *kind));
+        kinds
+    }
+
+    /// Returns false if the journal ends with the process.
+    pub fn is_stored(&self) -> bool {
+        self.lock().is_stored
+    }
+
+    pub fn set_stored(&self, is_stored: bool) {
+        self.lock().is_stored = is_stored;
+    }
+
+    /// Leaves out an object in which Opsdeck keeps its own state.
+    pub fn ignore(&self, object: ResourceRef) {
+        let mut state = self.lock();
+        state.records.remove(&object);
+        state.ignored.insert(object);
+    }
+
+    /// Records a write that no watch delivers. `old` is None for a creation, and `new` for a
+    /// deletion.
+    pub fn record_manifests(&self, old: Option<&Value>, new: Option<&Value>, manager: &str, time: Timestamp) {
+        let [old, mut new] = [old, new].map(|object| ObjectVersion::new(object?.clone()));
+        let Some(resource) = new.as_ref().or(old.as_ref()).map(|it| it.resource.clone()) else {
+            return;
+        };
+        if let Some(new) = &mut new {
+            let fields = json!({"f:spec": {}, "f:data": {}, "f:webhooks": {}, "f:metadata": {"f:labels": {}}});
+            let managers = json!([{"manager": manager, "time": time, "fieldsV1": fields}]);
+            new.metadata.managed_fields = serde_json::from_value(managers).ok();
         }
-        for change in changes.into_iter().take(MAX_CHANGES_PER_UPDATE) {
-            let is_same_field = |other: &Change| other.resource == change.resource && other.field == change.field;
-            if journal.iter().filter(|other| is_same_field(other)).count() >= MAX_CHANGES_PER_FIELD
-                && let Some(oldest) = journal.iter().position(is_same_field)
-            {
-                journal.remove(oldest);
+        self.update(|state| {
+            state.lists.insert(state::list_of(&resource, ""));
+            if let Some(old) = old.filter(|_| !state.records.contains_key(&resource)) {
+                state.record(&old, false, time);
             }
-            if journal.len() >= MAX_CHANGES {
-                journal.pop_front();
+            match &new {
+                Some(new) => state.record(new, true, time),
+                None => state.delete(&resource, time),
             }
-            journal.push_back(change);
+        });
+    }
+
+    /// Keeps the states that a diagnosis has found healthy. `now` is the time of its start.
+    pub fn follow(&self, standings: &Standings, now: Timestamp) {
+        self.lock().follow(standings, now);
+    }
+
+    /// Adds the changes of the last day, and the differences to the healthy states.
+    pub fn add_to(&self, cluster: &mut Cluster, now: Timestamp) {
+        let (changes, drifts) = self.lock().inputs(now);
+        cluster.observed_changes = changes;
+        cluster.drifts = drifts;
+    }
+
+    /// Records a version of an object. `is_new` is true if the object did not exist before.
+    pub(crate) fn record(&self, version: &ObjectVersion, is_new: bool) {
+        self.update(|state| state.record(version, is_new, Timestamp::now()));
+    }
+
+    pub(crate) fn delete(&self, object: &ResourceRef) {
+        self.update(|state| state.delete(object, Timestamp::now()));
+    }
+
+    /// Notes that a list is complete, so the objects that it lacks are deleted.
+    pub(crate) fn complete_list(&self, list: &ResourceRef, exists: impl Fn(&ResourceRef) -> bool) {
+        self.update(|state| state.complete_list(list, exists, Timestamp::now()));
+    }
+
+    /// Notes that the objects of a list cannot be read any more.
+    pub(crate) fn lose_list(&self, list: &ResourceRef) {
+        let mut state = self.lock();
+        state.lists.remove(list);
+        state.inputs = None;
+    }
+
+    fn update(&self, change: impl FnOnce(&mut State)) {
+        let mut state = self.lock();
+        change(&mut state);
+        if std::mem::take(&mut state.has_new_entries) {
+            self.changed.send_replace(());
         }
     }
 
-    /// Returns the changes, oldest first.
-    pub(crate) fn changes(&self) -> Vec<Change> {
-        self.lock().iter().cloned().collect()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, VecDeque<Change>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use k8s_openapi::api::apps::v1::Deployment;
-    use serde_json::json;
-
-    const START: Timestamp = Timestamp::UNIX_EPOCH;
-
-    fn deployment(name: &str, replicas: usize) -> Deployment {
-        let spec = json!({"replicas": replicas, "selector": {}, "template": {}});
-        serde_json::from_value(json!({"metadata": {"name": name}, "spec": spec})).unwrap()
-    }
-
-    fn scale(journal: &Journal, name: &str, replicas: usize, now: Timestamp) {
-        journal.record(&deployment(name, replicas - 1), Some(&deployment(name, replicas)), now);
-    }
-
-    fn entries(journal: &Journal) -> Vec<String> {
-        let entry = |change: Change| format!("{} {}", change.resource.name, change.to.unwrap());
-        journal.changes().into_iter().map(entry).collect()
-    }
-
-    #[test]
-    fn busy_field_keeps_its_latest_changes() {
-        let journal = Journal::default();
-        scale(&journal.clone(), "cart", 1, START);
-        for replicas in 1..=10 {
-            scale(&journal, "web", replicas, START);
-        }
-        assert_eq!(entries(&journal), ["cart 1", "web 8", "web 9", "web 10"]);
-    }
-
-    #[test]
-    fn full_journal_drops_the_oldest_change() {
-        let journal = Journal::default();
-        for number in 0..=MAX_CHANGES {
-            scale(&journal, &format!("app-{number}"), 1, START);
-        }
-        let entries = entries(&journal);
-        assert_eq!((entries.len(), entries[0].as_str()), (MAX_CHANGES, "app-1 1"));
-    }
-
-    #[test]
-    fn any_update_drops_expired_changes() {
-        let journal = Journal::default();
-        scale(&journal, "cart", 1, START);
-        scale(&journal, "web", 1, START + SignedDuration::from_hours(2));
-        let unchanged = deployment("search", 1);
-        journal.record(&unchanged, Some(&unchanged), START + SignedDuration::from_hours(25));
-        assert_eq!(entries(&journal), ["web 1"]);
+impl fmt::Debug for Journal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Journal").finish_non_exhaustive()
     }
 }

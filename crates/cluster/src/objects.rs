@@ -17,6 +17,7 @@ use self::{
 };
 use crate::{
     client::{ClusterAccess, ClusterConfigError, PROBE_TIMEOUT},
+    journal::Journal,
     logs::LogCache,
 };
 use http::{Request, StatusCode};
@@ -49,6 +50,7 @@ pub struct ObjectWatches {
     lacks_other_namespaces: bool,
     logs: LogCache,
     changes: watch::Receiver<()>,
+    _journal_only: Vec<WatchedKind>,
     _tasks: JoinSet<()>,
 }
 
@@ -60,9 +62,9 @@ pub struct Unreachable {
 }
 
 impl ObjectWatches {
-    /// Starts the watches. An empty list of namespaces stands for all.
+    /// Starts the watches of a server. An empty list of namespaces stands for all.
     pub async fn connect(access: &ClusterAccess, namespaces: &[String]) -> Result<Self, ClusterConfigError> {
-        Self::read(access, namespaces, ReadMode::Watch).await
+        Self::read(access, namespaces, ReadMode::Remember).await
     }
 
     /// Starts to read the objects. An empty list of namespaces stands for all.
@@ -103,6 +105,7 @@ impl ObjectWatches {
             required,
             selected_namespaces,
             optional: kinds::optional(&reader),
+            _journal_only: kinds::journal_only(&reader),
             cluster_dns: Vec::new(),
             custom,
             reader,
@@ -136,6 +139,15 @@ impl ObjectWatches {
         for mut state in states {
             let _ = timeout_at(deadline, state.wait_for(|state| *state != ListState::Pending)).await;
         }
+    }
+
+    pub fn journal(&self) -> Journal {
+        self.reader.journal.clone()
+    }
+
+    /// Returns whether the journal keeps healthy states.
+    pub fn remembers(&self) -> bool {
+        self.reader.mode == ReadMode::Remember
     }
 
     pub fn service_proxy(&self) -> crate::ServiceProxy {
@@ -239,7 +251,7 @@ impl ObjectWatches {
             cluster.namespaces.extend(selected.iter().flatten().cloned());
             cluster.namespaces.mark_incomplete(None);
         }
-        cluster.observed_changes = self.reader.journal.changes();
+        self.reader.journal.add_to(&mut cluster, jiff::Timestamp::now());
         cluster
     }
 

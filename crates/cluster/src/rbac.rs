@@ -1,5 +1,6 @@
 //! RBAC manifests for the server's service account. The Helm chart uses the same rules.
 
+use crate::journal::shard_names;
 use opsdeck_instances::{WatchGrant, binding_names};
 use opsdeck_remediation::Rights;
 use std::collections::BTreeSet;
@@ -7,12 +8,15 @@ use std::collections::BTreeSet;
 const CONSOLE_RULES: &str = include_str!("../../../deploy/chart/files/console-rules.yaml");
 const APPROVAL_RULES: &str = include_str!("../../../deploy/chart/files/approvals-rules.yaml");
 const DIAGNOSIS_RULES: &str = include_str!("../../../deploy/chart/files/diagnosis-rules.yaml");
+const CONFIG_MAP_RULES: &str = include_str!("../../../deploy/chart/files/config-maps-rules.yaml");
 const SECRET_METADATA_RULES: &str = include_str!("../../../deploy/chart/files/secret-metadata-rules.yaml");
 const ALL_GROUPS_RULES: &str = include_str!("../../../deploy/chart/files/all-groups-rules.yaml");
 const RETENTION_RULES: &str = include_str!("../../../deploy/chart/files/retention-rules.yaml");
 const WORKLOAD_RULES: &str = include_str!("../../../deploy/chart/files/remediation-workloads-rules.yaml");
 const CONFIGURATION_RULES: &str = include_str!("../../../deploy/chart/files/remediation-all-rules.yaml");
 const NODE_RULES: &str = include_str!("../../../deploy/chart/files/remediation-nodes-rules.yaml");
+const ADMISSION_RULES: &str = include_str!("../../../deploy/chart/files/remediation-admission-rules.yaml");
+const GROUP_RULES: &str = include_str!("../../../deploy/chart/files/remediation-groups-rules.yaml");
 const INSTANCE_RULES: &str = include_str!("../../../deploy/chart/files/instances-rules.yaml");
 const INSTANCE_CLUSTER_RULES: &str = include_str!("../../../deploy/chart/files/instances-cluster-rules.yaml");
 const INSTANCE_BINDING_RULES: &str = include_str!("../../../deploy/chart/files/instances-binding-rules.yaml");
@@ -46,6 +50,8 @@ const LEADER_RULES: &str = "- apiGroups: [coordination.k8s.io]
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Permissions {
     pub diagnosis: bool,
+    /// Listing ConfigMaps with their values.
+    pub config_maps: bool,
     /// Listing Secrets and ConfigMaps. RBAC cannot limit that to their metadata.
     pub secret_metadata: bool,
     /// Listing every kind, which includes Secrets.
@@ -65,13 +71,16 @@ pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissi
     let mut own_rules = [KEY_RULES, LEADER_RULES].concat();
     // The state of the notification channels; the journal of audited writes; the key that signs
     // fixes and records, and the freezes.
-    for name in ["opsdeck-notifications", "opsdeck-audit", "opsdeck-fixes"] {
+    let secrets = ["opsdeck-notifications", "opsdeck-audit", "opsdeck-fixes"].map(|name| vec![name.to_owned()]);
+    let memory = permissions.diagnosis.then(|| shard_names("opsdeck-memory"));
+    for names in secrets.into_iter().chain(memory) {
         own_rules.push_str(&format!(
-            "- apiGroups: [\"\"]\n  resources: [secrets]\n  resourceNames: [{name}]\n  verbs: [get, patch]\n"
+            "- apiGroups: [\"\"]\n  resources: [secrets]\n  resourceNames: [{}]\n  verbs: [get, patch]\n",
+            names.join(", ")
         ));
-        documents.push(format!(
-            "apiVersion: v1\nkind: Secret\nmetadata:\n  name: {name}\n  namespace: {namespace}\n"
-        ));
+        let secret =
+            |name| format!("apiVersion: v1\nkind: Secret\nmetadata:\n  name: {name}\n  namespace: {namespace}\n");
+        documents.extend(names.iter().map(secret));
     }
     documents.push(role("Role", "opsdeck", Some(namespace), &own_rules));
     documents.push(binding("Role", "opsdeck", Some(namespace), namespace));
@@ -79,6 +88,7 @@ pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissi
         ("opsdeck-console", CONSOLE_RULES, true),
         ("opsdeck-approvals", APPROVAL_RULES, true),
         ("opsdeck-diagnosis", DIAGNOSIS_RULES, permissions.diagnosis),
+        ("opsdeck-config-maps", CONFIG_MAP_RULES, permissions.config_maps),
         (
             "opsdeck-secret-metadata",
             SECRET_METADATA_RULES,
@@ -92,8 +102,8 @@ pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissi
         with_own.push(namespace.to_owned());
     }
     for (name, rules, _) in roles.into_iter().filter(|(.., is_granted)| *is_granted) {
-        let reads_secrets = [SECRET_METADATA_RULES, ALL_GROUPS_RULES].contains(&rules);
-        let scopes = if reads_secrets { watched } else { &with_own };
+        let reads_values = [CONFIG_MAP_RULES, SECRET_METADATA_RULES, ALL_GROUPS_RULES].contains(&rules);
+        let scopes = if reads_values { watched } else { &with_own };
         documents.extend(grant(name, rules, scopes, namespace));
     }
     documents.join("---\n")
@@ -111,9 +121,21 @@ pub fn remediation_manifests(namespace: &str, allowed: &[String], rights: Rights
         ("opsdeck-remediation-all", CONFIGURATION_RULES, Rights::All, allowed),
         ("opsdeck-remediation-nodes", NODE_RULES, Rights::All, &[]),
     ];
-    let granted = roles.into_iter().filter(|(_, _, needed, _)| *needed <= rights);
+    let admission = ("opsdeck-remediation-admission", ADMISSION_RULES, Rights::All, allowed);
+    let roles = roles.into_iter().chain(allowed.is_empty().then_some(admission));
+    let granted = roles.filter(|(_, _, needed, _)| *needed <= rights);
     let documents = granted.flat_map(|(name, rules, _, scopes)| grant(name, rules, scopes, namespace));
     documents.flat_map(|document| ["---\n".to_owned(), document]).collect()
+}
+
+/// Returns further manifests, with the rights to fix the custom resources of some API groups.
+pub fn group_manifests(namespace: &str, allowed: &[String], groups: &[String]) -> String {
+    if groups.is_empty() {
+        return String::new();
+    }
+    let rules = GROUP_RULES.replace("[API_GROUPS]", &format!("{groups:?}"));
+    let documents = grant("opsdeck-remediation-groups", &rules, allowed, namespace);
+    format!("---\n{}", documents.join("---\n"))
 }
 
 /// Returns further manifests, with the rights to run the Instances of the `managed` namespaces.

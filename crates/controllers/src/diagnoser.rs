@@ -5,9 +5,10 @@ use crate::prometheus::{SignalReader, SignalSettings};
 use jiff::Timestamp;
 use opsdeck_cluster::{
     ObjectWatches, Unreachable,
+    manifests::Manifests,
     signals::{Pace, Sampler},
 };
-use opsdeck_diagnosis::{Cluster, Diagnosis, MetricsSource, Recoveries};
+use opsdeck_diagnosis::{Cluster, Diagnosis, MetricsSource, Recoveries, Standings};
 use opsdeck_domain::incidents::findings::find_problems;
 use std::time::Duration;
 use tokio::{
@@ -31,6 +32,8 @@ pub struct Diagnoser {
     pub(crate) took: Duration,
     checked_at: Instant,
     prometheus: Option<SignalReader>,
+    /// None in a server, which has its journal instead and never reads the values of Secrets.
+    manifests: Option<Manifests>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -50,12 +53,18 @@ impl Diagnoser {
     pub fn with_pace(watches: ObjectWatches, pace: Pace) -> Self {
         Self {
             sampler: Sampler::new(&watches, pace),
+            manifests: (pace == Pace::Terminal && !watches.remembers()).then(|| Manifests::new(&watches)),
             watches,
             recoveries: Recoveries::default(),
             took: Duration::ZERO,
             checked_at: Instant::now(),
             prometheus: None,
         }
+    }
+
+    pub fn without_manifests(mut self) -> Self {
+        self.manifests = None;
+        self
     }
 
     pub fn with_prometheus(mut self, settings: Option<SignalSettings>) -> Self {
@@ -82,12 +91,36 @@ impl Diagnoser {
             self.sampler.merge(MetricsSource::Prometheus, &signals);
         }
         self.sampler.add_to(&mut cluster, now).await;
-        let started = Instant::now();
-        let (mut diagnosis, cluster) = spawn_blocking(move || (find_problems(&cluster, now), cluster)).await?;
+        let (mut diagnosis, mut cluster) = self.find_problems(cluster, now).await?;
+        // The findings tell which manifests to read, and the manifests add to the findings.
+        if self
+            .manifests
+            .as_mut()
+            .is_some_and(|it| it.follow(&cluster, &diagnosis))
+        {
+            (diagnosis, cluster) = self.find_problems(cluster, now).await?;
+        }
         self.recoveries.apply(&mut diagnosis, now);
         self.sampler.follow(&diagnosis);
-        self.took = started.elapsed();
         Ok((cluster, diagnosis))
+    }
+
+    async fn find_problems(&mut self, mut cluster: Cluster, now: Timestamp) -> Result<(Diagnosis, Cluster), JoinError> {
+        if let Some(manifests) = &mut self.manifests {
+            cluster.drifts = manifests.drifts(&cluster, now).await;
+        }
+        let started = Instant::now();
+        let journal = self.watches.remembers().then(|| self.watches.journal());
+        let diagnosed = spawn_blocking(move || {
+            let diagnosis = find_problems(&cluster, now);
+            if let Some(journal) = journal {
+                journal.follow(&Standings::new(&cluster, &diagnosis), now);
+            }
+            (diagnosis, cluster)
+        });
+        let diagnosed = diagnosed.await;
+        self.took = started.elapsed();
+        diagnosed
     }
 
     pub fn prometheus_warning(&self) -> Option<String> {

@@ -51,6 +51,19 @@ pub(crate) fn callees(index: &Index<'_>, workload: &Workload<'_>) -> BTreeSet<Re
     callees
 }
 
+/// Returns whether the settings of a workload have the name of a Service, which need not exist.
+pub(crate) fn names_host(index: &Index<'_>, workload: &Workload<'_>, service: &str) -> bool {
+    let containers = workload.spec().into_iter().flat_map(|spec| &spec.containers);
+    let settings = containers.flat_map(|container| {
+        let variables = container.env.iter().flatten();
+        let variables = variables.filter_map(|it| Some(format!("{}={}", it.name, it.value.as_ref()?)));
+        variables.chain(container.command.iter().chain(&container.args).flatten().cloned())
+    });
+    let in_files = config_maps(workload).filter_map(|config_map| index.cluster.config_hosts.get(&config_map));
+    let mut hosts = (settings.flat_map(|setting| named_hosts(&setting))).chain(in_files.flatten().cloned());
+    hosts.any(|host| host.split('.').next() == Some(service))
+}
+
 /// Returns the direct callers of each Service and workload.
 pub(crate) fn by_callee<'i>(index: &'i Index<'_>) -> BTreeMap<ResourceRef, Vec<&'i ResourceRef>> {
     let mut callers = BTreeMap::<_, Vec<_>>::new();

@@ -4,21 +4,29 @@
 //! no history: their changes come from watches, or without values from `managedFields`.
 
 mod config;
+mod declared;
+mod defaults;
 mod describe;
 mod diff;
+mod differences;
+mod drift;
 mod history;
+mod listing;
 mod managers;
 mod objects;
 mod observed;
-mod path;
+pub(crate) mod path;
 mod period;
+mod recall;
 mod recent;
 mod related;
 mod relevance;
 mod restore;
+mod restrictions;
 mod revert;
 mod revisions;
 mod rollback;
+mod smallest;
 mod timeline;
 
 use jiff::Timestamp;
@@ -36,7 +44,14 @@ pub(crate) use self::{
         old_revision, trim_controller_revision,
     },
 };
-pub use self::{diff::is_map, observed::changes_between, recent::SuspectRollout};
+pub use self::{
+    declared::{LiveObjects, NamespacedKind, Release},
+    diff::is_map,
+    drift::{Drift, GoodState},
+    listing::list_changes,
+    observed::{ObjectVersion, changes_between, clean_manifest, manifest_changes, tracked_fields},
+    recent::SuspectRollout,
+};
 use crate::{ResourceRef, metadata::created, quantity};
 
 /// The fields of the changes that stand for the creation and the deletion of an object.
@@ -76,8 +91,9 @@ pub struct Change {
     /// The field manager that wrote the change, for example `kubectl-set`.
     pub manager: Option<String>,
     /// The old value with its type, if it is known. Findings lack it, because it is not masked.
+    /// Null if the field was not set, and the whole manifest if the object was deleted.
     #[serde(skip)]
-    earlier: Option<serde_json::Value>,
+    pub earlier: Option<serde_json::Value>,
 }
 
 impl Change {
@@ -105,6 +121,15 @@ impl Change {
         let is_lower = self.field.ends_with("limits.cpu") && to.is_some() && (from.is_none() || to < from);
         let is_new = self.from.is_none() && self.to.as_ref().is_some_and(|to| to.contains("\"cpu\":"));
         is_lower || (is_new && self.field.contains(".resources") && !self.field.ends_with("requests"))
+    }
+
+    fn is_of_template(&self) -> bool {
+        let is_template = self.field.starts_with("spec.template") || self.field.starts_with("spec.jobTemplate");
+        is_template && self.resource.group.is_empty()
+    }
+
+    fn is_of_image(&self) -> bool {
+        self.field.ends_with(".image")
     }
 
     /// Returns whether the change replaces the pods with equal ones.

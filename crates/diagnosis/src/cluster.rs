@@ -26,7 +26,7 @@ use k8s_openapi::{
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
-    Change, DynamicObject, LogCounts, ResourceRef, Signals,
+    Change, Drift, DynamicObject, LogCounts, ResourceRef, Signals,
     changes::{old_revision, trim_controller_revision},
     trim::{trim_event, trim_metadata_of, trim_node, trim_pod, trim_replica_set},
 };
@@ -99,6 +99,8 @@ macro_rules! kinds {
             pub refused_logs: BTreeSet<String>,
             /// Changes that watches have seen, oldest first.
             pub observed_changes: Vec<Change>,
+            /// The objects that differ from a good state, the most reliable source first.
+            pub drifts: Vec<Drift>,
             /// True for recordings that do not tell when they were made. Problems in them can be
             /// older than they seem.
             pub time_is_lower_limit: bool,

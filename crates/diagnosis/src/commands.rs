@@ -1,11 +1,13 @@
-//! Replaces the commands of fixes that cannot work on their object.
+//! Gives each fix the command of its first remedy, and replaces what cannot work on its object.
 //!
-//! Rules write `kubectl edit` and `kubectl set` for any workload. This step knows the exceptions.
+//! Rules suggest remedies and `kubectl edit` for any workload. This step knows the exceptions.
 
 mod creation;
+mod kubectl;
 
 use crate::{
-    Cause, Finding, Fix, ResourceRef,
+    Cause, Finding, Fix, Remedy, ResourceRef,
+    changes::path::key_after,
     index::Index,
     metadata::controller,
     pod::{containers, is_finished, node_name},
@@ -72,29 +74,85 @@ impl<'c> Command<'c> {
     fn starts_with(&self, words: &[&str]) -> bool {
         self.words.starts_with(words)
     }
-
-    /// Returns the container of `set image` or of the option `-c`.
-    fn container(&self) -> Option<&'c str> {
-        if self.starts_with(&["set", "image"]) {
-            let mut words = self.words.iter().copied();
-            return words.find_map(|word| Some(word.split_once('=')?.0));
-        }
-        let option = self.words.iter().position(|word| *word == "-c")?;
-        self.words.get(option + 1).copied()
-    }
 }
 
 /// Makes the command of each finding fit its object.
 pub(crate) fn adapt(index: &Index<'_>, findings: &mut [Finding]) {
     for finding in findings {
-        if let Some(fix) = creation::replacement(index, finding).or_else(|| replacement(index, finding)) {
+        let best = finding.remedies.first().cloned();
+        finding.remedies.retain(|remedy| can_work(index, remedy));
+        // Deleting an outdated pod comes before all remedies.
+        if finding.fix.as_ref().is_some_and(|fix| fix.params.contains_key("pod")) {
+            continue;
+        }
+        if let Some(remedy) = finding.remedies.first() {
+            let command = remedy.command(index).unwrap_or_else(|| fix_command(finding));
+            finding.fix = finding.fix.take().map(|fix| fix.command(command));
+        } else if let Some(remedy) = &best {
+            finding.fix = finding.fix.take().map(|fix| fix.edit(remedy.resource()));
+        }
+        let dropped = best.as_ref().filter(|_| finding.remedies.is_empty());
+        if let Some(fix) = creation::replacement(index, finding) {
+            finding.remedies.clear();
+            finding.fix = Some(fix);
+        } else if let Some(fix) = replacement(index, finding, dropped) {
             finding.fix = Some(fix);
         }
     }
 }
 
+fn fix_command(finding: &Finding) -> String {
+    let mut objects = [&finding.resource].into_iter().chain(&finding.affected);
+    match objects.find(|object| !object.namespace.is_empty()) {
+        Some(object) => format!("opsdeck fix -n {}", object.namespace),
+        None => "opsdeck fix".into(),
+    }
+}
+
+/// Returns false if the API server would refuse a remedy, or a controller would undo it.
+fn can_work(index: &Index<'_>, remedy: &Remedy) -> bool {
+    let resource = remedy.resource();
+    if !resource.group.is_empty() {
+        return matches!(remedy, Remedy::Revert { .. });
+    }
+    let Some(workload) = index.workload(resource) else {
+        return true;
+    };
+    let is_mutable = match remedy {
+        Remedy::Revert { fields, .. } if resource.kind == "Job" => {
+            fields.iter().all(|(path, _)| !path.starts_with("spec.template"))
+        }
+        _ => resource.has_rollouts() || resource.kind == "CronJob",
+    };
+    is_mutable
+        && workload.metadata.and_then(controller).is_none()
+        && !changed_containers(remedy)
+            .iter()
+            .any(|name| is_injected(workload, name))
+}
+
+/// Returns the containers of which the remedy of a rule changes fields.
+fn changed_containers(remedy: &Remedy) -> Vec<&str> {
+    match remedy {
+        Remedy::RaiseMemoryLimit { container, .. } => vec![container],
+        Remedy::Correct { fields, .. } => fields
+            .iter()
+            .filter_map(|(path, _)| key_after(path, "containers"))
+            .collect(),
+        _ => Vec::new(),
+    }
+}
+
+fn is_injected(workload: &Workload<'_>, name: &str) -> bool {
+    let spec = workload.template.and_then(|template| template.spec.as_ref());
+    spec.filter(|spec| !spec.containers.is_empty()).is_some_and(|spec| {
+        let mut declared = spec.containers.iter().chain(spec.init_containers.iter().flatten());
+        !declared.any(|container| container.name == name)
+    })
+}
+
 /// Returns another fix if the command of a finding would fail or have no effect.
-fn replacement(index: &Index<'_>, finding: &Finding) -> Option<Fix> {
+fn replacement(index: &Index<'_>, finding: &Finding, dropped: Option<&Remedy>) -> Option<Fix> {
     let fix = finding.fix.as_ref().filter(|fix| !fix.is_read_only)?;
     let command = Command::parse(fix.command.as_deref()?)?;
     let target = &command.target;
@@ -107,10 +165,13 @@ fn replacement(index: &Index<'_>, finding: &Finding) -> Option<Fix> {
         let is_supported = command.starts_with(&["edit"]) || command.starts_with(&["patch"]);
         return (!is_supported).then(|| Fix::new(&fix.text).command(edit(target)));
     }
-    if let Some(container) = workload.and_then(|workload| injected_container(workload, &command, finding)) {
+    // A rollback also restores the annotations that configure the container.
+    let edited = workload.filter(|_| command.starts_with(&["edit"]));
+    if let Some(container) = edited.and_then(|workload| injected_container(workload, dropped, finding)) {
         let origin = format!("The container {container} is not in the pod template: a webhook injects it.");
         let known = INJECTED_CONTAINERS.iter().find(|(name, _)| container.starts_with(name));
-        let is_resources = command.starts_with(&["set", "resources"]) || finding.cause == Cause::OutOfMemory;
+        let is_resources = finding.cause == Cause::OutOfMemory
+            || matches!(dropped, Some(Remedy::Correct { fields, .. }) if fields.iter().any(|(path, _)| path.contains(".resources.")));
         return Some(match known.filter(|_| is_resources && target.kind != "Job") {
             Some((_, annotations)) => {
                 let advice = format!("{origin} Annotations of the template set its resources, such as {annotations}.");
@@ -131,7 +192,7 @@ fn replacement(index: &Index<'_>, finding: &Finding) -> Option<Fix> {
         return Some(advise(&advice).command(edit(&owner)));
     }
     match target.kind.as_str() {
-        "Job" => {
+        "Job" if finding.remedies.is_empty() => {
             let advice = "The pod template of a Job cannot be changed: delete the Job and create it again.";
             Some(advise(advice).inspect(show))
         }
@@ -139,7 +200,8 @@ fn replacement(index: &Index<'_>, finding: &Finding) -> Option<Fix> {
             Some(node) => Some(advise(&format!(
                 "This is a static pod: change its manifest on the node {node}, usually in /etc/kubernetes/manifests."
             ))),
-            None if changes_image(&command, finding.cause) => None,
+            // The image is the only field of a pod that can change.
+            None if matches!(finding.cause, Cause::ImageNotFound | Cause::InvalidImageName) => None,
             None => {
                 let advice = "These fields of a pod cannot be changed: delete the pod and create it again.";
                 Some(advise(advice).inspect(show))
@@ -157,19 +219,10 @@ fn replacement(index: &Index<'_>, finding: &Finding) -> Option<Fix> {
 }
 
 /// Returns the container that a finding is about, if the pod template lacks it.
-fn injected_container<'c>(workload: &Workload<'c>, command: &Command<'c>, finding: &Finding) -> Option<&'c str> {
-    let spec = workload.template?.spec.as_ref();
-    let spec = spec.filter(|spec| !spec.containers.is_empty())?;
-    let is_injected = |name: &&str| {
-        let mut declared = spec.containers.iter().chain(spec.init_containers.iter().flatten());
-        *name != "*" && !declared.any(|container| container.name == *name)
-    };
-    if let Some(container) = command.container() {
-        return Some(container).filter(is_injected);
-    }
-    // A rollback also restores the annotations that configure the container.
-    if !command.starts_with(&["edit"]) {
-        return None;
+fn injected_container<'c>(workload: &Workload<'c>, dropped: Option<&'c Remedy>, finding: &Finding) -> Option<&'c str> {
+    let is_injected = |name: &&str| is_injected(workload, name);
+    if let Some(remedy) = dropped {
+        return changed_containers(remedy).into_iter().find(is_injected);
     }
     let named = finding.evidence.first()?.source.split_once(" of container ")?.1;
     let all = workload.pods.iter().flat_map(|&pod| containers(pod));
@@ -188,10 +241,4 @@ fn static_pod_node<'a>(workload: &Workload<'a>) -> Option<&'a str> {
     let pod = *workload.pods.first()?;
     controller(&pod.metadata).filter(|owner| owner.kind == "Node")?;
     node_name(pod)
-}
-
-/// Returns whether a command changes only the image, which is allowed for a pod.
-fn changes_image(command: &Command<'_>, cause: Cause) -> bool {
-    let is_wrong_image = matches!(cause, Cause::ImageNotFound | Cause::InvalidImageName);
-    command.starts_with(&["set", "image"]) || (command.starts_with(&["edit"]) && is_wrong_image)
 }

@@ -156,7 +156,12 @@ impl ResourceRef {
 
     /// Sets the API group from an `apiVersion`, unless the group is part of Kubernetes.
     pub(crate) fn in_api(mut self, api_version: &str) -> Self {
-        const BUILT_IN: [&str; 3] = ["networking.k8s.io", "storage.k8s.io", "apiregistration.k8s.io"];
+        const BUILT_IN: [&str; 4] = [
+            "admissionregistration.k8s.io",
+            "networking.k8s.io",
+            "storage.k8s.io",
+            "apiregistration.k8s.io",
+        ];
         let group = api_version.rsplit_once('/').map_or("", |(group, _)| group);
         // The group of a custom resource must contain a dot.
         if group.contains('.') && !BUILT_IN.contains(&group) {
@@ -260,9 +265,9 @@ pub struct Fix {
     /// An action type of a RemediationPlan, with its parameters.
     pub action: Option<String>,
     pub params: BTreeMap<String, String>,
-    /// The change that the rule suggests. It moves to [`Finding::remedies`].
+    /// The changes that the rule suggests, best first. They move to [`Finding::remedies`].
     #[serde(skip)]
-    pub(crate) remedy: Option<Remedy>,
+    pub(crate) remedies: Vec<Remedy>,
     /// True if the fault is in stored state, which an earlier pod template would also find.
     #[serde(skip)]
     pub(crate) rules_out_rollback: bool,
@@ -297,8 +302,9 @@ impl Fix {
         self.inspect(format!("kubectl describe {}", object.kubectl()))
     }
 
-    pub(crate) fn remedy(mut self, remedy: impl Into<Option<Remedy>>) -> Self {
-        self.remedy = remedy.into();
+    /// Adds alternatives. The first one that can work replaces the command.
+    pub(crate) fn remedies(mut self, remedies: impl IntoIterator<Item = Remedy>) -> Self {
+        self.remedies.extend(remedies);
         self
     }
 

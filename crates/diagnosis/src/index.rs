@@ -240,6 +240,20 @@ impl<'a> Index<'a> {
         Some(name(&quota.metadata))
     }
 
+    /// Returns the least that a quota of a namespace has left of a resource, such as `limits.cpu`.
+    pub(crate) fn quota_room(&self, place: &str, resource: &str, parse: impl Fn(&str) -> Option<i64>) -> Option<i64> {
+        let amount = |amounts: &Option<BTreeMap<String, Quantity>>| parse(&amounts.as_ref()?.get(resource)?.0);
+        let quotas = self
+            .cluster
+            .resource_quotas
+            .iter()
+            .filter(|quota| namespace(&quota.metadata) == place);
+        let statuses = quotas.filter_map(|quota| quota.status.as_ref());
+        statuses
+            .filter_map(|status| Some(amount(&status.hard)?.saturating_sub(amount(&status.used).unwrap_or(0))))
+            .min()
+    }
+
     /// Returns whether an object was created in the last 30 seconds. The objects of an application
     /// are created one after the other.
     pub(crate) fn is_new(&self, metadata: &ObjectMeta) -> bool {

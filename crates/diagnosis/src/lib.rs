@@ -26,6 +26,7 @@ mod node;
 mod objects;
 mod pod;
 mod pod_context;
+mod profile;
 pub mod quantity;
 mod rank;
 mod readings;
@@ -37,6 +38,8 @@ mod selector;
 mod settle;
 mod signals;
 mod situation;
+mod spelling;
+mod standing;
 mod table;
 mod trends;
 mod trim;
@@ -50,7 +53,10 @@ use jiff::Timestamp;
 pub use crate::{
     calls::{callers, named_hosts},
     cause::Cause,
-    changes::{Change, SuspectRollout, changes_between, is_map},
+    changes::{
+        Change, Drift, GoodState, LiveObjects, NamespacedKind, ObjectVersion, Release, SuspectRollout, changes_between,
+        clean_manifest, is_map, list_changes, manifest_changes, tracked_fields,
+    },
     cluster::{BuiltInKind, Cluster, ContainerRef, Logs, MetadataList, ObjectList, Visitor, visit_kinds},
     dependents::dependents,
     dynamic::{DynamicObject, SummarizedObject, WELL_KNOWN_GROUPS},
@@ -58,6 +64,7 @@ pub use crate::{
     inspection::{Inspection, inspect},
     load::InvalidField,
     metadata::{IGNORE_ANNOTATION, REVISION_ANNOTATION},
+    profile::{Profile, list_workloads, profile},
     readings::{add_workload_states, log_coverage, nodes_to_sample},
     recoveries::Recoveries,
     remedy::{FIELD_MANAGER, Remedy},
@@ -68,6 +75,8 @@ pub use crate::{
         Signals, Unit, logs_to_sample, workloads_of_pods,
     },
     situation::{EventSummary, PodState, Situation},
+    spelling::is_misspelling,
+    standing::{Standing, Standings},
     table::Table,
     trends::{MAX_TRENDS, Trend},
     trim::trim_config_metadata,

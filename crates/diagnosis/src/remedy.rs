@@ -24,18 +24,31 @@ pub enum Remedy {
         job: String,
         subject: String,
     },
-    /// Restores the values from before a change that a watch has seen.
+    /// Restores the values from before a change.
     Revert {
         resource: ResourceRef,
         /// Paths as in [`crate::Change::field`]. Null stands for a field that was not set.
         fields: Vec<(String, Value)>,
         subject: String,
+        /// The workloads whose pods have read the changed values at their start.
+        restarts: Vec<ResourceRef>,
     },
-    /// Sets a field to the only value that fits the other objects.
+    /// Creates a deleted object again.
+    Recreate {
+        resource: ResourceRef,
+        manifest: Value,
+        restarts: Vec<ResourceRef>,
+    },
+    /// Deletes a quota or a policy with whose creation a problem began.
+    Delete {
+        resource: ResourceRef,
+    },
+    /// Sets fields to values that the evidence implies.
     Correct {
         resource: ResourceRef,
-        field: String,
-        value: Value,
+        fields: Vec<(String, Value)>,
+        /// Tells why the values fit, in one sentence.
+        reason: String,
     },
     Scale {
         workload: ResourceRef,
@@ -46,4 +59,34 @@ pub enum Remedy {
         container: String,
         limit: String,
     },
+}
+
+impl Remedy {
+    /// Returns None without fields.
+    pub(crate) fn correct<P: Into<String>>(
+        resource: &ResourceRef,
+        fields: impl IntoIterator<Item = (P, Value)>,
+        reason: &str,
+    ) -> Option<Self> {
+        let fields: Vec<_> = fields.into_iter().map(|(path, value)| (path.into(), value)).collect();
+        (!fields.is_empty()).then(|| Self::Correct {
+            resource: resource.clone(),
+            fields,
+            reason: reason.into(),
+        })
+    }
+
+    /// Returns the object that the remedy changes.
+    pub(crate) fn resource(&self) -> &ResourceRef {
+        match self {
+            Self::Rollback { workload, .. }
+            | Self::Scale { workload, .. }
+            | Self::RaiseMemoryLimit { workload, .. } => workload,
+            Self::RestoreJob { cron_job, .. } => cron_job,
+            Self::Revert { resource, .. }
+            | Self::Recreate { resource, .. }
+            | Self::Delete { resource }
+            | Self::Correct { resource, .. } => resource,
+        }
+    }
 }

@@ -7,7 +7,7 @@ mod configuration;
 mod connections;
 mod custom;
 mod deletion;
-mod dns;
+pub(crate) mod dns;
 mod explanation;
 pub(crate) mod fallback;
 mod helm;
@@ -16,6 +16,7 @@ mod images;
 mod ingress;
 mod jobs;
 mod logs;
+mod names;
 mod nodes;
 mod patch;
 mod pods;
@@ -37,7 +38,7 @@ pub(crate) use self::{
     logs::{error_text, split_time, without_colors},
     pods::containers_to_explain,
     probes::spec::budget as probe_budget,
-    rollouts::{previous_replicas, scale_event},
+    rollouts::{ingress_backends, previous_replicas, scale_event},
     runtime::{MAX_BACK_OFF, retry_deadline},
     services::{containers_to_confirm, dependencies},
 };

@@ -7,7 +7,7 @@ use k8s_openapi::{
         apps::v1::ReplicaSet,
         core::v1::{Event, Node, Pod, PodReadinessGate, PodStatus},
     },
-    apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta},
+    apimachinery::pkg::apis::meta::v1::{FieldsV1, LabelSelector, ObjectMeta},
 };
 
 use crate::{
@@ -54,15 +54,19 @@ pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
     }
 }
 
-/// Reduces the metadata of a Secret or ConfigMap to name, labels, owners and times. Annotations can
-/// contain the values.
+/// Reduces the metadata of a Secret or ConfigMap to name, labels, owners, times and the names of
+/// its keys. Annotations can contain the values.
 pub fn trim_config_metadata(metadata: &mut ObjectMeta) {
     metadata.annotations = None;
     if let Some(entries) = &mut metadata.managed_fields {
         entries.retain(writes_data);
     }
     for entry in metadata.managed_fields.iter_mut().flatten() {
-        entry.fields_v1 = None;
+        let keys = entry
+            .fields_v1
+            .take()
+            .and_then(|mut fields| Some(fields.0.get_mut("f:data")?.take()));
+        entry.fields_v1 = keys.map(|keys| FieldsV1(serde_json::json!({"f:data": keys})));
     }
 }
 

@@ -1,4 +1,4 @@
-//! Authenticated encryption of cookies and of the values of fixes.
+//! Authenticated encryption of cookies, the values of fixes and the memory of changes.
 
 use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use hkdf::Hkdf;
@@ -22,21 +22,33 @@ impl Cipher {
 
     /// Returns a text that can only be decrypted for the same `purpose`.
     pub fn encrypt(&self, purpose: &str, value: &impl Serialize) -> String {
+        let json = serde_json::to_vec(value).expect("the value is valid JSON");
+        BASE64_URL_SAFE_NO_PAD.encode(self.encrypt_bytes(purpose, json))
+    }
+
+    pub fn encrypt_bytes(&self, purpose: &str, mut bytes: Vec<u8>) -> Vec<u8> {
         let mut nonce = [0; NONCE_LEN];
         getrandom::fill(&mut nonce).expect("the operating system provides random bytes");
-        let mut bytes = serde_json::to_vec(value).expect("the value is valid JSON");
         self.0
             .seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(purpose), &mut bytes)
             .expect("the value is shorter than the limit of the cipher");
-        BASE64_URL_SAFE_NO_PAD.encode([nonce.as_slice(), bytes.as_slice()].concat())
+        [nonce.as_slice(), bytes.as_slice()].concat()
     }
 
     pub fn decrypt<T: DeserializeOwned>(&self, purpose: &str, text: &str) -> Option<T> {
-        let mut bytes = BASE64_URL_SAFE_NO_PAD.decode(text).ok()?;
+        let bytes = BASE64_URL_SAFE_NO_PAD.decode(text).ok()?;
+        serde_json::from_slice(&self.decrypt_bytes(purpose, bytes)?).ok()
+    }
+
+    pub fn decrypt_bytes(&self, purpose: &str, mut bytes: Vec<u8>) -> Option<Vec<u8>> {
         let (nonce, encrypted) = bytes.split_first_chunk_mut::<NONCE_LEN>()?;
         let nonce = Nonce::assume_unique_for_key(*nonce);
-        let json = self.0.open_in_place(nonce, Aad::from(purpose), encrypted).ok()?;
-        serde_json::from_slice(json).ok()
+        Some(
+            self.0
+                .open_in_place(nonce, Aad::from(purpose), encrypted)
+                .ok()?
+                .to_vec(),
+        )
     }
 }
 

@@ -4,6 +4,7 @@
 //! its ApprovalRequest and its audit events are derived from the record, and never read back.
 
 mod alert_proof;
+pub mod alternatives;
 pub mod approval;
 mod automatic;
 mod execution;
@@ -12,10 +13,12 @@ mod masked_diff;
 pub mod mirror;
 pub mod names;
 mod observed;
+pub mod options;
 mod proof;
 pub mod proposal;
 pub mod pull_request;
 mod record;
+pub mod runbook;
 mod sealed;
 mod settings;
 pub mod signature;

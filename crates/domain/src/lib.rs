@@ -6,6 +6,7 @@ pub mod alerts;
 pub mod analytics;
 pub mod approvals;
 pub mod audit;
+pub mod changes;
 pub mod cipher;
 pub mod duration;
 pub mod explanations;
@@ -39,5 +40,6 @@ pub mod tenancy;
 pub mod text;
 pub mod visibility;
 pub mod wire;
+pub mod workloads;
 
 pub use opsdeck_masking as masking;

@@ -76,6 +76,7 @@ fn prepare(kind: &str, actions: &[Action]) -> Option<PreparedFix> {
         key: "plan",
         time: NOW,
         dry_run: false,
+        is_from_rules: false,
     };
     let mut objects = Objects::default();
     let draft = loop {

@@ -1,9 +1,9 @@
 //! The values that are masked somewhere in an object, so that they can be masked everywhere else.
 
-use crate::{MASK, is_sensitive_name, json_value};
+use crate::{MASK, is_sensitive_name, is_sensitive_variable, json_value};
 use aho_corasick::AhoCorasick;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::{collections::BTreeSet, fmt, ops::Range, sync::OnceLock};
 
 /// Shorter values would match ordinary numbers and words, so only their own field is masked.
@@ -43,6 +43,12 @@ impl Credentials {
             [value.clone(), escaped(&once), once.replace('\'', r"'\''"), once]
         });
         Self::new(forms.collect())
+    }
+
+    /// Finds the credentials in configuration files.
+    pub fn of_files<'a>(texts: impl IntoIterator<Item = &'a str>) -> Self {
+        let file = |text: &str| json!({"text": text, "password": Vec::from_iter(secret_settings(text))});
+        Self::of(&Vec::from_iter(texts.into_iter().map(file)))
     }
 
     pub fn is_empty(&self) -> bool {
@@ -144,6 +150,13 @@ fn find(object: &Value) -> BTreeSet<String> {
     let (mut masked, mut found) = (object.clone(), BTreeSet::new());
     json_value(&mut masked);
     compare(object, &masked, &mut found);
+    if object["kind"] == "ConfigMap" {
+        // Pods can read each key as a variable or as a file.
+        visit_texts("", &object["data"], &mut |key, text| {
+            let variable = Some(text.trim()).filter(|it| !it.contains('\n') && is_sensitive_variable(key, it));
+            found.extend(secret_settings(text).chain(variable).map(str::to_owned));
+        });
+    }
     found.retain(|value| !value.contains(MASK) && !matches!(value.as_str(), "" | "true" | "false" | "null"));
     found
 }
@@ -211,6 +224,18 @@ fn sensitive_setting(line: &str) -> Option<&str> {
     (!name.contains(' ') && is_sensitive_name(name)).then_some(value)
 }
 
+/// Returns the values of lines such as `SIGNING_KEY=x` and `requirepass x`.
+fn secret_settings(file: &str) -> impl Iterator<Item = &str> {
+    file.lines().filter_map(|line| {
+        let line = line.trim().trim_start_matches("export ");
+        let (name, value) = line.split_once(['=', ':', ' ', '\t'])?;
+        // A plain `key` is common in YAML, and names no credential.
+        let is_secret =
+            matches!(name, "requirepass" | "masterauth") || (name != "key" && is_sensitive_variable(name, ""));
+        is_secret.then_some(value.trim_matches([' ', '\t', '=', '"', '\'', ';']))
+    })
+}
+
 /// Calls `visit` for every text below `value`, with the name of its member.
 pub(crate) fn visit_texts(name: &str, value: &Value, visit: &mut impl FnMut(&str, &str)) {
     match value {
@@ -231,7 +256,6 @@ fn escaped(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     fn container(variables: &[(&str, &str)]) -> Value {
         let env = variables
@@ -262,6 +286,13 @@ mod tests {
         ] {
             assert_eq!(credentials.mask(given), masked);
         }
+    }
+
+    #[test]
+    fn config_map_has_variables_and_files() {
+        let data = json!({"APP_KEY": "sunshine", "redis.conf": "port 6379\nrequirepass swordfish\n"});
+        let credentials = Credentials::of([&json!({"kind": "ConfigMap", "data": data})]);
+        assert_eq!(credentials.mask("sunshine 6379 swordfish"), "*** 6379 ***");
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 mod fix;
 mod get_problem;
+mod list_changes;
 mod list_problems;
 mod propose_fix;
 mod read_logs;
@@ -17,10 +18,11 @@ use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
-pub(crate) static TOOLS: [Entry; 5] = [
+pub(crate) static TOOLS: [Entry; 6] = [
     Entry::of::<list_problems::ListProblems>(),
     Entry::of::<get_problem::GetProblem>(),
     Entry::of::<read_logs::ReadLogs>(),
+    Entry::of::<list_changes::ListChanges>(),
     Entry::of::<propose_fix::ProposeFix>(),
     Entry::of::<wait_for_fix::WaitForFix>(),
 ];

@@ -3,6 +3,7 @@
 mod configuration;
 mod diagnostics;
 mod field;
+mod images;
 mod installation;
 mod jobs;
 mod manifests;
@@ -10,8 +11,10 @@ mod network;
 mod nodes;
 mod params;
 mod pods;
+mod present;
 mod privileges;
 mod table;
+mod whole_object;
 mod workloads;
 
 pub use self::{
@@ -19,6 +22,8 @@ pub use self::{
     field::{REVERTIBLE_FIELDS, RevertibleFields},
     manifests::MANIFEST_KINDS,
     params::Param,
+    present::{is_own_configuration, used_objects},
+    whole_object::WHOLE_OBJECT,
     workloads::RESOURCE_PARAMS,
 };
 pub use opsdeck_api::fix::ParamError;
@@ -122,7 +127,8 @@ pub fn resolve(
     context: FixContext<'_>,
     objects: &Objects,
 ) -> Result<Draft, Stop> {
-    if !(1..=MAX_ACTIONS).contains(&actions.len()) {
+    // The rules have one action for each field, and all of them become one request.
+    if actions.is_empty() || (actions.len() > MAX_ACTIONS && !context.is_from_rules) {
         return refuse(format!("A fix needs 1 to {MAX_ACTIONS} actions."));
     }
     let mut builder = Builder::new(target, context, objects);
@@ -146,10 +152,16 @@ pub fn resolve(
         }
     }
     // Several actions can restore one earlier value, so only the joined patches are checked.
-    for step in &builder.steps {
-        if matches!(step.operation.request, Request::Patch { .. }) {
-            privileges::require_none_added(&builder, &step.before, &step.after)?;
-        }
+    let patches = builder
+        .steps
+        .iter()
+        .filter(|step| matches!(step.operation.request, Request::Patch { .. }));
+    for (before, after) in Vec::from_iter(patches.map(|step| (step.before.clone(), step.after.clone()))) {
+        privileges::check_added(&mut builder, &before, &after)?;
+        images::warn_of_migration(&mut builder, &before, &after)?;
+    }
+    if context.is_from_rules && actions.iter().all(|it| it.action == ActionType::RevertField) {
+        field::finish_remedy(&mut builder, actions.len())?;
     }
     workloads::warn_of_autoscaler(&mut builder)?;
     builder.fix.title = title(&builder);
@@ -174,7 +186,8 @@ fn title(builder: &Builder<'_>) -> String {
 impl ActionSpec {
     fn add_to(&self, builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
         let kind = &builder.fix.target.kind;
-        if !self.kinds.is_empty() && !self.kinds.contains(&kind.as_str()) {
+        let has_more_kinds = self.action == ActionType::RevertField && builder.context.is_from_rules;
+        if !has_more_kinds && !self.kinds.is_empty() && !self.kinds.contains(&kind.as_str()) {
             let kinds = self.kinds.join(", ");
             return refuse(format!(
                 "{} applies to {kinds}, but the target is of kind {kind}.",

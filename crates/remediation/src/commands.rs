@@ -17,7 +17,11 @@ pub fn quote(word: &str) -> String {
 
 /// Returns for example `kubectl scale -n shop deployment/web`.
 pub fn kubectl(verb: &str, object: &ObjectRef) -> String {
-    let name = quote(&format!("{}/{}", object.kind.to_lowercase(), object.name));
+    let group = object
+        .custom_api()
+        .map(|(group, _)| format!(".{group}"))
+        .unwrap_or_default();
+    let name = quote(&format!("{}{group}/{}", object.kind.to_lowercase(), object.name));
     match &*object.namespace {
         "" => format!("kubectl {verb} {name}"),
         namespace => format!("kubectl {verb} -n {} {name}", quote(namespace)),

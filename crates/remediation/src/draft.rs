@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 /// Restricts and names the operations of a fix.
 #[derive(Clone, Copy, Debug)]
 pub struct FixContext<'a> {
-    /// The only namespace whose objects may change. Empty if the target is a node.
+    /// The only namespace whose objects may change. Empty if the target is cluster-scoped.
     pub namespace: &'a str,
     /// The namespace of Opsdeck's installation. Empty if the fix runs with the rights of a person.
     pub own_namespace: &'a str,
@@ -28,6 +28,8 @@ pub struct FixContext<'a> {
     pub time: jiff::Timestamp,
     /// False computes the diff locally. So does a dry run that RBAC forbids.
     pub dry_run: bool,
+    /// The diagnosis has chosen the target and the values, so no caller can have made them up.
+    pub is_from_rules: bool,
 }
 
 #[derive(Debug)]
@@ -119,6 +121,10 @@ fn describe_undo(fix: &mut PreparedFix, steps: &[Step]) {
                 format!("An undo deletes {object}, unless somebody has changed it since."),
                 commands::delete(object, false),
             ),
+            Request::Delete { .. } => (
+                format!("An undo creates {object} again."),
+                commands::create(&json!(step.operation.deleted), "-f -"),
+            ),
             _ => (
                 format!("An undo restores the old values of {object}, except those that somebody has changed since."),
                 commands::patch(&step.after, &step.before),
@@ -189,7 +195,7 @@ impl Step {
         match &self.operation.request {
             Request::Patch { fields } => !fields.iter().all(is_restart),
             Request::CopySecret { .. } => true,
-            _ => false,
+            _ => self.operation.deleted.is_some(),
         }
     }
 
@@ -220,7 +226,9 @@ impl Step {
                 json_patch::merge(&mut created, &identity);
                 (Value::Null, created)
             }
-            Request::Delete { .. } | Request::Evict => (identity, Value::Null),
+            Request::Delete { .. } | Request::Evict => {
+                (self.operation.deleted.clone().unwrap_or(identity), Value::Null)
+            }
             Request::Exec { container, command } => (
                 Value::Null,
                 json!({"container": container, "command": command.join(" ")}),

@@ -99,8 +99,12 @@ fn same_actions(operation: &Operation, target_kind: &str, is_free: bool) -> Vec<
         (Request::Create { .. }, "Job") if is_free => vec![RetryJob, TriggerCronJob],
         (Request::Create { .. }, _) if is_free => {
             let of_kind = FIELDS.iter().filter(|(other, ..)| *other == kind);
-            of_kind.map(|(.., action)| action.clone()).collect()
+            of_kind
+                .map(|(.., action)| action.clone())
+                .chain([ApplyManifest])
+                .collect()
         }
+        (Request::Delete { .. }, "NetworkPolicy") => vec![PatchNetworkPolicy],
         (Request::Delete { .. }, "Pod") => match target_kind {
             "StatefulSet" => vec![DeletePod, DeleteStatefulSetPod, RestartStatefulSetPod],
             "DaemonSet" => vec![DeletePod, DeleteDaemonSetPod],

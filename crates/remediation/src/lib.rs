@@ -31,7 +31,7 @@ pub use object::FIELD_MANAGER;
 pub use opsdeck_api::approval::{DiffLine, LineChange};
 pub use precondition::{State, fingerprint, patch_body};
 pub use prepared::{
-    Check, FieldChange, Manager, ObjectRef, Operation, PathSegment, PreparedFix, Progress, Refusal, Request, Rights,
-    Risk, Tool, Version, Wait,
+    Caution, Check, FieldChange, Manager, ObjectRef, Operation, PathSegment, PreparedFix, Progress, Refusal, Request,
+    Rights, Risk, Tool, Version, Wait,
 };
 pub use reads::{Objects, Query, Selector, Stop};

@@ -45,6 +45,9 @@ static KINDS: &[KnownKind] = &[
     kind("ResourceQuota", "v1", "resourcequotas", Rights::All),
     kind("LimitRange", "v1", "limitranges", Rights::All),
     kind("Node", "v1", "nodes", Rights::All),
+    kind("Namespace", "v1", "namespaces", Rights::All),
+    kind("MutatingWebhookConfiguration", "admissionregistration.k8s.io/v1", "mutatingwebhookconfigurations", Rights::All),
+    kind("ValidatingWebhookConfiguration", "admissionregistration.k8s.io/v1", "validatingwebhookconfigurations", Rights::All),
     kind("Ingress", "networking.k8s.io/v1", "ingresses", Rights::All),
     kind("NetworkPolicy", "networking.k8s.io/v1", "networkpolicies", Rights::All),
     kind("PodDisruptionBudget", "policy/v1", "poddisruptionbudgets", Rights::All),
@@ -60,6 +63,15 @@ pub(crate) fn known_kind(name: &str) -> Option<&'static KnownKind> {
     KINDS.iter().find(|kind| kind.name == name)
 }
 
+/// Returns whether the objects of a kind can make the API server refuse pods.
+pub(crate) fn restricts_admission(kind: &str) -> bool {
+    matches!(kind, "LimitRange" | "Namespace" | "ResourceQuota") || kind.ends_with("WebhookConfiguration")
+}
+
+pub(crate) fn is_guard(kind: &str) -> bool {
+    restricts_admission(kind) || kind == "NetworkPolicy"
+}
+
 pub(crate) fn api_group(api_version: &str) -> &str {
     api_version.rsplit_once('/').map_or("", |(group, _)| group)
 }
@@ -73,6 +85,9 @@ fn is_name(text: &str) -> bool {
 // === impl ObjectRef ===
 
 impl ObjectRef {
+    /// Stands for the version of a custom resource until the API server has told it.
+    pub const ANY_VERSION: &str = "any";
+
     /// Refers to an object in the usual version of its kind.
     pub fn new(kind: &str, namespace: &str, name: &str) -> Self {
         Self {
@@ -90,6 +105,14 @@ impl ObjectRef {
             namespace: object.text("/metadata/namespace").into(),
             name: object.name().into(),
         }
+    }
+
+    /// Returns group and version of a custom resource whose path only the API server knows.
+    pub fn custom_api(&self) -> Option<(&str, &str)> {
+        let (group, version) = self.api_version.split_once('/')?;
+        let is_valid = [group, version, &self.name].into_iter().all(is_name)
+            && (self.namespace.is_empty() || is_name(&self.namespace));
+        (is_valid && group.contains('.') && known_kind(&self.kind).is_none()).then_some((group, version))
     }
 
     /// Returns the path of the object on the API server.

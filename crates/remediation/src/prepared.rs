@@ -24,6 +24,9 @@ pub struct PreparedFix {
     /// False if the dry run was not allowed. The diffs then lack defaults and webhooks.
     pub is_checked_by_server: bool,
     pub risk: Risk,
+    /// The gravest reason why no policy and no mode may approve the fix.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub caution: Option<Caution>,
     /// The rights that the operations need.
     pub rights: Rights,
     /// Tells how many replicas keep serving.
@@ -64,6 +67,9 @@ pub struct Operation {
     pub wait: Wait,
     pub check: Check,
     pub is_reversible: bool,
+    /// The manifest with which an undo creates the deleted object again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deleted: Option<Value>,
 }
 
 /// Reveals that a field was changed and restored, so that no approval is used twice.
@@ -176,6 +182,17 @@ pub enum Risk {
     High,
 }
 
+/// A reason why a fix needs a person.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+pub enum Caution {
+    /// No revision has the value, or Opsdeck does not know its effect.
+    UnprovenValue,
+    /// The fix can lift a restriction that somebody has set on purpose.
+    Guard,
+    /// The fix replaces an image that has run.
+    Migration,
+}
+
 /// The objects that Opsdeck may change. Each level includes the ones before it.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -242,6 +259,20 @@ impl PreparedFix {
     /// requests and diffs.
     pub fn hash(&self) -> String {
         digest(json!(self.operations))
+    }
+
+    /// Returns whether both fixes start with the same request, and patch the same objects. The
+    /// actions do not tell, because the number of a revision changes with each rollback.
+    pub fn is_same_change(&self, other: &Self) -> bool {
+        let [own, other] = [self, other].map(|fix| {
+            let patches = fix
+                .operations
+                .iter()
+                .filter(|it| matches!(it.request, Request::Patch { .. }));
+            let first = fix.operations.first().map(|it| (&it.object, &it.request));
+            (first, Vec::from_iter(patches.map(|it| &it.object)))
+        });
+        own == other
     }
 
     /// Keeps the credentials that the fix contains, and masks them in its sentences.

@@ -57,6 +57,9 @@ fn progress(operation: &Operation, check: &Check, objects: &Objects) -> Result<P
     if matches!(operation.request, Request::Delete { .. } | Request::Evict) {
         return Ok(match check {
             _ if live.is_some() => Progress::Pending(format!("{object} is still terminating")),
+            _ if found.is_some() && operation.deleted.is_some() => {
+                Progress::Overwritten(format!("Somebody has created {object} again."))
+            }
             Check::Replaced(owner) => objects.find(owner)?.map_or(Progress::Done, has_all_pods),
             Check::ClaimReplaced => done_if(
                 found.is_some_and(|claim| claim.text("/status/phase") == "Bound"),

@@ -26,6 +26,8 @@ use std::ptr;
 const FAILURE_TIME: SignedDuration = SignedDuration::from_secs(20);
 /// A finding from signals outlasts its problem, so it extends the time limit by this much.
 const SIGNAL_FINDING_DELAY: SignedDuration = SignedDuration::from_mins(1);
+/// The longest time that the controller of a workload waits before it tries a refused pod again.
+const MAX_BACKOFF: SignedDuration = SignedDuration::from_secs(1000);
 
 /// The state of a proof. It is stored with the plan whenever it changes, so that another replica
 /// can continue.
@@ -46,6 +48,9 @@ pub struct Proof {
     /// The time since the start that does not count.
     #[serde(default)]
     unseen: SignedDuration,
+    /// The wait for a controller to try a refused pod again, which extends the time limit.
+    #[serde(default, skip_serializing_if = "SignedDuration::is_zero")]
+    backoff: SignedDuration,
     /// Empty in the record of an earlier release.
     #[serde(default)]
     baseline: Baseline,
@@ -129,6 +134,7 @@ impl Proof {
             failing_since: None,
             sightings: None,
             unseen: SignedDuration::ZERO,
+            backoff: SignedDuration::ZERO,
             checks: None,
         }
     }
@@ -151,6 +157,10 @@ impl Proof {
         };
         if diagnosed.time > self.started_at || now < self.started_at {
             self.skip_unseen_time(diagnosed.time);
+        }
+        let waited = diagnosed.time.duration_since(after(self.started_at, self.unseen));
+        if waited >= self.backoff.saturating_add(INTERVAL) && self.scope.awaits_admission(diagnosed, self.started_at) {
+            self.backoff = waited.min(MAX_BACKOFF);
         }
         let deadline = match self.scope.has_signal_finding(diagnosed, self.started_at) {
             true => after(self.deadline(times), SIGNAL_FINDING_DELAY),
@@ -220,7 +230,10 @@ impl Proof {
 
     /// Returns the time by which the soak must have started.
     pub fn deadline(&self, times: ProofTimes) -> Timestamp {
-        after(after(self.started_at, self.unseen), times.timeout)
+        after(
+            after(self.started_at, self.unseen),
+            times.timeout.saturating_add(self.backoff),
+        )
     }
 
     fn skip_unseen_time(&mut self, seen_at: Timestamp) {
@@ -274,7 +287,7 @@ impl Proof {
             return obstacle(Weight::Delay, "No Job has completed since the change.".into());
         }
         if let Some((start, finding)) = found {
-            if self.scope.awaits_retry(finding, cluster) {
+            if self.scope.awaits_retry(finding, cluster) || self.scope.awaits_admission(diagnosed, self.started_at) {
                 return obstacle(Weight::Delay, "Kubernetes has not tried the pods again yet.".into());
             }
             let has_settled = diagnosis.findings.iter().any(|settled| ptr::eq(settled, finding));
@@ -295,6 +308,9 @@ impl Proof {
         }
         if self.scope.awaits_run(cluster) {
             return obstacle(Weight::Doubt, "A pod of the new Job has failed.".into());
+        }
+        if let Some(finding) = self.scope.still_affected(diagnosed, self.started_at) {
+            return obstacle(Weight::Delay, format!("{} has not recovered yet.", finding.resource));
         }
         let starting = self.scope.starting(diagnosis)?;
         obstacle(Weight::Delay, format!("{starting} is still starting."))

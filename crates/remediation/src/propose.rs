@@ -3,9 +3,10 @@
 //! The diagnosis knows which change has caused a problem, and which values fit. This module turns
 //! those remedies into actions, and adds the ones that only need the state of one object.
 
-mod memory;
-
-use crate::lookup::{find, has_controller};
+use crate::{
+    actions::WHOLE_OBJECT,
+    lookup::{find, has_controller},
+};
 use opsdeck_diagnosis::{Cause, Cluster, Finding, Remedy, ResourceRef};
 use opsdeck_resources::{shared::Action, vocabulary::ActionType};
 use serde_json::Value;
@@ -64,7 +65,6 @@ pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
     proposals.extend(remedies.filter_map(|remedy| of_remedy(remedy, finding, cluster)));
     if proposals.is_empty() {
         proposals.extend(match finding.cause {
-            Cause::ScaledToZero => scale_up(finding),
             Cause::NodeCordoned => uncordon(finding, cluster),
             Cause::AutoscalerAtMaximum => raise_maximum(finding, cluster),
             Cause::JobFailed | Cause::DatabaseUnreachable | Cause::DatabaseConnectionsExhausted => {
@@ -106,16 +106,29 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
             resource,
             fields,
             subject,
-        } => Proposal {
-            target: resource.clone(),
-            actions: fields.iter().map(|(field, value)| set_field(field, value)).collect(),
-            reason: format!("{} of {resource}.", began(subject)),
-        },
-        Remedy::Correct { resource, field, value } => Proposal {
-            target: resource.clone(),
-            actions: vec![set_field(field, value)],
-            reason: format!("Exactly one value of {field} fits the other objects."),
-        },
+            restarts,
+        } => {
+            let reason = format!("{} of {resource}.", began(subject));
+            set_fields(resource, fields, restarts, reason, cluster)
+        }
+        Remedy::Recreate {
+            resource,
+            manifest,
+            restarts,
+        } => {
+            let fields = [(WHOLE_OBJECT.into(), manifest.clone())];
+            let reason = format!("{resource} is needed, but does not exist.");
+            set_fields(resource, &fields, restarts, reason, cluster)
+        }
+        Remedy::Delete { resource } => {
+            let reason = format!("The problem began after the creation of {resource}.");
+            set_fields(resource, &[(WHOLE_OBJECT.into(), Value::Null)], &[], reason, cluster)
+        }
+        Remedy::Correct {
+            resource,
+            fields,
+            reason,
+        } => set_fields(resource, fields, &[], reason.clone(), cluster),
         Remedy::Scale { workload, replicas } => scale(workload, &replicas.to_string(), finding)?,
         Remedy::RaiseMemoryLimit {
             workload,
@@ -123,12 +136,40 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
             limit,
         } => {
             let [.., set_resources] = workload_actions(workload)?;
-            let limit = memory::affordable_limit(workload, container, limit, cluster)?;
+
             let reason = format!("The container {container} needs more memory, and there is room for {limit}.");
-            let params = [("container", container.as_str()), ("memory_limit", &limit)];
+            let params = [("container", container.as_str()), ("memory_limit", limit)];
             Proposal::new(workload, set_resources?, params, reason)
         }
     })
+}
+
+/// Returns one action for each field. Together they become one write.
+fn set_fields(
+    target: &ResourceRef,
+    fields: &[(String, Value)],
+    restarts: &[ResourceRef],
+    reason: String,
+    cluster: &Cluster,
+) -> Proposal {
+    let mut actions: Vec<_> = fields.iter().map(|(field, value)| set_field(field, value)).collect();
+    if is_paused(target, cluster) && fields.iter().any(|(field, _)| field.starts_with("spec.template")) {
+        actions.push(set_field("spec.paused", &Value::Null));
+    }
+    // A restart has no effect on a paused Deployment.
+    let restarts = restarts
+        .iter()
+        .filter(|it| it.namespace == target.namespace && !is_paused(it, cluster));
+    let restarts: Vec<_> = restarts.map(|it| format!("{}/{}", it.kind, it.name)).collect();
+    if let Some(last) = actions.last_mut().filter(|_| !restarts.is_empty()) {
+        last.params.insert("restart".into(), restarts.join(","));
+    }
+    let target = target.clone();
+    Proposal {
+        target,
+        actions,
+        reason,
+    }
 }
 
 fn scale(workload: &ResourceRef, replicas: &str, finding: &Finding) -> Option<Proposal> {
@@ -138,10 +179,6 @@ fn scale(workload: &ResourceRef, replicas: &str, finding: &Finding) -> Option<Pr
         _ => "The replicas were raised beyond what the cluster has room for.",
     };
     Some(Proposal::new(workload, scale?, [("replicas", replicas)], reason.into()))
-}
-
-fn scale_up(finding: &Finding) -> Option<Proposal> {
-    scale(&finding.resource, suggested(finding, "replicas")?, finding)
 }
 
 fn delete_outdated_pod(finding: &Finding) -> Option<Proposal> {

@@ -74,7 +74,9 @@ impl Objects {
     }
 
     pub(crate) fn find(&self, object: &ObjectRef) -> Result<Option<&Value>, Stop> {
-        object.url()?;
+        if object.custom_api().is_none() {
+            object.url()?;
+        }
         Ok(self.query(Query::Get(object.clone()))?.first())
     }
 

@@ -2,6 +2,7 @@
 
 mod yaml;
 
+use self::yaml::Dialect;
 use crate::{Address, Invalid, Kind};
 use serde_json::{Map, Value};
 use std::fmt;
@@ -46,13 +47,18 @@ pub fn read(input: &[u8]) -> Result<Vec<(Position, Value)>, ParseError> {
     // JSON is also YAML, whose reader names the line that is nested too deeply.
     let documents = match json {
         Ok(documents) if documents.iter().all(|document| depth(document) <= MAX_DEPTH) => documents,
-        _ => yaml::read(&text)?,
+        _ => yaml::read(&text, Dialect::Strict)?,
     };
     Ok(documents
         .into_iter()
         .zip(1..)
         .flat_map(|(document, number)| objects(document, number))
         .collect())
+}
+
+/// Returns the objects of a rendered chart, or none if the text is invalid.
+pub fn read_rendered(text: &str) -> Vec<Value> {
+    yaml::read(text, Dialect::Helm).unwrap_or_default()
 }
 
 /// Returns the number of lists and objects around the innermost value.

@@ -181,7 +181,11 @@ fn encode<D: Document>(document: &D, previous: Option<&[u8]>) -> serde_json::Res
 }
 
 fn write_file(path: &Path, document: &impl Document) -> io::Result<()> {
-    let json = encode(document, fs::read(path).ok().as_deref())?;
+    write_private(path, &encode(document, fs::read(path).ok().as_deref())?)
+}
+
+/// Replaces a file atomically with one that only its owner can read.
+pub(crate) fn write_private(path: &Path, content: &[u8]) -> io::Result<()> {
     let temporary = path.with_extension("new");
     let mut options = File::options();
     let mut file = options
@@ -190,7 +194,7 @@ fn write_file(path: &Path, document: &impl Document) -> io::Result<()> {
         .truncate(true)
         .mode(0o600)
         .open(&temporary)?;
-    file.write_all(&json)?;
+    file.write_all(content)?;
     file.sync_all()?;
     fs::rename(temporary, path)
 }

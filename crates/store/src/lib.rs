@@ -7,6 +7,7 @@ pub mod document;
 pub mod explanations;
 pub mod fixes;
 pub mod json;
+pub mod memory;
 pub mod notifications;
 pub mod relocation;
 pub mod set_aside;

@@ -81,6 +81,15 @@ fn targets(path: &str, objects: &[Address]) -> BTreeSet<String> {
         let kinds = KINDS.iter().filter_map(|info| info.list.strip_prefix("/policies/"));
         return (kinds.flat_map(|kind| targets(&path.replace("{kind}", kind), objects))).collect();
     }
+    if path == "/workloads/{name}" {
+        let foreign = format!("api-{MARKER}");
+        let names = [
+            format!("cart?namespace={OWN}"),
+            format!("{foreign}?namespace={FOREIGN}"),
+            foreign,
+        ];
+        return names.map(|name| format!("/workloads/{name}")).into();
+    }
     let Some((list, rest)) = path.split_once("/{name}") else {
         assert!(!path.contains('{'), "{path}: add values for its parameters");
         return [path.to_owned()].into();

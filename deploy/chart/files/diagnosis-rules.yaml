@@ -36,6 +36,13 @@
 - apiGroups: [metrics.k8s.io]
   resources: [nodes, pods]
   verbs: [list]
+# Only the changes of these kinds are used.
+- apiGroups: [""]
+  resources: [limitranges]
+  verbs: [get, list, watch]
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
+  verbs: [get, list, watch]
 # APIServices, and the custom resources of well-known controllers.
 - apiGroups:
     - acme.cert-manager.io

@@ -1,13 +1,17 @@
 # Fixes of configuration and storage, in addition to those of workloads.
 - apiGroups: [""]
-  resources: [resourcequotas, secrets]
+  resources: [secrets]
   verbs: [get, patch]
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, patch, delete]
+# A fix can delete a new restriction. Its undo creates the object again.
+- apiGroups: [""]
+  resources: [limitranges, resourcequotas]
+  verbs: [get, create, patch, delete]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
-  verbs: [get, patch]
+  verbs: [get, create, patch, delete]
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
@@ -40,3 +44,7 @@
 - apiGroups: [networking.istio.io]
   resources: [destinationrules, serviceentries, virtualservices]
   verbs: [get, create, patch, delete]
+# Opsdeck can restore only the ConfigMaps that it has seen.
+- apiGroups: [""]
+  resources: [configmaps]
+  verbs: [list, watch]

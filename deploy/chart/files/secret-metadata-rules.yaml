@@ -1,5 +1,5 @@
 # Of Secrets, Opsdeck requests only metadata. RBAC has no such limit: this rule also allows reading
-# the values. The values of ConfigMaps are searched for host names.
+# the values. The values of ConfigMaps are remembered, and searched for host names.
 - apiGroups: [""]
   resources: [configmaps, secrets]
   verbs: [list, watch]

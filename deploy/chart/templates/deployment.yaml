@@ -92,6 +92,7 @@ spec:
               "OPSDECK_SOAK_TIME" (get $remediation "soakTime")
               "OPSDECK_PROOF_TIMEOUT" (get $remediation "proofTimeout")
               "OPSDECK_MAX_AUTOMATIC_FIXES" (get $remediation "maxAutomaticPerHour")
+              "OPSDECK_MEMORY_SECRETS" (printf "%s-memory" (include "opsdeck.name" .))
               "OPSDECK_AUDIT_SECRET" (printf "%s-audit" (include "opsdeck.name" .))
               "OPSDECK_FIXES_SECRET" (printf "%s-fixes" (include "opsdeck.name" .))
               "OPSDECK_NOTIFICATIONS_SECRET" (printf "%s-notifications" (include "opsdeck.name" .))

@@ -43,6 +43,16 @@ rules:
     resources: [secrets]
     resourceNames: [{{ $name }}-fixes]
     verbs: [get, patch]
+  {{- if .Values.permissions.diagnosis }}
+  # Changes and healthy states.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames:
+      {{- range until 16 }}
+      - {{ $name }}-memory-{{ . }}
+      {{- end }}
+    verbs: [get, patch]
+  {{- end }}
   {{- with (.Values.gitops).secrets }}
   # Tokens for pull requests.
   - apiGroups: [""]
@@ -64,10 +74,10 @@ subjects:
 {{- with .Values.watchNamespaces }}
 {{- $withOwn = append . $.Release.Namespace | uniq }}
 {{- end }}
-{{- $needs := dict "approvals" "console" "secretMetadata" "diagnosis" "allGroups" "diagnosis" }}
-{{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" "instances" }}
+{{- $needs := dict "approvals" "console" "configMaps" "diagnosis" "secretMetadata" "diagnosis" "allGroups" "diagnosis" }}
+{{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" "remediationGroups" "instances" }}
 {{- if and $granted (get $.Values.permissions (get $needs $value | default $value)) }}
-{{- $_ := set $scopes (kebabcase $value) (has $value (list "secretMetadata" "allGroups") | ternary $.Values.watchNamespaces $withOwn) }}
+{{- $_ := set $scopes (kebabcase $value) (has $value (list "configMaps" "secretMetadata" "allGroups") | ternary $.Values.watchNamespaces $withOwn) }}
 {{- end }}
 {{- end }}
 {{- if or (.Values.retention).incidents (.Values.retention).auditEvents }}
@@ -80,6 +90,12 @@ subjects:
 {{- if eq (include "opsdeck.remediation" .) "all" }}
 {{- $_ := set $scopes "remediation-all" $fixed }}
 {{- $_ := set $scopes "remediation-nodes" list }}
+{{- if not $fixed }}
+{{- $_ := set $scopes "remediation-admission" list }}
+{{- end }}
+{{- if .Values.permissions.remediationGroups }}
+{{- $_ := set $scopes "remediation-groups" $fixed }}
+{{- end }}
 {{- end }}
 {{- $watchers := include "opsdeck.watchers" . | fromJson }}
 {{- with .Values.permissions.instances }}
@@ -103,7 +119,7 @@ metadata:
   name: {{ $role }}
   labels: {{- include "opsdeck.labels" $ | nindent 4 }}
 rules:
-  {{- $.Files.Get (printf "files/%s-rules.yaml" $permission) | replace "[BINDING_NAMES]" $bindingNames | nindent 2 }}
+  {{- $.Files.Get (printf "files/%s-rules.yaml" $permission) | replace "[BINDING_NAMES]" $bindingNames | replace "[API_GROUPS]" (toJson $.Values.permissions.remediationGroups) | nindent 2 }}
 {{- range $namespaces | default (list "") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,11 +1,12 @@
 """Faults and harmless changes for the shop of shop.yaml. Each case gets a namespace."""
 
 import json
+import os
 import shlex
 from dataclasses import dataclass
 from enum import Enum
 
-from faults import MEASURES_RATE
+MEASURES_RATE = os.environ.get("OPSDECK_FAULTS") == "all"
 
 
 class Orders(Enum):
@@ -332,6 +333,10 @@ HEALTHY = {
     ),
 }
 
+TWO_REPLICAS = (
+    patch("deployment/orders", spec={"replicas": 2, "strategy": {"type": "Recreate", "rollingUpdate": None}}),
+    "rollout status deployment/orders",
+)
 # The new version renames a column and serves, but the quota refuses its second pod. After a
 # rollback, both pods are ready and no order succeeds.
 LARGER = {"name": "orders", "image": "localhost/orders:2.0.0", "resources": {"requests": {"memory": "256Mi"}}}
@@ -339,15 +344,27 @@ MIGRATION = Case(
     DEFAULT,
     (
         "create quota memory --hard requests.memory=512Mi",
-        patch("deployment/orders", spec={"replicas": 2, "strategy": {"type": "Recreate", "rollingUpdate": None}}),
-        "rollout status deployment/orders",
+        *TWO_REPLICAS,
         patch("deployment/orders", spec={"template": {"spec": {"containers": [LARGER]}}}),
         "wait deployment/orders --for condition=ReplicaFailure --timeout 5m",
         "wait deployment/orders --for jsonpath={.status.readyReplicas}=1 --timeout 5m",
     ),
 )
 
-ALL_CASES = {**FAULTS, **HEALTHY, "migration": MIGRATION}
+# Only the image differs. It renames the column too, and its second pod crashes. `opsdeck fix` gets
+# the name of the object, because only a person may set back an image that has run.
+SINGLETON = Case(
+    DEFAULT,
+    (
+        *TWO_REPLICAS,
+        release("2.1.0"),
+        "wait deployment/orders --for jsonpath={.status.unavailableReplicas}=1 --timeout 5m",
+    ),
+    objects=(ORDERS,),
+)
+FIXES = {"migration": MIGRATION, "singleton": SINGLETON}
+
+ALL_CASES = {**FAULTS, **HEALTHY, **FIXES}
 # `make measure-requests` runs all cases.
-SAMPLE = ["address", "rights", "rollout", "migration"]
+SAMPLE = ["address", "rights", "rollout", *FIXES]
 CASES = ALL_CASES if MEASURES_RATE else {name: ALL_CASES[name] for name in SAMPLE}

@@ -5,7 +5,9 @@ import os
 import statistics
 import subprocess
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -37,6 +39,17 @@ class Check:
 
     def __str__(self) -> str:
         return f"{self.failed}/{len(COUNTRIES)} fail, {self.median_seconds:.2f} s"
+
+
+@contextmanager
+def coredns_workload(is_needed: bool) -> Iterator[None]:
+    manifest = "--namespace kube-system --filename deploy/tests/shops/coredns.yaml"
+    try:
+        if is_needed:
+            run(f"kubectl apply {manifest} && kubectl --namespace kube-system rollout status deployment/coredns")
+        yield
+    finally:
+        run(f"kubectl delete {manifest} --ignore-not-found")
 
 
 class Shop:

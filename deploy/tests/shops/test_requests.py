@@ -3,16 +3,14 @@
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any
 
 import pytest
-from faults import MEASURES_RATE
-from helpers import reset_cluster, run, wait_for
+from helpers import reset_cluster, wait_for
 
-from .cases import CASES, FAULTS, HEALTHY, MIGRATION, Case, Orders
-from .shop import Check, Shop
+from .cases import CASES, FAULTS, FIXES, HEALTHY, MEASURES_RATE, Case, Orders
+from .shop import Check, Shop, coredns_workload
 
 # More shops at once would slow each other down on two cores.
 BATCH_SIZE = 7
@@ -45,6 +43,8 @@ class Result:
     alarms: set[str] = field(default_factory=set)
     # The results of `opsdeck fix`.
     fixes: list[str] = field(default_factory=list)
+    # The image of orders after the fixes.
+    image: str = ""
     # The reason why the case could not be judged.
     error: str = ""
 
@@ -65,7 +65,7 @@ class Result:
     def verdict(self) -> str:
         if self.error:
             return f"not judged: {self.error}"
-        if self.case is MIGRATION:
+        if self.case in FIXES.values():
             return f"fix: {', '.join(self.fixes) or 'nothing'}"
         if self.case.orders is Orders.WORK:
             return "alarm" if self.alarms else "quiet"
@@ -117,7 +117,9 @@ def judge_fix(shop: Shop, result: Result) -> None:
     # The proof compares with the traffic of the new version.
     time.sleep(BASELINE_SECONDS)
     shop.save_state("before/")
-    result.fixes = [item["result"] for item in shop.opsdeck_items("fix", "--yes", "--soak-time", "30s")]
+    items = shop.opsdeck_items("fix", *shop.case.objects, "--yes", "--soak-time", "30s")
+    result.fixes = [item["result"] for item in items]
+    result.image = shop.kubectl("get deployment/orders --output jsonpath={.spec.template.spec.containers[0].image}")
     result.check = shop.wait_until(Orders.WORK) if "Undone" in result.fixes else shop.check()
 
 
@@ -125,7 +127,7 @@ def judge(shop: Shop) -> Result:
     result = Result(shop.case)
     try:
         shop.start_load()
-        if shop.case is MIGRATION:
+        if shop.name in FIXES:
             judge_fix(shop, result)
         else:
             collect_alarms(shop, result, BASELINE_SECONDS)
@@ -134,17 +136,6 @@ def judge(shop: Shop) -> Result:
         result.error = str(error)
     shop.save_state()
     return result
-
-
-@contextmanager
-def coredns_workload(is_needed: bool) -> Iterator[None]:
-    manifest = "--namespace kube-system --filename deploy/tests/shops/coredns.yaml"
-    try:
-        if is_needed:
-            run(f"kubectl apply {manifest} && kubectl --namespace kube-system rollout status deployment/coredns")
-        yield
-    finally:
-        run(f"kubectl delete {manifest} --ignore-not-found")
 
 
 def run_batch(names: list[str]) -> dict[str, Result]:
@@ -190,6 +181,11 @@ def test_working_shops_raise_no_alarm(results):
     assert {name: result.alarms for name, result in results.items() if result.alarms} == {}
 
 
-def test_fix_that_breaks_orders_is_undone(results):
+def test_fix_keeps_image_that_has_migrated(results):
     result = results["migration"]
+    assert (result.fixes, result.image, result.check.orders) == (["Fixed"], "localhost/orders:2.0.0", Orders.WORK)
+
+
+def test_fix_that_breaks_orders_is_undone(results):
+    result = results["singleton"]
     assert ("Undone" in result.fixes, "Fixed" in result.fixes, result.check.orders) == (True, False, Orders.WORK)

@@ -22,11 +22,7 @@ def create(name):
 
 
 def await_health(name):
-    if FAULTS[name].workload == "cronjob":
-        run(f"kubectl -n {name} create job healthy --from cronjob/web")
-        run(f"kubectl -n {name} wait job/healthy --for condition=Complete --timeout {TIMEOUT}s")
-    else:
-        run(f"kubectl -n {name} rollout status {FAULTS[name].workload}/web")
+    run(f"kubectl -n {name} rollout status {FAULTS[name].workload}/web")
 
 
 def inject(name):

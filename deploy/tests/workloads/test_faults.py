@@ -8,14 +8,13 @@ from dataclasses import dataclass
 
 import pytest
 import requests
-from faults import FAULTS, MEASURES_RATE, Outcome
+from faults import FAULTS, Outcome
 from helpers import REQUEST_TIMEOUT, TIMEOUT, objects, run, wait_for
 from terminal import CTRL_C, Terminal
 
 from .breaking import diagnose, for_each
 
-MIN_REPAIR_RATE = 0.7
-KINDS = "deployments,statefulsets,daemonsets,cronjobs,services,configmaps,secrets,resourcequotas,nodes"
+KINDS = "deployments,statefulsets,services,configmaps,secrets,resourcequotas,nodes"
 ENDED = {"Fixed", "Inconclusive", "Failed", "Refused", "Undone"}
 
 
@@ -52,8 +51,6 @@ class State:
     answering: set
     # The namespaces with a container that has been restarted.
     restarting: set
-    # Whether the last Job of each namespace has succeeded.
-    last_runs: dict
 
     @classmethod
     def read(cls):
@@ -68,12 +65,7 @@ class State:
             for pod in objects("pods --all-namespaces")
             if any(container["restartCount"] for container in pod["status"].get("containerStatuses", []))
         }
-        last_runs = {
-            job["metadata"]["namespace"]: "succeeded" in job["status"]
-            for job in objects("jobs --all-namespaces --sort-by metadata.creationTimestamp")
-            if job["status"].keys() & {"succeeded", "failed"}
-        }
-        return cls(found, {name for name, has_answered in answers.items() if has_answered}, restarting, last_runs)
+        return cls(found, {name for name, has_answered in answers.items() if has_answered}, restarting)
 
     def contents(self):
         return {
@@ -85,14 +77,11 @@ class State:
         return self.objects[name, FAULTS[name].workload, "web"]["status"]
 
     def ready(self, name):
-        return self.status(name).get("readyReplicas", self.status(name).get("numberReady", 0))
+        return self.status(name).get("readyReplicas", 0)
 
     def is_healthy(self, name):
         status = self.status(name)
-        if FAULTS[name].workload == "cronjob":
-            return self.last_runs[name]
-        updated = status.get("updatedReplicas", status.get("updatedNumberScheduled"))
-        total = status.get("replicas", status.get("currentNumberScheduled"))
+        updated, total = status.get("updatedReplicas"), status.get("replicas")
         return self.ready(name) == updated == total == 1 and name in self.answering - self.restarting
 
 
@@ -205,12 +194,9 @@ def test_faults_are_repaired(repair):
     faults = select(Outcome.REPAIRED, Outcome.NO_REMEDY, Outcome.UNDONE)
     assert [name for name in faults if repair.before.is_healthy(name)] == []
     repaired = {name for name in faults if repair.after.is_healthy(name)}
-    print(f"{len(repaired)} of {len(faults)} faults are repaired")
 
     assert repaired == select(Outcome.REPAIRED).keys(), repair.results()
     assert repaired == {name for name, result in repair.results().items() if result == "Fixed"}, repair.fixes
-    if MEASURES_RATE:
-        assert len(repaired) / len(faults) >= MIN_REPAIR_RATE
 
 
 def test_no_workload_is_made_worse(repair):

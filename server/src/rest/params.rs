@@ -4,7 +4,7 @@
 use super::Error;
 use jiff::Timestamp;
 use opsdeck_api::{
-    Query,
+    ListMeta, Query,
     period::{Bound, to_rfc3339},
 };
 use opsdeck_resources::moment;
@@ -88,6 +88,30 @@ impl Params {
     pub(super) fn page_size(&self) -> usize {
         self.positive_integer("pageSize")
             .map_or(DEFAULT_PAGE_SIZE, |size| size.min(MAX_PAGE_SIZE))
+    }
+
+    /// Returns the requested page of a list that is not in the catalog. Invalid values are errors.
+    pub(super) fn page_of<T>(&self, all: Vec<T>) -> Result<(ListMeta, Vec<T>), Error> {
+        let (page, size) = (self.page(), self.page_size());
+        self.reject_ignored()?;
+        let meta = ListMeta {
+            total_count: all.len() as u64,
+            page: page as u64,
+            page_size: size as u64,
+        };
+        let skipped = (page - 1).saturating_mul(size);
+        Ok((meta, all.into_iter().skip(skipped).take(size).collect()))
+    }
+
+    /// Returns a check of an object's `kind`, `namespace` and `name` against these parameters.
+    pub(super) fn object_filter(&self) -> impl Fn(&str, &str, &str) -> bool {
+        let [kinds, namespaces, names] = ["kind", "namespace", "name"].map(|name| self.get_all(name));
+        let kinds: BTreeSet<_> = kinds.iter().map(|kind| kind.to_ascii_lowercase()).collect();
+        move |kind, namespace, name| {
+            (namespaces.is_empty() || namespaces.contains(namespace))
+                && (names.is_empty() || names.contains(name))
+                && (kinds.is_empty() || kinds.contains(&kind.to_ascii_lowercase()))
+        }
     }
 
     /// Parses a positive integer.

@@ -7,12 +7,14 @@ pub(super) mod analytics;
 pub(super) mod approvals;
 pub(super) mod audit;
 pub(super) mod bulk;
+pub(super) mod changes;
 pub(super) mod clusters;
 pub(super) mod controllers;
 pub(super) mod diagnosis;
 pub(super) mod events;
 pub(super) mod explanations;
 pub(super) mod federation;
+pub(super) mod fix_options;
 pub(super) mod fix_settings;
 pub(super) mod fixes;
 pub(super) mod health;
@@ -34,6 +36,7 @@ pub(super) mod session;
 pub(super) mod slos;
 pub(super) mod warnings;
 pub(super) mod whoami;
+pub(super) mod workloads;
 
 use super::route::{RequiredRole, require};
 use crate::state::AppState;
@@ -70,6 +73,9 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(explanations::list_explanations)),
         (OPERATOR, routes!(explanations::request_explanation)),
         (VIEWER, routes!(explanations::get_model)),
+        (VIEWER, routes!(changes::list_changes)),
+        (VIEWER, routes!(workloads::list_workloads)),
+        (VIEWER, routes!(workloads::get_workload)),
         (VIEWER, routes!(slos::list_slos)),
         (VIEWER, routes!(slos::get_slo)),
         (VIEWER, routes!(slos::get_slo_budget)),
@@ -92,9 +98,11 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(remediations::list_remediations)),
         (VIEWER, routes!(remediations::get_remediation)),
         (VIEWER, routes!(fixes::list_fixes)),
+        (OPERATOR, routes!(fix_options::get_fix_options)),
         (AGENT, routes!(fixes::propose_fix)),
         (VIEWER, routes!(fixes::get_fix)),
         (OPERATOR, routes!(fixes::undo_fix)),
+        (OPERATOR, routes!(runbooks::save_fix_as_runbook)),
         (OPERATOR, routes!(pull_requests::open_pull_request)),
         (VIEWER, routes!(pull_requests::get_patch)),
         (VIEWER, routes!(fix_settings::get_fix_settings)),

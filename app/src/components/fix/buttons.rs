@@ -31,6 +31,7 @@ pub(super) fn buttons(fix: &Value) -> AnyView {
     let operations = vec![
         Operation::with_values("pull-request", "Open pull request", class, Vec::new()).filter(|_| has_pull_request),
         Operation::one_click("undo", "Undo").filter(|_| is_true(fix, "/canUndo")),
+        Operation::one_click("runbook", "Save as runbook").filter(|_| is_true(fix, "/canSaveAsRunbook")),
     ];
     view! {
         <div class="buttons">

@@ -24,7 +24,8 @@ use opsdeck_api::{
 /// The path, the icon and the label of a page.
 type PageLink = (&'static str, Icon, &'static str);
 
-const SETTINGS: &str = "/settings";
+/// The router of the browser does not know these pages.
+const SERVER_PAGES: [&str; 3] = ["/changes", "/workloads", "/settings"];
 
 /// Renders the links to all pages. The most important ones show counts. Updates the number of
 /// pending approvals. `kinds_in_use` are the kinds whose pages have content.
@@ -78,9 +79,11 @@ pub(crate) fn other_pages() -> [PageLink; 8] {
 /// The links to pages without content are hidden, so that the search dialog still finds them.
 fn nav_groups(in_use: &[&str]) -> AnyView {
     let always = [
+        ("/changes", Icon::Clock, tr("Changes")),
+        ("/workloads", Icon::Cubes, tr("Workloads")),
         ("/analytics", Icon::Chart, tr("Analytics")),
         kind_link(&AUDIT_EVENTS, Icon::List),
-        (SETTINGS, Icon::Sliders, tr("Settings")),
+        ("/settings", Icon::Sliders, tr("Settings")),
     ];
     let always = always.into_iter().map(|link| nav_item(link, None, true));
     let others = other_pages()
@@ -113,7 +116,7 @@ fn nav_item((path, icon, label): PageLink, count: Option<AnyView>, is_shown: boo
     };
     view! {
         <li hidden=!is_shown>
-            <a href=target rel=(path == SETTINGS).then_some("external") aria-current=move || is_current().then_some("page")>
+            <a href=target rel=SERVER_PAGES.contains(&path).then_some("external") aria-current=move || is_current().then_some("page")>
                 {icon.view()}
                 <span>{label}</span>
                 {count}

@@ -8,7 +8,7 @@ use crate::{
         diagnosis::origin,
         field::{count, is_true, list, parse, text},
         format::{capitalize, format_percent, plural, resource_label},
-        link::href,
+        link::{href, object_href},
         time::{Ago, Clock, DateTime, format_age, parse_time, time_view},
     },
     tr, tr_format, view,
@@ -116,6 +116,22 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyVi
     panel(tr("What changed"), revision.unwrap_or_default().into_any(), body)
 }
 
+/// Empty for the first incident of a cause and an object.
+pub(super) fn earlier_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyView {
+    let mut rows = Vec::new();
+    for earlier in list(diagnosis, "/earlier") {
+        let name = text(earlier, "/name");
+        let link =
+            view! { <a class="go" href=object_href("/incidents", &incident.namespace, name)>{name.to_owned()}</a> };
+        let note = view! { {link} ", " <Ago at=text(earlier, "/resolvedAt") /> };
+        rows.push(row(false, tr("Resolved"), note, text(earlier, "/resolution")));
+    }
+    if rows.is_empty() {
+        return ().into_any();
+    }
+    panel(tr("Earlier incidents"), ().into_any(), items(rows))
+}
+
 /// Empty if the cause is all that is known.
 pub(super) fn evidence_panel(diagnosis: &Value) -> AnyView {
     let each = |pointer, row: fn(&Value) -> AnyView| list(diagnosis, pointer).iter().map(row).collect::<Vec<_>>();
@@ -161,7 +177,7 @@ fn affected(resource: &Value) -> AnyView {
     view! { <li><a class="go" href=href(&query.on("/incidents"))>{resource_label(&parse(resource, ""))}</a></li> }
 }
 
-fn pod(pod: &Value) -> AnyView {
+pub(crate) fn pod(pod: &Value) -> AnyView {
     let is_ready = is_true(pod, "/ready");
     let ready = if is_ready { tr("ready") } else { tr("not ready") };
     let restarts = plural(count(pod, "/restarts"), "restart", "restarts");
@@ -227,11 +243,11 @@ fn time_of_day(item: &Value) -> Option<AnyView> {
     Some(view! { ", " {time_view(at, move || clock.time_of_day(at))} })
 }
 
-pub(super) fn items(rows: Vec<AnyView>) -> AnyView {
+pub(crate) fn items(rows: Vec<AnyView>) -> AnyView {
     view! { <ul class="found">{rows}</ul> }
 }
 
-pub(super) fn panel(title: &'static str, note: AnyView, body: AnyView) -> AnyView {
+pub(crate) fn panel(title: &'static str, note: AnyView, body: AnyView) -> AnyView {
     view! {
         <section class="panel" aria-label=title>
             <header>

@@ -4,9 +4,9 @@ use crate::{
     access::has_role,
     components::{
         field::fact_list,
-        format::{person_name, resource_label, signal_label},
+        format::{person_name, signal_label},
         incident_summary::annotation,
-        link::object_href,
+        link::{object_href, resource_link},
         panel::titled_panel,
         time::{Ago, DateTime, Until, format_duration},
     },
@@ -84,7 +84,7 @@ pub(super) fn facts(incident: &IncidentItem) -> AnyView {
     // The diagnosis does not rate the risk.
     let is_rated = !is_diagnosed || (incident.risk_score > 0 && !incident.is_symptom());
     let facts = vec![
-        (tr("Resource"), Some(resource_label(&incident.resource).into_any())),
+        (tr("Resource"), Some(resource_link(&incident.resource))),
         (tr("Signal"), signal),
         (
             tr("Risk"),

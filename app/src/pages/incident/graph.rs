@@ -13,7 +13,7 @@ use opsdeck_api::graph::{HEIGHT, WIDTH};
 use serde_json::Value;
 
 /// Returns None if the diagnosis has no graph. `fixes` are the `IncidentFixes`.
-pub(super) fn graph(diagnosis: &Value, fixes: &Value, is_open: bool) -> Option<AnyView> {
+pub(crate) fn graph(diagnosis: &Value, fixes: &Value, is_open: bool) -> Option<AnyView> {
     let from = parse_time(text(diagnosis, "/graph/from"))?;
     let until = parse_time(text(diagnosis, "/graph/until"))?;
     let mut legend = Vec::new();

@@ -42,8 +42,8 @@ pub struct FixArgs {
     pub namespace: Option<String>,
     #[command(flatten)]
     pub connection: ConnectionArgs,
-    /// Apply the fixes without asking. Leaves out high-risk fixes and objects that Argo CD, Flux or
-    /// Helm manage, unless KIND/NAME names the object.
+    /// Apply the fixes without asking. Leaves out high-risk fixes, other namespaces, and objects
+    /// that Argo CD, Flux or Helm manage, unless KIND/NAME names the object.
     #[arg(short, long)]
     pub yes: bool,
     /// Show the fixes, and change nothing.

@@ -4,7 +4,8 @@ use super::{instances::InstanceScopeArgs, print, remediation::RightsArgs};
 use crate::config;
 use axum::BoxError;
 use clap::Args;
-use opsdeck_cluster::{Permissions, instance_manifests, rbac_manifests, remediation_manifests};
+use opsdeck_cluster::{Permissions, group_manifests, instance_manifests, rbac_manifests, remediation_manifests};
+use opsdeck_remediation::Rights;
 use opsdeck_server::rest;
 
 #[derive(Debug, Args)]
@@ -15,6 +16,9 @@ pub struct RbacArgs {
     /// Leave out the permissions to find incidents.
     #[arg(long)]
     pub no_diagnosis: bool,
+    /// Allow listing ConfigMaps, to remember and show their changes.
+    #[arg(long, conflicts_with = "no_diagnosis")]
+    pub config_maps: bool,
     /// Allow listing Secrets and ConfigMaps. Of Secrets, Opsdeck requests only metadata, but the
     /// permission covers the values.
     #[arg(long, conflicts_with = "no_diagnosis")]
@@ -30,6 +34,9 @@ pub struct RbacArgs {
     pub watch_namespaces: Vec<String>,
     #[command(flatten)]
     pub remediation: RightsArgs,
+    /// Allow setting back the custom resources of these API groups. Needs --remediation all.
+    #[arg(long, value_name = "GROUP,…", value_delimiter = ',')]
+    pub remediation_groups: Vec<String>,
     #[command(flatten)]
     pub instances: InstanceScopeArgs,
 }
@@ -48,19 +55,22 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
     let namespace = config::parse_namespace(&args.namespace, "--namespace")?;
     let watched = config::parse_namespaces(&args.watch_namespaces)?;
     let fixed = args.remediation.namespaces()?;
+    let fixed = if fixed.is_empty() { &watched } else { &fixed };
+    let is_allowed = |group: &String| group.contains('.') && args.remediation.remediation == Rights::All;
+    if !args.remediation_groups.iter().all(is_allowed) {
+        return Err("--remediation-groups needs --remediation all, and groups such as postgresql.cnpg.io".into());
+    }
     let permissions = Permissions {
         diagnosis: !args.no_diagnosis,
+        config_maps: args.config_maps,
         secret_metadata: args.secret_metadata,
         all_groups: args.all_groups,
         retention: args.retention,
     };
     let manifests = [
         rbac_manifests(&namespace, &watched, permissions),
-        remediation_manifests(
-            &namespace,
-            if fixed.is_empty() { &watched } else { &fixed },
-            args.remediation.remediation,
-        ),
+        remediation_manifests(&namespace, fixed, args.remediation.remediation),
+        group_manifests(&namespace, fixed, &args.remediation_groups),
         instance_manifests(
             &namespace,
             &args.instances.namespaces(&watched)?,

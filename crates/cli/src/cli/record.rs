@@ -58,7 +58,7 @@ async fn record(args: &RecordArgs) -> Result<(), BoxError> {
     let prometheus = args.signals.for_terminal()?;
     let watches = read_cluster(&args.connection.access(), &namespaces, ReadMode::Once).await?;
     check_namespace(&watches.cluster(), watches.namespaces().first().map(String::as_str))?;
-    let mut diagnoser = Diagnoser::new(watches).with_prometheus(prometheus);
+    let mut diagnoser = Diagnoser::new(watches).without_manifests().with_prometheus(prometheus);
     let now = Timestamp::now();
     let (cluster, _) = diagnoser.diagnose(now).await?;
     let mut unchecked = diagnoser.watches.unchecked();

@@ -16,7 +16,7 @@ pub struct RemediationArgs {
     #[command(flatten)]
     pub rights: RightsArgs,
     /// Only suggest fixes (observe), wait for an approval (approve), or apply the proposals of the
-    /// rules without one unless their risk is high (auto).
+    /// rules without one unless they need a person (auto).
     #[arg(
         long,
         env = "OPSDECK_REMEDIATION_MODE",

@@ -74,6 +74,15 @@ pub struct ServeArgs {
         default_value = "opsdeck-audit"
     )]
     pub audit_secret: String,
+    /// Keep changes and healthy states in the Secrets PREFIX-0 to PREFIX-15, in the namespace of
+    /// the server.
+    #[arg(
+        long,
+        env = "OPSDECK_MEMORY_SECRETS",
+        value_name = "PREFIX",
+        default_value = "opsdeck-memory"
+    )]
+    pub memory_secrets: String,
     /// Do not decide approval requests, even if --controllers selects `approvals`.
     #[arg(long, env = "OPSDECK_NO_APPROVAL_CONTROLLER", value_parser = BoolishValueParser::new())]
     pub no_approval_controller: bool,

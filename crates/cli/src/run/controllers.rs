@@ -12,7 +12,9 @@ use opsdeck_cluster::executor::FixCluster;
 use opsdeck_cluster::{
     ObjectWatches, ReadMode,
     instances::InstanceCluster,
+    journal::Journal,
     lease::{Candidate, LeaseRef},
+    recording::Recording,
     signals::Pace,
 };
 use opsdeck_controllers::{
@@ -27,16 +29,28 @@ use opsdeck_controllers::{
     retention::Retention,
     runtime::{Clock, Environment, Runtime},
 };
+use opsdeck_domain::fixes::Observed;
 use opsdeck_server::telemetry::metrics::Metrics;
 use opsdeck_store::{
-    catalog::Catalog, relocation::RelocationStore, set_aside::SetAside, source::kubernetes::operator_namespace,
+    catalog::Catalog,
+    relocation::RelocationStore,
+    set_aside::SetAside,
+    source::{kubernetes::operator_namespace, sample},
 };
 use std::sync::Arc;
 use tokio::sync::watch;
 
 const FAILURES_FILE: &str = "failures.json";
 
-/// Returns the running controllers, the latest result of the diagnosis, and the intake of alerts.
+/// The running controllers, and the state that they share with the API.
+pub(super) struct Started {
+    pub controllers: Runtime,
+    pub diagnosis: watch::Receiver<DiagnosisStatus>,
+    pub latest: watch::Receiver<Latest>,
+    pub alerts: Intake,
+    pub journal: Journal,
+}
+
 pub(super) async fn start(
     config: &Config,
     catalog: &Arc<Catalog>,
@@ -45,7 +59,7 @@ pub(super) async fn start(
     directory: &Arc<Directory>,
     explainer: Option<Arc<Explainer>>,
     metrics: &Metrics,
-) -> Result<(Runtime, watch::Receiver<DiagnosisStatus>, Intake), BoxError> {
+) -> Result<Started, BoxError> {
     let (status, diagnosis) = watch::channel(opened.recorded.clone().unwrap_or_default());
     let (latest, diagnoses) = watch::channel(None);
     let alerts = Intake::new(catalog.clone(), opened.source.clone(), diagnoses.clone());
@@ -59,7 +73,7 @@ pub(super) async fn start(
     let remediation = cluster.map(|cluster| Remediation {
         store: fixes.store.clone(),
         cluster,
-        latest: diagnoses,
+        latest: diagnoses.clone(),
     });
     let relocation = relocation(config, opened).await?;
     let setup = Setup {
@@ -78,6 +92,16 @@ pub(super) async fn start(
         retention: Retention::new(config.retention, metrics.retention.clone()),
         clock: Clock::system(),
     };
+    let journal = match (&setup.detector, &config.source) {
+        (Some(detector), _) => detector.diagnoser.watches.journal(),
+        (None, SourceConfig::Sample { .. }) => sample::journal(Timestamp::now()),
+        (None, _) => Journal::default(),
+    };
+    let latest = match &config.source {
+        SourceConfig::Sample { .. } if setup.simulated.is_none() => recorded(&sample::recording(Timestamp::now())),
+        SourceConfig::Diagnosed(DiagnosisInput::Recording(recording)) => recorded(recording),
+        _ => diagnoses,
+    };
     // The counts of failures lie beside the key of the fixes.
     let failures = opened.location(config, FAILURES_FILE, &config.fixes.secret).await?;
     let environment = Environment {
@@ -88,7 +112,24 @@ pub(super) async fn start(
         metrics: metrics.operator.clone(),
         set_aside: Arc::new(SetAside::new(failures)),
     };
-    Ok((Runtime::start(environment, setup.controllers()), diagnosis, alerts))
+    Ok(Started {
+        controllers: Runtime::start(environment, setup.controllers()),
+        diagnosis,
+        latest,
+        alerts,
+        journal,
+    })
+}
+
+/// Returns the objects of a recording, for the pages of its workloads.
+fn recorded(recording: &Recording) -> watch::Receiver<Latest> {
+    let observed = Observed::new(
+        recording.cluster.clone(),
+        Default::default(),
+        Vec::new(),
+        recording.time,
+    );
+    watch::channel(Some(Arc::new(observed))).1
 }
 
 /// Returns None if there is no cluster to diagnose.

@@ -1,6 +1,7 @@
 //! The life cycle of incidents that the diagnosis finds.
 
 mod alerts;
+mod earlier;
 mod outages;
 mod reports;
 mod tenants;

@@ -20,6 +20,7 @@ const UNLISTED: &[Kind] = &[Kind::ConfigMap, Kind::Deployment, Kind::ReplicaSet]
 const SERVER_ROUTES: &[&str] = &[
     "/access",
     "/actions",
+    "/changes",
     "/controllers",
     "/diagnosis",
     "/events",
@@ -27,6 +28,8 @@ const SERVER_ROUTES: &[&str] = &[
     "/retention",
     "/warnings",
     "/whoami",
+    "/workloads",
+    "/workloads/{name}",
 ];
 
 /// Routes that read signed records, freezes, the model's budget or the state of channels. Other
@@ -34,6 +37,7 @@ const SERVER_ROUTES: &[&str] = &[
 const STATE_ROUTES: &[&str] = &[
     "/fix-settings",
     "/incidents/{name}/explanations",
+    "/incidents/{name}/fix-options",
     "/incidents/{name}/fixes",
     "/incidents/{name}/notifications",
     "/model",

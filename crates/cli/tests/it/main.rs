@@ -29,6 +29,7 @@ mod fault_injection;
 mod generated_docs;
 mod incident_writes;
 mod instance_writes;
+mod journal;
 mod kinds;
 mod limits;
 mod links;

@@ -154,6 +154,9 @@ async fn cluster_admin_finds_foreign_objects() {
     for path in lists.chain([
         "/policies/{kind}",
         "/search",
+        "/changes",
+        "/workloads",
+        "/workloads/{name}",
         "/namespaces",
         "/incidents/{name}/diagnosis",
     ]) {
@@ -164,7 +167,7 @@ async fn cluster_admin_finds_foreign_objects() {
 #[tokio::test]
 async fn pages_show_no_foreign_object() {
     let world = World::new(true, Timestamp::now()).await;
-    let overviews = ["/", "/analytics", "/settings", "/wallboard"].into_iter();
+    let overviews = ["/", "/analytics", "/changes", "/workloads", "/settings", "/wallboard"].into_iter();
     let lists = overviews.chain(KINDS.iter().map(|info| info.page)).map(String::from);
     for page in lists.collect::<BTreeSet<_>>().into_iter().map(Call::get) {
         let answer = page.send(&world, api_key("admin")).await;

@@ -59,11 +59,12 @@ async fn reference_pages_share_their_memory() {
 async fn responses_match_document() {
     let app = TestApp::with_sample_data().await;
     for path in readable_paths() {
-        // An event stream does not end, and only a server with a cluster has logs and fixes.
+        // A stream does not end, and only a server with a cluster has logs, fixes and workloads.
         let of_cluster = [
             "/incidents/{name}/logs",
             "/remediations/{name}/fix",
             "/remediations/{name}/patch",
+            "/workloads/{name}",
         ];
         if path == "/events" || of_cluster.contains(&path) {
             continue;

@@ -3,7 +3,7 @@
 use super::ExecutorError;
 use crate::client::root_cause;
 use http::{Method, header::CONTENT_TYPE};
-use kube::Client;
+use kube::{Client, Resource as _, api::DynamicObject};
 use opsdeck_masking::{Credentials, api_error};
 use opsdeck_remediation::{FIELD_MANAGER, ObjectRef, Operation, Query, Refusal, Request, Selector};
 use serde_json::{Value, json};
@@ -78,6 +78,10 @@ impl Rejection {
 /// Returns the objects of a query. A missing object is an empty list.
 pub(super) async fn read(client: &Client, query: &Query) -> Result<Vec<Value>, ExecutorError> {
     let (object, url, request) = match query {
+        Query::Get(object) if object.custom_api().is_some() => {
+            let found = read_custom(client, object).await;
+            return found.map_err(|rejection| rejection.describe(&format!("read {object}")));
+        }
         Query::Get(object) => (object.clone(), object.url()?, format!("read {object}")),
         Query::List {
             kind,
@@ -115,6 +119,30 @@ pub(super) async fn read(client: &Client, query: &Query) -> Result<Vec<Value>, E
     Ok(objects)
 }
 
+/// Reads a custom resource through a list, which is the right that the diagnosis has.
+async fn read_custom(client: &Client, object: &ObjectRef) -> Result<Vec<Value>, Rejection> {
+    let collection = collection_url(client, object).await?;
+    let url = format!("{collection}?fieldSelector=metadata.name%3D{}", object.name);
+    let list = call(client, Method::GET, &url, None).await?;
+    Ok(list["items"].as_array().cloned().unwrap_or_default())
+}
+
+/// Returns the path of the objects of a kind. For a custom resource, asks the API server.
+async fn collection_url(client: &Client, object: &ObjectRef) -> Result<String, Rejection> {
+    let Some((group, version)) = object.custom_api() else {
+        return Ok(object.collection_url()?);
+    };
+    let group = kube::discovery::group(client, group).await?;
+    let resources = match version {
+        ObjectRef::ANY_VERSION => [group.recommended_resources(), group.resources_by_stability()].concat(),
+        version => group.versioned_resources(version),
+    };
+    let found = resources.iter().find(|(resource, _)| resource.kind == object.kind);
+    let (resource, _) = found.ok_or_else(|| Rejection::Invalid(format!("there is no kind {}", object.kind)))?;
+    let namespace = Some(&*object.namespace).filter(|name| !name.is_empty());
+    Ok(DynamicObject::url_path(resource, namespace))
+}
+
 /// Sends the request of an operation, and returns the response.
 pub(super) async fn send(
     client: &Client,
@@ -123,11 +151,15 @@ pub(super) async fn send(
     mode: Mode,
 ) -> Result<Value, Rejection> {
     let (object, is_dry_run) = (&operation.object, mode == Mode::DryRun);
+    let object_url = match object.custom_api() {
+        Some(_) => format!("{}/{}", collection_url(client, object).await?, object.name),
+        None => object.url()?,
+    };
     let (method, url) = match operation.request {
         Request::Create { .. } => (Method::POST, object.collection_url()?),
-        Request::Evict => (Method::POST, format!("{}/eviction", object.url()?)),
-        Request::Delete { .. } => (Method::DELETE, object.url()?),
-        Request::Patch { .. } | Request::CopySecret { .. } => (Method::PATCH, object.url()?),
+        Request::Evict => (Method::POST, format!("{object_url}/eviction")),
+        Request::Delete { .. } => (Method::DELETE, object_url.clone()),
+        Request::Patch { .. } | Request::CopySecret { .. } => (Method::PATCH, object_url.clone()),
         Request::Exec { .. } => return Err(Rejection::Invalid("a command needs a WebSocket".into())),
     };
     // The server ignores the query of a deletion that has a body.
@@ -138,7 +170,7 @@ pub(super) async fn send(
     let url = format!("{url}?fieldManager={FIELD_MANAGER}&fieldValidation=Strict{dry_run}");
     match call(client, method, &url, Some(&body)).await {
         // A webhook can quote any value of the object, in words of its own.
-        Err(Rejection::Invalid(message)) => match call(client, Method::GET, &object.url()?, None).await {
+        Err(Rejection::Invalid(message)) => match call(client, Method::GET, &object_url, None).await {
             Err(Rejection::Unavailable(reason) | Rejection::Throttled(reason)) => Err(Rejection::Unavailable(reason)),
             live => {
                 let credentials = Credentials::of(live.iter().chain([&body]));

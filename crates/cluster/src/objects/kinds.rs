@@ -1,27 +1,29 @@
 //! Starts the lists of each kind, and copies their objects into a [`Cluster`].
 
 use super::{
-    list::{Handling, List, ListState, Objects, Reader},
+    list::{Handling, List, ListState, Objects, ReadMode, Reader},
     parsed::{AnyObject, Kept, Trimmed},
 };
-use jiff::Timestamp;
 use k8s_openapi::{
     api::{
+        admissionregistration::v1::{MutatingWebhookConfiguration, ValidatingWebhookConfiguration},
         apps::v1::{Deployment, ReplicaSet},
-        core::v1::{ConfigMap, Pod, Secret, Service},
+        core::v1::{ConfigMap, LimitRange, Pod, Secret, Service},
     },
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
     kube_aggregator::pkg::apis::apiregistration::v1::APIService,
 };
 use kube::{
     Api, Resource,
-    api::ApiResource,
+    api::{ApiResource, DynamicObject},
     core::{DynamicResourceScope, PartialObjectMeta},
 };
 use opsdeck_diagnosis::{
-    BuiltInKind, Cluster, DNS_LABEL, DNS_NAMESPACE, ObjectList, Visitor, trim_config_metadata, visit_kinds,
+    BuiltInKind, Cluster, DNS_LABEL, DNS_NAMESPACE, ObjectList, ObjectVersion, Visitor, trim_config_metadata,
+    visit_kinds,
 };
 use serde::de::DeserializeOwned;
+use serde_json::json;
 use std::{fmt::Debug, sync::Arc};
 use tokio::{sync::watch, task::JoinSet};
 
@@ -29,6 +31,8 @@ use tokio::{sync::watch, task::JoinSet};
 const PAGE_SIZE: u32 = 250;
 /// Custom resources can be large, such as the reports of vulnerability scanners.
 const CUSTOM_PAGE_SIZE: u32 = 100;
+/// A ConfigMap can have 1 MiB.
+const WHOLE_PAGE_SIZE: u32 = 25;
 
 /// The lists of one kind: one for each selected namespace. They end on drop.
 pub(super) struct WatchedKind {
@@ -54,11 +58,47 @@ pub(super) fn required(reader: &Arc<Reader>) -> Vec<WatchedKind> {
 
 /// Starts the lists of the other built-in kinds.
 pub(super) fn optional(reader: &Arc<Reader>) -> Vec<WatchedKind> {
+    let config_maps = match reader.mode {
+        ReadMode::Remember => whole::<ConfigMap>(reader, true, |cluster, objects, is_complete| {
+            add_to(&mut cluster.config_maps, objects, is_complete);
+        }),
+        _ => metadata_only::<ConfigMap>(reader, |cluster| &mut cluster.config_maps),
+    };
     vec![
         metadata_only::<Secret>(reader, |cluster| &mut cluster.secrets),
-        metadata_only::<ConfigMap>(reader, |cluster| &mut cluster.config_maps),
+        config_maps,
         dynamic(reader, &ApiResource::erase::<APIService>(&()), false),
     ]
+}
+
+/// Starts the lists of the kinds that no rule reads, but whose changes can explain a problem.
+pub(super) fn journal_only(reader: &Arc<Reader>) -> Vec<WatchedKind> {
+    if reader.mode != ReadMode::Remember {
+        return Vec::new();
+    }
+    vec![
+        whole::<LimitRange>(reader, true, |_, _, _| {}),
+        whole::<MutatingWebhookConfiguration>(reader, false, |_, _, _| {}),
+        whole::<ValidatingWebhookConfiguration>(reader, false, |_, _, _| {}),
+    ]
+}
+
+/// Reads whole objects for the journal, and keeps their metadata.
+fn whole<K: Resource<DynamicType = ()>>(
+    reader: &Arc<Reader>,
+    is_namespaced: bool,
+    add: fn(&mut Cluster, Vec<Arc<ObjectMeta>>, bool),
+) -> WatchedKind {
+    let handling = Handling {
+        is_optional: true,
+        page_size: WHOLE_PAGE_SIZE,
+        convert: Box::new(|mut object: DynamicObject| {
+            trim_config_metadata(&mut object.metadata);
+            object.metadata
+        }),
+        for_journal: |object| serde_json::to_value(object).ok(),
+    };
+    WatchedKind::start(reader, &ApiResource::erase::<K>(&()), is_namespaced, handling, add)
 }
 
 /// Starts the lists of the objects of the cluster DNS. Its ConfigMaps often have no label.
@@ -95,7 +135,11 @@ pub(super) fn dynamic(reader: &Arc<Reader>, resource: &ApiResource, is_namespace
             object.trim();
             object
         }),
-        record: |_, _, _| {},
+        for_journal: |AnyObject(it)| {
+            it.spec
+                .is_object()
+                .then(|| json!({"metadata": it.metadata, "spec": it.spec}))
+        },
     };
     WatchedKind::start(reader, resource, is_namespaced, handling, |cluster, objects, _| {
         cluster.dynamic_objects.extend(objects);
@@ -114,7 +158,7 @@ fn metadata_only<K: Resource<DynamicType = ()>>(
             trim_config_metadata(&mut object.metadata);
             object.metadata
         }),
-        record: |_, _, _| {},
+        for_journal: |object| (K::kind(&()) == "Secret").then(|| json!({"metadata": object.metadata})),
     };
     let add = move |cluster: &mut Cluster, objects, is_complete| add_to(list(cluster), objects, is_complete);
     WatchedKind::start(reader, &ApiResource::erase::<K>(&()), true, handling, add)
@@ -151,9 +195,14 @@ impl WatchedKind {
         let handling = Arc::new(handling);
         let (mut states, mut stores, mut tasks) = (Vec::new(), Vec::new(), JoinSet::new());
         for api in apis {
+            let metadata = json!({"namespace": api.namespace()});
+            let unnamed = json!({"apiVersion": resource.api_version, "kind": resource.kind, "metadata": metadata});
+            let tracked = ObjectVersion::new(unnamed).filter(|_| reader.mode != ReadMode::Once);
             let list = List {
                 reader: reader.clone(),
                 api,
+                api_version: resource.api_version.clone(),
+                in_journal: tracked.map(|unnamed| unnamed.resource),
                 handling: handling.clone(),
                 state: watch::Sender::new(ListState::Pending),
                 objects: watch::Sender::new(Objects::new()),
@@ -222,12 +271,8 @@ impl Visitor for RequiredStarter<'_> {
         let handling = Handling {
             is_optional: false,
             page_size: PAGE_SIZE,
-            convert: Box::new(|Trimmed(object): Trimmed<K>| Kept::new(object)),
-            record: |journal, old: &Kept<K>, new| {
-                if let Some(old) = old.object() {
-                    journal.record(old, new.and_then(Kept::object), Timestamp::now());
-                }
-            },
+            convert: Box::new(|object: Trimmed<K>| Kept::new(object.0)),
+            for_journal: Trimmed::for_journal,
         };
         let add = |cluster: &mut Cluster, kept: Vec<Arc<Kept<K>>>, is_complete| {
             let mut objects = Vec::new();

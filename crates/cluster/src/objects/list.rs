@@ -13,7 +13,9 @@ use kube::{
         watcher::{self, DefaultBackoff, Event, watcher},
     },
 };
+use opsdeck_diagnosis::{ObjectVersion, ResourceRef};
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 use std::{collections::BTreeMap, fmt::Debug, pin::pin, sync::Arc, time::Duration};
 use tokio::{
     sync::{Semaphore, watch},
@@ -48,6 +50,8 @@ pub enum ReadMode {
     Once,
     /// Keeps the objects current.
     Watch,
+    /// Also reads what only the journal needs, such as the values of ConfigMaps.
+    Remember,
 }
 
 /// The settings and limits that all lists share.
@@ -81,8 +85,8 @@ pub(super) struct Handling<K, S> {
     pub(super) is_optional: bool,
     pub(super) page_size: u32,
     pub(super) convert: Box<dyn Fn(K) -> S + Send + Sync>,
-    /// Called with the old and the new version of an object that has changed or is deleted.
-    pub(super) record: fn(&Journal, &S, Option<&S>),
+    /// Returns an object as JSON, or None if the journal leaves it out.
+    pub(super) for_journal: fn(&K) -> Option<Value>,
 }
 
 /// The objects by namespace and name.
@@ -96,6 +100,9 @@ pub(super) struct Stored<S> {
 pub(super) struct List<K, S> {
     pub(super) reader: Arc<Reader>,
     pub(super) api: Api<K>,
+    pub(super) api_version: String,
+    /// The kind and the namespace of the list. None if the journal leaves the list out.
+    pub(super) in_journal: Option<ResourceRef>,
     pub(super) handling: Arc<Handling<K, S>>,
     pub(super) state: watch::Sender<ListState>,
     pub(super) objects: watch::Sender<Objects<S>>,
@@ -207,24 +214,45 @@ where
     /// Returns the stored object if it has the same version, so that a second list needs no memory.
     fn prepare(&self, key: &(String, String), object: K) -> Stored<S> {
         let version = object.meta().resource_version.clone();
-        let object = match self.objects.borrow().get(key) {
-            Some(stored) if version.is_some() && stored.version == version => stored.object.clone(),
-            _ => Arc::new((self.handling.convert)(object)),
+        let known = self
+            .objects
+            .borrow()
+            .get(key)
+            .map(|it| (it.version.clone(), it.object.clone()));
+        let object = match known {
+            Some((known, stored)) if version.is_some() && known == version => stored,
+            _ => {
+                self.record(&object, known.is_none());
+                Arc::new((self.handling.convert)(object))
+            }
         };
         Stored { version, object }
+    }
+
+    fn record(&self, object: &K, is_unknown: bool) {
+        let Some(list) = &self.in_journal else { return };
+        let Some(mut object) = (self.handling.for_journal)(object) else {
+            return;
+        };
+        // The items of built-in lists have no type.
+        object["apiVersion"] = self.api_version.as_str().into();
+        object["kind"] = list.kind.as_str().into();
+        if let Some(version) = ObjectVersion::new(object) {
+            let is_new = is_unknown && *self.state.borrow() == ListState::Listed;
+            self.reader.journal.record(&version, is_new);
+        }
     }
 
     fn replace_objects(&self, listed: Objects<S>) {
         let previous = self.objects.send_replace(listed);
         let current = self.objects.borrow();
-        let mut has_changed = previous.len() != current.len();
-        for (key, old) in &previous {
-            let new = current.get(key).map(|new| &new.object);
-            if !new.is_some_and(|new| Arc::ptr_eq(new, &old.object)) {
-                (self.handling.record)(&self.reader.journal, &old.object, new.map(|new| &**new));
-                has_changed = true;
-            }
+        if let Some(list) = &self.in_journal {
+            let exists = |object: &ResourceRef| current.contains_key(&(object.namespace.clone(), object.name.clone()));
+            self.reader.journal.complete_list(list, exists);
         }
+        let mut pairs = previous.values().zip(current.values());
+        let has_changed =
+            previous.len() != current.len() || pairs.any(|(old, new)| !Arc::ptr_eq(&old.object, &new.object));
         if has_changed {
             self.reader.changed.send_replace(());
         }
@@ -237,7 +265,12 @@ where
             ListState::Failed(_) if is_brief_failure && old == ListState::Listed && !self.handling.is_optional => {
                 return;
             }
-            ListState::Forbidden | ListState::NotServed => self.objects.send_modify(Objects::clear),
+            ListState::Forbidden | ListState::NotServed => {
+                self.objects.send_modify(Objects::clear);
+                if let Some(list) = &self.in_journal {
+                    self.reader.journal.lose_list(list);
+                }
+            }
             _ => {}
         }
         if old != new {
@@ -284,17 +317,17 @@ where
     }
 
     fn update(&self, key: (String, String), stored: Option<Stored<S>>) {
-        let new = stored.as_ref().map(|stored| stored.object.clone());
-        let mut old = None;
+        if let (Some(list), None) = (&self.in_journal, &stored) {
+            let mut object = list.clone();
+            (object.namespace, object.name) = key.clone();
+            self.reader.journal.delete(&object);
+        }
         self.objects.send_modify(|objects| {
-            old = match stored {
+            match stored {
                 Some(stored) => objects.insert(key, stored),
                 None => objects.remove(&key),
             };
         });
-        if let Some(old) = old {
-            (self.handling.record)(&self.reader.journal, &old.object, new.as_deref());
-        }
         self.reader.changed.send_replace(());
     }
 

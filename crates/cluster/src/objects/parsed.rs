@@ -2,21 +2,43 @@
 
 use k8s_openapi::{api::apps::v1::ControllerRevision, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 use kube::{Resource, api::ApiResource, core::DynamicResourceScope};
-use opsdeck_diagnosis::{BuiltInKind, DynamicObject};
+use opsdeck_diagnosis::{BuiltInKind, DynamicObject, tracked_fields};
 use serde::{Deserialize, Deserializer};
-use std::{borrow::Cow, sync::Arc};
+use serde_json::{Value, json};
+use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 /// An object that is trimmed as soon as it is parsed. A page of complete pods takes ten times the
 /// memory.
 #[derive(Clone, Debug)]
-pub(super) struct Trimmed<K>(pub(super) K);
+pub(super) struct Trimmed<K>(pub(super) K, Option<JournalMetadata>);
+
+/// The trimmed metadata that the journal needs.
+#[derive(Clone, Debug)]
+struct JournalMetadata {
+    uid: Option<String>,
+    annotations: Option<BTreeMap<String, String>>,
+}
+
+impl<K: BuiltInKind> Trimmed<K> {
+    pub(super) fn for_journal(&self) -> Option<Value> {
+        let JournalMetadata { uid, annotations } = self.1.clone()?;
+        let mut object = self.0.clone();
+        let metadata = object.metadata_mut();
+        (metadata.uid, metadata.annotations) = (uid, annotations);
+        Some(json!(object))
+    }
+}
 
 impl<'de, K: BuiltInKind> Deserialize<'de> for Trimmed<K> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut object = K::deserialize(deserializer)?;
+        let metadata = tracked_fields(K::KIND).map(|_| JournalMetadata {
+            uid: object.metadata().uid.clone(),
+            annotations: object.metadata().annotations.clone(),
+        });
         object.trim();
         // The lists of a copy have no spare capacity. A parsed pod has room for four containers.
-        Ok(Self(object.clone()))
+        Ok(Self(object.clone(), metadata))
     }
 }
 
@@ -60,13 +82,6 @@ impl<K: BuiltInKind> Kept<K> {
         match object.to_old_revision() {
             Some(revision) => Self::OldRevision(Arc::new(revision)),
             None => Self::Object(Arc::new(object)),
-        }
-    }
-
-    pub(super) fn object(&self) -> Option<&K> {
-        match self {
-            Self::Object(object) => Some(object),
-            Self::OldRevision(_) => None,
         }
     }
 }

@@ -4,8 +4,7 @@
 
 use crate::runtime::Clock;
 use opsdeck_cluster::executor::{ExecutorError, FixCluster, FixContext};
-use opsdeck_diagnosis::ResourceRef;
-use opsdeck_domain::fixes::{Execution, FixRecord, FixState, incident::Incident};
+use opsdeck_domain::fixes::{Execution, FixRecord, FixState, Origin, Proposed, incident::Incident};
 use opsdeck_remediation::{Progress, Request};
 
 const LOST_OUTPUT: &str = "Opsdeck was interrupted. The command may have run, and is not run again.";
@@ -41,7 +40,7 @@ impl<'a> Machine<'a> {
             }
         } else if let Some(change) = &record.change {
             // An undo creates no object, so it needs no key.
-            let context = self.fix_context(&record.proposal.target, "");
+            let context = self.fix_context(&record.proposal, "");
             match self.cluster.prepare_undo(&change.fix, change.applied(), context).await {
                 Ok(undo) => record.undo = Some(Execution::new(undo)),
                 Err(error) => self.handle(record, error),
@@ -63,13 +62,15 @@ impl<'a> Machine<'a> {
         }
     }
 
-    pub(super) fn fix_context(&self, target: &'a ResourceRef, key: &'a str) -> FixContext<'a> {
+    pub(super) fn fix_context(&self, proposal: &'a Proposed, key: &'a str) -> FixContext<'a> {
+        let target = &proposal.target;
         FixContext {
             namespace: &target.namespace,
             own_namespace: self.installed_in,
             key,
             time: self.clock.now(),
             dry_run: self.incident.settings.covers(&target.namespace),
+            is_from_rules: proposal.origin == Origin::Rules,
         }
     }
 

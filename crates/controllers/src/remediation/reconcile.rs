@@ -245,7 +245,7 @@ impl<'a> Worker<'a> {
         key: &str,
         incident: &Incident<'_>,
     ) -> Result<PreparedFix, ExecutorError> {
-        let context = self.machine(incident).fix_context(&proposal.target, key);
+        let context = self.machine(incident).fix_context(proposal, key);
         let Some(name) = &proposal.undoes else {
             if !incident.is_in_scope(proposal) {
                 return Err(Refusal::new(OUT_OF_SCOPE).into());
@@ -305,7 +305,8 @@ impl<'a> Worker<'a> {
                 return Ok(self.store.store(writer, plan, record).await.map(drop)?);
             }
         }
-        for proposal in incident.next_proposals() {
+        let mut proposals = incident.next_proposals().into_iter();
+        while let Some(proposal) = proposals.next() {
             let obstacle = self
                 .store
                 .why_incident_waits(snapshot, incident.namespace, incident.name);
@@ -315,7 +316,7 @@ impl<'a> Worker<'a> {
             if self.repeats_ruled_out_change(&proposal, incident).await {
                 continue;
             }
-            let record = FixRecord::new(IncidentRef::of(issue), proposal, incident.now);
+            let record = FixRecord::new(IncidentRef::of(issue), proposal, incident.now).with_alternatives(proposals);
             let _claim = self.claim(incident::objects(&record), incident.all_plans)?;
             let address = next_plan(incident, snapshot);
             self.store

@@ -8,7 +8,7 @@ use crate::remediation::Latest;
 use async_trait::async_trait;
 use jiff::Timestamp;
 use opsdeck_cluster::executor::{Drafter, ExecutorError, FixCluster, FixContext};
-use opsdeck_diagnosis::{Cluster, Diagnosis, Finding};
+use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, SIGNAL_WINDOW};
 use opsdeck_domain::{fixes::Observed, incidents::findings::find_problems};
 use opsdeck_remediation::{
     DryRun, ObjectRef, Objects, Operation, PreparedFix, Progress, Query, Refusal, Request, State, Stop, actions,
@@ -54,6 +54,12 @@ impl SimulatedCluster {
         cluster.signals = signals::at(now, |workload| {
             diagnosis.findings.iter().any(|it| it.resource == *workload)
         });
+        let earlier = self.latest.borrow().as_ref().map(|it| it.cluster.signals.clone());
+        for (workload, signal, series) in earlier.unwrap_or_else(|| signals::sample_signals(now)).iter() {
+            for point in series.within(now - SIGNAL_WINDOW..now).iter() {
+                cluster.signals.add(workload, signal, *point);
+            }
+        }
         let observed = Arc::new(Observed::new(cluster, diagnosis, Vec::new(), now));
         self.latest.send_replace(Some(observed.clone()));
         observed
@@ -66,6 +72,7 @@ impl SimulatedCluster {
             key: "",
             time,
             dry_run: false,
+            is_from_rules: true,
         };
         let drafts = proposals(finding, &self.recorded).into_iter().filter_map(|proposal| {
             let resolve = |objects: &Objects| actions::resolve(&proposal.target, &proposal.actions, context, objects);

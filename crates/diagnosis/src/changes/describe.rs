@@ -26,6 +26,7 @@ const KEYED_LABELS: &[(&str, &str, &str)] = &[
     ("metadata.annotations", "annotation ", ""),
     ("nodeSelector", "node selector ", ""),
     ("selector", "selector ", ""),
+    ("data", "key ", ""),
     ("hard", "quota ", ""),
     ("taints", "taint ", ""),
     ("volumes", "volume ", ""),

@@ -7,8 +7,10 @@ use serde_json::{Map, Value};
 use super::{Change, path};
 use crate::ResourceRef;
 
-/// Longer values count as unknown. A shortened value could neither be masked nor restored.
+/// Findings do not show longer values. A shortened value could not be masked.
 const MAX_VALUE_LENGTH: usize = 512;
+/// Each change has a copy of its path, and the keys of a custom resource can have any length.
+const MAX_PATH_LENGTH: usize = 1024;
 const MAPS: &[&str] = &[
     "annotations",
     "data",
@@ -36,10 +38,29 @@ pub fn is_map(field: &str) -> bool {
 
 /// Returns the changes between two values at a path, without time and manager.
 pub(super) fn diff(resource: &ResourceRef, path: &str, old: &Value, new: &Value) -> Vec<Change> {
+    let changes = diff_in_full(resource, path, old, new).into_iter();
+    changes.map(Change::without_long_values).collect()
+}
+
+/// Returns the changes like [`diff`], with values of any length.
+pub(super) fn diff_in_full(resource: &ResourceRef, path: &str, old: &Value, new: &Value) -> Vec<Change> {
     let changes = Vec::new();
     let mut diff = Diff { resource, changes };
     diff.compare(path, old, new);
     diff.changes
+}
+
+impl Change {
+    pub fn has_long_values(&self) -> bool {
+        self.from.iter().chain(&self.to).any(|it| it.len() > MAX_VALUE_LENGTH)
+    }
+
+    pub(super) fn without_long_values(mut self) -> Self {
+        if self.has_long_values() {
+            (self.from, self.to) = (None, None);
+        }
+        self
+    }
 }
 
 struct Diff<'a> {
@@ -49,7 +70,7 @@ struct Diff<'a> {
 
 impl Diff<'_> {
     fn compare(&mut self, path: &str, old: &Value, new: &Value) {
-        if old == new {
+        if old == new || path.len() > MAX_PATH_LENGTH {
             return;
         }
         let name = path::field_names(path).last().unwrap_or_default();
@@ -96,11 +117,8 @@ impl Diff<'_> {
 
     fn push(&mut self, path: &str, name: &str, old: &Value, new: &Value) {
         let mut change = Change::new(self.resource.clone(), path);
-        let values = [old, new].map(|value| text(name, value));
-        if values.iter().flatten().all(|value| value.len() <= MAX_VALUE_LENGTH) {
-            [change.from, change.to] = values;
-            change.earlier = Some(old.clone());
-        }
+        [change.from, change.to] = [old, new].map(|value| text(name, value));
+        change.earlier = Some(old.clone());
         self.changes.push(change);
     }
 }

@@ -102,13 +102,16 @@ fn children(fields: &Value) -> impl Iterator<Item = (&String, &Value)> {
     fields.as_object().into_iter().flatten().filter(|(key, _)| *key != ".")
 }
 
-/// Returns the specification and, for nodes, the labels.
+/// Returns the content and, for nodes and namespaces, the labels.
 fn tracked_fields(kind: &str, fields: &Value) -> Option<Value> {
     let mut tracked = Map::new();
-    if let Some(spec) = fields.get("f:spec") {
-        tracked.insert("f:spec".into(), spec.clone());
+    for name in ["f:spec", "f:data", "f:stringData", "f:webhooks"] {
+        tracked.extend(fields.get(name).map(|content| (name.to_owned(), content.clone())));
     }
-    if let Some(labels) = fields["f:metadata"].get("f:labels").filter(|_| kind == "Node") {
+    if let Some(labels) = fields["f:metadata"]
+        .get("f:labels")
+        .filter(|_| matches!(kind, "Node" | "Namespace"))
+    {
         tracked.insert("f:metadata".into(), serde_json::json!({"f:labels": labels}));
     }
     (!tracked.is_empty()).then_some(Value::Object(tracked))

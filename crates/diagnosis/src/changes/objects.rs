@@ -6,14 +6,12 @@ use foldhash::{HashMap, HashSet};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
-use super::{CREATED, Change, created, managers::Manager, observed::tracked_fields};
+use super::{CREATED, Change, created, managers::Manager, observed::tracked_fields, restrictions};
 use crate::{
     Cluster, ResourceRef,
     metadata::{name, namespace},
 };
 
-/// Kinds whose new objects restrict the workloads that already exist.
-const RESTRICTIONS: &[&str] = &["NetworkPolicy", "ResourceQuota"];
 const NODE_SETUP_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// Bounds the work for a finding that any object of a kind can explain.
 const MAX_CHANGES_PER_KIND: usize = 100;
@@ -22,7 +20,7 @@ const MAX_CHANGES_PER_KIND: usize = 100;
 #[derive(Debug)]
 pub(super) struct ObjectChanges {
     /// Newest first.
-    changes: Vec<Change>,
+    pub changes: Vec<Change>,
     by_object: HashMap<ResourceRef, Vec<usize>>,
     by_kind: HashMap<(String, String), Vec<usize>>,
 }
@@ -30,9 +28,19 @@ pub(super) struct ObjectChanges {
 impl ObjectChanges {
     /// Collects the changes in some namespaces. Ignores writes before `earliest`.
     pub(super) fn new(cluster: &Cluster, namespaces: &BTreeSet<String>, earliest: Timestamp) -> Self {
-        let mut changes: Vec<_> = cluster.observed_changes.iter().rev().cloned().collect();
+        let mut known: Vec<_> = cluster.observed_changes.iter().rev().collect();
+        let mut fields: HashSet<_> = known.iter().map(|&it| (&it.resource, &it.field)).collect();
+        let drifted = cluster.drifts.iter().flat_map(|drift| &drift.changes);
+        known.extend(drifted.filter(|&it| fields.insert((&it.resource, &it.field))));
+        known.retain(|change| {
+            let kind = change.resource.kind.as_str();
+            kind != "ConfigMap"
+                && !change.is_of_template()
+                && (change.field != CREATED || restrictions::KINDS.contains(&kind))
+        });
         // The changes of these objects are known with their values.
-        let observed = cluster.observed_changes.iter().map(|change| &change.resource).collect();
+        let observed = known.iter().map(|change| &change.resource).collect();
+        let mut changes: Vec<_> = known.iter().map(|&change| change.clone()).collect();
         for list in cluster.metadata().filter(|list| tracked_fields(list.kind).is_some()) {
             let is_selected = |metadata: &&ObjectMeta| list.kind == "Node" || namespaces.contains(namespace(metadata));
             let objects = list.objects.filter(is_selected);
@@ -44,7 +52,9 @@ impl ObjectChanges {
         for (position, Change { resource, .. }) in changes.iter().enumerate() {
             by_object.entry(resource.clone()).or_default().push(position);
             let kind = (resource.kind.clone(), resource.namespace.clone());
-            by_kind.entry(kind).or_default().push(position);
+            if resource.group.is_empty() {
+                by_kind.entry(kind).or_default().push(position);
+            }
         }
         Self {
             changes,
@@ -77,11 +87,11 @@ impl ObjectChanges {
 fn writes(kind: &str, metadata: &ObjectMeta, earliest: Timestamp, observed: &HashSet<&ResourceRef>) -> Vec<Change> {
     let fields = tracked_fields(kind).unwrap_or_default();
     let resource = || ResourceRef::new(kind, namespace(metadata), name(metadata));
-    let creation = created(metadata).filter(|time| RESTRICTIONS.contains(&kind) && *time >= earliest);
+    let creation = created(metadata).filter(|time| restrictions::KINDS.contains(&kind) && *time >= earliest);
     let creation = creation.map(|time| Change::of_object(resource(), CREATED, time));
     let updates = later_managers(kind, metadata, earliest).filter_map(|manager| {
         let field = manager.common_path();
-        let is_tracked = fields.iter().any(|tracked| field.starts_with(tracked));
+        let is_tracked = fields.iter().any(|it| field.starts_with(it)) && !field.to_lowercase().contains("template");
         (is_tracked && !observed.contains(&resource())).then(|| Change {
             time: manager.time,
             manager: Some(manager.name.into()),

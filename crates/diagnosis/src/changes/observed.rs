@@ -1,32 +1,151 @@
-//! Changes between two versions of an object that a watch has delivered.
+//! Changes between two versions of an object.
 
 use jiff::Timestamp;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
-use serde_json::Value;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ManagedFieldsEntry, ObjectMeta};
+use serde::Deserialize as _;
+use serde_json::{Map, Value, json};
 
-use super::{Change, DELETED, diff::diff, managers};
-use crate::{BuiltInKind, ResourceRef};
+use super::{CREATED, Change, DELETED, diff::diff_in_full, managers};
+use crate::{BuiltInKind, REVISION_ANNOTATION, ResourceRef, metadata::created};
 
-/// The kinds whose changes are reported, with their fields. Revisions cover the pod templates.
+const WORKLOAD_FIELDS: &[&str] = &[
+    "spec.replicas",
+    "spec.paused",
+    "spec.minReadySeconds",
+    "spec.strategy",
+    "spec.updateStrategy",
+    "spec.template",
+];
+/// The built-in kinds whose changes are reported, with their fields.
 const TRACKED: &[(&str, &[&str])] = &[
     ("Service", &["spec"]),
     ("Ingress", &["spec"]),
     ("NetworkPolicy", &["spec"]),
     ("ResourceQuota", &["spec"]),
+    ("LimitRange", &["spec"]),
     ("HorizontalPodAutoscaler", &["spec"]),
     ("PodDisruptionBudget", &["spec"]),
-    ("Deployment", &["spec.replicas", "spec.paused"]),
-    ("StatefulSet", &["spec.replicas"]),
-    ("DaemonSet", &[]),
-    ("CronJob", &["spec.schedule", "spec.timeZone", "spec.suspend"]),
+    ("Deployment", WORKLOAD_FIELDS),
+    ("StatefulSet", WORKLOAD_FIELDS),
+    ("DaemonSet", WORKLOAD_FIELDS),
+    (
+        "CronJob",
+        &["spec.schedule", "spec.timeZone", "spec.suspend", "spec.jobTemplate"],
+    ),
+    ("ConfigMap", &["data"]),
+    ("Secret", &["data"]),
     ("Node", &["metadata.labels", "spec.taints", "spec.unschedulable"]),
+    ("Namespace", &["metadata.labels"]),
+    ("MutatingWebhookConfiguration", &["webhooks"]),
+    ("ValidatingWebhookConfiguration", &["webhooks"]),
 ];
 /// Start of the taints that only repeat a condition or the cordon of a node.
 const CONDITION_TAINT: &str = "node.kubernetes.io/";
+const GENERATED_ANNOTATIONS: [&str; 3] = [
+    "deprecated.daemonset.template.generation",
+    "kubectl.kubernetes.io/last-applied-configuration",
+    REVISION_ANNOTATION,
+];
 
-pub(super) fn tracked_fields(kind: &str) -> Option<&'static [&'static str]> {
+/// One version of an object whose changes are reported.
+#[derive(Debug)]
+pub struct ObjectVersion {
+    pub resource: ResourceRef,
+    /// The result of [`clean_manifest`].
+    pub manifest: Value,
+    pub metadata: ObjectMeta,
+}
+
+impl ObjectVersion {
+    /// Returns None for kinds such as pods and events.
+    pub fn new(object: Value) -> Option<Self> {
+        let resource = resource_of(&object);
+        fields_of(&resource)?;
+        Some(Self {
+            resource,
+            metadata: ObjectMeta::deserialize(&object["metadata"]).unwrap_or_default(),
+            manifest: clean_manifest(object),
+        })
+    }
+
+    pub fn last_write(&self) -> Option<Timestamp> {
+        managers::last_write(&self.resource.kind, &self.metadata)
+    }
+
+    /// Returns the changes since a manifest that was written at `last_write`, with long values.
+    pub fn changes_since(&self, old: &Value, last_write: Option<Timestamp>, now: Timestamp) -> Vec<Change> {
+        let mut changes = field_changes(&self.resource, old, &self.manifest);
+        let managers = managers::managers(&self.resource.kind, &self.metadata);
+        let newest = managers.iter().filter(|manager| manager.time > last_write);
+        let newest = newest.max_by_key(|manager| manager.time);
+        for change in &mut changes {
+            // A removed field has no owner.
+            let manager = managers::owner(&managers, &change.field, last_write).or(newest);
+            change.manager = manager.map(|manager| manager.name.into());
+            // After an outage, a watch delivers a change long after it was made.
+            let written = manager.and_then(|manager| manager.time);
+            change.time = written.filter(|_| written > last_write).or(Some(now));
+        }
+        changes
+    }
+
+    /// Returns the creation, and then the changes since a deleted object of the same name.
+    pub fn creation(&self, predecessor: Option<&Value>, now: Timestamp) -> Vec<Change> {
+        let time = created(&self.metadata).unwrap_or(now);
+        let managers = managers::managers(&self.resource.kind, &self.metadata);
+        let first = managers.iter().min_by_key(|manager| manager.time.unwrap_or(now));
+        let mut changes = vec![Change::of_object(self.resource.clone(), CREATED, time)];
+        // An error names the webhook, but not its configuration.
+        if predecessor.is_none() && self.manifest["webhooks"].is_array() {
+            changes.extend(field_changes(&self.resource, &Value::Null, &self.manifest));
+        }
+        for change in &mut changes {
+            (change.time, change.manager) = (Some(time), first.map(|manager| manager.name.into()));
+        }
+        changes.extend(
+            predecessor
+                .into_iter()
+                .flat_map(|old| self.changes_since(old, None, now)),
+        );
+        changes
+    }
+}
+
+impl Change {
+    /// Returns the deletion of the object with a cleaned manifest.
+    pub fn deletion(manifest: &Value, time: Option<Timestamp>) -> Self {
+        let resource = resource_of(manifest);
+        Self {
+            to: time.map(|time| time.to_string()),
+            time,
+            earlier: (resource.kind != "Secret").then(|| manifest.clone()),
+            ..Self::new(resource, DELETED)
+        }
+    }
+
+    /// Returns whether the change is a creation or a deletion.
+    pub fn is_of_whole_object(&self) -> bool {
+        [CREATED, DELETED].contains(&self.field.as_str())
+    }
+}
+
+/// Returns the reported fields of a built-in kind.
+pub fn tracked_fields(kind: &str) -> Option<&'static [&'static str]> {
     let (_, fields) = TRACKED.iter().find(|(tracked, _)| *tracked == kind)?;
     Some(fields)
+}
+
+fn fields_of(resource: &ResourceRef) -> Option<&'static [&'static str]> {
+    if resource.group.is_empty() {
+        return tracked_fields(&resource.kind);
+    }
+    // Kinds such as SealedSecret hold the values of a Secret.
+    (!resource.kind.ends_with("Secret")).then_some(&["spec"])
+}
+
+fn resource_of(object: &Value) -> ResourceRef {
+    let text = |field| lookup(object, field).as_str().unwrap_or_default();
+    ResourceRef::new(text("kind"), text("metadata.namespace"), text("metadata.name")).in_api(text("apiVersion"))
 }
 
 /// Reduces the `managedFields` of an object to what tells the time and the manager of a change.
@@ -42,56 +161,88 @@ pub(crate) fn trim_managers(kind: &str, entries: Option<Vec<ManagedFieldsEntry>>
     Some(managers::compact(kind, entries?))
 }
 
-/// Returns the changes between two versions of an object. `new` is None if the object was deleted.
-///
-/// Changes of the status, and of kinds such as pods and events, are left out.
-pub fn changes_between<K: BuiltInKind>(old: &K, new: Option<&K>, now: Timestamp) -> Vec<Change> {
-    let Some(fields) = tracked_fields(K::KIND) else {
-        return Vec::new();
-    };
-    let resource = ResourceRef::of(old);
-    let Some(new) = new else {
-        return vec![Change::of_object(resource, DELETED, now)];
-    };
-    // Most updates only change the status. The generation does not count the labels of a node.
-    let generation = old.metadata().generation.filter(|_| K::KIND != "Node");
-    if generation.is_some() && generation == new.metadata().generation {
-        return Vec::new();
+/// Removes what the cluster has added to an object, so that the rest can create it again. A Secret
+/// keeps only its name and the names of its keys.
+pub fn clean_manifest(mut object: Value) -> Value {
+    let ResourceRef {
+        kind,
+        namespace,
+        name,
+        group,
+    } = resource_of(&object);
+    match kind.as_str() {
+        _ if !group.is_empty() => {}
+        "Secret" => {
+            let metadata = json!({"namespace": namespace, "name": name});
+            return json!({"apiVersion": "v1", "kind": kind, "metadata": metadata, "data": writes_by_key(&object)});
+        }
+        "Service" if object["spec"]["clusterIP"] != "None" => {
+            retain(&mut object, "/spec", |key| !key.starts_with("clusterIP"));
+        }
+        "Node" => {
+            if let Some(Value::Array(taints)) = object.pointer_mut("/spec/taints") {
+                taints.retain(|taint| !taint["key"].as_str().unwrap_or_default().starts_with(CONDITION_TAINT));
+            }
+        }
+        _ => {}
     }
-    let [before, after] = [old, new].map(comparable);
-    let mut changes: Vec<Change> = fields
-        .iter()
-        .flat_map(|field| diff(&resource, field, lookup(&before, field), lookup(&after, field)))
-        .collect();
-    if changes.is_empty() {
-        return changes;
-    }
-    let earlier = managers::managers(K::KIND, old.metadata());
-    let last_write = earlier.iter().filter_map(|manager| manager.time).max();
-    let managers = managers::managers(K::KIND, new.metadata());
-    let newest = managers.iter().filter(|manager| manager.time > last_write);
-    let newest = newest.max_by_key(|manager| manager.time);
-    for change in &mut changes {
-        // A removed field has no owner.
-        let manager = managers::owner(&managers, &change.field, last_write).or(newest);
-        change.manager = manager.map(|manager| manager.name.into());
-        // After an outage, a watch delivers a change long after it was made.
-        let written = manager.and_then(|manager| manager.time);
-        change.time = written.filter(|_| written > last_write).or(Some(now));
-    }
-    changes
+    retain(&mut object, "", |key| key != "status");
+    retain(&mut object, "/metadata", |key| {
+        matches!(key, "name" | "namespace" | "labels" | "annotations")
+    });
+    retain(&mut object, "/metadata/annotations", |key| {
+        !GENERATED_ANNOTATIONS.contains(&key)
+    });
+    object
 }
 
-fn comparable<K: BuiltInKind>(object: &K) -> Value {
-    let mut object = serde_json::to_value(object).unwrap_or_default();
-    if let Some(Value::Array(taints)) = object.pointer_mut("/spec/taints") {
-        taints.retain(|taint| {
-            !taint["key"]
-                .as_str()
-                .is_some_and(|key| key.starts_with(CONDITION_TAINT))
-        });
+fn retain(object: &mut Value, pointer: &str, keep: impl Fn(&str) -> bool) {
+    if let Some(Value::Object(fields)) = object.pointer_mut(pointer) {
+        fields.retain(|key, _| keep(key));
     }
-    object
+}
+
+/// Returns the keys of a Secret, each with its manager and that manager's last write.
+fn writes_by_key(secret: &Value) -> Map<String, Value> {
+    let mut writes = Map::new();
+    for entry in secret["metadata"]["managedFields"].as_array().into_iter().flatten() {
+        let maps = ["f:data", "f:stringData"].map(|field| entry["fieldsV1"][field].as_object());
+        let keys = maps.into_iter().flatten().flat_map(Map::keys);
+        for key in keys.filter_map(|key| key.strip_prefix("f:")) {
+            writes.insert(key.into(), json!([entry["manager"], entry["time"]]));
+        }
+    }
+    writes
+}
+
+/// Returns the changes between two cleaned manifests, without time and manager. `new` is None if
+/// the object was deleted.
+pub fn manifest_changes(old: &Value, new: Option<&Value>) -> Vec<Change> {
+    let Some(new) = new else {
+        return vec![Change::deletion(old, None)];
+    };
+    let changes = field_changes(&resource_of(new), old, new);
+    changes.into_iter().map(Change::without_long_values).collect()
+}
+
+/// Returns the changes between two versions of an object. `new` is None if the object was deleted.
+pub fn changes_between<K: BuiltInKind>(old: &K, new: Option<&K>, now: Timestamp) -> Vec<Change> {
+    let version = |object: &K| ObjectVersion::new(json!(object));
+    let changes = match (version(old), new.and_then(version)) {
+        (Some(old), Some(new)) => new.changes_since(&old.manifest, old.last_write(), now),
+        (Some(old), None) => vec![Change::deletion(&old.manifest, Some(now))],
+        (None, _) => Vec::new(),
+    };
+    changes.into_iter().map(Change::without_long_values).collect()
+}
+
+fn field_changes(resource: &ResourceRef, old: &Value, new: &Value) -> Vec<Change> {
+    let fields = fields_of(resource).into_iter().flatten();
+    let changes = fields.flat_map(|field| diff_in_full(resource, field, lookup(old, field), lookup(new, field)));
+    if resource.kind == "Secret" {
+        return changes.map(|it| Change::new(it.resource, &it.field)).collect();
+    }
+    changes.collect()
 }
 
 fn lookup<'a>(object: &'a Value, field: &str) -> &'a Value {

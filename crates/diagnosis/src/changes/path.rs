@@ -5,13 +5,20 @@
 
 /// One step of a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Segment<'a> {
+pub(crate) enum Segment<'a> {
     Field(&'a str),
     /// The text between brackets.
     Item(&'a str),
 }
 
-pub(super) fn segments(path: &str) -> impl Iterator<Item = Segment<'_>> {
+impl<'a> Segment<'a> {
+    pub(crate) fn text(self) -> &'a str {
+        let (Self::Field(text) | Self::Item(text)) = self;
+        text
+    }
+}
+
+pub(crate) fn segments(path: &str) -> impl Iterator<Item = Segment<'_>> {
     let mut rest = path;
     std::iter::from_fn(move || {
         rest = rest.trim_start_matches('.');
@@ -35,7 +42,7 @@ pub(super) fn field_names(path: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the path of a field of an object, or of a key of a map.
-pub(super) fn child(path: &str, key: &str) -> String {
+pub(crate) fn child(path: &str, key: &str) -> String {
     if !key.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_') {
         format!("{path}[{key}]")
     } else if path.is_empty() {
@@ -46,8 +53,7 @@ pub(super) fn child(path: &str, key: &str) -> String {
 }
 
 /// Returns the key that follows a field, such as the name of the variable after `env`.
-pub(super) fn key_after<'a>(path: &'a str, field: &str) -> Option<&'a str> {
+pub(crate) fn key_after<'a>(path: &'a str, field: &str) -> Option<&'a str> {
     let mut rest = segments(path).skip_while(|segment| *segment != Segment::Field(field));
-    let (Segment::Field(key) | Segment::Item(key)) = rest.nth(1)?;
-    Some(key)
+    rest.nth(1).map(Segment::text)
 }

@@ -7,8 +7,9 @@ use crate::{
     Finding,
     event::first_time,
     index::Index,
-    pod::{ContainerView, containers, finished_at, not_ready_since, run_time},
+    pod::{ContainerView, containers, finished_at, is_ready, not_ready_since, run_time},
     pod_context::needs_check,
+    workload::Workload,
 };
 
 /// The clocks of nodes and API servers differ, and one release writes several objects.
@@ -57,6 +58,16 @@ impl Onset {
     /// Returns whether the problem began after a time, with at most the given delay.
     pub(super) fn follows(self, time: Timestamp, delay: SignedDuration) -> bool {
         !self.is_before(time) && time >= self.minus(delay)
+    }
+
+    /// Returns whether configuration from a time can be the reason. Pods read it when they start,
+    /// which can be long after its change.
+    pub(super) fn follows_config(self, workload: &Workload<'_>, time: Timestamp) -> bool {
+        let has_worked = workload.pods.iter().any(|pod| {
+            let start = created(&pod.metadata).filter(|start| *start > time);
+            start.is_some_and(|start| is_ready(pod) || start < self.minus(MAX_DELAY))
+        });
+        self.follows(time, MAX_DELAY) || (self.follows(time, MAX_CHANGE_AGE) && !has_worked)
     }
 
     /// Returns the time of the oldest change that can have this delay.

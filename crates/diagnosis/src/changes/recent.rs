@@ -73,8 +73,16 @@ impl<'r, 'a> RecentChanges<'r, 'a> {
         let is_recent = |change: &Change| change.time.is_some_and(|time| time <= since && !is_too_old(time));
         let config = UsedConfig::of(self.index, workload, Cause::UnknownCause).changes;
         let template = steps.into_iter().flat_map(|step| step.changes);
-        let mut changes: Vec<_> = template.chain(config).filter(is_recent).collect();
-        changes.sort_by_key(|change| Reverse((change.time, is_image(change))));
+        // A workload that was created anew has no earlier revision.
+        let drifts = self.index.cluster.drifts.iter().filter(|_| revisions.len() == 1);
+        let drifted = drifts.flat_map(|drift| &drift.changes);
+        let drifted = drifted.filter(|change| change.resource == workload.resource && change.is_of_template());
+        let mut changes: Vec<_> = template
+            .chain(drifted.cloned())
+            .chain(config)
+            .filter(is_recent)
+            .collect();
+        changes.sort_by_key(|change| Reverse((change.time, change.is_of_image())));
         // An autoscaler changes the replicas all the time, so only the last change counts.
         let own = self.objects.of(&workload.resource).find(|change| is_recent(change));
         changes.extend(own.cloned());
@@ -108,13 +116,9 @@ impl<'s, 'a> Step<'s, 'a> {
         let changes = self.changes.iter().filter(|change| !change.is_restart());
         Some(SuspectRollout {
             time,
-            subject: changes.min_by_key(|change| !is_image(change))?.subject(),
+            // A release also changes labels with its version, which say less than the image.
+            subject: changes.min_by_key(|change| !change.is_of_image())?.subject(),
             earlier_revision: self.earlier.number?,
         })
     }
-}
-
-/// A release also changes labels with its version, which say less than the image.
-fn is_image(change: &Change) -> bool {
-    change.field.ends_with(".image")
 }

@@ -2,23 +2,22 @@
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
-use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
-
 use super::{
     Change,
-    config::UsedConfig,
-    created,
+    config::{DATA, UsedConfig},
+    differences::Differences,
     history::{self, Comparison, Verdict},
     objects::ObjectChanges,
-    period::{MAX_CHANGE_AGE, MAX_DELAY, Onset},
+    period::{MAX_DELAY, Onset},
+    recall::{Recall, Suspect},
     relevance::{Relevance, depends_on_config, has_direct_fields, mentions, related_kinds, relevance},
     restore::Revisions,
-    revert, rollback,
+    restrictions, revert, rollback,
 };
-use crate::{Cause, Finding, Fix, Remedy, ResourceRef, index::Index, pod::is_ready, rules, workload::Workload};
+use crate::{Cause, Finding, Fix, Remedy, ResourceRef, index::Index, rules, workload::Workload};
 
 const MAX_CHANGES: usize = 5;
+const MAX_REMEDIES: usize = 6;
 /// A problem with more affected objects does not come from a change of one of them.
 const MAX_RELATED_OBJECTS: usize = 10;
 /// Kinds whose changes are related to a finding that names the object.
@@ -44,19 +43,18 @@ pub(crate) fn attach(index: &Index<'_>, findings: &mut [Finding]) {
     };
     let namespaces: BTreeSet<String> = findings.iter().flat_map(namespaces).map(Into::into).collect();
     let objects = ObjectChanges::new(index.cluster, &namespaces, earliest);
+    let differences = Differences::new(index.cluster);
     for (finding, onset) in findings.iter_mut().zip(onsets) {
-        let suggested = finding.fix.as_mut().and_then(|fix| fix.remedy.take());
+        let suggested = finding.fix.as_mut().map(|fix| std::mem::take(&mut fix.remedies));
         let search = Search {
             index,
             finding,
             onset,
             objects: &objects,
+            differences: &differences,
         };
-        let Found { changes, fix, remedies } = search.run(suggested);
+        let Found { changes, fix, remedies } = search.run(suggested.unwrap_or_default());
         finding.changes = changes;
-        if finding.fix.as_ref().is_some_and(|fix| fix.rules_out_rollback) {
-            continue;
-        }
         finding.fix = fix.or(finding.fix.take());
         finding.remedies = remedies;
     }
@@ -87,12 +85,13 @@ struct Search<'s, 'a> {
     finding: &'s Finding,
     onset: Onset,
     objects: &'s ObjectChanges,
+    differences: &'s Differences<'a>,
 }
 
 impl<'s, 'a> Search<'s, 'a> {
-    /// `suggested` is the remedy of the rule. Undoing a change comes before it.
-    fn run(&self, suggested: Option<Remedy>) -> Found<Change> {
-        let suggested = suggested.filter(|_| !self.awaits_new_labels());
+    /// `suggested` has the remedies of the rule. Undoing a change comes before them.
+    fn run(&self, mut suggested: Vec<Remedy>) -> Found<Change> {
+        suggested.retain(|_| !self.awaits_new_labels());
         let mut rated = self.object_changes();
         let revert = revert::of_update(self.index, self.finding, &rated);
         let mut remedies = self.service_rollbacks();
@@ -106,12 +105,14 @@ impl<'s, 'a> Search<'s, 'a> {
         }
         let others: Vec<_> = self
             .other_workloads()
+            .filter(|_| has_direct_fields(self.finding.cause))
             .filter_map(|workload| self.other_changes(workload))
             .collect();
         if let ([other], None, false) = (others.as_slice(), &fix, is_object_changed) {
             fix.clone_from(&other.fix);
             remedies.extend(other.remedies.iter().cloned());
         }
+        let has_rollback = !remedies.is_empty();
         // The finding about a quota is of its namespace.
         let only_affected = self.affected().first().filter(|_| self.affected().len() == 1);
         let scaled = self
@@ -120,21 +121,82 @@ impl<'s, 'a> Search<'s, 'a> {
             .or_else(|| self.index.workload(only_affected?));
         remedies
             .extend(scaled.and_then(|workload| revert::of_replicas(self.index, self.finding, workload, self.onset)));
-        match revert {
-            Some(revert) if revert.is_doubtful => remedies.extend(suggested.into_iter().chain([revert.remedy])),
-            revert => remedies.extend(revert.map(|revert| revert.remedy).into_iter().chain(suggested)),
-        }
         rated.extend(others.into_iter().flat_map(|other| other.changes));
-        rated.sort_by_key(|(relevance, change)| Reverse((*relevance, change.time)));
-        let mut fields = BTreeSet::new();
-        let changes = rated.into_iter().map(|(_, change)| change);
-        let distinct = changes.filter(|change| fields.insert((change.resource.clone(), change.field.clone())));
-        let without_value = |change| Change {
-            earlier: None,
-            ..change
-        };
-        let changes = distinct.take(MAX_CHANGES).map(without_value).collect();
-        Found { changes, fix, remedies }
+        let [likely, possible] = self.suspects(has_rollback, !remedies.is_empty() || revert.is_some());
+        let (doubtful, certain): (Vec<_>, _) = revert.into_iter().partition(|revert| revert.is_doubtful);
+        remedies.extend(certain.into_iter().map(|revert| revert.remedy));
+        remedies.extend(likely.iter().flat_map(|suspect| suspect.remedies.clone()));
+        remedies.extend(suggested.iter().cloned());
+        remedies.extend(doubtful.into_iter().map(|revert| revert.remedy));
+        remedies.extend(possible.iter().flat_map(|suspect| suspect.remedies.clone()));
+        for suspect in likely.into_iter().chain(possible) {
+            rated.extend(suspect.changes.into_iter().map(|change| (suspect.relevance, change)));
+        }
+        if self.finding.fix.as_ref().is_some_and(|fix| fix.rules_out_rollback) {
+            fix = None;
+            let is_of_dns = |remedy: &Remedy| {
+                self.finding.cause == Cause::DNSResolutionFailed
+                    && matches!(remedy, Remedy::Revert { resource, .. } if resource.kind == "ConfigMap")
+            };
+            remedies.retain(|remedy| is_of_dns(remedy) || suggested.contains(remedy));
+        }
+        let mut distinct = Vec::new();
+        for remedy in remedies {
+            if distinct.len() < MAX_REMEDIES && !distinct.contains(&remedy) {
+                distinct.push(remedy);
+            }
+        }
+        Found {
+            changes: self.shown(rated),
+            fix: rollback::describe(self.finding, distinct.first().filter(|it| !suggested.contains(it)), fix),
+            remedies: distinct,
+        }
+    }
+
+    /// Returns the most likely changes, without the values that a finding must not have.
+    fn shown(&self, mut rated: Vec<Rated>) -> Vec<Change> {
+        rated.sort_by_key(|(relevance, change)| Reverse((*relevance, change.time, change.field != DATA)));
+        let mut shown: Vec<Change> = Vec::new();
+        for (_, mut change) in rated {
+            let mut same = shown.iter().filter(|other| other.resource == change.resource);
+            if shown.len() == MAX_CHANGES || same.any(|other| other.field == change.field || change.field == DATA) {
+                continue;
+            }
+            change.earlier = None;
+            // Not everybody who sees an incident may read these objects.
+            let (kind, namespace, _) = change.resource.key();
+            let is_foreign = kind != "Node" && !namespaces(self.finding).contains(namespace);
+            if kind == "ConfigMap" || is_foreign {
+                (change.from, change.to) = (None, None);
+            }
+            shown.push(change);
+        }
+        shown
+    }
+
+    fn recall(&self) -> Recall<'s, 'a> {
+        Recall {
+            index: self.index,
+            finding: self.finding,
+            onset: self.onset,
+            differences: self.differences,
+        }
+    }
+
+    /// Returns the suspects of the failing workloads. If nothing of them has changed, it returns
+    /// those around them as the second list.
+    fn suspects(&self, has_rollback: bool, is_explained: bool) -> [Vec<Suspect>; 2] {
+        let (recall, own) = (self.recall(), self.index.workload(&self.finding.resource));
+        let workloads: Vec<_> = own.map_or_else(|| self.other_workloads().collect(), |own| vec![own]);
+        let mut likely = recall.suspects(&workloads);
+        likely.retain(|suspect| !has_rollback || !suspect.changes.iter().any(Change::is_of_template));
+        if is_explained || !likely.is_empty() {
+            return [likely, Vec::new()];
+        }
+        let victim = own.or_else(|| self.finding.affected.iter().find_map(|it| self.index.workload(it)));
+        let mut around = victim.map_or_else(Vec::new, |it| restrictions::suspects(&recall, self.objects, it));
+        around.extend(own.into_iter().flat_map(|own| recall.neighbors(own)));
+        [likely, around]
     }
 
     /// Returns whether the finding is about a Service beside a workload whose new labels are in no
@@ -158,11 +220,18 @@ impl<'s, 'a> Search<'s, 'a> {
         let workloads = index.workloads_in(&resource.namespace);
         // A Service that selects pods is about them.
         let selected: Vec<_> = index.selected_by(service).map(|workload| &workload.resource).collect();
-        let rollbacks: Vec<Remedy> = workloads
+        let rollbacks: Vec<_> = workloads
             .filter(|workload| !workload.is_batch() && (selected.is_empty() || selected.contains(&&workload.resource)))
-            .filter_map(|workload| Revisions::of(index, finding, workload)?.rollback_for(service))
+            .filter_map(|workload| {
+                let revisions = Revisions::of(index, finding, workload)?;
+                Some(revisions.narrow(revisions.rollback_for(service)?, &[]))
+            })
             .collect();
-        if rollbacks.len() == 1 { rollbacks } else { Vec::new() }
+        if rollbacks.len() == 1 {
+            rollbacks.concat()
+        } else {
+            Vec::new()
+        }
     }
 
     /// Returns the changes of the template and the configuration of the finding's own workload.
@@ -171,9 +240,11 @@ impl<'s, 'a> Search<'s, 'a> {
         let mut config = UsedConfig::default();
         if depends_on_config(self.finding.cause) {
             config = UsedConfig::of(self.index, workload, self.finding.cause);
-            config
-                .changes
-                .retain(|change| change.time.is_some_and(|time| self.is_untested_config(workload, time)));
+            config.changes.retain(|change| {
+                change
+                    .time
+                    .is_some_and(|time| self.onset.follows_config(workload, time))
+            });
             config.changes.sort_by_key(|change| Reverse(change.time));
         }
         let fix = match history::outdated_pod(self.index, workload, self.finding) {
@@ -201,19 +272,14 @@ impl<'s, 'a> Search<'s, 'a> {
         config: &UsedConfig,
     ) -> Vec<Remedy> {
         let position = suspected.map(|comparison| comparison.position);
-        let revisions = Revisions::of(self.index, self.finding, workload);
-        revisions.map_or_else(Vec::new, |revisions| revisions.rollbacks(position, self.onset, config))
-    }
-
-    /// Returns whether configuration from a time can be the reason. Pods read it when they start,
-    /// which can be long after its change.
-    fn is_untested_config(&self, workload: &Workload<'_>, time: Timestamp) -> bool {
-        let has_worked = |pod: &&Pod| {
-            let start = created(&pod.metadata).filter(|start| *start > time);
-            start.is_some_and(|start| is_ready(pod) || start < self.onset.minus(MAX_DELAY))
+        let Some(revisions) = Revisions::of(self.index, self.finding, workload) else {
+            return Vec::new();
         };
-        self.onset.follows(time, MAX_DELAY)
-            || (self.onset.follows(time, MAX_CHANGE_AGE) && !workload.pods.iter().any(has_worked))
+        let strategy = self.recall().strategy(workload);
+        let rollbacks = revisions.rollbacks(position, self.onset, config).into_iter();
+        rollbacks
+            .flat_map(|rollback| revisions.narrow(rollback, &strategy))
+            .collect()
     }
 
     /// Returns the changes of another workload's template on which the cause depends.
@@ -256,15 +322,10 @@ impl<'s, 'a> Search<'s, 'a> {
         }
         related.extend(self.affected().iter().cloned());
         related.remove(resource);
-        let limit = if has_direct_fields(finding.cause) {
-            MAX_RELATED_OBJECTS
-        } else {
-            0
-        };
         related
             .into_iter()
             .filter_map(move |other| index.workload(&other))
-            .take(limit)
+            .take(MAX_RELATED_OBJECTS)
     }
 
     fn affected(&self) -> &'s [ResourceRef] {

@@ -12,6 +12,12 @@ pub(super) enum Relevance {
     Direct,
 }
 
+impl Relevance {
+    pub(super) fn if_named(is_named: bool) -> Self {
+        if is_named { Self::Direct } else { Self::Possible }
+    }
+}
+
 /// Stands for whole containers or init containers that were added or removed.
 const CONTAINERS: &str = "whole containers";
 /// Stands for the registry in the name of an image.
@@ -240,6 +246,30 @@ pub(super) fn relevance(finding: &Finding, change: &Change) -> Relevance {
     } else {
         Relevance::Possible
     }
+}
+
+/// Returns whether a change can lead to a cause, given that the problem began with its rollout.
+pub(super) fn can_explain(finding: &Finding, change: &Change) -> bool {
+    use Cause::*;
+    let touches = |names: &[&str]| path::field_names(&change.field).any(|name| names.contains(&name));
+    let last = path::field_names(&change.field).last().unwrap_or_default();
+    relevance(finding, change) > Relevance::Unrelated
+        || match finding.cause {
+            UnknownCause | RolloutStuck | PodRejected | Unschedulable | NodeNetworkUnavailable => true,
+            // The nodes still have the earlier image.
+            RegistryUnreachable | ImagePullRateLimited | ImagePullUnauthorized => {
+                matches!(last, "image" | "imagePullPolicy" | "containers" | "initContainers")
+            }
+            CommandNotFound
+            | InvalidSecurityContext
+            | VolumePermissionDenied
+            | VolumeMountFailed
+            | DiskFull
+            | PortConflict
+            | DNSResolutionFailed => touches(&["containers", "initContainers", "securityContext"]),
+            VolumeTooSmall | VolumeAccessModeMismatch | VolumeSelectorMismatch => touches(&["volumes"]),
+            _ => false,
+        }
 }
 
 /// Returns whether a change concerns a part of a path. `names` is the path without list items.

@@ -12,10 +12,10 @@ use super::{
     diff::diff,
     history::PROVEN_AFTER,
     managers::last_write,
-    path,
     period::{MAX_CHANGE_AGE, Onset},
-    relevance::{Relevance, relevance},
+    relevance::{can_explain, relevance},
     revisions::{self, Revision},
+    smallest,
 };
 use crate::{
     Cause, Finding, Remedy,
@@ -106,6 +106,25 @@ impl<'r, 'a> Revisions<'r, 'a> {
         let is_cause = self.index.age(rollout) <= MAX_CHANGE_AGE
             && last_write("Service", &service.metadata).is_none_or(|written| written <= rollout);
         self.rollback(position).filter(|_| is_cause)
+    }
+
+    /// Returns the reverts of single fields that come before a rollback, and then the rollback.
+    /// `strategy` has the changes outside of the template that each of them also sets back.
+    pub(super) fn narrow(&self, rollback: Remedy, strategy: &[&Change]) -> Vec<Remedy> {
+        let position = self.list.iter().position(|earlier| match &rollback {
+            Remedy::Rollback { revision, .. } => earlier.number == Some(*revision),
+            Remedy::RestoreJob { job, .. } => earlier.name == job,
+            _ => false,
+        });
+        let mut changes = position.map_or_else(Vec::new, |position| self.changes(position, &self.current));
+        for change in changes.iter_mut().filter(|_| self.workload.is_batch()) {
+            change.field.insert_str(0, "spec.jobTemplate.");
+        }
+        let mut parts = smallest::of_template(self.finding, &changes);
+        let revert = |part: Vec<&Change>| smallest::revert(&[part.as_slice(), strategy].concat(), Vec::new());
+        let whole = parts.pop().filter(|_| !strategy.is_empty()).and_then(revert);
+        let narrower = parts.into_iter().filter_map(revert);
+        narrower.chain([whole.unwrap_or(rollback)]).collect()
     }
 
     /// Returns whether the template has other labels than the newest revision.
@@ -238,30 +257,6 @@ impl<'r, 'a> Revisions<'r, 'a> {
             subject: "activeDeadlineSeconds".into(),
         })
     }
-}
-
-/// Returns whether a change can lead to a cause, given that the problem began with its rollout.
-fn can_explain(finding: &Finding, change: &Change) -> bool {
-    use Cause::*;
-    let touches = |names: &[&str]| path::field_names(&change.field).any(|name| names.contains(&name));
-    let last = path::field_names(&change.field).last().unwrap_or_default();
-    relevance(finding, change) > Relevance::Unrelated
-        || match finding.cause {
-            UnknownCause | RolloutStuck | PodRejected | Unschedulable | NodeNetworkUnavailable => true,
-            // The nodes still have the earlier image.
-            RegistryUnreachable | ImagePullRateLimited | ImagePullUnauthorized => {
-                matches!(last, "image" | "imagePullPolicy" | "containers" | "initContainers")
-            }
-            CommandNotFound
-            | InvalidSecurityContext
-            | VolumePermissionDenied
-            | VolumeMountFailed
-            | DiskFull
-            | PortConflict
-            | DNSResolutionFailed => touches(&["containers", "initContainers", "securityContext"]),
-            VolumeTooSmall | VolumeAccessModeMismatch | VolumeSelectorMismatch => touches(&["volumes"]),
-            _ => false,
-        }
 }
 
 /// Returns whether a pod had a failure after the last start of a container.

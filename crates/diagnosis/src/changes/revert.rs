@@ -1,11 +1,12 @@
 //! Chooses the earlier values of fields that can end a problem.
 
 use super::{
-    Change,
+    CREATED, Change, DELETED,
     history::PROVEN_AFTER,
     path,
     period::{MAX_DELAY, Onset},
     relevance::{Relevance, mentions},
+    smallest,
 };
 use crate::{
     Cause, FIELD_MANAGER, Finding, Remedy, event::event_time, index::Index, quantity, rules, workload::Workload,
@@ -33,20 +34,13 @@ pub(super) fn of_update(index: &Index<'_>, finding: &Finding, rated: &[(Relevanc
     let update = candidates
         .iter()
         .filter(|(relevance, change)| relevance == fit && change.resource == best.resource && change.time == best.time);
-    let mut fields: Vec<_> = update
-        .filter_map(|(_, change)| Some((change.field.clone(), change.earlier.clone()?)))
-        .collect();
-    fields.sort_by(|one, other| one.0.cmp(&other.0));
-    fields.dedup();
+    let mut update: Vec<_> = update.map(|(_, change)| change).collect();
+    update.insert(0, best);
     let is_doubtful = history(index, best).nth(1).is_some_and(|before| {
         let times = before.time.zip(best.time);
         times.is_some_and(|(before, time)| time.duration_since(before) < PROVEN_AFTER)
     });
-    let remedy = Remedy::Revert {
-        resource: best.resource.clone(),
-        fields,
-        subject: best.subject(),
-    };
+    let remedy = smallest::revert(&update, Vec::new())?;
     Some(Revert { remedy, is_doubtful })
 }
 
@@ -58,7 +52,12 @@ fn history<'i>(index: &'i Index<'_>, change: &'i Change) -> impl Iterator<Item =
 
 /// Returns whether the value of a change still stands, and was not set by a fix.
 fn still_stands(index: &Index<'_>, change: &Change) -> bool {
-    change.manager.as_deref() != Some(FIELD_MANAGER) && history(index, change).next() == Some(change)
+    let mut observed = index.cluster.observed_changes.iter();
+    let last = observed.rfind(|other| other.resource == change.resource);
+    change.manager.as_deref() != Some(FIELD_MANAGER)
+        && ![CREATED, DELETED].contains(&change.field.as_str())
+        && last.is_none_or(|last| last.field != DELETED)
+        && history(index, change).next().is_none_or(|newest| newest == change)
 }
 
 /// Returns whether a change has the direction and the object that lead to a problem.
@@ -78,6 +77,8 @@ fn is_harmful(index: &Index<'_>, finding: &Finding, relevance: Relevance, change
         }
         "Service" | "NetworkPolicy" if !is_own => is_recent && is_named() && finding.resource.kind != "Service",
         "NetworkPolicy" => is_recent,
+        "Service" if matches!(finding.cause, Cause::RequestsFail | Cause::SlowResponses) => is_recent,
+        _ if !change.resource.group.is_empty() => false,
         // Replicas have a remedy of their own.
         _ => is_direct && is_own && change.field != REPLICAS,
     }
@@ -94,10 +95,16 @@ pub(super) fn of_replicas(
     use Cause::*;
     let resource = &workload.resource;
     let mut observed = index.cluster.observed_changes.iter();
-    let change = observed.rfind(|change| change.resource == *resource && change.field == REPLICAS);
+    let is_scaling = |change: &&Change| change.resource == *resource && change.field == REPLICAS;
+    let mut drifted = index.cluster.drifts.iter().flat_map(|drift| &drift.changes);
+    let declared = drifted.find(is_scaling).filter(|_| finding.cause == ScaledToZero);
+    let change = observed.rfind(is_scaling).or(declared);
     let (earlier, time) = match change {
         Some(change) if change.manager.as_deref() == Some(FIELD_MANAGER) => return None,
-        Some(change) => (change.earlier.as_ref()?.as_i64()?.try_into().ok()?, change.time?),
+        Some(change) => (
+            change.earlier.as_ref()?.as_i64()?.try_into().ok()?,
+            change.time.unwrap_or(index.now),
+        ),
         None if finding.cause == ScaledToZero => return None,
         None => last_scale_up(index, workload)?,
     };

@@ -10,7 +10,7 @@ use super::{
     relevance::relevance,
 };
 use crate::{
-    Finding, Fix, ResourceRef,
+    Finding, Fix, Remedy, ResourceRef,
     index::Index,
     metadata::{controller, name, namespaced_name},
     workload::Workload,
@@ -80,6 +80,40 @@ pub(super) fn advise(
         &format!("Rollback{}", resource.kind),
         [("toRevision", &revision.to_string())],
     ))
+}
+
+/// Returns the fix that says what the first remedy does. `advised` is the result of [`advise`].
+pub(super) fn describe(finding: &Finding, remedy: Option<&Remedy>, advised: Option<Fix>) -> Option<Fix> {
+    let (advice, restarts) = match remedy {
+        _ if advised.as_ref().is_some_and(|fix| fix.params.contains_key("pod")) => return advised,
+        Some(Remedy::Revert {
+            resource,
+            subject,
+            restarts,
+            ..
+        }) => {
+            let object = (*resource != finding.resource).then(|| format!(" of {resource}"));
+            let advice = format!("Undo the change of the {subject}{}.", object.unwrap_or_default());
+            let keeps_pod = resource.kind == "StatefulSet";
+            let deletion =
+                keeps_pod.then(|| "Then delete pods that are not ready, which the StatefulSet keeps.".into());
+            let advice = join([advice, deletion.unwrap_or_default()]);
+            (advice, restarts.as_slice())
+        }
+        Some(Remedy::Recreate { resource, restarts, .. }) => (
+            format!("Create {resource} again, which was deleted."),
+            restarts.as_slice(),
+        ),
+        Some(Remedy::Delete { resource }) => {
+            let advice = format!("Delete {resource}, unless it is intended. The problem began after its creation.");
+            (advice, &[][..])
+        }
+        _ => return advised,
+    };
+    let restart = names(restarts.iter()).map(|names| format!("Then restart {names}."));
+    let alternative = finding.fix.as_ref().map(|own| format!("Otherwise: {}", own.text));
+    let sentences = [advice, restart.unwrap_or_default(), alternative.unwrap_or_default()];
+    Some(Fix::new(join(sentences)))
 }
 
 /// Returns the fix for a pod of a StatefulSet that blocks the rollout of a corrected template.

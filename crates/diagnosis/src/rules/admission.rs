@@ -1,5 +1,8 @@
 //! Pods that the API server refuses to create.
 
+mod accounts;
+mod resources;
+
 use foldhash::HashMap;
 use jiff::Timestamp;
 use k8s_openapi::api::{batch::v1::Job, core::v1::Event};
@@ -7,11 +10,10 @@ use k8s_openapi::api::{batch::v1::Job, core::v1::Event};
 use super::explanation::{between, look_up};
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef,
-    address::is_similar,
     event::{event_evidence, event_time, first_time},
     index::Index,
     job::wants_pods,
-    metadata::{name, namespace},
+    metadata::name,
     workload::Workload,
 };
 
@@ -197,7 +199,7 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<
         return None;
     }
     if let Some((_, quota)) = message.split_once("exceeded quota: ") {
-        return Some(explain_quota(workload, quota));
+        return Some(explain_quota(index, workload, quota));
     }
     if let Some((_, scopes)) = message.split_once("insufficient quota to match these scopes: ") {
         return Some(explain_scopes(workload, scopes));
@@ -211,24 +213,7 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<
     let resource = &workload.resource;
     let reason = reason(message);
     let (detail, fix) = match cause {
-        Cause::ServiceAccountMissing => {
-            let account = message.split("service account ").nth(1).unwrap_or_default();
-            let account = account.split(':').next().unwrap_or_default();
-            let account = account.rsplit('/').next().unwrap_or_default();
-            let detail = format!("The pods use the service account {account}, which does not exist.");
-            let mut accounts = index.cluster.service_accounts.iter().map(|account| &account.metadata);
-            let similar = accounts
-                .find(|other| namespace(other) == resource.namespace && is_similar(name(other), account))
-                .map(|other| format!("{detail} {} has a similar name.", name(other)));
-            let create = format!("kubectl -n {} create serviceaccount {account}", resource.namespace);
-            match similar {
-                Some(detail) => (
-                    detail,
-                    Fix::new("Correct serviceAccountName in the workload.").edit(resource),
-                ),
-                None => (detail, Fix::new("Create the service account.").command(create)),
-            }
-        }
+        Cause::ServiceAccountMissing => accounts::explain(index, resource, message),
         Cause::PodSecurityViolation if message.contains("security context constraint") => (
             format!(
                 "No security context constraint of the service account allows the pods{}.",
@@ -246,11 +231,15 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<
         ),
         Cause::AdmissionDenied if message.contains("failed quota: ") => (
             format!("A quota of the namespace allows only pods with requests or limits: {reason}."),
-            Fix::new("Set these resources in each container, or give them defaults with a LimitRange.").edit(resource),
+            Fix::new("Set these resources in each container, or give them defaults with a LimitRange.")
+                .edit(resource)
+                .remedies(resources::specify(index, workload, message)),
         ),
         Cause::LimitRangeViolation => (
             format!("The limits of the namespace do not allow the pods: {reason}."),
-            Fix::new("Correct the requests and limits of the containers.").edit(resource),
+            Fix::new("Correct the requests and limits of the containers.")
+                .edit(resource)
+                .remedies(resources::clamp(workload, message)),
         ),
         _ => (
             format!("The API server refuses to create the pods: {reason}."),
@@ -326,7 +315,7 @@ fn reason(message: &str) -> &str {
 }
 
 /// Explains an error such as `compute, requested: pods=1, used: pods=10, limited: pods=10`.
-fn explain_quota(workload: &Workload<'_>, quota: &str) -> Finding {
+fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Finding {
     // With several resources, the first one of each part is the same.
     let part = |start: &str| {
         let (_, part) = quota.split_once(start)?;
@@ -351,7 +340,11 @@ fn explain_quota(workload: &Workload<'_>, quota: &str) -> Finding {
         detail,
     )
     .affects([workload.resource.clone()])
-    .fix(Fix::new("Raise the quota, or lower the requests of the workloads.").inspect(command))
+    .fix(
+        Fix::new("Raise the quota, or lower the requests of the workloads.")
+            .inspect(command)
+            .remedies(resources::lower(index, workload, resource, limit)),
+    )
 }
 
 /// Explains an error such as `failed calling webhook "x": Post

@@ -3,11 +3,12 @@
 use k8s_openapi::api::{autoscaling::v2::HorizontalPodAutoscaler, policy::v1::PodDisruptionBudget};
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
     index::Index,
     metadata::{controller, namespace},
     node::is_cordoned,
     pod::node_name,
+    rules::patch,
     selector,
 };
 
@@ -104,6 +105,24 @@ fn explain_inactivity(reason: &str, autoscaler: &ResourceRef) -> (String, Fix) {
     }
 }
 
+/// Sets a request in the container that an error names, and in all others that lack it.
+fn add_requests(index: &Index<'_>, target: &ResourceRef, named: Option<&str>, resource: &str) -> Option<Remedy> {
+    let workload = index
+        .workload(target)
+        .filter(|_| matches!(resource, "cpu" | "memory"))?;
+    let others = workload.template?.spec.as_ref()?.containers.iter().filter(|container| {
+        let mut amounts = container
+            .resources
+            .iter()
+            .flat_map(|it| it.requests.iter().chain(&it.limits));
+        Some(container.name.as_str()) != named && !amounts.any(|amounts| amounts.contains_key(resource))
+    });
+    let names = others.map(|container| container.name.as_str()).chain(named);
+    let path = format!("resources.requests.{resource}");
+    let fields = names.map(|name| patch::field(workload, name, &path, patch::small_request(resource)));
+    patch::pod(workload, fields, "The autoscaler compares the use with the request.")
+}
+
 /// Returns the reason as the end of a sentence, a fix, and the objects that can be the root cause.
 fn explain_missing_metrics(index: &Index<'_>, message: &str, target: ResourceRef) -> (String, Fix, Vec<ResourceRef>) {
     // "missing request for cpu in container app of Pod checkout-7d4b-x2x7p". Older versions of
@@ -111,16 +130,10 @@ fn explain_missing_metrics(index: &Index<'_>, message: &str, target: ResourceRef
     if let Some((_, request)) = message.split_once("missing request for ") {
         let mut words = request.split(' ');
         let resource = words.next().unwrap_or_default();
-        let (container, option) = match words.nth(2) {
-            Some(name) => (format!("the container {name}"), format!(" -c {name}")),
-            None => ("a container".into(), String::new()),
-        };
-        let amount = if resource == "memory" { "128Mi" } else { "100m" };
-        let command = format!(
-            "kubectl set resources {}{option} --requests={resource}={amount}",
-            target.kubectl()
-        );
-        let fix = Fix::new("Set the request to the normal use of the container.").command(command);
+        let named = words.nth(2);
+        let container = named.map_or("a container".into(), |name| format!("the container {name}"));
+        let fix = Fix::new("Set the request to the normal use of the container.").edit(&target);
+        let fix = fix.remedies(add_requests(index, &target, named, resource));
         return (format!("{container} has no {resource} request"), fix, Vec::new());
     }
     if message.contains("pods.metrics.k8s.io") {

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use crate::{Cause, Finding, Fix, ResourceRef, pod_context::PodContext};
+use crate::{Cause, Finding, Fix, Remedy, ResourceRef, pod_context::PodContext};
 
 /// The most names that a sentence lists.
 const MAX_LISTED: usize = 5;
@@ -19,6 +19,11 @@ impl Explanation {
     pub(super) fn new(cause: Cause, detail: impl Into<String>, fix: Fix) -> Self {
         let detail = detail.into();
         Self { cause, detail, fix }
+    }
+
+    pub(super) fn remedies(mut self, remedies: impl IntoIterator<Item = Remedy>) -> Self {
+        self.fix.remedies.extend(remedies);
+        self
     }
 
     /// Creates the finding about the workload of a pod.

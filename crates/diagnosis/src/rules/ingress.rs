@@ -3,12 +3,9 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::networking::v1::{Ingress, IngressBackend};
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::{
-    patch,
-    services::{check_sync, similar_service},
-};
+use super::services::{check_sync, meant_service, offered_ports, similar_service};
 use crate::{
     Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
     index::Index,
@@ -73,13 +70,11 @@ fn check_class(index: &Index<'_>, ingress: &Ingress, controller_works: bool) -> 
     let names: Vec<_> = classes.iter().map(|class| name(&class.metadata)).collect();
     let fix = match names.as_slice() {
         [] => Fix::new("Install an Ingress controller. The cluster has no ingress class."),
-        [only] => Fix::new(format!("Set the ingressClassName of the Ingress to {only}."))
-            .command(patch::spec(&resource, json!({"ingressClassName": only})))
-            .remedy(Remedy::Correct {
-                resource: resource.clone(),
-                field: "spec.ingressClassName".into(),
-                value: json!(only),
-            }),
+        [only] => Fix::new(format!("Set the ingressClassName of the Ingress to {only}.")).remedies(Remedy::correct(
+            &resource,
+            [("spec.ingressClassName", json!(only))],
+            "The cluster has no other class.",
+        )),
         _ => Fix::new(format!(
             "Set the ingressClassName of the Ingress to one of {}.",
             names.join(", ")
@@ -94,11 +89,30 @@ fn check_backends(index: &Index<'_>, ingress: &Ingress) -> Option<Finding> {
         return None;
     }
     let spec = ingress.spec.as_ref()?;
-    let rules = spec.rules.iter().flatten().filter_map(|rule| rule.http.as_ref());
-    let paths = rules.flat_map(|http| &http.paths).map(|path| &path.backend);
-    let backends: Vec<_> = paths.chain(&spec.default_backend).collect();
-    let problem = |backend: &&IngressBackend| backend_problem(index, namespace(&ingress.metadata), backend);
-    let problems: Vec<_> = backends.iter().filter_map(problem).collect();
+    let rules = spec.rules.iter().flatten().enumerate();
+    let paths = rules.flat_map(|(position, rule)| {
+        let paths = rule.http.iter().flat_map(|http| &http.paths).enumerate();
+        paths.map(move |(at, path)| {
+            (
+                format!("spec.rules[{position}].http.paths[{at}].backend"),
+                &path.backend,
+            )
+        })
+    });
+    let default = spec
+        .default_backend
+        .iter()
+        .map(|backend| ("spec.defaultBackend".to_owned(), backend));
+    let (backends, place): (Vec<_>, _) = (paths.chain(default).collect(), namespace(&ingress.metadata));
+    let (problems, fields): (Vec<_>, Vec<_>) = backends
+        .iter()
+        .filter_map(|(path, backend)| {
+            Some((
+                backend_problem(index, place, backend)?,
+                correct_backend(index, place, path, backend),
+            ))
+        })
+        .unzip();
     let severity = if problems.len() == backends.len() {
         Severity::High
     } else {
@@ -106,8 +120,25 @@ fn check_backends(index: &Index<'_>, ingress: &Ingress) -> Option<Finding> {
     };
     let (detail, advice) = problems.into_iter().next()?;
     let resource = ResourceRef::of(ingress);
-    let fix = Fix::new(advice).edit(&resource);
+    let remedy = Remedy::correct(
+        &resource,
+        fields.into_iter().flatten(),
+        "Only this Service and port fit.",
+    );
+    let fix = Fix::new(advice).edit(&resource).remedies(remedy);
     Some(Finding::new(Cause::IngressBackendMissing, resource, severity, detail).fix(fix))
+}
+
+/// Returns the field that corrects the name or the port of a broken backend.
+fn correct_backend(index: &Index<'_>, place: &str, path: &str, backend: &IngressBackend) -> Option<(String, Value)> {
+    let backend = backend.service.as_ref()?;
+    let Some(service) = index.service(place, &backend.name) else {
+        let meant = meant_service(index, (place, &backend.name), backend.port.as_ref()?.number)?;
+        return Some((format!("{path}.service.name"), json!(meant)));
+    };
+    let mut ports = offered_ports(service);
+    let only = ports.next().filter(|_| ports.next().is_none())?;
+    Some((format!("{path}.service.port"), json!({"number": only.port})))
 }
 
 /// Returns the problem of a backend and the advice.

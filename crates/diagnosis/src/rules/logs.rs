@@ -14,7 +14,9 @@ mod network;
 mod peers;
 mod remedies;
 mod repeated;
+mod rights;
 mod sampled;
+mod sidecars;
 mod state;
 mod variables;
 

@@ -1,44 +1,81 @@
-//! Commands that change single fields of an object.
+//! Remedies that set fields of a pod template.
 
-use k8s_openapi::api::core::v1::Container;
-use serde_json::{Value, json};
+use k8s_openapi::api::core::v1::{Container, PodSpec};
+use serde_json::Value;
 
-use crate::{ResourceRef, workload::Workload};
+use crate::{Remedy, changes::earlier_specs, index::Index, workload::Workload};
 
-pub(super) fn edit(resource: &ResourceRef) -> String {
-    format!("kubectl edit {}", resource.kubectl())
-}
+/// A path in the specification of a pod, and its new value. Null removes the field.
+pub(super) type Field = (String, Value);
 
-/// Returns a strategic merge patch of the `spec` of an object.
-pub(super) fn spec(resource: &ResourceRef, fields: Value) -> String {
-    format!("kubectl patch {} -p '{}'", resource.kubectl(), json!({"spec": fields}))
-}
-
-/// Returns a patch of the pod template, or `kubectl edit` for kinds that cannot be patched so.
-pub(super) fn pod(workload: &Workload<'_>, fields: Value) -> String {
-    if workload.resource.has_rollouts() {
-        spec(&workload.resource, json!({"template": {"spec": fields}}))
-    } else {
-        edit(&workload.resource)
-    }
-}
-
-/// Returns a patch of a container of the pod template.
-pub(super) fn container(workload: &Workload<'_>, name: &str, mut fields: Value) -> String {
-    let template = workload.template.and_then(|template| template.spec.as_ref());
-    let has_name = |containers: &[Container]| containers.iter().any(|container| container.name == name);
-    let list = match template {
-        Some(spec) if has_name(&spec.containers) => "containers",
-        Some(spec) if spec.init_containers.as_deref().is_some_and(has_name) => "initContainers",
-        // A patch would add a second container beside the one that a webhook injects.
-        _ => return edit(&workload.resource),
+/// Returns the remedy that sets fields of the pods of a workload. None without fields.
+pub(super) fn pod(workload: &Workload<'_>, fields: impl IntoIterator<Item = Field>, reason: &str) -> Option<Remedy> {
+    let spec = match workload.resource.kind.as_str() {
+        "CronJob" => "spec.jobTemplate.spec.template.spec",
+        _ => "spec.template.spec",
     };
-    fields["name"] = name.into();
-    pod(workload, json!({list: [fields]}))
+    let fields = fields
+        .into_iter()
+        .map(|(path, value)| (format!("{spec}.{path}"), value));
+    Remedy::correct(&workload.resource, fields, reason)
 }
 
-/// Returns the command that sets a limit such as `memory=1Gi`.
-pub(super) fn limit(workload: &Workload<'_>, container: &str, limit: &str) -> String {
-    let resource = workload.resource.kubectl();
-    format!("kubectl set resources {resource} -c {container} --limits={limit}")
+pub(super) fn remove(workload: &Workload<'_>, path: &str, reason: &str) -> Option<Remedy> {
+    pod(workload, [(path.into(), Value::Null)], reason)
+}
+
+/// Returns a field of a container or an init container.
+pub(super) fn field(workload: &Workload<'_>, container: &str, path: &str, value: impl Into<Value>) -> Field {
+    let mut init = workload
+        .spec()
+        .into_iter()
+        .flat_map(|spec| spec.init_containers.iter().flatten());
+    let list = if init.any(|init| init.name == container) {
+        "initContainers"
+    } else {
+        "containers"
+    };
+    (format!("{list}[{container}].{path}"), value.into())
+}
+
+pub(super) fn limit(workload: &Workload<'_>, container: &str, resource: &str, amount: &str) -> Option<Remedy> {
+    let limit = field(workload, container, &format!("resources.limits.{resource}"), amount);
+    pod(
+        workload,
+        [limit],
+        &format!("The container {container} needs more {resource} than its limit."),
+    )
+}
+
+/// Returns the request for a container whose use is not known.
+pub(super) fn small_request(resource: &str) -> &'static str {
+    if resource == "cpu" { "100m" } else { "128Mi" }
+}
+
+/// Returns whether a workload runs another program than before. A Service or a probe that follows
+/// the new program would hide that the old one is gone.
+pub(super) fn has_new_program<'a>(index: &Index<'a>, workload: &Workload<'a>) -> bool {
+    fn program(container: &Container) -> impl PartialEq {
+        (image_name(container), &container.command, &container.args)
+    }
+    let differs = |(old, new): (PodSpec, &PodSpec)| {
+        let mut pairs = old.containers.iter().zip(&new.containers);
+        pairs.any(|(old, new)| program(old) != program(new))
+    };
+    let drifted = index.cluster.drifts.iter().flat_map(|drift| &drift.changes);
+    let mut own = drifted.filter(|change| change.resource == workload.resource);
+    earlier_specs(index, workload)
+        .next()
+        .zip(workload.spec())
+        .is_some_and(differs)
+        || own.any(|change| {
+            ["].image", "].command", "].args"]
+                .iter()
+                .any(|end| change.field.ends_with(end))
+        })
+}
+
+/// Returns the image of a container without registry, folders and version.
+pub(super) fn image_name(container: &Container) -> Option<&str> {
+    container.image.as_ref()?.rsplit('/').next()?.split([':', '@']).next()
 }

@@ -1,12 +1,12 @@
 //! Health checks that fail although the container runs.
 
+mod edits;
 mod failure;
 mod mistakes;
 pub(super) mod spec;
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Event, Probe};
-use serde_json::json;
 
 use self::{
     failure::{Failure, correct_application},
@@ -285,9 +285,13 @@ fn not_ready(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, age: Signe
     if age < delay {
         let seconds = delay.as_secs();
         let detail = format!("The readiness probe of the container {name} starts after {seconds} s. {impact}");
-        let fields = json!({"readinessProbe": {"initialDelaySeconds": 0}});
+        let field = patch::field(pod.workload, name, "readinessProbe.initialDelaySeconds", ());
         let fix = Fix::new("Remove the initial delay. The probe itself finds out when the container is ready.")
-            .command(patch::container(pod.workload, name, fields));
+            .remedies(patch::pod(
+                pod.workload,
+                [field],
+                "The delay keeps a running container from serving.",
+            ));
         let setting = Evidence::new("readiness probe", format!("initialDelaySeconds: {seconds}"), None);
         let finding = pod.finding(Cause::ReadinessProbeTiming, detail);
         return finding.confidence(CERTAIN).evidence([setting]).fix(fix);

@@ -6,9 +6,10 @@ mod unobserved;
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Event};
 
 use self::dependents::Dependents;
+pub(crate) use self::dependents::ingress_backends;
 use super::fallback::{self, Shortfall};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
     event::{event_evidence, event_time},
     index::Index,
     metadata::{controller, name},
@@ -100,14 +101,20 @@ fn check_scale<'i, 'a>(
     let previous = event
         .and_then(previous_replicas)
         .or_else(|| stopped_ordinals(index, &resource));
-    let replicas = previous.unwrap_or(1).to_string();
+    let replicas = previous.and_then(|count| i32::try_from(count).ok()).unwrap_or(1);
     let detail = format!(
         "{} has no pods, because the replicas were set to 0. {usage}",
         ResourceRef::of(**service)
     );
     let fix = Fix::new("Scale up, if this is not deliberate.")
-        .command(format!("kubectl scale {} --replicas={replicas}", resource.kubectl()))
-        .action(&format!("Scale{}", resource.kind), [("replicas", &replicas)]);
+        .remedies([Remedy::Scale {
+            workload: resource.clone(),
+            replicas: replicas.try_into().unwrap_or(1),
+        }])
+        .action(
+            &format!("Scale{}", resource.kind),
+            [("replicas", &replicas.to_string())],
+        );
     Some(
         Finding::new(Cause::ScaledToZero, resource, severity, detail)
             .since(event.and_then(event_time))

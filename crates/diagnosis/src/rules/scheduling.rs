@@ -3,6 +3,7 @@
 mod autoscaler;
 mod capacity;
 mod device_plugin;
+mod edits;
 mod fit;
 mod labels;
 mod message;

@@ -5,6 +5,7 @@ mod clients;
 mod listeners;
 mod policies;
 mod ports;
+mod resolvers;
 mod selectors;
 
 use std::cmp::Reverse;
@@ -16,9 +17,10 @@ use k8s_openapi::{
 
 pub(crate) use self::{
     balancers::check_sync,
-    clients::{dependencies, explain_address, named_service, similar_service},
-    listeners::containers_to_confirm,
+    clients::{dependencies, explain_address, meant_service, named_service, similar_service},
+    listeners::{containers_to_confirm, mentions_port},
     policies::{blocked_dns, blocking_policy},
+    resolvers::use_cluster_dns,
 };
 use crate::{
     Finding, Severity,

@@ -25,7 +25,7 @@ use crate::{
 const ASSUMED_CLAIM_BYTES: i64 = 1 << 30;
 
 /// Returns the names of the claims that a pod uses.
-fn claim_names(pod: &Pod) -> impl Iterator<Item = String> {
+pub(super) fn claim_names(pod: &Pod) -> impl Iterator<Item = String> {
     let volumes = pod.spec.as_ref().and_then(|spec| spec.volumes.as_deref());
     volumes.unwrap_or_default().iter().filter_map(|volume| {
         let claim = volume.persistent_volume_claim.as_ref();
@@ -73,8 +73,10 @@ pub(super) fn check_claims(pod: &PodContext<'_, '_>, message: &str) -> Option<Fi
 fn missing_claim(pod: &PodContext<'_, '_>, claim: &ResourceRef) -> Finding {
     let ResourceRef { namespace, name, .. } = claim;
     let detail = format!("The claim {name} does not exist.");
+    let renames = super::names::of_object(pod, claim);
     let mut resources = [("persistentvolumeclaims", 1), ("requests.storage", ASSUMED_CLAIM_BYTES)].into_iter();
     if let Some(quota) = resources.find_map(|(resource, needed)| pod.index.exhausted_quota(namespace, resource, needed))
+        && renames.is_empty()
     {
         let detail = format!("{detail} The quota {quota} allows no more storage.");
         let resource = ResourceRef::new("Namespace", "", namespace);
@@ -87,7 +89,8 @@ fn missing_claim(pod: &PodContext<'_, '_>, claim: &ResourceRef) -> Finding {
     let fix = Fix::new(format!(
         "Create the claim {name}, or correct claimName in the workload."
     ))
-    .inspect(format!("kubectl -n {namespace} get persistentvolumeclaims"));
+    .inspect(format!("kubectl -n {namespace} get persistentvolumeclaims"))
+    .remedies(renames);
     Explanation::new(Cause::VolumeMountFailed, detail, fix).report(pod)
 }
 

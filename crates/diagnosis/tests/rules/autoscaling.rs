@@ -16,6 +16,11 @@ status:
     )
 }
 
+const TARGET: &str = "---
+kind: Deployment
+metadata: {name: web, namespace: shop}
+spec: {template: {spec: {containers: [{name: app}]}}}
+status: {readyReplicas: 1}";
 const REPLICAS: &str = "minReplicas: 2, maxReplicas: 5";
 const AT_MAXIMUM: &str = "type: ScalingLimited, status: 'True', reason: TooManyReplicas, message: the desired replica count is more than the maximum replica count";
 
@@ -33,7 +38,7 @@ fn missing_metrics_are_reported() {
         ),
         (
             "failed to get cpu utilization: missing request for cpu",
-            "kubectl set resources -n shop deployment/web --requests=cpu=100m",
+            "kubectl set resources -n shop deployment/web -c app --requests=cpu=100m",
         ),
         (
             "failed to get cpu utilization: unable to get metrics for resource cpu: unable to fetch metrics from resource metrics API: the server could not find the requested resource (get pods.metrics.k8s.io)",
@@ -44,7 +49,7 @@ fn missing_metrics_are_reported() {
             "kubectl describe -n shop deployment/web",
         ),
     ] {
-        let yaml = autoscaler(REPLICAS, &no_metrics(error), "11:00:00");
+        let yaml = autoscaler(REPLICAS, &no_metrics(error), "11:00:00") + TARGET;
         let finding = assert_cause(&yaml, "web", Cause::AutoscalerMetricsUnavailable);
         assert_eq!(finding.severity, Severity::Medium);
         assert_eq!(finding.fix.unwrap().command.unwrap(), command);

@@ -32,7 +32,13 @@ fn assert_listens_on_8080(container: &str, log: &[&str]) {
         .first()
         .unwrap_or_else(|| panic!("no finding: {container} {log:?}"));
     assert_eq!(finding.cause, Cause::ServicePortMismatch);
-    assert_eq!(patch_of(finding), json!({"ports": [{"port": 80, "targetPort": 8080}]}));
+    crate::assert_says(finding, &["targetPort of port 80 of the Service to 8080"]);
+    // A port that only a log or a setting names can be that of the wrong program.
+    if container.contains("readinessProbe") && !container.contains("containerPort") {
+        assert_eq!(patch_of(finding), json!({"ports": [{"port": 80, "targetPort": 8080}]}));
+    } else {
+        assert_eq!(finding.remedies, []);
+    }
     assert!(finding.evidence[0].text.contains("8080"), "{finding:#?}");
 }
 

@@ -4,6 +4,7 @@
 
 mod admission;
 mod advice;
+mod agreement;
 mod autoscaling;
 mod balancers;
 mod certificates;
@@ -15,6 +16,7 @@ mod coverage;
 mod custom;
 mod deletion;
 mod distributions;
+mod edits;
 mod evictions;
 mod fallback;
 mod files;

@@ -14,6 +14,9 @@ pub(crate) fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     }
     let [complete, trimmed] = [cluster, &trimmer.0].map(|cluster| opsdeck_diagnosis::diagnose(cluster, now));
     assert_eq!(complete.findings, trimmed.findings, "a rule reads a trimmed field");
+    for finding in &complete.findings {
+        crate::agreement::check(finding, cluster);
+    }
     complete
 }
 

@@ -129,17 +129,16 @@ impl<'a> Incident<'a> {
         let is_current = self.observed.is_some_and(|observed| Some(observed.time) > last_end);
         let is_detected = |issue: &Issue| issue.status.as_ref().is_some_and(|status| status.detected_at.is_some());
         let is_ready = (self.issue).is_some_and(|issue| is_detected(issue) && is_open(issue));
-        if !is_current || !is_ready || self.is_escalated() {
+        if !is_current || !is_ready {
             return Vec::new();
         }
         let found = self.finding_with_proposals().into_iter();
         let found = found.filter(|_| self.issue.is_some_and(origin::is_diagnosed));
         let rollback = self.alerted_workload().and_then(|workload| workload.rollback.as_ref());
         let rollback = rollback.filter(|_| self.rests_on_firing_alert());
-        let all = found
-            .flat_map(|(_, proposals)| proposals)
-            .chain(rollback)
-            .map(from_rules);
+        let new = found.flat_map(|(_, proposals)| proposals).chain(rollback);
+        let new = new.filter(|_| !self.is_escalated()).map(from_rules);
+        let all = self.alternatives().iter().cloned().chain(new);
         all.filter(|proposal| self.is_in_scope(proposal) && !self.is_ruled_out(proposal))
             .collect()
     }
@@ -149,18 +148,14 @@ impl<'a> Incident<'a> {
         self.earlier().any(is_turned_down)
     }
 
-    /// Returns whether the same change was rejected or has not helped. The number of a revision
-    /// changes with each rollback, so the actions do not tell.
+    /// Returns whether the same change was rejected or has not helped.
     pub fn is_change_ruled_out(&self, fix: &PreparedFix) -> bool {
-        let effect = |fix: &PreparedFix| {
-            let first = fix.operations.first();
-            first.map(|operation| (operation.object.clone(), operation.request.clone()))
-        };
         let mut earlier = self.earlier().filter(|record| is_turned_down(record));
-        earlier.any(|record| record.fix().is_some_and(|other| effect(other) == effect(fix)))
+        earlier.any(|record| record.fix().is_some_and(|other| other.is_same_change(fix)))
     }
 
-    /// Returns whether the target is in the namespace of the incident, or is its node.
+    /// Returns whether the target is in the namespace of the incident, is its node, or is the
+    /// choice of the rules.
     ///
     /// Whoever may write in another namespace than Opsdeck's cannot choose a node: neither with an
     /// Issue about it, nor with a plan.
@@ -176,9 +171,14 @@ impl<'a> Incident<'a> {
         let is_own_node = self.issue.is_some_and(|issue| IncidentRef::of(issue).is_about(target))
             || is_from_rules(proposal)
             || self.plans().any(|plan| is_from_rules(&plan.record.proposal));
+        // An Issue in Opsdeck's namespace about another one would avoid the policies of that one.
+        let avoids_policies = !target.namespace.is_empty()
+            && self
+                .issue
+                .is_none_or(|issue| issue.spec.resource.namespace == target.namespace);
         match target.kind.as_str() {
             "Node" => target.namespace.is_empty() && is_own_node,
-            _ => target.namespace == self.namespace,
+            _ => target.namespace == self.namespace || (proposal.origin == Origin::Rules && !avoids_policies),
         }
     }
 
@@ -273,10 +273,11 @@ impl<'a> Incident<'a> {
         let has_same_cause = found().any(|(finding, proposals)| {
             proposals.is_empty() && record.incident.cause.as_deref() == Some(finding.cause.name())
         });
+        let is_kept = self.alternatives().iter().any(|other| other.is_same(&record.proposal));
         let mut unsettled = observed.diagnosis.unsettled.iter();
         if proposals.any(|proposal| from_rules(proposal).is_same(&record.proposal)) {
             Presence::Confirmed
-        } else if has_same_cause || unsettled.any(|finding| record.incident.is_about(&finding.resource)) {
+        } else if has_same_cause || is_kept || unsettled.any(|finding| record.incident.is_about(&finding.resource)) {
             Presence::Unconfirmed
         } else if found().next().is_some() {
             Presence::OtherRemedy

@@ -8,7 +8,7 @@ use opsdeck_remediation::actions::{self, MAX_ACTIONS};
 use opsdeck_resources::{Action, Invalid, Issue, IssueState, Runbook, StringMap, Typed as _};
 
 /// The actions are stored in the record and in the spec of the plan.
-const MAX_PARAM_BYTES: usize = 32 * 1024;
+pub(super) const MAX_PARAM_BYTES: usize = 32 * 1024;
 /// Each proposal is stored and tells the approvers, and an agent can get into a loop.
 const MAX_AGENT_PROPOSALS: usize = 20;
 
@@ -76,6 +76,7 @@ pub fn by_person<'a>(
 pub fn notice(incident: &Incident<'_>) -> Option<String> {
     let issue = incident.issue?;
     let is_escalated = (issue.status.as_ref()).is_some_and(|status| status.state == IssueState::Escalated);
+    let is_escalated = is_escalated && incident.plans().all(|plan| plan.record.has_ended());
     freeze_of(&incident.freezes, incident.namespace)
         .or_else(|| is_escalated.then(|| ESCALATED.to_owned()))
         .or_else(|| incident.settings.obstacle(&IncidentRef::of(issue).problem))
@@ -150,7 +151,8 @@ fn target(body: &ProposalBody, actions: &[Action], incident: &Incident<'_>) -> O
         return Some(ResourceRef::new(&given.kind, namespace, &given.name));
     }
     let first_type = |actions: &[Action]| actions.first().map(|action| action.action.clone());
-    let mut earlier = incident.plans().rev().map(|plan| &plan.record.proposal);
+    let earlier = incident.plans().rev().map(|plan| &plan.record.proposal);
+    let mut earlier = earlier.filter(|it| it.target.namespace == incident.namespace || it.target.kind == "Node");
     let original =
         earlier.find(|other| other.origin == Origin::Rules && first_type(&other.actions) == first_type(actions));
     (original.map(|original| original.target.clone())).or_else(|| Some(IncidentRef::of(incident.issue?).problem))

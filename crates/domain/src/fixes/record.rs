@@ -35,6 +35,9 @@ pub struct Plan {
 pub struct FixRecord {
     pub incident: IncidentRef,
     pub proposal: Proposed,
+    /// The next proposals of the rules. After an undo, the diagnosis may no longer find them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub alternatives: Vec<Proposed>,
     pub proposed_at: Timestamp,
     pub state: FixState,
     /// The present step, the result, or the reason of a refusal.
@@ -176,6 +179,9 @@ pub enum StepKind {
 impl FixRecord {
     /// Returns the visibility of a fix, which names its problem and every object that it changes.
     pub fn visibility(&self) -> Visibility {
+        if self.is_outside() {
+            return Visibility::cluster();
+        }
         let (problem, target) = (&self.incident.problem, &self.proposal.target);
         let operations = self.change.iter().flat_map(|change| &change.fix.operations);
         (operations.map(|operation| Visibility::namespace(&operation.object.namespace)))
@@ -184,10 +190,18 @@ impl FixRecord {
             .unwrap_or_default()
     }
 
+    /// Returns whether the target is cluster-scoped, or in another namespace than the problem.
+    pub fn is_outside(&self) -> bool {
+        let (problem, namespace) = (&self.incident.problem, &self.proposal.target.namespace);
+        let own = Visibility::of_object(&problem.kind, &problem.namespace, &problem.name);
+        namespace.is_empty() || own.as_key() != namespace
+    }
+
     pub fn new(incident: IncidentRef, proposal: Proposed, now: Timestamp) -> Self {
         Self {
             incident,
             proposal,
+            alternatives: Vec::new(),
             proposed_at: now,
             state: FixState::Preparing,
             message: "Opsdeck is computing the change.".into(),

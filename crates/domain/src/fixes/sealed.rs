@@ -3,11 +3,12 @@
 //! The annotation then holds an outline of the record, which is enough for lists and messages, and
 //! the values as encrypted text.
 
-use super::{Execution, FixRecord, view};
+use super::{Execution, FixRecord, Origin, Proposed, view};
 use crate::{
     cipher::Cipher,
     masking::MASK,
     stored::{RecordKind, WriteError},
+    visibility::changes_node,
 };
 use opsdeck_remediation::{FieldChange, Operation, PathSegment, PreparedFix, Request, actions};
 use opsdeck_resources::Action;
@@ -25,6 +26,8 @@ const PUBLIC_FIELDS: [&str; 3] = ["image", "kubectl.kubernetes.io/restartedAt", 
 #[derive(Deserialize, Serialize)]
 struct Values {
     actions: Vec<Action>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    alternatives: Vec<Proposed>,
     change: Option<PreparedFix>,
     undo: Option<PreparedFix>,
 }
@@ -32,6 +35,13 @@ struct Values {
 /// Returns whether a record has a text that could be a credential, recognized or not. Other records
 /// stay in clear, so that a replica of the previous release can continue them.
 pub(super) fn has_values(record: &FixRecord) -> bool {
+    let mut alternatives = record.alternatives.iter().flat_map(|proposal| &proposal.actions);
+    writes_values(record)
+        || alternatives.any(|action| action.params.contains_key("value"))
+        || stored_actions(record) != record.proposal.actions
+}
+
+fn writes_values(record: &FixRecord) -> bool {
     let is_public = |change: &FieldChange| {
         let is_public_key =
             |segment: &PathSegment| matches!(segment, PathSegment::Key(key) if PUBLIC_FIELDS.contains(&&**key));
@@ -42,18 +52,22 @@ pub(super) fn has_values(record: &FixRecord) -> bool {
     let has_values = |operation: &Operation| match &operation.request {
         Request::Patch { fields } => !fields.iter().chain(operation.stored_changes()).all(is_public),
         Request::Create { .. } => true,
-        Request::CopySecret { .. } | Request::Delete { .. } | Request::Evict | Request::Exec { .. } => false,
+        Request::Delete { .. } => operation.deleted.is_some(),
+        Request::CopySecret { .. } | Request::Evict | Request::Exec { .. } => false,
     };
     let mut fixes = record.change.iter().chain(&record.undo).map(|execution| &execution.fix);
     fixes.any(|fix| !fix.credentials.is_empty() || fix.operations.iter().any(has_values))
-        || stored_actions(record) != record.proposal.actions
+        // The plan is in the namespace of the incident, whose tenant may not read other objects.
+        || (record.is_outside() && !changes_node(&record.proposal.actions))
 }
 
 /// Returns the actions for the spec of the plan and for its request.
 pub(super) fn stored_actions(record: &FixRecord) -> Vec<Action> {
     let mut shown = view::actions(record);
-    // Only the dry run tells which texts are credentials of the object.
-    for action in shown.iter_mut().filter(|_| record.change.is_none()) {
+    // Only the dry run tells which texts are credentials of the object. The rules take their values
+    // from objects that a reader of the plan may have no right to read.
+    let is_hidden = record.change.is_none() || (record.proposal.origin == Origin::Rules && writes_values(record));
+    for action in shown.iter_mut().filter(|_| is_hidden) {
         let declared = actions::find(&action.action).map_or(&[][..], |spec| spec.params);
         for (name, value) in &mut action.params {
             if name == "value" || declared.iter().all(|param| param.name != name) {
@@ -73,6 +87,7 @@ pub(super) fn seal(record: &FixRecord, previous: Option<&str>, cipher: &Cipher) 
     }
     let values = Values {
         actions: record.proposal.actions.clone(),
+        alternatives: std::mem::take(&mut outline.alternatives),
         change: outline.change.as_mut().map(take_fix),
         undo: outline.undo.as_mut().map(take_fix),
     };
@@ -90,7 +105,7 @@ pub(super) fn open(mut record: FixRecord, cipher: &Cipher) -> Option<FixRecord> 
     };
     let json: Box<RawValue> = cipher.decrypt(PURPOSE, &sealed)?;
     let values = VALUES.decode(json.get()).ok()?;
-    record.proposal.actions = values.actions;
+    (record.proposal.actions, record.alternatives) = (values.actions, values.alternatives);
     for (execution, fix) in [(&mut record.change, values.change), (&mut record.undo, values.undo)] {
         if let Some(execution) = execution {
             execution.fix = fix?;

@@ -71,8 +71,11 @@ impl Settings {
 
     /// Tells why this fix is only suggested.
     pub fn obstacle_to(&self, fix: &PreparedFix) -> Option<String> {
+        let is_of_cluster = fix.target.namespace.is_empty() && fix.target.kind != "Node";
         let of_fix = match fix {
             _ if fix.rights > self.rights => Some(NEEDS_ALL_RIGHTS),
+            _ if is_of_cluster && !self.namespaces.is_empty() => Some(NEEDS_ALL_NAMESPACES),
+            _ if !fix.is_checked_by_server && !fix.target.group.is_empty() => Some(NEEDS_GROUP),
             _ if !fix.is_checked_by_server => Some(DRY_RUN_FORBIDDEN),
             _ => None,
         };
@@ -80,8 +83,12 @@ impl Settings {
     }
 }
 
-const NEEDS_ALL_RIGHTS: &str = "Opsdeck has no rights on nodes, configuration and commands in containers. To grant \
+pub(super) const NEEDS_ALL_RIGHTS: &str = "Opsdeck has no rights on nodes, configuration and commands in containers. To grant \
                                 them, set permissions.remediation in the Helm chart (--remediation) to all.";
+const NEEDS_ALL_NAMESPACES: &str = "Opsdeck changes this object only if it may apply fixes in all namespaces. Make \
+                                    the change yourself.";
+const NEEDS_GROUP: &str = "Opsdeck has no rights on this custom resource. To grant them, add its API group to \
+                           permissions.remediationGroups in the Helm chart.";
 const DRY_RUN_FORBIDDEN: &str = "The cluster does not allow Opsdeck to make this change. `opsdeck rbac \
                                  --remediation` prints the permissions that it needs.";
 

@@ -140,6 +140,11 @@ impl Signer {
         }
     }
 
+    /// Returns the cipher of the stored changes and healthy states, from which fixes are proposed.
+    pub fn memory_cipher(&self) -> Cipher {
+        Cipher::new(&self.0, "opsdeck memory", "shards")
+    }
+
     fn cipher(&self) -> Cipher {
         Cipher::new(&self.0, "opsdeck fixes", keys::FIX)
     }

@@ -58,7 +58,10 @@ impl FixRecord {
 
 /// The steps that make a record smaller, the most harmless first. None of them removes what is
 /// needed to approve, apply or undo the fix.
-pub(super) const SHRINKING_STEPS: [fn(&mut FixRecord); 3] = [drop_commands, shorten_history, drop_applied_diff];
+pub(super) const SHRINKING_STEPS: [fn(&mut FixRecord); 4] =
+    [drop_commands, shorten_history, drop_applied_diff, |record| {
+        record.alternatives.clear()
+    }];
 
 fn drop_commands(record: &mut FixRecord) {
     for execution in record.change.iter_mut().chain(&mut record.undo) {

@@ -37,7 +37,8 @@ impl Incident<'_> {
         // 0.9 as f32 is less than the 0.9 of a policy.
         let confidence = (self.finding()).map_or(0.0, |found| (f64::from(found.confidence) * 100.0).round() / 100.0);
         let success_rate = self.success_rate(&record.proposal);
-        let is_granted_by_mode = self.settings.mode == Mode::Auto && fix.risk != Risk::High;
+        let is_local = record.proposal.target.namespace == self.namespace;
+        let is_granted_by_mode = self.settings.mode == Mode::Auto && is_local && fix.risk != Risk::High;
         for (role, action, subject) in self.parts(record, fix) {
             let severities = &self.severities(subject, record);
             let evidence = Evidence {
@@ -99,7 +100,7 @@ impl Incident<'_> {
             "Pod" | "Job" if !is_other_job(object, fix) => target,
             _ => of_object(object),
         };
-        let problem = Some(of_resource(&record.incident.problem)).filter(|_| target.0 != "Node");
+        let problem = Some(of_resource(&record.incident.problem)).filter(|_| target.1 == self.namespace);
         let changed = fix.operations.iter().map(|operation| subject(&operation.object));
         let subjects: BTreeSet<_> = changed.chain([target]).chain(problem).collect();
         let named = original.proposal.actions.iter().flat_map(|action| {
@@ -210,5 +211,5 @@ fn of_issue(issue: &Issue) -> Subject<'_> {
 /// an alert, only the time speaks for the fix.
 fn may_be_automatic(record: &FixRecord, fix: &PreparedFix) -> bool {
     let is_reverted = fix.manager.as_ref().is_some_and(|manager| manager.tool != Tool::Helm);
-    record.proposal.origin == Origin::Rules && !is_reverted && !record.incident.is_from_alert()
+    record.proposal.origin == Origin::Rules && fix.caution.is_none() && !is_reverted && !record.incident.is_from_alert()
 }

@@ -1,6 +1,6 @@
 //! A fix as the API shows it, with credentials masked.
 
-use super::{Execution, FixRecord, FixState, Plan, approval::own_proposal_refusal, mirror};
+use super::{Execution, FixRecord, FixState, Origin, Plan, approval::own_proposal_refusal, mirror};
 use crate::{
     approvals::{
         approver,
@@ -42,6 +42,7 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
         operations: operations(record.change.as_ref()),
         undo_operations: operations(record.undo.as_ref()),
         can_undo: record.can_undo(),
+        can_save_as_runbook: super::runbook::refusal(record).is_none(),
         history: record.history.clone(),
         commands: record.command.iter().cloned().collect(),
         approval: approval(plan, caller),
@@ -100,17 +101,23 @@ pub fn masked(text: &str) -> String {
 /// Returns the actions of a record without credentials, also without those of its objects.
 pub(super) fn actions(record: &FixRecord) -> Vec<Action> {
     let none = Credentials::default();
-    masked_actions(
-        &record.proposal.actions,
-        record.fix().map_or(&none, |fix| &fix.credentials),
-    )
+    let credentials = record.fix().map_or(&none, |fix| &fix.credentials);
+    let mut actions = masked_actions(&record.proposal.actions, credentials);
+    // Only the dry run tells which parts of an earlier value are credentials.
+    if record.proposal.origin == Origin::Rules && record.change.is_none() {
+        let values = actions.iter_mut().filter_map(|action| action.params.get_mut("value"));
+        values.for_each(|value| MASK.clone_into(value));
+    }
+    actions
 }
 
 pub fn masked_actions(actions: &[Action], credentials: &Credentials) -> Vec<Action> {
     let mask = |action: &Action| {
         let mut params = masking::params(action.action.as_str(), &action.params);
         let given = action.params.get("field").zip(action.params.get("value"));
-        let is_sensitive = given.is_some_and(|(field, value)| is_sensitive_field(field, value));
+        // Masking goes by lines, which a file within JSON does not have. The diff shows the file.
+        let has_file = |value: &str| value.starts_with(['"', '{', '[']) && value.contains("\\n");
+        let is_sensitive = given.is_some_and(|(field, value)| is_sensitive_field(field, value) || has_file(value));
         if let Some(value) = params
             .get_mut("value")
             .filter(|_| action.action == ActionType::RevertField)

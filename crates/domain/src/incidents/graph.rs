@@ -47,6 +47,19 @@ pub fn of_finding(finding: &Finding, now: Timestamp) -> Option<IncidentGraph> {
     with_views(graph, &resource(&finding.resource))
 }
 
+/// Returns the recent signals of a workload, or None without data.
+pub(crate) fn of_workload(workload: &ResourceRef, cluster: &Cluster, now: Timestamp) -> Option<IncidentGraph> {
+    let mut trends = trends_of_alert(workload, cluster);
+    trends.extend([Signal::MemoryBytes, Signal::CpuCores].map(|signal| Trend {
+        resource: workload.clone(),
+        signal,
+        series: cluster.series(workload, signal),
+    }));
+    let since = now.checked_sub(SIGNAL_WINDOW).ok()?;
+    (trends.iter_mut()).for_each(|trend| trend.series = trend.series.within(since..));
+    with_views(merge(None, &trends, since, now)?, &resource(workload))
+}
+
 /// Returns whether the graph of an incident can still grow.
 pub(super) fn is_live(issue: &Issue, now: Timestamp) -> bool {
     status::is_open(issue) || status::closed_at(issue).is_some_and(|at| now.duration_since(at) <= LAST_UPDATE_TIME)

@@ -1,6 +1,7 @@
 //! Tells whether, when and how the outage of an incident has ended.
 
 use super::{
+    earlier,
     lifecycle::Observation,
     report,
     status::{closed_at, is_open},
@@ -129,7 +130,9 @@ pub(super) fn describe(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp
         (Some(broken), Some(revision)) if broken != revision => format!("new revision {revision}"),
         _ => "healthy again".to_owned(),
     };
-    format!("{RECOVERED_PREFIX}{how} at {}", recovered_at.strftime("%H:%M UTC"))
+    let change = earlier::last_change(issue, cluster, recovered_at).filter(|_| !is_deleted(cluster, resource));
+    let time = recovered_at.strftime("%H:%M UTC");
+    format!("{RECOVERED_PREFIX}{how} at {time}{}", change.unwrap_or_default())
 }
 
 /// Returns whether [`IGNORE_ANNOTATION`] of the object or its namespace has the incident's cause.

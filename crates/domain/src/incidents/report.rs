@@ -215,7 +215,7 @@ fn change(change: &Change) -> IncidentChange {
     }
 }
 
-pub(super) fn resource(resource: &opsdeck_diagnosis::ResourceRef) -> ResourceRef {
+pub(crate) fn resource(resource: &opsdeck_diagnosis::ResourceRef) -> ResourceRef {
     ResourceRef {
         kind: line(&resource.kind),
         name: line(&resource.name),
@@ -231,7 +231,7 @@ fn evidence(fact: &Evidence) -> IncidentEvidence {
     }
 }
 
-fn pod(pod: &PodState) -> IncidentPod {
+pub(crate) fn pod(pod: &PodState) -> IncidentPod {
     IncidentPod {
         namespace: line(&pod.namespace),
         name: line(&pod.name),

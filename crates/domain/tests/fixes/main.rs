@@ -5,6 +5,7 @@
 mod alerts;
 mod limits;
 mod people;
+mod runbooks;
 mod storage;
 mod terms;
 mod texts;
@@ -22,7 +23,8 @@ use opsdeck_domain::fixes::{
 };
 use opsdeck_domain::principal::Principal;
 use opsdeck_remediation::{
-    DiffLine, LineChange, Manager, ObjectRef, Operation, PreparedFix, Request, Rights, Risk, Tool, proof::Verdict,
+    Caution, DiffLine, LineChange, Manager, ObjectRef, Operation, PreparedFix, Request, Rights, Risk, Tool,
+    proof::Verdict,
 };
 use opsdeck_resources::{
     ActionType, ApprovalMode, ApprovalPolicy, RemediationPlan, Severity, Verb, approval_policy::AutoApproveConditions,
@@ -142,7 +144,12 @@ fn automatic_approval_has_limits() {
         auto().with(|policy| policy.spec.rules[0].auto_approve_conditions = Some(conditions))
     };
     let manual = enabled(ApprovalMode::Manual);
+    let migrated = PreparedFix {
+        caution: Some(Caution::Migration),
+        ..fix(Risk::Low)
+    };
     let cases = [
+        (Mode::Auto, vec![auto()], Origin::Rules, migrated, false),
         (Mode::Approve, vec![], Origin::Rules, fix(Risk::Low), false),
         (Mode::Auto, vec![], Origin::Rules, fix(Risk::Medium), true),
         (Mode::Auto, vec![], Origin::Rules, fix(Risk::High), false),

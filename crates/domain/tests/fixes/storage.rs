@@ -178,3 +178,27 @@ fn hand_made_plan_reads_no_config_map() {
         assert!(!json!(refused).to_string().contains("swordfish"));
     });
 }
+
+#[test]
+fn outside_fix_is_kept_from_tenant() {
+    for (kind, namespace) in [("ConfigMap", "kube-system"), ("Namespace", "")] {
+        let mut outside = record(Origin::Rules);
+        outside.proposal.target = opsdeck_diagnosis::ResourceRef::new(kind, namespace, "shop");
+        outside.proposal.actions = vec![action(
+            ActionType::RevertField,
+            &[("field", "data.a"), ("value", "swordfish")],
+        )];
+        outside.alternatives = vec![outside.proposal.clone()];
+        with_incident(&[], |incident| {
+            let mut prepared = waiting::prepared(&outside, Ok(fix(Risk::Low)), "a".into(), &incident);
+            assert!(!prepared.approval.as_ref().unwrap().terms.allows_automatic);
+            let plan = written(&signed(&json!(record(Origin::Rules))), &prepared);
+            assert!(!json!(plan).to_string().contains("swordfish"));
+            assert_eq!(signature::unverified(&plan).unwrap().visibility().as_key(), "");
+            assert_eq!(signer().verify(&plan).as_ref(), Some(&prepared));
+            assert!(incident.is_in_scope(&prepared.proposal));
+            prepared.proposal.origin = Origin::Person(mira());
+            assert!(!incident.is_in_scope(&prepared.proposal));
+        });
+    }
+}

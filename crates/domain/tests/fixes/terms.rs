@@ -54,6 +54,7 @@ fn prepare(target: &ResourceRef, actions: &[Action]) -> PreparedFix {
         key: "a",
         time: noon(),
         dry_run: true,
+        is_from_rules: false,
     };
     let mut objects = Objects::default();
     loop {

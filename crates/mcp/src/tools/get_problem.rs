@@ -66,6 +66,9 @@ struct Facts {
     /// Objects that fail because of this problem.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     affected: Vec<String>,
+    /// Earlier incidents of this cause and object, and how they ended.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    earlier: Vec<String>,
 }
 
 #[derive(Debug, JsonSchema, Serialize)]
@@ -129,6 +132,7 @@ impl From<&IncidentDiagnosis> for Facts {
     fn from(diagnosis: &IncidentDiagnosis) -> Self {
         let evidence = (diagnosis.evidence.iter()).map(|fact| format!("{}: {}", fact.source, fact.text));
         let alerts = (diagnosis.alerts.iter()).map(|alert| format!("{}: {}", alert.name, alert.summary));
+        let earlier = (diagnosis.earlier.iter()).map(|it| format!("{}: {}", it.resolved_at, it.resolution));
         let signals = diagnosis.graph.iter().flat_map(IncidentGraph::views);
         Self {
             // The report limits these two texts, and their end matters.
@@ -141,6 +145,7 @@ impl From<&IncidentDiagnosis> for Facts {
             pods: first_lines(diagnosis.pods.iter().map(pod), MAX_ITEMS),
             events: first_lines(diagnosis.events.iter().map(event), MAX_ITEMS),
             alerts: first_lines(alerts, MAX_ITEMS),
+            earlier: first_lines(earlier, MAX_ITEMS),
             affected: first_lines(diagnosis.affected.iter().map(text::object), MAX_ITEMS),
         }
     }

@@ -1,12 +1,13 @@
 //! `RevertField`: sets one field of the target.
 
-use super::Input;
+use super::{Input, MAX_ACTIONS, WHOLE_OBJECT, jobs, whole_object, workloads};
 use crate::{
-    PathSegment, Rights,
+    Caution, PathSegment, Rights,
     Risk::{self, High, Medium},
+    Wait,
     draft::Builder,
     fields,
-    object::{Object as _, writable},
+    object::{Object as _, is_guard, known_kind, writable},
     reads::{Stop, refuse},
     revisions::Revisions,
 };
@@ -51,6 +52,15 @@ pub const REVERTIBLE_FIELDS: [RevertibleFields; 13] = [
     allow("Node", High, &["spec.unschedulable", "spec.taints", "metadata.labels"]),
 ];
 
+/// Further fields that only the rules may set.
+const FIELDS_OF_RULES: [RevertibleFields; 4] = [
+    allow("LimitRange", High, &["spec"]),
+    allow("MutatingWebhookConfiguration", High, &["webhooks"]),
+    allow("Namespace", High, &["metadata.labels"]),
+    allow("ValidatingWebhookConfiguration", High, &["webhooks"]),
+];
+const MAX_FIELDS_IN_TITLE: usize = 2;
+
 pub(super) const KINDS: &[&str] = &{
     let mut kinds = [""; REVERTIBLE_FIELDS.len()];
     let mut index = 0;
@@ -79,11 +89,64 @@ const TEXT_MAPS: [&str; 9] = [
 const NUMBERS_OR_TEXTS: [&str; 5] = ["maxSurge", "maxUnavailable", "minAvailable", "port", "targetPort"];
 
 pub(super) fn revert(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
-    let before = builder.target()?;
+    let target = builder.fix.target.clone();
+    let mut rows = REVERTIBLE_FIELDS.iter().chain(&FIELDS_OF_RULES);
+    let (risk, allowed) = match rows.find(|row| row.kind == target.kind) {
+        _ if !target.group.is_empty() => {
+            builder.require_person(Caution::UnprovenValue);
+            (High, &["spec"][..])
+        }
+        Some(row) => (row.risk, row.fields),
+        None => return refuse(format!("Fixes cannot change objects of kind {}.", target.kind)),
+    };
+    builder.raise(risk, Rights::Workloads);
+    if is_guard(&target.kind) {
+        builder.require_person(Caution::Guard);
+    }
+    let is_whole = builder.context.is_from_rules && input.text("field") == WHOLE_OBJECT;
+    match input.get("value") {
+        Some(manifest) if is_whole => whole_object::create(builder, manifest)?,
+        None if is_whole => whole_object::delete(builder)?,
+        _ => set(builder, input, allowed)?,
+    }
+    restart(builder, input)
+}
+
+/// Completes a fix in which the rules set `count` fields of the target.
+pub(super) fn finish_remedy(builder: &mut Builder<'_>, count: usize) -> Result<(), Stop> {
+    let Some(step) = builder.steps.first_mut() else {
+        return Ok(());
+    };
+    if count > MAX_FIELDS_IN_TITLE {
+        step.operation.title = format!("Change {count} fields of {}", step.operation.object);
+    }
+    let after = step.after.clone();
+    match after.kind() == "CronJob" && after.template() != step.before.template() {
+        true => jobs::delete_stuck(builder, &after),
+        false => Ok(()),
+    }
+}
+
+fn restart(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
+    for (index, named) in input.text("restart").split_terminator(',').enumerate() {
+        let named = named.trim().split_once('/').filter(|_| index < MAX_ACTIONS);
+        let Some((kind @ ("Deployment" | "StatefulSet" | "DaemonSet"), name)) = named else {
+            return refuse(format!(
+                "restart must list up to {MAX_ACTIONS} workloads, such as Deployment/web,StatefulSet/db."
+            ));
+        };
+        let mut workload = builder.get(kind, name)?;
+        let title = workloads::restart(&mut workload, input)?;
+        builder.wait = Wait::Observed;
+        builder.patch(title, workload)?;
+    }
+    Ok(())
+}
+
+fn set(builder: &mut Builder<'_>, input: Input<'_>, allowed: &[&str]) -> Result<(), Stop> {
+    let (before, is_from_rules) = (builder.target()?, builder.context.is_from_rules);
     let path = fields::parse(input.text("field"), &before)?;
     let field = fields::text(&path);
-    let allowed = REVERTIBLE_FIELDS.iter().find(|allowed| allowed.kind == before.kind());
-    let (risk, allowed) = allowed.map_or((High, &[][..]), |allowed| (allowed.risk, allowed.fields));
     if !allowed.iter().any(|prefix| path.starts_with(&fields::keys(prefix))) {
         return refuse(format!(
             "RevertField cannot set {field} of a {}. It can set: {}.",
@@ -102,18 +165,17 @@ pub(super) fn revert(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), 
     if after.replicas() == 0 && before.replicas() != 0 {
         return refuse("Only the scale actions stop a workload, with containment set to true.");
     }
-    if opsdeck_masking::unmasks(&writable(&before), &writable(&after)) {
+    if !is_from_rules && opsdeck_masking::unmasks(&writable(&before), &writable(&after)) {
         return refuse(
             "After this change, Opsdeck would no longer recognize a credential, and would show it. Keep a name that \
              marks it, such as DB_PASSWORD, or make the change with kubectl.",
         );
     }
-    let risk = if runs_new_code(builder, &before, &after)? {
-        High
-    } else {
-        risk
-    };
-    builder.raise(risk, Rights::Workloads);
+    match runs_new_code(builder, &before, &after)? {
+        true if is_from_rules => builder.require_person(Caution::UnprovenValue),
+        true => builder.raise(High, Rights::Workloads),
+        false => {}
+    }
     builder
         .patch(format!("{verb} {field} of {}", before.label()), after)
         .map(drop)
@@ -130,6 +192,8 @@ fn parse_value(text: &str, path: &[PathSegment], object: &Value) -> Option<Value
         [.., list, PathSegment::Item { value: name, .. }] if is_key(list, &["env"]) && json["name"] != *name => {
             json!({"name": name, "value": as_text()})
         }
+        // The names of the fields of a custom resource do not tell their types.
+        _ if known_kind(object.kind()).is_none() => json.clone(),
         [.., map, last] if is_key(map, &TEXT_MAPS) && !is_key(last, &["matchLabels", "matchExpressions"]) => as_text(),
         [.., last] if is_key(last, &["value"]) => as_text(),
         [.., last] if !is_key(last, &NUMBERS_OR_TEXTS) && fields::get(object, path).is_some_and(Value::is_string) => {

@@ -17,7 +17,12 @@ const NAME: &str = "opsdeck";
 pub(super) fn require_allowed(draft: &Draft, own_namespace: &str, objects: &Objects) -> Result<(), Stop> {
     for step in &draft.steps {
         let object = &step.operation.object;
-        let is_beside = !own_namespace.is_empty() && object.namespace == own_namespace;
+        let namespace = if object.kind == "Namespace" {
+            &object.name
+        } else {
+            &object.namespace
+        };
+        let is_beside = !own_namespace.is_empty() && namespace == own_namespace;
         if [&step.before, &step.after]
             .into_iter()
             .any(|version| is_part(version, is_beside))

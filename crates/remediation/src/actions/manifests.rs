@@ -84,7 +84,7 @@ pub(super) fn apply(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
     match existing {
         Some(_) => builder.patch(format!("Replace {object}"), manifest).map(drop),
         None => {
-            privileges::require_none_added(builder, &Value::Null, &manifest)?;
+            privileges::check_added(builder, &Value::Null, &manifest)?;
             builder.create(format!("Create {object}"), manifest);
             Ok(())
         }

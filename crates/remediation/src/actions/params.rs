@@ -21,7 +21,7 @@ pub struct Param {
     is_alternative: bool,
     format: Format,
     /// The path of the field that gets the value.
-    field: Option<&'static str>,
+    pub(super) field: Option<&'static str>,
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -6,7 +6,7 @@
 //! can take from other teams: credentials, nodes, priority and data.
 
 use crate::{
-    Refusal,
+    Caution, Refusal, Rights, Risk,
     draft::Builder,
     object::Object as _,
     reads::{Stop, if_readable, refuse},
@@ -53,6 +53,24 @@ const HANDLERS: [&str; 5] = [
     "/readinessProbe",
     "/startupProbe",
 ];
+/// Starts of the privileges that the rules may put back. None of them gives access to a node.
+const RESTORABLE: [&str; 15] = [
+    "PersistentVolumeClaim ",
+    "Secret ",
+    "allowPrivilegeEscalation",
+    "capabilities do not",
+    "dnsConfig",
+    "hostAliases",
+    "hostPort ",
+    "no seccompProfile",
+    "priorityClassName",
+    "runAs",
+    "runtime class ",
+    "service account ",
+    TOKEN,
+    "tolerations",
+    "type ",
+];
 
 pub(super) fn belongs_to_opsdeck(object: &Value) -> bool {
     object["metadata"]["labels"]["app.kubernetes.io/name"] == "opsdeck"
@@ -69,7 +87,10 @@ pub(super) fn require_foreign(object: &Value) -> Result<(), Refusal> {
 }
 
 /// Refuses a change that adds a privilege. `before` is null for a new object.
-pub(super) fn require_none_added(builder: &Builder<'_>, before: &Value, after: &Value) -> Result<(), Stop> {
+///
+/// A workload that was created anew has lost its revisions. So the rules may put back a privilege
+/// within the namespace, if a person approves.
+pub(super) fn check_added(builder: &mut Builder<'_>, before: &Value, after: &Value) -> Result<(), Stop> {
     require_foreign(before)?;
     require_foreign(after)?;
     let (mut added, mut known) = (of_object(after), of_object(before));
@@ -91,8 +112,22 @@ pub(super) fn require_none_added(builder: &Builder<'_>, before: &Value, after: &
         }
     }
     let added: Vec<_> = added.difference(&known).map(Privilege::name).collect();
+    let is_restorable = |name: &&str| RESTORABLE.iter().any(|start| name.starts_with(start));
     match added.is_empty() {
         true => Ok(()),
+        false if builder.context.is_from_rules && added.iter().all(is_restorable) => {
+            builder.require_person(Caution::UnprovenValue);
+            // Whoever can edit an object can also write the manifest in its annotation.
+            if !added.iter().all(|name| name.starts_with("PersistentVolumeClaim ")) {
+                builder.raise(Risk::High, Rights::Workloads);
+            }
+            builder.warn(format!(
+                "Check that {} may have these privileges: {}.",
+                after.label(),
+                added.join(", ")
+            ));
+            Ok(())
+        }
         false => refuse(format!(
             "A fix cannot give {} new privileges: {}. Make this change yourself.",
             after.label(),

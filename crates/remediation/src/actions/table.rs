@@ -228,7 +228,11 @@ pub(super) static ACTIONS: &[ActionSpec] = &[
     row(A::Custom, "Custom action", ANY, High, Command(|_, _| None), "")
         .refused("A custom action does not say what it changes. Choose another action."),
     row(A::RevertField, "Set one field", field::KINDS, Medium, Operations(field::revert), "The new value stays, and all replicas are ready")
-        .params(&[Param::text("field", "Field", "spec.selector.app").required(), Param::text("value", "Value", "")]),
+        .params(&[
+            Param::text("field", "Field", "spec.selector.app").required(),
+            Param::text("value", "Value", ""),
+            Param::text("restart", "Workloads to restart", "Deployment/web"),
+        ]),
 ];
 
 const fn row(

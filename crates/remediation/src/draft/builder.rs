@@ -2,8 +2,8 @@
 
 use super::{Draft, FixContext, Step, changes, is_restart, push_new};
 use crate::{
-    Check, ObjectRef, Operation, PreparedFix, Query, Request, Rights, Risk, Selector, Version, Wait, fields,
-    object::{Object as _, known_kind},
+    Caution, Check, ObjectRef, Operation, PreparedFix, Query, Request, Rights, Risk, Selector, Version, Wait, fields,
+    object::{Object as _, api_group, known_kind},
     precondition::fingerprint,
     prepared::digest,
     progress::has_rollout,
@@ -50,16 +50,27 @@ impl<'a> Builder<'a> {
 
     /// Returns the target as the earlier steps leave it.
     pub(crate) fn target(&self) -> Result<Value, Stop> {
+        self.current(&self.target_ref()?)
+    }
+
+    pub(crate) fn target_ref(&self) -> Result<ObjectRef, Stop> {
         let ResourceRef {
-            kind, namespace, name, ..
+            kind,
+            namespace,
+            name,
+            group,
         } = &self.fix.target;
-        if !self.fix.target.group.is_empty() {
-            return refuse(format!(
-                "Fixes cannot change objects of kind {kind}.{}.",
-                self.fix.target.group
-            ));
+        let mut object = ObjectRef::new(kind, namespace, name);
+        // Opsdeck's own resources decide who may approve.
+        let is_allowed = self.context.is_from_rules && group != opsdeck_resources::GROUP;
+        if group.is_empty() || (is_allowed && api_group(&object.api_version) == group) {
+            return Ok(object);
         }
-        self.current(&ObjectRef::new(kind, namespace, name))
+        object.api_version = format!("{group}/{}", ObjectRef::ANY_VERSION);
+        if !is_allowed || object.custom_api().is_none() {
+            return refuse(format!("Fixes cannot change objects of kind {kind}.{group}."));
+        }
+        Ok(ObjectRef::of(&self.current(&object)?))
     }
 
     /// Returns an object of the namespace as the earlier steps leave it.
@@ -86,6 +97,7 @@ impl<'a> Builder<'a> {
     pub(crate) fn find(&self, object: &ObjectRef) -> Result<Option<Value>, Stop> {
         match self.context.namespace {
             _ if object.kind == "Node" => {}
+            "" if object.namespace.is_empty() && object.kind == self.fix.target.kind => {}
             "" => {
                 return refuse(format!(
                     "A fix of a node cannot use {object}, which belongs to a namespace."
@@ -134,6 +146,10 @@ impl<'a> Builder<'a> {
 
     pub(crate) fn warn(&mut self, warning: impl Into<String>) {
         push_new(&mut self.fix.warnings, warning.into());
+    }
+
+    pub(crate) fn require_person(&mut self, caution: Caution) {
+        self.fix.caution = self.fix.caution.max(Some(caution));
     }
 
     pub(crate) fn raise(&mut self, risk: Risk, rights: Rights) {

@@ -37,16 +37,26 @@ pub fn undo(fix: &PreparedFix, applied: usize, context: FixContext<'_>, objects:
     builder.finish()
 }
 
-/// Configuration comes first, because pods read it when they start. The patches of one object
-/// follow each other, so that they become one.
+/// Workloads come last, because pods read configuration and addresses when they start. The patches
+/// of one object follow each other, so that they become one.
 pub(super) fn order(operation: &Operation) -> (bool, ObjectRef) {
-    (operation.object.kind != "ConfigMap", operation.object.clone())
+    (
+        operation.check == Check::Rollout || operation.check == Check::Observed,
+        operation.object.clone(),
+    )
 }
 
 fn revert(builder: &mut Builder<'_>, operation: &Operation) -> Result<(), Stop> {
     let object = &operation.object;
     let is_created = matches!(operation.request, Request::Create { .. });
     let found = builder.find(object)?;
+    if let Some(manifest) = &operation.deleted {
+        match found {
+            Some(_) => builder.warn(format!("{object} exists again, and stays as it is.")),
+            None => builder.create(format!("Create {object} again"), manifest.clone()),
+        }
+        return Ok(());
+    }
     let Some(mut reverted) = found.filter(|live| is_created || live["metadata"]["uid"] == *operation.uid) else {
         builder.warn(format!("{object} was deleted since the fix."));
         return Ok(());

@@ -4,6 +4,7 @@ use super::Diagnosed;
 use crate::{
     PreparedFix,
     lookup::{find, pods_of},
+    object::{is_guard, restricts_admission},
 };
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
@@ -26,6 +27,8 @@ const PERMANENT_ERRORS: &[&str] = &[
 const MAX_RESTARTS: i32 = 1;
 /// The pods from before a fix can run for this long after it.
 const OLD_POD_TIME: SignedDuration = SignedDuration::from_mins(1);
+/// Admission reads quotas and webhooks from caches.
+const ADMISSION_DELAY: SignedDuration = SignedDuration::from_secs(5);
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -50,6 +53,11 @@ pub(super) struct Scope {
 
 impl Scope {
     pub(super) fn new(problem: &ResourceRef, fix: &PreparedFix, before: Diagnosed<'_>) -> Self {
+        // An Issue has no API group.
+        let mut found = findings(before.diagnosis).map(|finding| &finding.resource);
+        let is_exact = findings(before.diagnosis).any(|finding| finding.resource == *problem);
+        let custom = found.find(|it| !is_exact && ResourceRef::new(&it.kind, &it.namespace, &it.name) == *problem);
+        let problem = custom.unwrap_or(problem);
         let objects = fix.operations.iter().map(|operation| &operation.object);
         let written = objects.filter(|object| object.kind != "Pod");
         let written = written.map(|object| ResourceRef::new(&object.kind, &object.namespace, &object.name));
@@ -163,16 +171,33 @@ impl Scope {
 
     /// Returns whether the fix is of another object, and the problem can be waiting for a retry.
     ///
-    /// The kubelet waits up to five minutes, and the controller of a ReplicaSet even longer.
+    /// The kubelet waits up to five minutes.
     pub(super) fn awaits_retry(&self, finding: &Finding, cluster: &Cluster) -> bool {
         if self.changed.contains(&self.problem) || Some(finding.cause) != self.cause {
             return false;
         }
-        if self.changed.iter().any(|object| object.kind == "ResourceQuota") {
-            return true;
-        }
         let retries = usize::try_from(self.restarts(cluster) - self.restarts);
         self.restarts > 0 && retries.is_ok_and(|retries| retries <= self.pods(cluster).count())
+    }
+
+    /// Returns whether the fix has lifted a restriction of pods, and none was created or refused
+    /// since.
+    pub(super) fn awaits_admission(&self, after: Diagnosed<'_>, start: Timestamp) -> bool {
+        let is_old = |finding: &Finding| {
+            let mut times = finding.evidence.iter().filter_map(|evidence| evidence.time);
+            times.all(|time| time.duration_since(start) < ADMISSION_DELAY)
+        };
+        self.changed.iter().any(|object| restricts_admission(&object.kind))
+            && self.new_pods(after.cluster).next().is_none()
+            && self.remaining(after, start).is_some_and(is_old)
+    }
+
+    /// Returns the finding of a workload that a guard or a custom resource has affected. The
+    /// finding of such an object can end with its change, whether or not the workload recovers.
+    pub(super) fn still_affected<'d>(&self, after: Diagnosed<'d>, start: Timestamp) -> Option<&'d Finding> {
+        let has_no_pods = is_guard(&self.problem.kind) || !self.problem.group.is_empty();
+        let mut findings = self.new_findings(after, start);
+        findings.find(|finding| has_no_pods && finding.is_relevant() && self.affected.contains(&finding.resource))
     }
 
     pub(super) fn was_scaled_to_zero(&self) -> bool {

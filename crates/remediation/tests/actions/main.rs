@@ -11,6 +11,7 @@ mod operations;
 mod params;
 mod privileges;
 mod progress;
+mod remedies;
 
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{
@@ -106,6 +107,7 @@ fn context() -> FixContext<'static> {
         key: "plan-1",
         time: "2026-09-23T12:00:00Z".parse().unwrap(),
         dry_run: false,
+        is_from_rules: false,
     }
 }
 

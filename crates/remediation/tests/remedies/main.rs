@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod earlier_states;
 mod fields;
 mod proof;
 mod rollbacks;

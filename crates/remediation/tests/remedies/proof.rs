@@ -355,3 +355,29 @@ fn recovering_caller_outlasts_the_timeout() {
         );
     }
 }
+
+#[test]
+fn lifted_quota_waits_for_the_controller() {
+    let message = "Error creating: pods \"web-h1-a\" is forbidden: exceeded quota: web, requested: pods=1, used: \
+                   pods=0, limited: pods=0";
+    let refused = |minutes| deployment().with([crate::event("ReplicaSet", "web-h1", minutes, "FailedCreate", message)]);
+    let start = || {
+        let (cluster, time) = (&refused(5).cluster(), now());
+        let diagnosis = &diagnose(cluster, time);
+        let before = Diagnosed {
+            cluster,
+            diagnosis,
+            time,
+        };
+        Trial(Proof::start(
+            &fix_of("Deployment").target,
+            &fix_of("ResourceQuota"),
+            before,
+            time,
+        ))
+    };
+    let (starting, ready) = (new_pod(State::Starting), new_pod(State::Ready));
+    let verdicts = start().run([(130, &refused(5)), (140, &starting), (150, &ready), (210, &ready)]);
+    assert_eq!(verdicts, ["waiting", "waiting", "soaking", "fixed"]);
+    assert_eq!(start().run([(130, &refused(-1))]), ["failed"]);
+}

@@ -5,9 +5,16 @@ use super::{MAX_DEPTH, ParseError};
 use serde_json::{Map, Number, Value};
 use serde_saphyr::granit_parser::{self, Event, Marker, Parser, ScalarStyle, Span, StrInput};
 
-pub(super) fn read(text: &str) -> Result<Vec<Value>, ParseError> {
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Dialect {
+    Strict,
+    /// Has the scalars of YAML 1.1, and takes the last value of a repeated key.
+    Helm,
+}
+
+pub(super) fn read(text: &str, dialect: Dialect) -> Result<Vec<Value>, ParseError> {
     let options = granit_parser::options! { emit_comments: false };
-    let mut reader = YamlReader(Parser::new_from_str_with_options(text, options));
+    let mut reader = YamlReader(Parser::new_from_str_with_options(text, options), dialect);
     let mut documents = Vec::new();
     loop {
         match reader.next()?.0 {
@@ -21,7 +28,7 @@ pub(super) fn read(text: &str) -> Result<Vec<Value>, ParseError> {
     }
 }
 
-struct YamlReader<'a>(Parser<'a, StrInput<'a>>);
+struct YamlReader<'a>(Parser<'a, StrInput<'a>>, Dialect);
 
 impl<'a> YamlReader<'a> {
     fn next(&mut self) -> Result<(Event<'a>, Span), ParseError> {
@@ -37,6 +44,7 @@ impl<'a> YamlReader<'a> {
         }
         match event {
             Event::Scalar(.., Some(_)) => Err(syntax_error(start, "tags are not supported")),
+            Event::Scalar(text, ScalarStyle::Plain, ..) if self.1 == Dialect::Helm => Ok(plain_of_helm(&text)),
             Event::Scalar(text, ScalarStyle::Plain, ..) => Ok(plain(&text)),
             Event::Scalar(text, ..) => Ok(text.into()),
             Event::SequenceStart(..) => self.sequence(depth),
@@ -64,7 +72,7 @@ impl<'a> YamlReader<'a> {
                 (Event::Scalar(key, ..), span) => (key.into_owned(), span.start),
                 (_, span) => return Err(syntax_error(span.start, "a key must be a string")),
             };
-            if members.contains_key(&key) {
+            if members.contains_key(&key) && self.1 == Dialect::Strict {
                 return Err(syntax_error(
                     start,
                     format!("duplicate key {key}; is a --- line missing?"),
@@ -82,6 +90,15 @@ fn syntax_error(at: Marker, message: impl Into<String>) -> ParseError {
         line: at.line(),
         column: at.col() + 1,
         message: message.into(),
+    }
+}
+
+fn plain_of_helm(text: &str) -> Value {
+    let octal = (text.strip_prefix('0')).and_then(|digits| u32::from_str_radix(digits.trim_start_matches('o'), 8).ok());
+    match text {
+        "yes" | "Yes" | "on" | "On" => true.into(),
+        "no" | "No" | "off" | "Off" => false.into(),
+        _ => octal.map_or_else(|| plain(text), Into::into),
     }
 }
 

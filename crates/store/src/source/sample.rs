@@ -2,10 +2,13 @@
 
 use include_dir::{Dir, File, include_dir};
 use jiff::{SignedDuration, Span, SpanRelativeTo, Timestamp};
-use opsdeck_cluster::recording::{Input, Recording};
+use opsdeck_cluster::{
+    journal::Journal,
+    recording::{Input, Recording},
+};
 use opsdeck_resources::manifest;
 use regex::{Captures, Regex};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::sync::LazyLock;
 
 static MANIFESTS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../samples");
@@ -56,6 +59,38 @@ pub fn recording(now: Timestamp) -> Recording {
 pub fn recorded_objects(now: Timestamp) -> Vec<Value> {
     let folder = MANIFESTS.get_dir("recording").expect("the folder exists");
     manifests_in(folder, now)
+}
+
+/// Returns the changes that have led to the problems of [`recording`], and one of a file.
+pub fn journal(now: Timestamp) -> Journal {
+    // The name of an object, a text in it, and the text before its last write.
+    const EDITS: [(&str, &str, &str); 5] = [
+        ("fare-rules", "cache_seconds: 30", "cache_seconds: 300"),
+        ("loyalty", "loyalty-db-staging", "loyalty-db"),
+        ("itinerary", "itinerery", "itinerary"),
+        ("fare-search", "5.41.0", "5.14.0"),
+        ("booking-api", "64Mi", "512Mi"),
+    ];
+    let writes = json!([{"manager": "helm", "time": now - SignedDuration::from_mins(45)}]);
+    let mut objects = recorded_objects(now);
+    objects.push(json!({
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "metadata": {"name": "fare-rules", "namespace": RECORDED_NAMESPACE, "managedFields": writes},
+        "data": {"rules.yaml": "currency: EUR\ncache_seconds: 30\npartner:\n  password: sample-password\n"},
+    }));
+    let journal = Journal::default();
+    for (name, text, earlier) in EDITS {
+        let new = objects
+            .iter()
+            .find(|object| object["metadata"]["name"] == name)
+            .expect("the sample exists");
+        let old = serde_json::from_str(&new.to_string().replace(text, earlier)).ok();
+        let write = &new["metadata"]["managedFields"][0];
+        let [manager, time] = ["manager", "time"].map(|member| write[member].as_str().unwrap_or_default());
+        journal.record_manifests(old.as_ref(), Some(new), manager, time.parse().unwrap_or(now));
+    }
+    journal
 }
 
 /// The namespace of the objects in the sample recording.

@@ -2,6 +2,7 @@
 
 mod cases;
 mod fixtures;
+mod remedies;
 
 use self::{
     cases::{CASES, Case, GONE},
@@ -73,6 +74,7 @@ fn context(target: &ObjectRef) -> FixContext<'_> {
         key: "plan-1",
         time: "2026-09-23T12:00:00Z".parse().unwrap(),
         dry_run: true,
+        is_from_rules: false,
     }
 }
 

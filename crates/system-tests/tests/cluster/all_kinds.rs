@@ -151,7 +151,7 @@ async fn all_permissions_leave_nothing_unchecked() {
         diagnosis: true,
         secret_metadata: true,
         all_groups: true,
-        retention: false,
+        ..Permissions::default()
     };
     let (_cluster, watches) = read_with(permissions).await;
     assert_eq!(watches.unchecked(), [""; 0]);

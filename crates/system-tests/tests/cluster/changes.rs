@@ -42,7 +42,11 @@ async fn patched_selector_appears_with_its_manager() {
     }
     services.delete("web", &DeleteParams::default()).await.unwrap();
 
-    let changes = || watches.cluster().observed_changes;
+    let changes = || {
+        let mut changes = watches.cluster().observed_changes;
+        changes.retain(|change| change.resource.namespace == "shop");
+        changes
+    };
     wait_until("the journal has all changes", async || changes().len() >= 3).await;
     let changes = changes();
     let seen: Vec<_> = changes

@@ -278,13 +278,17 @@ fn permissions_match_rbac_command() {
     ] {
         let granted = Permissions {
             diagnosis,
+            config_maps: secret_metadata,
             secret_metadata,
             all_groups,
             retention: false,
         };
         let values = json!({
             "apiKeys": {"existingSecret": "chatcli-operator-secrets"},
-            "permissions": {"diagnosis": diagnosis, "secretMetadata": secret_metadata, "allGroups": all_groups},
+            "permissions": {
+                "diagnosis": diagnosis, "configMaps": granted.config_maps, "secretMetadata": secret_metadata,
+                "allGroups": all_groups,
+            },
             "watchNamespaces": watched,
         });
         let objects = objects(&values.to_string());
@@ -319,6 +323,7 @@ fn remediation_rights_match_rbac_command() {
 fn secrets_are_listed_only_on_request() {
     for (values, expected) in [
         ("{}", 0),
+        ("permissions: {configMaps: true}", 0),
         ("permissions: {secretMetadata: true, allGroups: true}", 2),
         (
             "permissions: {secretMetadata: true, allGroups: true, diagnosis: false}",
@@ -417,7 +422,9 @@ fn empty_peer_list_allows_nobody() {
 fn existing_secret_is_only_read() {
     let objects = objects("apiKeys: {existingSecret: team-keys}");
     let secrets = objects.iter().filter(|object| object["kind"] == "Secret");
-    let names: Vec<_> = secrets.map(|secret| &secret["metadata"]["name"]).collect();
+    let names = secrets.filter_map(|secret| secret["metadata"]["name"].as_str());
+    let (memory, names): (Vec<_>, Vec<_>) = names.partition(|name| name.starts_with("opsdeck-memory-"));
+    assert_eq!(memory, opsdeck_cluster::journal::shard_names("opsdeck-memory"));
     assert_eq!(names, ["opsdeck-audit", "opsdeck-fixes", "opsdeck-notifications"]);
     let environment = environment(&objects);
     assert!(environment.contains(&("OPSDECK_API_KEYS_SECRET", "team-keys")));

@@ -10,6 +10,7 @@ mod failover;
 mod forgery;
 mod lab;
 mod notifications;
+mod pages;
 mod races;
 mod steering;
 pub(crate) mod workloads;

@@ -32,12 +32,14 @@ const REQUEST_BODIES: &[(&str, &str, &str)] = &[
 
 /// Ends of the routes that need a broken workload or a model. `fixes.rs` and `pull_requests.rs`
 /// call them, also with the permissions of `opsdeck rbac`. Only `it/agents` calls `/logs`.
-const FIX_ROUTES: [&str; 9] = [
+const FIX_ROUTES: [&str; 11] = [
+    "/workloads/{name}",
     "/explanations",
     "/logs",
     "/fixes",
     "/fix",
     "/undo",
+    "/runbook",
     "/pull-request",
     "/patch",
     "/freeze",

@@ -131,7 +131,7 @@ fn call_all_tools(url: &str, key: &str, objects: &[Address]) {
         let tool = tool["name"].as_str().unwrap();
         for Address { kind, namespace, name } in objects {
             let arguments = match (tool, kind) {
-                ("list_problems", Kind::Issue) => json!({"namespace": namespace}),
+                ("list_problems" | "list_changes", Kind::Issue) => json!({"namespace": namespace}),
                 ("get_problem" | "read_logs", Kind::Issue) => json!({"namespace": namespace, "problem": name}),
                 ("propose_fix", Kind::Issue) => json!({
                     "namespace": namespace, "problem": name, "reason": "A test.",

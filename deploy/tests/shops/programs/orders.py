@@ -117,6 +117,12 @@ if VERSION.startswith("2."):
         log.info("applied migration 0002_amount_cents")
     except psycopg2.errors.UndefinedColumn:
         log.info("schema is up to date")
+if VERSION == "2.1.0":
+    # The lock lasts as long as the connection, so only one pod can start.
+    scheduler = psycopg2.connect().cursor()
+    scheduler.execute("SELECT pg_try_advisory_lock(1)")
+    if scheduler.fetchone() != (True,):
+        raise RuntimeError("another scheduler is running")
 for name, job in {"traces": export_traces, "prices": import_prices}.items():
     if name in JOBS:
         threading.Thread(target=job, daemon=True).start()

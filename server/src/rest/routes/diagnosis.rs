@@ -9,7 +9,7 @@ use opsdeck_api::{
     diagnosis::{DiagnosisStatus, IncidentDiagnosis, Origin},
 };
 use opsdeck_domain::{
-    incidents::{imports, report, status::is_open},
+    incidents::{earlier, imports, report, status::is_open},
     origin, redaction,
 };
 use opsdeck_resources::{AIInsight, AuditEvent, Issue, Typed as _, moment};
@@ -62,7 +62,12 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
     request.conditional(&[Issue::KIND, AIInsight::KIND], |snapshot| {
         let issue = request.find::<Issue>(snapshot, &name)?.stored();
         let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-        let report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
+        let mut report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
+        let same_object = Selection::default()
+            .filter("namespace", [issue.namespace()])
+            .filter("resource", [issue.spec.resource.name.as_str()]);
+        let others = snapshot.table::<Issue>().matching(&same_object);
+        report.earlier = earlier::incidents(issue, others.map(|row| &*row.object));
         json(&Single::<_, ()>::report("IncidentDiagnosis", report))
     })
 }

@@ -25,8 +25,8 @@ use std::{
     time::Duration,
 };
 use tokio::{
-    sync::{OwnedSemaphorePermit, broadcast::Receiver},
-    time::{Instant, Interval, MissedTickBehavior, interval_at},
+    sync::{OwnedSemaphorePermit, broadcast::Receiver, watch},
+    time::{Instant, Interval, MissedTickBehavior, interval_at, sleep_until},
 };
 
 /// Interval for checking the access of the caller and the state of the source.
@@ -34,6 +34,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Heartbeats every 10 seconds keep proxies from closing idle connections, and show pages that the
 /// server responds.
 const CHECKS_PER_HEARTBEAT: u32 = 10;
+/// Limits how often a stream searches the journal.
+const JOURNAL_PAUSE: Duration = Duration::from_millis(200);
 
 /// An open stream.
 struct EventStream {
@@ -52,7 +54,16 @@ struct EventStream {
     checks: Interval,
     check_count: u32,
     is_disconnected: bool,
+    /// None unless the client has asked for the event `journal`.
+    journal: Option<JournalWatch>,
     _permit: OwnedSemaphorePermit,
+}
+
+struct JournalWatch {
+    changes: watch::Receiver<()>,
+    /// Id of the newest entry that the caller may see.
+    newest: Option<u64>,
+    paused_until: Instant,
 }
 
 /// Stream changes (server-sent events)
@@ -62,6 +73,7 @@ struct EventStream {
     params(
         ("kinds" = Option<String>, Query, description = "Kinds of custom resources, separated by commas. The default is all."),
         ("namespace" = Option<Vec<String>>, Query),
+        ("journal" = Option<bool>, Query, description = "Sends the event `journal` when `GET /changes` has new items."),
         ("lastEventId" = Option<String>, Query, description = "Replaces the header `Last-Event-ID` in the first request."),
     ),
     responses((status = 200, content_type = "text/event-stream", body = String)),
@@ -104,6 +116,12 @@ fn parse_kinds(names: Option<&str>) -> Result<BTreeSet<Kind>, Error> {
     names.split(',').map(str::trim).map(parse).collect()
 }
 
+async fn journal_changed(watch: Option<&mut JournalWatch>) -> Option<()> {
+    let watch = watch?;
+    sleep_until(watch.paused_until).await;
+    watch.changes.changed().await.ok()
+}
+
 // === impl EventStream ===
 
 impl EventStream {
@@ -144,8 +162,14 @@ impl EventStream {
             checks,
             check_count: 0,
             is_disconnected: data_as_of.is_some(),
+            journal: (request.params.flag("journal") == Some(true)).then(|| JournalWatch {
+                changes: request.app.journal.subscribe(),
+                newest: None,
+                paused_until: Instant::now(),
+            }),
             _permit: permit,
         };
+        event_stream.check_journal();
         if let Some(missed) = missed {
             event_stream.queue(&missed);
         }
@@ -170,6 +194,7 @@ impl EventStream {
                         return None;
                     }
                 },
+                Some(()) = journal_changed(self.journal.as_mut()) => self.check_journal(),
                 () = shutdown.cancelled() => self.end(),
                 _ = self.checks.tick() => self.check(),
             }
@@ -190,6 +215,20 @@ impl EventStream {
         let wanted = batch.events.iter().filter(is_wanted);
         self.pending.extend(wanted.map(|event| event.text.clone()));
         self.sent_revision = self.sent_revision.max(batch.up_to);
+    }
+
+    /// Announces new entries. Those of other namespaces cause no event.
+    fn check_journal(&mut self) {
+        let Some(watch) = &mut self.journal else { return };
+        let entries = self.app.journal.entries(|change| {
+            let namespace = &change.resource.namespace;
+            self.scope.contains(namespace) && (self.namespaces.is_empty() || self.namespaces.contains(namespace))
+        });
+        let newest = entries.iter().map(|entry| entry.id).max();
+        watch.paused_until = Instant::now() + JOURNAL_PAUSE;
+        if mem::replace(&mut watch.newest, newest) < newest {
+            self.pending.push_back(format_event("journal", None, "{}"));
+        }
     }
 
     fn has_access(&self) -> bool {

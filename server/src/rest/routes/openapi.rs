@@ -132,6 +132,13 @@ fn describe(path: &str, method: &str, operation: &mut Value, schemas: &Value) {
     let is_list = info.is_some() && path != "/audit/export" || path == "/incidents/{name}/remediation";
     if method == "get" && is_list {
         add_paging(operation);
+        add_csv(operation);
+    }
+    if matches!(path, "/changes" | "/workloads") {
+        for name in ["namespace", "kind", "name"] {
+            add_parameter(operation, name, "", filter_schema(&NAMESPACE));
+        }
+        add_paging(operation);
     }
 }
 
@@ -172,6 +179,9 @@ fn add_paging(operation: &mut Value) {
     let number = |default| json!({ "type": "integer", "minimum": 1, "default": default });
     add_parameter(operation, "page", "", number(1));
     add_parameter(operation, "pageSize", "At most 100.", number(20));
+}
+
+fn add_csv(operation: &mut Value) {
     let description = "`csv` returns all pages as CSV, like the header `Accept: text/csv`.";
     let schema = json!({ "type": "string", "enum": ["json", "csv"], "default": "json" });
     add_parameter(operation, "format", description, schema);

@@ -16,12 +16,13 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     audit::AuditAction,
+    fixes,
     runbook::{self, RunbookInput},
     visibility::changes_node,
     wire::resource_meta,
 };
 use opsdeck_resources::{
-    Action, Address, Kind, NamedStep, Runbook, Severity, Signal, Typed as _, runbook::RunbookTrigger,
+    Action, Address, Issue, Kind, NamedStep, Runbook, Severity, Signal, Typed as _, runbook::RunbookTrigger,
 };
 use opsdeck_store::{catalog::project::runbook_item, json::to_masked_bytes};
 
@@ -50,9 +51,28 @@ pub(crate) async fn create_runbook(request: ApiRequest, Json(mut body): Json<Run
         namespace: non_empty(body.namespace.take()).unwrap_or_else(|| "default".into()),
         name: non_empty(body.name.take()).ok_or_else(|| Error::invalid("name", "name is required"))?,
     };
-    let planned = runbook_input(&request, body)?.create(&address)?;
+    create(&request, address, &runbook_input(&request, body)?).await
+}
+
+/// Save a proven fix as a runbook
+///
+/// The runbook gets the name and the namespace of the plan. A fix with a credential is refused.
+#[utoipa::path(post, path = "/remediations/{name}/runbook", responses((status = 201, body = Single<RunbookItem>)))]
+pub(crate) async fn save_fix_as_runbook(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    let plan = request.find_fix(&name).await?;
+    request.require_role_for_fix(&plan)?;
+    authorize(&request, &plan.record.proposal.actions)?;
+    let (snapshot, namespace) = (request.snapshot(), plan.object.namespace());
+    let issue = snapshot.table::<Issue>().get(namespace, &plan.record.incident.name);
+    let issue = issue.ok_or_else(|| Error::not_possible("the incident of the fix was deleted"))?;
+    let input = fixes::runbook::of_fix(&plan.record, &issue.object).map_err(Error::not_possible)?;
+    create(&request, Address::new(Kind::Runbook, namespace, name), &input).await
+}
+
+async fn create(request: &ApiRequest, address: Address, input: &RunbookInput) -> Result<Response, Error> {
+    let planned = input.create(&address)?;
     let created = request.create(address, AuditAction::RunbookCreated, planned).await?;
-    let mut response = runbook_response(&request, &created);
+    let mut response = runbook_response(request, &created);
     *response.status_mut() = StatusCode::CREATED;
     Ok(response)
 }
@@ -78,20 +98,25 @@ pub(crate) async fn delete_runbook(Path(name): Path<String>, request: ApiRequest
     json(&Status::deleted(deleted.name()))
 }
 
-fn runbook_input(request: &ApiRequest, body: RunbookBody) -> Result<RunbookInput, Error> {
-    let action = |step: &StepBody| Action {
-        action: step.action.as_str().into(),
-        ..Action::default()
-    };
+fn authorize(request: &ApiRequest, actions: &[Action]) -> Result<(), Error> {
     // The ChatCLI operator can run a runbook without an approval, and in any namespace.
     if request.app.controllers.report().operator_active {
         request
             .require_role_in("")
             .map_err(|_| Error::forbidden(RUN_ANYWHERE))?;
     }
-    if changes_node(&body.steps.iter().map(action).collect::<Vec<_>>()) {
+    if changes_node(actions) {
         request.require_role_in("")?;
     }
+    Ok(())
+}
+
+fn runbook_input(request: &ApiRequest, body: RunbookBody) -> Result<RunbookInput, Error> {
+    let action = |step: &StepBody| Action {
+        action: step.action.as_str().into(),
+        ..Action::default()
+    };
+    authorize(request, &body.steps.iter().map(action).collect::<Vec<_>>())?;
     let step = |step: StepBody| NamedStep {
         name: step.name,
         action: step.action,

@@ -1,7 +1,7 @@
 //! The part of the cluster that `opsdeck fix` works on.
 
 use opsdeck_diagnosis::{BuiltInKind, Cluster, Finding, ObjectList, ResourceRef};
-use opsdeck_remediation::propose::proposals;
+use opsdeck_remediation::{PreparedFix, Request, propose::proposals};
 use std::str::FromStr;
 
 /// A kind that can be named on the command line.
@@ -40,6 +40,22 @@ fn lacks<K: BuiltInKind>(list: &ObjectList<K>, object: &ResourceRef) -> bool {
     let mut all = list.iter().map(|other| other.metadata());
     !all.any(|other| {
         other.name.as_ref() == Some(&object.name) && other.namespace.as_deref().unwrap_or_default() == object.namespace
+    })
+}
+
+/// Returns the object that KIND/NAME must name to confirm a fix: the target, or else the object of
+/// the problem if it is in the same namespace.
+pub(super) fn confirming_object<'a>(fix: &'a PreparedFix, problem: &'a ResourceRef) -> Option<&'a ResourceRef> {
+    let is_missing = |object: &ResourceRef| {
+        let mut created = fix
+            .operations
+            .iter()
+            .filter(|it| matches!(it.request, Request::Create { .. }));
+        created.any(|it| it.object.kind == object.kind && it.object.name == object.name)
+    };
+    [&fix.target, problem].into_iter().find(|object| {
+        let has_known_kind = object.group.is_empty() && KINDS.iter().any(|kind| kind.name == object.kind);
+        has_known_kind && object.namespace == fix.target.namespace && !is_missing(object)
     })
 }
 

@@ -4,18 +4,18 @@ use super::{
     FixArgs,
     attempt::Runner,
     result::{Item, Outcome, Report, ShownFix},
-    scope::Scope,
+    scope::{self, Scope},
 };
 use futures_util::future::join_all;
 use jiff::Timestamp;
 use opsdeck_cluster::executor::{FixCluster as _, FixContext};
 use opsdeck_diagnosis::{Cause, Finding, ResourceRef};
 use opsdeck_domain::{
-    fixes::{Observed, incident::MAX_ATTEMPTS, view},
+    fixes::{Observed, alternatives::MAX_OFFERS, view},
     incidents::basis::basis,
 };
 use opsdeck_remediation::{
-    PreparedFix, Risk,
+    Caution, PreparedFix, Risk,
     propose::{Proposal, proposals},
 };
 use std::{
@@ -27,7 +27,7 @@ use std::{
 use tokio::time::Instant;
 
 /// A fix can uncover another problem, and a failed one can have an alternative.
-const MAX_ROUNDS: usize = 3;
+const MAX_ROUNDS: usize = MAX_OFFERS + 1;
 /// New problems often end by themselves. They are waited for if they settle within this time.
 const MAX_SETTLE_WAIT: Duration = Duration::from_secs(75);
 
@@ -36,7 +36,9 @@ const MAX_SETTLE_WAIT: Duration = Duration::from_secs(75);
 struct Problem {
     finding: Finding,
     proposals: VecDeque<Proposal>,
-    attempts: usize,
+    /// The number of proposals that were taken up.
+    offers: usize,
+    applied: Vec<PreparedFix>,
 }
 
 /// A fix that the user has confirmed.
@@ -99,7 +101,8 @@ impl<'a> Session<'a> {
                     self.queue.push(Problem {
                         proposals: proposals(finding, &snapshot.cluster).into(),
                         finding: finding.clone(),
-                        attempts: 0,
+                        offers: 0,
+                        applied: Vec::new(),
                     });
                 }
             }
@@ -164,6 +167,7 @@ impl<'a> Session<'a> {
             reason,
         }) = problem.proposals.pop_front()
         {
+            problem.offers += 1;
             let time = Timestamp::now();
             let context = FixContext {
                 namespace: &target.namespace,
@@ -171,8 +175,10 @@ impl<'a> Session<'a> {
                 key: &time.as_nanosecond().to_string(),
                 time,
                 dry_run: true,
+                is_from_rules: true,
             };
             let fix = match self.runner.executor.prepare(&target, &actions, context).await {
+                Ok(fix) if problem.applied.iter().any(|other| other.is_same_change(&fix)) => continue,
                 Ok(fix) => fix,
                 Err(error) => {
                     failure = (Outcome::Refused, format!("The fix cannot run: {error}"));
@@ -181,7 +187,7 @@ impl<'a> Session<'a> {
             };
             let shown = ShownFix::new(&fix, &reason);
             output.fix(&shown);
-            let Some((outcome, message)) = self.objection(&fix).await else {
+            let Some((outcome, message)) = self.objection(&fix, &problem).await else {
                 return Some(Confirmed { problem, fix, shown });
             };
             output.not_applied(&message, &shown.commands);
@@ -189,12 +195,15 @@ impl<'a> Session<'a> {
             return None;
         }
         output.advice(&view::masked(&failure.1), &problem.finding);
-        self.finish(problem.finding, None, failure.0, &failure.1);
+        // Otherwise the failed fix stays the result of the problem.
+        if problem.applied.is_empty() {
+            self.finish(problem.finding, None, failure.0, &failure.1);
+        }
         None
     }
 
     /// Returns the reason why a fix is not applied.
-    async fn objection(&self, fix: &PreparedFix) -> Option<(Outcome, String)> {
+    async fn objection(&self, fix: &PreparedFix, problem: &Problem) -> Option<(Outcome, String)> {
         let target = &fix.target;
         let skip = |text: &str| Some((Outcome::Skipped, text.to_owned()));
         if !fix.is_checked_by_server {
@@ -211,24 +220,29 @@ impl<'a> Session<'a> {
                 false => skip("Not applied: there is no terminal to ask. Add --yes."),
             };
         }
+        let (object, is_alternative) = (&problem.finding.resource, problem.offers > 1);
+        let name = scope::confirming_object(fix, object);
         let reason = match &fix.manager {
-            _ if self.scope.object() == Some(target) => return None,
+            _ if name.is_some() && self.scope.object() == name => return None,
             Some(manager) => format!("{} manages the object", manager.tool.name()),
             None if fix.risk == Risk::High => "its risk is high".into(),
+            None if target.namespace != *self.scope.namespace.as_ref().unwrap_or(&object.namespace) => {
+                "it changes another namespace".into()
+            }
+            None if is_alternative && fix.caution == Some(Caution::Migration) => {
+                "the image may have migrated data".into()
+            }
             None => return None,
         };
-        let namespace = match target.namespace.as_str() {
-            "" => String::new(),
-            name => format!(" -n {name}"),
-        };
-        let command = format!(
-            "opsdeck fix {}/{}{namespace} --yes",
-            target.kind.to_lowercase(),
-            target.name
-        );
-        skip(&format!(
-            "Left out by --yes, because {reason}. To apply it, name the object: {command}"
-        ))
+        let advice = name.map_or("run the command without --yes.".into(), |it| {
+            let namespace = if it.namespace.is_empty() { "" } else { " -n " };
+            let kind = it.kind.to_lowercase();
+            format!(
+                "name the object: opsdeck fix {kind}/{}{namespace}{} --yes",
+                it.name, it.namespace
+            )
+        });
+        skip(&format!("Left out by --yes, because {reason}. To apply it, {advice}"))
     }
 
     async fn run_all(&mut self, confirmed: Vec<Confirmed>) {
@@ -242,9 +256,17 @@ impl<'a> Session<'a> {
             (outcome, message)
         });
         let results = join_all(attempts).await;
-        for (Confirmed { mut problem, shown, .. }, (outcome, message)) in confirmed.into_iter().zip(results) {
+        for (
+            Confirmed {
+                mut problem,
+                shown,
+                fix,
+            },
+            (outcome, message),
+        ) in confirmed.into_iter().zip(results)
+        {
             self.finish(problem.finding.clone(), Some(shown), outcome, &message);
-            problem.attempts += 1;
+            problem.applied.push(fix);
             if outcome == Outcome::Outdated {
                 // The next round shows the new diff, if the problem is still there.
                 self.runner
@@ -252,7 +274,7 @@ impl<'a> Session<'a> {
                     .run_until_cancelled(self.runner.observer.next())
                     .await;
                 self.seen.remove(&problem.finding.resource);
-            } else if outcome.has_failed() && problem.attempts < MAX_ATTEMPTS && !problem.proposals.is_empty() {
+            } else if outcome.has_failed() && problem.applied.len() < MAX_OFFERS && !problem.proposals.is_empty() {
                 self.queue.push(problem);
             }
         }
@@ -276,6 +298,9 @@ impl<'a> Session<'a> {
             let mut unsettled = snapshot.diagnosis.unsettled.iter();
             snapshot.diagnosis.starting.contains(object) || unsettled.any(|finding| finding.resource == *object)
         };
+        let has_failed_fix = |object: &ResourceRef| {
+            (self.items.iter()).any(|item| item.problem.resource == *object && item.result.has_failed())
+        };
         let last_items: BTreeMap<_, _> = self.items.iter().map(|item| (&item.problem.resource, item)).collect();
         for (object, item) in last_items {
             match item.result {
@@ -284,7 +309,7 @@ impl<'a> Session<'a> {
                 Outcome::Fixed => continue,
                 Outcome::Inconclusive if self.runner.interrupted.is_cancelled() => remaining.insert(object),
                 // After an undo, the problem takes some time to show again.
-                result if result.has_failed() || has_doubts_about(object) => remaining.insert(object),
+                _ if has_failed_fix(object) || has_doubts_about(object) => remaining.insert(object),
                 _ => continue,
             };
         }

@@ -13,6 +13,7 @@ use crate::{
 };
 use http::Method;
 use jiff::Timestamp;
+use opsdeck_domain::fixes::FixState;
 use opsdeck_server::auth::authentication::AccessControl;
 use opsdeck_testkit::calls::alert;
 use opsdeck_testkit::oidc::Provider;
@@ -118,6 +119,25 @@ async fn limited_operator_fixes_own_workload() {
         let response = post(&world, &target, "admin", body).await;
         assert_eq!(response.status, 200, "{}", response.text);
     }
+}
+
+#[tokio::test]
+async fn proven_fix_is_saved_as_runbook() {
+    let world = World::new(true, Timestamp::now()).await;
+    let save = format!("/remediations/{RESOLVED_INCIDENT}-restart/runbook?namespace={OWN}");
+    (post(&world, &save, "operator", json!({})).await).assert_error(409, "conflict");
+    let app = &world.app.state;
+    let plans = app.fixes.plans(&world.app.catalog().snapshot());
+    for plan in plans.iter().filter(|plan| plan.record.has_ended()) {
+        let mut record = (*plan.record).clone();
+        record.state = FixState::Fixed;
+        app.fixes.store(&app.writer, &plan.object, record).await.unwrap();
+    }
+    (post(&world, &save, "viewer", json!({})).await).assert_error(403, "forbidden");
+    let saved = post(&world, &save, "operator", json!({})).await;
+    assert_eq!(saved.status, 201, "{}", saved.text);
+    assert_eq!(saved.json()["spec"]["steps"][0]["action"], "RestartDeployment");
+    assert_eq!(post(&world, &save, "operator", json!({})).await.status, 409);
 }
 
 #[tokio::test]

@@ -86,7 +86,7 @@ pub(super) fn recording(has_foreign_problem: bool) -> Recording {
     text += &refused("OWN", "orders", WEBHOOK_ERROR);
     text += &refused("FOREIGN", "MARKER-refused", WEBHOOK_ERROR);
     if has_foreign_problem {
-        text += &refused("FOREIGN", "MARKER-denied", "is forbidden: MARKER");
+        text += &refused("FOREIGN", "api-MARKER", "is forbidden: MARKER");
     }
     let text = text.replace("OWN", OWN).replace("FOREIGN", FOREIGN);
     let input = Input::from_text("recording", text.replace("MARKER", MARKER));

@@ -11,7 +11,8 @@ use opsdeck_api::fix::Freeze;
 use opsdeck_controllers::incidents::write_recorded_incidents;
 use opsdeck_domain::{
     fixes::{
-        FixRecord, FixState, IncidentRef, Mode, Origin, Plan, Proposed, Settings, incident::Incident, mirror, waiting,
+        FixRecord, FixState, IncidentRef, Mode, Observed, Origin, Plan, Proposed, Settings, incident::Incident, mirror,
+        waiting,
     },
     incidents::findings::status,
 };
@@ -23,6 +24,7 @@ use opsdeck_testkit::{
     fixtures::action,
     receivers::{Receiver, Vendor},
 };
+use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
 
@@ -69,12 +71,23 @@ impl World {
             ..Settings::default()
         };
         let access = change(access_control(&format!("{KEYS}{TEAM_KEYS}"), ""));
+        let observed = Observed::new(recording.cluster, diagnosis, Vec::new(), now);
         let app = App {
+            latest: watch::channel(Some(Arc::new(observed))).1,
             fixes: Arc::new(FixStore::new(settings, Location::default())),
             notifications: Arc::new(directory(Some(&foreign_receiver.url()))),
             diagnosis: watch::channel(status).1,
             ..App::new(catalog, store.clone(), access, Metrics::default(), ABOUT)
         };
+        let changed = [
+            ("Service", OWN, "cart"),
+            ("Service", FOREIGN, "cart"),
+            ("Node", "", MARKER),
+        ];
+        for (kind, namespace, name) in changed.into_iter().filter(|it| has_foreign_objects || it.1 == OWN) {
+            let object = json!({"apiVersion": "v1", "kind": kind, "metadata": {"namespace": namespace, "name": name}});
+            app.journal.record_manifests(Some(&object), None, "kubectl", now);
+        }
         let world = Self {
             app: TestApp::from_app(app, None),
             store,

@@ -9,7 +9,10 @@ use crate::{
     address::is_similar,
     metadata::{name, namespace},
     pod_context::PodContext,
-    rules::explanation::{Explanation, between, edit_workload, list},
+    rules::{
+        explanation::{Explanation, between, edit_workload, list},
+        names,
+    },
 };
 
 /// The most edits between a name and its misspelling.
@@ -77,12 +80,17 @@ fn missing_object(pod: &PodContext<'_, '_>, message: &str) -> Option<(Explanatio
         .filter(|other| *other == object || is_similar(other, object))
         .min_by_key(|other| (distance(other), *other));
     let missing = format!("The {kind_name} {object} does not exist.");
+    let renames = if closest == Some(object) {
+        Vec::new()
+    } else {
+        names::of_object(pod, &resource)
+    };
     let (detail, fix) = match closest {
         Some(same) if same == object => (
             format!("The {kind_name} {object} did not exist at the last attempt of the kubelet. It exists now."),
             Fix::new("Wait up to two minutes for the next attempt."),
         ),
-        Some(similar) if distance(&similar) <= MAX_TYPOS => (
+        Some(similar) if distance(&similar) <= MAX_TYPOS || !renames.is_empty() => (
             format!("{missing} A similar name exists: {similar}."),
             edit_workload(
                 pod,
@@ -95,6 +103,7 @@ fn missing_object(pod: &PodContext<'_, '_>, message: &str) -> Option<(Explanatio
         ),
         None => (missing, create(pod, kind, &resource, message)),
     };
+    let fix = fix.remedies(renames);
     Some((Explanation::new(cause, detail, fix), Some(resource)))
 }
 
@@ -179,7 +188,8 @@ fn missing_key(pod: &PodContext<'_, '_>, message: &str) -> Option<(Explanation, 
                 "Add the key {key} to the {} {}, or correct the key in the workload.",
                 object.kind, object.name
             ))
-            .edit(object),
+            .edit(object)
+            .remedies(names::of_key(pod, object, key)),
         ),
         None => (
             format!("A volume of the pod needs the key {key}, which does not exist."),

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::{
     causes::{is_out_of_maxmemory, is_pool_error, missing_variable},
-    command, databases, network,
+    command, databases, network, rights, sidecars,
 };
 use crate::{
     Cause, Fix,
@@ -93,7 +93,9 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ca
         ),
         Cause::DNSResolutionFailed if dns::is_unanswered(line) => fitted(
             "It gets no answer from the DNS.",
-            network::blocked_lookup(pod).or_else(|| network::outside_name(pod, line)),
+            network::other_resolver(pod, line)
+                .or_else(|| network::blocked_lookup(pod))
+                .or_else(|| network::outside_name(pod, line)),
             Fix::new(
                 "Check the pods of the cluster DNS, and that network policies and the node admit requests to them.",
             )
@@ -104,11 +106,14 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ca
         ),
         Cause::DNSResolutionFailed => fitted(
             "It cannot resolve a host name.",
-            network::unknown_name(pod, line),
+            network::other_resolver(pod, line).or_else(|| network::unknown_name(pod, line)),
             Fix::new("Correct the host name. If it is outside of the cluster, check the upstream DNS servers.")
                 .inspect(format!("kubectl -n {} get services", pod.workload.resource.namespace)),
         ),
-        Cause::PortConflict => advice("Another process already uses its port.", edit(free_port(pod))),
+        Cause::PortConflict => advice(
+            "Another process already uses its port.",
+            edit(free_port(pod)).remedies(sidecars::free_port(pod, &container.status.name, line).unwrap_or_default()),
+        ),
         Cause::DiskFull => advice("A disk is full.", free_disk(pod, container)),
         Cause::CertificateExpired => advice("A certificate has expired.", inspect("Renew the certificate.")),
         Cause::CertificateExpiring => advice("A certificate expires soon.", inspect("Renew the certificate.")),
@@ -120,7 +125,7 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ca
             "It does not trust the issuer of the certificate of a server.",
             inspect("Add the certificate of the issuer to those that the container trusts."),
         ),
-        Cause::APIAccessDenied => grant_access(line),
+        Cause::APIAccessDenied => rights::grant_access(pod, line),
         Cause::OutOfMemory if lower.contains("heap") => advice(
             "The heap of its runtime is full.",
             edit(&runtime::enlarge_heap(container)),
@@ -335,41 +340,6 @@ fn free_disk(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix {
     ))
 }
 
-/// Reads `User "system:serviceaccount:shop:web" cannot list resource "pods" in API group ""`.
-fn grant_access(line: &str) -> Explanation {
-    let line = line.replace('\\', "");
-    let after = |text: &str, end: char| line.split_once(text)?.1.split(end).next();
-    let account = after("system:serviceaccount:", '"').and_then(|account| account.split_once(':'));
-    let request = after("\" cannot ", ' ').zip(after(" resource \"", '"'));
-    let (Some((namespace, account)), Some((verb, resource))) = (account, request) else {
-        let fix = Fix::new("Bind a role that allows the request to the service account.");
-        return Explanation::new(
-            Cause::APIAccessDenied,
-            "The API server refuses a request of its service account.",
-            fix,
-        );
-    };
-    let resource = match after("API group \"", '"') {
-        None | Some("") => resource.to_owned(),
-        Some(group) => format!("{resource} of {group}"),
-    };
-    let (role, scope) = match after("in the namespace \"", '"') {
-        Some(target) => (format!("a Role in the namespace {target}"), target),
-        None => ("a ClusterRole".to_owned(), namespace),
-    };
-    let fix = Fix::new(format!(
-        "Allow {verb} on {resource} in {role}, and bind it to the service account {namespace}/{account}. \
-         If a binding exists, its subject must have exactly this name and namespace."
-    ));
-    Explanation::new(
-        Cause::APIAccessDenied,
-        format!("Its service account {account} may not {verb} {resource}."),
-        fix.inspect(format!(
-            "kubectl auth can-i --list -n {scope} --as=system:serviceaccount:{namespace}:{account}"
-        )),
-    )
-}
-
 fn wrong_architecture(pod: &PodContext<'_, '_>) -> Explanation {
     let of_pod = |other| architecture(pod.index.node(node_name(other)?)?);
     let own = of_pod(pod.pod);
@@ -386,9 +356,10 @@ fn wrong_architecture(pod: &PodContext<'_, '_>) -> Explanation {
         Some(working) => Fix::new(format!(
             "Use an image that is also built for {own}, or keep the pods on {working} nodes, where they run."
         ))
-        .command(patch::pod(
+        .remedies(patch::pod(
             pod.workload,
-            json!({"nodeSelector": {ARCHITECTURE_LABEL: working}}),
+            [(format!("nodeSelector[{ARCHITECTURE_LABEL}]"), json!(working))],
+            &reason,
         )),
         None => Fix::new(format!(
             "Use an image that is built for {own}. If the command is a script, begin it with a #! line."

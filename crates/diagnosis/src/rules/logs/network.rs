@@ -15,7 +15,9 @@ use crate::{
         dns,
         explanation::{between, contains_any, edit_workload, list},
         hosts::{self, Host},
-        services::{blocked_dns, blocking_policy, containers, is_headless, offered_ports, similar_service},
+        services::{
+            blocked_dns, blocking_policy, containers, is_headless, offered_ports, similar_service, use_cluster_dns,
+        },
     },
 };
 
@@ -80,6 +82,31 @@ fn unassigned(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, address: 
     // An earlier template can only help if the address is in the template.
     let fix = if source.is_empty() { fix.without_rollback() } else { fix };
     (fact + &source, fix)
+}
+
+/// Explains a failed lookup of a Service by the DNS settings of the pod.
+pub(super) fn other_resolver(pod: &PodContext<'_, '_>, line: &str) -> Option<Advice> {
+    let fix = use_cluster_dns(pod.index, pod.workload)?;
+    // The resolver of nginx puts the name first.
+    let before = || {
+        Some(
+            line.split_once(" could not be resolved")?
+                .0
+                .rsplit(' ')
+                .next()?
+                .to_owned(),
+        )
+    };
+    let service = hosts::by_name(
+        pod.index,
+        &pod.workload.resource.namespace,
+        &before().or_else(|| hosts::unresolved_name(line))?,
+    )?;
+    let fact = format!(
+        "{} exists, but the pod does not ask the DNS of the cluster.",
+        ResourceRef::of(service)
+    );
+    Some((fact, fix))
 }
 
 /// Explains a DNS request without answer, if a policy blocks it.
@@ -266,20 +293,13 @@ pub(super) fn unknown_name(pod: &PodContext<'_, '_>, line: &str) -> Option<Advic
 
 fn existing_name(pod: &PodContext<'_, '_>, service: &Service) -> Advice {
     let resource = ResourceRef::of(service);
-    let spec = pod.workload.spec();
-    let policy = spec.and_then(|spec| spec.dns_policy.as_deref());
-    let is_on_node = spec.is_some_and(|spec| spec.host_network == Some(true));
+
     let of_service = service.spec.as_ref();
     let needs_ready_pods = of_service.is_some_and(|spec| {
         spec.cluster_ip.as_deref() == Some("None") && spec.publish_not_ready_addresses != Some(true)
     });
     let mut servers = pod.index.selected_by(service);
-    let (fact, text) = if policy == Some("Default") || (is_on_node && policy.is_none_or(|it| it == "ClusterFirst")) {
-        (
-            "exists, but the pod asks the DNS server of its node",
-            "Set the dnsPolicy of the pods to ClusterFirstWithHostNet.",
-        )
-    } else if of_service.is_some_and(|spec| spec.external_name.is_some()) {
+    let (fact, text) = if of_service.is_some_and(|spec| spec.external_name.is_some()) {
         ("is an alias of another name", "Correct externalName in the Service.")
     } else if needs_ready_pods && servers.any(|server| server.ready < server.desired.max(1)) {
         (

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{
     UNCERTAIN,
     mistakes::Mistake,
-    spec::{self, ProbeKind, budget, failure_threshold, handler, path, port_text, protocol, timeout_seconds},
+    spec::{self, ProbeKind, budget, failure_threshold, path, port_text, protocol, timeout_seconds},
 };
 use crate::{
     Cause, Finding, Fix,
@@ -58,7 +58,10 @@ impl Failure<'_, '_, '_> {
             .finding(self.cause(), format!("{} {impact}", self.problem(probe)))
             .confidence(confidence)
             .evidence(evidence.into_iter().flatten())
-            .fix(self.fix(probe, has_error))
+            .fix(
+                self.fix(probe, has_error)
+                    .remedies(self.edits(probe).unwrap_or_default()),
+            )
     }
 
     fn probe(&self) -> Option<&Probe> {
@@ -134,13 +137,14 @@ impl Failure<'_, '_, '_> {
         }
     }
 
-    /// Returns a fix that sets fields of a probe of the container.
-    fn patch(&self, text: String, kind: ProbeKind, fields: Value) -> Fix {
+    /// Returns a fix that gives the container more time.
+    fn allow_time(&self, text: String, path: &str, value: Value) -> Fix {
         if self.probe().is_none() {
             return self.edit(text);
         }
-        let fields = json!({format!("{}Probe", kind.name()): fields});
-        Fix::new(text).command(patch::container(self.pod.workload, &self.container.status.name, fields))
+        let field = patch::field(self.pod.workload, &self.container.status.name, path, value);
+        let reason = "The container can need more time than the probe gives it.";
+        Fix::new(text).remedies(patch::pod(self.pod.workload, [field], reason))
     }
 
     fn edit(&self, text: String) -> Fix {
@@ -157,20 +161,16 @@ impl Failure<'_, '_, '_> {
                     .spec
                     .into_iter()
                     .flat_map(|spec| spec.ports.iter().flatten());
-                self.set_port(probe, &declared.map(|port| port.container_port).collect::<Vec<_>>())
+                self.set_port(&declared.map(|port| port.container_port).collect::<Vec<_>>())
             }
-            Mistake::Port(used, _) => self.set_port(probe, used),
+            Mistake::Port(used, _) => self.set_port(used),
             Mistake::Loopback(_) => self.edit(format!("Let the application listen on 0.0.0.0:{port}.")),
-            Mistake::Protocol(Some(scheme)) if probe.grpc.is_none() => self.patch(
-                format!("Set the scheme of the {name} probe to {scheme}."),
-                self.kind,
-                json!({"httpGet": {"scheme": scheme}}),
-            ),
-            Mistake::Protocol(_) => self.patch(
-                format!("Let the {name} probe use the protocol of the container. A TCP probe works with any protocol."),
-                self.kind,
-                json!({handler(probe): null, "tcpSocket": {"port": spec::port(probe)}}),
-            ),
+            Mistake::Protocol(Some(scheme)) if probe.grpc.is_none() => {
+                self.edit(format!("Set the scheme of the {name} probe to {scheme}."))
+            }
+            Mistake::Protocol(_) => self.edit(format!(
+                "Let the {name} probe use the protocol of the container. A TCP probe works with any protocol."
+            )),
             Mistake::MissingCommand => self.edit(format!("Use a command of the image in the {name} probe.")),
             Mistake::Status(401 | 403) => self.edit(format!(
                 "Let the {name} probe check a path that needs no login instead of {path}."
@@ -187,13 +187,13 @@ impl Failure<'_, '_, '_> {
             Mistake::Timeout => {
                 let timeout = timeout_seconds(probe);
                 let raised = timeout.saturating_mul(2).max(MIN_PROPOSED_TIMEOUT_SECONDS);
-                self.patch(
+                self.allow_time(
                     format!(
                         "Raise the timeout of the {name} probe from {timeout} s to {raised} s, or let the \
                          application answer faster."
                     ),
-                    self.kind,
-                    json!({"timeoutSeconds": raised}),
+                    &format!("{name}Probe.timeoutSeconds"),
+                    json!(raised),
                 )
             }
             Mistake::Overload => self.add_cpu(),
@@ -244,15 +244,11 @@ impl Failure<'_, '_, '_> {
         })
     }
 
-    fn set_port(&self, probe: &Probe, used: &[i32]) -> Fix {
+    fn set_port(&self, used: &[i32]) -> Fix {
         let name = self.kind.name();
         match used {
             [] => self.edit(format!("Use the number of the port in the {name} probe.")),
-            [port] => self.patch(
-                format!("Set the port of the {name} probe to {port}."),
-                self.kind,
-                json!({handler(probe): {"port": port}}),
-            ),
+            [port] => self.edit(format!("Set the port of the {name} probe to {port}.")),
             _ => self.edit(format!("Set the port of the {name} probe to one of {}.", list(used))),
         }
     }
@@ -268,7 +264,7 @@ impl Failure<'_, '_, '_> {
         longer.failure_threshold = Some(attempts.max(failure_threshold(&longer).saturating_mul(2)));
         let seconds = budget(&longer).as_secs();
         let text = format!("If the application only starts slowly, give it {seconds} s with a startup probe.");
-        self.patch(text, ProbeKind::Startup, json!(longer))
+        self.allow_time(text, "startupProbe", json!(longer))
     }
 
     fn add_cpu(&self) -> Fix {
@@ -286,11 +282,7 @@ impl Failure<'_, '_, '_> {
         Fix::new(format!(
             "Raise the CPU limit from {limit} to {raised}, or add replicas."
         ))
-        .command(patch::limit(
-            workload,
-            &self.container.status.name,
-            &format!("cpu={raised}"),
-        ))
+        .remedies(patch::limit(workload, &self.container.status.name, "cpu", &raised))
     }
 }
 

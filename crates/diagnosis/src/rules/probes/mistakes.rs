@@ -1,5 +1,7 @@
 //! Finds out why a probe fails.
 
+use std::collections::BTreeSet;
+
 use k8s_openapi::{
     api::core::v1::{Container, Probe},
     apimachinery::pkg::util::intstr::IntOrString,
@@ -16,7 +18,8 @@ use crate::{
     rules::{
         explanation::contains_any,
         logs::{self, Listening},
-        services::offered_ports,
+        patch,
+        services::{offered_ports, target_number},
     },
 };
 
@@ -50,6 +53,21 @@ const TIMEOUTS: &[&str] = &[
     "Client.Timeout",
     "timed out",
     "did not complete within",
+];
+
+/// Protocols other than HTTP/1 as the names of ports and images have them, and their usual ports.
+const OTHER_PROTOCOLS: &[(&str, Option<i32>)] = &[
+    ("amqp", Some(5672)),
+    ("grpc", Some(50051)),
+    ("kafka", Some(9092)),
+    ("mariadb", None),
+    ("memcached", Some(11211)),
+    ("mongo", Some(27017)),
+    ("mysql", Some(3306)),
+    ("postgres", Some(5432)),
+    ("redis", Some(6379)),
+    ("thrift", None),
+    ("valkey", None),
 ];
 
 /// The reason why a probe fails.
@@ -171,6 +189,9 @@ fn compare(
     if protocol(probe) == "HTTP" && status(message) == Some(400) && is_tls() {
         return Some(Mistake::Protocol(Some("HTTPS")));
     }
+    if is_hang_up(probe, message) && speaks_http(pod, spec, checked) == Some(false) {
+        return Some(Mistake::Protocol(None));
+    }
     // Istio answers these probes for the application.
     let is_rewritten = path(probe).is_some_and(|path| path.starts_with("/app-health/"));
     if is_rewritten || !contains_any(message, CONNECTION_ERRORS) {
@@ -187,6 +208,42 @@ fn compare(
             (!used.is_empty()).then_some(Mistake::Port(used, None))
         }
     }
+}
+
+/// Returns whether a server has closed the connection of an HTTP probe without an answer, as Redis
+/// and PostgreSQL do.
+pub(super) fn is_hang_up(probe: &Probe, message: &str) -> bool {
+    probe.http_get.is_some() && contains_any(message, &[": EOF", "connection reset by peer"])
+}
+
+/// Tells by its names, its number and the image whether a port serves HTTP. None if nothing tells.
+pub(super) fn speaks_http(pod: &PodContext<'_, '_>, container: &Container, port: i32) -> Option<bool> {
+    let declared = container.ports.iter().flatten().filter(|it| it.container_port == port);
+    let offered = pod.workload.services.iter().flat_map(|service| offered_ports(service));
+    let offered = offered
+        .filter(|it| target_number(it) == Some(port))
+        .flat_map(|it| [&it.app_protocol, &it.name]);
+    let names: Vec<_> = declared.map(|it| &it.name).chain(offered).flatten().collect();
+    let is_named = |protocol: &str| names.iter().any(|name| name.starts_with(protocol) && *name != "http2");
+    let image = patch::image_name(container);
+    let is_other = |(name, usual): &(&str, Option<i32>)| {
+        *usual == Some(port) || is_named(name) || (image == Some(name) && !is_named("http"))
+    };
+    if OTHER_PROTOCOLS.iter().any(is_other) {
+        return Some(false);
+    }
+    (is_named("http") || matches!(port, 80 | 443)).then_some(true)
+}
+
+/// Returns the ports of a container to which Services send.
+pub(super) fn service_ports(pod: &PodContext<'_, '_>, container: &Container) -> Vec<i32> {
+    let offered = pod.workload.services.iter().flat_map(|service| offered_ports(service));
+    let ports = offered.filter_map(|offered| {
+        let mut declared = container.ports.iter().flatten();
+        let named = declared.find(|it| it.name.clone().map(IntOrString::String) == offered.target_port);
+        target_number(offered).or(named.map(|named| named.container_port))
+    });
+    Vec::from_iter(ports.collect::<BTreeSet<_>>())
 }
 
 /// Returns whether another probe or the name of a port says that the port serves HTTP.
@@ -214,7 +271,14 @@ fn other_ports(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, spec: &C
     if declared.any(|port| port.container_port == checked) || own.clone().any(|port| port == checked) {
         return Vec::new();
     }
-    own.collect()
+    let targets = service_ports(pod, spec);
+    let is_alone = pod.pod.spec.as_ref().is_some_and(|spec| spec.containers.len() == 1);
+    if spec.ports.is_none() && is_alone && !targets.contains(&checked) {
+        return targets;
+    }
+    let mut own: Vec<_> = own.collect();
+    own.sort_by_key(|port| !targets.contains(port));
+    own
 }
 
 /// Returns whether a container is ready, or was ready in its last run.

@@ -126,7 +126,7 @@ fn config_maps<'i>(workload: &'i Workload<'i>) -> impl Iterator<Item = (&'i str,
     names.map(move |name| (workload.resource.namespace.as_str(), name))
 }
 
-fn ingress_backends(ingress: &Ingress) -> Vec<ResourceRef> {
+pub(crate) fn ingress_backends(ingress: &Ingress) -> Vec<ResourceRef> {
     let rules = ingress.spec.iter().flat_map(|spec| &spec.rules).flatten();
     let paths = rules.flat_map(|rule| &rule.http).flat_map(|http| &http.paths);
     let default = ingress.spec.iter().flat_map(|spec| &spec.default_backend);

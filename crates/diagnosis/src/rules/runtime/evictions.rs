@@ -131,7 +131,7 @@ fn describe(reason: Reason<'_>, workload: &Workload<'_>, node: Option<&str>) -> 
         "kubectl describe {}",
         node.map_or("nodes".into(), |node| format!("node {node}"))
     );
-    let edit = patch::edit(&workload.resource);
+    let double = |container: &str, limit| patch::limit(workload, container, "ephemeral-storage", &doubled(limit));
     let raise = |what: &str, limit: &str| {
         Fix::new(format!(
             "Raise {what} from {limit} to {}, or let the application write less.",
@@ -141,32 +141,29 @@ fn describe(reason: Reason<'_>, workload: &Workload<'_>, node: Option<&str>) -> 
     match reason {
         Reason::ContainerLimit { container, limit } => (
             format!("The container {container} wrote more than its ephemeral-storage limit of {limit}."),
-            raise("the limit", limit).command(patch::limit(
-                workload,
-                container,
-                &format!("ephemeral-storage={}", doubled(limit)),
-            )),
+            raise("the limit", limit).remedies(double(container, limit)),
         ),
         Reason::PodLimit { limit } => {
-            let command = match workload.spec().map(|spec| spec.containers.as_slice()) {
-                Some([only]) => patch::limit(workload, &only.name, &format!("ephemeral-storage={}", doubled(limit))),
-                _ => edit,
+            let remedy = match workload.spec().map(|spec| spec.containers.as_slice()) {
+                Some([only]) => double(&only.name, limit),
+                _ => None,
             };
             (
                 format!("A pod wrote more than the ephemeral-storage limit of its containers, {limit}."),
-                raise("the limit", limit).command(command),
+                raise("the limit", limit).edit(&workload.resource).remedies(remedy),
             )
         }
         Reason::VolumeLimit { volume, limit } => (
             format!("The emptyDir volume {volume} grew beyond its sizeLimit of {limit}."),
-            raise("the sizeLimit", limit).command(patch::pod(
+            raise("the sizeLimit", limit).remedies(patch::pod(
                 workload,
-                json!({"volumes": [{"name": volume, "emptyDir": {"sizeLimit": doubled(limit)}}]}),
+                [(format!("volumes[{volume}].emptyDir.sizeLimit"), json!(doubled(limit)))],
+                "The volume needs more space than its limit.",
             )),
         ),
         Reason::Shortage { resource: "memory" } => (
             format!("{the_node} stopped a pod because the node was low on memory."),
-            Fix::new("Set memory requests that match the real use of the containers.").command(edit),
+            Fix::new("Set memory requests that match the real use of the containers.").edit(&workload.resource),
         ),
         Reason::Shortage { resource } => (
             format!("{the_node} stopped a pod because the node was low on {resource}."),

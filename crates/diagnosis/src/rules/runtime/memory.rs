@@ -5,7 +5,7 @@ use serde_json::json;
 use super::end_evidence;
 use crate::{
     Cause, Finding, Fix, Remedy,
-    pod::ContainerView,
+    pod::{ContainerView, node_name},
     pod_context::PodContext,
     quantity,
     rules::{
@@ -19,6 +19,10 @@ const MEBIBYTE: u64 = 1 << 20;
 const MIN_PROPOSED_MEBIBYTES: u64 = 128;
 /// A larger share of the memory limit leaves too little for threads, code and buffers.
 const MAX_HEAP_PERCENT: i64 = 85;
+/// A container gets at most this share of the memory of its node.
+const MAX_NODE_PERCENT: i64 = 75;
+/// A smaller raise only delays the next failure.
+const MIN_RAISE_PERCENT: i64 = 25;
 
 /// Returns the memory limit of a container, and the one that all containers of its pod share.
 fn limits<'a>(container: &ContainerView<'a>) -> (Option<&'a str>, Option<&'a str>) {
@@ -79,23 +83,25 @@ fn heap(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<(&'st
 
 fn double_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix {
     let name = &container.status.name;
-    let raise = |what: &str, limit: &str| {
+    let raise = |what: &str, from: &str, to: &str| {
         Fix::new(format!(
-            "Raise {what} from {limit} to {}, or reduce the use of memory.",
-            doubled(limit)
+            "Raise {what} from {from} to {to}, or reduce the use of memory."
         ))
     };
     match limits(container) {
-        (Some(own), None) => raise("the memory limit", own)
-            .command(patch::limit(pod.workload, name, &format!("memory={}", doubled(own))))
-            .remedy(Remedy::RaiseMemoryLimit {
+        (Some(own), None) => match affordable_limit(pod, container, own) {
+            Some(limit) => raise("the memory limit", own, &limit).remedies([Remedy::RaiseMemoryLimit {
                 workload: pod.workload.resource.clone(),
                 container: name.clone(),
-                limit: doubled(own),
-            }),
+                limit,
+            }]),
+            None => Fix::new("Reduce the use of memory. A higher memory limit needs a larger node or quota.")
+                .edit(&pod.workload.resource),
+        },
         (None, Some(shared)) => {
-            let fields = json!({"resources": {"limits": {"memory": doubled(shared)}}});
-            raise("the memory limit of the pod", shared).command(patch::pod(pod.workload, fields))
+            let field = ("resources.limits.memory".into(), json!(doubled(shared)));
+            let remedy = patch::pod(pod.workload, [field], "The pod needs more memory than its limit.");
+            raise("the memory limit of the pod", shared, &doubled(shared)).remedies(remedy)
         }
         // The status does not tell which of the two limits was reached.
         (Some(own), Some(shared)) => Fix::new(format!(
@@ -108,6 +114,35 @@ fn double_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix 
             Fix::new("Set a memory request that matches the real use, so that the node reserves the memory.")
                 .edit(&pod.workload.resource)
         }
+    }
+}
+
+/// Returns twice a limit, or as much as nodes and quotas have room for. None if that is too little.
+fn affordable_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, limit: &str) -> Option<String> {
+    let (index, workload) = (pod.index, pod.workload);
+    let (present, wanted) = (quantity::bytes(limit)?, doubled(limit));
+    let nodes = workload
+        .pods
+        .iter()
+        .filter_map(|pod| index.node(node_name(pod)?)?.status.as_ref());
+    let sizes = nodes.filter_map(|node| quantity::bytes(&node.allocatable.as_ref()?.get("memory")?.0));
+    // A request that is not set follows the limit.
+    let request = logs::template(pod, container).and_then(|it| it.resources.as_ref()?.requests.as_ref()?.get("memory"));
+    let keys: &[&str] = match request {
+        Some(_) => &["limits.memory"],
+        None => &["limits.memory", "requests.memory", "memory"],
+    };
+    let rooms = keys
+        .iter()
+        .filter_map(|key| index.quota_room(&workload.resource.namespace, key, quantity::bytes));
+    // A rollout runs one pod more than the replicas.
+    let replicas = i64::try_from(workload.pods.len()).ok()?;
+    let by_quotas = rooms.map(|room| room.saturating_add(present.saturating_mul(replicas)) / (replicas + 1));
+    match sizes.map(|size| size / 100 * MAX_NODE_PERCENT).chain(by_quotas).min() {
+        Some(highest) if highest < quantity::bytes(&wanted)? => (highest
+            >= present.saturating_add(present / 100 * MIN_RAISE_PERCENT))
+        .then(|| format!("{}Mi", highest >> 20)),
+        _ => Some(wanted),
     }
 }
 

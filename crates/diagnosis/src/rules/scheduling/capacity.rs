@@ -3,6 +3,7 @@
 use k8s_openapi::api::core::v1::Node;
 
 use super::{
+    edits,
     fit::{allocatable, container_request, is_open, is_sidecar, matching_nodes, pod_level_request, requested},
     message::{Filter, Reason},
 };
@@ -67,11 +68,12 @@ fn shortage(pod: &PodContext<'_, '_>, nodes: &[&Node], resource: &str) -> Explan
     }
     let amount = format_amount(requested, resource);
     let request = format!("The pod requests {amount} {unit}{}", shares(pod, resource));
+    let lower = edits::requests(pod, resource, largest).filter(|_| !is_device && largest > 0);
     if (1..requested).contains(&largest) {
         let largest = format_amount(largest, resource);
         let fix = format!("Lower the {unit} request from {amount} to less than {largest}, or add a larger node.");
         let detail = format!("{request}, but the largest node has {largest}.");
-        return Explanation::new(cause, detail, edit_workload(pod, fix));
+        return Explanation::new(cause, detail, edit_workload(pod, fix)).remedies(lower);
     }
     if requested == 0 {
         let detail = format!("No node that the pod can use has enough {unit} left.");
@@ -79,7 +81,9 @@ fn shortage(pod: &PodContext<'_, '_>, nodes: &[&Node], resource: &str) -> Explan
     }
     let detail = format!("{request}. No node that it can use has that much left.");
     let alternative = format!("lower the {unit} request of {amount} or that of other pods");
-    Explanation::new(cause, detail, make_room(pod, nodes, &alternative))
+    // Every node runs some pods of the system, so none ever has all of its room left.
+    let takes_whole_node = requested > largest / 10 * 9 && pod.workload.ready == 0 && !pod.workload.is_batch();
+    Explanation::new(cause, detail, make_room(pod, nodes, &alternative)).remedies(lower.filter(|_| takes_whole_node))
 }
 
 /// Lists the containers that add up to the request, if there are several: " (app 3, proxy 2)".

@@ -30,7 +30,7 @@ pub(super) fn explain_nodes(pod: &PodContext<'_, '_>) -> Option<Explanation> {
                 format!("No node has all of the labels {}.", selector(pod)),
             ),
         };
-        return Some(selector_mismatch(pod, detail, &labels));
+        return Some(selector_mismatch(pod, detail, &labels).remedies(super::edits::selector(pod)));
     }
     let is_unmet = |rule: &&NodeSelectorRequirement| {
         !nodes
@@ -45,7 +45,7 @@ pub(super) fn explain_nodes(pod: &PodContext<'_, '_>) -> Option<Explanation> {
         ),
         None => format!("No node matches the required node affinity{}.", affinity(pod)),
     };
-    Some(affinity_mismatch(pod, detail))
+    Some(affinity_mismatch(pod, detail).remedies(super::edits::node_affinity(pod)))
 }
 
 /// Explains from the pod alone why the scheduler rejects the labels of the nodes.

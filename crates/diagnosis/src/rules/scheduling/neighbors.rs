@@ -3,10 +3,11 @@
 use std::collections::{BTreeSet, HashSet};
 
 use k8s_openapi::api::core::v1::{Affinity, Pod, PodAffinityTerm};
+use serde_json::json;
 
-use super::{fit::matching_nodes, message::Reason};
+use super::{edits, fit::matching_nodes, message::Reason};
 use crate::{
-    Cause, Fix, ResourceRef,
+    Cause, Fix, Remedy, ResourceRef,
     metadata::name,
     pod::{host_ports as ports_of, node_name},
     pod_context::PodContext,
@@ -33,12 +34,13 @@ pub(super) fn host_ports(pod: &PodContext<'_, '_>) -> Explanation {
     });
     let is_taken = |port: &&(i32, &str)| holder.is_none_or(|(_, other)| ports_of(other).any(|held| held == **port));
     let numbers: BTreeSet<i32> = wanted.iter().filter(is_taken).map(|(number, _)| *number).collect();
+    let removal = edits::host_ports(pod, |port| numbers.contains(&port));
     let ports = match numbers.len() {
         0 => "the host port".into(),
         1 => format!("the host port {}", list(numbers)),
         _ => format!("the host ports {}", list(numbers)),
     };
-    let explanation = |detail: String, fix| Explanation::new(Cause::HostPortConflict, detail, fix);
+    let explanation = |detail: String, fix| Explanation::new(Cause::HostPortConflict, detail, fix).remedies(removal);
     let Some((workload, other)) = holder else {
         let detail = format!("Another pod uses {ports} on each node that the pod can use.");
         return explanation(detail, change_ports(pod, &ports, "stop the other pod"));
@@ -69,14 +71,19 @@ fn change_ports(pod: &PodContext<'_, '_>, ports: &str, alternative: &str) -> Fix
 
 /// Returns the fix for a rolling update whose old pods keep the new pod from all nodes.
 fn replace_old_pods_first(pod: &PodContext<'_, '_>) -> Option<Fix> {
-    const PATCH: &str = r#"{"spec":{"strategy":{"rollingUpdate":{"maxSurge":0,"maxUnavailable":1}}}}"#;
+    let fields = [
+        ("spec.strategy.rollingUpdate.maxSurge", json!(0)),
+        ("spec.strategy.rollingUpdate.maxUnavailable", json!(1)),
+    ];
     let workload = pod.workload;
     let is_surge = workload.resource.kind == "Deployment" && workload.ready >= workload.desired;
     is_surge.then(|| {
-        Fix::new("Let the rollout stop an old pod before it starts a new one.").command(format!(
-            "kubectl patch {} --type=merge -p '{PATCH}'",
-            workload.resource.kubectl()
-        ))
+        let remedy = Remedy::correct(
+            &workload.resource,
+            fields,
+            "The old pods keep the new one from all nodes.",
+        );
+        Fix::new("Let the rollout stop an old pod before it starts a new one.").remedies(remedy)
     })
 }
 
@@ -129,7 +136,9 @@ pub(super) fn affinity(pod: &PodContext<'_, '_>) -> Explanation {
         None => "No node runs the pods that the affinity rules require.".into(),
     };
     let fix = edit_workload(pod, "Start the required pod, or correct podAffinity in the workload.");
+    let unmet = term.filter(|term| !edits::awaits_workload(pod, term));
     Explanation::new(Cause::PodAffinityMismatch, detail, fix)
+        .remedies(unmet.and_then(|_| edits::prefer(pod, "podAffinity")))
 }
 
 pub(super) fn anti_affinity(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Explanation {
@@ -160,7 +169,7 @@ pub(super) fn anti_affinity(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Exp
     let labels = term.label_selector.as_ref().zip(pod.pod.metadata.labels.as_ref());
     let selects_itself = labels.is_some_and(|(rules, labels)| selector::matches(rules, labels));
     let rollout = replace_old_pods_first(pod).filter(|_| selects_itself);
-    explanation(detail, rollout.unwrap_or_else(relax))
+    explanation(detail, rollout.unwrap_or_else(relax)).remedies(edits::prefer(pod, "podAntiAffinity"))
 }
 
 pub(super) fn spread(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Explanation {
@@ -182,5 +191,5 @@ pub(super) fn spread(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Explanatio
             "Add a node where the fewest replicas run, raise maxSkew, or set whenUnsatisfiable to ScheduleAnyway.",
         )
     };
-    Explanation::new(Cause::TopologySpreadConflict, detail, edit_workload(pod, fix))
+    Explanation::new(Cause::TopologySpreadConflict, detail, edit_workload(pod, fix)).remedies(edits::spread(pod))
 }

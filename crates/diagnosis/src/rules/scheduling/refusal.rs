@@ -9,7 +9,10 @@ use crate::{
     metadata::name,
     pod::{failure_reason, node_name, not_ready_since, phase},
     pod_context::PodContext,
-    rules::explanation::{Explanation, edit_workload},
+    rules::{
+        explanation::{Explanation, edit_workload},
+        patch,
+    },
 };
 
 /// Starts of the kubelet's reasons to refuse a pod, with the cause and the end of the sentence that
@@ -31,7 +34,18 @@ const REFUSALS: &[(&str, Cause, &str)] = &[
 
 /// The status of a refused pod stays long after its replacement runs.
 const REFUSAL_TTL: SignedDuration = SignedDuration::from_mins(10);
-const REMOVE_NODE_NAME: &str = "Remove nodeName from the workload, so that the scheduler selects a node.";
+
+fn remove_node_name(pod: &PodContext<'_, '_>) -> Fix {
+    let named = pod
+        .workload
+        .template
+        .and_then(|template| template.spec.as_ref()?.node_name.as_ref());
+    edit_workload(
+        pod,
+        "Remove nodeName from the workload, so that the scheduler selects a node.",
+    )
+    .remedies(named.and_then(|_| patch::remove(pod.workload, "nodeName", "This node cannot run the pods.")))
+}
 
 /// Reports a pod that is assigned to a node by name, although the node does not exist.
 pub(super) fn check_node_name(pod: &PodContext<'_, '_>, node: &str) -> Option<Finding> {
@@ -40,7 +54,7 @@ pub(super) fn check_node_name(pod: &PodContext<'_, '_>, node: &str) -> Option<Fi
         return None;
     }
     let detail = format!("The pod is assigned to the node {node}, which does not exist.");
-    let fix = edit_workload(pod, REMOVE_NODE_NAME);
+    let fix = remove_node_name(pod);
     Some(Explanation::new(Cause::NodeSelectorMismatch, detail, fix).report(pod))
 }
 
@@ -62,7 +76,7 @@ pub(crate) fn check_refusal(pod: &PodContext<'_, '_>) -> Option<Finding> {
         let (_, cause, because) = REFUSALS.iter().find(|(start, ..)| reason.starts_with(start))?;
         let template = pod.workload.template.and_then(|template| template.spec.as_ref());
         let fix = match template.and_then(|spec| spec.node_name.as_ref()) {
-            Some(_) => edit_workload(pod, REMOVE_NODE_NAME),
+            Some(_) => remove_node_name(pod),
             None => inspect_node(format!(
                 "Check what has changed on the node {node}. Cordon it if it keeps refusing pods."
             )),

@@ -9,7 +9,7 @@ use crate::{
     pod_context::PodContext,
     rules::{
         explanation::{Explanation, edit_workload, inspect_pod, list},
-        storage,
+        patch, storage,
     },
 };
 
@@ -93,7 +93,12 @@ fn scheduler_unavailable(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let detail = format!("The scheduler {scheduler} does not handle new pods.");
     if scheduler != DEFAULT_SCHEDULER {
         let fix = format!("Start the scheduler {scheduler}, or correct schedulerName in the workload.");
-        return Some(Explanation::new(Cause::SchedulerUnavailable, detail, edit_workload(pod, fix)).report(pod));
+        // A scheduler that has placed pods exists, and must be repaired.
+        let is_unknown = pod.index.last_scheduling(scheduler).is_none();
+        let field = is_unknown.then(|| ("schedulerName".into(), DEFAULT_SCHEDULER.into()));
+        let remedy = patch::pod(pod.workload, field, "No scheduler of this name has placed a pod.");
+        let fix = edit_workload(pod, fix).remedies(remedy);
+        return Some(Explanation::new(Cause::SchedulerUnavailable, detail, fix).report(pod));
     }
     let workload = &pod.workload.resource;
     let control_plane = pod.index.cluster.nodes.iter().find(|node| is_control_plane(node));

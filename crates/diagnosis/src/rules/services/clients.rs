@@ -7,12 +7,15 @@ use serde_json::json;
 
 use super::{containers, is_headless, offered_ports};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
     address::{NetworkAddress, is_auxiliary, is_similar, variable_addresses},
+    changes::last_write,
     index::Index,
+    metadata::created,
     pod_context::PodContext,
     rules::{dns, hosts, patch},
     selection::{ServiceKey, key},
+    spelling::{is_misspelling, is_typo},
     workload::Workload,
 };
 
@@ -50,7 +53,12 @@ pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Finding
             None => missing_service(index, *service, clients),
         })
         .collect();
-    findings.extend(index.workloads.iter().filter_map(|workload| check_dns(index, workload)));
+    findings.extend(
+        index
+            .workloads
+            .iter()
+            .filter_map(|workload| super::resolvers::check(index, workload)),
+    );
     // Clients can get an address from elsewhere, for example from a Secret.
     let has_port = |workload: &Workload<'_>| {
         let mut containers = workload.spec().into_iter().flat_map(containers);
@@ -80,7 +88,7 @@ fn refused_service(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding
 }
 
 /// Returns the Services in the environment of a workload. They do not have to exist.
-fn used_services<'i, 'a>(
+pub(super) fn used_services<'i, 'a>(
     index: &'i Index<'a>,
     workload: &'i Workload<'a>,
 ) -> impl Iterator<Item = (ServiceKey<'i>, Client<'i, 'a>)> {
@@ -145,10 +153,17 @@ fn check_ports(service: &Service, clients: &[Client<'_, '_>]) -> Vec<Finding> {
     let has_several = clients
         .iter()
         .any(|client| client.workload.resource != first.workload.resource);
-    if has_several && clients.iter().all(|client| client.port == Some(*port)) {
+    let starts = first.workload.pods.iter().filter_map(|pod| created(&pod.metadata));
+    let is_changed = starts
+        .max()
+        .is_some_and(|start| last_write("Service", &service.metadata) > created(&service.metadata).max(Some(start)));
+    if (has_several || is_changed) && clients.iter().all(|client| client.port == Some(*port)) {
         let resource = ResourceRef::of(service);
         let detail = format!("All clients use port {port} of the Service, but it has port {ports}.");
-        let fix = Fix::new(format!("Set the port of the Service to {port}.")).edit(&resource);
+        let field = (numbers.len() == 1).then(|| ("spec.ports[0].port", json!(port)));
+        let fix = Fix::new(format!("Set the port of the Service to {port}."))
+            .edit(&resource)
+            .remedies(Remedy::correct(&resource, field, "All known clients use this port."));
         let finding = Finding::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail);
         let affected = clients.iter().map(|client| client.workload.resource.clone());
         return vec![
@@ -198,10 +213,19 @@ fn wrong_address(client: &Client<'_, '_>, detail: String, corrected: Option<Stri
     let resource = client.workload.resource.clone();
     let (name, container) = (&client.variable.name, client.container);
     let fix = match corrected {
-        Some(value) => Fix::new(format!("Set the variable {name} to {value}.")).command(format!(
-            "kubectl set env {} -c {container} {name}={value}",
-            resource.kubectl()
-        )),
+        Some(value) => {
+            let field = patch::field(
+                client.workload,
+                container,
+                &format!("env[{name}].value"),
+                value.as_str(),
+            );
+            Fix::new(format!("Set the variable {name} to {value}.")).remedies(patch::pod(
+                client.workload,
+                [field],
+                &detail,
+            ))
+        }
         None => Fix::new(format!("Correct the variable {name}.")).edit(&resource),
     };
     Finding::new(Cause::ServiceAddressWrong, resource, Severity::Medium, detail)
@@ -223,7 +247,7 @@ fn missing_service(index: &Index<'_>, service: ServiceKey<'_>, clients: &[Client
         let clients = clients
             .iter()
             .filter(|client| similar.is_some() || client.value() != name);
-        let findings = clients.map(|client| unknown_service(client, name, similar));
+        let findings = clients.map(|client| unknown_service(index, client, service));
         return findings.map(|finding| finding.confidence(confidence)).collect();
     };
     let finding = refused_service(index, target).unwrap_or_else(|| {
@@ -232,11 +256,7 @@ fn missing_service(index: &Index<'_>, service: ServiceKey<'_>, clients: &[Client
             target.resource
         );
         let resource = ResourceRef::new("Service", namespace, name);
-        let mut fix = Fix::new("Create the Service.");
-        let port = clients.iter().find_map(|client| client.port);
-        if let Some(port) = port.filter(|_| target.resource.kind == "Deployment") {
-            fix = fix.command(format!("kubectl expose {} --port={port}", target.resource.kubectl()));
-        }
+        let fix = Fix::new("Create the Service.").remedies(expose(index, target, clients));
         Finding::new(Cause::ServiceAddressWrong, resource, Severity::Medium, detail)
             .titled("service does not exist")
             .evidence(clients.first().map(Client::evidence))
@@ -246,76 +266,63 @@ fn missing_service(index: &Index<'_>, service: ServiceKey<'_>, clients: &[Client
     vec![finding.confidence(0.7).affects(affected)]
 }
 
+/// Returns the remedy that gives a workload the Service that its clients call.
+fn expose(index: &Index<'_>, workload: &Workload<'_>, clients: &[Client<'_, '_>]) -> Option<Remedy> {
+    let deployment = index
+        .deployment(&workload.resource)
+        .filter(|_| workload.services.is_empty())?;
+    let selector = deployment.spec.as_ref()?.selector.match_labels.as_ref()?;
+    let declared = containers(workload.spec()?).flat_map(|container| container.ports.iter().flatten());
+    let declared: Vec<_> = declared.map(|port| port.container_port).collect();
+    let only = declared.first().copied().filter(|_| declared.len() == 1);
+    let called = clients
+        .iter()
+        .find_map(|it| it.port.or(it.value().starts_with("http://").then_some(80)));
+    let port = called.map(i32::from).or(only)?;
+    let target = only.or((declared.is_empty() || declared.contains(&port)).then_some(port))?;
+    let (_, namespace, name) = workload.resource.key();
+    let manifest = json!({
+        "apiVersion": "v1",
+        "kind": "Service",
+        "metadata": {"name": name, "namespace": namespace},
+        "spec": {"selector": selector, "ports": [{"port": port, "targetPort": target}]},
+    });
+    Some(Remedy::Recreate {
+        resource: ResourceRef::new("Service", namespace, name),
+        manifest,
+        restarts: Vec::new(),
+    })
+}
+
 /// Returns a Service whose name is close to that of a missing one.
 pub(crate) fn similar_service<'a>(index: &Index<'a>, (namespace, name): ServiceKey<'_>) -> Option<&'a str> {
     let services = index.cluster.services.iter().map(|service| (service, key(service)));
-    let similar = services.filter(|(_, (other, similar))| *other == namespace && is_similar(similar, name));
+    let similar = services
+        .filter(|(_, (other, similar))| *other == namespace && (is_similar(similar, name) || is_typo(name, similar)));
     // Charts add Services for peers and metrics beside the one for clients.
     let ranks = similar.map(|(service, (_, name))| (is_auxiliary(name), is_headless(service), name.len(), name));
     ranks.min().map(|(.., name)| name)
 }
 
-fn unknown_service(client: &Client<'_, '_>, name: &str, similar: Option<&str>) -> Finding {
+/// Returns the Service whose name a client has misspelled.
+pub(crate) fn meant_service<'a>(index: &Index<'a>, service: ServiceKey<'_>, port: Option<i32>) -> Option<&'a str> {
+    let (namespace, name) = service;
+    let similar = similar_service(index, service).filter(|similar| is_misspelling(name, similar))?;
+    let has_port = offered_ports(index.service(namespace, similar)?).any(|it| port.is_none_or(|port| port == it.port));
+    // If a workload has the name, its Service is missing.
+    (has_port
+        && index
+            .workloads_in(namespace)
+            .all(|workload| workload.resource.name != name))
+    .then_some(similar)
+}
+
+fn unknown_service(index: &Index<'_>, client: &Client<'_, '_>, service: ServiceKey<'_>) -> Finding {
+    let (name, similar) = (service.1, similar_service(index, service));
+    let meant = meant_service(index, service, client.port.map(i32::from));
     let hint = similar.map(|similar| format!(" {similar} has a similar name."));
     let detail = format!("There is no Service {name}.{}", hint.unwrap_or_default());
-    wrong_address(
-        client,
-        detail,
-        similar.and_then(|similar| client.corrected(name, similar)),
-    )
-}
-
-/// Reports pods that use Services, but ask a DNS server that does not know them.
-fn check_dns(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding> {
-    let is_running = workload.desired > 0 && !workload.is_batch();
-    let spec = workload.template?.spec.as_ref().filter(|_| is_running)?;
-    let uses_other_server = match spec.dns_policy.as_deref() {
-        Some("Default") => true,
-        Some("None") => {
-            let mut servers = spec
-                .dns_config
-                .iter()
-                .flat_map(|config| config.nameservers.iter().flatten());
-            !servers.any(|server| is_cluster_dns(index, server))
-        }
-        // The kubelet ignores this policy for pods in the network of the node.
-        Some("ClusterFirst") | None => spec.host_network == Some(true),
-        Some(_) => false,
-    };
-    if !uses_other_server {
-        return None;
-    }
-    let mut services = used_services(index, workload).map(|(service, _)| service);
-    let (_, name) = services.find(|(namespace, name)| index.service(namespace, name).is_some())?;
-    let detail = format!("The pods use the Service {name}, but their DNS server does not know Services.");
-    let policy = if spec.host_network == Some(true) {
-        "ClusterFirstWithHostNet"
-    } else {
-        "ClusterFirst"
-    };
-    let resource = workload.resource.clone();
-    let fix = Fix::new(format!("Set the dnsPolicy of the pods to {policy}.")).command(patch::pod(
-        workload,
-        json!({"dnsPolicy": policy, "dnsConfig": {"nameservers": null}}),
-    ));
-    let settings = format!(
-        "dnsPolicy: {}, hostNetwork: {}",
-        spec.dns_policy.as_deref().unwrap_or("ClusterFirst"),
-        spec.host_network.unwrap_or(false)
-    );
-    let evidence = Evidence::new("pod template", settings, None);
-    let finding = Finding::new(Cause::DNSResolutionFailed, resource, Severity::Medium, detail);
-    Some(finding.confidence(0.7).evidence([evidence]).fix(fix))
-}
-
-/// Returns whether an IP address is that of a Service, or of a DNS cache on the node.
-fn is_cluster_dns(index: &Index<'_>, server: &str) -> bool {
-    let mut services = index
-        .cluster
-        .services
-        .iter()
-        .filter_map(|service| service.spec.as_ref());
-    server.starts_with("169.254.") || services.any(|spec| spec.cluster_ip.as_deref() == Some(server))
+    wrong_address(client, detail, meant.and_then(|meant| client.corrected(name, meant)))
 }
 
 /// Returns the Services in the environment of a workload, and the workloads behind them.
@@ -366,7 +373,7 @@ pub(crate) fn explain_address(pod: &PodContext<'_, '_>, finding: &mut Finding) {
         index.service(namespace, name).is_none() && words(&log).any(|word| word == *name)
     });
     if let Some((service, client)) = missing {
-        let wrong = unknown_service(&client, service.1, similar_service(index, service));
+        let wrong = unknown_service(index, &client, service);
         *finding = Finding {
             severity: finding.severity,
             since: finding.since,

@@ -192,7 +192,7 @@ pub(super) fn is_probed(container: &Container, port: i32) -> bool {
 }
 
 /// Returns whether a probe, variable or argument tells the container to use the port.
-pub(super) fn mentions_port(container: &Container, port: i32) -> bool {
+pub(crate) fn mentions_port(container: &Container, port: i32) -> bool {
     let variables = container
         .env
         .iter()

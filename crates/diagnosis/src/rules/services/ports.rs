@@ -4,7 +4,7 @@ use k8s_openapi::{
     api::core::v1::{Container, ContainerPort, Service, ServicePort},
     apimachinery::pkg::util::intstr::IntOrString,
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{
     containers, is_headless,
@@ -93,11 +93,37 @@ impl<'a> Route<'_, 'a> {
         if offered_ports(self.service).filter(|port| port.port == number).count() > 1 {
             return fix.edit(&resource);
         }
-        let command = patch::spec(&resource, json!({"ports": [{"port": number, field: value}]}));
-        let has_alternative = value.is_number() && self.left_overs().any(|other| value != other.container_port);
-        let field = format!("spec.ports[port={number}].{field}");
-        let remedy = Remedy::Correct { resource, field, value };
-        fix.command(command).remedy((!has_alternative).then_some(remedy))
+        if value.is_number() && !self.is_meant(&value) {
+            let text = format!(
+                "Check that the pods run the right program with the right port. If so: {}",
+                fix.text
+            );
+            return Fix::new(text).edit(&resource);
+        }
+        let reason = format!("The pod template has only this {field} for the Service.");
+        fix.remedies(Remedy::correct(
+            &resource,
+            [(format!("spec.ports[port={number}].{field}"), value)],
+            &reason,
+        ))
+    }
+
+    /// Returns whether the templates offer this port and no other. Whatever else listens can be the
+    /// wrong program.
+    fn is_meant(&self, port: &Value) -> bool {
+        let mut offered: Vec<_> = self.left_overs().map(|declared| declared.container_port).collect();
+        if declared_ports(self.workloads).next().is_none() {
+            offered.extend(
+                self.specs()
+                    .filter_map(|it| probes::port_number(it, it.readiness_probe.as_ref()?)),
+            );
+        }
+        !offered.is_empty()
+            && offered.iter().all(|offered| port == offered)
+            && !self
+                .workloads
+                .iter()
+                .any(|workload| patch::has_new_program(self.index, workload))
     }
 
     /// Returns the ports that the containers declare.

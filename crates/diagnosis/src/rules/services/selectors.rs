@@ -1,7 +1,7 @@
 //! Services whose selector matches no pod.
 
 use k8s_openapi::api::core::v1::Service;
-use serde_json::{Map, Value, json};
+use serde_json::json;
 
 use super::{is_headless, labels, offered_ports};
 use crate::{
@@ -9,7 +9,6 @@ use crate::{
     address::{is_auxiliary, is_similar},
     index::Index,
     metadata::{name, namespace},
-    rules::patch,
     selection::Labels,
     workload::Workload,
 };
@@ -94,21 +93,14 @@ fn select(
     if selector.keys().any(|key| corrected.contains_key(key)) {
         corrected.retain(|key, _| selector.contains_key(key));
     }
-    let keys = selector.keys().chain(corrected.keys());
-    let changed = keys.filter(|key| selector.get(*key) != corrected.get(*key));
-    let fields: Map<String, Value> = changed.map(|key| (key.clone(), json!(corrected.get(key)))).collect();
+
     let fix = Fix::new(format!("Set the selector of the Service to {}.", text(&corrected)));
     let workloads = index.workloads_in(&service.namespace).filter_map(labels);
     let selected = workloads.filter(|labels| corrected.iter().all(|(key, value)| labels.get(key) == Some(value)));
-    let remedy = (is_meant && workload.desired > 0 && selected.count() == 1).then(|| Remedy::Correct {
-        resource: service.clone(),
-        field: "spec.selector".into(),
-        value: json!(corrected),
-    });
-    Some(
-        fix.command(patch::spec(service, json!({"selector": fields})))
-            .remedy(remedy),
-    )
+    let is_certain = is_meant && workload.desired > 0 && selected.count() == 1;
+    let field = is_certain.then(|| ("spec.selector", json!(corrected)));
+    let reason = format!("This selector fits only the pods of {}.", workload.resource);
+    Some(fix.edit(service).remedies(Remedy::correct(service, field, &reason)))
 }
 
 /// Reports a Service that selects nothing. Without clients, it is probably a leftover.

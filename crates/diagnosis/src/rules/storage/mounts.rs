@@ -1,9 +1,10 @@
 //! Volumes that the node cannot attach or mount.
 
 use k8s_openapi::api::core::v1::{Event, Pod};
+use serde_json::json;
 
 use crate::{
-    Cause, Finding, Fix, ResourceRef,
+    Cause, Finding, Fix, Remedy, ResourceRef,
     event::{event_evidence, event_message},
     metadata::{name, namespace},
     node::is_ready,
@@ -250,18 +251,20 @@ fn in_use(pod: &PodContext<'_, '_>, volume: &str, message: &str) -> Finding {
 
 /// Returns the fix for a Deployment whose pods compete for one volume.
 pub(super) fn stop_sharing(pod: &PodContext<'_, '_>) -> Option<Fix> {
-    const RECREATE: &str = r#"{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}"#;
+    const REASON: &str = "Only one pod can use the volume at a time.";
     let workload = &pod.workload.resource;
     if workload.kind != "Deployment" {
         return None;
     }
     Some(if pod.workload.desired > 1 {
         Fix::new("Run one replica. More replicas need a ReadWriteMany volume or a StatefulSet.")
-            .command(format!("kubectl scale {} --replicas=1", workload.kubectl()))
+            .remedies(Remedy::correct(workload, [("spec.replicas", json!(1))], REASON))
     } else {
-        Fix::new("Set the strategy to Recreate, so that the old pod releases the volume first.").command(format!(
-            "kubectl patch {} --type=merge -p '{RECREATE}'",
-            workload.kubectl()
-        ))
+        let fields = [
+            ("spec.strategy.type", json!("Recreate")),
+            ("spec.strategy.rollingUpdate", json!(null)),
+        ];
+        Fix::new("Set the strategy to Recreate, so that the old pod releases the volume first.")
+            .remedies(Remedy::correct(workload, fields, REASON))
     })
 }

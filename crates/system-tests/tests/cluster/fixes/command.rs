@@ -6,6 +6,7 @@ use super::{
 };
 use crate::{
     OPSDECK,
+    server::INES,
     testbed::{ADMIN, wait_until},
 };
 use opsdeck_testkit::process::Process;
@@ -23,6 +24,10 @@ struct Run {
 impl Run {
     async fn start(case: &Case<'_>, args: &[&str]) -> Self {
         case.break_web().await;
+        Self::spawn(case, args)
+    }
+
+    fn spawn(case: &Case<'_>, args: &[&str]) -> Self {
         let [report, progress] = [(); 2].map(|()| NamedTempFile::new().unwrap());
         let mut command = Command::new(OPSDECK);
         (command.args(["fix", "--yes", "--output", "json", "--namespace", &case.namespace])).args(args);
@@ -95,4 +100,24 @@ async fn interrupted_proof_keeps_change() {
     assert!(message.contains("applied, but not proven"), "{message}");
     run.wait_for("To undo: kubectl").await;
     assert_eq!(case.web().await, ("good".into(), 3));
+}
+
+#[ignore = "needs etcd and kube-apiserver"]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn server_and_command_offer_next_remedy() {
+    let lab = Lab::start(1, &["--proof-timeout", "10s"]).await;
+    let (terminal, server) = (lab.case("terminal").await, lab.case("server").await);
+    terminal.break_web_with(json!(["serve"])).await;
+    let mut run = Run::spawn(&terminal, &["--soak-time", "1s", "--proof-timeout", "10s"]);
+    let incident = server.break_web_with(json!(["serve"])).await;
+    for (number, action, state) in [(1, "RevertField", "Failed"), (2, "RollbackDeployment", "Fixed")] {
+        let fix = server.proposal(&incident, number).await;
+        assert_eq!(fix["actions"][0]["type"], action, "{fix}");
+        server.approve(INES, &fix).await;
+        server.wait_for_state(&fix, state).await;
+    }
+    run.assert_ends(0, "Undone").await;
+    for case in [terminal, server] {
+        assert_eq!(case.web().await, ("good".into(), 5));
+    }
 }

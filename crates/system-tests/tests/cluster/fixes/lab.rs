@@ -24,14 +24,7 @@ use tokio::{runtime::Handle, task::block_in_place};
 
 /// The name of the Deployment in each namespace.
 pub(super) const WEB: &str = "web";
-const ARGS: [&str; 6] = [
-    "--remediation",
-    "workloads",
-    "--soak-time",
-    "1s",
-    "--rate-limit-key",
-    "1000000",
-];
+const ARGS: [&str; 4] = ["--soak-time", "1s", "--rate-limit-key", "1000000"];
 
 pub(super) struct Lab {
     pub client: Client,
@@ -69,8 +62,11 @@ impl Lab {
             diagnosis: true,
             ..Permissions::default()
         };
-        let manifests =
-            rbac_manifests(NAMESPACE, &[], permissions) + &remediation_manifests(NAMESPACE, &[], Rights::Workloads);
+        let (rights, default): (_, &[&str]) = match args.contains(&"--remediation=all") {
+            true => (Rights::All, &[]),
+            false => (Rights::Workloads, &["--remediation=workloads"]),
+        };
+        let manifests = rbac_manifests(NAMESPACE, &[], permissions) + &remediation_manifests(NAMESPACE, &[], rights);
         let kubeconfig = cluster.kubeconfig_via(&apply_manifests(&cluster, &manifests).await, port);
         let client = cluster.client(ADMIN).await;
         let node =
@@ -81,7 +77,12 @@ impl Lab {
             client,
             servers: RwLock::default(),
             kubeconfig,
-            args: ARGS.iter().chain(args).map(|arg| (*arg).to_owned()).collect(),
+            args: ARGS
+                .iter()
+                .chain(default)
+                .chain(args)
+                .map(|arg| (*arg).to_owned())
+                .collect(),
             cluster,
         };
         for _ in 0..replicas {
@@ -220,10 +221,18 @@ impl Case<'_> {
 
     /// Creates a healthy Deployment, gives it a bad image, and returns the name of the incident.
     pub(super) async fn break_web(&self) -> String {
+        self.break_web_with(Value::Null).await
+    }
+
+    /// Also sets the command of the container.
+    pub(super) async fn break_web_with(&self, command: Value) -> String {
         self.apply("Deployment", deployment(WEB, true)).await;
         self.wait_for("Deployment", WEB, "/status/readyReplicas", json!(1))
             .await;
-        self.set_image(WEB, "bad").await;
+        let containers = json!([{"name": "app", "image": "shop:bad", "command": command}]);
+        let spec = json!({"template": {"spec": {"containers": containers}}});
+        self.apply("Deployment", json!({"metadata": {"name": WEB}, "spec": spec}))
+            .await;
         let name = || self.get("/incidents").body["items"][0]["name"].clone();
         wait_until("the incident is open", async || name().is_string()).await;
         text(&name())

@@ -1,5 +1,5 @@
 //! Plays the Deployment controller and the kubelet. An image whose tag starts with `bad` does not
-//! exist.
+//! exist. With a `command`, its container fails because of the command instead.
 
 use kube::{
     Api, Client,
@@ -17,7 +17,7 @@ fn resource(kind: &str) -> ApiResource {
         "Deployment" | "ReplicaSet" => ("apps", "v1"),
         "CronJob" | "Job" => ("batch", "v1"),
         "Lease" => ("coordination.k8s.io", "v1"),
-        "Pod" | "Node" | "ServiceAccount" => ("", "v1"),
+        "Pod" | "ConfigMap" | "Node" | "ServiceAccount" => ("", "v1"),
         "Role" | "RoleBinding" => ("rbac.authorization.k8s.io", "v1"),
         _ => (opsdeck_resources::GROUP, "v1alpha1"),
     };
@@ -139,6 +139,11 @@ async fn roll_out(client: &Client, deployment: &Value) -> kube::Result<()> {
         "metadata": {"name": set_name, "labels": labels, "ownerReferences": owner("ReplicaSet", &set["metadata"])},
         "status": pod_status(image(deployment), works),
     });
+    if let Some(command) = template["spec"]["containers"][0]["command"].get(0).filter(|_| !works) {
+        let message = format!("exec: {command}: executable file not found in $PATH");
+        pod["status"]["containerStatuses"][0]["state"]["waiting"] =
+            json!({"reason": "RunContainerError", "message": message});
+    }
     if api(client, "Pod", namespace).get_opt(&set_name).await?.is_none() {
         pod["spec"] = json!({"nodeName": "one", "containers": template["spec"]["containers"]});
     }

@@ -1,0 +1,102 @@
+//! The page with the changes of the cluster's objects. `app/js/live.js` keeps it current.
+
+use crate::{
+    components::{
+        copy::with_code,
+        diff::diff_view,
+        filter::{ChoiceFilter, TextFilter},
+        link::{href, resource_link, use_query},
+        notice::EmptyNotice,
+        pager::Pager,
+        resource::{ApiResource, use_api},
+        time::Ago,
+    },
+    tr, tr_format, view,
+};
+use leptos::prelude::*;
+use leptos_meta::Title;
+use opsdeck_api::{
+    change::{ChangeCoverage, ChangeItem, ChangeList},
+    kinds::Choice,
+};
+
+const PATH: &str = "/changes";
+const PERIODS: &[Choice] = &[("6h", "last 6 hours"), ("24h", "last 24 hours"), ("7d", "last 7 days")];
+
+pub(crate) fn changes() -> AnyView {
+    let query = use_query().get_untracked();
+    let list: ApiResource<ChangeList> = use_api(move || query.on(PATH));
+    view! {
+        <Title text=tr("Changes") />
+        <div class="title"><h1>{tr("Changes")}</h1></div>
+        <div class="stack">
+            <div class="chips" role="group" aria-label=tr("Filters")>
+                <ChoiceFilter path=PATH name="since" label="Period" choices=PERIODS default="last hour" />
+                {object_filters(PATH)}
+            </div>
+            <div class="stack" data-live="">{list.view_or_error(tr("the changes"), page)}</div>
+        </div>
+    }
+}
+
+pub(crate) fn object_filters(path: &'static str) -> AnyView {
+    view! {
+        <TextFilter path=path name="namespace" label="Namespace" hint="Exact value" />
+        <TextFilter path=path name="kind" label="Kind" hint="Deployment" />
+        <TextFilter path=path name="name" label="Name" hint="Exact value" />
+    }
+}
+
+fn page(list: ChangeList) -> AnyView {
+    let (meta, shown) = (list.metadata, list.items.len());
+    let content = match shown {
+        0 => view! {
+            <EmptyNotice why=tr("No recorded change matches.")>
+                <a class="go" href=href("/changes?since=7d")>{tr("Show all changes of the last 7 days")}</a>
+            </EmptyNotice>
+        },
+        _ => {
+            view! { <div class="body stack">{change_list(list.items)} <Pager path=PATH meta=meta shown=shown /></div> }
+        }
+    };
+    view! { {gaps(&list.coverage)} <section class="panel">{content}</section> }
+}
+
+pub(crate) fn change_list(changes: Vec<ChangeItem>) -> AnyView {
+    let rows = changes.into_iter().map(|change| {
+        view! {
+            <li>
+                <p>{resource_link(&change.resource)} ": " <b>{tr(&change.summary).to_owned()}</b></p>
+                <p class="dim small">
+                    <Ago at=change.time.unwrap_or_default() />
+                    {change.manager.map(|manager| tr_format!(", by {}", manager))}
+                </p>
+                {diff_view(change.diff)}
+            </li>
+        }
+    });
+    view! { <ul class="found journal">{rows.collect_view()}</ul> }
+}
+
+/// Tells which changes are not recorded.
+pub(crate) fn gaps(coverage: &ChangeCoverage) -> Option<AnyView> {
+    if !coverage.recording {
+        return Some(
+            view! { <p class="warn">{tr("Opsdeck watches no cluster at present, so it records no changes.")}</p> },
+        );
+    }
+    let (kinds, mut sentences) = (&coverage.unread_kinds, Vec::new());
+    if !kinds.is_empty() {
+        sentences.push(tr_format!(
+            "Not recorded, because Opsdeck does not read them: {}.",
+            kinds.join(", ")
+        ));
+    }
+    if kinds.iter().any(|kind| kind == "ConfigMap") {
+        sentences.push(tr("For ConfigMaps, set `permissions.configMaps` in the Helm chart.").into());
+    }
+    if !coverage.stored {
+        sentences.push(tr("This server does not store the changes, so a restart loses them.").into());
+    }
+    (!sentences.is_empty()).then(|| view! { <p class="dim unchecked">{with_code(&sentences.join(" "))}</p> })
+}

@@ -1,0 +1,49 @@
+//! The changes of the cluster's objects.
+
+use crate::{ListMeta, ResourceRef, approval::DiffLine};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// A page of changes, newest first.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ChangeList {
+    pub api_version: String,
+    pub kind: String,
+    pub metadata: ListMeta,
+    pub items: Vec<ChangeItem>,
+    pub coverage: ChangeCoverage,
+}
+
+/// A change of one field of an object. Credentials are masked.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ChangeItem {
+    /// For example `container app: memory limit 128Mi → 20Mi`.
+    pub summary: String,
+    pub resource: ResourceRef,
+    /// Path of the field. `metadata.creationTimestamp` and `metadata.deletionTimestamp` stand for
+    /// the creation and the deletion of the object.
+    pub field: String,
+    /// Null if the field was added, or if its values are unknown, secret or longer than a line.
+    pub from: Option<String>,
+    /// Null if the field was removed, or if its values are unknown, secret or longer than a line.
+    pub to: Option<String>,
+    #[schema(format = DateTime)]
+    pub time: Option<String>,
+    /// The field manager that wrote the change, for example `kubectl-set`. Clients choose this name.
+    pub manager: Option<String>,
+    /// Cut after 200 lines. Empty if the values are unknown, or differ only in a credential.
+    pub diff: Vec<DiffLine>,
+}
+
+/// Tells which changes a list can lack.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ChangeCoverage {
+    /// False if the server watches no cluster at present.
+    pub recording: bool,
+    /// False if the changes are lost when the server restarts.
+    pub stored: bool,
+    /// The kinds that the server cannot read, such as `ConfigMap`.
+    pub unread_kinds: Vec<String>,
+}

@@ -1,0 +1,43 @@
+//! The workloads of the cluster, as the latest diagnosis has seen them.
+
+use crate::{
+    ResourceRef,
+    change::{ChangeCoverage, ChangeItem},
+    diagnosis::{IncidentPod, ReplicaCount},
+    graph::IncidentGraph,
+};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct WorkloadItem {
+    pub kind: String,
+    pub namespace: String,
+    pub name: String,
+    /// Null for Jobs and CronJobs.
+    pub replicas: Option<ReplicaCount>,
+}
+
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct WorkloadDetail {
+    pub resource: ResourceRef,
+    #[schema(format = DateTime)]
+    pub checked_at: String,
+    /// Null for Jobs and CronJobs.
+    pub replicas: Option<ReplicaCount>,
+    /// The last 15 minutes. Null if no signal was measured.
+    pub graph: Option<IncidentGraph>,
+    /// Failing pods come first. At most 10.
+    pub pods: Vec<IncidentPod>,
+    /// Number of all pods.
+    pub pod_count: usize,
+    /// The Services, ConfigMaps and autoscalers of the workload.
+    pub parts: Vec<ResourceRef>,
+    /// The Services that the settings of the workload name, and the workloads behind them.
+    pub calls: Vec<ResourceRef>,
+    pub called_by: Vec<ResourceRef>,
+    /// The 20 newest changes of the workload and its parts.
+    pub changes: Vec<ChangeItem>,
+    pub coverage: ChangeCoverage,
+}

@@ -1,0 +1,286 @@
+//! The memory of one object: its last version, its changes and its last healthy state.
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use opsdeck_diagnosis::{Change, Drift, GoodState, ObjectVersion, ResourceRef, Standing, Standings, manifest_changes};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
+};
+
+/// Keeps an autoscaler that sets the replicas every minute from displacing other changes.
+const MAX_CHANGES_PER_FIELD: usize = 10;
+const MAX_CHANGES_PER_UPDATE: usize = 50;
+const MAX_CHANGES: usize = 100;
+const MAX_HISTORY_BYTES: usize = 512 * 1024;
+/// Estimates the memory of an entry or a record without its texts.
+const OVERHEAD_BYTES: usize = 512;
+/// Faults that leave the pods ready show late.
+const PROOF_TIME: SignedDuration = SignedDuration::from_mins(5);
+/// Two replicas date one change differently by at most this time.
+const TIME_TOLERANCE: SignedDuration = SignedDuration::from_secs(5);
+
+/// One change in the journal.
+#[derive(Debug, Deserialize, Serialize)]
+pub struct Entry {
+    /// Increases with each entry of one process.
+    #[serde(skip, default = "next_id")]
+    pub id: u64,
+    /// Has a time, and lacks `earlier`.
+    pub change: Change,
+    /// JSON text, which is many times smaller than a tree of maps.
+    earlier: Option<Box<str>>,
+    long_texts: Option<[Option<String>; 2]>,
+}
+
+#[derive(Clone, Deserialize, Serialize)]
+pub(super) struct Record {
+    /// The cleaned manifest as JSON text. It stays after a deletion.
+    manifest: Arc<str>,
+    pub(super) uid: Option<String>,
+    written: Option<Timestamp>,
+    pub(super) is_deleted: bool,
+    /// Oldest first.
+    pub(super) entries: Vec<Arc<Entry>>,
+    /// The last healthy manifest, with the start of its health.
+    pub(super) good: Option<(Arc<str>, Timestamp)>,
+    /// The start of the health of the present manifest.
+    #[serde(skip)]
+    healthy_since: Option<Timestamp>,
+    /// The time at which this process has learned of the object, or of its last change.
+    #[serde(skip)]
+    pub(super) seen: Timestamp,
+    /// JSON of the first `managedFields`, which tell who made the changes since a stored version.
+    #[serde(skip)]
+    first_metadata: Option<Arc<str>>,
+}
+
+fn next_id() -> u64 {
+    static NEXT: AtomicU64 = AtomicU64::new(1);
+    NEXT.fetch_add(1, Ordering::Relaxed)
+}
+
+fn parse(json: &str) -> Value {
+    serde_json::from_str(json).unwrap_or_default()
+}
+
+// === impl Entry ===
+
+impl Entry {
+    fn new(mut change: Change) -> Self {
+        let earlier = change.earlier.take().map(|value| value.to_string().into());
+        let long_texts = change.has_long_values().then(|| [change.from.take(), change.to.take()]);
+        Self {
+            id: next_id(),
+            change,
+            earlier,
+            long_texts,
+        }
+    }
+
+    /// Returns the old and the new value, even if they are too long for the change.
+    pub fn texts(&self) -> [Option<String>; 2] {
+        match &self.long_texts {
+            _ if self.change.is_of_whole_object() => [None, None],
+            Some(texts) => texts.clone(),
+            None => [self.change.from.clone(), self.change.to.clone()],
+        }
+    }
+
+    pub(super) fn with_earlier(&self) -> Change {
+        let earlier = self.earlier.as_deref().map(parse);
+        Change {
+            earlier,
+            ..self.change.clone()
+        }
+    }
+
+    pub(super) fn time(&self) -> Timestamp {
+        self.change.time.unwrap_or_default()
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        let Change { field, from, to, .. } = &self.change;
+        let texts = self.long_texts.iter().flatten().chain([from, to]).flatten();
+        let earlier = self.earlier.as_deref().map_or(0, str::len);
+        OVERHEAD_BYTES + field.len() + earlier + texts.map(String::len).sum::<usize>()
+    }
+}
+
+// === impl Record ===
+
+impl Record {
+    pub(super) fn new(version: &ObjectVersion, now: Timestamp) -> Self {
+        let metadata = &version.metadata;
+        let first = json!({"creationTimestamp": metadata.creation_timestamp, "managedFields": metadata.managed_fields});
+        Self {
+            manifest: version.manifest.to_string().into(),
+            uid: metadata.uid.clone(),
+            written: version.last_write(),
+            is_deleted: false,
+            entries: Vec::new(),
+            good: None,
+            healthy_since: None,
+            seen: now,
+            first_metadata: Some(first.to_string().into()),
+        }
+    }
+
+    /// Returns whether the version has changes.
+    pub(super) fn update(&mut self, version: &ObjectVersion, now: Timestamp) -> bool {
+        if self.uid != version.metadata.uid {
+            let created = version.metadata.creation_timestamp.as_ref();
+            self.delete(created.map_or(now, |time| time.0));
+        }
+        let manifest = version.manifest.to_string();
+        let changes = if self.is_deleted {
+            version.creation(Some(&parse(&self.manifest)), now)
+        } else if *self.manifest == *manifest {
+            return false;
+        } else {
+            version.changes_since(&parse(&self.manifest), self.written, now)
+        };
+        let (was_good, has_changes) = (self.is_good(), !changes.is_empty());
+        (self.manifest, self.uid, self.is_deleted) = (manifest.into(), version.metadata.uid.clone(), false);
+        if has_changes {
+            self.written = version.last_write();
+            self.add(changes, now);
+        } else if let Some((good, _)) = self.good.as_mut().filter(|_| was_good) {
+            // A leader election changes an annotation every few seconds.
+            *good = self.manifest.clone();
+        }
+        has_changes
+    }
+
+    /// Returns false if the deletion is known.
+    pub(super) fn delete(&mut self, now: Timestamp) -> bool {
+        let has_existed = !std::mem::replace(&mut self.is_deleted, true);
+        if has_existed {
+            self.add(vec![Change::deletion(&parse(&self.manifest), Some(now))], now);
+        }
+        has_existed
+    }
+
+    pub(super) fn add(&mut self, changes: Vec<Change>, now: Timestamp) {
+        // The template of a workload with an autoscaler could otherwise never prove itself.
+        if changes.iter().any(|change| change.field != "spec.replicas") {
+            self.healthy_since = None;
+        }
+        (self.seen, self.first_metadata) = (now, None);
+        let added = changes.len().min(MAX_CHANGES_PER_UPDATE);
+        let last_update = self.changed();
+        for mut change in changes.into_iter().take(added) {
+            // The times of the API server have no fractions, and its clock can differ.
+            change.time = change.time.min(Some(now)).max(last_update);
+            let is_same_field = |entry: &Arc<Entry>| entry.change.field == change.field;
+            if self.entries.iter().filter(|entry| is_same_field(entry)).count() >= MAX_CHANGES_PER_FIELD
+                && let Some(oldest) = self.entries.iter().position(is_same_field)
+            {
+                self.entries.remove(oldest);
+            }
+            self.entries.push(Arc::new(Entry::new(change)));
+        }
+        while self.entries.len() > MAX_CHANGES
+            || (self.entries.len() > added && self.history_bytes() > MAX_HISTORY_BYTES)
+        {
+            self.entries.remove(0);
+        }
+    }
+
+    /// Adds what an earlier process has stored.
+    pub(super) fn merge(&mut self, resource: &ResourceRef, mut stored: Self, now: Timestamp) {
+        if let Some(metadata) = self.first_metadata.take() {
+            let metadata = serde_json::from_str(&metadata).unwrap_or_default();
+            let version = ObjectVersion {
+                resource: resource.clone(),
+                manifest: parse(&self.manifest),
+                metadata: ObjectMeta {
+                    uid: self.uid.clone(),
+                    ..metadata
+                },
+            };
+            stored.update(&version, now);
+        }
+        if let Some(first) = self.entries.first() {
+            (stored.entries).retain(|entry| first.time().duration_since(entry.time()) > TIME_TOLERANCE);
+        }
+        self.entries.splice(..0, stored.entries);
+        // A healthy state from before the last change is the most recent one that has worked.
+        let is_own_reliable = self.good.is_some() && (!self.is_good() || self.is_proven(now));
+        if stored.good.is_some() && stored.good != self.good && !is_own_reliable {
+            self.good = stored.good;
+        }
+    }
+
+    /// Returns whether the present state has become the healthy one.
+    pub(super) fn follow(&mut self, resource: &ResourceRef, standings: &Standings, now: Timestamp) -> bool {
+        let changed = self.changed();
+        match standings.of(resource, changed.or(self.written)) {
+            // The diagnosis has not seen a later change.
+            Some(Standing::Healthy) if self.seen <= now => {}
+            Some(Standing::Healthy | Standing::Unproven) => return false,
+            Some(Standing::Failing) | None => {
+                self.healthy_since = None;
+                return false;
+            }
+        }
+        let since = *self.healthy_since.get_or_insert(now);
+        let is_suspect = || changed.is_some_and(|time| standings.suspects_change(&resource.namespace, time));
+        let replaces = match &mut self.good {
+            None => !self.is_deleted,
+            Some((good, _)) if !self.is_deleted && *good == self.manifest => {
+                // Equal texts share their memory.
+                *good = self.manifest.clone();
+                false
+            }
+            Some(_) => self.is_proven(now) && !is_suspect(),
+        };
+        if replaces {
+            self.good = (!self.is_deleted).then(|| (self.manifest.clone(), since));
+        }
+        replaces
+    }
+
+    fn is_proven(&self, now: Timestamp) -> bool {
+        (self.healthy_since).is_some_and(|since| now.duration_since(since) >= PROOF_TIME)
+    }
+
+    /// Returns whether the present state is the healthy one.
+    pub(super) fn is_good(&self) -> bool {
+        let is_present = |good| Arc::ptr_eq(good, &self.manifest) || *good == self.manifest;
+        !self.is_deleted && self.good.as_ref().is_some_and(|(good, _)| is_present(good))
+    }
+
+    pub(super) fn drift(&self) -> Option<Drift> {
+        let (good, since) = self.good.as_ref()?;
+        let present = (!self.is_deleted).then(|| parse(&self.manifest));
+        let mut changes = manifest_changes(&parse(good), present.as_ref());
+        for change in &mut changes {
+            let same_field = self.entries.iter().rfind(|entry| entry.change.field == change.field);
+            change.time = same_field.map(|entry| entry.time()).or(self.changed());
+            change.manager = same_field.and_then(|entry| entry.change.manager.clone());
+        }
+        let source = GoodState::Healthy(*since);
+        (!changes.is_empty()).then_some(Drift { source, changes })
+    }
+
+    pub(super) fn changed(&self) -> Option<Timestamp> {
+        self.entries.iter().map(|entry| entry.time()).max()
+    }
+
+    pub(super) fn state_bytes(&self) -> usize {
+        let good = self.good.as_ref().filter(|_| !self.is_good()).map(|(good, _)| good);
+        let texts = [Some(&self.manifest), good, self.first_metadata.as_ref()];
+        OVERHEAD_BYTES + texts.into_iter().flatten().map(|text| text.len()).sum::<usize>()
+    }
+
+    pub(super) fn history_bytes(&self) -> usize {
+        self.entries.iter().map(|entry| entry.bytes()).sum()
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.state_bytes() + self.history_bytes()
+    }
+}

@@ -1,0 +1,238 @@
+//! The records of all objects, and their limits of age and size.
+
+use super::{
+    budget::{fit, remove_excess},
+    record::{Entry, Record},
+    shards::{SHARD_KEY, shard_of},
+};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_diagnosis::{Change, Drift, ObjectVersion, ResourceRef, Standings};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+const MAX_AGE: SignedDuration = SignedDuration::from_hours(7 * 24);
+const MAX_BYTES: usize = 64 << 20;
+/// Each diagnosis copies the recent changes and the drifts. These limits allow 2000 of each.
+const MAX_INPUT_AGE: SignedDuration = SignedDuration::from_hours(24);
+const MAX_INPUT_BYTES: usize = 4_000_000;
+const MIN_INPUT_ITEM_BYTES: usize = 2000;
+/// The limits are applied after this time, or after this growth.
+const CLEANUP_INTERVAL: SignedDuration = SignedDuration::from_mins(10);
+const CLEANUP_BYTES: usize = MAX_BYTES / 8;
+/// The time for which an object without changes stays although its kind cannot be listed.
+const MAX_UNLISTED_TIME: SignedDuration = SignedDuration::from_hours(24);
+
+pub(super) type Records = BTreeMap<ResourceRef, Record>;
+
+#[derive(Default)]
+pub(super) struct State {
+    pub(super) records: Records,
+    /// The complete lists, as [`list_of`] names them.
+    pub(super) lists: BTreeSet<ResourceRef>,
+    pub(super) ignored: BTreeSet<ResourceRef>,
+    pub(super) unsaved_shards: BTreeSet<usize>,
+    pub(super) is_stored: bool,
+    pub(super) has_new_entries: bool,
+    /// Cache of [`State::inputs`].
+    pub(super) inputs: Option<(Vec<Change>, Vec<Drift>)>,
+    /// Namespaces in which an object can exist without a record.
+    over_budget: BTreeSet<String>,
+    cleaned: Timestamp,
+    bytes_since_cleanup: usize,
+}
+
+/// Names the list of an object's kind in a namespace. The empty namespace stands for all.
+pub(super) fn list_of(object: &ResourceRef, namespace: &str) -> ResourceRef {
+    ResourceRef {
+        group: object.group.clone(),
+        ..ResourceRef::new(&object.kind, namespace, "")
+    }
+}
+
+fn is_listed(lists: &BTreeSet<ResourceRef>, object: &ResourceRef) -> bool {
+    lists.contains(&list_of(object, "")) || lists.contains(&list_of(object, &object.namespace))
+}
+
+fn is_namespace(object: &ResourceRef) -> bool {
+    object.kind == "Namespace" && object.group.is_empty()
+}
+
+/// Returns whether an object holds a Helm release, API keys, the cluster's CA or a journal.
+fn is_internal(version: &ObjectVersion) -> bool {
+    let ResourceRef { kind, name, .. } = &version.resource;
+    let is_release = name.starts_with("sh.helm.release.");
+    match kind.as_str() {
+        "ConfigMap" => is_release || name == "chatcli-operator-config" || name == "kube-root-ca.crt",
+        "Secret" => is_release || version.manifest["data"].get(SHARD_KEY).is_some(),
+        _ => false,
+    }
+}
+
+impl State {
+    pub(super) fn record(&mut self, version: &ObjectVersion, is_new: bool, now: Timestamp) {
+        let object = &version.resource;
+        if is_internal(version) || self.ignored.contains(object) {
+            self.records.remove(object);
+            return;
+        }
+        let bytes = |state: &Self| state.records.get(object).map_or(0, Record::bytes);
+        let bytes_before = bytes(self);
+        if let Some(record) = self.records.get_mut(object) {
+            let is_replaced = !record.is_deleted && record.uid != version.metadata.uid;
+            if record.update(version, now) {
+                self.note_change(object, is_replaced);
+            }
+        } else {
+            let mut record = Record::new(version, now);
+            if is_new {
+                record.add(version.creation(None, now), now);
+            }
+            self.records.insert(object.clone(), record);
+            self.note_change(object, false);
+        }
+        self.bytes_since_cleanup += bytes(self).saturating_sub(bytes_before);
+        self.clean_up_if_due(now);
+    }
+
+    pub(super) fn delete(&mut self, object: &ResourceRef, now: Timestamp) {
+        if self.records.get_mut(object).is_some_and(|record| record.delete(now)) {
+            self.note_change(object, true);
+        }
+    }
+
+    pub(super) fn complete_list(&mut self, list: &ResourceRef, exists: impl Fn(&ResourceRef) -> bool, now: Timestamp) {
+        let later = self.records.range(list..).map(|(object, _)| object);
+        let listed = later
+            .take_while(|it| it.kind == list.kind && (list.namespace.is_empty() || it.namespace == list.namespace));
+        let gone: Vec<_> = listed
+            .filter(|it| it.group == list.group && !exists(it))
+            .cloned()
+            .collect();
+        gone.iter().for_each(|object| self.delete(object, now));
+        if self.lists.insert(list.clone()) {
+            self.inputs = None;
+        }
+    }
+
+    /// Adds stored records. The watches can have delivered their objects before, or do so later.
+    pub(super) fn merge(&mut self, mut stored: Vec<(ResourceRef, Record)>, now: Timestamp) {
+        // The deletion of a namespace applies to the stored records, too.
+        stored.sort_by_key(|(object, _)| is_namespace(object));
+        for (object, mut record) in stored {
+            if let Some(known) = self.records.get_mut(&object) {
+                let is_replaced = !record.is_deleted && (known.is_deleted || known.uid != record.uid);
+                known.merge(&object, record, now);
+                self.note_change(&object, is_replaced);
+            } else if record.is_deleted || !self.over_budget.contains(&object.namespace) {
+                record.seen = now;
+                let is_gone = is_listed(&self.lists, &object) && record.delete(now);
+                self.records.insert(object.clone(), record);
+                self.note_change(&object, is_gone);
+            }
+        }
+        self.clean_up(now);
+    }
+
+    pub(super) fn follow(&mut self, standings: &Standings, now: Timestamp) {
+        for (object, record) in &mut self.records {
+            if is_listed(&self.lists, object) && record.follow(object, standings, now) {
+                self.unsaved_shards.insert(shard_of(object));
+                self.inputs = None;
+            }
+        }
+    }
+
+    pub(super) fn entries(&self, keep: impl Fn(&Change) -> bool) -> Vec<Arc<Entry>> {
+        let all = self.records.values().flat_map(|record| &record.entries);
+        let mut entries: Vec<_> = all.filter(|entry| keep(&entry.change)).cloned().collect();
+        entries.sort_by_key(|entry| (entry.time(), entry.id));
+        entries
+    }
+
+    /// Returns the recent changes and the drifts.
+    pub(super) fn inputs(&mut self, now: Timestamp) -> (Vec<Change>, Vec<Drift>) {
+        self.clean_up_if_due(now);
+        let inputs = self
+            .inputs
+            .take()
+            .unwrap_or_else(|| (self.recent_changes(now), self.drifts()));
+        self.inputs.insert(inputs).clone()
+    }
+
+    fn recent_changes(&self, now: Timestamp) -> Vec<Change> {
+        let mut entries = self.entries(|it| it.time.is_some_and(|time| now.duration_since(time) <= MAX_INPUT_AGE));
+        remove_excess(&mut entries, MAX_INPUT_BYTES, |entry| {
+            (
+                &entry.change.resource.namespace,
+                entry.bytes().max(MIN_INPUT_ITEM_BYTES),
+            )
+        });
+        entries.iter().map(|entry| entry.with_earlier()).collect()
+    }
+
+    fn drifts(&self) -> Vec<Drift> {
+        let mut drifted = Vec::from_iter(&self.records);
+        drifted.retain(|(object, record)| record.good.is_some() && !record.is_good() && is_listed(&self.lists, object));
+        drifted.sort_by_cached_key(|(_, record)| record.changed());
+        remove_excess(&mut drifted, MAX_INPUT_BYTES, |(object, record)| {
+            (&object.namespace, record.state_bytes().max(MIN_INPUT_ITEM_BYTES))
+        });
+        drifted.iter().filter_map(|(_, record)| record.drift()).collect()
+    }
+
+    fn note_change(&mut self, object: &ResourceRef, was_deleted: bool) {
+        self.unsaved_shards.insert(shard_of(object));
+        (self.inputs, self.has_new_entries) = (None, true);
+        if was_deleted && is_namespace(object) {
+            self.forget_namespace(&object.name);
+        }
+    }
+
+    /// The next namespace of the same name can belong to another tenant.
+    fn forget_namespace(&mut self, name: &str) {
+        self.records.retain(|object, record| {
+            if object.namespace != name {
+                return true;
+            }
+            self.unsaved_shards.insert(shard_of(object));
+            (record.entries, record.good) = (Vec::new(), None);
+            !record.is_deleted && is_listed(&self.lists, object)
+        });
+    }
+
+    fn clean_up_if_due(&mut self, now: Timestamp) {
+        if self.bytes_since_cleanup > CLEANUP_BYTES || now.duration_since(self.cleaned).abs() > CLEANUP_INTERVAL {
+            self.clean_up(now);
+        }
+    }
+
+    fn clean_up(&mut self, now: Timestamp) {
+        (self.cleaned, self.bytes_since_cleanup, self.inputs) = (now, 0, None);
+        self.records.retain(|object, record| {
+            let count = record.entries.len();
+            record
+                .entries
+                .retain(|entry| now.duration_since(entry.time()) <= MAX_AGE);
+            let has_expired = record.entries.len() < count;
+            if has_expired && record.entries.is_empty() && !record.is_good() {
+                record.good = None;
+            }
+            let is_known = is_listed(&self.lists, object) || now.duration_since(record.seen) <= MAX_UNLISTED_TIME;
+            let stays = !record.entries.is_empty() || (!record.is_deleted && is_known);
+            if has_expired || !stays {
+                self.unsaved_shards.insert(shard_of(object));
+            }
+            stays
+        });
+        for namespace in fit(&mut self.records, MAX_BYTES) {
+            if self.over_budget.insert(namespace.clone()) {
+                tracing::warn!(
+                    namespace,
+                    "the memory of changes is full, so its largest namespace loses some"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! What differs from an earlier state of each object, by the good states and by the journal.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+
+use super::{CREATED, Change, DELETED, GoodState, period::TIME_TOLERANCE};
+use crate::{Cluster, FIELD_MANAGER, ResourceRef};
+
+/// The changes that lead from one earlier state of an object to the present one.
+#[derive(Debug)]
+pub(super) struct Difference<'a> {
+    /// Never empty.
+    pub changes: Vec<&'a Change>,
+    /// True if the object has worked with the earlier state, and is not known to work without it.
+    pub was_healthy: bool,
+}
+
+impl<'a> Difference<'a> {
+    pub(super) fn deletion(&self) -> Option<&'a Change> {
+        self.changes.iter().copied().find(|change| change.field == DELETED)
+    }
+
+    pub(super) fn time(&self) -> Option<Timestamp> {
+        self.changes.iter().filter_map(|change| change.time).max()
+    }
+}
+
+/// The differences of each object, the most reliable one first.
+#[derive(Debug, Default)]
+pub(super) struct Differences<'a>(BTreeMap<&'a ResourceRef, Vec<Difference<'a>>>);
+
+impl<'a> Differences<'a> {
+    pub(super) fn new(cluster: &'a Cluster) -> Self {
+        let mut differences = Self::default();
+        for drift in &cluster.drifts {
+            let was_healthy = matches!(drift.source, GoodState::Healthy(_));
+            differences.add(drift.changes.iter().collect(), was_healthy);
+        }
+        let mut journal = BTreeMap::<_, Vec<_>>::new();
+        for change in cluster.observed_changes.iter().rev() {
+            journal.entry(&change.resource).or_default().push(change);
+        }
+        for (resource, changes) in journal {
+            if differences.of(resource).is_empty() {
+                differences.add(last_update(&changes), false);
+            }
+        }
+        differences
+    }
+
+    fn add(&mut self, mut changes: Vec<&'a Change>, was_healthy: bool) {
+        // The state before a fix is the broken one.
+        let is_fix = |change: &Change| !was_healthy && change.manager.as_deref() == Some(FIELD_MANAGER);
+        changes.retain(|change| change.earlier.is_some() && !change.is_restart() && !is_fix(change));
+        if let Some(&first) = changes.first() {
+            let difference = Difference { changes, was_healthy };
+            self.0.entry(&first.resource).or_default().push(difference);
+        }
+    }
+
+    pub(super) fn of(&self, resource: &ResourceRef) -> &[Difference<'a>] {
+        self.0.get(resource).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the objects of a kind in a namespace that have a difference.
+    pub(super) fn objects(&self, kind: &str, namespace: &str) -> Vec<&'a ResourceRef> {
+        let first = ResourceRef::new(kind, namespace, "");
+        let later = self.0.range::<ResourceRef, _>(&first..).map(|(object, _)| *object);
+        let same = later.take_while(|object| object.kind == kind && object.namespace == namespace);
+        same.filter(|object| object.group.is_empty()).collect()
+    }
+}
+
+/// Returns the changes of the last update of an object, from all its changes, newest first.
+fn last_update<'a>(changes: &[&'a Change]) -> Vec<&'a Change> {
+    if let Some(deletion) = changes.first().filter(|change| change.field == DELETED) {
+        return vec![deletion];
+    }
+    let mut update: Vec<&Change> = Vec::new();
+    for &change in changes.iter().take_while(|change| change.field != DELETED) {
+        let times = update.first().and_then(|last| last.time).zip(change.time);
+        if times.is_some_and(|(last, time)| last.duration_since(time) > TIME_TOLERANCE) {
+            break;
+        }
+        if change.field != CREATED && !change.is_restart() && update.iter().all(|later| later.field != change.field) {
+            update.push(change);
+        }
+    }
+    update
+}

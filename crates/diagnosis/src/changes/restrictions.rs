@@ -1,0 +1,85 @@
+//! Chooses the new or stricter quotas, policies and webhooks with which a problem began.
+
+use super::{
+    CREATED, Change, created,
+    history::PROVEN_AFTER,
+    objects::ObjectChanges,
+    path,
+    period::{MAX_DELAY, TIME_TOLERANCE},
+    recall::{Recall, Suspect},
+    relevance::{Relevance, mentions, related_kinds},
+};
+use crate::{Cause, FIELD_MANAGER, Remedy, ResourceRef, workload::Workload};
+
+/// Kinds whose new objects restrict the workloads that already exist.
+pub(super) const KINDS: &[&str] = &[
+    "LimitRange",
+    "MutatingWebhookConfiguration",
+    "NetworkPolicy",
+    "ResourceQuota",
+    "ValidatingWebhookConfiguration",
+];
+const POD_SECURITY_LABEL: &str = "pod-security.kubernetes.io/enforce";
+
+/// Returns the restrictions that have stopped an unchanged workload.
+pub(super) fn suspects(recall: &Recall<'_, '_>, objects: &ObjectChanges, workload: &Workload<'_>) -> Vec<Suspect> {
+    let (finding, namespace) = (recall.finding, workload.resource.namespace.as_str());
+    let mut suspects = Vec::new();
+    if finding.cause == Cause::PodSecurityViolation {
+        let is_level = |change: &Change| change.field.contains(POD_SECURITY_LABEL);
+        suspects.extend(recall.edited(&ResourceRef::new("Namespace", "", namespace), is_level));
+    }
+    // A log can name any quota or webhook, so only a refusal of the API server counts.
+    let is_refused = related_kinds(finding.cause).contains(&"ResourceQuota")
+        || matches!(
+            finding.cause,
+            Cause::AdmissionDenied | Cause::AdmissionWebhookUnavailable | Cause::LimitRangeViolation
+        );
+    let is_of_network = related_kinds(finding.cause).contains(&"NetworkPolicy");
+    let is_of_named_webhook =
+        |change: &Change| path::key_after(&change.field, "webhooks").is_some_and(|name| mentions(finding, name));
+    for &kind in KINDS {
+        let is_webhook = kind.ends_with("WebhookConfiguration");
+        let namespace = if is_webhook { "" } else { namespace };
+        let is_blamed = |object: &ResourceRef| match kind {
+            "LimitRange" => finding.cause == Cause::LimitRangeViolation,
+            "NetworkPolicy" if finding.resource.kind == kind => finding.resource == *object,
+            "NetworkPolicy" => is_of_network,
+            _ if !is_refused => false,
+            "ResourceQuota" => mentions(finding, "quota") && mentions(finding, &object.name),
+            _ => mentions(finding, "webhook") && objects.of(object).any(is_of_named_webhook),
+        };
+        // A restriction of admission has no effect until the next pod is needed.
+        let delay = if kind == "NetworkPolicy" {
+            PROVEN_AFTER
+        } else {
+            MAX_DELAY
+        };
+        let is_new = |change: &&Change| {
+            let times = change.time.zip(workload.metadata.and_then(created));
+            change.field == CREATED
+                && change.manager.as_deref() != Some(FIELD_MANAGER)
+                && objects.of(&change.resource).all(|other| other.time == change.time)
+                && times.is_some_and(|(time, installed)| {
+                    time.duration_since(installed) > TIME_TOLERANCE && recall.onset.follows(time, delay)
+                })
+        };
+        let creation = (objects.of_kind(kind, namespace).filter(is_new)).find(|change| is_blamed(&change.resource));
+        if let Some(creation) = creation {
+            let resource = creation.resource.clone();
+            suspects.push(Suspect {
+                relevance: Relevance::Possible,
+                changes: vec![creation.clone()],
+                remedies: vec![Remedy::Delete { resource }],
+            });
+        } else if kind != "ResourceQuota" {
+            // `revert` knows which changes of a quota make it stricter.
+            let changed = recall.differences.objects(kind, namespace).into_iter();
+            suspects.extend(changed.filter(|object| is_blamed(object)).filter_map(|object| {
+                let edited = recall.edited(object, |change| !is_webhook || is_of_named_webhook(change));
+                edited.or_else(|| recall.deleted(object).filter(|_| kind == "NetworkPolicy"))
+            }));
+        }
+    }
+    suspects
+}

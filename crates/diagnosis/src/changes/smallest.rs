@@ -1,0 +1,89 @@
+//! Divides the changes of an object into the parts to set back, smallest first.
+
+use super::{
+    Change, path,
+    relevance::{Relevance, can_explain, mentions, relevance},
+};
+use crate::{Cause, Finding, Remedy, ResourceRef};
+
+/// Fields that are only valid, or only make sense, together.
+const COUPLED: &[&[&str]] = &[
+    &["command", "args"],
+    &["dnsPolicy", "dnsConfig", "hostNetwork"],
+    &["serviceAccountName", "serviceAccount"],
+    &["livenessProbe"],
+    &["readinessProbe"],
+    &["startupProbe"],
+];
+
+/// Returns the parts of the changes of a pod template: the blamed fields, then all that can explain
+/// the problem, then everything. The change that explains it best comes first in each part.
+///
+/// An image that is not blamed is only in the last part, because it may have migrated data.
+pub(super) fn of_template<'c>(finding: &Finding, changes: &'c [Change]) -> Vec<Vec<&'c Change>> {
+    let mut all: Vec<_> = changes.iter().filter(|change| !change.is_restart()).collect();
+    all.sort_by_key(|change| std::cmp::Reverse((relevance(finding, change), can_explain(finding, change))));
+    let is_blamed = |change: &Change| {
+        // A missing command blames the image only if the command is unchanged.
+        relevance(finding, change) == Relevance::Direct
+            && !(change.is_of_image() && finding.cause == Cause::CommandNotFound)
+    };
+    let is_suspect = |change: &Change| is_blamed(change) || (!change.is_of_image() && can_explain(finding, change));
+    distinct([with_coupled(&all, is_blamed), with_coupled(&all, is_suspect), all])
+}
+
+/// Returns the parts of the changes of another object: those that the evidence names, then all.
+pub(super) fn of_object<'c>(finding: &Finding, changes: &'c [Change]) -> Vec<Vec<&'c Change>> {
+    let named = changes.iter().filter(|change| is_named(finding, change));
+    distinct([named.collect(), changes.iter().collect()])
+}
+
+/// Returns whether the evidence has the key or the new value of a change.
+pub(super) fn is_named(finding: &Finding, change: &Change) -> bool {
+    let key = path::segments(&change.field).last().map(path::Segment::text);
+    let mut words = key.into_iter().chain(change.to.as_deref());
+    words.any(|word| word.len() > "false".len() && mentions(finding, word))
+}
+
+/// Returns the remedy that sets changes of one object back. None if an earlier value is unknown.
+pub(super) fn revert(changes: &[&Change], restarts: Vec<ResourceRef>) -> Option<Remedy> {
+    let first = changes.first()?;
+    let field = |change: &&Change| Some((change.field.clone(), change.earlier.clone()?));
+    let mut fields: Vec<_> = changes.iter().map(field).collect::<Option<_>>()?;
+    fields.sort_by(|one, other| one.0.cmp(&other.0));
+    fields.dedup();
+    Some(Remedy::Revert {
+        resource: first.resource.clone(),
+        fields,
+        subject: first.subject(),
+        restarts,
+    })
+}
+
+/// Each part contains the one before it.
+fn distinct<const N: usize>(parts: [Vec<&Change>; N]) -> Vec<Vec<&Change>> {
+    let mut parts: Vec<_> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+    parts.dedup_by_key(|part| part.len());
+    parts
+}
+
+fn with_coupled<'c>(all: &[&'c Change], is_chosen: impl Fn(&Change) -> bool) -> Vec<&'c Change> {
+    let chosen = all.iter().filter(|change| is_chosen(change));
+    let groups: Vec<_> = chosen.map(|change| group(&change.field)).collect();
+    let coupled = all.iter().filter(|change| groups.contains(&group(&change.field)));
+    coupled.copied().collect()
+}
+
+/// Returns the container and a name that coupled fields share.
+fn group(field: &str) -> (Option<&str>, &str) {
+    let last = path::field_names(field).last().unwrap_or_default();
+    // A mount needs its volume.
+    if matches!(last, "volumes" | "volumeMounts") || (last == "name" && field.contains(".volumeMounts[")) {
+        return (None, "volumes");
+    }
+    let key_after = |lists: &[&str]| lists.iter().find_map(|list| path::key_after(field, list));
+    let coupled = path::field_names(field).find_map(|name| COUPLED.iter().find(|names| names.contains(&name)));
+    // A request must not exceed its limit, and a variable or a volume has one source.
+    let name = key_after(&["requests", "limits", "env", "volumes"]).or(coupled.map(|names| names[0]));
+    (key_after(&["containers", "initContainers"]), name.unwrap_or(field))
+}

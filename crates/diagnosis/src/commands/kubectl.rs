@@ -1,0 +1,188 @@
+//! The kubectl command of a remedy.
+
+use serde_json::{Value, json};
+
+use crate::{
+    Remedy, ResourceRef,
+    address::variable_addresses,
+    changes::path::{Segment, key_after, segments},
+    index::Index,
+    is_map,
+};
+
+const MAX_PATCH_LENGTH: usize = 500;
+/// Kinds beside workloads and Services whose values everybody who sees a finding may read.
+const PUBLIC_KINDS: &[&str] = &[
+    "HorizontalPodAutoscaler",
+    "Ingress",
+    "Node",
+    "PodDisruptionBudget",
+    "ResourceQuota",
+];
+/// Fields with free text. Masking does not recognize a credential in the JSON of a patch.
+const FREE_TEXTS: &[&str] = &["annotations", "args", "command", "options", "value", "volumeAttributes"];
+/// The lists that a strategic merge patch merges, and the fields that identify their items.
+const MERGE_KEYS: &[(&str, &str)] = &[
+    ("containers", "name"),
+    ("env", "name"),
+    ("hostAliases", "ip"),
+    ("imagePullSecrets", "name"),
+    ("initContainers", "name"),
+    ("ports", "containerPort"),
+    ("ports", "port"),
+    ("topologySpreadConstraints", "topologyKey"),
+    ("volumeMounts", "mountPath"),
+    ("volumes", "name"),
+];
+
+impl Remedy {
+    /// Returns the command that makes the change. None unless one short command can, without showing
+    /// a credential.
+    pub(crate) fn command(&self, index: &Index<'_>) -> Option<String> {
+        let resource = self.resource();
+        let object = resource.kubectl();
+        match self {
+            Self::Rollback { revision, .. } => {
+                let paused = index.deployment(resource).and_then(|it| it.spec.as_ref()?.paused);
+                (paused != Some(true)).then(|| format!("kubectl rollout undo {object} --to-revision={revision}"))
+            }
+            Self::RestoreJob { .. } => None,
+            Self::Revert { restarts, .. } | Self::Recreate { restarts, .. } if !restarts.is_empty() => None,
+            Self::Revert { .. } | Self::Correct { .. } if !resource.group.is_empty() => None,
+            Self::Revert { fields, .. } | Self::Correct { fields, .. } => {
+                set(&object, fields).or_else(|| patch(index, resource, fields))
+            }
+            Self::Recreate { manifest, .. } => expose(index, resource, manifest),
+            Self::Delete { .. } => Some(format!("kubectl delete {object}")),
+            Self::Scale { replicas, .. } => Some(format!("kubectl scale {object} --replicas={replicas}")),
+            Self::RaiseMemoryLimit { container, limit, .. } => Some(format!(
+                "kubectl set resources {object} -c {container} --limits=memory={limit}"
+            )),
+        }
+    }
+}
+
+/// Returns the short form that kubectl has for some single fields.
+fn set(object: &str, fields: &[(String, Value)]) -> Option<String> {
+    let [(path, value)] = fields else { return None };
+    if path == "spec.replicas" {
+        return Some(format!("kubectl scale {object} --replicas={}", value.as_i64()?));
+    }
+    let is_plain = |text: &&str| text.chars().all(|c| c.is_ascii_alphanumeric() || "./:,_-".contains(c));
+    let (container, value) = (key_after(path, "containers")?, value.as_str().filter(is_plain)?);
+    let names: Vec<_> = segments(path.split_once(']')?.1).map(Segment::text).collect();
+    match names[..] {
+        ["image"] => Some(format!("kubectl set image {object} {container}={value}")),
+        ["resources", side, name] => Some(format!(
+            "kubectl set resources {object} -c {container} --{side}={name}={value}"
+        )),
+        ["env", name, "value"] if variable_addresses(name, value).next().is_some() => {
+            Some(format!("kubectl set env {object} -c {container} {name}={value}"))
+        }
+        _ => None,
+    }
+}
+
+/// Returns the command for a Service that has nothing but one port and the pods of its Deployment.
+fn expose(index: &Index<'_>, service: &ResourceRef, manifest: &Value) -> Option<String> {
+    let deployment = ResourceRef::new("Deployment", &service.namespace, &service.name);
+    let selector = &index.deployment(&deployment)?.spec.as_ref()?.selector.match_labels;
+    let [port, target] = ["port", "targetPort"].map(|field| manifest["spec"]["ports"][0][field].as_i64());
+    let (port, target) = port.zip(target)?;
+    let spec = json!({"selector": selector, "ports": [{"port": port, "targetPort": target}]});
+    (manifest["spec"] == spec && manifest["metadata"]["labels"].is_null()).then(|| {
+        format!(
+            "kubectl expose {} --port={port} --target-port={target}",
+            deployment.kubectl()
+        )
+    })
+}
+
+fn patch(index: &Index<'_>, resource: &ResourceRef, fields: &[(String, Value)]) -> Option<String> {
+    let template = index
+        .workload(resource)
+        .map(|workload| json!({"spec": {"template": workload.template}}));
+    let has_plain_values = fields.iter().all(|(_, value)| !value.is_object());
+    let present = match resource.kind.as_str() {
+        "Service" => json!(index.service(&resource.namespace, &resource.name)?),
+        "Deployment" => json!(index.deployment(resource)),
+        "CronJob" => json!({"spec": {"jobTemplate": template?}}),
+        kind if PUBLIC_KINDS.contains(&kind) && has_plain_values => Value::Null,
+        _ => template?,
+    };
+    let mut patch = Value::Null;
+    for (path, value) in fields {
+        insert(&mut patch, &present, "", &segments(path).collect::<Vec<_>>(), value)?;
+    }
+    let patch = patch.to_string();
+    let has_text = |field: &&str| {
+        patch
+            .split(&format!("\"{field}\":"))
+            .skip(1)
+            .any(|rest| !rest.starts_with("null"))
+    };
+    let is_safe = patch.is_ascii() && !patch.contains(['\'', '?']) && !FREE_TEXTS.iter().any(has_text);
+    (is_safe && patch.len() <= MAX_PATCH_LENGTH).then(|| format!("kubectl patch {} -p '{patch}'", resource.kubectl()))
+}
+
+/// Adds a value to the strategic merge patch of the field `name`. None if no patch can hold it.
+fn insert(patch: &mut Value, present: &Value, name: &str, path: &[Segment<'_>], value: &Value) -> Option<()> {
+    match path {
+        [] => *patch = replacement(present, name, value)?,
+        [Segment::Item(id), rest @ ..] if !is_map(name) && !present.is_object() => {
+            let (key, old) = item(present, name, id)?;
+            if patch.is_null() {
+                *patch = json!([]);
+            }
+            let items = patch.as_array_mut()?;
+            let position = items.iter().position(|item| item[key] == old[key]);
+            let mut item = position.map_or_else(|| json!({key: old[key]}), |position| items.remove(position));
+            if rest.is_empty() && value.is_null() {
+                item["$patch"] = "delete".into();
+            } else {
+                insert(&mut item, &old, "", rest, value)?;
+            }
+            // With another key, the patch would add a second item.
+            items.push(Some(item).filter(|item| item[key] == old[key])?);
+        }
+        [first, rest @ ..] if patch.is_null() || patch.is_object() => {
+            let key = first.text();
+            insert(&mut patch[key], &present[key], key, rest, value)?;
+        }
+        _ => return None,
+    }
+    Some(())
+}
+
+/// Returns the merge key of a list, and the item that the brackets of a path stand for.
+fn item(list: &Value, name: &str, id: &str) -> Option<(&'static str, Value)> {
+    let items = list.as_array().map_or(&[][..], Vec::as_slice);
+    let (field, text) = id.split_once('=').unwrap_or(("name", id));
+    let wanted = text.parse::<i64>().map_or_else(|_| json!(text), Value::from);
+    let item = match id.parse::<usize>() {
+        Ok(position) => items.get(position)?.clone(),
+        Err(_) => items
+            .iter()
+            .find(|item| item[field] == wanted)
+            .cloned()
+            .unwrap_or_else(|| json!({field: wanted})),
+    };
+    let (_, key) = MERGE_KEYS
+        .iter()
+        .find(|(list, key)| *list == name && !item[key].is_null())?;
+    (items.iter().filter(|other| other[key] == item[key]).count() <= 1).then_some((*key, item))
+}
+
+/// Returns the patch that leaves nothing of the present value.
+fn replacement(present: &Value, name: &str, value: &Value) -> Option<Value> {
+    match (present, value) {
+        (Value::Object(old), Value::Object(new)) => {
+            let changed = old.keys().chain(new.keys()).filter(|key| present[key] != value[key]);
+            changed
+                .map(|key| Some((key.clone(), replacement(&present[key], key, &value[key])?)))
+                .collect()
+        }
+        (Value::Array(_), Value::Array(_)) if MERGE_KEYS.iter().any(|(list, _)| *list == name) => None,
+        _ => Some(value.clone()),
+    }
+}

@@ -1,0 +1,70 @@
+//! Requests that the API server refuses. Opsdeck grants no rights, and only prints commands.
+
+use crate::{Cause, Fix, pod_context::PodContext, rules::explanation::Explanation};
+
+/// Reads `User "system:serviceaccount:shop:web" cannot list resource "pods" in API group ""`.
+pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Explanation {
+    let line = line.replace('\\', "");
+    let after = |text: &str, end: char| line.split_once(text)?.1.split(end).next();
+    let account = after("system:serviceaccount:", '"').and_then(|account| account.split_once(':'));
+    let request = after("\" cannot ", ' ').zip(after(" resource \"", '"'));
+    let (Some((namespace, account)), Some((verb, resource))) = (account, request) else {
+        let fix = Fix::new("Bind a role that allows the request to the service account.");
+        return Explanation::new(
+            Cause::APIAccessDenied,
+            "The API server refuses a request of its service account.",
+            fix,
+        );
+    };
+    let (group, target) = (after("API group \"", '"'), after("in the namespace \"", '"'));
+    // A log can say anything, so it only speaks for the account of its own pod.
+    let own = pod
+        .pod
+        .spec
+        .as_ref()
+        .and_then(|spec| spec.service_account_name.as_deref());
+    let is_own = namespace == pod.workload.resource.namespace && account == own.unwrap_or("default");
+    let commands = commands(
+        (namespace, account),
+        [verb, resource, group.unwrap_or_default()],
+        target,
+    );
+    let commands = commands.filter(|_| is_own).unwrap_or_default();
+    let resource = match group {
+        None | Some("") => resource.to_owned(),
+        Some(group) => format!("{resource} of {group}"),
+    };
+    let (role, scope) = match target {
+        Some(target) => (format!("a Role in the namespace {target}"), target),
+        None => ("a ClusterRole".to_owned(), namespace),
+    };
+    let fix = Fix::new(format!(
+        "Allow {verb} on {resource} in {role}, and bind it to the service account {namespace}/{account}. \
+         If a binding exists, its subject must have exactly this name and namespace.{commands}"
+    ));
+    Explanation::new(
+        Cause::APIAccessDenied,
+        format!("Its service account {account} may not {verb} {resource}."),
+        fix.inspect(format!(
+            "kubectl auth can-i --list -n {scope} --as=system:serviceaccount:{namespace}:{account}"
+        )),
+    )
+}
+
+/// Returns the commands that allow one request in the namespace `target`, or in all.
+fn commands((namespace, account): (&str, &str), request: [&str; 3], target: Option<&str>) -> Option<String> {
+    let mut characters = request.into_iter().chain(target).flat_map(str::chars);
+    if !characters.all(|c| c.is_ascii_alphanumeric() || "./-".contains(c)) {
+        return None;
+    }
+    let [verb, resource, group] = request;
+    let name = format!("{account}-{verb}-{}", resource.replace('/', "-"));
+    let (plural, subresource) = resource.split_at(resource.find('/').unwrap_or(resource.len()));
+    let dot = if group.is_empty() { "" } else { "." };
+    let (role, scope) = target.map_or(("clusterrole", String::new()), |it| ("role", format!(" -n {it}")));
+    Some(format!(
+        " If it should have this right: kubectl create {role} {name}{scope} --verb={verb} \
+         --resource={plural}{dot}{group}{subresource} && kubectl create {role}binding {name}{scope} --{role}={name} \
+         --serviceaccount={namespace}:{account}"
+    ))
+}

@@ -1,0 +1,125 @@
+//! The changes of the cluster's objects, as they may be shown.
+
+pub use opsdeck_diagnosis::Change;
+
+use crate::{
+    fixes::view::masked_diff,
+    incidents::{findings::mask_changes, report::resource},
+    masking::{Credentials, MASK, is_sensitive_name, is_sensitive_variable},
+    text::{clean, shorten},
+};
+use opsdeck_api::change::ChangeItem;
+use opsdeck_diagnosis::Cluster;
+use opsdeck_remediation::{DiffLine, LineChange, actions::is_own_configuration, diff};
+use opsdeck_resources::moment;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+const MAX_DIFF_LINES: usize = 200;
+const MAX_LINE_CHARS: usize = 512;
+
+/// Masks changes, and keeps their order. `from` and `to` can be whole files.
+pub fn items(changes: &[Change], cluster: &Cluster) -> Vec<ChangeItem> {
+    items_with_history(changes, &[], cluster)
+}
+
+/// Like [`items`], but also masks the credentials that other changes of the same object have.
+pub fn items_with_history(changes: &[Change], history: &[Change], cluster: &Cluster) -> Vec<ChangeItem> {
+    let mut items = BTreeMap::new();
+    for object in BTreeSet::from_iter(changes.iter().map(|change| &change.resource)) {
+        let all = changes.iter().chain(history).enumerate();
+        let of_object = all.filter(|(_, change)| change.resource == *object);
+        let (positions, mut group): (Vec<_>, Vec<_>) =
+            of_object.map(|(at, change)| (at, without_secrets(change))).unzip();
+        let texts = group.iter().flat_map(|change| [&change.from, &change.to]).flatten();
+        let in_files = Credentials::of_files(texts.map(String::as_str));
+        mask_changes(&mut group, object, cluster);
+        let shown = positions.into_iter().zip(group).filter(|(at, _)| *at < changes.len());
+        items.extend(shown.map(|(at, change)| (at, item(change, &in_files))));
+    }
+    items.into_values().collect()
+}
+
+/// Removes the values that are secret because of their object.
+fn without_secrets(change: &Change) -> Change {
+    let (object, mut change) = (&change.resource, change.clone());
+    // The settings of channels are secret under any name.
+    let is_secret = matches!(object.kind.as_str(), "Secret" | "NotificationPolicy")
+        || is_own_configuration(&json!({"kind": object.kind, "metadata": {"name": object.name}}));
+    // Each key of a ConfigMap, and each field of a custom resource, can become a variable.
+    let (is_custom, key) = (!object.group.is_empty(), change.field.trim_end_matches(".value"));
+    let is_secret_key = |value: &String| !value.trim().contains('\n') && is_sensitive_variable(key, value.trim());
+    let is_secret_part = |part: &str| part == "secrets" || is_sensitive_name(part);
+    let is_masked = (is_custom && key.split(['.', '[', ']']).any(is_secret_part))
+        || ((is_custom || object.kind == "ConfigMap") && change.from.iter().chain(&change.to).any(is_secret_key));
+    if is_secret || change.is_of_whole_object() {
+        (change.from, change.to) = (None, None);
+    } else if is_masked {
+        (change.from.iter_mut().chain(&mut change.to)).for_each(|value| MASK.clone_into(value));
+    }
+    change
+}
+
+fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
+    (change.from.iter_mut().chain(&mut change.to)).for_each(|value| *value = credentials.mask(value));
+    change.field = line(&change.field);
+    let diff = diff_lines(&change, credentials);
+    let is_long = |value: &String| value.len() > MAX_LINE_CHARS || value.contains('\n');
+    if change.from.iter().chain(&change.to).any(is_long) {
+        (change.from, change.to) = (None, None);
+    }
+    ChangeItem {
+        summary: change.summary(),
+        resource: resource(&change.resource),
+        time: change.time.map(moment::format),
+        manager: change.manager.as_deref().map(line),
+        field: change.field,
+        from: change.from,
+        to: change.to,
+        diff,
+    }
+}
+
+fn diff_lines(change: &Change, credentials: &Credentials) -> Vec<DiffLine> {
+    let [before, after] = [&change.from, &change.to].map(|text| {
+        let parsed = text
+            .as_deref()
+            .and_then(|text| serde_json::from_str::<Value>(text).ok());
+        let structure = parsed.filter(|value| value.is_object() || value.is_array());
+        json!({ &change.field: structure.unwrap_or_else(|| json!(text)) })
+    });
+    let mut lines = diff::lines(&before, &after, |_| {});
+    let is_cut = lines.len() > MAX_DIFF_LINES;
+    lines.truncate(MAX_DIFF_LINES);
+    let mut lines = masked_diff(&lines, credentials);
+    lines.iter_mut().for_each(|it| it.text = line(&it.text));
+    lines.extend(is_cut.then(|| DiffLine {
+        change: LineChange::Unchanged,
+        text: "…".into(),
+    }));
+    lines
+}
+
+fn line(text: &str) -> String {
+    shorten(&clean(text).replace('\n', " "), MAX_LINE_CHARS)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn credentials_of_custom_resources_are_masked() {
+        for (field, shown) in [
+            ("spec.values.env.APP_KEY", MASK),
+            ("spec.values.extraEnv[APP_KEY].value", MASK),
+            ("spec.values.secrets.db", MASK),
+            ("spec.values.mode", "swordfish"),
+        ] {
+            let resource = json!({"kind": "Release", "namespace": "shop", "name": "web", "apiGroup": "example.com"});
+            let change = json!({"resource": resource, "field": field, "to": "swordfish"});
+            let items = items(&[serde_json::from_value(change).unwrap()], &Cluster::default());
+            assert_eq!(items[0].to.as_deref(), Some(shown), "{field}");
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! The earlier incidents of a problem, and the change by hand that came before a recovery.
+
+use super::{changes, findings::mask_changes, status::closed_at};
+use crate::{masking, origin, text};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::diagnosis::EarlierIncident;
+use opsdeck_diagnosis::{Change, Cluster, FIELD_MANAGER, ResourceRef};
+use opsdeck_resources::{Issue, Typed as _, moment};
+use std::cmp::Reverse;
+
+const MAX_INCIDENTS: usize = 5;
+const MAX_TEXT_CHARS: usize = 400;
+/// Covers a rollout, and the longest pause of a crash loop.
+const MAX_RECOVERY_DELAY: SignedDuration = SignedDuration::from_mins(15);
+/// The field manager of autoscalers.
+const CONTROLLER_MANAGER: &str = "kube-controller-manager";
+
+/// Returns the closed incidents with the cause and the object of `issue`, newest first.
+pub fn incidents<'a>(issue: &Issue, others: impl Iterator<Item = &'a Issue>) -> Vec<EarlierIncident> {
+    // An Issue in another namespace can name any object.
+    let same = others.filter(|other| {
+        (other.namespace(), &other.spec.resource) == (issue.namespace(), &issue.spec.resource)
+            && origin::is_diagnosed(other)
+            && origin::cause(other) == origin::cause(issue)
+            && other.name() != issue.name()
+    });
+    let mut closed: Vec<_> = same
+        .filter_map(|it| Some((closed_at(it)?, it.name(), it.status.as_ref()?)))
+        .collect();
+    closed.retain(|(time, ..)| closed_at(issue).is_none_or(|own| *time < own));
+    closed.sort_by_key(|(time, ..)| Reverse(*time));
+    let items = closed.into_iter().map(|(time, name, status)| EarlierIncident {
+        name: name.to_owned(),
+        resolved_at: moment::format(time),
+        resolution: text::shorten(&masking::text(&status.resolution), MAX_TEXT_CHARS),
+    });
+    items.take(MAX_INCIDENTS).collect()
+}
+
+/// Describes the last related change during an outage, unless Opsdeck has made it. The order of
+/// the events is all that is known, so the text claims no effect.
+pub(super) fn last_change(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp) -> Option<String> {
+    let relapse = issue.served_periods().pop().map(|(_, end)| end);
+    let began = relapse.or(issue.status.as_ref()?.detected_at)?;
+    let is_timely =
+        |time| began < time && time <= recovered_at && recovered_at.duration_since(time) <= MAX_RECOVERY_DELAY;
+    let (problem, suspects) = (origin::problem(issue), changes::stored(issue));
+    let workload = opsdeck_remediation::workload(cluster, &problem).unwrap_or_default();
+    let spec = workload["spec"].to_string();
+    let is_config = |object: &ResourceRef| matches!(&*object.kind, "ConfigMap" | "Secret");
+    let is_related = |object: &ResourceRef| {
+        (&object.kind, &object.name) == (&problem.kind, &problem.name)
+            || suspects.iter().any(|suspect| suspect.resource == *object)
+            || (is_config(object) && spec.contains(&format!("\"{}\"", object.name)))
+    };
+    // Everybody who sees the incident reads the text, so it names no other namespace.
+    let namespace = if problem.kind == "Namespace" {
+        &problem.name
+    } else {
+        &problem.namespace
+    };
+    let related = cluster.observed_changes.iter().filter(|change| {
+        (change.resource.namespace == *namespace || change.resource == problem)
+            && change.time.is_some_and(is_timely)
+            && change.manager.as_deref() != Some(CONTROLLER_MANAGER)
+            && is_related(&change.resource)
+    });
+    let last = related.clone().max_by_key(|change| change.time);
+    let last = last.filter(|change| change.manager.as_deref() != Some(FIELD_MANAGER))?;
+    let update = related.filter(|change| (&change.resource, change.time) == (&last.resource, last.time));
+    let mut update: Vec<_> = update.cloned().collect();
+    for change in update.iter_mut().filter(|change| is_config(&change.resource)) {
+        (change.from, change.to) = (None, None);
+    }
+    let credentials = mask_changes(&mut update, &last.resource, cluster);
+    let fields = update.iter().map(Change::summary).collect::<Vec<_>>().join("; ");
+    let by = last.manager.as_ref().map(|manager| format!(" by {manager}"));
+    let sentence = format!(
+        ", after a change of {}{}: {fields}",
+        last.resource,
+        by.unwrap_or_default()
+    );
+    Some(text::shorten(&credentials.mask(&sentence), MAX_TEXT_CHARS))
+}

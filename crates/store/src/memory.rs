@@ -1,0 +1,212 @@
+//! Stores the journal of changes. Every replica reads it at its start, and the leader writes it.
+
+use crate::{
+    document::{Location, write_private},
+    fixes::Control,
+    source::BoxError,
+};
+use futures_util::future::try_join_all;
+use jiff::Timestamp;
+use k8s_openapi::{ByteString, api::core::v1::Secret};
+use kube::{
+    Api, Client,
+    api::{Patch, PatchParams, PostParams},
+};
+use opsdeck_cluster::journal::{Journal, MAX_SHARD_BYTES, SHARD_KEY, SHARDS, Shard, shard_names};
+use opsdeck_domain::fixes::signature::Signer;
+use serde_json::json;
+use std::{collections::BTreeSet, io, path::PathBuf, time::Duration};
+use tokio::{
+    task::spawn_blocking,
+    time::{sleep, timeout},
+};
+
+const IDLE_PAUSE: Duration = Duration::from_secs(2);
+const MIN_WRITE_PAUSE: Duration = Duration::from_secs(30);
+const MAX_RETRY_PAUSE: Duration = Duration::from_secs(300);
+const ROUND_TIMEOUT: Duration = Duration::from_secs(60);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
+const MAX_BYTES_PER_SECOND: usize = 30_000;
+// etcd holds the shards, and their earlier versions of up to ten minutes.
+const _: () = assert!(2 * SHARDS * MAX_SHARD_BYTES + 600 * MAX_BYTES_PER_SECOND < 50_000_000);
+
+#[derive(Debug)]
+pub struct MemoryStore {
+    journal: Journal,
+    place: Place,
+    names: Vec<String>,
+    /// The key of the Secrets, as last read. Files have none.
+    key: Option<Signer>,
+    unsaved: BTreeSet<usize>,
+    /// None before the first read.
+    has_read_as_leader: Option<bool>,
+}
+
+#[derive(Debug)]
+enum Place {
+    Secrets(Box<Api<Secret>>, Location<Control>),
+    /// The path of the embedded store.
+    Beside(PathBuf),
+}
+
+impl MemoryStore {
+    /// Uses the Secrets `PREFIX-0` and following, encrypted with the key in `fixes_secret`.
+    pub fn in_secrets(journal: Journal, client: Client, namespace: &str, prefix: &str, fixes_secret: &str) -> Self {
+        let control = Location::secret(client.clone(), namespace, fixes_secret);
+        let place = Place::Secrets(Box::new(Api::namespaced(client, namespace)), control);
+        Self::new(journal, place, prefix)
+    }
+
+    /// Uses files beside the embedded store.
+    pub fn beside(journal: Journal, store: PathBuf) -> Self {
+        Self::new(journal, Place::Beside(store), "memory")
+    }
+
+    fn new(journal: Journal, place: Place, prefix: &str) -> Self {
+        Self {
+            journal,
+            place,
+            names: shard_names(prefix),
+            key: None,
+            unsaved: BTreeSet::new(),
+            has_read_as_leader: None,
+        }
+    }
+
+    /// Keeps the stored journal current until `stop`, and then saves the last changes.
+    pub async fn run(mut self, is_leader: impl Fn() -> bool + Sync, stop: impl Future<Output = ()>) {
+        tokio::select! {
+            () = self.sync_periodically(&is_leader) => {}
+            () = stop => {}
+        }
+        if self.journal.is_stored() {
+            // The next leader finds unsaved changes by comparing the objects.
+            let _ = timeout(SHUTDOWN_TIMEOUT, self.sync(&is_leader)).await;
+        }
+    }
+
+    async fn sync_periodically(&mut self, is_leader: &(impl Fn() -> bool + Sync)) {
+        let mut failures = 0;
+        loop {
+            let synced = timeout(ROUND_TIMEOUT, self.sync(is_leader)).await;
+            let synced = synced.unwrap_or_else(|elapsed| Err(elapsed.into()));
+            self.journal.set_stored(synced.is_ok());
+            failures = if synced.is_ok() { 0 } else { failures + 1 };
+            let pause = match synced {
+                Ok(0) => IDLE_PAUSE,
+                Ok(bytes) => MIN_WRITE_PAUSE.max(Duration::from_secs(bytes.div_ceil(MAX_BYTES_PER_SECOND) as u64)),
+                Err(error) => {
+                    // The first attempt of a new installation can precede the key.
+                    if failures == 2 {
+                        tracing::warn!(
+                            %error,
+                            "cannot store the memory of changes, so a restart loses it. `opsdeck rbac` prints the \
+                             Secrets and the permissions"
+                        );
+                    }
+                    MAX_RETRY_PAUSE.min(Duration::from_secs(2_u64.saturating_pow(failures)))
+                }
+            };
+            sleep(pause).await;
+        }
+    }
+
+    /// Returns the number of written bytes.
+    async fn sync(&mut self, is_leader: &(impl Fn() -> bool + Sync)) -> Result<usize, BoxError> {
+        let leads = is_leader();
+        // A new leader must not overwrite what only the last one has seen.
+        if self.has_read_as_leader.is_none_or(|has_led| leads && !has_led) {
+            self.load().await?;
+        }
+        self.has_read_as_leader = Some(leads);
+        self.unsaved.extend(self.journal.take_unsaved());
+        if !leads || self.unsaved.is_empty() {
+            return Ok(0);
+        }
+        self.read_key().await?;
+        let mut bytes = 0;
+        while let Some(&number) = self.unsaved.first() {
+            let shard = self.journal.shard(number);
+            let encoded = spawn_blocking(|| shard.encode()).await??;
+            if !is_leader() {
+                break;
+            }
+            bytes += encoded.len();
+            self.write(&self.names[number], encoded).await?;
+            self.unsaved.remove(&number);
+        }
+        Ok(bytes)
+    }
+
+    async fn read_key(&mut self) -> Result<(), BoxError> {
+        if let Place::Secrets(_, location) = &self.place {
+            let control = Control::read_with_key(location).await?;
+            let key = control.ok_or_else(|| format!("{location} has no key"))?.signer();
+            if self.key.replace(key.clone()).is_some_and(|old| old != key) {
+                self.unsaved.extend(0..SHARDS);
+            }
+        }
+        Ok(())
+    }
+
+    async fn load(&mut self) -> Result<(), BoxError> {
+        self.read_key().await?;
+        let stored = try_join_all((0..SHARDS).map(|number| self.read(&self.names[number]))).await?;
+        let mut shards = Vec::new();
+        for (number, bytes) in stored.into_iter().enumerate() {
+            let (Some(bytes), name) = (bytes, &self.names[number]) else {
+                continue;
+            };
+            let encoded = match &self.key {
+                Some(key) => key.memory_cipher().decrypt_bytes(name, bytes),
+                None => Some(bytes),
+            };
+            if let Some(shard) = spawn_blocking(|| Shard::decode(&encoded?)).await? {
+                shards.push(shard);
+            } else {
+                tracing::warn!(
+                    name,
+                    "ignoring a part of the memory of changes: it is damaged, or has another key or format"
+                );
+                self.unsaved.insert(number);
+            }
+        }
+        let journal = self.journal.clone();
+        Ok(spawn_blocking(move || journal.restore(shards, Timestamp::now())).await?)
+    }
+
+    async fn read(&self, name: &str) -> Result<Option<Vec<u8>>, BoxError> {
+        match &self.place {
+            Place::Secrets(api, _) => Ok(api
+                .get_opt(name)
+                .await?
+                .and_then(|it| Some(it.data?.remove(SHARD_KEY)?.0))),
+            Place::Beside(store) => match tokio::fs::read(store.with_file_name(name)).await {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+                read => Ok(Some(read?)),
+            },
+        }
+    }
+
+    async fn write(&self, name: &str, encoded: Vec<u8>) -> Result<(), BoxError> {
+        let api = match &self.place {
+            Place::Secrets(api, _) => api,
+            Place::Beside(store) => {
+                let path = store.with_file_name(name);
+                return Ok(spawn_blocking(move || write_private(&path, &encoded)).await??);
+            }
+        };
+        let key = self.key.as_ref().ok_or("the key is not read yet")?;
+        let sealed = ByteString(key.memory_cipher().encrypt_bytes(name, encoded));
+        let secret = json!({"metadata": {"name": name}, "data": {SHARD_KEY: sealed}});
+        let patched = api.patch(name, &PatchParams::default(), &Patch::Merge(&secret)).await;
+        match patched {
+            Err(kube::Error::Api(status)) if status.code == 404 => {
+                api.create(&PostParams::default(), &serde_json::from_value(secret)?)
+                    .await?
+            }
+            patched => patched?,
+        };
+        Ok(())
+    }
+}

@@ -1,0 +1,1 @@
+"""Measures how many faults Opsdeck repairs, judged by real requests."""

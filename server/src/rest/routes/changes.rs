@@ -1,0 +1,96 @@
+//! The journal of changes.
+
+use crate::rest::{Error, request::ApiRequest, response::json};
+use axum::response::Response;
+use jiff::Timestamp;
+use opsdeck_api::{
+    API_VERSION,
+    change::{ChangeCoverage, ChangeItem, ChangeList},
+};
+use opsdeck_cluster::journal::Entry;
+use opsdeck_domain::{
+    changes::{Change, items_with_history},
+    duration::parse_typed,
+};
+use opsdeck_resources::moment;
+use std::{collections::BTreeSet, sync::Arc};
+
+const DEFAULT_PERIOD: &str = "1h";
+const INVALID_SINCE: &str = "since must be a duration such as 30m or 2d, or a time such as 2026-09-23T12:00:00Z";
+
+/// List changes
+///
+/// Returns the changes of the cluster's objects, newest first. The server keeps seven days at most.
+/// Objects without a namespace need a role for the whole cluster.
+#[utoipa::path(
+    get,
+    path = "/changes",
+    params(("since" = Option<String>, Query, description = "A duration such as `30m` or `2d`, or a time in RFC 3339. The default is `1h`.")),
+    responses((status = 200, body = ChangeList)),
+)]
+pub(crate) async fn list_changes(request: ApiRequest) -> Result<Response, Error> {
+    let since = parse_since(request.params.get("since").unwrap_or(DEFAULT_PERIOD), request.now);
+    let since = since.ok_or_else(|| Error::invalid("since", INVALID_SINCE))?;
+    let respond = move |request: &ApiRequest| {
+        let matches = request.params.object_filter();
+        let entries = request.journal_entries(|Change { time, resource, .. }| {
+            *time >= Some(since) && matches(&resource.kind, &resource.namespace, &resource.name)
+        });
+        let (metadata, page) = request.params.page_of(entries)?;
+        json(&ChangeList {
+            api_version: API_VERSION.into(),
+            kind: "ChangeList".into(),
+            metadata,
+            items: request.masked_changes(&page),
+            coverage: request.change_coverage(),
+        })
+    };
+    request.run_blocking(respond).await
+}
+
+fn parse_since(text: &str, now: Timestamp) -> Option<Timestamp> {
+    let period = parse_typed(text).ok().filter(|period| period.is_positive());
+    moment::parse(text).or_else(|| now.checked_sub(period?).ok())
+}
+
+impl ApiRequest {
+    /// Returns the selected changes that the caller may see, newest first.
+    pub(super) fn journal_entries(&self, keep: impl Fn(&Change) -> bool) -> Vec<Arc<Entry>> {
+        let scope = self.scope();
+        let mut entries =
+            (self.app.journal).entries(|change| keep(change) && scope.contains(&change.resource.namespace));
+        entries.reverse();
+        entries
+    }
+
+    pub(super) fn masked_changes(&self, entries: &[Arc<Entry>]) -> Vec<ChangeItem> {
+        let with_texts = |entry: &Arc<Entry>| {
+            let [from, to] = entry.texts();
+            Change {
+                from,
+                to,
+                ..entry.change.clone()
+            }
+        };
+        let shown: Vec<_> = entries.iter().map(with_texts).collect();
+        let objects: BTreeSet<_> = shown.iter().map(|change| &change.resource).collect();
+        let history = self.journal_entries(|change| objects.contains(&change.resource));
+        let history: Vec<_> = history.iter().map(|entry| entry.change.clone()).collect();
+        match self.app.observed() {
+            Some(observed) => items_with_history(&shown, &history, &observed.cluster),
+            None => items_with_history(&shown, &history, &Default::default()),
+        }
+    }
+
+    pub(super) fn change_coverage(&self) -> ChangeCoverage {
+        let (journal, observed) = (&self.app.journal, self.app.observed());
+        let mut unread_kinds: BTreeSet<_> = observed.iter().flat_map(|it| it.unread_kinds.clone()).collect();
+        unread_kinds.extend(journal.unread_optional_kinds().into_iter().map(String::from));
+        ChangeCoverage {
+            // There is no diagnosis while the cluster is unreachable.
+            recording: journal.is_recording() && observed.is_some(),
+            stored: journal.is_stored(),
+            unread_kinds: unread_kinds.into_iter().collect(),
+        }
+    }
+}
