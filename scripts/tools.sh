@@ -203,6 +203,8 @@ for_gitea() {
 for_cluster() {
   from_conda "cluster-$KUBERNETES" kubernetes-{client,node,server}"=$KUBERNETES" "etcd=$ETCD" "coredns=$COREDNS"
   for_helm
+  from_conda "helm-$HELM_4" "kubernetes-helm=$HELM_4"
+  from_conda "kustomize-$KUSTOMIZE" "kustomize=$KUSTOMIZE"
   for_gitea
   program_from_conda grpcurl "$GRPCURL"
 }
@@ -213,6 +215,7 @@ for_alerting() {
   from_conda "mailpit-$MAILPIT" "mailpit=$MAILPIT"
   from_conda "prometheus-$PROMETHEUS" "prometheus=$PROMETHEUS"
   cached "standardwebhooks-$STANDARD_WEBHOOKS" install_npm_package "standardwebhooks@$STANDARD_WEBHOOKS"
+  cached "node-exporter-$NODE_EXPORTER" unpack_apt_package prometheus-node-exporter
   cached "alertmanager-$ALERTMANAGER" unpack_apt_package prometheus-alertmanager
   # This build of Alertmanager reads its templates only from their installed place.
   local templates=/usr/share/prometheus/alertmanager
