@@ -58,8 +58,14 @@ pub trait FixCluster: fmt::Debug + Send + Sync {
 
     /// Sends the request once, on the condition that the object is the one that was shown. Succeeds
     /// without a write if the cluster already has the effect. Returns the output and exit status of
-    /// a command, without the credentials of its pod.
+    /// a command, without the credentials of its pod, or the notice of [`Self::hand_over`].
     async fn apply(&self, operation: &Operation) -> Result<Option<String>, ExecutorError>;
+
+    /// Gives the fields of an applied operation back to their managers, which [`Self::apply`] does
+    /// unless it is interrupted. Returns a notice for people if that fails.
+    async fn hand_over(&self, _: &Operation) -> Option<String> {
+        None
+    }
 
     /// Reads the objects, resolves the actions into operations, and runs them as a dry run.
     async fn prepare(
@@ -103,6 +109,11 @@ pub trait FixCluster: fmt::Debug + Send + Sync {
         decide(self, |objects| fix.progress(objects)).await
     }
 
+    /// Tells who has restored the values from before the fix, if somebody has.
+    async fn reversal(&self, fix: &PreparedFix) -> Result<Option<String>, ExecutorError> {
+        decide(self, |objects| fix.reversal(objects)).await
+    }
+
     /// Returns an object, or None if it does not exist.
     async fn read(&self, object: &ObjectRef) -> Result<Option<Value>, ExecutorError> {
         Ok(self.query(&Query::Get(object.clone())).await?.pop())
@@ -131,6 +142,13 @@ async fn decide<T>(
         };
         objects.insert(query, result);
     }
+}
+
+fn handover_notice(error: &ExecutorError) -> String {
+    format!(
+        "Opsdeck still manages the changed fields, so the next upgrade with Helm 4 or server-side apply needs \
+         --force-conflicts. {error}"
+    )
 }
 
 // === impl Executor ===
@@ -190,10 +208,23 @@ impl FixCluster for Executor {
             let output = exec::run(&self.client, &operation.object, container, command).await;
             return Ok(Some(credentials.mask(&output.map_err(rejected)?)));
         }
+        let before = match operation.takes_fields() {
+            true => self.read(&operation.object).await?,
+            false => None,
+        };
         self.send_if_unchanged(operation, Mode::Write)
             .await?
             .map_err(rejected)?;
-        Ok(None)
+        match self.send_handover(operation, before.as_ref()).await {
+            // The caller finds that the write has arrived, and tries the handover again.
+            Err(error @ ExecutorError::Unavailable(_)) => Err(error),
+            result => Ok(result.err().map(|error| handover_notice(&error))),
+        }
+    }
+
+    async fn hand_over(&self, operation: &Operation) -> Option<String> {
+        let result = self.send_handover(operation, None).await;
+        result.err().map(|error| handover_notice(&error))
     }
 }
 
@@ -250,6 +281,27 @@ impl Executor {
             live = current.ok_or_else(changed)?;
         }
         Err(changed())
+    }
+
+    /// `before` is the object before the write. It tells who had managed each field.
+    async fn send_handover(&self, operation: &Operation, before: Option<&Value>) -> Result<(), ExecutorError> {
+        if !operation.takes_fields() {
+            return Ok(());
+        }
+        let patch = Operation {
+            object: operation.object.clone(),
+            ..Operation::default()
+        };
+        let mut conflicts = 0;
+        while let Some(live) = self.read(&operation.object).await?
+            && let Some(body) = operation.handover(before.unwrap_or(&live), &live)
+        {
+            match requests::send(&self.client, &patch, body, Mode::Write).await {
+                Err(Rejection::Conflict(_)) if conflicts < MAX_CONFLICTS => conflicts += 1,
+                outcome => return outcome.map(drop).map_err(|rejection| rejection.into_error(operation)),
+            }
+        }
+        Ok(())
     }
 
     /// Reads the object, and sends the request for exactly that version. Returns the response, or

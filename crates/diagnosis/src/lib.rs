@@ -67,9 +67,14 @@ pub use crate::{
     profile::{Profile, list_workloads, profile},
     readings::{add_workload_states, log_coverage, nodes_to_sample},
     recoveries::Recoveries,
-    remedy::{FIELD_MANAGER, Remedy},
-    rules::{diagnose_log, is_log, next_run},
+    remedy::{FIELD_MANAGER, HANDED_OVER, Remedy, written_fields},
+    rules::{
+        diagnose_log,
+        helm::{ReleaseState, release_state},
+        is_log, next_run,
+    },
     selection::{DNS_LABEL, DNS_NAMESPACE, is_of_cluster_dns, workloads_of_services},
+    selector::matches as selects,
     signals::{
         LogCounts, LogTarget, MAX_SIGNAL_AGE, MetricsSource, Point, Priority, Retention, SIGNAL_WINDOW, Series, Signal,
         Signals, Unit, logs_to_sample, workloads_of_pods,

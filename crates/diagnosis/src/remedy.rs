@@ -6,6 +6,14 @@ use crate::ResourceRef;
 
 /// The field manager of the fixes of Opsdeck. Their changes are never a reason for a revert.
 pub const FIELD_MANAGER: &str = "opsdeck";
+/// The key in `managedFields` below which Opsdeck notes the fields that it has written and given
+/// back. No object has such a field, so the note causes no conflict.
+pub const HANDED_OVER: &str = "f:handedOver";
+
+/// Returns the fields that a manager has written, given the `fieldsV1` of its entry.
+pub fn written_fields(fields: &Value) -> &Value {
+    fields.get(HANDED_OVER).unwrap_or(fields)
+}
 
 /// A change that the objects of the cluster support. Its values are not masked.
 ///

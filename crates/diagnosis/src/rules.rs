@@ -10,7 +10,7 @@ mod deletion;
 pub(crate) mod dns;
 mod explanation;
 pub(crate) mod fallback;
-mod helm;
+pub(crate) mod helm;
 mod hosts;
 mod images;
 mod ingress;

@@ -17,6 +17,7 @@ use crate::{
     },
     metadata::{HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REVISION_ANNOTATION, controller},
     pod::{has_restarted, is_ready},
+    written_fields,
 };
 
 /// Trims the metadata of a built-in kind. Keeps the managers of the fields whose changes matter.
@@ -65,7 +66,7 @@ pub fn trim_config_metadata(metadata: &mut ObjectMeta) {
         let keys = entry
             .fields_v1
             .take()
-            .and_then(|mut fields| Some(fields.0.get_mut("f:data")?.take()));
+            .and_then(|fields| written_fields(&fields.0).get("f:data").cloned());
         entry.fields_v1 = keys.map(|keys| FieldsV1(serde_json::json!({"f:data": keys})));
     }
 }

@@ -18,6 +18,8 @@ mod proof;
 pub mod proposal;
 pub mod pull_request;
 mod record;
+pub mod revert;
+mod reverted;
 pub mod runbook;
 mod sealed;
 mod settings;
@@ -31,6 +33,7 @@ pub use automatic::AutomaticFixes;
 pub use observed::Observed;
 pub use opsdeck_api::fix::FixState;
 pub use record::{Approval, Execution, FixRecord, IncidentRef, Origin, Plan, Proposed, Step, StepKind};
+pub use reverted::Overwrite;
 pub use settings::{Mode, Settings, freeze_of};
 pub use terms::former_node_policy;
 

@@ -1,5 +1,7 @@
 //! The table of all actions, and their translation into operations.
 
+pub(crate) mod argo_cd;
+mod budgets;
 mod configuration;
 mod diagnostics;
 mod field;
@@ -164,6 +166,7 @@ pub fn resolve(
         field::finish_remedy(&mut builder, actions.len())?;
     }
     workloads::warn_of_autoscaler(&mut builder)?;
+    crate::owner::describe(&mut builder)?;
     builder.fix.title = title(&builder);
     builder.fix.actions = actions.to_vec();
     let draft = builder.finish()?;

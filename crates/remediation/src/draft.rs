@@ -4,10 +4,11 @@ mod builder;
 mod undo;
 
 pub(crate) use builder::{Builder, join_titles};
-pub use undo::undo;
+pub use undo::{NOTHING_TO_UNDO, undo};
 
 use crate::{
-    DiffLine, FieldChange, Operation, PreparedFix, Refusal, Request, availability, commands, diff, fields, manager,
+    Check, DiffLine, FieldChange, Operation, PreparedFix, Refusal, Request, availability, commands, diff, fields,
+    manager,
     object::{Object as _, RESTARTED_AT, remove_job_identity, writable},
     precondition::{eviction, fingerprint},
     reads::refuse,
@@ -191,8 +192,9 @@ impl Step {
     }
 
     /// GitOps tools ignore the annotation of a restart, because their manifests lack it.
-    fn is_reverted_by_manager(&self) -> bool {
+    pub(crate) fn is_reverted_by_manager(&self) -> bool {
         match &self.operation.request {
+            _ if self.operation.check == Check::Synced => false,
             Request::Patch { fields } => !fields.iter().all(is_restart),
             Request::CopySecret { .. } => true,
             _ => self.operation.deleted.is_some(),
@@ -220,6 +222,8 @@ impl Step {
         let object = &self.operation.object;
         let identity = json!({"kind": object.kind, "name": object.name});
         let (before, after) = match &self.operation.request {
+            // The readers of the fix may not see the Application.
+            _ if self.operation.check == Check::Synced => (Value::Null, json!({"operation": self.after["operation"]})),
             Request::Patch { .. } | Request::CopySecret { .. } => (writable(&self.before), writable(&self.after)),
             Request::Create { .. } => {
                 let mut created = writable(&self.after);

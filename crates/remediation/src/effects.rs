@@ -68,7 +68,12 @@ impl PreparedFix {
         // With these actions, the proposer chooses the fields.
         let is_free = (self.actions.iter()).any(|action| matches!(action.action, RevertField | ApplyManifest));
         let mut effects = Vec::new();
-        for operation in &self.operations {
+        let is_drain = self.actions.iter().all(|action| action.action == DrainNode);
+        for operation in self
+            .operations
+            .iter()
+            .filter(|it| !(is_drain && it.request == Request::Evict))
+        {
             let same = same_actions(operation, &self.target.kind, is_free).into_iter();
             let changes = operation.stored_changes().iter().filter(|_| is_free);
             let similar = changes.flat_map(|change| similar_actions(&operation.object.kind, change));
@@ -105,7 +110,7 @@ fn same_actions(operation: &Operation, target_kind: &str, is_free: bool) -> Vec<
                 .collect()
         }
         (Request::Delete { .. }, "NetworkPolicy") => vec![PatchNetworkPolicy],
-        (Request::Delete { .. }, "Pod") => match target_kind {
+        (Request::Delete { .. } | Request::Evict, "Pod") => match target_kind {
             "StatefulSet" => vec![DeletePod, DeleteStatefulSetPod, RestartStatefulSetPod],
             "DaemonSet" => vec![DeletePod, DeleteDaemonSetPod],
             _ => vec![DeletePod],

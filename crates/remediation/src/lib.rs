@@ -13,9 +13,12 @@ pub mod diff;
 mod draft;
 mod effects;
 pub mod fields;
+mod handover;
+mod leftovers;
 mod lookup;
 pub mod manager;
 mod object;
+mod owner;
 mod precondition;
 mod prepared;
 mod progress;
@@ -24,14 +27,14 @@ pub mod propose;
 mod reads;
 pub mod revisions;
 
-pub use draft::{Draft, DryRun, FixContext, Step, undo};
+pub use draft::{Draft, DryRun, FixContext, NOTHING_TO_UNDO, Step, undo};
 pub use effects::Effect;
 pub use lookup::workload;
 pub use object::FIELD_MANAGER;
 pub use opsdeck_api::approval::{DiffLine, LineChange};
 pub use precondition::{State, fingerprint, patch_body};
 pub use prepared::{
-    Caution, Check, FieldChange, Manager, ObjectRef, Operation, PathSegment, PreparedFix, Progress, Refusal, Request,
-    Rights, Risk, Tool, Version, Wait,
+    Caution, Check, FieldChange, HelmRelease, Manager, ObjectRef, Operation, PathSegment, PreparedFix, Progress,
+    Refusal, Request, Rights, Risk, Tool, Version, Wait,
 };
 pub use reads::{Objects, Query, Selector, Stop};

@@ -1,6 +1,10 @@
 //! Detects tools that manage an object and revert changes of others.
 
-use crate::{Manager, Tool, object::Object as _};
+use crate::{
+    Manager, Tool,
+    handover::is_apply,
+    object::{LAST_APPLIED, Object as _},
+};
 use serde_json::Value;
 
 /// Returns the tool that manages the object with this metadata.
@@ -8,6 +12,36 @@ use serde_json::Value;
 /// Flux also installs Helm releases, and Argo CD renders charts, so Helm comes last.
 pub fn of(metadata: &Value) -> Option<Manager> {
     argo_cd(metadata).or_else(|| flux(metadata)).or_else(|| helm(metadata))
+}
+
+/// Returns the name of the tool that deploys an object, and can be at work on it at any time.
+pub(crate) fn owner(object: &Value) -> Option<&'static str> {
+    let metadata = &object["metadata"];
+    let is_rollout = |it: &Value| it.kind() == "Rollout" && it.text("/apiVersion").starts_with("argoproj.io/");
+    let is_of_rollout = is_rollout(object)
+        || object.controller().is_some_and(is_rollout)
+        || label(metadata, "rollouts-pod-template-hash").is_some()
+        || annotation(metadata, "argo-rollouts.argoproj.io/managed-by-rollouts").is_some()
+        || (metadata.items("/managedFields").iter()).any(|entry| entry["manager"] == "rollouts-controller");
+    (of(metadata).map(|manager| manager.tool.name())).or(is_of_rollout.then_some("Argo Rollouts"))
+}
+
+/// Returns whether a tool or an apply has left its mark on an object.
+pub(crate) fn has_manifest(object: &Value) -> bool {
+    of(&object["metadata"]).is_some()
+        || annotation(&object["metadata"], LAST_APPLIED).is_some()
+        || object.items("/metadata/managedFields").iter().any(is_apply)
+}
+
+/// Returns the name of the tool that deploys manifests as this field manager.
+pub(crate) fn tool_of(field_manager: &str) -> Option<&'static str> {
+    match field_manager {
+        "argocd-controller" | "argocd-application-controller" => Some(Tool::ArgoCd.name()),
+        "helm-controller" | "kustomize-controller" => Some(Tool::Flux.name()),
+        "helm" => Some(Tool::Helm.name()),
+        "kubectl" => Some("kubectl"),
+        _ => None,
+    }
 }
 
 pub(crate) fn argo_cd(metadata: &Value) -> Option<Manager> {
@@ -27,7 +61,7 @@ fn flux(metadata: &Value) -> Option<Manager> {
     if let Some(name) = label(metadata, "kustomize.toolkit.fluxcd.io/name") {
         let effect = match annotation(metadata, "kustomize.toolkit.fluxcd.io/reconcile") {
             Some("disabled") => "It does not revert the change, because its reconciliation is disabled.",
-            _ => "It reverts the change at the next reconciliation. Change the Git repository as well.",
+            _ => "It reverts the change at the next reconciliation. Change the Git repository instead.",
         };
         let warning = format!("Flux, Kustomization {name}. {effect}");
         return Some(manager(Tool::Flux, name, warning));
@@ -42,7 +76,7 @@ fn flux(metadata: &Value) -> Option<Manager> {
 
 pub(crate) fn helm(metadata: &Value) -> Option<Manager> {
     let name = annotation(metadata, "meta.helm.sh/release-name").or_else(|| instance_of(metadata, "helm"))?;
-    let effect = "The next upgrade reverts the change. Change the values of the release as well.";
+    let effect = "The next upgrade sets the values of the release again. Change them as well.";
     Some(manager(Tool::Helm, name, format!("Helm, release {name}. {effect}")))
 }
 

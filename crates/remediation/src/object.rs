@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 /// The field manager of all writes.
 pub use opsdeck_diagnosis::FIELD_MANAGER;
 pub(crate) const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
-const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
+pub(crate) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
 /// A kind that fixes read or write.
 #[derive(Debug)]

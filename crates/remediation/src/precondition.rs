@@ -1,11 +1,14 @@
 //! Decides from the cluster whether an operation may be sent, has been sent, or is outdated.
 
 use crate::{
-    FieldChange, ObjectRef, Operation, PathSegment, PreparedFix, Request, Version, fields,
+    Check, FieldChange, ObjectRef, Operation, PathSegment, PreparedFix, Request, Version,
+    actions::argo_cd,
+    fields,
     object::{FIELD_MANAGER, Object as _, content, put},
     prepared::digest,
     reads::{Objects, Stop},
 };
+use opsdeck_diagnosis::written_fields;
 use serde_json::{Value, json};
 
 /// Prefix of the taints that the node controller derives from the status of a node.
@@ -44,24 +47,9 @@ pub fn fingerprint(object: &Value) -> String {
 
 impl Version {
     pub(crate) fn of(object: &Value, changes: &[FieldChange]) -> Self {
-        let owns = |entry: &Value, change: &FieldChange| {
-            let keys = change.path.iter().map_while(|segment| match segment {
-                PathSegment::Key(key) => Some(format!("f:{key}")),
-                _ => None,
-            });
-            let mut owned = &entry["fieldsV1"];
-            for key in keys {
-                // An atomic value, such as the selector of a Service, has no owners below it.
-                if *owned == json!({}) {
-                    break;
-                }
-                owned = &owned[key];
-            }
-            !owned.is_null()
-        };
         let writers = object.items("/metadata/managedFields").iter();
-        let writers =
-            writers.filter(|entry| entry["time"].is_string() && changes.iter().any(|change| owns(entry, change)));
+        let writers = writers
+            .filter(|entry| entry["time"].is_string() && changes.iter().any(|change| has_written(entry, change)));
         Self {
             generation: object.at("/metadata/generation").as_i64(),
             writers: writers
@@ -116,6 +104,7 @@ impl Operation {
 
     pub(crate) fn has_effect_on(&self, live: &Value, objects: &Objects) -> Result<bool, Stop> {
         Ok(match &self.request {
+            _ if self.check == Check::Synced => argo_cd::has_request(self, live),
             Request::Patch { fields } => {
                 // A webhook can write other fields differently each time.
                 let stored = self.stored_changes().iter();
@@ -136,6 +125,11 @@ impl Operation {
     /// Returns None if a value that the request relies on has changed.
     fn body(&self, live: &Value, objects: &Objects) -> Result<Option<Value>, Stop> {
         Ok(match &self.request {
+            Request::Patch { fields } if self.check == Check::Synced => patch_body(live, fields).map(|mut body| {
+                // Argo CD would merge the request into the last one, which can have `prune`.
+                body["status"] = json!({"operationState": null});
+                body
+            }),
             Request::Patch { fields } => {
                 let has_old_values = fields
                     .iter()
@@ -183,6 +177,23 @@ impl PreparedFix {
     }
 }
 
+/// Returns whether an entry of `managedFields` has the changed field, or the list around it.
+pub(crate) fn has_written(entry: &Value, change: &FieldChange) -> bool {
+    let keys = change.path.iter().map_while(|segment| match segment {
+        PathSegment::Key(key) => Some(format!("f:{key}")),
+        _ => None,
+    });
+    let mut owned = written_fields(&entry["fieldsV1"]);
+    for key in keys {
+        // An atomic value, such as the selector of a Service, has no owners below it.
+        if *owned == json!({}) {
+            break;
+        }
+        owned = &owned[key];
+    }
+    !owned.is_null()
+}
+
 /// Returns the field managers that have written more than the status.
 pub(crate) fn managers(object: &Value) -> impl Iterator<Item = &str> {
     let entries = object.items("/metadata/managedFields").iter();
@@ -197,7 +208,7 @@ pub fn patch_body(live: &Value, changes: &[FieldChange]) -> Option<Value> {
     is_set.then(|| conditional(fields::merge_patch(live, &after), live))
 }
 
-fn conditional(mut patch: Value, live: &Value) -> Value {
+pub(crate) fn conditional(mut patch: Value, live: &Value) -> Value {
     put(
         &mut patch,
         "metadata.resourceVersion",

@@ -40,6 +40,11 @@ pub struct PreparedFix {
     pub commands: Vec<String>,
     pub undo_commands: Vec<String>,
     pub manager: Option<Manager>,
+    /// The tool that deploys one of the objects, also if it would not revert the fix.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub release: Option<HelmRelease>,
     pub warnings: Vec<String>,
     /// The credentials of the objects that occur in the actions, requests, diffs or commands.
     #[serde(default, skip_serializing_if = "Credentials::is_empty")]
@@ -108,6 +113,8 @@ pub enum Check {
     /// The pod is gone, and this controller has all its pods again.
     Replaced(ObjectRef),
     Output,
+    /// Argo CD has finished the sync. The operation only asks for it, and changes no manifest.
+    Synced,
 }
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
@@ -220,6 +227,16 @@ pub enum Tool {
     ArgoCd,
     Flux,
     Helm,
+}
+
+/// The Helm release of a changed object.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct HelmRelease {
+    pub namespace: String,
+    pub name: String,
+    /// Somebody has written the changed fields after Helm.
+    pub is_edited: bool,
 }
 
 /// The reason why actions cannot run. Nothing was changed.

@@ -12,9 +12,6 @@
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [get, create, patch, delete]
-- apiGroups: [""]
-  resources: [pods/eviction]
-  verbs: [create]
 # A WebSocket starts with a GET request.
 - apiGroups: [""]
   resources: [pods/exec]

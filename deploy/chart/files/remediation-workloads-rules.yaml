@@ -23,3 +23,10 @@
 - apiGroups: [""]
   resources: [services]
   verbs: [get, patch]
+# A pod that a disruption budget protects is evicted instead of deleted.
+- apiGroups: [""]
+  resources: [pods/eviction]
+  verbs: [create]
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [list]

@@ -3,6 +3,7 @@
 mod attempt;
 mod observer;
 mod output;
+mod releases;
 mod result;
 mod scope;
 mod session;

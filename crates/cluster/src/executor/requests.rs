@@ -31,8 +31,10 @@ pub(super) enum Rejection {
 
 impl From<kube::Error> for Rejection {
     fn from(error: kube::Error) -> Self {
-        let kube::Error::Api(status) = error else {
-            return Self::Unavailable(root_cause(&error));
+        let status = match error {
+            kube::Error::Api(status) => status,
+            kube::Error::Discovery(error) => return Self::Invalid(error.to_string()),
+            error => return Self::Unavailable(root_cause(&error)),
         };
         let message = status.message.clone();
         // A missing object has a name. Otherwise the server lacks the kind.
@@ -43,6 +45,8 @@ impl From<kube::Error> for Rejection {
             // Admission uses 403 as well. Only the text of the authorizer tells them apart.
             403 if message.contains("\" cannot ") && message.contains(" resource \"") => Self::NotAuthorized(message),
             429 => Self::Throttled(message),
+            // https://github.com/kubernetes/kubernetes/issues/75957
+            500 if message.contains("more than one PodDisruptionBudget") => Self::Invalid(message),
             401 | 408 | 500.. => Self::Unavailable(message),
             _ => Self::Invalid(message),
         }
@@ -95,6 +99,10 @@ pub(super) async fn read(client: &Client, query: &Query) -> Result<Vec<Value>, E
             let query = form_urlencoded::Serializer::new(String::new())
                 .append_pair(name, value)
                 .finish();
+            if let Some((kind, group)) = kind.split_once('.') {
+                let found = list_custom(client, group, kind, namespace, &query).await;
+                return found.map_err(|rejection| rejection.describe(&format!("list the objects of kind {kind}")));
+            }
             let object = ObjectRef::new(kind, namespace, "");
             let url = format!("{}?{query}", object.collection_url()?);
             (object, url, format!("list the objects of kind {kind}"))
@@ -124,6 +132,26 @@ async fn read_custom(client: &Client, object: &ObjectRef) -> Result<Vec<Value>, 
     let collection = collection_url(client, object).await?;
     let url = format!("{collection}?fieldSelector=metadata.name%3D{}", object.name);
     let list = call(client, Method::GET, &url, None).await?;
+    Ok(list["items"].as_array().cloned().unwrap_or_default())
+}
+
+/// Returns no objects if the cluster lacks the kind.
+async fn list_custom(
+    client: &Client,
+    group: &str,
+    kind: &str,
+    namespace: &str,
+    query: &str,
+) -> Result<Vec<Value>, Rejection> {
+    let resources = match kube::discovery::group(client, group).await {
+        Err(kube::Error::Discovery(_)) => Vec::new(),
+        group => group?.resources_by_stability(),
+    };
+    let Some((resource, _)) = resources.iter().find(|(resource, _)| resource.kind == kind) else {
+        return Ok(Vec::new());
+    };
+    let collection = DynamicObject::url_path(resource, Some(namespace).filter(|name| !name.is_empty()));
+    let list = call(client, Method::GET, &format!("{collection}?{query}"), None).await?;
     Ok(list["items"].as_array().cloned().unwrap_or_default())
 }
 

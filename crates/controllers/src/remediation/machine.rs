@@ -5,7 +5,7 @@
 use crate::runtime::Clock;
 use opsdeck_cluster::executor::{ExecutorError, FixCluster, FixContext};
 use opsdeck_domain::fixes::{Execution, FixRecord, FixState, Origin, Proposed, incident::Incident};
-use opsdeck_remediation::{Progress, Request};
+use opsdeck_remediation::{NOTHING_TO_UNDO, Progress, Request};
 
 const LOST_OUTPUT: &str = "Opsdeck was interrupted. The command may have run, and is not run again.";
 
@@ -43,6 +43,9 @@ impl<'a> Machine<'a> {
             let context = self.fix_context(&record.proposal, "");
             match self.cluster.prepare_undo(&change.fix, change.applied(), context).await {
                 Ok(undo) => record.undo = Some(Execution::new(undo)),
+                Err(ExecutorError::Refused(it)) if record.is_reverted() && it.reason.starts_with(NOTHING_TO_UNDO) => {
+                    record.end_reverted(self.clock.now());
+                }
                 Err(error) => self.handle(record, error),
             }
         }
@@ -85,7 +88,11 @@ impl<'a> Machine<'a> {
             return false;
         }
         match self.cluster.is_applied(operation).await {
-            Ok(true) => record.finish_operation(None, self.clock.now()),
+            Ok(true) => {
+                // A handover changes no value, so a freeze does not hold it back.
+                let notice = self.cluster.hand_over(operation).await;
+                record.finish_operation(notice.as_deref(), self.clock.now());
+            }
             Err(ExecutorError::Unavailable(_)) => {}
             Err(ExecutorError::Refused(refusal)) => record.end_unknown(&refusal.reason, self.clock.now()),
             Ok(false) | Err(ExecutorError::Changed(_)) => {
@@ -106,6 +113,10 @@ impl<'a> Machine<'a> {
                 let message = format!("The effect of the change cannot be checked. {refusal}");
                 record.end(FixState::Inconclusive, message, self.clock.now());
             }
+            Ok(Progress::Overwritten(reason)) => match self.cluster.reversal(fix).await {
+                Err(ExecutorError::Unavailable(_)) => self.incident.check_proof(record, None),
+                reversal => record.overwritten(&reason, reversal.ok().flatten(), self.clock.now()),
+            },
             progress => self.incident.check_proof(record, progress.ok().as_ref()),
         }
     }

@@ -1,6 +1,6 @@
 //! One round for one incident: a step of each fix, the derived objects, and the next proposal.
 
-use super::{Latest, Remediation, machine::Machine};
+use super::{Latest, Remediation, commits::Searches, machine::Machine};
 use crate::runtime::{Context, Panicked};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_cluster::executor::{ExecutorError, FixCluster};
@@ -10,7 +10,7 @@ use opsdeck_domain::{
         incident::{self, Incident, OUT_OF_SCOPE},
         mirror,
         names::request_name,
-        waiting,
+        revert, waiting,
     },
     incidents::status::is_open,
     object::uid,
@@ -44,6 +44,7 @@ pub(super) struct Worker<'a> {
     pub cluster: &'a dyn FixCluster,
     pub latest: watch::Receiver<Latest>,
     pub context: &'a Context,
+    pub searches: Searches,
     /// Held for reading from the check for a freeze until the end of the write.
     pub writes_in_progress: RwLock<()>,
     /// The namespace of the server, also if the incidents are in an embedded store.
@@ -84,6 +85,7 @@ impl<'a> Worker<'a> {
             cluster: &*controller.cluster,
             latest: controller.latest.clone(),
             context,
+            searches: Searches::new(controller.cluster.clone()),
             writes_in_progress: RwLock::default(),
             installed_in: operator_namespace(),
             claims: Mutex::default(),
@@ -96,14 +98,19 @@ impl<'a> Worker<'a> {
         let advanced = self.advance(&self.read(), key).await;
         // A fix that cannot advance still gets its audit events and its status.
         let mut result = advanced.and(self.mirror(&self.read(), key).await);
-        if result.is_ok() {
+        let inputs = self.read();
+        let named = self
+            .name_commits(key, &inputs.incident(key, self.store), &inputs.snapshot)
+            .await;
+        if result.is_ok() && !self.searches.holds_back(key, inputs.now) {
             result = self.propose(&self.read(), key).await;
         }
         let inputs = self.read();
         let is_open = (inputs.incident(key, self.store).plans()).any(|plan| !plan.record.has_ended());
         let is_open = is_open || self.store.lost_plan(&key.namespace, &key.name).is_some();
-        match result {
-            Ok(()) => Ok(is_open.then_some(OPEN_INTERVAL)),
+        let delays = [is_open.then_some(OPEN_INTERVAL), self.searches.delay(key, inputs.now)];
+        match result.and(named) {
+            Ok(()) => Ok(delays.into_iter().flatten().min()),
             Err(Interruption::Contended) => Ok(Some(CLAIM_INTERVAL)),
             Err(Interruption::Write(error)) => Err(error),
         }
@@ -186,6 +193,13 @@ impl<'a> Worker<'a> {
             let step = async {
                 match plan.record.state {
                     _ if !plan.is_intact => self.save(plan, waiting::restored(plan, incident.now)).await.map(drop),
+                    FixState::Preparing if plan.record.is_revert() => self
+                        .save(plan, revert::suggested(&plan.record, incident.now))
+                        .await
+                        .map(drop),
+                    FixState::Preparing if plan.record.repeats_reverted => {
+                        self.save(plan, incident.prepared_offer(&plan.record)).await.map(drop)
+                    }
                     FixState::Preparing => self.prepare(plan, incident, snapshot).await,
                     FixState::WaitingForMerge => self.await_merge(plan, incident).await,
                     _ if plan.record.is_running() => self.run(plan, incident).await,
@@ -211,11 +225,15 @@ impl<'a> Worker<'a> {
             return Ok(());
         }
         let result = match self.dry_run(proposal, uid(&*plan.object), incident).await {
-            Ok(fix) => Ok(fix),
+            Ok(mut fix) => {
+                fix.advise_on_release(incident.observed.map(|observed| &observed.cluster));
+                Ok(fix)
+            }
             Err(ExecutorError::Refused(refusal)) => Err(refusal),
             Err(ExecutorError::Changed(reason) | ExecutorError::Unavailable(reason)) => {
                 let mut record = FixRecord::clone(&plan.record);
                 record.unfinished_dry_runs = 0;
+                record.message = format!("Opsdeck repeats the dry run. {reason}");
                 if incident.now.duration_since(record.proposed_at) >= self.store.settings.times.timeout {
                     // Unlike a refusal, this does not rule the fix out.
                     waiting::withdraw_outdated(&mut record, &format!("The dry run has failed: {reason}"), incident.now);
@@ -305,6 +323,10 @@ impl<'a> Worker<'a> {
                 return Ok(self.store.store(writer, plan, record).await.map(drop)?);
             }
         }
+        if let Some(offer) = incident.pull_request_offer() {
+            let (address, attempt) = (next_plan(incident, snapshot), incident.attempts() + 1);
+            return Ok(self.store.create(writer, address, attempt, offer).await.map(drop)?);
+        }
         let mut proposals = incident.next_proposals().into_iter();
         while let Some(proposal) = proposals.next() {
             let obstacle = self
@@ -346,7 +368,7 @@ impl<'a> Worker<'a> {
         is_repeated
     }
 
-    async fn write_all(&self, changes: impl IntoIterator<Item = Change>) -> Result<(), Interruption> {
+    pub(super) async fn write_all(&self, changes: impl IntoIterator<Item = Change>) -> Result<(), Interruption> {
         for change in changes.into_iter().collect::<Vec<_>>() {
             match self.context.writer.write(change).await {
                 // An earlier attempt has created the object.

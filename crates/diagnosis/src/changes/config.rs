@@ -9,7 +9,7 @@ use k8s_openapi::{
 };
 
 use super::{Change, created, period::TIME_TOLERANCE};
-use crate::{Cause, ResourceRef, index::Index, metadata::name, workload::Workload};
+use crate::{Cause, ResourceRef, index::Index, metadata::name, workload::Workload, written_fields};
 
 const CONFIG_MAP: &str = "ConfigMap";
 const SECRET: &str = "Secret";
@@ -78,7 +78,10 @@ pub(crate) fn writes_data(entry: &ManagedFieldsEntry) -> bool {
         let mut names = ["f:data", "f:binaryData", "f:stringData"].into_iter();
         names.any(|name| fields.get(name).is_some())
     };
-    entry.fields_v1.as_ref().is_none_or(|fields| has(&fields.0))
+    entry
+        .fields_v1
+        .as_ref()
+        .is_none_or(|fields| has(written_fields(&fields.0)))
 }
 
 fn last_write(object: &ObjectMeta) -> Option<(Timestamp, Option<&str>)> {

@@ -167,7 +167,7 @@ fn edits(declared: &ObjectVersion, live: &ObjectVersion, author: &str) -> Vec<Ch
     let mut changes = differences(declared, live);
     changes.retain_mut(|change| {
         // Neither a removed field nor one that an admission webhook has added has an owner.
-        let owner = managers::owner(&managers, &change.field, None);
+        let owner = managers::owner(&managers, change, None);
         if let Some(manager) = owner.or(creator) {
             (change.time, change.manager) = (manager.time, Some(manager.name.into()));
         }

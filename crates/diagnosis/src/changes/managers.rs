@@ -6,7 +6,11 @@ use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntry, ObjectMeta};
 use serde_json::{Map, Value};
 
-use super::path::{self, Segment};
+use super::{
+    Change,
+    path::{self, Segment},
+};
+use crate::{FIELD_MANAGER, written_fields};
 
 /// A field manager of an object.
 #[derive(Debug)]
@@ -15,6 +19,8 @@ pub(super) struct Manager<'a> {
     /// The last write that set a field. Writes to the subresource `scale` have no time.
     pub time: Option<Timestamp>,
     fields: Value,
+    /// Opsdeck has given the fields back, so later writes do not take them from this entry.
+    is_note: bool,
 }
 
 impl<'a> Manager<'a> {
@@ -22,12 +28,13 @@ impl<'a> Manager<'a> {
     pub(super) fn of(kind: &str, entry: &'a ManagedFieldsEntry) -> Option<Self> {
         let fields = match &entry.fields_v1.as_ref()?.0 {
             Value::String(compact) => serde_json::from_str(compact).ok()?,
-            fields => tracked_fields(kind, fields)?,
+            fields => tracked_fields(kind, written_fields(fields))?,
         };
         Some(Self {
             name: entry.manager.as_deref()?,
             time: entry.time.as_ref().map(|time| time.0),
             fields,
+            is_note: entry.manager.as_deref() == Some(FIELD_MANAGER) && entry.subresource.is_some(),
         })
     }
 
@@ -57,18 +64,26 @@ pub(crate) fn last_write(kind: &str, metadata: &ObjectMeta) -> Option<Timestamp>
     managers(kind, metadata).iter().filter_map(|manager| manager.time).max()
 }
 
-/// Returns the manager of a field, unless its last write was before `earliest`.
+/// Returns the manager of a changed field, unless its last write was before `earliest`.
 pub(super) fn owner<'m, 'a>(
     managers: &'m [Manager<'a>],
-    field: &str,
+    change: &Change,
     earliest: Option<Timestamp>,
 ) -> Option<&'m Manager<'a>> {
-    let segments: Vec<_> = path::segments(field).collect();
+    let segments: Vec<_> = path::segments(&change.field).collect();
     let recent = managers
         .iter()
         .filter(|manager| manager.time.is_none() || manager.time >= earliest);
     let owners = recent.filter_map(|manager| Some((owned_depth(&manager.fields, &segments)?, manager)));
-    let (_, owner) = owners.max_by_key(|(depth, manager)| (*depth, manager.time))?;
+    let is_outdated = |note: &Manager<'_>| {
+        let mut others = owners.clone().filter(|(_, other)| !other.is_note);
+        (change.from.is_some() && change.to.is_none())
+            || others.any(|(_, other)| other.time.is_none() || other.time >= note.time)
+    };
+    let current = owners
+        .clone()
+        .filter(|(_, manager)| !(manager.is_note && is_outdated(manager)));
+    let (_, owner) = current.max_by_key(|(depth, manager)| (*depth, manager.time))?;
     Some(owner)
 }
 

@@ -6,7 +6,7 @@ use serde::Deserialize as _;
 use serde_json::{Map, Value, json};
 
 use super::{CREATED, Change, DELETED, diff::diff_in_full, managers};
-use crate::{BuiltInKind, REVISION_ANNOTATION, ResourceRef, metadata::created};
+use crate::{BuiltInKind, REVISION_ANNOTATION, ResourceRef, metadata::created, written_fields};
 
 const WORKLOAD_FIELDS: &[&str] = &[
     "spec.replicas",
@@ -80,7 +80,7 @@ impl ObjectVersion {
         let newest = newest.max_by_key(|manager| manager.time);
         for change in &mut changes {
             // A removed field has no owner.
-            let manager = managers::owner(&managers, &change.field, last_write).or(newest);
+            let manager = managers::owner(&managers, change, last_write).or(newest);
             change.manager = manager.map(|manager| manager.name.into());
             // After an outage, a watch delivers a change long after it was made.
             let written = manager.and_then(|manager| manager.time);
@@ -205,8 +205,10 @@ fn retain(object: &mut Value, pointer: &str, keep: impl Fn(&str) -> bool) {
 /// Returns the keys of a Secret, each with its manager and that manager's last write.
 fn writes_by_key(secret: &Value) -> Map<String, Value> {
     let mut writes = Map::new();
-    for entry in secret["metadata"]["managedFields"].as_array().into_iter().flatten() {
-        let maps = ["f:data", "f:stringData"].map(|field| entry["fieldsV1"][field].as_object());
+    let mut entries = Vec::from_iter(secret["metadata"]["managedFields"].as_array().into_iter().flatten());
+    entries.sort_by_key(|entry| entry["time"].as_str());
+    for entry in entries {
+        let maps = ["f:data", "f:stringData"].map(|field| written_fields(&entry["fieldsV1"])[field].as_object());
         let keys = maps.into_iter().flatten().flat_map(Map::keys);
         for key in keys.filter_map(|key| key.strip_prefix("f:")) {
             writes.insert(key.into(), json!([entry["manager"], entry["time"]]));

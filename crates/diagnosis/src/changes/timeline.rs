@@ -66,7 +66,7 @@ impl<'t, 'a> Timeline<'t, 'a> {
         let written = || {
             let owners = changes
                 .iter()
-                .filter_map(|change| managers::owner(&self.managers, &change.field, earliest));
+                .filter_map(|change| managers::owner(&self.managers, change, earliest));
             owners.filter_map(|manager| manager.time).max()
         };
         let time = if is_rollback || revision.is_reused {
@@ -88,7 +88,7 @@ impl<'t, 'a> Timeline<'t, 'a> {
         };
         let manager = if self.workload.is_batch() {
             // A Job is created at the next scheduled time after the change.
-            let owner = managers::owner(&self.managers, &change.field, None);
+            let owner = managers::owner(&self.managers, change, None);
             let owner = owner.filter(|owner| change.to.is_some() && owner.time <= rollout.time);
             change.time = owner.and_then(|owner| owner.time).or(rollout.time);
             owner
@@ -96,7 +96,7 @@ impl<'t, 'a> Timeline<'t, 'a> {
             let earliest = rollout.time.and_then(|time| time.checked_sub(TIME_TOLERANCE).ok());
             // A removed field has no owner.
             let nearest = || self.managers.iter().filter(is_near).max_by_key(|manager| manager.time);
-            managers::owner(&self.managers, &change.field, earliest).or_else(nearest)
+            managers::owner(&self.managers, change, earliest).or_else(nearest)
         };
         change.manager = manager.map(|manager| manager.name.into());
     }

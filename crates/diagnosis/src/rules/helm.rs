@@ -8,7 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Cluster, Evidence, Finding, Fix, ResourceRef, Severity,
     dynamic::HelmRelease,
     index::Index,
     metadata::{created, label, name, namespace},
@@ -23,11 +23,10 @@ const RELEASE_LABELS: [&str; 2] = ["app.kubernetes.io/instance", "release"];
 /// Releases by namespace and name.
 pub(super) type Releases<'a> = BTreeMap<(String, String), Release<'a>>;
 
-/// A release whose latest revision is not deployed.
 #[derive(Debug)]
 pub(super) struct Release<'a> {
     latest: Revision<'a>,
-    /// The latest revision that was deployed.
+    /// The last revision before it that was deployed.
     last_good: Option<u32>,
 }
 
@@ -61,6 +60,10 @@ impl<'a> Revision<'a> {
         self.status.starts_with("pending-") || self.status == "uninstalling"
     }
 
+    fn is_unfinished(&self) -> bool {
+        self.is_pending() || self.status == "failed"
+    }
+
     /// Returns the time at which the revision got its status.
     fn since(&self) -> Option<Timestamp> {
         let modified = label(self.metadata, "modifiedAt").and_then(|seconds| seconds.parse().ok());
@@ -69,9 +72,38 @@ impl<'a> Revision<'a> {
     }
 }
 
+/// The latest revision of a release.
+#[derive(Debug)]
+pub struct ReleaseState {
+    pub revision: u32,
+    pub stored_in: ResourceRef,
+    pub is_pending: bool,
+    /// The revision is pending or has failed.
+    pub is_unfinished: bool,
+    /// The last revision before it that was deployed.
+    pub earlier_good: Option<u32>,
+}
+
+/// Returns None if the release does not exist, or its Secrets may not be listed.
+pub fn release_state(cluster: &Cluster, namespace: &str, name: &str) -> Option<ReleaseState> {
+    let Release { latest, last_good } = releases(cluster).remove(&(namespace.into(), name.into()))?;
+    Some(ReleaseState {
+        revision: latest.number,
+        stored_in: latest.resource(),
+        is_pending: latest.is_pending(),
+        is_unfinished: latest.is_unfinished(),
+        earlier_good: last_good,
+    })
+}
+
 pub(super) fn unfinished_releases<'a>(index: &Index<'a>) -> Releases<'a> {
-    let cluster = index.cluster;
-    let mut histories: BTreeMap<_, Vec<Revision<'a>>> = BTreeMap::new();
+    let mut releases = releases(index.cluster);
+    releases.retain(|_, release| release.latest.is_unfinished());
+    releases
+}
+
+fn releases(cluster: &Cluster) -> Releases<'_> {
+    let mut histories: BTreeMap<_, Vec<Revision<'_>>> = BTreeMap::new();
     for (kind, list) in [("Secret", &cluster.secrets), ("ConfigMap", &cluster.config_maps)] {
         for revision in list.iter().filter_map(|metadata| Revision::parse(kind, metadata)) {
             let key = (namespace(revision.metadata), revision.release);
@@ -82,12 +114,11 @@ pub(super) fn unfinished_releases<'a>(index: &Index<'a>) -> Releases<'a> {
         let latest = *history.iter().max_by_key(|revision| revision.number)?;
         let good = history
             .iter()
-            .filter(|revision| matches!(revision.status, "deployed" | "superseded"));
+            .filter(|revision| revision.number < latest.number && matches!(revision.status, "deployed" | "superseded"));
         // A rollback also marks the failed revision as superseded.
         let last_good = good.max_by_key(|revision| (revision.status == "deployed", revision.number));
         let last_good = last_good.map(|revision| revision.number);
-        let is_unfinished = latest.is_pending() || latest.status == "failed";
-        is_unfinished.then(|| ((namespace.into(), name.into()), Release { latest, last_good }))
+        Some(((namespace.into(), name.into()), Release { latest, last_good }))
     });
     releases.collect()
 }

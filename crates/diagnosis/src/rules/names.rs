@@ -99,7 +99,7 @@ pub(super) fn of_key(pod: &PodContext<'_, '_>, object: &ResourceRef, wrong: &str
         .filter(|it| name(it) == object.name)
         .flat_map(|it| it.managed_fields.iter().flatten());
     let fields = managers
-        .filter_map(|entry| entry.fields_v1.as_ref()?.0["f:data"].as_object())
+        .filter_map(|entry| crate::written_fields(&entry.fields_v1.as_ref()?.0)["f:data"].as_object())
         .flatten();
     let used = Uses::of(pod.workload, &object.kind, &object.name).keys;
     let fits = |right: &&str| is_misspelling(wrong, right) && used.iter().all(|(_, key)| key != right);

@@ -30,7 +30,7 @@ impl<'a> Incident<'a> {
     pub(super) fn alternatives(&self) -> &'a [Proposed] {
         let mut records = self.plans().map(|plan| &*plan.record);
         let last = records.rfind(|record| record.is_attempt() || record.state == FixState::Withdrawn);
-        let last = last.filter(|record| record.is_undone() && self.is_open(record));
+        let last = last.filter(|record| record.is_undone() && !record.is_reverted() && self.is_open(record));
         let last = last.filter(|_| self.finding().is_some() && self.attempts() < MAX_OFFERS);
         last.map_or(&[], |record| &record.alternatives)
     }

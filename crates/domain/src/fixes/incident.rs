@@ -114,8 +114,12 @@ impl<'a> Incident<'a> {
 
     /// Returns what to propose now, best first.
     pub fn next_proposals(&self) -> Vec<Proposed> {
-        let latest = self.plans().next_back().map(|plan| &*plan.record);
-        let is_busy = self.plans().any(|plan| !plan.record.has_ended());
+        let records = || {
+            let all = self.plans().map(|plan| &*plan.record);
+            all.filter(|record| !(record.is_revert() && record.is_waiting()))
+        };
+        let latest = records().next_back();
+        let is_busy = records().any(|record| !record.has_ended());
         if is_busy || self.plans().count() >= MAX_PLANS {
             return Vec::new();
         }
@@ -256,7 +260,8 @@ impl<'a> Incident<'a> {
     }
 
     pub(super) fn presence(&self, record: &FixRecord) -> Presence {
-        let Some(observed) = self.observed.filter(|_| record.proposal.origin == Origin::Rules) else {
+        let is_remedy = record.proposal.origin == Origin::Rules && !record.is_revert() && !record.repeats_reverted;
+        let Some(observed) = self.observed.filter(|_| is_remedy) else {
             return Presence::Unknown;
         };
         if self.issue.is_some_and(origin::is_from_alert) {
@@ -287,9 +292,10 @@ impl<'a> Incident<'a> {
     }
 
     /// Returns a later proposal of a change that has passed its dry run. One that cannot run does
-    /// not replace one that can.
+    /// not replace one that can. A revert and a direct fix do not replace each other.
     pub(super) fn replacement_of(&self, plan: &Plan) -> Option<&'a Plan> {
-        self.plans().find(|other| {
+        let mut alike = (self.plans()).filter(|other| other.record.is_revert() == plan.record.is_revert());
+        alike.find(|other| {
             let record = &other.record;
             let is_change = record.change.as_ref().is_some_and(|change| !change.is_diagnostic());
             let can_run = |record: &FixRecord| record.approval.is_some() || record.pull_request.is_some();
@@ -380,7 +386,7 @@ impl<'a> Incident<'a> {
         })
     }
 
-    fn is_ruled_out(&self, proposal: &Proposed) -> bool {
+    pub(super) fn is_ruled_out(&self, proposal: &Proposed) -> bool {
         let same = || self.earlier().filter(|record| record.proposal.is_same(proposal));
         let mut open = self.all_plans.iter().filter(|plan| !plan.record.has_ended());
         same().any(is_turned_down)

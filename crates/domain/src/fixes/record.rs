@@ -1,6 +1,6 @@
 //! The record of a fix, which is stored as JSON in its RemediationPlan.
 
-use super::{FixState, pull_request::PullRequest};
+use super::{FixState, Overwrite, pull_request::PullRequest, revert::Revert};
 use crate::{
     approvals::terms::Terms,
     origin::{self, ALERT_CAUSE, SLO_CAUSE, cause},
@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use opsdeck_api::fix::Suggester;
 use opsdeck_diagnosis::{Finding, ResourceRef};
 use opsdeck_remediation::{
-    PreparedFix, Request, Rights,
+    Check, PreparedFix, Request, Rights,
     proof::{Proof, Sightings},
 };
 use opsdeck_resources::{
@@ -63,6 +63,11 @@ pub struct FixRecord {
     /// The fix was withdrawn because its dry run is outdated, so it is proposed again.
     pub is_outdated: bool,
     pub proof: Option<Proof>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub overwrite: Option<Overwrite>,
+    /// The fix offers the change of a reverted one as a pull request, and never runs directly.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub repeats_reverted: bool,
     /// The reason for the automatic undo.
     pub failure: Option<String>,
     /// The automatic undo.
@@ -106,6 +111,9 @@ pub struct Proposed {
     pub undoes: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub suggested_by: Option<Suggester>,
+    /// Present instead of actions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revert: Option<Revert>,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -184,6 +192,8 @@ impl FixRecord {
         }
         let (problem, target) = (&self.incident.problem, &self.proposal.target);
         let operations = self.change.iter().flat_map(|change| &change.fix.operations);
+        // A sync changes the namespace of the target, which names its Application.
+        let operations = operations.filter(|operation| operation.check != Check::Synced);
         (operations.map(|operation| Visibility::namespace(&operation.object.namespace)))
             .chain([problem, target].map(|named| Visibility::of_object(&named.kind, &named.namespace, &named.name)))
             .reduce(Visibility::and)
@@ -215,6 +225,8 @@ impl FixRecord {
             unsupported_since: None,
             is_outdated: false,
             proof: None,
+            overwrite: None,
+            repeats_reverted: false,
             failure: None,
             undo: None,
             command: None,
@@ -362,6 +374,7 @@ impl Proposed {
             actions,
             reason,
             undoes: None,
+            revert: None,
             suggested_by: None,
         }
     }
@@ -369,6 +382,7 @@ impl Proposed {
     /// Returns whether both proposals have the same actions for the same object.
     pub fn is_same(&self, other: &Self) -> bool {
         (&self.target, &self.actions, &self.undoes) == (&other.target, &other.actions, &other.undoes)
+            && self.revert == other.revert
     }
 }
 

@@ -6,7 +6,7 @@ use crate::approvals::{
     terms::{Evidence, Terms},
 };
 use opsdeck_diagnosis::{Finding, ResourceRef};
-use opsdeck_remediation::{ObjectRef, PreparedFix, Risk, Tool};
+use opsdeck_remediation::{ObjectRef, PreparedFix, Risk};
 use opsdeck_resources::{ActionType, ApprovalPolicy, Issue, Severity, Typed as _, approval_policy::ApprovalRule};
 use std::collections::BTreeSet;
 
@@ -207,9 +207,9 @@ fn of_issue(issue: &Issue) -> Subject<'_> {
     (&object.kind, &object.namespace, &object.name)
 }
 
-/// Argo CD and Flux would revert the fix, so a person chooses between it and a pull request. For
-/// an alert, only the time speaks for the fix.
+/// The owner of an object would revert the fix, or take its effect for the success of a rollout.
+/// For an alert, only the time speaks for the fix.
 fn may_be_automatic(record: &FixRecord, fix: &PreparedFix) -> bool {
-    let is_reverted = fix.manager.as_ref().is_some_and(|manager| manager.tool != Tool::Helm);
-    record.proposal.origin == Origin::Rules && fix.caution.is_none() && !is_reverted && !record.incident.is_from_alert()
+    let has_owner = fix.manager.is_some() || fix.owner.is_some();
+    record.proposal.origin == Origin::Rules && fix.caution.is_none() && !has_owner && !record.incident.is_from_alert()
 }

@@ -45,6 +45,7 @@ fn record(origin: Origin) -> FixRecord {
         actions: vec![action(ActionType::RestartDeployment, &[])],
         reason: "It hangs.".into(),
         undoes: None,
+        revert: None,
         suggested_by: None,
     };
     FixRecord::new(incident, proposal, noon())
@@ -124,6 +125,10 @@ fn request_expires_after_one_day() {
 
 #[test]
 fn automatic_approval_has_limits() {
+    let of_rollout = PreparedFix {
+        owner: Some("Argo Rollouts".into()),
+        ..fix(Risk::Low)
+    };
     let managed = |tool| PreparedFix {
         manager: Some(Manager {
             tool,
@@ -154,6 +159,8 @@ fn automatic_approval_has_limits() {
         (Mode::Auto, vec![], Origin::Rules, fix(Risk::Medium), true),
         (Mode::Auto, vec![], Origin::Rules, fix(Risk::High), false),
         (Mode::Auto, vec![], Origin::Rules, managed(Tool::Flux), false),
+        (Mode::Auto, vec![], Origin::Rules, managed(Tool::Helm), false),
+        (Mode::Auto, vec![], Origin::Rules, of_rollout, false),
         (Mode::Auto, vec![auto()], Origin::Manifest, fix(Risk::Low), false),
         (Mode::Auto, vec![auto(), manual], Origin::Rules, fix(Risk::Low), false),
         (Mode::Approve, vec![auto()], Origin::Rules, fix(Risk::Low), true),
@@ -227,6 +234,7 @@ fn opened_at_noon() -> PullRequest {
         url: "https://git.test/acme/deploy/pulls/1".into(),
         opened_at: noon(),
         merged_at: None,
+        synced_at: None,
     }
 }
 
@@ -258,6 +266,9 @@ fn wait_for_merge_always_ends() {
         pull_request::next(&plan, review, is_synced.then(|| fix(Risk::Low)), &incident)
     };
     let merged = next(&opened, Some(Review::Merged), false, true, 1);
+    let synced = next(&merged, Some(Review::Synced { is_direct: true }), false, true, 2);
+    let mut revert = opened.clone();
+    revert.proposal.revert = Some(Default::default());
     let unknown = || Some(Review::Unknown("The token has expired.".into()));
     for (record, expected) in [
         (
@@ -267,11 +278,59 @@ fn wait_for_merge_always_ends() {
         (next(&opened, Some(Review::Open), true, false, 1), FixState::Withdrawn),
         (next(&opened, unknown(), false, true, 1), FixState::WaitingForMerge),
         (next(&opened, unknown(), true, true, 1), FixState::Verifying),
+        (
+            next(&opened, Some(Review::Closed), false, false, 1),
+            FixState::Withdrawn,
+        ),
+        (next(&synced, None, false, true, 2), FixState::WaitingForMerge),
+        (next(&synced, None, true, true, 3), FixState::Verifying),
+        (next(&synced, None, false, true, 3), FixState::Failed),
+        (
+            next(&revert, Some(Review::Merged), true, false, 1),
+            FixState::WaitingForMerge,
+        ),
+        (
+            next(&revert, Some(Review::Synced { is_direct: false }), false, false, 1),
+            FixState::Verifying,
+        ),
         (next(&merged, None, true, false, 2), FixState::Verifying),
         (next(&merged, None, false, true, 24), FixState::WaitingForMerge),
-        (next(&merged, None, false, true, 25), FixState::Inconclusive),
+        (
+            next(&merged, Some(Review::Merged), false, true, 25),
+            FixState::Inconclusive,
+        ),
     ] {
         assert_eq!(record.state, expected, "{}", record.message);
+    }
+}
+
+#[test]
+fn direct_repair_keeps_pull_request_open() {
+    let allowed = settings(Rights::Workloads, Mode::Approve);
+    let [mut direct, _] = waited(&allowed, &allowed, noon());
+    let mut opened = direct.clone();
+    opened.add_pull_request(opened_at_noon(), &mira(), noon());
+    let change = direct.change.as_mut().unwrap();
+    change.results.push(None);
+    change.fix.manager = Some(Manager {
+        tool: Tool::ArgoCd,
+        name: "shop".into(),
+        warning: String::new(),
+    });
+    for (state, expected) in [(FixState::Fixed, false), (FixState::Failed, true)] {
+        direct.state = state;
+        let plans = [stored(opened.clone(), 1), stored(direct.clone(), 2)];
+        with_incident(&[], |open| {
+            assert!(!pull_request::is_needless(&plans[0], &open));
+            let mut issue = open.issue.unwrap().clone();
+            issue.status.get_or_insert_default().state = opsdeck_resources::IssueState::Resolved;
+            let resolved = Incident {
+                issue: Some(&issue),
+                all_plans: &plans,
+                ..open
+            };
+            assert_eq!(pull_request::is_needless(&plans[0], &resolved), expected);
+        });
     }
 }
 

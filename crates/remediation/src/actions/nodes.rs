@@ -1,6 +1,6 @@
 //! Actions on the node of an incident.
 
-use super::{Input, pods};
+use super::{Input, budgets, pods};
 use crate::{
     ObjectRef, Query, Request, Selector, commands,
     draft::Builder,
@@ -52,6 +52,7 @@ pub(super) fn drain(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
             // The owner of a static pod is its node.
             Some("DaemonSet" | "Node") => {}
             Some(_) => {
+                budgets::protects(pod, builder.objects)?;
                 if pod
                     .items("/spec/volumes")
                     .iter()

@@ -1,8 +1,8 @@
 //! Actions that delete pods. Only owner references make a pod part of a workload.
 
-use super::{Input, workloads};
+use super::{Input, budgets, workloads};
 use crate::{
-    Check, ObjectRef, availability,
+    Check, ObjectRef, Request, availability,
     draft::Builder,
     object::Object as _,
     reads::{Stop, if_readable, refuse},
@@ -71,7 +71,17 @@ fn delete_selected<'a>(builder: &mut Builder<'a>, input: Input<'_>, force: bool)
         ));
     }
     builder.fix.availability = (target.kind() != "Pod").then(|| availability::without_pods(&pods, &[pod]));
-    builder.delete(pod, force, replacement(pod));
+    if !force && budgets::protects(pod, builder.objects)? {
+        builder.add(
+            format!("Evict {}", pod.label()),
+            pod,
+            Request::Evict,
+            replacement(pod),
+            false,
+        );
+    } else {
+        builder.delete(pod, force, replacement(pod));
+    }
     Ok(pod)
 }
 

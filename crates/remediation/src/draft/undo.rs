@@ -9,6 +9,9 @@ use crate::{
 };
 use opsdeck_api::fix::UNDO_PREFIX;
 
+/// The start of the refusal of an undo that would write nothing.
+pub const NOTHING_TO_UNDO: &str = "There is nothing to undo";
+
 /// Returns the draft that reverts the first `applied` operations of a fix.
 pub fn undo(fix: &PreparedFix, applied: usize, context: FixContext<'_>, objects: &Objects) -> Result<Draft, Stop> {
     let mut builder = Builder::new(&fix.target, context, objects);
@@ -22,10 +25,10 @@ pub fn undo(fix: &PreparedFix, applied: usize, context: FixContext<'_>, objects:
     }
     if builder.steps.is_empty() {
         return refuse(match (applied, &builder.fix.warnings[..]) {
-            (0, _) => "There is nothing to undo, because nothing was applied.".into(),
+            (0, _) => format!("{NOTHING_TO_UNDO}, because nothing was applied."),
             _ if !fix.is_reversible => fix.undo.clone(),
-            (_, []) => "There is nothing to undo, because the cluster has the old values.".into(),
-            (_, warnings) => format!("There is nothing to undo. {}", warnings.join(" ")),
+            (_, []) => format!("{NOTHING_TO_UNDO}, because the cluster has the old values."),
+            (_, warnings) => format!("{NOTHING_TO_UNDO}. {}", warnings.join(" ")),
         });
     }
     // The old state was broken, so its pods need not become ready.

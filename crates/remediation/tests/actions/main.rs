@@ -2,12 +2,14 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod argo_cd;
 mod descriptions;
 mod diff;
 mod field;
 mod installation;
 mod objects;
 mod operations;
+mod owners;
 mod params;
 mod privileges;
 mod progress;
@@ -38,7 +40,8 @@ impl World {
                 match &query {
                     Query::Get(wanted) => object == *wanted,
                     Query::List { kind, namespace, .. } => {
-                        object.kind == *kind && (namespace.is_empty() || object.namespace == *namespace)
+                        kind.split('.').next() == Some(&object.kind)
+                            && (namespace.is_empty() || object.namespace == *namespace)
                     }
                 }
             });

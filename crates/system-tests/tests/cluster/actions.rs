@@ -2,6 +2,7 @@
 
 mod cases;
 mod fixtures;
+mod owners;
 mod remedies;
 
 use self::{
@@ -41,7 +42,11 @@ struct Setup {
 #[ignore = "needs etcd and kube-apiserver"]
 async fn actions_run_as_shown() {
     let setup = Setup::new().await;
-    let covered: BTreeSet<_> = CASES.iter().map(|case| case.action).chain(["ExecDiagnostic"]).collect();
+    let covered: BTreeSet<_> = CASES
+        .iter()
+        .map(|case| case.action)
+        .chain(["ArgoSyncApp", "ExecDiagnostic"])
+        .collect();
     let runnable = actions::all().iter().filter(|spec| spec.refusal.is_none());
     assert_eq!(covered, runnable.map(|spec| spec.action.as_str()).collect());
     let cases = stream::iter(CASES.iter().enumerate());
@@ -55,6 +60,11 @@ async fn actions_run_as_shown() {
         setup.restored_value_is_not_overwritten(),
         setup.object_is_written_twice(),
         setup.budget_delays_eviction(),
+        setup.budgets_hold_for_pod_and_drain(),
+        stream::iter(owners::TOOLS).for_each_concurrent(None, |tool| setup.owner_goes_on(tool)),
+        Box::pin(setup.apply_keeps_foreign_fields()),
+        Box::pin(setup.interrupted_handover_is_completed()),
+        setup.recreated_object_can_be_applied(),
         setup.races_apply_only_what_was_shown(),
     );
 }

@@ -10,6 +10,7 @@ mod failover;
 mod forgery;
 mod lab;
 mod notifications;
+mod owners;
 mod pages;
 mod races;
 mod steering;
@@ -30,6 +31,9 @@ use backup::restored_fixes_are_readable_and_ended;
 use forgery::{forged_status_runs_nothing, hand_made_plan_needs_real_vote, old_record_is_not_replayed};
 use jiff::{SignedDuration, Timestamp, tz::TimeZone};
 use lab::{Case, Lab, WEB, text};
+use owners::{
+    failed_release_remains, pending_release_remains, reverted_fix_fails_command, reverted_fix_offers_pull_request,
+};
 use serde_json::json;
 use workloads::deployment;
 
@@ -50,6 +54,10 @@ scenarios! {
     freeze_holds_back_fix_and_undo,
     status_of_old_generation_proves_nothing,
     runbook_is_offered,
+    failed_release_remains,
+    pending_release_remains,
+    reverted_fix_fails_command,
+    reverted_fix_offers_pull_request,
     forged_status_runs_nothing,
     hand_made_plan_needs_real_vote,
     old_record_is_not_replayed,

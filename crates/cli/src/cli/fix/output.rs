@@ -91,8 +91,8 @@ impl Output {
     pub(super) fn result(self, fix: &ShownFix, outcome: Outcome, message: &str) {
         let label = match outcome {
             Outcome::Fixed => "Fixed",
-            Outcome::Inconclusive => "Inconclusive",
-            Outcome::Undone | Outcome::Failed => "Failed",
+            Outcome::Inconclusive | Outcome::Overwritten => "Inconclusive",
+            Outcome::Undone | Outcome::Reverted | Outcome::Failed => "Failed",
             _ => "Not applied",
         };
         self.step(&fix.target, &format!("{label}. {message}"));

@@ -45,6 +45,11 @@ pub(super) enum Outcome {
     Fixed,
     /// Applied with an unknown effect, or sent without a response.
     Inconclusive,
+    /// Applied, and then replaced by other values.
+    #[serde(rename = "Inconclusive")]
+    Overwritten,
+    /// Applied, but somebody has restored the old values.
+    Reverted,
     /// Has not helped, and was undone.
     Undone,
     /// Has not helped, and is still in place.
@@ -58,13 +63,17 @@ impl Outcome {
             FixState::Withdrawn => Self::Outdated,
             FixState::Refused => Self::Refused,
             FixState::Fixed => Self::Fixed,
+            FixState::Inconclusive if record.overwrite.is_some() => Self::Overwritten,
+            FixState::Failed if record.is_reverted() => Self::Reverted,
             FixState::Failed if record.is_undone() => Self::Undone,
             FixState::Failed => Self::Failed,
             _ => Self::Inconclusive,
         };
         let stays = outcome == Self::Inconclusive && record.next_operation().is_none() && record.undo.is_none();
         let ending = if stays { " The change stays." } else { "" };
-        (outcome, format!("{}{ending}", record.message))
+        let results = record.change.iter().chain(&record.undo).flat_map(|it| &it.results);
+        let notices: String = results.flatten().flat_map(|notice| [" ", notice]).collect();
+        (outcome, format!("{}{ending}{notices}", record.message))
     }
 
     /// Returns whether the change is in the cluster.

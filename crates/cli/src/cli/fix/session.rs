@@ -3,6 +3,7 @@
 use super::{
     FixArgs,
     attempt::Runner,
+    releases,
     result::{Item, Outcome, Report, ShownFix},
     scope::{self, Scope},
 };
@@ -82,7 +83,22 @@ impl<'a> Session<'a> {
             let confirmed = self.confirm_all().await;
             self.run_all(confirmed).await;
         }
+        interrupted.run_until_cancelled(self.add_unfinished_releases()).await;
         self.report()
+    }
+
+    async fn add_unfinished_releases(&mut self) {
+        let targets = self.items.iter().filter_map(|item| Some(&item.fix.as_ref()?.target));
+        for object in BTreeSet::from_iter(targets.chain(self.scope.object()).cloned()) {
+            if let Some(finding) = releases::unfinished(&self.runner, &object).await
+                && self.seen.insert(finding.resource.clone())
+            {
+                let message = "Only Helm can repair its release.";
+                self.runner.output.problem(&finding);
+                self.runner.output.advice(message, &finding);
+                self.finish(finding, None, Outcome::NoFix, message);
+            }
+        }
     }
 
     /// Queues the new problems. Without any, waits for those that are about to settle.
@@ -177,7 +193,7 @@ impl<'a> Session<'a> {
                 dry_run: true,
                 is_from_rules: true,
             };
-            let fix = match self.runner.executor.prepare(&target, &actions, context).await {
+            let mut fix = match self.runner.executor.prepare(&target, &actions, context).await {
                 Ok(fix) if problem.applied.iter().any(|other| other.is_same_change(&fix)) => continue,
                 Ok(fix) => fix,
                 Err(error) => {
@@ -185,6 +201,7 @@ impl<'a> Session<'a> {
                     continue;
                 }
             };
+            fix.advise_on_release(Some(&self.runner.observer.latest().cluster));
             let shown = ShownFix::new(&fix, &reason);
             output.fix(&shown);
             let Some((outcome, message)) = self.objection(&fix, &problem).await else {
@@ -222,9 +239,9 @@ impl<'a> Session<'a> {
         }
         let (object, is_alternative) = (&problem.finding.resource, problem.offers > 1);
         let name = scope::confirming_object(fix, object);
-        let reason = match &fix.manager {
+        let reason = match &fix.owner {
             _ if name.is_some() && self.scope.object() == name => return None,
-            Some(manager) => format!("{} manages the object", manager.tool.name()),
+            Some(owner) => format!("{owner} manages the object"),
             None if fix.risk == Risk::High => "its risk is high".into(),
             None if target.namespace != *self.scope.namespace.as_ref().unwrap_or(&object.namespace) => {
                 "it changes another namespace".into()
@@ -295,8 +312,11 @@ impl<'a> Session<'a> {
         let problems = self.problems(&snapshot).into_iter();
         let mut remaining: BTreeSet<&ResourceRef> = problems.map(|finding| &finding.resource).collect();
         let has_doubts_about = |object: &ResourceRef| {
-            let mut unsettled = snapshot.diagnosis.unsettled.iter();
-            snapshot.diagnosis.starting.contains(object) || unsettled.any(|finding| finding.resource == *object)
+            let releases = snapshot.diagnosis.findings.iter();
+            let releases =
+                releases.filter(|it| matches!(it.cause, Cause::HelmReleaseFailed | Cause::HelmReleasePending));
+            let mut doubts = snapshot.diagnosis.unsettled.iter().chain(releases);
+            snapshot.diagnosis.starting.contains(object) || doubts.any(|finding| finding.resource == *object)
         };
         let has_failed_fix = |object: &ResourceRef| {
             (self.items.iter()).any(|item| item.problem.resource == *object && item.result.has_failed())
@@ -307,6 +327,7 @@ impl<'a> Session<'a> {
                 // An eviction is reported for some minutes after it.
                 Outcome::Fixed if item.problem.cause == Cause::Evicted => remaining.remove(object),
                 Outcome::Fixed => continue,
+                Outcome::Reverted | Outcome::Overwritten => remaining.insert(object),
                 Outcome::Inconclusive if self.runner.interrupted.is_cancelled() => remaining.insert(object),
                 // After an undo, the problem takes some time to show again.
                 _ if has_failed_fix(object) || has_doubts_about(object) => remaining.insert(object),

@@ -15,7 +15,7 @@ use std::{fs, process::Command};
 use tempfile::NamedTempFile;
 
 /// A run of the command that rolls back a bad image.
-struct Run {
+pub(super) struct Run {
     process: Process,
     report: NamedTempFile,
     progress: NamedTempFile,
@@ -27,7 +27,7 @@ impl Run {
         Self::spawn(case, args)
     }
 
-    fn spawn(case: &Case<'_>, args: &[&str]) -> Self {
+    pub(super) fn spawn(case: &Case<'_>, args: &[&str]) -> Self {
         let [report, progress] = [(); 2].map(|()| NamedTempFile::new().unwrap());
         let mut command = Command::new(OPSDECK);
         (command.args(["fix", "--yes", "--output", "json", "--namespace", &case.namespace])).args(args);
@@ -42,7 +42,7 @@ impl Run {
         }
     }
 
-    async fn wait_for(&self, text: &str) {
+    pub(super) async fn wait_for(&self, text: &str) {
         wait_until(text, async || {
             fs::read_to_string(&self.progress).unwrap().contains(text)
         })
@@ -50,7 +50,7 @@ impl Run {
     }
 
     /// Checks the exit status and the result of the only fix, and returns its message.
-    async fn assert_ends(&mut self, status: i32, result: &str) -> String {
+    pub(super) async fn assert_ends(&mut self, status: i32, result: &str) -> String {
         wait_until("the command has ended", async || self.process.exit_status().is_some()).await;
         let report: Value = serde_json::from_slice(&fs::read(&self.report).unwrap()).unwrap();
         let item = &report["items"][0];

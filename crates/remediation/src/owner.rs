@@ -1,0 +1,166 @@
+//! Tells people how a fix and the owners of its objects affect each other.
+
+use crate::{
+    FieldChange, HelmRelease, ObjectRef, Operation, PreparedFix, Request, Tool,
+    commands::quote,
+    draft::Builder,
+    fields, leftovers, manager,
+    object::{FIELD_MANAGER, Object as _},
+    precondition::has_written,
+    reads::{Objects, Stop, if_readable},
+};
+use opsdeck_diagnosis::{Cluster, release_state};
+use serde_json::Value;
+
+/// Records the owner of the changed objects, and warns of what it will do.
+pub(crate) fn describe(builder: &mut Builder<'_>) -> Result<(), Stop> {
+    let mut warnings = Vec::new();
+    // The pods of a workload lack the marks of its owner.
+    let target = if_readable(builder.target())?;
+    let mut objects = builder.steps.iter().map(|step| &step.after).chain(Some(&target));
+    builder.fix.owner = objects.find_map(manager::owner).map(Into::into);
+    for step in builder.steps.iter().filter(|step| step.is_reverted_by_manager()) {
+        if matches!(step.operation.request, Request::Patch { .. }) {
+            warnings.extend(leftovers::warning(&step.before, &step.after));
+        }
+        warnings.extend(keda_warning(&step.live));
+        warnings.extend(if_readable(argo_cd_warning(&step.live, builder.objects))?);
+        if builder.fix.release.is_none() {
+            let writer = last_writer(&step.live, step.operation.stored_changes());
+            let is_edited = writer.is_some_and(|name| !name.contains("helm"));
+            builder.fix.release = HelmRelease::of(&step.live).map(|release| HelmRelease { is_edited, ..release });
+        }
+    }
+    for warning in warnings {
+        builder.warn(warning);
+    }
+    Ok(())
+}
+
+fn keda_warning(object: &Value) -> Option<String> {
+    let owner = object
+        .controller()
+        .filter(|owner| owner.text("/apiVersion").starts_with("keda.sh/"))?;
+    Some(format!(
+        "KEDA owns {} and will write its own values back. Change {} {} instead.",
+        object.label(),
+        owner.kind(),
+        owner.text("/name")
+    ))
+}
+
+fn argo_cd_warning(object: &Value, objects: &Objects) -> Result<Option<String>, Stop> {
+    let Some(manager) = manager::argo_cd(&object["metadata"]) else {
+        return Ok(None);
+    };
+    // Only an Application outside the namespace of Argo CD has its namespace in the name.
+    let (namespace, name) = manager.name.split_once('_').unwrap_or(("", &manager.name));
+    let application = objects.find(&ObjectRef {
+        api_version: "argoproj.io/v1alpha1".into(),
+        ..ObjectRef::new("Application", namespace, name)
+    })?;
+    // Whoever writes an object can name any Application in it.
+    let is_object = |it: &Value| {
+        it["kind"] == object.kind() && it["name"] == object.name() && it["namespace"] == object["metadata"]["namespace"]
+    };
+    let Some(application) = application.filter(|it| it.items("/status/resources").iter().any(is_object)) else {
+        return Ok(None);
+    };
+    let automated = application.at("/spec/syncPolicy/automated");
+    Ok(if automated["selfHeal"] == true && automated["enabled"] != false {
+        Some(format!(
+            "Do not apply this fix directly: the application {name} has self-heal, so Argo CD reverts it within \
+             seconds. Open a pull request instead."
+        ))
+    } else {
+        (application.text("/status/operationState/phase") == "Running")
+            .then(|| format!("Argo CD is syncing the application {name}, and can overwrite the fix."))
+    })
+}
+
+/// Returns the other field manager that has last written near the changed fields.
+fn last_writer<'a>(object: &'a Value, changes: &[FieldChange]) -> Option<&'a str> {
+    let entries = object.items("/metadata/managedFields").iter();
+    let others = entries.filter(|entry| entry["manager"] != FIELD_MANAGER);
+    let writers = others.filter(|entry| changes.iter().any(|change| has_written(entry, change)));
+    // The times have whole seconds, so they can be equal.
+    let last = writers.max_by_key(|entry| (entry.text("/time"), manager::tool_of(entry.text("/manager")).is_some()));
+    Some(last?.text("/manager"))
+}
+
+// === impl HelmRelease ===
+
+impl HelmRelease {
+    /// Returns the release of an object, unless Argo CD or Flux runs Helm.
+    pub fn of(object: &Value) -> Option<Self> {
+        let metadata = &object["metadata"];
+        let namespace = metadata["annotations"]["meta.helm.sh/release-namespace"].as_str();
+        Some(Self {
+            name: manager::of(metadata).filter(|manager| manager.tool == Tool::Helm)?.name,
+            namespace: namespace.or(metadata["namespace"].as_str())?.into(),
+            is_edited: false,
+        })
+    }
+}
+
+// === impl PreparedFix ===
+
+impl PreparedFix {
+    /// Adds the `helm rollback` that can replace the fix. `cluster` has the history of the release
+    /// if Opsdeck may list Secrets.
+    pub fn advise_on_release(&mut self, cluster: Option<&Cluster>) {
+        let Some(release) = &self.release else { return };
+        // An object can name a release that its readers may not see.
+        let cluster = cluster.filter(|_| release.namespace == self.target.namespace);
+        let state = cluster.and_then(|cluster| release_state(cluster, &release.namespace, &release.name));
+        let named = format!("-n {} {}", quote(&release.namespace), quote(&release.name));
+        if state.as_ref().is_some_and(|state| state.is_pending) {
+            self.warnings.push(format!(
+                "Helm is at work on the release {}, or was interrupted. If it still waits, this fix makes it record \
+                 the broken revision as deployed. Let it end first.",
+                release.name
+            ));
+        }
+        let revision = match state {
+            Some(state) if release.is_edited && !state.is_unfinished => Some(format!(" {}", state.revision)),
+            Some(state) => state.earlier_good.map(|revision| format!(" {revision}")),
+            None => (!release.is_edited).then(String::new),
+        };
+        let advice = match release.is_edited {
+            true => "To restore the values of the release instead (Helm 4 needs --force-conflicts)",
+            false => "If the last upgrade has caused the problem, undo it instead",
+        };
+        (self.warnings).extend(revision.map(|revision| format!("{advice}: helm rollback {named}{revision}")));
+    }
+
+    /// Tells who has restored the state from before the fix. None if an object has a third state.
+    pub fn reversal(&self, objects: &Objects) -> Result<Option<String>, Stop> {
+        // Only the last operation on an object is meant to stand.
+        for (index, operation) in self.operations.iter().enumerate() {
+            let object = &operation.object;
+            if self.operations[index + 1..].iter().all(|later| later.object != *object)
+                && let Some(live) = objects.find(object)?.filter(|live| is_reverted(operation, live))
+            {
+                let writer = last_writer(live, operation.stored_changes());
+                let who = match (writer.and_then(manager::tool_of), writer) {
+                    (Some(tool), _) => tool.into(),
+                    (None, Some(name)) => format!("The field manager {name}"),
+                    (None, None) => manager::owner(live).unwrap_or("Somebody").to_owned(),
+                };
+                return Ok(Some(format!("{who} has reverted the change of {object}.")));
+            }
+        }
+        Ok(None)
+    }
+}
+
+fn is_reverted(operation: &Operation, live: &Value) -> bool {
+    // Argo CD removes the request when the sync ends.
+    if operation.check == crate::Check::Synced {
+        return false;
+    }
+    let changes = operation.stored_changes().iter();
+    let lost = Vec::from_iter(changes.filter(|change| !change.stands_in(live)));
+    let is_old = |change: &&FieldChange| fields::get(live, &change.path) == change.from.as_ref();
+    (!lost.is_empty() && lost.iter().all(is_old)) || (operation.deleted.is_some() && live.uid() != operation.uid)
+}
