@@ -17,6 +17,7 @@ pub mod retention;
 pub mod runtime;
 mod simulator;
 pub mod slos;
+pub mod sources;
 #[cfg(test)]
 mod testing;
 
@@ -64,6 +65,8 @@ pub struct Setup {
     pub directory: Arc<notifications::Directory>,
     /// None if all SLOs are computed from incidents.
     pub prometheus: Option<prometheus::Prometheus>,
+    /// None if no Alertmanager is asked what still fires.
+    pub alertmanager: Option<alerts::Alertmanager>,
     /// None if no namespace is managed.
     pub instances: Option<instances::Instances>,
     /// None if no Instance is named.
@@ -138,10 +141,14 @@ impl Name {
 impl Setup {
     /// Returns every name with its controller, or with None if the controller is off.
     pub fn controllers(mut self) -> Vec<(&'static str, Option<Box<dyn Controller>>)> {
-        Name::ALL.map(|name| (name.as_str(), self.build(name))).into()
+        let remediation = (self.remediation.as_ref()).filter(|_| self.selected.contains(&Name::Remediation));
+        let git_secrets = remediation.map_or(Vec::new(), |it| it.store.settings.git_secrets.clone());
+        Name::ALL
+            .map(|name| (name.as_str(), self.build(name, &git_secrets)))
+            .into()
     }
 
-    fn build(&mut self, name: Name) -> Option<Box<dyn Controller>> {
+    fn build(&mut self, name: Name, git_secrets: &[String]) -> Option<Box<dyn Controller>> {
         if !self.selected.contains(&name) {
             return None;
         }
@@ -152,8 +159,10 @@ impl Setup {
             Name::PostMortems => Box::new(postmortems::PostMortems::new(self.directory.cluster.clone())),
             Name::Notifications => Box::new(notifications::Notifications {
                 directory: self.directory.clone(),
+                git_secrets: git_secrets.to_vec(),
             }),
             Name::Alerts => Box::new(alerts::Alerts {
+                alertmanager: self.alertmanager.take(),
                 relocation: self.relocation.clone(),
             }),
             Name::Escalations => Box::new(escalations::Escalations::new(self)),

@@ -1,23 +1,32 @@
 //! Changes the values of a fix in the files of a repository, and nothing else.
 
-mod image;
-mod kustomization;
-mod manifest;
+pub(crate) mod image;
+mod layers;
 mod namespaces;
+mod owned;
 pub(crate) mod render;
+mod sections;
 mod splice;
+mod unowned;
 mod values;
-mod yaml;
+pub(crate) mod yaml;
+
+pub use owned::in_sources;
+pub use unowned::apply;
 
 use crate::{
-    Error,
-    differences::{fields, in_git},
-    refuse,
+    Error, refuse,
+    sources::{
+        Tree,
+        spot::{Origin, Spot},
+        target::Target,
+    },
 };
-use opsdeck_remediation::{FieldChange, ObjectRef, PathSegment, PreparedFix, fields::text as display};
+use opsdeck_remediation::{FieldChange, fields::text as display};
 use serde_json::Value;
-use std::collections::BTreeMap;
-use yaml::Node;
+use similar::{Algorithm, DiffTag};
+use splice::Obstacle;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Larger files are generated, such as bundles of CRDs.
 pub(crate) const MAX_FILE_BYTES: usize = 512 * 1024;
@@ -27,7 +36,7 @@ const MAX_LISTED_PLACES: usize = 5;
 /// The texts of files by their paths.
 pub type Files = BTreeMap<String, String>;
 
-/// Tells what the searched files belong to.
+/// Tells what the files of a SourceRepository belong to.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Scope {
     /// The target of the fix alone, so any values file can be its own.
@@ -38,151 +47,152 @@ pub enum Scope {
     Cluster,
 }
 
-#[derive(Debug)]
-struct Document<'a> {
-    file: &'a str,
-    /// The position in the file.
-    index: usize,
-    root: Node,
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Edit {
+    /// The changed files with their new texts.
+    pub files: Files,
+    /// Sentences for the reviewer.
+    pub warnings: Vec<String>,
 }
 
 /// The search for one value of one object.
-#[derive(Debug)]
 struct Search<'a> {
-    documents: &'a [Document<'a>],
-    object: &'a ObjectRef,
+    target: &'a Target<'a>,
     field: &'a FieldChange,
-    /// Name of the Application, Kustomization or release.
-    release: Option<&'a str>,
-    scope: Scope,
+    /// Tells whether a new key in these values would reach this release alone.
+    is_own: &'a dyn Fn(&Spot) -> bool,
 }
 
-/// A place where the present value stands, with the edits that change it.
-#[derive(Debug)]
-struct Place<'a> {
-    document: &'a Document<'a>,
+/// The writes that change one value.
+#[derive(Debug, Default)]
+struct Place {
     /// None removes the field.
-    edits: Vec<(Vec<PathSegment>, Option<Value>)>,
+    writes: Vec<(Spot, Option<Value>)>,
+    warning: Option<String>,
 }
 
-/// Returns the files that the fix changes, with their new texts.
-pub fn apply(fix: &PreparedFix, files: &Files, scope: Scope) -> Result<Files, Error> {
-    let mut documents: Vec<_> = files.iter().flat_map(|(file, text)| documents(file, text)).collect();
-    let fix = in_git(fix)?;
-    // A fix changes the objects of one namespace, and nodes.
-    let mut changed_namespaces = fields(&fix).map(|(object, _)| object.namespace.as_str());
-    if let (Scope::Cluster, Some(namespace)) = (scope, changed_namespaces.find(|name| !name.is_empty())) {
-        namespaces::retain(&mut documents, namespace);
-    }
-    let mut changed = Files::new();
-    for (object, field) in fields(&fix) {
-        let search = Search {
-            documents: &documents,
-            object,
-            field,
-            release: fix.manager.as_ref().map(|manager| manager.name.as_str()),
-            scope,
-        };
-        let Place { document, edits } = search.only_place()?;
-        let text = changed.entry(document.file.to_owned());
-        let text = text.or_insert_with(|| files[document.file].clone());
-        for (path, value) in edits {
-            *text = splice::set(text, document.index, &path, value.as_ref()).or_else(|obstacle| {
-                let (field, file) = (display(&path), document.file);
-                refuse(format!(
-                    "Opsdeck cannot change {field} in {file}: {obstacle}. Edit the file by hand."
-                ))
-            })?;
-        }
-    }
-    Ok(changed)
+/// The reason why a resource has no place for a value. It never quotes values, which can be secret.
+#[derive(Debug)]
+enum Miss {
+    /// The files do not lead to the value in the cluster.
+    Differs(String),
+    /// The files can be the source of the value, but no edit is certain.
+    Uncertain(String),
 }
 
-/// Returns nothing for files that are not YAML, such as the templates of a chart.
-fn documents<'a>(file: &'a str, text: &str) -> impl Iterator<Item = Document<'a>> + use<'a> {
-    let roots = yaml::parse(text).unwrap_or_default().into_iter().enumerate();
-    roots.map(move |(index, root)| Document { file, index, root })
-}
-
-// === impl Search ===
-
-impl<'a> Search<'a> {
-    fn only_place(&self) -> Result<Place<'a>, Error> {
-        let mut places = manifest::places(self);
-        places.extend(kustomization::places(self));
-        places.extend(values::places(self));
-        if places.is_empty() {
-            places = manifest::missing_places(self);
-        }
-        match <[Place<'a>; 1]>::try_from(places) {
-            Ok([place]) => Ok(place),
-            Err(places) if places.is_empty() => refuse(self.not_found()),
-            Err(places) => refuse(self.ambiguous(&places)),
-        }
-    }
-
-    /// Names the field without its value, which can be a credential.
-    fn subject(&self) -> String {
-        let ObjectRef { kind, name, .. } = self.object;
-        format!("{} of {kind} {name}", display(&self.field.path))
-    }
-
-    fn not_found(&self) -> String {
-        let subject = self.subject();
-        if let Some(file) = manifest::file_with_new_value(self) {
-            return format!(
-                "{file} already has the new value for {subject}. Sync the cluster with Git, or look for an overlay \
-                 that replaces the value."
-            );
-        }
-        let namespace = &self.object.namespace;
-        let unassigned = match self.scope {
-            Scope::Cluster if !namespace.is_empty() => format!(
-                " The SourceRepository is for all namespaces, so only files that the repository assigns to \
-                 {namespace} count. An admin can register the paths of {namespace} in another SourceRepository."
-            ),
-            _ => String::new(),
-        };
+/// Returns a warning for each image policy of Flux that has marked a changed line.
+pub fn automation_warnings(before: &str, after: &str) -> Vec<String> {
+    let [before, after] = [before, after].map(|text| text.lines().collect::<Vec<_>>());
+    let differences = similar::capture_diff_slices(Algorithm::Myers, &before, &after).into_iter();
+    let changed = differences.filter(|difference| difference.tag() != DiffTag::Equal);
+    let policies = changed
+        .flat_map(|difference| &after[difference.new_range()])
+        .filter_map(|line| {
+            let marker: Value = serde_json::from_str(line.rsplit_once('#')?.1).ok()?;
+            let mut parts = marker["$imagepolicy"].as_str()?.split(':');
+            Some(format!("{}/{}", parts.next()?, parts.next()?))
+        });
+    let warning = |policy| {
         format!(
-            "No manifest, Kustomization or values file has the cluster's value for {subject}. Check spec.branch and \
-             spec.paths of the SourceRepository, or edit the repository by hand. Files above {} KiB or with more \
-             than {} levels of nesting are not searched.{unassigned}",
-            MAX_FILE_BYTES / 1024,
-            yaml::MAX_DEPTH
+            "Flux's image automation will write the tag back, because the line is marked for the ImagePolicy \
+             {policy}. Exclude the bad tag in that policy, or suspend the automation, before you merge."
         )
+    };
+    policies.collect::<BTreeSet<_>>().into_iter().map(warning).collect()
+}
+
+impl Edit {
+    fn write(&mut self, tree: &Tree, spot: &Spot, value: Option<&Value>) -> Result<(), Error> {
+        let file = spot.file().unwrap_or_default();
+        let text = self.files.get(file).or_else(|| tree.texts.get(file)?.as_ref());
+        match text.ok_or(Obstacle::Layout).and_then(|text| set(text, spot, value)) {
+            Ok(text) => {
+                self.files.insert(file.to_owned(), text);
+                Ok(())
+            }
+            Err(obstacle) => refuse(format!(
+                "Opsdeck cannot change {} in {file}: {obstacle}. Edit the file by hand.",
+                display(&spot.path)
+            )),
+        }
+    }
+}
+
+/// Returns the text of a file with a new value at a spot, which can be in embedded YAML.
+fn set(file: &str, spot: &Spot, value: Option<&Value>) -> Result<String, Obstacle> {
+    let text = surrounding_text(file, spot).ok_or(Obstacle::Layout)?;
+    let edited = splice::set(&text, spot.document, &spot.path, value)?;
+    match &spot.origin {
+        Origin::Text(outer) => set(file, outer, Some(&edited.into())),
+        _ => Ok(edited),
+    }
+}
+
+/// Reads the YAML that contains a spot from the file, which earlier writes can have changed.
+fn surrounding_text(file: &str, spot: &Spot) -> Option<String> {
+    let Origin::Text(outer) = &spot.origin else {
+        return Some(file.to_owned());
+    };
+    let documents = yaml::parse(&surrounding_text(file, outer)?)?;
+    Some(documents.get(outer.document)?.at(&outer.path)?.text()?.to_owned())
+}
+
+impl Search<'_> {
+    fn refusal(&self, miss: Miss) -> Error {
+        let (Miss::Differs(reason) | Miss::Uncertain(reason)) = miss;
+        let (field, object) = (display(&self.field.path), self.target.object);
+        Error::Refused(format!("Opsdeck cannot change {field} of {object} in Git: {reason}."))
+    }
+}
+
+impl Place {
+    fn new(spot: Spot, value: Option<Value>) -> Self {
+        let writes = vec![(spot, value)];
+        Self { writes, warning: None }
     }
 
-    fn ambiguous(&self, places: &[Place<'_>]) -> String {
+    fn location(&self) -> String {
+        self.writes.first().map(|(spot, _)| spot.location()).unwrap_or_default()
+    }
+}
+
+impl Miss {
+    /// Explains why the value that wins in Git is not the one in the cluster.
+    fn mismatch(spot: &Spot, is_new: bool) -> Self {
+        let location = spot.location();
+        match spot.text() {
+            _ if is_new => Self::Uncertain(format!(
+                "{location} already has the new value. Sync the cluster with Git"
+            )),
+            Some(text) if text.contains("${") || text.contains("{{") => Self::Uncertain(format!(
+                "{location} takes it from a variable. Change the variable by hand"
+            )),
+            None if matches!(spot.node().content, yaml::Content::Alias) => {
+                Self::Uncertain(format!("{location} takes it from a YAML alias. Edit the file by hand"))
+            }
+            _ => Self::Differs(format!(
+                "{location} has another value than the cluster. A commit is not synced yet, or something else sets \
+                 the value"
+            )),
+        }
+    }
+
+    fn ambiguous(places: &[Place], advice: &str) -> Self {
         let mut listed: Vec<_> = places.iter().take(MAX_LISTED_PLACES).map(Place::location).collect();
         if places.len() > MAX_LISTED_PLACES {
             listed.push("…".into());
         }
-        format!(
-            "{} stands in {} places: {}. Limit spec.paths of the SourceRepository to the files of this cluster, or \
-             edit the repository by hand.",
-            self.subject(),
+        Self::Uncertain(format!(
+            "it stands in {} places: {}. {advice}",
             places.len(),
             listed.join(", ")
-        )
+        ))
     }
 
-    /// Returns whether a document that names this namespace can apply to the object.
-    fn fits_namespace(&self, namespace: Option<&str>) -> bool {
-        namespace.is_none_or(|namespace| namespace == self.object.namespace)
-    }
-}
-
-// === impl Place ===
-
-impl<'a> Place<'a> {
-    fn new(document: &'a Document<'a>, path: Vec<PathSegment>, value: Option<Value>) -> Self {
-        let edits = vec![(path, value)];
-        Self { document, edits }
-    }
-
-    fn location(&self) -> String {
-        let root = &self.document.root;
-        let node = self.edits.iter().find_map(|(path, _)| root.at(path));
-        format!("{}:{}", self.document.file, node.unwrap_or(root).line)
+    fn uncovers(upper: &Spot, lower: &Spot) -> Self {
+        let (upper, lower) = (upper.location(), lower.location());
+        Self::Uncertain(format!(
+            "without {upper}, the value of {lower} would apply. Edit the files by hand"
+        ))
     }
 }

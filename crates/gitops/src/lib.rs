@@ -5,12 +5,19 @@
 
 #![forbid(unsafe_code)]
 
+pub mod commits;
+pub mod credential;
 pub mod description;
+pub mod diff;
 pub mod differences;
 pub mod edit;
 pub mod forge;
+mod lines;
 pub mod patch;
 pub mod registration;
+pub mod revert;
+pub mod sources;
+pub mod url;
 
 /// The reason why there is no pull request. The text says what is wrong and what to do.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]

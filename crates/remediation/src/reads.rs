@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Query {
     Get(ObjectRef),
-    /// The objects of a kind. An empty namespace stands for all.
+    /// The objects of a kind, or of a custom `Kind.group`. An empty namespace stands for all.
     List {
         kind: &'static str,
         namespace: String,

@@ -1,6 +1,11 @@
 //! Tells which namespace a document is deployed to, in a repository that many teams share.
 
-use super::{Document, kustomization, yaml::Node};
+use super::yaml::Node;
+use crate::sources::{
+    kustomize::is_kustomization,
+    paths::{directory, join},
+    spot::Spot,
+};
 use std::collections::{BTreeSet, HashMap};
 
 /// Lists of a Kustomization whose items are paths, or have a `path`.
@@ -10,7 +15,7 @@ const PATH_LISTS: [&str; 5] = ["resources", "bases", "components", "patches", "p
 ///
 /// A document that names no namespace has those of the Kustomizations and Applications that include
 /// it. The name of a directory proves nothing: `prod` can be a cluster, and also a namespace.
-pub(super) fn retain(documents: &mut Vec<Document<'_>>, namespace: &str) {
+pub(super) fn retain(documents: &mut Vec<Spot>, namespace: &str) {
     let mut includers: HashMap<String, Vec<usize>> = HashMap::new();
     for (index, document) in documents.iter().enumerate() {
         for path in included_paths(document) {
@@ -24,7 +29,7 @@ pub(super) fn retain(documents: &mut Vec<Document<'_>>, namespace: &str) {
             if let Some(named) = named_namespace(document) {
                 found.insert(named);
             } else if seen.insert(index) {
-                let paths = [document.file, directory(document.file)].into_iter();
+                let paths = [file(document), directory(file(document))].into_iter();
                 open.extend(paths.filter_map(|path| includers.get(path)).flatten());
             }
         }
@@ -39,10 +44,10 @@ fn at<'a>(node: &'a Node, keys: &[&str]) -> Option<&'a Node> {
 }
 
 /// Returns the namespace of an object, or that of the objects which the document deploys.
-fn named_namespace<'a>(document: &'a Document<'_>) -> Option<&'a str> {
-    let text = |keys: &[&str], name| at(&document.root, keys)?.string(name);
-    match document.root.string("kind") {
-        _ if kustomization::has_file_name(document) => text(&[], "namespace"),
+fn named_namespace(document: &Spot) -> Option<&str> {
+    let text = |keys: &[&str], name| at(document.root(), keys)?.string(name);
+    match document.root().string("kind") {
+        _ if is_kustomization(file(document)) => text(&[], "namespace"),
         Some("Kustomization") => text(&["spec"], "targetNamespace"),
         Some("Application") => text(&["spec", "destination"], "namespace"),
         _ => text(&["spec"], "targetNamespace").or(text(&["metadata"], "namespace")),
@@ -50,17 +55,17 @@ fn named_namespace<'a>(document: &'a Document<'_>) -> Option<&'a str> {
 }
 
 /// Returns the files and directories that a Kustomization or an Application deploys.
-fn included_paths(document: &Document<'_>) -> Vec<String> {
-    let root = &document.root;
+fn included_paths(document: &Spot) -> Vec<String> {
+    let root = document.root();
     let list = |node: &Node, keys: &[&str], base: &str| {
         let items = at(node, keys).map(Node::items).unwrap_or_default().iter();
         let paths = items.filter_map(|item| item.text().or(item.string("path")));
         paths.map(|path| join(base, path)).collect::<Vec<_>>()
     };
-    if kustomization::has_file_name(document) {
+    if is_kustomization(file(document)) {
         let lists = PATH_LISTS.iter();
         return lists
-            .flat_map(|name| list(root, &[name], directory(document.file)))
+            .flat_map(|name| list(root, &[name], directory(file(document))))
             .collect();
     }
     let sources = match root.string("kind") {
@@ -81,18 +86,6 @@ fn included_paths(document: &Document<'_>) -> Vec<String> {
     paths
 }
 
-fn directory(file: &str) -> &str {
-    file.rsplit_once('/').map_or("", |(directory, _)| directory)
-}
-
-fn join(directory: &str, path: &str) -> String {
-    let mut parts = Vec::new();
-    for part in directory.split('/').chain(path.split('/')) {
-        match part {
-            "" | "." => {}
-            ".." => drop(parts.pop()),
-            name => parts.push(name),
-        }
-    }
-    parts.join("/")
+pub(super) fn file(document: &Spot) -> &str {
+    document.file().unwrap_or_default()
 }

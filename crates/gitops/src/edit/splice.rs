@@ -30,6 +30,9 @@ pub(super) fn set(
     value: Option<&Value>,
 ) -> Result<String, Obstacle> {
     let documents = yaml::parse(text).ok_or(Obstacle::Layout)?;
+    if let Some(filled) = value.and_then(|value| fill_empty(text, &documents, &nest(path, value)?)) {
+        return Ok(filled);
+    }
     let root = documents.get(document).ok_or(Obstacle::Layout)?;
     if root.get("sops").is_some() {
         return Err(Obstacle::Encrypted);
@@ -56,6 +59,24 @@ pub(super) fn set(
     let actual = yaml::parse(&edited).ok_or(Obstacle::Layout)?;
     let is_as_expected = actual.iter().map(Node::to_value).eq(expected);
     is_as_expected.then_some(edited).ok_or(Obstacle::Layout)
+}
+
+/// Gives a file without any values its first ones. Returns None for other files.
+fn fill_empty(text: &str, documents: &[Node], content: &Value) -> Option<String> {
+    let comments = match documents {
+        [root] if root.is_flow && root.to_value() == json!({}) => {
+            [text.get(..root.range.start)?, text.get(root.range.end..)?].concat()
+        }
+        _ if documents.iter().all(Node::is_null) => text.to_owned(),
+        _ => return None,
+    };
+    let lines = comments
+        .trim_end()
+        .lines()
+        .map(str::to_owned)
+        .chain(render::block(content));
+    let filled: String = lines.map(|line| line + Editor { text }.newline()).collect();
+    matches!(&yaml::parse(&filled)?[..], [root] if root.to_value() == *content).then_some(filled)
 }
 
 /// Makes the change in the data of `node`, as a reference for the change of its text.

@@ -7,10 +7,10 @@ use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, Span, StructureSty
 use std::{collections::HashSet, ops::Range};
 
 /// Limits the recursion. Manifests with schemas reach about half of it.
-pub(super) const MAX_DEPTH: usize = 100;
+pub(crate) const MAX_DEPTH: usize = 100;
 
 #[derive(Debug)]
-pub(super) struct Node {
+pub(crate) struct Node {
     pub content: Content,
     /// The bytes of the node, without anchor, tag and the comments after it.
     pub range: Range<usize>,
@@ -22,7 +22,7 @@ pub(super) struct Node {
 }
 
 #[derive(Debug)]
-pub(super) enum Content {
+pub(crate) enum Content {
     Scalar(String, ScalarStyle),
     Mapping(Vec<(Node, Node)>),
     Sequence(Vec<Node>),
@@ -31,7 +31,7 @@ pub(super) enum Content {
 }
 
 /// Returns the documents of a file, or None if it is not valid YAML.
-pub(super) fn parse(text: &str) -> Option<Vec<Node>> {
+pub(crate) fn parse(text: &str) -> Option<Vec<Node>> {
     let content = text.trim_start_matches('\u{feff}');
     let events: Vec<_> = Parser::new_from_str(content).collect::<Result<_, _>>().ok()?;
     let mut builder = Builder {
@@ -125,40 +125,40 @@ fn is_end(event: &Event<'_>) -> bool {
 // === impl Node ===
 
 impl Node {
-    pub(super) fn text(&self) -> Option<&str> {
+    pub(crate) fn text(&self) -> Option<&str> {
         match &self.content {
             Content::Scalar(text, _) => Some(text),
             _ => None,
         }
     }
 
-    pub(super) fn entries(&self) -> &[(Node, Node)] {
+    pub(crate) fn entries(&self) -> &[(Node, Node)] {
         match &self.content {
             Content::Mapping(entries) => entries,
             _ => &[],
         }
     }
 
-    pub(super) fn items(&self) -> &[Node] {
+    pub(crate) fn items(&self) -> &[Node] {
         match &self.content {
             Content::Sequence(items) => items,
             _ => &[],
         }
     }
 
-    pub(super) fn get(&self, name: &str) -> Option<&Node> {
+    pub(crate) fn get(&self, name: &str) -> Option<&Node> {
         let entry = self.entries().iter().find(|(key, _)| key.text() == Some(name));
         entry.map(|(_, value)| value)
     }
 
     /// Returns the text of an entry, unless it is empty or null.
-    pub(super) fn string(&self, name: &str) -> Option<&str> {
+    pub(crate) fn string(&self, name: &str) -> Option<&str> {
         let node = self.get(name).filter(|node| !node.is_null())?;
         node.text().filter(|text| !text.is_empty())
     }
 
     /// Returns the position of the entry or item that a segment selects.
-    pub(super) fn position(&self, segment: &PathSegment) -> Option<usize> {
+    pub(crate) fn position(&self, segment: &PathSegment) -> Option<usize> {
         match segment {
             PathSegment::Key(name) => self.entries().iter().position(|(key, _)| key.text() == Some(name)),
             PathSegment::Index(index) => (*index < self.items().len()).then_some(*index),
@@ -169,23 +169,23 @@ impl Node {
         }
     }
 
-    pub(super) fn child(&self, segment: &PathSegment) -> Option<&Node> {
+    pub(crate) fn child(&self, segment: &PathSegment) -> Option<&Node> {
         let position = self.position(segment)?;
         let entry = self.entries().get(position).map(|(_, value)| value);
         entry.or(self.items().get(position))
     }
 
-    pub(super) fn at(&self, path: &[PathSegment]) -> Option<&Node> {
+    pub(crate) fn at(&self, path: &[PathSegment]) -> Option<&Node> {
         path.iter().try_fold(self, Self::child)
     }
 
-    pub(super) fn is_null(&self) -> bool {
+    pub(crate) fn is_null(&self) -> bool {
         matches!(&self.content, Content::Scalar(text, ScalarStyle::Plain) if ["", "~", "null"].contains(&text.as_str()))
     }
 
     /// Returns whether the node can be the source of a value in the cluster. The API server adds
     /// defaults to objects.
-    pub(super) fn describes(&self, value: &Value) -> bool {
+    pub(crate) fn describes(&self, value: &Value) -> bool {
         match (&self.content, value) {
             (Content::Mapping(entries), Value::Object(members)) => {
                 let has = |key: &Node, node: &Node| Some(node.describes(members.get(key.text()?)?));
@@ -204,7 +204,7 @@ impl Node {
         }
     }
 
-    pub(super) fn to_value(&self) -> Value {
+    pub(crate) fn to_value(&self) -> Value {
         match &self.content {
             _ if self.is_null() => Value::Null,
             Content::Scalar(text, ScalarStyle::Plain) => text.parse().unwrap_or_else(|_| text.as_str().into()),

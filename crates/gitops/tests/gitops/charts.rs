@@ -13,7 +13,7 @@ fn base() -> String {
 fn kustomization_gets_the_tag() {
     let overlay = |namespace: &str, tag: &str| {
         format!(
-            "namespace: {namespace}\nimages:\n- {{name: db, newTag: '2.0'}}\n- name: web\n  newName: {IMAGE}\n  newTag: {tag} # CI\n"
+            "namespace: {namespace}\nresources: [../base/web.yaml]\nimages:\n- {{name: db, newTag: '2.0'}}\n- name: web\n  newName: {IMAGE}\n  newTag: {tag} # CI\n"
         )
     };
     let (prod, staging) = (overlay("shop", "\"«2.0→1.9»\""), overlay("staging", "\"2.0\""));
@@ -28,13 +28,13 @@ fn kustomization_gets_the_tag() {
 #[test]
 fn kustomization_gets_name_and_digest() {
     let change = fix(container("image", "new/web@sha256:bb", "old/web@sha256:aa"));
-    let text = "images:\n- name: new/web\n  digest: sha256:«bb→aa\n  newName: old/web»\n";
+    let text = "resources: [../base]\nimages:\n- name: new/web\n  digest: sha256:«bb→aa\n  newName: old/web»\n";
     assert_edits(&change, &[("kustomization.yml", text)]);
 }
 
 #[test]
 fn renamed_image_changes_in_its_manifest() {
-    let kustomization = format!("namePrefix: w\nimages: [{{name: app, newName: '{IMAGE}'}}]\n");
+    let kustomization = format!("resources: [web.yaml]\nnamePrefix: w\nimages: [{{name: app, newName: '{IMAGE}'}}]\n");
     let manifest = deployment("- {name: app, image: 'app:«2.0→1.9»'}").replace("name: web", "name: eb");
     assert_edits(
         &rollback(),
@@ -43,10 +43,13 @@ fn renamed_image_changes_in_its_manifest() {
 }
 
 #[test]
-fn base_and_overlay_are_two_places() {
-    let overlay = format!("images:\n- name: {IMAGE}\n  newTag: '2.0'\n");
-    let files = [("base/web.yaml", &*web()), ("prod/kustomization.yaml", &overlay)];
-    assert_refused(&rollback(), &files, "base/web.yaml:10, prod/kustomization.yaml:3");
+fn overlay_wins_over_its_base() {
+    let overlay = format!("resources: [../base/web.yaml]\nimages:\n- name: {IMAGE}\n  newTag: '«2.0→1.9»'\n");
+    let base = crate::versions(&web()).0;
+    assert_edits(
+        &rollback(),
+        &[("base/web.yaml", &base), ("prod/kustomization.yaml", &overlay)],
+    );
 }
 
 #[test]
@@ -60,7 +63,8 @@ fn one_fix_changes_several_files() {
         ("base/web.yaml", &*base()),
         (
             "prod/kustomization.yaml",
-            "replicas:\n- {name: db, count: 2}\n- {name: web, count: «2→4»}\n",
+            "resources: [../base/web.yaml]\npatches: [{path: memory.yaml}]\n\
+             replicas:\n- {name: db, count: 2}\n- {name: web, count: «2→4»}\n",
         ),
         ("prod/memory.yaml", &patch),
     ];
@@ -96,7 +100,7 @@ fn values_change_registry_or_repository() {
     ] {
         assert_edits(
             &fix(container("image", from, "new.test/web:1")),
-            &[("values.yaml", text)],
+            &[("Chart.yaml", "name: web"), ("values.yaml", text)],
         );
     }
 }
@@ -138,6 +142,7 @@ fn values_have_other_fields() {
         assert_edits(
             &fix(change),
             &[
+                ("charts/web/Chart.yaml", "name: web"),
                 ("charts/web/values.yaml", text),
                 ("charts/cart/values.yaml", &other_chart),
             ],
@@ -155,14 +160,18 @@ fn helm_release_contains_values() {
 fn unrelated_values_need_a_dedicated_registration() {
     let (scale, files) = (
         fix(field("spec replicas", 2, 4)),
-        [("chart/values.yaml", "replicaCount: «2→4»\n")],
+        [("web/values-web.yaml", "replicaCount: «2→4»\n")],
     );
-    assert_refused(&scale, &files, "No manifest, Kustomization or values file");
+    assert_refused(&scale, &files, "no manifest, Kustomization or values file");
     assert_edits_in(Scope::Workload, &scale, &files);
 }
 
 #[test]
-fn two_environments_are_refused() {
-    let files = ["web/values-prod.yaml", "web/values-staging.yaml"].map(|path| (path, "replicaCount: 2\n"));
-    assert_refused(&fix(field("spec replicas", 2, 4)), &files, "in 2 places");
+fn values_of_unknown_environment_are_refused() {
+    let chart = ("web/Chart.yaml", "name: web\nappVersion: '2.0'");
+    let staging = ("web/values-staging.yaml", "image: {tag: '2.0'}\nreplicaCount: 2");
+    let reason = "nothing shows that the release uses web/values-staging.yaml";
+    assert_refused(&rollback(), &[chart, staging], reason);
+    let files = [chart, staging, ("web/values-prod.yaml", "debug: false")];
+    assert_refused(&fix(field("spec replicas", 2, 4)), &files, reason);
 }

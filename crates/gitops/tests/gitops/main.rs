@@ -3,12 +3,16 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod charts;
+mod credentials;
 mod description;
 mod forges;
+mod github_app;
 mod manifests;
 mod namespaces;
 mod patch;
 mod registration;
+mod reverts;
+mod sources;
 mod stand_in;
 
 use opsdeck_gitops::edit::{self, Files, Scope};

@@ -162,14 +162,14 @@ fn unsafe_edits_are_refused() {
         ),
         (
             deployment(&format!("- {{name: app, image: '{image}:3.0'}}")),
-            "No manifest",
+            "web.yaml:9 has another value",
         ),
         (
             deployment(&format!("- {{name: app, image: &web '{image}:2.0'}}\n- image: *web")),
             "alias",
         ),
         (web() + "sops: {mac: x}\n", "SOPS"),
-        ("[".repeat(10_000), "No manifest"),
+        ("[".repeat(10_000), "no manifest"),
     ] {
         assert_refused(&rollback(), &[("web.yaml", &text)], reason);
     }
