@@ -63,7 +63,8 @@ pub(crate) fn waiting(fixes: &Value) -> Option<&Value> {
 pub(crate) fn fix_card(incident: &IncidentItem, response: &Result<Value, ApiError>, suggestion: &Value) -> AnyView {
     let fixes = spec(response);
     let items = list(fixes, "/items");
-    let current = items.iter().find(|fix| state::is_open(fix)).or(items.first());
+    let is_offer = |fix: &Value| state::is_revert(fix) && state::state(fix) == FixState::Suggested;
+    let current = (items.iter().find(|fix| state::is_open(fix) || is_offer(fix))).or(items.first());
     let is_broken = incident.status.ended_at.is_none();
     let needs_advice = is_broken && current.is_none_or(state::has_not_helped);
     let advice = (needs_advice && suggestion.is_object()).then(|| advice::suggestion(suggestion));

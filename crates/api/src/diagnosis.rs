@@ -134,6 +134,12 @@ pub struct IncidentDiagnosis {
     pub revision: Option<i64>,
     /// The changes that can explain the problem, most likely first. At most 10.
     pub changes: Vec<IncidentChange>,
+    /// The commits that changed the object since it last worked, newest first. At most 10.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub commits: Vec<IncidentCommit>,
+    /// Tells why Git could not be read. Only for callers who see the whole cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub commit_notice: Option<String>,
     pub fix: Option<SuggestedFix>,
     /// The deciding fact comes first. At most 5.
     pub evidence: Vec<IncidentEvidence>,
@@ -156,6 +162,33 @@ pub struct IncidentDiagnosis {
     /// The closed incidents with the same cause and object, newest first. At most 5.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub earlier: Vec<EarlierIncident>,
+}
+
+/// A commit in the repository from which Argo CD or Flux applies an object.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct IncidentCommit {
+    /// The full hash.
+    pub id: String,
+    /// The name in the commit, which nobody has verified.
+    pub author: String,
+    pub title: String,
+    pub url: String,
+    #[schema(format = DateTime)]
+    pub time: String,
+    /// The changed files that concern the object.
+    pub files: Vec<String>,
+}
+
+impl IncidentCommit {
+    pub fn short_id(&self) -> &str {
+        self.id.get(..7).unwrap_or(&self.id)
+    }
+
+    /// Returns hash, author, title and link in one line.
+    pub fn summary(&self) -> String {
+        let Self { author, title, url, .. } = self;
+        format!("Commit {} by {author}: {title} {url}", self.short_id())
+    }
 }
 
 /// A closed incident in the same namespace.

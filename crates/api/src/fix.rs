@@ -12,7 +12,7 @@ pub const UNDO_PREFIX: &str = "Undo: ";
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct IncidentFixes {
-    /// Newest first.
+    /// Newest first, except that a revert leads while it is open or has helped.
     pub items: Vec<Fix>,
     /// The caller can propose a fix, if their role allows it.
     pub accepts_proposals: bool,
@@ -190,6 +190,9 @@ pub struct GitOps {
     /// Tells why there is no pull request.
     pub pull_request_refusal: Option<String>,
     pub pull_request_url: Option<String>,
+    /// The commits that the pull request reverts. Such a fix cannot be applied directly.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reverts: Vec<String>,
 }
 
 /// A proposal by a person. It replaces the proposal that waits.

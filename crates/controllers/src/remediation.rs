@@ -2,6 +2,9 @@
 //!
 //! Each incident is reconciled on its own, so that a slow fix delays no other.
 
+mod access;
+mod changesets;
+mod commits;
 mod execute;
 mod local;
 mod machine;
@@ -11,6 +14,7 @@ mod reconcile;
 mod tests;
 mod workflow;
 
+pub(crate) use commits::{COMMITS_TIMEOUT, awaits_commits};
 pub use local::LocalFix;
 pub use workflow::{FixError, Workflow};
 
@@ -114,6 +118,10 @@ impl Reconciler for Fixes<'_> {
             }
             return queue.recheck_incidents(context, snapshot, is_open).await;
         };
+        // The search for commits starts with the report.
+        if access::has_credentials(&self.worker.store.settings.git_secrets, snapshot) {
+            queue.add_incidents(changed, &[Kind::AIInsight], snapshot);
+        }
         for object in changed.iter().filter(|object| Self::INPUTS.contains(&object.kind)) {
             let incident = recorded_incident(object, &plans);
             if let Some(incident) = incident.or_else(|| changed_incidents([object], snapshot).pop_first()) {

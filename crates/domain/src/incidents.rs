@@ -3,6 +3,7 @@
 pub mod alerts;
 pub mod basis;
 pub mod changes;
+pub mod commits;
 pub mod earlier;
 pub mod explanation;
 pub mod findings;

@@ -4,7 +4,7 @@
 //! command.
 
 /// With indentation, all blocks stay below the 65 536 characters that GitHub accepts.
-const MAX_BLOCK_CHARS: usize = 8000;
+const MAX_BLOCK_CHARS: usize = 5000;
 /// GitLab and Gitea accept 255 characters.
 const MAX_TITLE_CHARS: usize = 120;
 
@@ -17,7 +17,10 @@ pub struct Description {
     pub requested_by: String,
     pub cause: String,
     pub evidence: Vec<String>,
-    /// The change in the cluster. Each line starts with a space, `+` or `-`.
+    /// The reverted commits, one line each.
+    pub commits: Vec<String>,
+    pub warnings: Vec<String>,
+    /// The change of the files. Each line starts with a space, `+` or `-`.
     pub diff: Vec<String>,
     /// The steps of the fix that a commit cannot make, such as the deletion of a stuck pod.
     pub remaining_steps: Vec<String>,
@@ -43,9 +46,11 @@ impl Description {
     pub fn markdown(&self) -> String {
         let origin = format!("Incident: {}\nRequested by: {}", self.incident, self.requested_by);
         let sections = [
+            ("Before you merge", "text", self.warnings.join("\n")),
+            ("Reverted commits", "text", self.commits.join("\n")),
             ("Cause", "text", self.cause.clone()),
             ("Evidence", "text", self.evidence.join("\n")),
-            ("Change in the cluster", "diff", self.diff.join("\n")),
+            ("Change", "diff", self.diff.join("\n")),
             ("Steps by hand after the sync", "text", self.remaining_steps.join("\n")),
             ("Origin", "text", origin),
         ];

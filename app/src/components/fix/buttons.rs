@@ -1,6 +1,6 @@
 //! The operations on a fix.
 
-use super::state::state;
+use super::state::{is_revert, state};
 use crate::{
     access::{has_role, user_name},
     components::{
@@ -22,8 +22,9 @@ pub(super) fn buttons(fix: &Value) -> AnyView {
     // Helm reverts a direct fix only with the next upgrade.
     let is_reverted = !matches!(text(fix, "/gitops/tool"), "" | "Helm");
     let has_pull_request = is_proposal && is_true(fix, "/gitops/canOpenPullRequest");
+    let has_patch = is_proposal && !is_revert(fix);
     // After a failed attempt, people can try again or take the patch.
-    let patch = (is_proposal && !text(fix, "/gitops/pullRequestRefusal").is_empty()).then(|| {
+    let patch = (has_patch && !text(fix, "/gitops/pullRequestRefusal").is_empty()).then(|| {
         let href = api_href(&object_path("/remediations", namespace, name, "/patch"));
         view! { <a class=if is_reverted { "btn go" } else { "btn" } href=href rel="external" download>{tr("Download patch")}</a> }
     });

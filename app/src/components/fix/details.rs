@@ -1,6 +1,6 @@
 //! The texts and the diff of a fix.
 
-use super::state::{state, track};
+use super::state::{is_revert, state, track};
 use crate::{
     components::{
         approval::TimeLeft,
@@ -46,7 +46,7 @@ pub(crate) fn summary(fix: &Value) -> AnyView {
 pub(crate) fn changes(fix: &Value) -> AnyView {
     let operations = list(fix, "/operations");
     let undo = list(fix, "/undoOperations");
-    let is_unchecked = !operations.is_empty() && !is_true(fix, "/checkedByServer");
+    let is_unchecked = !operations.is_empty() && !is_true(fix, "/checkedByServer") && !is_revert(fix);
     let unchecked = is_unchecked.then(|| tr("This diff is not from a dry run, so it lacks defaults and webhooks."));
     let warnings = texts(fix, "/warnings")
         .into_iter()

@@ -19,6 +19,11 @@ pub(super) fn is_open(fix: &Value) -> bool {
     position(fix).1 == "now"
 }
 
+/// Returns whether the fix reverts commits, which only a pull request can do.
+pub(super) fn is_revert(fix: &Value) -> bool {
+    fix["gitops"]["reverts"].is_array()
+}
+
 pub(super) fn is_running(fix: &Value) -> bool {
     is_open(fix) && state(fix) != WaitingForApproval
 }

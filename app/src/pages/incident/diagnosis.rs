@@ -109,9 +109,20 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyVi
             </li>
         }
     });
-    let body = match changes.len() {
+    let mut rows = Vec::new();
+    for commit in list(diagnosis, "/commits") {
+        let id = text(commit, "/id").get(..7).unwrap_or_default().to_owned();
+        let link = view! { <a class="go" href=text(commit, "/url").to_owned() rel="external noreferrer">{id}</a> };
+        let by = tr_format!(", by {}", text(commit, "/author"));
+        rows.push(view! { <li><p>{link} " " <b>{text(commit, "/title").to_owned()}</b> {by}</p></li> });
+    }
+    rows.extend(changes);
+    if let Some(notice) = diagnosis["commitNotice"].as_str() {
+        rows.push(view! { <li><p class="dim">{notice.to_owned()}</p></li> });
+    }
+    let body = match rows.len() {
         0 => view! { <p class="dim">{tr("Opsdeck knows of no change that explains this problem.")}</p> },
-        _ => items(changes.collect()),
+        _ => items(rows),
     };
     panel(tr("What changed"), revision.unwrap_or_default().into_any(), body)
 }

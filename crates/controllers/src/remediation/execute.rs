@@ -32,7 +32,7 @@ impl Worker<'_> {
             None => (uid(&*plan.object).to_owned(), CHANGE_CHECK_INTERVAL),
         };
         let needs_check = starts || (record.is_waiting() && self.is_check_due(check, interval));
-        let unchanged = match plan.record.fix().filter(|_| needs_check) {
+        let unchanged = match plan.record.fix().filter(|_| needs_check && !record.is_revert()) {
             Some(fix) => self.cluster.check_unchanged(fix).await,
             None => Ok(()),
         };

@@ -87,8 +87,13 @@ impl Workflow<'_> {
         let incident = self.incident(issue, &plans);
         let obstacle = self.obstacle(&incident);
         let runbooks = snapshot.objects::<Runbook>();
+        let mut ordered: Vec<_> = incident.plans().rev().collect();
+        ordered.sort_by_key(|Plan { record, .. }| {
+            let leads = record.is_revert() && (!record.has_ended() || record.state == FixState::Fixed);
+            (!record.is_running(), !leads)
+        });
         IncidentFixes {
-            items: incident.plans().rev().map(|plan| self.show(plan)).collect(),
+            items: ordered.into_iter().map(|plan| self.show(plan)).collect(),
             accepts_proposals: obstacle.is_none() && proposal::refusal(&incident, false).is_none(),
             notice: obstacle.or_else(|| proposal::notice(&incident)),
             command: self.store.command_for(&issue.spec.resource),

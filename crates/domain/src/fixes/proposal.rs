@@ -64,6 +64,7 @@ pub fn by_person<'a>(
         reason: reason.map_or(default_reason, str::to_owned),
         actions,
         undoes: None,
+        revert: None,
         suggested_by: body.explanation.as_ref().map(|_| Suggester::Model),
     };
     if !incident.is_in_scope(&proposal) {
@@ -132,6 +133,7 @@ pub fn undo(plan: &Plan, person: &Principal, incident: &Incident<'_>) -> Result<
             actions: Vec::new(),
             reason: format!("Undoes {name}: {}.", plan.record.title()),
             undoes: Some(name.to_owned()),
+            revert: None,
             suggested_by: None,
         }),
         Some(fix) if !fix.is_reversible => Err(format!("the fix cannot be undone: {}", fix.undo)),

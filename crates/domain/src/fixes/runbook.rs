@@ -11,7 +11,7 @@ pub(super) fn refusal(record: &FixRecord) -> Option<&'static str> {
         Some("only a proven fix can be saved as a runbook")
     } else if record.proposal.target != record.incident.problem {
         Some("a runbook changes the object of its incident, but this fix has changed another one")
-    } else if !is_open_to_people(&record.proposal) {
+    } else if record.is_revert() || !is_open_to_people(&record.proposal) {
         Some("only the rules can propose this change")
     } else if view::actions(record) != record.proposal.actions {
         Some("the fix contains a credential or a file, which a runbook would store in clear")

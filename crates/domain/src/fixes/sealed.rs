@@ -37,6 +37,7 @@ struct Values {
 pub(super) fn has_values(record: &FixRecord) -> bool {
     let mut alternatives = record.alternatives.iter().flat_map(|proposal| &proposal.actions);
     writes_values(record)
+        || record.is_revert()
         || alternatives.any(|action| action.params.contains_key("value"))
         || stored_actions(record) != record.proposal.actions
 }

@@ -67,7 +67,11 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
         fix.undo = record.undo_text().to_owned();
         fix.warnings.clone_from(&prepared.warnings);
         fix.commands = usable_commands(prepared, &prepared.commands);
-        fix.gitops = prepared.manager.as_ref().map(gitops);
+        fix.gitops = prepared.manager.as_ref().map(|manager| gitops(manager, record));
+        // The lines of files were masked with the whole file, and have another format.
+        for (shown, stored) in (fix.operations.iter_mut().zip(&prepared.operations)).filter(|_| record.is_revert()) {
+            shown.diff.clone_from(&stored.diff);
+        }
     }
     fix
 }
@@ -253,10 +257,12 @@ fn approval(plan: &Plan, caller: &Principal) -> Option<FixApproval> {
     })
 }
 
-fn gitops(manager: &Manager) -> GitOps {
+fn gitops(manager: &Manager, record: &FixRecord) -> GitOps {
+    let commits = record.proposal.revert.iter().flat_map(|revert| &revert.commits);
     GitOps {
         tool: manager.tool.name().into(),
         warning: manager.warning.clone(),
+        reverts: commits.map(|commit| commit.id.clone()).collect(),
         ..GitOps::default()
     }
 }

@@ -108,7 +108,7 @@ pub fn next(plan: &Plan, incident: &Incident<'_>) -> FixRecord {
     };
     if let Some(reason) = withdrawal(plan, &record, incident) {
         record.end(FixState::Withdrawn, reason, now);
-    } else if record.allowed_rights != incident.settings.rights_on(&record.proposal.target) {
+    } else if !record.is_revert() && record.allowed_rights != incident.settings.rights_on(&record.proposal.target) {
         withdraw_outdated(&mut record, "The rights or the mode of Opsdeck have changed.", now);
     } else if record.state != FixState::Suggested {
         decide(&mut record, plan, incident);

@@ -7,7 +7,7 @@ mod legacy;
 mod log;
 
 pub(crate) use self::legacy::parse_resource;
-use super::{changes, graph, recovery};
+use super::{changes, commits, graph, recovery};
 use crate::{
     alerts::stored,
     origin,
@@ -53,8 +53,11 @@ pub fn of(issue: &Issue, insight: Option<&AIInsight>) -> IncidentDiagnosis {
     if origin::is_from_alert(issue) {
         report.cause = stored::text(issue);
     }
+    let in_git = insight.and_then(commits::stored).unwrap_or_default();
     IncidentDiagnosis {
         changes: changes::stored(issue).iter().map(change).collect(),
+        commits: in_git.commits,
+        commit_notice: in_git.notice,
         alerts: stored::alerts(issue),
         alert_count: stored::count(issue),
         gone_since: recovery::recovered_at(issue).map(moment::format).or(report.gone_since),

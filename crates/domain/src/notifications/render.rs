@@ -196,8 +196,9 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
         impact: if is_current { impact(&report) } else { String::new() },
         cause: text(cause.map_or("", String::as_str)),
         evidence: text(if topic.is_over { "" } else { deciding_line(&report) }),
-        changes: (report.changes.iter().take(MAX_CHANGES))
-            .map(|change| text(&change.summary))
+        changes: (report.commits.iter().take(MAX_CHANGES))
+            .map(|commit| text(&commit.summary()))
+            .chain((report.changes.iter().take(MAX_CHANGES)).map(|change| text(&change.summary)))
             .collect(),
         fix: text(&fix.unwrap_or_default()),
         is_fix_applied: applied.is_some(),

@@ -169,9 +169,11 @@ fn root_cause(issue: &Issue, report: &IncidentDiagnosis) -> String {
         .changes
         .iter()
         .map(|change| format!("{CHANGED}{}", describe(issue, change)));
+    let commits = report.commits.iter().map(|commit| format!("\n{}", commit.summary()));
     format!(
-        "{}{}",
+        "{}{}{}",
         cause.unwrap_or("The cause is unknown."),
+        commits.collect::<String>(),
         changes.collect::<String>()
     )
 }

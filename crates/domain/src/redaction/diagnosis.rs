@@ -87,6 +87,8 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     report.events.retain(|event| !is_foreign(event));
     report.log = report.log.filter(|log| scope.contains(&log.namespace));
     report.changes.retain(|change| includes(scope, &change.resource));
+    // The notice names Secrets and repositories of the installation.
+    report.commit_notice = None;
     if let Some(graph) = &mut report.graph {
         graph.series.retain(|series| includes(scope, &series.resource));
     }

@@ -105,6 +105,7 @@ fn only_applied_fix_has_results() {
             actions: Vec::new(),
             reason: String::new(),
             undoes,
+            revert: None,
             suggested_by: None,
         };
         let mut record = FixRecord::new(incident, proposal, noon());

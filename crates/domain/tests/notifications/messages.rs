@@ -53,6 +53,20 @@ fn message_has_the_masked_report() {
 }
 
 #[test]
+fn message_names_commit_with_safe_link() {
+    for (url, shown) in [("https://git.test/1", " https://git.test/1"), ("javascript:x", "")] {
+        let title = "Use postgres://app:hunter2@db";
+        let commit = json!({"id": "1a2b3c4d5e", "author": "Ana", "title": title, "url": url, "time": "", "files": []});
+        let insight = fixtures::insight().annotated(keys::COMMITS, &json!({"commits": [commit]}).to_string());
+        let Subject::Incident(_, facts) = last_message(&mut Case::new(&[Slack]), Some(&insight)).subject else {
+            panic!("not about an incident");
+        };
+        let expected = format!("Commit 1a2b3c4 by Ana: Use postgres://app:***@db{shown}");
+        assert_eq!(facts.changes, [expected]);
+    }
+}
+
+#[test]
 fn impact_has_the_numbers_of_graph() {
     let mut case = Case::new(&[Slack]);
     let series = json!({"resource": case.issue.spec.resource, "signal": "success_ratio", "before": 1, "worst": 0.04});

@@ -54,6 +54,7 @@ fn proposal(origin: Origin, at: Timestamp) -> String {
         actions: Vec::new(),
         reason: String::new(),
         undoes: None,
+        revert: None,
         suggested_by: None,
     };
     json!(FixRecord::new(incident, proposal, at)).to_string()

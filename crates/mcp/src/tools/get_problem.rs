@@ -59,6 +59,8 @@ struct Facts {
     evidence: Vec<String>,
     /// The changes that can explain the problem, most likely first.
     changes: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    commits: Vec<String>,
     pods: Vec<String>,
     events: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -142,6 +144,7 @@ impl From<&IncidentDiagnosis> for Facts {
             signals: first_lines(signals.map(SeriesView::summary), MAX_ITEMS),
             evidence: first_lines(evidence, MAX_ITEMS),
             changes: first_lines(diagnosis.changes.iter().map(change), MAX_ITEMS),
+            commits: first_lines(diagnosis.commits.iter().map(|commit| commit.summary()), MAX_ITEMS),
             pods: first_lines(diagnosis.pods.iter().map(pod), MAX_ITEMS),
             events: first_lines(diagnosis.events.iter().map(event), MAX_ITEMS),
             alerts: first_lines(alerts, MAX_ITEMS),

@@ -12,10 +12,13 @@ use opsdeck_api::{
 
 const MAX_LINE_BYTES: usize = 600;
 const MAX_LOG_BYTES: usize = 4500;
+/// Leaves room for the changes of fields.
+const MAX_COMMITS: usize = 3;
 
 pub(super) fn incident(facts: &Facts) -> String {
     let diagnosis = &facts.diagnosis;
-    let changes = diagnosis.changes.iter().map(change);
+    let commits = diagnosis.commits.iter().take(MAX_COMMITS).map(|it| it.summary());
+    let changes = commits.chain(diagnosis.changes.iter().map(change));
     let is_in_log = |fact: &&IncidentEvidence| is_in_log(&fact.text, diagnosis.log.as_ref());
     let evidence = diagnosis.evidence.iter().filter(|fact| !is_in_log(fact));
     let evidence = evidence.map(|fact| format!("{}: {}", fact.source, fact.text));

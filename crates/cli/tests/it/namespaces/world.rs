@@ -176,6 +176,7 @@ impl World {
                     actions: vec![action(kind.clone(), &[])],
                     reason: format!("{namespace} needs {name}."),
                     undoes: None,
+                    revert: None,
                     suggested_by: None,
                 };
                 let address = Address {

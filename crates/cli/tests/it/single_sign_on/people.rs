@@ -213,6 +213,7 @@ async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) 
         actions: Vec::new(),
         reason: "It hangs.".into(),
         undoes: None,
+        revert: None,
         suggested_by,
     };
     let address = Address {

@@ -242,6 +242,7 @@ impl World {
                     actions: vec![action(ActionType::RestartDeployment, &[])],
                     reason: "It hangs.".into(),
                     undoes: None,
+                    revert: None,
                     suggested_by: None,
                 },
             };

@@ -3,6 +3,7 @@
 use super::{Done, Term};
 use crate::{
     notifications::key_of,
+    remediation::{COMMITS_TIMEOUT, awaits_commits},
     runtime::{Failure, IncidentKey, Next, incident_address},
 };
 use futures_util::FutureExt as _;
@@ -130,8 +131,12 @@ impl Term<'_> {
             self.memories.remove(&key);
             return Some(Ok(None));
         };
-        if outbox::awaits_report(&issue, snapshot.insight_of(&issue).is_some()) {
-            let deadline = *memory.report_deadline.get_or_insert(later(now, REPORT_TIMEOUT));
+        let awaits_commits = awaits_commits(&issue, self.git_secrets, snapshot);
+        if outbox::awaits_report(&issue, snapshot.insight_of(&issue).is_some() && !awaits_commits) {
+            let mut deadline = *memory.report_deadline.get_or_insert(later(now, REPORT_TIMEOUT));
+            if awaits_commits {
+                deadline = later(deadline, COMMITS_TIMEOUT - REPORT_TIMEOUT);
+            }
             if now < deadline {
                 return Some(Ok(Some(deadline)));
             }

@@ -1,7 +1,7 @@
 //! Fixes of objects that come from Git: a pull request, or a patch to download.
 
 use super::{FixError, Workflow};
-use crate::remediation::merge::{connect, registration_for};
+use crate::remediation::{changesets::GitFix, access::Access};
 use jiff::Timestamp;
 use opsdeck_api::fix::GitOps;
 use opsdeck_cluster::executor::FixCluster as _;
@@ -14,14 +14,15 @@ use opsdeck_domain::{
     incidents::report,
 };
 use opsdeck_gitops::{
-    Error as GitError, description::Description, differences::in_git, patch::Patch, registration::Registration,
+    Error as GitError, commits::Changeset, description::Description, differences::in_git, patch::Patch,
 };
-use opsdeck_remediation::{Operation, PreparedFix};
+use opsdeck_remediation::{DiffLine, Operation, PreparedFix};
 use opsdeck_resources::{Issue, Typed as _};
-use opsdeck_store::source::kubernetes::operator_namespace;
+use opsdeck_store::{catalog::Snapshot, source::kubernetes::operator_namespace};
 
 const NO_CLUSTER: &str = "This server changes no cluster.";
 const NO_REPOSITORY: &str = "No usable repository is registered for this object. Ask an admin of the cluster.";
+const ONLY_IN_GIT: &str = "a revert changes files, so it has no patch; open its pull request";
 const HAS_CREDENTIAL: &str = "the patch would contain a credential; make the change by hand";
 
 impl Workflow<'_> {
@@ -31,7 +32,13 @@ impl Workflow<'_> {
             return Ok(plan);
         }
         self.store.try_refresh().await;
-        let opened = self.open(&plan, self.registration(&plan)?).await;
+        self.check(&plan)?;
+        let fix = prepared(&plan.record)?;
+        let opened = self.open(&plan, fix).await.map_err(|error| match error {
+            // A refusal can quote the values of the fix.
+            GitError::Refused(reason) => GitError::Refused(fix.credentials.mask(&reason)),
+            error => error,
+        });
         let rule = |plan: &Plan, now| {
             let mut record = FixRecord::clone(&plan.record);
             match opened.clone() {
@@ -50,6 +57,9 @@ impl Workflow<'_> {
 
     /// Returns the name and the text of the patch file.
     pub async fn patch(&self, plan: &Plan) -> Result<(String, String), FixError> {
+        if plan.record.is_revert() {
+            return Err(FixError::NotPossible(ONLY_IN_GIT.into()));
+        }
         let fix = prepared(&plan.record).and_then(in_git)?;
         let patch = Patch::of(&fix)?;
         let content = match (patch.strategic(), self.executor) {
@@ -72,15 +82,18 @@ impl Workflow<'_> {
         let record = &plan.record;
         gitops.pull_request_url = record.pull_request.as_ref().map(|opened| opened.url.clone());
         if record.is_waiting() {
-            let obstacle = self.registration(plan).err().map(|error| error.to_string());
+            let obstacle = self.check(plan).err().map(|error| error.to_string());
             gitops.can_open_pull_request = obstacle.is_none();
             gitops.pull_request_refusal = obstacle.or_else(|| record.pull_request_refusal.clone());
         }
     }
 
-    /// Returns the repository for a fix, unless something prevents a pull request.
-    fn registration(&self, plan: &Plan) -> Result<Registration, GitError> {
-        let fix = prepared(&plan.record).and_then(in_git)?;
+    /// Fails if something prevents a pull request, as far as that is known without a request.
+    fn check(&self, plan: &Plan) -> Result<(), GitError> {
+        let fix = prepared(&plan.record)?;
+        if !plan.record.is_revert() {
+            in_git(fix)?;
+        }
         let freezes = self.store.control().unwrap_or_default().freezes;
         let obstacle = pull_request::refusal(plan)
             .map(str::to_owned)
@@ -89,55 +102,69 @@ impl Workflow<'_> {
             return Err(GitError::Refused(obstacle));
         }
         // The registration is in the namespace of Opsdeck, which only some callers may see.
-        let found = registration_for(&fix.target, &self.catalog.snapshot());
+        let found = self.git_access(fix, &self.catalog.snapshot()).check();
         match self.scope.contains(&operator_namespace()) {
             true => found,
             false => found.map_err(|_| GitError::Refused(NO_REPOSITORY.into())),
         }
     }
 
-    async fn open(&self, plan: &Plan, registration: Registration) -> Result<PullRequest, GitError> {
-        let executor = self.executor.ok_or_else(|| GitError::Refused(NO_CLUSTER.into()))?;
-        let (fix, url) = (prepared(&plan.record)?, registration.url.to_string());
-        let description = self.description(plan, fix)?;
-        let repository = connect(registration, executor).await?;
-        match repository.propose(fix, &pull_request::branch(plan), &description).await {
-            Ok(opened) => Ok(PullRequest {
-                repository: url,
+    fn git_access<'a>(&'a self, fix: &'a PreparedFix, snapshot: &'a Snapshot) -> Access<'a> {
+        Access { target: &fix.target, secrets: &self.store.settings.git_secrets, snapshot }
+    }
+
+    async fn open(&self, plan: &Plan, fix: &PreparedFix) -> Result<PullRequest, GitError> {
+        let snapshot = self.catalog.snapshot();
+        let change = GitFix {
+            fix,
+            revert: plan.record.proposal.revert.as_ref(),
+            cluster: self.executor.ok_or_else(|| GitError::Refused(NO_CLUSTER.into()))?,
+            access: self.git_access(fix, &snapshot),
+        };
+        let commit = change.plan().await?;
+        let (branch, description) = (pull_request::branch(plan), self.description(plan, fix, &commit.changeset));
+        let opened = (commit.repository).propose(&commit.parent, &commit.changeset.files, &branch, &description);
+        let opened = opened.await?;
+Ok(PullRequest {
+                repository: commit.repository.registration().url.to_string(),
                 number: opened.number,
                 url: opened.url,
                 opened_at: Timestamp::now(),
                 merged_at: None,
-            }),
-            // A refusal can quote the values of the fix.
-            Err(GitError::Refused(reason)) => Err(GitError::Refused(fix.credentials.mask(&reason))),
-            Err(error) => Err(error),
-        }
+synced_at: None,
+            })
     }
 
-    fn description(&self, plan: &Plan, fix: &PreparedFix) -> Result<Description, GitError> {
+    fn description(&self, plan: &Plan, fix: &PreparedFix, changeset: &Changeset) -> Description {
         let (snapshot, namespace, name) = (self.snapshot(), plan.object.namespace(), &plan.record.incident.name);
         let issue = snapshot.get::<Issue>(namespace, name);
         let insight = issue.and_then(|issue| snapshot.insight_of(issue));
         let report = insight.map(report::stored).unwrap_or_default();
         let summary = issue.map_or("", |issue| &issue.spec.description);
-        let cause = [summary, &report.cause, &plan.record.proposal.reason].join("\n");
+        let (reason, commits) = match &plan.record.proposal.revert {
+            Some(revert) => ("", revert.commits.as_slice()),
+            None => (plan.record.proposal.reason.as_str(), &[][..]),
+        };
+        let cause = [summary, &report.cause, reason].join("\n");
         let evidence = report
             .evidence
             .iter()
             .map(|fact| format!("{}: {}", fact.source, fact.text));
-        let committed = in_git(fix)?.operations;
+        let committed = in_git(fix).unwrap_or_else(|_| fix.clone()).operations;
         let is_committed = |operation: &&Operation| committed.iter().any(|other| other.title == operation.title);
         let remaining = fix.operations.iter().filter(|operation| !is_committed(operation));
-        Ok(Description {
+        let line = |line: &DiffLine| format!("{}{}", view::sign(line.change), fix.credentials.mask(&line.text));
+        Description {
             title: view::masked(&fix.title),
             incident: format!("{namespace}/{name}"),
             requested_by: self.caller.name.clone(),
             cause: fix.credentials.mask(cause.trim()),
             evidence: evidence.map(|fact| fix.credentials.mask(&fact)).collect(),
-            diff: committed.iter().flat_map(|operation| diff(fix, operation)).collect(),
+            commits: commits.iter().map(|commit| commit.summary()).collect(),
+            warnings: changeset.warnings.iter().map(|text| fix.credentials.mask(text)).collect(),
+            diff: changeset.diff.iter().map(line).collect(),
             remaining_steps: remaining.map(|operation| view::masked(&operation.title)).collect(),
-        })
+        }
     }
 }
 
@@ -154,10 +181,4 @@ fn prepared(record: &FixRecord) -> Result<&PreparedFix, GitError> {
     record
         .fix()
         .ok_or_else(|| GitError::Refused("This fix has no change, because its dry run has not succeeded.".into()))
-}
-
-fn diff(fix: &PreparedFix, operation: &Operation) -> Vec<String> {
-    let lines = view::masked_diff(&operation.diff, &fix.credentials).into_iter();
-    let lines = lines.map(|line| format!("{}{}", view::sign(line.change), line.text));
-    [format!(" # {}", operation.object)].into_iter().chain(lines).collect()
 }

@@ -1,0 +1,187 @@
+//! Names the commits of an incident, and offers their revert.
+//!
+//! The search runs in a task, so that a slow Git server delays neither a vote nor a proof.
+
+mod clues;
+mod search;
+
+use super::{
+    access::has_credentials,
+    reconcile::{Interruption, Worker, next_plan},
+};
+use futures_util::FutureExt as _;
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_cluster::executor::FixCluster;
+use opsdeck_domain::{
+    fixes::{incident::Incident, revert::RevertOffer},
+    incidents::{
+        commits::{self, CommitRecord},
+        report,
+        status::{is_open, outage},
+    },
+    object::is_managed,
+};
+use opsdeck_gitops::Error;
+use opsdeck_resources::{AIInsight, Address, Issue, Typed as _};
+use opsdeck_store::{catalog::Snapshot, lock};
+use search::Question;
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::{sync::Semaphore, task::JoinHandle, time::timeout};
+
+/// The first message and the direct fix wait at most this long for the commits.
+pub(crate) const COMMITS_TIMEOUT: SignedDuration = SignedDuration::from_secs(5);
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const MAX_RUNNING: usize = 4;
+/// The owner can record its sync after the start of the problem, so a search without a result is
+/// repeated after each of these seconds. After errors, the last delay applies without an end.
+const RETRY_SECONDS: [i64; 4] = [3, 10, 30, 300];
+
+type Outcome = Result<Option<RevertOffer>, Error>;
+
+/// The searches of the open incidents that have no commits yet.
+pub(super) struct Searches {
+    cluster: Arc<dyn FixCluster>,
+    permits: Arc<Semaphore>,
+    by_incident: Mutex<BTreeMap<Address, Search>>,
+}
+
+#[derive(Default)]
+struct Search {
+    onset: Timestamp,
+    created_at: Timestamp,
+    attempts: usize,
+    next_at: Option<Timestamp>,
+    task: Option<JoinHandle<Outcome>>,
+    outcome: Option<Outcome>,
+}
+
+/// Returns whether the first search for a new incident is still to end.
+pub(crate) fn awaits_commits(issue: &Issue, secrets: &[String], snapshot: &Snapshot) -> bool {
+    let insight = searchable_insight(issue, secrets, snapshot);
+    insight.is_some_and(|insight| commits::stored(insight).is_none())
+}
+
+fn searchable_insight<'a>(issue: &Issue, secrets: &[String], snapshot: &'a Snapshot) -> Option<&'a AIInsight> {
+    let is_own = issue.spec.resource.namespace == issue.namespace() && is_managed(issue);
+    (snapshot.insight_of(issue)).filter(|_| is_own && is_open(issue) && has_credentials(secrets, snapshot))
+}
+
+// === impl Worker ===
+
+impl Worker<'_> {
+    /// Starts the search of an incident, or stores its result.
+    pub(super) async fn name_commits(
+        &self,
+        key: &Address,
+        incident: &Incident<'_>,
+        snapshot: &Arc<Snapshot>,
+    ) -> Result<(), Interruption> {
+        // A relapse during a proof would blame the merge.
+        let is_in_git = (incident.plans()).any(|plan| plan.record.pull_request.is_some() && !plan.record.has_ended());
+        let unexplained = incident.issue.filter(|_| !is_in_git).and_then(|issue| {
+            let (insight, outage) = (searchable_insight(issue, &incident.settings.git_secrets, snapshot)?, outage(issue));
+            let onset = outage.relapsed_at().unwrap_or(outage.began_at);
+            let stored = commits::stored(insight).unwrap_or_default();
+            let is_explained = stored.onset == Some(onset) && !stored.commits.is_empty();
+            (!is_explained).then_some((issue, insight, onset))
+        });
+        let Some((issue, insight, onset)) = unexplained else {
+            lock(&self.searches.by_incident).remove(key);
+            return Ok(());
+        };
+        let question = || Question::new(issue, report::of(issue, Some(insight)), incident, onset, snapshot.clone());
+        let Some(outcome) = self.searches.poll(key, onset, incident.now, question) else {
+            return Ok(());
+        };
+        let (notice, offer) = (outcome.as_ref().err().map(Error::to_string), outcome.ok().flatten());
+        // The plan comes first, because stored commits end the search.
+        if let Some(record) = offer.as_ref().and_then(|offer| incident.offer_revert(offer)) {
+            let (address, attempt) = (next_plan(incident, snapshot), incident.attempts() + 1);
+            self.store.create(&self.context.writer, address, attempt, record).await?;
+            return Err(Interruption::Contended);
+        }
+        let record = CommitRecord {
+            onset: Some(onset),
+            commits: offer.map(|offer| offer.revert.commits).unwrap_or_default(),
+            notice,
+        };
+        self.write_all(commits::write(insight, record)).await
+    }
+}
+
+// === impl Searches ===
+
+impl Searches {
+    pub(super) fn new(cluster: Arc<dyn FixCluster>) -> Self {
+        Self {
+            cluster,
+            permits: Arc::new(Semaphore::new(MAX_RUNNING)),
+            by_incident: Mutex::default(),
+        }
+    }
+
+    /// Returns whether the direct fix waits, so that a revert is the first offer.
+    pub(super) fn holds_back(&self, key: &Address, now: Timestamp) -> bool {
+        let is_new = |search: &Search| search.outcome.is_none() && now.duration_since(search.created_at) < COMMITS_TIMEOUT;
+        lock(&self.by_incident).get(key).is_some_and(is_new)
+    }
+
+    /// Returns the time until the search of an incident needs the next round.
+    pub(super) fn delay(&self, key: &Address, now: Timestamp) -> Option<Duration> {
+        let next_at = lock(&self.by_incident).get(key)?.next_at?;
+        Some(POLL_INTERVAL.max(next_at.duration_since(now).try_into().unwrap_or_default()))
+    }
+
+    /// Returns the latest outcome, and starts an attempt if one is due.
+    fn poll(
+        &self,
+        key: &Address,
+        onset: Timestamp,
+        now: Timestamp,
+        question: impl FnOnce() -> Question,
+    ) -> Option<Outcome> {
+        let mut all = lock(&self.by_incident);
+        let search = all.entry(key.clone()).or_default();
+        if search.onset != onset {
+            *search = Search::default();
+            (search.onset, search.created_at, search.next_at) = (onset, now, Some(now));
+        }
+        if let Some(result) = search.task.as_mut().and_then(|task| task.now_or_never()) {
+            let failed = |_| Err(Error::Unavailable("The search for commits has failed.".into()));
+            search.finish(result.unwrap_or_else(failed), now);
+        } else if search.task.is_none() && search.next_at.is_some_and(|at| at <= now) {
+            let (question, cluster, permits) = (question(), self.cluster.clone(), self.permits.clone());
+            search.task = Some(tokio::spawn(async move {
+                let _permit = permits.acquire().await;
+                let answer = timeout(SEARCH_TIMEOUT, question.answer(&*cluster)).await;
+                answer.unwrap_or_else(|_| Err(Error::Unavailable("The Git server responds too slowly.".into())))
+            }));
+        }
+        search.outcome.clone()
+    }
+}
+
+// === impl Search ===
+
+impl Search {
+    fn finish(&mut self, outcome: Outcome, now: Timestamp) {
+        let seconds = match &outcome {
+            Ok(Some(_)) => None,
+            Ok(None) => RETRY_SECONDS.get(self.attempts),
+            Err(_) => RETRY_SECONDS.get(self.attempts).or(RETRY_SECONDS.last()),
+        };
+        self.next_at = seconds.map(|seconds| now + SignedDuration::from_secs(*seconds));
+        (self.attempts, self.task, self.outcome) = (self.attempts + 1, None, Some(outcome));
+    }
+}
+
+impl Drop for Search {
+    fn drop(&mut self) {
+        self.task.iter().for_each(JoinHandle::abort);
+    }
+}

@@ -1,0 +1,64 @@
+//! Collects the facts of the cluster that tell which revision was the last good one.
+
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::diagnosis::{IncidentChange, IncidentDiagnosis};
+use opsdeck_diagnosis::Cause;
+use opsdeck_domain::{incidents::report::deciding_line, origin};
+use opsdeck_gitops::commits::suspects::Clues;
+use opsdeck_remediation::{Query, Selector};
+use opsdeck_resources::Issue;
+use serde_json::Value;
+
+/// A pod that ran for this long before the problem has worked.
+const STABLE_TIME: SignedDuration = SignedDuration::from_mins(15);
+const OWNER_MANAGERS: [&str; 3] = ["argocd", "kustomize-controller", "helm-controller"];
+
+pub(super) fn of_report(issue: &Issue, report: &IncidentDiagnosis, onset: Timestamp) -> Clues {
+    let is_from_git = |change: &&IncidentChange| {
+        (change.manager.as_ref()).is_none_or(|name| OWNER_MANAGERS.iter().any(|owner| name.starts_with(owner)))
+    };
+    let only_starts_pods = |change: &IncidentChange| change.field.contains("restartedAt") || change.field == "spec.replicas";
+    let (from_git, by_hand): (Vec<_>, Vec<_>) = (report.changes.iter().filter(|it| !only_starts_pods(it))).partition(is_from_git);
+    let values = from_git.iter().map(|it| (it.from.clone().unwrap_or_default(), it.to.clone().unwrap_or_default()));
+    let is_limit = origin::cause(issue) == Some(Cause::OutOfMemory.name()) && !from_git.is_empty();
+    let is_scheduled = report.pods.is_empty() || report.pods.iter().all(|pod| pod.node.is_some());
+    Clues {
+        onset,
+        values: values.collect(),
+        is_changed_by_hand: !by_hand.is_empty(),
+        depends_on_config: is_scheduled && !is_limit && issue.spec.signal_type != Cause::ImageNotFound.signal(),
+        evidence: deciding_line(report).to_owned(),
+        ..Clues::default()
+    }
+}
+
+/// Returns the query for the pods of a workload.
+pub(super) fn pods_of(live: &Value) -> Option<Query> {
+    let labels = live["spec"]["selector"]["matchLabels"].as_object()?.iter();
+    let labels = labels.filter_map(|(name, value)| Some(format!("{name}={}", value.as_str()?)));
+    Some(Query::List {
+        kind: "Pod",
+        namespace: live["metadata"]["namespace"].as_str()?.to_owned(),
+        selector: Selector::Labels(Vec::from_iter(labels).join(",")),
+    })
+}
+
+/// Returns the start of the newest pod that has worked.
+pub(super) fn worked_at(pods: &[Value], onset: Timestamp) -> Option<Timestamp> {
+    let is_healthy = |pod: &Value| {
+        let containers = pod["status"]["containerStatuses"].as_array();
+        containers.is_some_and(|all| all.iter().all(|it| it["ready"] == true && it["restartCount"] == 0))
+    };
+    // If all pods are ready during the problem, readiness proves nothing.
+    let has_failing = !pods.iter().all(is_healthy);
+    let starts = pods.iter().filter_map(|pod| {
+        let start = created_at(pod).filter(|start| *start < onset)?;
+        let has_lasted = onset.duration_since(start) >= STABLE_TIME;
+        (has_lasted || (has_failing && is_healthy(pod))).then_some(start)
+    });
+    starts.max()
+}
+
+pub(super) fn created_at(object: &Value) -> Option<Timestamp> {
+    object["metadata"]["creationTimestamp"].as_str()?.parse().ok()
+}

@@ -1,0 +1,165 @@
+//! One search for the commits of an incident, in the cluster and in Git.
+
+use super::{Outcome, clues};
+use crate::{
+    remediation::{
+        changesets::{branch_head, within_paths},
+        access::Access,
+    },
+    sources,
+};
+use jiff::Timestamp;
+use opsdeck_api::diagnosis::{IncidentCommit, IncidentDiagnosis};
+use opsdeck_cluster::executor::FixCluster;
+use opsdeck_diagnosis::ResourceRef;
+use opsdeck_domain::{
+    fixes::{
+        IncidentRef,
+        incident::Incident,
+        revert::{Revert, RevertOffer},
+        view::masked,
+    },
+    text::{printable, shorten},
+};
+use opsdeck_gitops::{
+    Error,
+    commits::{Commit, Reader, suspects::Clues},
+    sources::{Checkout, Sources},
+};
+use opsdeck_remediation::{ObjectRef, manager};
+use opsdeck_resources::{Issue, Typed as _, moment};
+use opsdeck_store::catalog::Snapshot;
+use std::sync::Arc;
+
+const MAX_FILES: usize = 10;
+const MAX_LINE_CHARS: usize = 200;
+
+pub(super) struct Question {
+    /// The objects whose sources can have the cause, likeliest first.
+    targets: Vec<ResourceRef>,
+    clues: Clues,
+    secrets: Vec<String>,
+    snapshot: Arc<Snapshot>,
+}
+
+impl Question {
+    pub(super) fn new(
+        issue: &Issue,
+        report: IncidentDiagnosis,
+        incident: &Incident<'_>,
+        onset: Timestamp,
+        snapshot: Arc<Snapshot>,
+    ) -> Self {
+        let clues = clues::of_report(issue, &report, onset);
+        // Only the finding has the API group.
+        let problem = incident.finding().map_or(IncidentRef::of(issue).problem, |it| it.resource.clone());
+        let changed = report.changes.into_iter().next().map(|change| change.resource);
+        let [changed, affected] = [changed, report.affected.into_iter().next()]
+            .map(|other| other.map(|it| ResourceRef::new(&it.kind, &it.namespace, &it.name)));
+        let mut targets = Vec::from_iter([changed, Some(problem), affected].into_iter().flatten());
+        // A tenant can write the report. The sources of a workload include its ConfigMaps.
+        targets.retain(|it| it.namespace == issue.namespace() && !matches!(it.kind.as_str(), "ConfigMap" | "Secret"));
+        targets.dedup();
+        Self { targets, clues, secrets: incident.settings.git_secrets.clone(), snapshot }
+    }
+
+    pub(super) async fn answer(self, cluster: &dyn FixCluster) -> Outcome {
+        let mut outcome = Ok(None);
+        for target in &self.targets {
+            match self.in_sources_of(target, cluster).await {
+                Ok(Some(offer)) => return Ok(Some(offer)),
+                other => outcome = outcome.and(other),
+            }
+        }
+        outcome
+    }
+
+    async fn in_sources_of(&self, target: &ResourceRef, cluster: &dyn FixCluster) -> Outcome {
+        let mut object = ObjectRef::new(&target.kind, &target.namespace, &target.name);
+        if !target.group.is_empty() && object.api_version.is_empty() {
+            object.api_version = format!("{}/{}", target.group, ObjectRef::ANY_VERSION);
+        }
+        let Some(sources) = sources::read(cluster, &object).await? else {
+            return Ok(None);
+        };
+        let live = cluster.read(&object).await;
+        let live = live.map_err(|error| Error::Unavailable(error.to_string()))?.unwrap_or_default();
+        let mut clues = self.clues.clone();
+        clues.created_at = clues::created_at(&live);
+        if let Some(query) = clues::pods_of(&live) {
+            let pods = cluster.query(&query).await.unwrap_or_default();
+            clues.worked_at = clues::worked_at(&pods, clues.onset);
+        }
+        let (mut offers, mut refusal) = (Vec::new(), None);
+        for checkout in sources.checkouts() {
+            match self.in_checkout(target, &sources, checkout, &clues, cluster).await {
+                Ok(offer) => offers.extend(offer),
+                Err(error @ Error::Refused(_)) => refusal = refusal.or(Some(error)),
+                Err(error) => return Err(error),
+            }
+        }
+        let best = offers.into_iter().max_by_key(|(has_values, offer)| {
+            let time = offer.revert.commits.first().map(|commit| commit.time.clone());
+            (*has_values, time)
+        });
+        let manager = manager::of(&live["metadata"]);
+        match best {
+            Some((_, offer)) => Ok(Some(RevertOffer { manager, ..offer })),
+            None => refusal.map_or(Ok(None), Err),
+        }
+    }
+
+    /// Also returns whether the commits have the values that the diagnosis blames.
+    async fn in_checkout(
+        &self,
+        target: &ResourceRef,
+        sources: &Sources,
+        checkout: &Checkout,
+        clues: &Clues,
+        cluster: &dyn FixCluster,
+    ) -> Result<Option<(bool, RevertOffer)>, Error> {
+        let access = Access { target, secrets: &self.secrets, snapshot: &self.snapshot };
+        let repository = access.open(checkout, cluster).await?;
+        let mut reader = Reader::new(&repository, sources, checkout);
+        let blame = reader.blame(clues).await?;
+        if blame.commits.is_empty() {
+            return Ok(None);
+        }
+        let trial = match branch_head(&repository, checkout).await {
+            Ok(head) => reader.revert(&blame.ranges, &head).await,
+            Err(error) => Err(error),
+        };
+        let (warnings, refusal) = match trial.and_then(|changeset| within_paths(changeset, repository.registration())) {
+            Ok(changeset) => (changeset.warnings, None),
+            Err(Error::Refused(reason)) => (Vec::new(), Some(reason)),
+            Err(error) => return Err(error),
+        };
+        let offer = RevertOffer {
+            revert: Revert {
+                repository: checkout.url.clone(),
+                ranges: blame.ranges,
+                commits: blame.commits.into_iter().map(shown).collect(),
+            },
+            target: target.clone(),
+            object: sources.object.clone(),
+            manager: None,
+            diff: blame.diff,
+            warnings,
+            refusal,
+        };
+        Ok(Some((blame.has_values, offer)))
+    }
+}
+
+fn shown((commit, mut files): (Commit, Vec<String>)) -> IncidentCommit {
+    let line = |text: &str| shorten(&masked(&printable(text)), MAX_LINE_CHARS);
+    files.truncate(MAX_FILES);
+    IncidentCommit {
+        author: line(&commit.author),
+        title: line(&commit.title),
+        time: moment::format(commit.time),
+        id: commit.id,
+        url: commit.url,
+        files,
+    }
+}

@@ -1,0 +1,105 @@
+//! The fix that reverts commits. It runs only as a pull request, and waits beside a direct fix.
+
+use super::{
+    Execution, FixRecord, FixState, IncidentRef, Origin, Proposed, StepKind, incident::Incident, pull_request,
+};
+use jiff::Timestamp;
+use opsdeck_api::diagnosis::IncidentCommit;
+use opsdeck_diagnosis::ResourceRef;
+use opsdeck_remediation::{Check, DiffLine, Manager, ObjectRef, Operation, PreparedFix};
+use serde::{Deserialize, Serialize};
+
+const ONLY_IN_GIT: &str = "Nothing changes until the pull request is opened and merged.";
+const MAX_TITLE_COMMITS: usize = 3;
+
+/// Identifies the change to revert. The files are read again for the pull request.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Revert {
+    /// The URL of the repository, as the owner of the object names it.
+    pub repository: String,
+    /// Pairs of a good and a bad revision, newest first.
+    pub ranges: Vec<(String, String)>,
+    /// The commits of the ranges that concern the object, newest first.
+    pub commits: Vec<IncidentCommit>,
+}
+
+/// A revert with the facts for its card.
+#[derive(Clone, Debug, Default)]
+pub struct RevertOffer {
+    pub revert: Revert,
+    pub target: ResourceRef,
+    pub object: ObjectRef,
+    pub manager: Option<Manager>,
+    /// Empty if there is nothing to go back to.
+    pub diff: Vec<DiffLine>,
+    pub warnings: Vec<String>,
+    /// Tells why the branch does not take the revert at present.
+    pub refusal: Option<String>,
+}
+
+impl FixRecord {
+    pub fn is_revert(&self) -> bool {
+        self.proposal.revert.is_some()
+    }
+}
+
+impl Incident<'_> {
+    /// Returns the record of a revert, unless it is open already or was turned down.
+    pub fn offer_revert(&self, offer: &RevertOffer) -> Option<FixRecord> {
+        let reason = Vec::from_iter(offer.revert.commits.iter().map(IncidentCommit::summary)).join("\n");
+        let proposal = Proposed {
+            revert: Some(offer.revert.clone()),
+            ..Proposed::new(Origin::Rules, offer.target.clone(), Vec::new(), reason)
+        };
+        let is_merged = (self.plans()).any(|plan| plan.record.is_attempt() && plan.record.proposal.is_same(&proposal));
+        if offer.diff.is_empty() || is_merged || !self.is_in_scope(&proposal) || self.is_ruled_out(&proposal) {
+            return None;
+        }
+        let mut record = FixRecord::new(IncidentRef::of(self.issue?), proposal, self.now);
+        record.change = Some(Execution::new(prepared(offer.clone())));
+        record.pull_request_refusal.clone_from(&offer.refusal);
+        Some(record)
+    }
+}
+
+/// Returns the record that follows the creation of its plan. A revert has no dry run.
+pub fn suggested(record: &FixRecord, now: Timestamp) -> FixRecord {
+    let mut record = record.clone();
+    record.log(StepKind::Proposed, record.title(), now);
+    record.set_state(FixState::Suggested, ONLY_IN_GIT);
+    record
+}
+
+/// The one operation writes no field. It has the diff, and the check for the proof.
+fn prepared(offer: RevertOffer) -> PreparedFix {
+    let (object, commits) = (offer.object, &offer.revert.commits);
+    let commits = match commits.len() {
+        ..=MAX_TITLE_COMMITS => Vec::from_iter(commits.iter().map(IncidentCommit::short_id)).join(", "),
+        count => format!("{count} commits"),
+    };
+    let title = format!("Revert {commits} for {object}");
+    let check = match object.kind.as_str() {
+        "Deployment" | "StatefulSet" | "DaemonSet" => Check::Rollout,
+        _ => Check::Written,
+    };
+    PreparedFix {
+        title: title.clone(),
+        target: offer.target,
+        operations: vec![Operation {
+            title,
+            object,
+            diff: offer.diff,
+            check,
+            ..Operation::default()
+        }],
+        success: vec!["The merge is synced.".into()],
+        undo: pull_request::UNDO.into(),
+        // The warning is about direct changes.
+        manager: offer.manager.map(|manager| Manager {
+            warning: String::new(),
+            ..manager
+        }),
+        warnings: offer.warnings,
+        ..PreparedFix::default()
+    }
+}

@@ -1,0 +1,61 @@
+//! The commits that led to an incident. They are stored with its AIInsight, for display only.
+
+use crate::{
+    object::conditional,
+    stored::{RecordKind, keys},
+    text::{clean, shorten},
+};
+use jiff::Timestamp;
+use opsdeck_api::diagnosis::IncidentCommit;
+use opsdeck_resources::{AIInsight, Change, Verb};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+const RECORD: RecordKind<CommitRecord> = RecordKind::new(keys::COMMITS, 1, 32 * 1024);
+const MAX_ITEMS: usize = 10;
+const MAX_LINE_CHARS: usize = 200;
+const MAX_NOTICE_CHARS: usize = 1000;
+
+/// The result of the last search in Git.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default)]
+pub struct CommitRecord {
+    /// The start of the outage, or of the relapse, that the commits explain.
+    pub onset: Option<Timestamp>,
+    /// Newest first.
+    pub commits: Vec<IncidentCommit>,
+    /// Tells why Git could not be read.
+    pub notice: Option<String>,
+}
+
+/// Returns None until a search has ended.
+pub fn stored(insight: &AIInsight) -> Option<CommitRecord> {
+    RECORD.read(insight).ok()?.map(cleaned)
+}
+
+/// Returns the write that stores a result. A result without commits replaces none with commits.
+pub fn write(insight: &AIInsight, record: CommitRecord) -> Option<Change> {
+    let mut record = cleaned(record);
+    if stored(insight).is_some_and(|old| old == record || (record.commits.is_empty() && !old.commits.is_empty())) {
+        return None;
+    }
+    let text = RECORD.write_shrinking(insight, &mut record, |record| record.commits.pop().is_some());
+    let patch = json!({"metadata": {"annotations": {keys::COMMITS: text.ok()?}}});
+    Some(conditional(insight, Verb::Patch(patch)))
+}
+
+/// Authors of commits and tenants can write these texts, and pages show the URL as a link.
+fn cleaned(mut record: CommitRecord) -> CommitRecord {
+    record.commits.truncate(MAX_ITEMS);
+    for commit in &mut record.commits {
+        commit.files.truncate(MAX_ITEMS);
+        for text in (commit.files.iter_mut()).chain([&mut commit.author, &mut commit.title]) {
+            *text = shorten(&clean(text).replace('\n', " "), MAX_LINE_CHARS);
+        }
+        if !commit.url.starts_with("https://") && !commit.url.starts_with("http://") {
+            commit.url.clear();
+        }
+    }
+    record.notice = record.notice.map(|text| shorten(&clean(&text), MAX_NOTICE_CHARS));
+    record
+}

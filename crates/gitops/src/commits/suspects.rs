@@ -1,0 +1,116 @@
+//! Decides which syncs explain a problem. The last one need not: a harmless commit can follow the
+//! bad one, and pods read their configuration only when they start.
+
+use jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeSet;
+
+/// The clocks of nodes and owners differ.
+const TOLERANCE: SignedDuration = SignedDuration::from_secs(5);
+/// The longest usual time from a sync to its problem.
+const MAX_DELAY: SignedDuration = SignedDuration::from_hours(1);
+/// The same for configuration, if no pod tells when the object last started well.
+const MAX_CONFIG_DELAY: SignedDuration = SignedDuration::from_hours(24);
+/// Shorter words occur in a log by chance.
+const MIN_QUOTED_LENGTH: usize = 4;
+
+/// The facts of the cluster about a problem.
+#[derive(Clone, Debug, Default)]
+pub struct Clues {
+    pub onset: Timestamp,
+    pub created_at: Option<Timestamp>,
+    /// The start of the newest pod that has worked.
+    pub worked_at: Option<Timestamp>,
+    /// The old and new values of the fields that the diagnosis blames.
+    pub values: Vec<(String, String)>,
+    /// The diagnosis blames a write that did not come from Git.
+    pub is_changed_by_hand: bool,
+    /// False for problems that no configuration explains, such as a missing image.
+    pub depends_on_config: bool,
+    /// The deciding line of the log, or the deciding event.
+    pub evidence: String,
+}
+
+/// The change of the object's sources from one deployed revision to the next.
+#[derive(Clone, Debug, Default)]
+pub struct Step {
+    pub at: Timestamp,
+    pub removed: String,
+    pub added: String,
+    /// Some lines are outside the manifest of the object itself.
+    pub is_indirect: bool,
+}
+
+/// Returns the positions of the steps to revert. `steps` are newest first.
+pub fn select(steps: &[Step], clues: &Clues) -> BTreeSet<usize> {
+    let age = |step: &Step| clues.onset.duration_since(step.at);
+    let is_untried = |step: &Step| age(step) >= -TOLERANCE && Some(step.at) > clues.worked_at;
+    let untried = || (0..steps.len()).filter(|&index| is_untried(&steps[index]));
+    let config = || untried().filter(|&index| clues.depends_on_config && steps[index].can_be_config());
+
+    let mut selected = BTreeSet::from_iter(clues.values.iter().flat_map(|(from, to)| writers(steps, from, to)));
+    if let Some(quoted) = config().find(|&index| steps[index].is_quoted_in(&clues.evidence)) {
+        // A later commit has only restarted the pods.
+        selected.retain(|&other| other > quoted);
+        selected.insert(quoted);
+        return selected;
+    }
+    if selected.is_empty() && clues.is_changed_by_hand {
+        return selected;
+    }
+    selected.extend(config().filter(|_| clues.worked_at.is_some()));
+    if selected.is_empty() {
+        let recent = config().chain(untried()).find(|&index| age(&steps[index]) <= MAX_DELAY);
+        selected.extend(recent.or_else(|| config().find(|&index| age(&steps[index]) <= MAX_CONFIG_DELAY)));
+    }
+    selected
+}
+
+/// Returns the steps that led from one value to another. Compares words, because a file can have
+/// only a part of a value, such as the tag of an image.
+pub(super) fn writers(steps: &[Step], from: &str, to: &str) -> Vec<usize> {
+    let (gone, mut wanted, mut chain) = (only_in(from, to), only_in(to, from), Vec::new());
+    let is_removal = wanted.is_empty();
+    for (index, step) in steps.iter().enumerate() {
+        let (removed, added) = (only_in(&step.removed, &step.added), only_in(&step.added, &step.removed));
+        let is_first = !gone.is_disjoint(&removed);
+        // Without an override, the new value comes from a file that has not changed.
+        if !wanted.is_disjoint(&added) || (is_first && chain.is_empty() && (is_removal || added.is_empty())) {
+            chain.push(index);
+            if is_first {
+                return chain;
+            }
+            wanted = removed;
+        }
+    }
+    chain.truncate(1);
+    chain
+}
+
+impl Step {
+    fn is_quoted_in(&self, evidence: &str) -> bool {
+        let own = only_in(&self.added, &self.removed);
+        let own = if own.is_empty() {
+            only_in(&self.removed, &self.added)
+        } else {
+            own
+        };
+        words(evidence).any(|word| word.len() >= MIN_QUOTED_LENGTH && own.contains(word))
+    }
+
+    fn can_be_config(&self) -> bool {
+        let mut names = (self.removed.lines().chain(self.added.lines())).filter_map(|line| words(line).next());
+        self.is_indirect && names.any(|name| !matches!(name, "replicas" | "replicaCount" | "count"))
+    }
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    let words = text.split(|character: char| !character.is_alphanumeric() && !"._-".contains(character));
+    words
+        .map(|word| word.trim_matches(['.', '-']))
+        .filter(|word| !word.is_empty())
+}
+
+fn only_in<'a>(text: &'a str, other: &str) -> BTreeSet<&'a str> {
+    let other: BTreeSet<_> = words(other).collect();
+    words(text).filter(|word| !other.contains(word)).collect()
+}

@@ -1,0 +1,78 @@
+//! The change of a file as people see it, without credentials.
+
+use crate::lines;
+use opsdeck_masking::{Credentials, MASK, is_sensitive_name, is_sensitive_variable};
+use opsdeck_remediation::{DiffLine, LineChange};
+use serde_json::Value;
+
+const MAX_LINES: usize = 150;
+const MAX_LINE_CHARS: usize = 300;
+
+/// Returns the changed lines below their keys. Other context could show the values of another team.
+pub fn of_file(path: &str, before: &str, after: &str) -> Vec<DiffLine> {
+    let documents = [before, after].map(|text| serde_saphyr::from_multiple::<Value>(text).unwrap_or_default());
+    let credentials = [
+        Credentials::of(documents.iter().flatten()),
+        Credentials::of_files([before, after]),
+    ];
+    let (old, new) = (lines::split(before), lines::split(after));
+    let (mut diff, mut context) = (vec![unchanged(format!("# {path}"))], Vec::new());
+    for (removed, added) in lines::changed(&old, &new).into_iter().take(MAX_LINES) {
+        let (file, first) = match added.is_empty() {
+            true => (&old, removed.start),
+            false => (&new, added.start),
+        };
+        let parents = lines::parents(file, first).into_iter();
+        let parents: Vec<_> = parents.map(|index| masked(file, index, &credentials)).collect();
+        let known = parents.iter().zip(&context).take_while(|(a, b)| a == b).count();
+        diff.extend(parents[known..].iter().cloned().map(unchanged));
+        context = parents;
+        for (change, file, range) in [(LineChange::Removed, &old, removed), (LineChange::Added, &new, added)] {
+            let texts = range.take(MAX_LINES).map(|index| masked(file, index, &credentials));
+            diff.extend(texts.map(|text| DiffLine { change, text }));
+        }
+    }
+    shortened(diff)
+}
+
+/// Cuts a diff so that it fits into the record of a fix.
+pub(crate) fn shortened(mut diff: Vec<DiffLine>) -> Vec<DiffLine> {
+    if diff.len() > MAX_LINES {
+        diff.truncate(MAX_LINES);
+        diff.push(unchanged("…".into()));
+    }
+    diff
+}
+
+fn unchanged(text: String) -> DiffLine {
+    let change = LineChange::Unchanged;
+    DiffLine { change, text }
+}
+
+fn masked(file: &[&str], index: usize, credentials: &[Credentials]) -> String {
+    let line = file[index].trim_end();
+    let (name, value) = setting(line);
+    // The parser sees no variables in templates and inline patches.
+    let hides = |&parent: &usize| match setting(file[parent]) {
+        ("name", variable) => name == "value" && is_sensitive_variable(variable, value),
+        (key, rest) => is_sensitive_name(key) || (rest.starts_with(['|', '>']) && is_sensitive_variable(key, "")),
+    };
+    let is_literal = line.contains(&format!("{name}=")) && is_sensitive_variable(name, value);
+    let text = if lines::parents(file, index).iter().any(hides) {
+        format!("{}{MASK}", &line[..line.len() - line.trim_start().len()])
+    } else if !value.is_empty() && (is_literal || is_sensitive_name(name)) {
+        line.replace(value, MASK)
+    } else {
+        line.to_owned()
+    };
+    let text = credentials.iter().fold(text, |text, known| known.mask(&text));
+    text.chars().take(MAX_LINE_CHARS).collect()
+}
+
+/// Splits `name: value` and `- NAME=value`.
+fn setting(line: &str) -> (&str, &str) {
+    const PUNCTUATION: [char; 3] = [' ', '"', '\''];
+    let content = line.trim().trim_start_matches("- ");
+    let (name, value) = content.split_once([':', '=']).unwrap_or((content, ""));
+    (name.trim_matches(PUNCTUATION), value.trim_matches(PUNCTUATION))
+}

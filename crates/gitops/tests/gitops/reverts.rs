@@ -1,0 +1,269 @@
+//! The choice of the syncs to revert, the revert in shared files, and its diff.
+
+use jiff::Timestamp;
+use opsdeck_gitops::{
+    Error,
+    commits::{
+        Blobs, Commit, History, Reader,
+        suspects::{Clues, Step, select},
+    },
+    diff,
+    edit::Files,
+    revert::{Conflict, Version, changes},
+    sources::{Deployed, Sources, Tree},
+};
+use serde_json::json;
+
+const MANIFESTS: &str = "shop/all.yaml";
+const KUSTOMIZATION: &str = "shop/kustomization.yaml";
+
+fn deployment(name: &str, tag: u8, replicas: u8) -> String {
+    format!(
+        "---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {name}
+spec:
+  replicas: {replicas}
+  template:
+    spec:
+      containers:
+      - name: app
+        image: {name}:{tag}
+"
+    )
+}
+
+/// Returns the sources of the Deployment `web`.
+fn sources() -> Sources {
+    let annotations = json!({"argocd.argoproj.io/tracking-id": "shop:apps/Deployment:shop/web"});
+    let live = json!({
+        "apiVersion": "apps/v1", "kind": "Deployment",
+        "metadata": {"namespace": "shop", "name": "web", "annotations": annotations},
+    });
+    let application = json!({
+        "apiVersion": "argoproj.io/v1alpha1", "kind": "Application",
+        "metadata": {"namespace": "argocd", "name": "shop"},
+        "spec": {
+            "source": {"repoURL": "https://git.example/acme/deploy", "path": "shop"},
+            "destination": {"server": "https://kubernetes.default.svc", "namespace": "shop"},
+        },
+        "status": {"resources": [{"group": "apps", "kind": "Deployment", "namespace": "shop", "name": "web"}]},
+    });
+    Sources::of(&live, &[application]).unwrap().unwrap()
+}
+
+fn version(path: &str, text: &str) -> Version {
+    let sources = sources();
+    let mut files = Files::from([(MANIFESTS.into(), deployment("web", 1, 1) + &deployment("cart", 1, 1))]);
+    files.insert(path.into(), text.into());
+    let tree = Tree::from(files);
+    let feed = sources.feed(sources.checkouts()[0], &tree);
+    Version { tree, feed }
+}
+
+fn revert(path: &str, good: &str, bad: &str, head: &str) -> Result<String, Conflict> {
+    match changes(&version(path, good), &version(path, bad)).first() {
+        Some(change) => change.revert_in(&version(path, head)).map(Option::unwrap),
+        None => Ok(head.into()),
+    }
+}
+
+#[test]
+fn revert_keeps_other_objects_and_commits() {
+    let file = |cart, web, replicas| deployment("cart", cart, 1) + &deployment("web", web, replicas);
+    let later = deployment("mail", 2, 1);
+    let reverted = revert(
+        MANIFESTS,
+        &file(1, 1, 1),
+        &file(2, 2, 1),
+        &(later.clone() + &file(2, 2, 3)),
+    );
+    assert_eq!(reverted, Ok(later + &file(2, 1, 3)));
+}
+
+#[test]
+fn added_and_removed_neighbours_stay_so() {
+    let web = |tag| deployment("web", tag, 1);
+    let both = |tag| deployment("cart", 1, 1) + &web(tag);
+    assert_eq!(revert(MANIFESTS, &web(1), &both(2), &both(2)), Ok(both(1)));
+    assert_eq!(revert(MANIFESTS, &both(1), &web(2), &web(2)), Ok(web(1)));
+    let rewritten = |tag| web(tag) + &deployment("cart", 1, 1);
+    assert_eq!(
+        revert(MANIFESTS, &web(1), &rewritten(2), &rewritten(2)),
+        Ok(rewritten(1))
+    );
+    assert_eq!(revert(MANIFESTS, &rewritten(1), &web(2), &web(2)), Ok(web(1)));
+}
+
+#[test]
+fn new_list_keeps_entries_of_others() {
+    let file = |names: &[&str]| {
+        let entries: String = names
+            .iter()
+            .flat_map(|name| ["- name: ", name, "\n  newTag: v2\n"])
+            .collect();
+        let key = if names.is_empty() { "" } else { "images:\n" };
+        format!("resources:\n- all.yaml\n{key}{entries}")
+    };
+    for (bad, expected) in [
+        (file(&["web"]), file(&[])),
+        (file(&["cart"]), file(&["cart"])),
+        (file(&["web", "cart"]), file(&["cart"])),
+        (file(&["cart", "web"]), file(&["cart"])),
+    ] {
+        assert_eq!(revert(KUSTOMIZATION, &file(&[]), &bad, &bad), Ok(expected));
+    }
+}
+
+#[test]
+fn later_change_of_same_line_conflicts() {
+    let web = |tag| deployment("web", tag, 1);
+    assert_eq!(revert(MANIFESTS, &web(1), &web(2), &web(3)), Err(Conflict));
+    assert_eq!(revert(MANIFESTS, &web(1), &web(2), &web(1)), Ok(web(1)));
+}
+
+#[test]
+fn diff_shows_keys_without_credentials() {
+    let file = |value: &str| {
+        format!(
+            "other: x\npatch: |\n  env:\n  - name: DB_PASSWORD\n    value: a{value}\nliterals:\n- API_TOKEN=b{value}\n- MODE={value}\n"
+        )
+    };
+    let lines = diff::of_file("a.yaml", &file("old"), &file("new"));
+    let lines: Vec<_> = lines.iter().map(|line| line.text.trim()).collect();
+    assert_eq!(
+        lines.join(";"),
+        "# a.yaml;patch: |;env:;- name: DB_PASSWORD;***;***;literals:;- API_TOKEN=***;- API_TOKEN=***;- MODE=old;- MODE=new"
+    );
+}
+
+fn minute(number: i64) -> Timestamp {
+    Timestamp::from_second(number * 60).unwrap()
+}
+
+fn step(at: i64, key: &str, from: &str, to: &str) -> Step {
+    Step {
+        at: minute(at),
+        removed: format!("{key}: {from}\n"),
+        added: format!("{key}: {to}\n"),
+        is_indirect: true,
+    }
+}
+
+fn selected(steps: &[Step], change: impl FnOnce(&mut Clues)) -> Vec<usize> {
+    let mut clues = Clues {
+        onset: minute(600),
+        depends_on_config: true,
+        ..Clues::default()
+    };
+    change(&mut clues);
+    Vec::from_iter(select(steps, &clues))
+}
+
+#[test]
+fn blamed_value_selects_its_syncs() {
+    let steps = [
+        step(600, "replicaCount", "1", "2"),
+        step(599, "tag", "1.5", "1.6"),
+        step(598, "tag", "1.4", "1.5"),
+        step(597, "tag", "1.3", "1.4"),
+    ];
+    let from = |image: &str| selected(&steps, |it| it.values = vec![(image.into(), "web:1.6".into())]);
+    assert_eq!(from("web:1.5"), [1]);
+    assert_eq!(from("web:1.4"), [1, 2]);
+}
+
+#[test]
+fn configuration_is_blamed_at_later_restart() {
+    let steps = [
+        step(700, "LEVEL", "info", "debug"),
+        step(599, "tag", "1.4", "1.5"),
+        step(100, "HOST", "db", "db-typo"),
+        step(50, "POOL", "5", "10"),
+    ];
+    assert_eq!(selected(&steps, |it| it.worked_at = Some(minute(50))), [1, 2]);
+    assert_eq!(selected(&steps, |it| it.evidence = "no host db-typo.".into()), [2]);
+    assert_eq!(selected(&steps[2..], |_| {}), [0]);
+}
+
+#[test]
+fn unrelated_problem_blames_no_sync() {
+    let steps = [step(100, "POOL", "5", "10")];
+    assert!(selected(&steps, |it| it.worked_at = Some(minute(100))).is_empty());
+    assert!(selected(&steps, |it| it.is_changed_by_hand = true).is_empty());
+    assert!(selected(&steps, |it| it.depends_on_config = false).is_empty());
+}
+
+/// The versions of one file. A commit and its blob have their position as id.
+struct Texts(Vec<String>);
+
+impl History for Texts {
+    async fn log(&self, commit: &str, _: &str) -> Result<Vec<Commit>, Error> {
+        let commits = (1..=commit.parse().unwrap()).rev().map(|number: i64| Commit {
+            id: number.to_string(),
+            parents: vec![(number - 1).to_string()],
+            author: "Ana".into(),
+            title: "Release".into(),
+            time: minute(number),
+            ..Commit::default()
+        });
+        Ok(commits.collect())
+    }
+
+    async fn blobs(&self, commit: &str) -> Result<Blobs, Error> {
+        Ok([(MANIFESTS.into(), Some(commit.into()))].into())
+    }
+
+    async fn text(&self, blob: &str) -> Result<Option<String>, Error> {
+        Ok(self.0.get(blob.parse::<usize>().unwrap()).cloned())
+    }
+}
+
+#[tokio::test]
+async fn own_commit_is_found_among_others() {
+    let tags = [(1, 1), (2, 1), (2, 2), (3, 3), (3, 4), (3, 5), (4, 5)];
+    let texts = tags.map(|(web, cart)| deployment("web", web, 1) + &deployment("cart", cart, 1));
+    let (sources, texts) = (sources(), Texts(texts.into()));
+    let clues = Clues {
+        onset: minute(5),
+        values: vec![("web:2".into(), "web:3".into())],
+        ..Clues::default()
+    };
+    for history in [&[0, 1, 4, 5][..], &[]] {
+        let mut checkout = sources.checkouts()[0].clone();
+        checkout.synced = Some("5".into());
+        checkout.history.extend(history.iter().map(|&number: &i64| Deployed {
+            commit: number.to_string(),
+            at: minute(number),
+        }));
+        let mut reader = Reader::new(&texts, &sources, &checkout);
+        let blame = reader.blame(&clues).await.unwrap();
+        assert_eq!(
+            Vec::from_iter(blame.commits.iter().map(|(it, _)| it.id.as_str())),
+            ["3"]
+        );
+        let files = reader.revert(&blame.ranges, "5").await.unwrap().files;
+        assert_eq!(
+            files[MANIFESTS],
+            Some(deployment("web", 2, 1) + &deployment("cart", 5, 1))
+        );
+        assert_eq!(
+            reader.revert(&blame.ranges, "6").await.unwrap_err().to_string(),
+            "The revert conflicts with later changes of shop/all.yaml. Commit 6 by Ana: Release. Edit the file by hand."
+        );
+    }
+}
+
+#[tokio::test]
+async fn reordered_objects_are_refused() {
+    let texts = Texts(vec![
+        deployment("web", 1, 1) + &deployment("cart", 1, 1),
+        deployment("cart", 2, 1) + &deployment("web", 2, 1),
+    ]);
+    let sources = sources();
+    let mut reader = Reader::new(&texts, &sources, sources.checkouts()[0]);
+    let refusal = reader.revert(&[("0".into(), "1".into())], "1").await.unwrap_err();
+    assert!(refusal.to_string().starts_with("Opsdeck cannot separate"), "{refusal}");
+}
