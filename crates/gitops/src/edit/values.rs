@@ -237,7 +237,7 @@ impl Release<'_> {
     fn not_found(&self) -> Miss {
         let unread = self.chart.values.iter().find_map(|values| values.content.clone().err());
         Miss::Differs(unread.unwrap_or_else(|| {
-            "no value of the release sets it for this object under a usual name. Edit the chart or its values by hand".into()
+            "no value of the release sets it for this object under a usual name. Edit the chart by hand".into()
         }))
     }
 }
