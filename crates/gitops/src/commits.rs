@@ -36,6 +36,8 @@ pub trait History: Sync {
     fn text(&self, blob: &str) -> impl Future<Output = Result<Option<String>, Error>> + Send;
 }
 
+/// A commit with its files that concern the object.
+pub type OwnCommit = (Commit, Vec<String>);
 pub type Blobs = BTreeMap<String, Option<String>>;
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -53,8 +55,7 @@ pub struct Commit {
 /// The changes in Git that explain a problem, newest first.
 #[derive(Clone, Debug, Default)]
 pub struct Blame {
-    /// Each commit with its files that concern the object.
-    pub commits: Vec<(Commit, Vec<String>)>,
+    pub commits: Vec<OwnCommit>,
     /// Pairs of a good and a bad revision. Without the sync that has created the object.
     pub ranges: Vec<(String, String)>,
     /// The commits have written values that the diagnosis blames.
@@ -78,6 +79,14 @@ struct Move {
     from: String,
     to: String,
     at: Timestamp,
+}
+
+// === impl Commit ===
+
+impl Commit {
+    fn range(&self) -> Option<(String, String)> {
+        Some((self.parents.first()?.clone(), self.id.clone()))
+    }
 }
 
 // === impl Changeset ===
@@ -119,13 +128,18 @@ impl<H: History> Reader<'_, H> {
         for index in suspects::select(&steps, clues) {
             let (good, bad, changes, is_first) = &details[index];
             let paths = Vec::from_iter(changes.iter().map(|change| change.path.clone()));
-            let commits = self.commits_between(good, bad, &paths).await?;
-            if !is_first && !commits.is_empty() {
-                blame.ranges.push((good.clone(), bad.clone()));
-                let diffs = changes
-                    .iter()
-                    .map(|it| diff::of_file(&it.path, &it.bad, &it.reverted()));
-                blame.diff.extend(diffs.flatten());
+            let all = self.commits_between(good, bad, &paths).await?;
+            let commits = self.without_preparations(&all, clues).await?;
+            let ranges = match commits.len() {
+                count if count == 0 || *is_first => Vec::new(),
+                count if count == all.len() => vec![(good.clone(), bad.clone())],
+                _ => Vec::from_iter(commits.iter().filter_map(|(commit, _)| commit.range())),
+            };
+            for (good, bad) in ranges {
+                for change in self.changes(&good, &bad).await? {
+                    (blame.diff).extend(diff::of_file(&change.path, &change.bad, &change.reverted()));
+                }
+                blame.ranges.push((good, bad));
             }
             blame.commits.extend(commits);
         }
@@ -223,13 +237,25 @@ impl<H: History> Reader<'_, H> {
         Ok(moves)
     }
 
+    /// Drops the commits that only moved a good value. They cause no sync, so they count to the next.
+    async fn without_preparations(&mut self, commits: &[OwnCommit], clues: &Clues) -> Result<Vec<OwnCommit>, Error> {
+        let (mut kept, mut later) = (Vec::new(), Vec::new());
+        for own in commits {
+            let changes = match own.0.range().filter(|_| commits.len() > 1) {
+                Some((parent, id)) => self.changes(&parent, &id).await?,
+                None => Vec::new(),
+            };
+            let step = step(&changes, &self.sources.object.kind, own.0.time);
+            if !step.only_moves_good_value(&later, clues) {
+                kept.push(own.clone());
+            }
+            later.push(step);
+        }
+        Ok(kept)
+    }
+
     /// Returns the commits of a range that changed the object's parts of these files.
-    async fn commits_between(
-        &mut self,
-        from: &str,
-        to: &str,
-        paths: &[String],
-    ) -> Result<Vec<(Commit, Vec<String>)>, Error> {
+    async fn commits_between(&mut self, from: &str, to: &str, paths: &[String]) -> Result<Vec<OwnCommit>, Error> {
         let (known, mut commits) = futures_util::future::try_join(self.log(from, paths), self.log(to, paths)).await?;
         commits.retain(|commit| !known.contains(commit));
         commits.truncate(MAX_COMMITS);

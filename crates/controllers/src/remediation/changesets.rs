@@ -40,7 +40,9 @@ impl GitFix<'_> {
         };
         let object = operations.into_iter().next().unwrap_or_default().object;
         let mut refusal = None;
-        if let Some(sources) = sources::read(self.cluster, &object).await? && (self.revert.is_some() || !self.access.ignores(&sources, self.cluster).await?) {
+        if let Some(sources) = sources::read(self.cluster, &object).await?
+            && (self.revert.is_some() || !self.access.ignores(&sources, self.cluster).await?)
+        {
             let mut checkouts = sources.checkouts();
             checkouts.retain(|checkout| self.revert.is_none_or(|revert| revert.repository == checkout.url));
             for checkout in checkouts {

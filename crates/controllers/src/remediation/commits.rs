@@ -84,7 +84,10 @@ impl Worker<'_> {
         // A relapse during a proof would blame the merge.
         let is_in_git = (incident.plans()).any(|plan| plan.record.pull_request.is_some() && !plan.record.has_ended());
         let unexplained = incident.issue.filter(|_| !is_in_git).and_then(|issue| {
-            let (insight, outage) = (searchable_insight(issue, &incident.settings.git_secrets, snapshot)?, outage(issue));
+            let (insight, outage) = (
+                searchable_insight(issue, &incident.settings.git_secrets, snapshot)?,
+                outage(issue),
+            );
             let onset = outage.relapsed_at().unwrap_or(outage.began_at);
             let stored = commits::stored(insight).unwrap_or_default();
             let is_explained = stored.onset == Some(onset) && !stored.commits.is_empty();
@@ -94,7 +97,15 @@ impl Worker<'_> {
             lock(&self.searches.by_incident).remove(key);
             return Ok(());
         };
-        let question = || Question::new(issue, report::of(issue, Some(insight)), incident, onset, snapshot.clone());
+        let question = || {
+            Question::new(
+                issue,
+                report::of(issue, Some(insight)),
+                incident,
+                onset,
+                snapshot.clone(),
+            )
+        };
         let Some(outcome) = self.searches.poll(key, onset, incident.now, question) else {
             return Ok(());
         };
@@ -102,7 +113,9 @@ impl Worker<'_> {
         // The plan comes first, because stored commits end the search.
         if let Some(record) = offer.as_ref().and_then(|offer| incident.offer_revert(offer)) {
             let (address, attempt) = (next_plan(incident, snapshot), incident.attempts() + 1);
-            self.store.create(&self.context.writer, address, attempt, record).await?;
+            self.store
+                .create(&self.context.writer, address, attempt, record)
+                .await?;
             return Err(Interruption::Contended);
         }
         let record = CommitRecord {
@@ -127,7 +140,8 @@ impl Searches {
 
     /// Returns whether the direct fix waits, so that a revert is the first offer.
     pub(super) fn holds_back(&self, key: &Address, now: Timestamp) -> bool {
-        let is_new = |search: &Search| search.outcome.is_none() && now.duration_since(search.created_at) < COMMITS_TIMEOUT;
+        let is_new =
+            |search: &Search| search.outcome.is_none() && now.duration_since(search.created_at) < COMMITS_TIMEOUT;
         lock(&self.by_incident).get(key).is_some_and(is_new)
     }
 

@@ -87,6 +87,20 @@ pub(super) fn writers(steps: &[Step], from: &str, to: &str) -> Vec<usize> {
 }
 
 impl Step {
+    /// Returns whether all changed values are the good one, which a later step still found in place.
+    pub(super) fn only_moves_good_value(&self, later: &[Self], clues: &Clues) -> bool {
+        clues.values.iter().any(|(from, to)| {
+            let good = only_in(from, to);
+            let has_good = |text: &str| words(text).any(|word| good.contains(word));
+            let mut lines = self.removed.lines().chain(self.added.lines());
+            writers(later, from, to)
+                .iter()
+                .any(|&index| has_good(&later[index].removed))
+                && (has_good(&self.removed) || has_good(&self.added))
+                && lines.all(|line| has_good(line) || words(line).count() < 2)
+        })
+    }
+
     fn is_quoted_in(&self, evidence: &str) -> bool {
         let own = only_in(&self.added, &self.removed);
         let own = if own.is_empty() {

@@ -17,9 +17,13 @@ pub(super) fn of_report(issue: &Issue, report: &IncidentDiagnosis, onset: Timest
     let is_from_git = |change: &&IncidentChange| {
         (change.manager.as_ref()).is_none_or(|name| OWNER_MANAGERS.iter().any(|owner| name.starts_with(owner)))
     };
-    let only_starts_pods = |change: &IncidentChange| change.field.contains("restartedAt") || change.field == "spec.replicas";
-    let (from_git, by_hand): (Vec<_>, Vec<_>) = (report.changes.iter().filter(|it| !only_starts_pods(it))).partition(is_from_git);
-    let values = from_git.iter().map(|it| (it.from.clone().unwrap_or_default(), it.to.clone().unwrap_or_default()));
+    let only_starts_pods =
+        |change: &IncidentChange| change.field.contains("restartedAt") || change.field == "spec.replicas";
+    let (from_git, by_hand): (Vec<_>, Vec<_>) =
+        (report.changes.iter().filter(|it| !only_starts_pods(it))).partition(is_from_git);
+    let values = from_git
+        .iter()
+        .map(|it| (it.from.clone().unwrap_or_default(), it.to.clone().unwrap_or_default()));
     let is_limit = origin::cause(issue) == Some(Cause::OutOfMemory.name()) && !from_git.is_empty();
     let is_scheduled = report.pods.is_empty() || report.pods.iter().all(|pod| pod.node.is_some());
     Clues {

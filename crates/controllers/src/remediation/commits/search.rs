@@ -3,8 +3,8 @@
 use super::{Outcome, clues};
 use crate::{
     remediation::{
-        changesets::{branch_head, within_paths},
         access::Access,
+        changesets::{branch_head, within_paths},
     },
     sources,
 };
@@ -52,7 +52,9 @@ impl Question {
     ) -> Self {
         let clues = clues::of_report(issue, &report, onset);
         // Only the finding has the API group.
-        let problem = incident.finding().map_or(IncidentRef::of(issue).problem, |it| it.resource.clone());
+        let problem = incident
+            .finding()
+            .map_or(IncidentRef::of(issue).problem, |it| it.resource.clone());
         let changed = report.changes.into_iter().next().map(|change| change.resource);
         let [changed, affected] = [changed, report.affected.into_iter().next()]
             .map(|other| other.map(|it| ResourceRef::new(&it.kind, &it.namespace, &it.name)));
@@ -60,7 +62,12 @@ impl Question {
         // A tenant can write the report. The sources of a workload include its ConfigMaps.
         targets.retain(|it| it.namespace == issue.namespace() && !matches!(it.kind.as_str(), "ConfigMap" | "Secret"));
         targets.dedup();
-        Self { targets, clues, secrets: incident.settings.git_secrets.clone(), snapshot }
+        Self {
+            targets,
+            clues,
+            secrets: incident.settings.git_secrets.clone(),
+            snapshot,
+        }
     }
 
     pub(super) async fn answer(self, cluster: &dyn FixCluster) -> Outcome {
@@ -83,7 +90,9 @@ impl Question {
             return Ok(None);
         };
         let live = cluster.read(&object).await;
-        let live = live.map_err(|error| Error::Unavailable(error.to_string()))?.unwrap_or_default();
+        let live = live
+            .map_err(|error| Error::Unavailable(error.to_string()))?
+            .unwrap_or_default();
         let mut clues = self.clues.clone();
         clues.created_at = clues::created_at(&live);
         if let Some(query) = clues::pods_of(&live) {
@@ -118,7 +127,11 @@ impl Question {
         clues: &Clues,
         cluster: &dyn FixCluster,
     ) -> Result<Option<(bool, RevertOffer)>, Error> {
-        let access = Access { target, secrets: &self.secrets, snapshot: &self.snapshot };
+        let access = Access {
+            target,
+            secrets: &self.secrets,
+            snapshot: &self.snapshot,
+        };
         let repository = access.open(checkout, cluster).await?;
         let mut reader = Reader::new(&repository, sources, checkout);
         let blame = reader.blame(clues).await?;

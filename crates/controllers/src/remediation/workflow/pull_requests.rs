@@ -1,7 +1,7 @@
 //! Fixes of objects that come from Git: a pull request, or a patch to download.
 
 use super::{FixError, Workflow};
-use crate::remediation::{changesets::GitFix, access::Access};
+use crate::remediation::{access::Access, changesets::GitFix};
 use jiff::Timestamp;
 use opsdeck_api::fix::GitOps;
 use opsdeck_cluster::executor::FixCluster as _;
@@ -110,7 +110,11 @@ impl Workflow<'_> {
     }
 
     fn git_access<'a>(&'a self, fix: &'a PreparedFix, snapshot: &'a Snapshot) -> Access<'a> {
-        Access { target: &fix.target, secrets: &self.store.settings.git_secrets, snapshot }
+        Access {
+            target: &fix.target,
+            secrets: &self.store.settings.git_secrets,
+            snapshot,
+        }
     }
 
     async fn open(&self, plan: &Plan, fix: &PreparedFix) -> Result<PullRequest, GitError> {
@@ -122,17 +126,20 @@ impl Workflow<'_> {
             access: self.git_access(fix, &snapshot),
         };
         let commit = change.plan().await?;
-        let (branch, description) = (pull_request::branch(plan), self.description(plan, fix, &commit.changeset));
+        let (branch, description) = (
+            pull_request::branch(plan),
+            self.description(plan, fix, &commit.changeset),
+        );
         let opened = (commit.repository).propose(&commit.parent, &commit.changeset.files, &branch, &description);
         let opened = opened.await?;
-Ok(PullRequest {
-                repository: commit.repository.registration().url.to_string(),
-                number: opened.number,
-                url: opened.url,
-                opened_at: Timestamp::now(),
-                merged_at: None,
-synced_at: None,
-            })
+        Ok(PullRequest {
+            repository: commit.repository.registration().url.to_string(),
+            number: opened.number,
+            url: opened.url,
+            opened_at: Timestamp::now(),
+            merged_at: None,
+            synced_at: None,
+        })
     }
 
     fn description(&self, plan: &Plan, fix: &PreparedFix, changeset: &Changeset) -> Description {
@@ -161,7 +168,11 @@ synced_at: None,
             cause: fix.credentials.mask(cause.trim()),
             evidence: evidence.map(|fact| fix.credentials.mask(&fact)).collect(),
             commits: commits.iter().map(|commit| commit.summary()).collect(),
-            warnings: changeset.warnings.iter().map(|text| fix.credentials.mask(text)).collect(),
+            warnings: changeset
+                .warnings
+                .iter()
+                .map(|text| fix.credentials.mask(text))
+                .collect(),
             diff: changeset.diff.iter().map(line).collect(),
             remaining_steps: remaining.map(|operation| view::masked(&operation.title)).collect(),
         }
