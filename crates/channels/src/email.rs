@@ -1,6 +1,7 @@
 //! Sends e-mail by SMTP.
 
 mod compose;
+mod oauth;
 mod smtp;
 mod transport;
 
@@ -11,6 +12,7 @@ use crate::{
 };
 use jiff::Timestamp;
 use lettre::message::{Mailbox, Mailboxes};
+use oauth::OAuth;
 use opsdeck_domain::{duration, notifications::message::Message};
 use opsdeck_outgoing::Client;
 use secrecy::{ExposeSecret as _, SecretString};
@@ -23,12 +25,17 @@ pub(crate) const KEYS: &[&str] = &[
     "smtp_port",
     "smtp_tls",
     "smtp_timeout",
+    "smtp_helo",
     "from",
     "to",
     "username",
     "password",
     "smtp_user",
     "smtp_password",
+    "oauth_token_url",
+    "oauth_client_id",
+    "oauth_client_secret",
+    "oauth_scope",
     "tls_skip_verify",
 ];
 
@@ -38,9 +45,10 @@ const PLAIN_PORT: u16 = 25;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_TIMEOUT: Duration = Duration::from_secs(300);
 
-#[derive(Clone, Debug)]
 pub(crate) struct Email {
     server: Server,
+    login: Option<Login>,
+    oauth: Option<Box<OAuth>>,
     from: Mailbox,
     to: Mailboxes,
 }
@@ -49,28 +57,27 @@ impl Email {
     pub(crate) fn new(settings: Settings<'_>) -> Result<Self, InvalidSettings> {
         let host = host(settings)?;
         let (tls, port) = tls_and_port(settings)?;
-        let login = login(settings)?;
-        if tls == Tls::None && login.is_some() {
+        let from = sender(settings)?;
+        let mailbox = settings.optional("username").unwrap_or(from.email.as_ref());
+        let oauth = OAuth::new(settings, mailbox)?.map(Box::new);
+        let login = if oauth.is_some() { None } else { login(settings)? };
+        if tls == Tls::None && (login.is_some() || oauth.is_some()) {
             return Err(invalid(
                 "smtp_tls",
-                "must not be none with a password. Use starttls or implicit, or remove username and password",
+                "must not be none with a password or OAuth. Use starttls or implicit, or remove the credentials",
             ));
         }
-        let from = mailboxes(settings.required("from")?).filter(|from| from.iter().count() == 1);
         Ok(Self {
             server: Server {
                 host,
                 port,
                 tls,
-                login,
+                helo: helo(settings, &from)?,
                 timeout: timeout(settings)?,
             },
-            from: (from.and_then(Mailboxes::into_single)).ok_or_else(|| {
-                invalid(
-                    "from",
-                    "must be one ASCII address, such as Opsdeck <opsdeck@example.com>",
-                )
-            })?,
+            login,
+            oauth,
+            from,
             to: mailboxes(settings.required("to")?).ok_or_else(|| {
                 invalid(
                     "to",
@@ -85,15 +92,22 @@ impl Email {
     }
 
     pub(crate) async fn send(&self, client: &Client, message: &Message, now: Timestamp) -> Outcome {
+        let login = match &self.oauth {
+            Some(oauth) => match oauth.login(client, now).await {
+                Ok(login) => Some(login),
+                Err(outcome) => return outcome,
+            },
+            None => self.login.clone(),
+        };
         let (verdict, answer) = match compose::mail(&self.from, &self.to, message, now) {
-            Ok(mail) => match self.server.deliver(client, &mail).await {
+            Ok(mail) => match self.server.deliver(client, login.as_ref(), &mail).await {
                 Ok(answer) => (Verdict::Accepted { reference: None }, answer),
                 Err(failure) => (failure.verdict(), failure.to_string()),
             },
             Err(error) => (Verdict::Refused, format!("cannot write the mail: {error}")),
         };
         let mut secrets = Secrets::default();
-        for form in self.server.login.iter().flat_map(Login::transmitted_forms) {
+        for form in login.iter().flat_map(Login::transmitted_forms) {
             secrets.add(form.expose_secret());
         }
         let answer = secrets.redact(&answer);
@@ -101,10 +115,31 @@ impl Email {
     }
 }
 
+fn sender(settings: Settings<'_>) -> Result<Mailbox, InvalidSettings> {
+    let from = mailboxes(settings.required("from")?).filter(|from| from.iter().count() == 1);
+    (from.and_then(Mailboxes::into_single)).ok_or_else(|| {
+        invalid(
+            "from",
+            "must be one ASCII address, such as Opsdeck <opsdeck@example.com>",
+        )
+    })
+}
+
+/// Google's relay closes a session that greets as `[127.0.0.1]`, and a pod's name is no domain.
+fn helo(settings: Settings<'_>, from: &Mailbox) -> Result<String, InvalidSettings> {
+    match settings.optional("smtp_helo") {
+        Some(name) if !is_host_name(name) => Err(invalid("smtp_helo", "must be a name such as ops.example.com")),
+        name => Ok(name.unwrap_or(from.email.domain()).to_owned()),
+    }
+}
+
+fn is_host_name(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "-._".contains(c))
+}
+
 fn host(settings: Settings<'_>) -> Result<String, InvalidSettings> {
     let host = settings.required("smtp_host")?.trim_matches(['[', ']']);
-    let is_name = !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || "-._".contains(c));
-    (is_name || host.parse::<IpAddr>().is_ok())
+    (is_host_name(host) || host.parse::<IpAddr>().is_ok())
         .then(|| host.to_ascii_lowercase())
         .ok_or_else(|| {
             invalid(
@@ -138,6 +173,7 @@ fn login(settings: Settings<'_>) -> Result<Option<Login>, InvalidSettings> {
         (Some(username), Some(password)) => Ok(Some(Login {
             username: SecretString::from(username),
             password: SecretString::from(password),
+            is_token: false,
         })),
         _ => Err(invalid("username", "and password belong together. Set both or neither")),
     }

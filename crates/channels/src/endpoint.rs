@@ -13,8 +13,9 @@ use percent_encoding::percent_decode_str;
 use serde_json::Value;
 use std::time::Duration;
 
-const LIMITS: Limits = Limits {
-    timeout: Duration::from_secs(10),
+pub(crate) const LIMITS: Limits = Limits {
+    // Standard Webhooks advises 15 to 30 seconds.
+    timeout: Duration::from_secs(15),
     max_response_bytes: 1 << 20,
 };
 const MAX_URL_LENGTH: usize = 4096;
@@ -128,14 +129,18 @@ impl Endpoint {
     ) -> Outcome {
         match client.send(request, LIMITS).await {
             Ok(response) => judge(&response),
-            Err(error) => Outcome {
-                verdict: match error {
-                    Error::Refused { .. } => Verdict::Refused,
-                    // An admin can still allow the address, or add the authority of a certificate.
-                    _ => Verdict::Retry { after: None },
-                },
-                answer: format!("{}: {error}", self.key),
+            Err(error) => self.failure(&error),
+        }
+    }
+
+    pub(crate) fn failure(&self, error: &Error) -> Outcome {
+        Outcome {
+            verdict: match error {
+                Error::Refused { .. } => Verdict::Refused,
+                // An admin can still allow the address, or add the authority of a certificate.
+                _ => Verdict::Retry { after: None },
             },
+            answer: format!("{}: {error}", self.key),
         }
     }
 }

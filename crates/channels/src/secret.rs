@@ -30,7 +30,7 @@ pub(crate) fn check_destination(
             &["base_url", "api_url", "url"],
             &["api.opsgenie.com", "api.eu.opsgenie.com", "api.atlassian.com"],
         ),
-        ChannelType::Email => (&["smtp_host"], &[]),
+        ChannelType::Email => (&["smtp_host", "oauth_token_url"], &[]),
         _ => (&["webhook_url", "url"], &[]),
     };
     let is_sent = |key: &&str| *key != SIGNING_KEY && Settings(secret).optional(key).is_some();

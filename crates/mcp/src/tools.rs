@@ -14,9 +14,13 @@ use crate::{
     text::short,
 };
 use rmcp::model::{self, CallToolResult, ContentBlock, JsonObject, ToolAnnotations};
-use schemars::JsonSchema;
+use schemars::{
+    JsonSchema, Schema,
+    transform::{RecursiveTransform, Transform as _},
+};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 pub(crate) static TOOLS: [Entry; 6] = [
     Entry::of::<list_problems::ListProblems>(),
@@ -58,11 +62,28 @@ impl Entry {
 
 fn describe<T: Tool>() -> model::Tool {
     let annotations = ToolAnnotations::new().read_only(T::IS_READ_ONLY);
-    model::Tool::new(T::NAME, T::DESCRIPTION, JsonObject::new())
+    let mut tool = model::Tool::new(T::NAME, T::DESCRIPTION, JsonObject::new())
         .with_title(T::TITLE)
         .with_input_schema::<T>()
         .with_output_schema::<T::Answer>()
-        .with_annotations(annotations.destructive(false).open_world(false))
+        .with_annotations(annotations.destructive(false).open_world(false));
+    let mut arguments = Schema::from(JsonObject::clone(&tool.input_schema));
+    RecursiveTransform(simplify).transform(&mut arguments);
+    tool.input_schema = Arc::new(arguments.as_object().cloned().unwrap_or_default());
+    tool
+}
+
+/// Gives an optional argument one type. Some clients drop `["array", "null"]` and send the list as
+/// text. Formats such as `uint32` are not part of JSON Schema.
+fn simplify(schema: &mut Schema) {
+    let types = schema.get("type").and_then(Value::as_array);
+    if let Some(only) = types
+        .and_then(|types| types.iter().find(|name| *name != "null"))
+        .cloned()
+    {
+        schema.insert("type".into(), only);
+    }
+    schema.remove("format");
 }
 
 fn call<T: Tool>(client: Client<'_>, arguments: JsonObject) -> BoxFuture<'_, Result<CallToolResult>> {

@@ -53,7 +53,7 @@ impl Endpoint {
             let response = client.send(self.request(question, dialect, key)?, LIMITS).await?;
             match dialect.after(&response) {
                 Some(next) => dialect = next,
-                None => return response::read(&response, key),
+                None => return response::read(&response, question, key),
             }
         }
     }

@@ -22,6 +22,8 @@ pub enum Error {
     NotACompletion(String),
     #[error("the model reached its token limit before it answered. Raise --model-max-tokens")]
     TokenLimit,
+    #[error("Ollama has cut the question to {0} tokens. Start it with OLLAMA_CONTEXT_LENGTH=16384 or more")]
+    QuestionCut(u64),
     #[error("the answer of the model has no analysis. Try again, or choose another model")]
     NoAnalysis,
     #[error("the Instance did not answer: {0}")]
@@ -32,7 +34,7 @@ impl Error {
     /// Returns whether a vendor may charge for the failed request.
     pub(crate) fn may_use_tokens(&self) -> bool {
         match self {
-            Self::Timeout(_) | Self::TooLarge(_) => true,
+            Self::Timeout(_) | Self::TooLarge(_) | Self::QuestionCut(_) => true,
             Self::Refused { status, .. } => *status == StatusCode::GATEWAY_TIMEOUT,
             _ => false,
         }

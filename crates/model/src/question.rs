@@ -116,11 +116,16 @@ impl Question {
         self.bytes() / MAX_BYTES_PER_TOKEN
     }
 
+    /// Estimates the tokens of the parts.
+    pub(crate) fn typical_tokens(&self) -> u64 {
+        self.bytes().div_ceil(BYTES_PER_TOKEN)
+    }
+
     /// Estimates the usage of an answer. Without its length, the answer counts as the longest one.
     pub(crate) fn estimate_usage(&self, answer_bytes: Option<usize>) -> TokenUsage {
         let tokens = |bytes: usize| (bytes as u64).div_ceil(BYTES_PER_TOKEN);
         TokenUsage {
-            input_tokens: self.bytes().div_ceil(BYTES_PER_TOKEN) + self.added_tokens,
+            input_tokens: self.typical_tokens() + self.added_tokens,
             output_tokens: answer_bytes.map_or(self.answer_tokens.into(), tokens),
             estimated: true,
             cost: None,

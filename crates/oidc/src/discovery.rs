@@ -6,6 +6,8 @@ use openidconnect::{
     core::{CoreJsonWebKey, CoreProviderMetadata},
 };
 
+const NO_KEY: &str = "the provider lists no usable signing key. Add an RSA, P-256, P-384 or Ed25519 key";
+
 /// The discovery document together with the key set.
 pub(crate) type Metadata = CoreProviderMetadata;
 
@@ -33,7 +35,7 @@ fn check(metadata: &Metadata) -> Result<(), String> {
     }
     let is_for_signatures = |key: &CoreJsonWebKey| key.key_use().is_none_or(|usage| usage.allows_signature());
     if !metadata.jwks().keys().iter().any(is_for_signatures) {
-        return Err("the provider lists no usable signing key. Add an RSA, P-256, P-384 or Ed25519 key".into());
+        return Err(NO_KEY.into());
     }
     Ok(())
 }
@@ -46,6 +48,8 @@ fn explain(error: DiscoveryError<Error>) -> Error {
             detail(mismatch)
         ),
         DiscoveryError::Response(_, _, cause) => format!("discovery failed: {}. Check --oidc-issuer", detail(cause)),
+        // Authentik serves `{}` until a signing key is selected.
+        DiscoveryError::Parse(cause) if cause.to_string().contains("missing field `keys`") => NO_KEY.into(),
         DiscoveryError::Parse(cause) => format!("the metadata of the provider is invalid: {}", detail(cause)),
         other => format!("discovery failed: {}", detail(other)),
     })

@@ -163,6 +163,11 @@ impl Provider {
         self.server().keys.push(Key::generate());
     }
 
+    /// Serves `{}` as the key set from now on, as Authentik does without a signing key.
+    pub fn drop_all_keys(&self) {
+        self.server().keys.clear();
+    }
+
     pub fn drop_old_keys(&self) {
         let keys = &mut self.server().keys;
         keys.drain(..keys.len() - 1);

@@ -109,6 +109,7 @@ OPSDECK_OIDC_CLIENT_SECRET_FILE: {{ (.clientSecret).secretName | empty | ternary
 OPSDECK_OIDC_GROUPS_FILE: /etc/opsdeck/groups/groups.yaml
 OPSDECK_OIDC_GROUPS_CLAIM: {{ join "," .groupsClaims | quote }}
 OPSDECK_OIDC_SCOPES: {{ join "," .scopes | quote }}
+OPSDECK_OIDC_MCP_SCOPES: {{ join "," .mcpScopes | quote }}
 OPSDECK_OIDC_AUDIENCES: {{ join "," .audiences | quote }}
 OPSDECK_OIDC_NAME: {{ .name | default "" | quote }}
 OPSDECK_OIDC_CONTACT: {{ .contact | default "" | quote }}

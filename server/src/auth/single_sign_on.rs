@@ -49,6 +49,8 @@ pub struct Options {
     pub secret: Option<CookieSecret>,
     /// The server uses a cluster, so other replicas may have to read its cookies.
     pub may_have_replicas: bool,
+    /// Empty if MCP clients request the scopes of the sign-in.
+    pub mcp_scopes: Vec<String>,
 }
 
 impl SingleSignOn {

@@ -82,9 +82,13 @@ async fn use_bearer_scheme(State(app): State<AppState>, mut request: Request, ne
         let given = response.headers().get(header::WWW_AUTHENTICATE);
         let given = given.and_then(|challenge| challenge.to_str().ok());
         let mut challenge = given.unwrap_or(r#"Bearer realm="opsdeck""#).to_owned();
-        if app.access.single_sign_on.is_some() {
+        if let Some(single_sign_on) = &app.access.single_sign_on {
             let url = format!("{origin}{}{METADATA_PREFIX}{PATH}", app.base_path);
             challenge += &format!(", resource_metadata={}", quoted(&url));
+            let scopes = &single_sign_on.options.mcp_scopes;
+            if !scopes.is_empty() {
+                challenge += &format!(", scope={}", quoted(&scopes.join(" ")));
+            }
         }
         if let Ok(challenge) = challenge.try_into() {
             response.headers_mut().insert(header::WWW_AUTHENTICATE, challenge);
@@ -100,10 +104,13 @@ async fn metadata(State(app): State<AppState>, request: Request) -> Response {
     };
     let settings = single_sign_on.provider.settings();
     let others = settings.scopes.iter().map(String::as_str);
-    let scopes: Vec<_> = ["openid"]
-        .into_iter()
-        .chain(others.filter(|scope| *scope != "openid"))
-        .collect();
+    let scopes: Vec<_> = match single_sign_on.options.mcp_scopes.as_slice() {
+        [] => ["openid"]
+            .into_iter()
+            .chain(others.filter(|scope| *scope != "openid"))
+            .collect(),
+        own => own.iter().map(String::as_str).collect(),
+    };
     let metadata = json!({
         "resource": format!("{}{}{PATH}", origin::of_server(&request, &app.access), app.base_path),
         "resource_name": "Opsdeck",

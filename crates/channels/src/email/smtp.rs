@@ -5,7 +5,7 @@ use crate::Verdict;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use lettre::transport::smtp::{
     self,
-    authentication::{Credentials, DEFAULT_MECHANISMS},
+    authentication::{Credentials, DEFAULT_MECHANISMS, Mechanism},
     client::{AsyncSmtpConnection, AsyncTokioStream, Certificate, CertificateStore, TlsParameters},
     commands::{Data, Mail, Rcpt},
     extension::ClientId,
@@ -23,7 +23,8 @@ pub(super) struct Server {
     pub host: String,
     pub port: u16,
     pub tls: Tls,
-    pub login: Option<Login>,
+    /// The name in the greeting.
+    pub helo: String,
     /// Covers everything from the DNS lookup to the acceptance of the mail.
     pub timeout: Duration,
 }
@@ -40,6 +41,8 @@ pub(super) enum Tls {
 pub(super) struct Login {
     pub username: SecretString,
     pub password: SecretString,
+    /// The password is an access token of OAuth.
+    pub is_token: bool,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -53,8 +56,12 @@ pub(super) enum Failure {
     Timeout { host: String, timeout: Duration },
     #[error("the server offers no STARTTLS. Set smtp_tls to implicit, or to none for a relay without encryption")]
     NoStartTls,
-    #[error("the server offers neither AUTH PLAIN nor AUTH LOGIN. Remove username and password, or use another port")]
+    #[error(
+        "the server offers neither AUTH PLAIN nor AUTH LOGIN. Remove username and password, or use OAuth or another port"
+    )]
     NoLogin,
+    #[error("the server offers no AUTH XOAUTH2. Use username and password instead of OAuth, or another port")]
+    NoOAuth,
     #[error("{code} {text}")]
     Reply { code: u16, text: String },
 }
@@ -63,9 +70,14 @@ pub(super) enum Failure {
 
 impl Server {
     /// Returns the reply with which the server has accepted the mail.
-    pub(super) async fn deliver(&self, client: &Client, mail: &lettre::Message) -> Result<String, Failure> {
+    pub(super) async fn deliver(
+        &self,
+        client: &Client,
+        login: Option<&Login>,
+        mail: &lettre::Message,
+    ) -> Result<String, Failure> {
         let session = async {
-            let mut connection = self.connect(client).await?;
+            let mut connection = self.connect(client, login).await?;
             let reply = transfer(&mut connection, mail).await;
             Ok::<_, Failure>((connection, reply))
         };
@@ -78,12 +90,13 @@ impl Server {
         reply.map_err(|error| self.failure(&error))
     }
 
-    async fn connect(&self, client: &Client) -> Result<AsyncSmtpConnection, Failure> {
+    async fn connect(&self, client: &Client, login: Option<&Login>) -> Result<AsyncSmtpConnection, Failure> {
         let stream: Box<dyn AsyncTokioStream> = match self.tls {
             Tls::Implicit => Box::new(Transport::new(client.connect_tls(&self.host, self.port).await?)),
             Tls::Upgrade | Tls::None => Box::new(Transport::new(client.connect(&self.host, self.port).await?)),
         };
-        let (name, failure) = (ClientId::default(), |error: smtp::Error| self.failure(&error));
+        let name = ClientId::Domain(self.helo.clone());
+        let failure = |error: smtp::Error| self.failure(&error);
         let connection = AsyncSmtpConnection::connect_with_transport(stream, &name).await;
         let mut connection = connection.map_err(failure)?;
         if self.tls == Tls::Upgrade {
@@ -93,9 +106,13 @@ impl Server {
             let parameters = self.tls_parameters(client).map_err(failure)?;
             connection.starttls(parameters, &name).await.map_err(failure)?;
         }
-        if let Some(login) = &self.login {
-            let mechanism = connection.server_info().get_auth_mechanism(DEFAULT_MECHANISMS);
-            let mechanisms = [mechanism.ok_or(Failure::NoLogin)?];
+        if let Some(login) = login {
+            let (usable, missing) = match login.is_token {
+                true => (&[Mechanism::Xoauth2][..], Failure::NoOAuth),
+                false => (DEFAULT_MECHANISMS, Failure::NoLogin),
+            };
+            let mechanism = connection.server_info().get_auth_mechanism(usable);
+            let mechanisms = [mechanism.ok_or(missing)?];
             let credentials = Credentials::from((login.username.expose_secret(), login.password.expose_secret()));
             connection.auth(&mechanisms, &credentials).await.map_err(failure)?;
         }
@@ -148,8 +165,12 @@ impl Login {
     /// Returns the forms of the password that a server can repeat in an error.
     pub(super) fn transmitted_forms(&self) -> [SecretString; 3] {
         let password = self.password.expose_secret();
-        let plain = BASE64_STANDARD.encode(format!("\0{}\0{password}", self.username.expose_secret()));
-        [plain, BASE64_STANDARD.encode(password), password.to_owned()].map(SecretString::from)
+        let username = self.username.expose_secret();
+        let response = BASE64_STANDARD.encode(match self.is_token {
+            true => format!("user={username}\x01auth=Bearer {password}\x01\x01"),
+            false => format!("\0{username}\0{password}"),
+        });
+        [response, BASE64_STANDARD.encode(password), password.to_owned()].map(SecretString::from)
     }
 }
 

@@ -46,6 +46,9 @@ pub struct OidcArgs {
         default_value = "profile,email"
     )]
     pub oidc_scopes: Vec<String>,
+    /// Scopes that MCP clients request for a token [default: `openid` and --oidc-scopes].
+    #[arg(long, env = "OPSDECK_OIDC_MCP_SCOPES", value_name = "SCOPE,…", value_delimiter = ',')]
+    pub oidc_mcp_scopes: Vec<String>,
     /// Claims with the groups of a person. A dot selects a nested claim.
     #[arg(
         long,
@@ -101,12 +104,14 @@ impl OidcArgs {
         let groups = GroupFile::open(groups).map_err(|error| ConfigError(format!("--oidc-groups-file: {error}")))?;
         let client_secret = self.oidc_client_secret_file.as_deref().map(read_secret).transpose()?;
         let secret = session_secret.or(client_secret.as_ref().map(|secret| secret.expose_secret().as_bytes()));
+        let mcp_scopes = self.oidc_mcp_scopes.iter().flat_map(|scopes| scopes.split_whitespace());
         let options = Options {
             name: non_blank(self.oidc_name.as_deref()).unwrap_or_else(|| host_of(&issuer)),
             session_lifetime: self.oidc_session_lifetime,
             contact: non_blank(self.oidc_contact.as_deref()),
             secret: secret.and_then(CookieSecret::new),
             may_have_replicas,
+            mcp_scopes: mcp_scopes.map(str::to_owned).collect(),
         };
         let scopes = self.oidc_scopes.iter().flat_map(|scopes| scopes.split_whitespace());
         let settings = Settings {
@@ -133,6 +138,7 @@ impl OidcArgs {
             ("--oidc-client-id", self.oidc_client_id.is_some()),
             ("--oidc-client-secret-file", self.oidc_client_secret_file.is_some()),
             ("--oidc-audiences", !self.oidc_audiences.is_empty()),
+            ("--oidc-mcp-scopes", !self.oidc_mcp_scopes.is_empty()),
             ("--oidc-groups-file", self.oidc_groups_file.is_some()),
             ("--oidc-name", self.oidc_name.is_some()),
             ("--oidc-contact", self.oidc_contact.is_some()),

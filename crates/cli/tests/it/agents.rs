@@ -220,3 +220,29 @@ async fn limited_key_sees_nothing_foreign() {
         );
     }
 }
+
+#[tokio::test]
+async fn arguments_have_one_plain_type() {
+    let app = start(access_control(KEYS, "")).await;
+    let request = post(&app, mcp::request("tools/list", &json!({})));
+    let listed = request.key(AGENT).expect_ok().await.json();
+    let tools = listed["result"]["tools"].as_array().unwrap();
+    let mut schemas: Vec<_> = tools.iter().map(|tool| &tool["inputSchema"]).collect();
+    assert_eq!(schemas[4]["properties"]["actions"]["type"], "array");
+    while let Some(schema) = schemas.pop() {
+        let has_unusual = ["$ref", "anyOf", "oneOf", "format"]
+            .iter()
+            .any(|key| schema.get(key).is_some());
+        assert!(schema["type"].is_string() && !has_unusual, "{schema}");
+        schemas.extend(
+            schema["properties"]
+                .as_object()
+                .into_iter()
+                .flat_map(|all| all.values()),
+        );
+        schemas.extend(schema.get("items"));
+    }
+    call(&app, AGENT, "list_problems", &json!({"namespace": null}))
+        .await
+        .unwrap();
+}

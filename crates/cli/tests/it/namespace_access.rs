@@ -57,6 +57,7 @@ pub(crate) fn single_sign_on(provider: &oidc::Provider, groups: &str) -> Arc<Sin
     };
     let options = Options {
         may_have_replicas: false,
+        mcp_scopes: Vec::new(),
         name: "Test".into(),
         session_lifetime: SignedDuration::from_hours(1),
         contact: None,

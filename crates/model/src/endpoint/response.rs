@@ -1,6 +1,6 @@
 //! Reads a chat completion, or the error in its place.
 
-use crate::{Error, Said, answer, reported_usage, text::shown_line};
+use crate::{Error, Question, Said, answer, reported_usage, text::shown_line};
 use bytes::Bytes;
 use http::{Response, StatusCode};
 use opsdeck_domain::masking::MASK;
@@ -9,10 +9,12 @@ use serde_json::Value;
 const MAX_MESSAGE_BYTES: usize = 300;
 /// Local servers accept placeholders such as `x` or `ollama`, which also occur in normal text.
 const MIN_SECRET_BYTES: usize = 8;
+/// The usual sizes of a context that a question can exceed.
+const SMALL_CONTEXTS: [u64; 3] = [2048, 4096, 8192];
 /// The places of the message in the errors of OpenAI, Ollama, vLLM, FastAPI and Gemini.
 const MESSAGES: [&str; 5] = ["/error/message", "/error", "/message", "/detail", "/0/error/message"];
 
-pub(super) fn read(response: &Response<Bytes>, key: Option<&str>) -> Result<Said, Error> {
+pub(super) fn read(response: &Response<Bytes>, question: &Question, key: Option<&str>) -> Result<Said, Error> {
     let without_key = |text: &str| match key.filter(|key| key.len() >= MIN_SECRET_BYTES) {
         Some(key) => text.replace(key, MASK),
         None => text.to_owned(),
@@ -32,6 +34,9 @@ pub(super) fn read(response: &Response<Bytes>, key: Option<&str>) -> Result<Said
             let (choice, usage) = (&body["choices"][0], &body["usage"]);
             let content = without_key(&content(&choice["message"]));
             let count = |name: &str| usage[name].as_u64().unwrap_or_default();
+            if body["system_fingerprint"] == "fp_ollama" && is_cut(question, count("prompt_tokens")) {
+                return Err(Error::QuestionCut(count("prompt_tokens")));
+            }
             // Gemini counts its reasoning only in the total.
             let output = count("completion_tokens").max(count("total_tokens").saturating_sub(count("prompt_tokens")));
             Ok(Said {
@@ -41,6 +46,13 @@ pub(super) fn read(response: &Response<Bytes>, key: Option<&str>) -> Result<Said
             })
         }
     }
+}
+
+/// Ollama drops the start of a long prompt, with the instructions, and tells only its log. It keeps
+/// as many tokens as its context has, or one less, or half of them and two, by version.
+fn is_cut(question: &Question, read_tokens: u64) -> bool {
+    let is_limit = |context: &u64| [*context, context - 1, context / 2 + 2].contains(&read_tokens);
+    read_tokens < question.typical_tokens() && SMALL_CONTEXTS.iter().any(is_limit)
 }
 
 /// Returns the text of a message without the reasoning, which is another member or another part.

@@ -123,3 +123,26 @@ async fn missing_or_absurd_usage_is_estimated() {
         assert_eq!(usage.output_tokens, 8);
     }
 }
+
+#[tokio::test]
+async fn question_cut_by_ollama_is_refused() {
+    let setup = Setup::start();
+    let lines: Vec<_> = (0..80)
+        .map(|number| format!("order {number} failed: the database has closed the connection"))
+        .collect();
+    let facts = facts(&Vec::from_iter(lines.iter().map(String::as_str)));
+    for (server, read, is_cut) in [
+        ("fp_ollama", 2048, true),
+        ("fp_ollama", 2050, true),
+        ("fp_ollama", 1900, false),
+        ("fp_ollama", 8192, false),
+        ("fp_other", 2048, false),
+    ] {
+        let mut body = completion(json!({"content": "It fails."}), "stop");
+        body["system_fingerprint"] = server.into();
+        body["usage"] = json!({"prompt_tokens": read, "completion_tokens": 3});
+        let answer = setup.ask(Mode::Status(200, body.to_string()), &facts).await.answer;
+        let has_advice = answer.is_err_and(|error| error.to_string().contains("OLLAMA_CONTEXT_LENGTH"));
+        assert_eq!(has_advice, is_cut, "{server} {read}");
+    }
+}

@@ -110,3 +110,11 @@ async fn hanging_provider_holds_up_one_caller() {
         assert_unavailable(fixture.verify(&token, minutes).now_or_never().unwrap(), "503");
     }
 }
+
+#[tokio::test]
+async fn empty_key_set_gets_advice() {
+    let fixture = Fixture::new();
+    let token = fixture.token();
+    fixture.server.drop_all_keys();
+    assert_unavailable(fixture.verify(&token, 0).await, "lists no usable signing key");
+}

@@ -143,3 +143,15 @@ async fn outage_stops_both_steps() {
     let started = fixture.provider.start_sign_in(Prompt::IfNeeded, fixture.after(1));
     assert_unavailable(started.await, "503");
 }
+
+#[tokio::test]
+async fn date_of_auth0_is_accepted() {
+    let (fixture, date) = (Fixture::new(), "2026-09-23T12:00:00.123Z");
+    let claims = json!({ "sub": "auth0|1", "updated_at": date });
+    fixture.server.set_user(claims.clone());
+    fixture
+        .server
+        .set_user_info(json!({ "updated_at": date, "groups": ["sre"] }));
+    assert_eq!(Vec::from_iter(fixture.sign_in().await.unwrap().groups), ["sre"]);
+    fixture.verify_claims(claims).await.unwrap();
+}

@@ -79,6 +79,7 @@ impl Server {
             (Mode::Hang, _) => return None,
             (Mode::Down, _) => StatusCode::SERVICE_UNAVAILABLE.into_response(),
             (_, Endpoint::Discovery) => json_response(Ok(self.metadata.clone())),
+            (_, Endpoint::Keys) if self.keys.is_empty() => json_response(Ok(json!({}))),
             (_, Endpoint::Keys) => json_response(Ok(self.key_set())),
             (_, Endpoint::Token) => json_response(self.exchange(authorization, input)),
             (_, Endpoint::UserInfo) => json_response(self.describe_user(authorization)),

@@ -24,6 +24,7 @@ async fn agent_finds_provider_and_uses_token() {
         let metadata = app.get(path).expect_ok().await.json();
         assert_eq!(metadata["resource"], "https://ops.example.com/ops/mcp");
         assert_eq!(metadata["authorization_servers"], json!([company.provider.issuer()]));
+        assert_eq!(metadata["scopes_supported"], json!(["openid", "profile", "email"]));
     }
 
     let send = |token: String| list(&app).header("authorization", &format!("Bearer {token}")).send();
@@ -41,4 +42,19 @@ async fn agent_finds_provider_and_uses_token() {
             .assert_error(401, "unauthorized")
             .contains("audience")
     );
+}
+
+#[tokio::test]
+async fn own_scope_replaces_those_of_sign_in() {
+    const SCOPE: &str = "https://ops.example.com/mcp/use";
+    let company = Installation::new();
+    let app = TestApp::from_app(
+        with_recording(company.access(&["--oidc-mcp-scopes", SCOPE])).await,
+        None,
+    );
+    let metadata = app.get("/.well-known/oauth-protected-resource/mcp").expect_ok().await;
+    assert_eq!(metadata.json()["scopes_supported"], json!([SCOPE]));
+    let refusal = list(&app).send().await;
+    let challenge = refusal.header("www-authenticate").unwrap();
+    assert!(challenge.ends_with(&format!(r#", scope="{SCOPE}""#)), "{challenge}");
 }
