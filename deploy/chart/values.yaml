@@ -50,6 +50,8 @@ oidc:
   groupsClaims: [groups]
   # Scopes to request in addition to openid.
   scopes: [profile, email]
+  # Scopes that MCP clients request for a token [default: openid and `scopes`].
+  mcpScopes: []
   # Audiences of bearer tokens that are accepted in addition to the client.
   audiences: []
   # Name of the provider on the sign-in page [default: the host of the issuer].
@@ -102,6 +104,8 @@ permissions:
   remediationNamespaces: []
   # API groups whose custom resources Opsdeck may set back, such as postgresql.cnpg.io. Needs `remediation: all`.
   remediationGroups: []
+  # Namespaces whose Argo CD Applications a fix may sync, such as argocd [default: none]. The right covers their specs. Needs `remediation`.
+  argoSyncNamespaces: []
   # Namespaces whose Instances Opsdeck runs [default: none]. It may then read all Secrets and write Deployments there. Needs `console`.
   instances: []
 
@@ -116,7 +120,7 @@ remediation:
   maxAutomaticPerHour: 5
 
 gitops:
-  # Secrets with the tokens of SourceRepositories, in the namespace of the release. Opsdeck may read only these.
+  # Secrets with the `url` and the `token` of a Git server, in the namespace of the release. Opsdeck may read only these.
   secrets: []
   # Ports of the Git servers, or of their proxy. With `secrets`, the NetworkPolicy opens them.
   ports: [443]
@@ -154,6 +158,12 @@ prometheus:
   namespaces: []
   # Ports of its pods. With `url`, the NetworkPolicy opens these and the port of the URL.
   ports: [9090]
+
+alertmanager:
+  # URL of the Alertmanager to ask which alerts still fire, such as http://alertmanager-operated.monitoring:9093.
+  url: ""
+  # Ports of its pods. With `url`, the NetworkPolicy opens these and the port of the URL.
+  ports: [9093]
 
 instances:
   # Tag of the image for Instances that name none [default: latest].

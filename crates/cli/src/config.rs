@@ -13,7 +13,9 @@ use ipnet::IpNet;
 use opsdeck_channels::Channel;
 use opsdeck_cluster::{ClusterAccess, ClusterConfigError, recording::Recording, runs_in_pod, signals::Pace};
 use opsdeck_controllers::{
-    Name, instances,
+    Name,
+    alerts::Alertmanager,
+    instances,
     prometheus::{Prometheus, SignalSettings},
     retention,
 };
@@ -79,6 +81,7 @@ pub struct Config {
     pub controllers: BTreeSet<Name>,
     pub fixes: FixConfig,
     pub notifications: NotificationConfig,
+    pub alertmanager: Option<Alertmanager>,
     pub prometheus: Option<Prometheus>,
     /// None if the diagnosis reads no signals from Prometheus.
     pub prometheus_signals: Option<SignalSettings>,
@@ -192,6 +195,7 @@ impl Config {
             source,
             fixes: FixConfig::default(),
             notifications: NotificationConfig::default(),
+            alertmanager: None,
             prometheus: None,
             prometheus_signals: None,
             retention: retention::Settings::default(),
@@ -277,6 +281,7 @@ impl TryFrom<ServeArgs> for Config {
             source,
             fixes: fix_config(args.remediation)?,
             notifications: args.notifications.try_into()?,
+            alertmanager: args.prometheus.alertmanager()?,
             prometheus,
             prometheus_signals,
             explanations: args.explanations.config()?,
@@ -326,6 +331,7 @@ fn fix_config(args: RemediationArgs) -> Result<FixConfig, ConfigError> {
             timeout: args.proof_timeout,
         },
         max_automatic_per_hour: args.max_automatic_fixes,
+        git_secrets: args.git_secrets.into_iter().filter(|name| !name.is_empty()).collect(),
     };
     Ok(FixConfig {
         settings,

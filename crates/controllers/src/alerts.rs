@@ -1,8 +1,10 @@
 //! Incidents from alerts. Every replica stores the alerts that it receives ([`Intake`]). The
 //! leader gives their incidents a number and a status, and resolves and reopens them.
 
+mod alertmanager;
 mod intake;
 
+pub use alertmanager::Alertmanager;
 pub use intake::{Intake, IntakeError, Stored};
 
 use crate::{
@@ -10,6 +12,7 @@ use crate::{
     incidents::Relocation,
     runtime::{Changed, Context, Failure, Keys, Next, Problem, Reconciler},
 };
+use alertmanager::ListingError;
 use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_domain::{audit::Author, incidents::alerts::lifecycle, object::conditional};
 use opsdeck_resources::{Address, Issue, Kind, Verb};
@@ -24,11 +27,14 @@ const MAX_WRITES: usize = 4;
 
 const NOT_WRITTEN: &str = "Some incidents of alerts cannot be updated. `opsdeck rbac` prints the permissions that \
     Opsdeck needs, and the log of the server has the reason.";
+const NOT_LISTED: &str = "Opsdeck cannot ask Alertmanager, so silenced alerts do not end. Check --alertmanager-url \
+    and the chart value alertmanager.ports. The log of the server has the reason.";
 
 /// The controller `alerts`.
 #[derive(Debug)]
 pub(crate) struct Alerts {
     pub relocation: Option<Arc<Relocation>>,
+    pub alertmanager: Option<Alertmanager>,
 }
 
 impl Reconciler for Alerts {
@@ -71,13 +77,21 @@ impl Reconciler for Alerts {
     }
 
     async fn reconcile_shared(&self, context: &Context) -> Next {
+        let next = match &self.alertmanager {
+            Some(alertmanager) => alertmanager.end_unlisted(context).await,
+            None => Ok(None),
+        };
         match &self.relocation {
-            Some(relocation) if !relocation.run(context).await => Err(Failure::Shown(None)),
-            _ => Ok(None),
+            Some(relocation) if !relocation.run(context).await => Err(Failure::Shown(next?)),
+            _ => next,
         }
     }
 
     fn problem(&self, context: &Context, failures: &[&Failure]) -> Option<Problem> {
-        context.unless_forbidden(NOT_WRITTEN, failures)
+        let is_of_listing = |failure: &Failure| matches!(failure, Failure::Other(error) if error.is::<ListingError>());
+        match failures {
+            [failure] if is_of_listing(failure) => Some(Problem::new(NOT_LISTED, failure)),
+            _ => context.unless_forbidden(NOT_WRITTEN, failures),
+        }
     }
 }

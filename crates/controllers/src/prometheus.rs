@@ -23,12 +23,13 @@ const SLO_LIMITS: Limits = Limits {
     max_response_bytes: 1 << 20,
 };
 
-/// The address of a server with the query API of Prometheus. `Debug` hides the credentials.
+/// The address of a server with the API of Prometheus or Alertmanager.
+/// `Debug` hides the credentials.
 #[derive(Clone, Debug)]
 pub struct PrometheusUrl {
     /// Has no credentials, and no slash at the end.
-    base: String,
-    authorization: Option<HeaderValue>,
+    pub(crate) base: String,
+    pub(crate) authorization: Option<HeaderValue>,
 }
 
 /// Does not quote the URL, which can contain a password.

@@ -4,7 +4,9 @@ pub(crate) mod alert;
 pub(crate) mod id;
 pub(crate) mod index;
 pub(crate) mod inventory;
+pub mod listing;
 pub mod payload;
+pub(crate) mod stale;
 pub mod stored;
 pub mod subject;
 

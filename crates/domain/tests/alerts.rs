@@ -6,6 +6,10 @@
 mod instance;
 #[path = "alerts/recovery.rs"]
 mod recovery;
+#[path = "alerts/stack.rs"]
+mod stack;
+#[path = "alerts/stale.rs"]
+mod stale;
 
 use Outcome::{Ignored, Joined, Opened, Repeated, Resolved, Untracked};
 use jiff::{SignedDuration, Timestamp};

@@ -27,14 +27,17 @@ spec:
     {{- with (.Values.prometheus).url }}
     {{- $ports = concat $ports (list (include "opsdeck.port" .)) (dig "ports" (list 9090) $.Values.prometheus) }}
     {{- end }}
+    {{- with (.Values.alertmanager).url }}
+    {{- $ports = concat $ports (list (include "opsdeck.port" .)) (dig "ports" (list 9093) $.Values.alertmanager) }}
+    {{- end }}
     {{- with (.Values.oidc).issuer }}
     {{- $ports = concat $ports (list (include "opsdeck.port" .)) (dig "ports" (list 443) $.Values.oidc) }}
     {{- end }}
     {{- with (.Values.model).url }}
     {{- $ports = concat $ports (list (include "opsdeck.port" .)) (dig "ports" list $.Values.model) }}
     {{- end }}
-    # API server, notification channels, Prometheus, OpenID provider, model and DNS. They may run
-    # outside of pods, so only ports can be matched.
+    # API server, notification channels, Prometheus, Alertmanager, OpenID provider, model and DNS.
+    # They may run outside of pods, so only ports can be matched.
     - ports:
         {{- range toStrings $ports | uniq }}
         - {port: {{ . }}, protocol: TCP}

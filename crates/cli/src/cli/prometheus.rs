@@ -1,11 +1,14 @@
-//! The flags for the Prometheus that signals and SLOs come from.
+//! The flags for the Prometheus that signals and SLOs come from, and for its Alertmanager.
 
 use super::diagnose::report::printable;
 use crate::config::{ConfigError, parse_namespace};
 use clap::{Args, builder::BoolishValueParser};
 use http::HeaderValue;
 use opsdeck_api::access::Scope;
-use opsdeck_controllers::prometheus::{Prometheus, PrometheusUrl, SignalSettings, bearer_authorization};
+use opsdeck_controllers::{
+    alerts::Alertmanager,
+    prometheus::{Prometheus, PrometheusUrl, SignalSettings, bearer_authorization},
+};
 use opsdeck_domain::prometheus::{
     discovery::MONITORING_NAMESPACES,
     queries::{OwnQuery, Source},
@@ -63,6 +66,10 @@ pub struct PrometheusArgs {
         default_value = "*"
     )]
     pub prometheus_namespaces: Vec<String>,
+    /// Alertmanager to ask which alerts still fire, because it sends no end for a silenced one. The
+    /// URL can have a path, and a user with a password.
+    #[arg(long, env = "OPSDECK_ALERTMANAGER_URL", hide_env_values = true, value_name = "URL", value_parser = secret)]
+    alertmanager_url: Option<SecretString>,
     /// URL of Prometheus, for compatibility with the ChatCLI operator.
     #[arg(long, env = "PROMETHEUS_URL", hide = true, hide_env_values = true, value_parser = secret)]
     pub operator_prometheus_url: Option<SecretString>,
@@ -121,6 +128,18 @@ impl SignalArgs {
 }
 
 impl PrometheusArgs {
+    pub fn alertmanager(&self) -> Result<Option<Alertmanager>, ConfigError> {
+        const INVALID: &str = "--alertmanager-url: must be an http or https URL without a query, such as \
+            http://alertmanager-operated.monitoring:9093";
+        let url = self.alertmanager_url.as_ref().map(|url| url.expose_secret());
+        let Some(url) = url.filter(|url| !url.is_empty()) else {
+            return Ok(None);
+        };
+        let url = url.parse().map_err(|_| ConfigError(INVALID.into()))?;
+        let client = Client::from_environment().map_err(|error| ConfigError(error.to_string()))?;
+        Ok(Some(Alertmanager::new(url, client)))
+    }
+
     /// Returns the client for SLOs, and the settings of the signals that use the same client.
     pub fn prometheus(&self) -> Result<(Option<Prometheus>, Option<SignalSettings>), ConfigError> {
         let namespaces = self.prometheus_namespaces.iter().map(|name| name.trim().into());

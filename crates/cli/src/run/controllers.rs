@@ -86,6 +86,7 @@ pub(super) async fn start(
         embedded: opened.embedded.clone(),
         directory: directory.clone(),
         prometheus: config.prometheus.clone(),
+        alertmanager: config.alertmanager.clone(),
         instances: instances(config, opened).await?,
         instance_alerts,
         explanations: explainer.map(|explainer| Explanations::new(explainer, metrics.model.clone())),

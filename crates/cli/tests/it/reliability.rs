@@ -276,12 +276,11 @@ fn invalid_prometheus_url_is_not_quoted() {
         "http://ana:12/s3cr3t@prometheus",
         "http://prometheus?key=s3cr3t",
     ] {
-        let output = opsdeck(&["config", "check", "--prometheus-url", url]).output().unwrap();
-        let error = String::from_utf8_lossy(&output.stderr);
-        assert!(
-            error.contains("--prometheus-url") && !error.contains("s3cr3t"),
-            "{error}"
-        );
+        for flag in ["--prometheus-url", "--alertmanager-url"] {
+            let output = opsdeck(&["config", "check", flag, url]).output().unwrap();
+            let error = String::from_utf8_lossy(&output.stderr);
+            assert!(error.contains(flag) && !error.contains("s3cr3t"), "{error}");
+        }
     }
 }
 

@@ -139,6 +139,7 @@ impl TestApp {
             embedded: Some(store.clone()),
             directory: directory.clone(),
             prometheus: None,
+            alertmanager: None,
             instance_alerts: None,
             instances: None,
             explanations: None,

@@ -94,7 +94,8 @@ impl Intake {
         let latest = self.latest.borrow().clone();
         let mut cached = lock(&self.inventory);
         if let Some(observed) = latest.filter(|observed| Some(observed.time) != cached.0) {
-            *cached = (Some(observed.time), Arc::new(Inventory::new(&observed.cluster)));
+            let inventory = Inventory::new(&observed.cluster).with_causes(&observed.diagnosis);
+            *cached = (Some(observed.time), Arc::new(inventory));
         }
         cached.1.clone()
     }

@@ -3,6 +3,7 @@
 use super::{
     id::AlertId,
     inventory::Inventory,
+    stale,
     subject::{self, Subject},
 };
 use crate::{
@@ -52,6 +53,10 @@ pub struct Alert {
     pub(crate) is_from_instance: bool,
     /// The diagnosis has a rule for this alert of an Instance, and finds the object healthy.
     pub(crate) is_contradicted: bool,
+    /// The rule reads only the state of objects, so the diagnosis can outweigh the alert.
+    pub(crate) is_about_state: bool,
+    /// The namespace of the workloads of an unhealthy Application.
+    pub(crate) destination: Option<String>,
     /// Masking is slow, so the details are read only for the few alerts that are stored with them.
     json: Box<RawValue>,
 }
@@ -93,15 +98,21 @@ impl Alert {
             Some(_) => None,
             None => subject::find(&fields.labels, inventory),
         };
+        let destination = subject::destination(&fields.labels).map(str::to_owned);
+        let is_about_state =
+            destination.is_some() || stale::reads_only_state(fields.label("alertname"), &fields.generator_url);
+        let is_stale = is_about_state && subject::job(&fields.labels).is_some_and(|job| inventory.is_superseded(&job));
         Self {
-            is_resolved: fields.status == "resolved" || (fields.status.is_empty() && is_group_resolved),
+            is_resolved: is_stale || fields.status == "resolved" || (fields.status.is_empty() && is_group_resolved),
             severity: fields.severity(),
             subject: subject.unwrap_or_else(|| subject::without_object(&fields.labels, fields.name())),
-            id: AlertId::new(&fields.labels, &fields.fingerprint, &fields.severity(), starts_at),
+            id: fields.id(starts_at),
             starts_at: starts_at.map(|at| at.min(now)),
             ends_at: time(&fields.ends_at).map(|at| at.min(now)),
             is_from_instance: false,
             is_contradicted: false,
+            is_about_state,
+            destination,
             json: json.to_owned(),
         }
     }
@@ -137,6 +148,8 @@ impl Alert {
             ends_at: Some(ends_at),
             is_from_instance: true,
             is_contradicted: false,
+            is_about_state: false,
+            destination: None,
             json: Box::default(),
         }
     }
@@ -178,6 +191,10 @@ impl Fields {
             return Err("needs at least one label, such as `alertname`");
         }
         Ok(fields)
+    }
+
+    pub(super) fn id(&self, starts_at: Option<Timestamp>) -> AlertId {
+        AlertId::new(&self.labels, &self.fingerprint, &self.severity(), starts_at)
     }
 
     /// Returns whether the alert only tests the delivery, or steers Alertmanager.

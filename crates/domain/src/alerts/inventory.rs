@@ -1,10 +1,11 @@
 //! The names and owners of a cluster's objects, for the search by the labels of an alert.
 
+use super::stale::superseded_jobs;
 use crate::object::resource;
 use k8s_openapi::{api::core::v1::PodTemplateSpec, apimachinery::pkg::apis::meta::v1::ObjectMeta};
-use opsdeck_diagnosis::Cluster;
+use opsdeck_diagnosis::{Cluster, Diagnosis, selects};
 use opsdeck_resources::{ResourceRef, StringMap};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// Ends the search if objects own each other.
 const MAX_OWNERS: usize = 4;
@@ -14,8 +15,13 @@ const MAX_OWNERS: usize = 4;
 pub struct Inventory {
     /// The kinds of the workloads, by name and namespace.
     workloads: BTreeMap<(String, String), &'static str>,
-    /// Other objects, each with its owner or with the workload that it serves or scales.
+    /// Other objects, each with its owner or with the workload that it serves, scales or protects.
     objects: HashMap<ResourceRef, Option<ResourceRef>>,
+    /// The nodes by their addresses. None if several nodes share the address.
+    addresses: HashMap<String, Option<ResourceRef>>,
+    /// The Applications of Argo CD, each with the objects whose problems make it unhealthy.
+    applications: HashMap<ResourceRef, Vec<ResourceRef>>,
+    superseded_jobs: HashSet<ResourceRef>,
 }
 
 /// The workloads of each namespace, with the labels of their pods.
@@ -23,19 +29,18 @@ type PodLabels<'a> = HashMap<String, Vec<(ResourceRef, &'a StringMap)>>;
 
 impl Inventory {
     pub fn new(cluster: &Cluster) -> Self {
-        let mut inventory = Self::default();
+        let mut inventory = Self {
+            superseded_jobs: superseded_jobs(cluster),
+            ..Self::default()
+        };
+        inventory.add_addresses(cluster);
         let pod_labels = inventory.add_workloads(cluster);
         let owned = (cluster.pods.iter().map(|pod| ("Pod", &pod.metadata)))
             .chain(cluster.replica_sets.iter().map(|set| ("ReplicaSet", &set.metadata)))
             .chain(cluster.jobs.iter().map(|job| ("Job", &job.metadata)))
             .chain(cluster.nodes.iter().map(|node| ("Node", &node.metadata)));
         for (kind, metadata) in owned {
-            let mut owners = metadata.owner_references.iter().flatten();
-            // A node owns its static pods.
-            let owner = owners.find(|owner| owner.controller == Some(true) && owner.kind != "Node");
-            let object = reference(kind, metadata);
-            let owner = owner.map(|owner| resource(&owner.kind, &object.namespace, &owner.name));
-            inventory.objects.insert(object, owner);
+            inventory.objects.insert(reference(kind, metadata), owner(metadata));
         }
         for autoscaler in cluster.autoscalers.iter() {
             let object = reference("HorizontalPodAutoscaler", &autoscaler.metadata);
@@ -46,10 +51,52 @@ impl Inventory {
         for service in cluster.services.iter() {
             let object = reference("Service", &service.metadata);
             let selector = service.spec.as_ref().and_then(|spec| spec.selector.as_ref());
-            let workload = selector.and_then(|selector| only_selected(selector, pod_labels.get(&object.namespace)?));
+            let workload = selector.filter(|selector| !selector.is_empty()).and_then(|selector| {
+                let matches = |labels: &StringMap| selector.iter().all(|(key, value)| labels.get(key) == Some(value));
+                only_selected(matches, pod_labels.get(&object.namespace)?)
+            });
             inventory.objects.insert(object, workload);
         }
+        for budget in cluster.disruption_budgets.iter() {
+            let object = reference("PodDisruptionBudget", &budget.metadata);
+            let selector = budget.spec.as_ref().and_then(|spec| spec.selector.as_ref());
+            let workload = selector.and_then(|selector| {
+                only_selected(|labels| selects(selector, labels), pod_labels.get(&object.namespace)?)
+            });
+            inventory.objects.insert(object, workload);
+        }
+        for object in &cluster.dynamic_objects {
+            if object.kind == "Application" && object.api_version.starts_with("argoproj.io/") {
+                (inventory.applications).insert(reference("Application", &object.metadata), Vec::new());
+            }
+        }
         inventory
+    }
+
+    /// Adds the problems that make Applications unhealthy.
+    #[must_use]
+    pub fn with_causes(mut self, diagnosis: &Diagnosis) -> Self {
+        let plain = |object: &opsdeck_diagnosis::ResourceRef| resource(&object.kind, &object.namespace, &object.name);
+        for finding in &diagnosis.findings {
+            for affected in &finding.affected {
+                if let Some(causes) = self.applications.get_mut(&plain(affected)) {
+                    causes.push(plain(&finding.resource));
+                }
+            }
+        }
+        self
+    }
+
+    fn add_addresses(&mut self, cluster: &Cluster) {
+        for node in cluster.nodes.iter() {
+            let object = reference("Node", &node.metadata);
+            for entry in node.status.iter().flat_map(|status| status.addresses.iter().flatten()) {
+                let known = self.addresses.entry(entry.address.clone());
+                known
+                    .or_insert_with(|| Some(object.clone()))
+                    .take_if(|other| *other != object);
+            }
+        }
     }
 
     fn add_workloads<'a>(&mut self, cluster: &'a Cluster) -> PodLabels<'a> {
@@ -95,6 +142,26 @@ impl Inventory {
         is_meant.then(|| resource(kind, found_in, name))
     }
 
+    /// Returns the node with this name or address.
+    pub(crate) fn node(&self, host: &str) -> Option<ResourceRef> {
+        let named = Some(resource("Node", "", host)).filter(|node| self.contains(node));
+        named.or_else(|| self.addresses.get(host)?.clone())
+    }
+
+    /// Returns the only Application with this name.
+    pub(crate) fn application(&self, name: &str) -> Option<ResourceRef> {
+        let mut named = self.applications.keys().filter(|application| application.name == name);
+        named.next().filter(|_| named.next().is_none()).cloned()
+    }
+
+    pub(crate) fn causes_of(&self, application: &ResourceRef) -> &[ResourceRef] {
+        self.applications.get(application).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn is_superseded(&self, job: &ResourceRef) -> bool {
+        self.superseded_jobs.contains(job)
+    }
+
     pub(crate) fn contains(&self, object: &ResourceRef) -> bool {
         self.objects.contains_key(object)
     }
@@ -106,14 +173,24 @@ impl Inventory {
     }
 }
 
-fn reference(kind: &str, metadata: &ObjectMeta) -> ResourceRef {
+pub(super) fn reference(kind: &str, metadata: &ObjectMeta) -> ResourceRef {
     let [namespace, name] = [&metadata.namespace, &metadata.name].map(|text| text.as_deref().unwrap_or_default());
     resource(kind, namespace, name)
 }
 
-fn only_selected(selector: &StringMap, workloads: &[(ResourceRef, &StringMap)]) -> Option<ResourceRef> {
-    let is_selected = |labels: &StringMap| selector.iter().all(|(key, value)| labels.get(key) == Some(value));
+pub(super) fn owner(metadata: &ObjectMeta) -> Option<ResourceRef> {
+    let mut owners = metadata.owner_references.iter().flatten();
+    // A node owns its static pods.
+    let owner = owners.find(|owner| owner.controller == Some(true) && owner.kind != "Node")?;
+    let namespace = metadata.namespace.as_deref().unwrap_or_default();
+    Some(resource(&owner.kind, namespace, &owner.name))
+}
+
+fn only_selected(
+    is_selected: impl Fn(&StringMap) -> bool,
+    workloads: &[(ResourceRef, &StringMap)],
+) -> Option<ResourceRef> {
     let mut selected = workloads.iter().filter(|(_, labels)| is_selected(labels));
     let (workload, _) = selected.next()?;
-    (!selector.is_empty() && selected.next().is_none()).then(|| workload.clone())
+    selected.next().is_none().then(|| workload.clone())
 }

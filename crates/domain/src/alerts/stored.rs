@@ -4,11 +4,15 @@ use super::{
     Outcome,
     alert::Alert,
     id::{AlertId, joined},
+    subject::{self, CLUSTER_KINDS, NO_OBJECT},
 };
-use crate::stored::{MAX_ANNOTATIONS_BYTES, RecordKind, keys};
+use crate::{
+    stored::{MAX_ANNOTATIONS_BYTES, RecordKind, keys},
+    visibility::Visibility,
+};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::alert::IncidentAlert;
-use opsdeck_resources::{Issue, Typed as _, moment};
+use opsdeck_resources::{Issue, ResourceRef, Typed as _, moment};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::{BTreeSet, VecDeque};
@@ -21,6 +25,8 @@ const MIN_FREE_BYTES: usize = 8 * 1024;
 pub const MAX_TRACKED: usize = 10_000;
 /// These ids are stored twice.
 const MAX_FROM_INSTANCE: usize = 1000;
+/// These ids are stored twice, too. Further alerts cannot be outweighed.
+const MAX_ABOUT_STATE: usize = 500;
 const MAX_DETAILS: usize = 10;
 /// No further details are added above this size.
 const MAX_DETAILS_BYTES: usize = 12_000;
@@ -59,6 +65,9 @@ pub(crate) struct AlertRecord {
     /// The firing alerts of a ChatCLI Instance, which Opsdeck must end itself.
     #[serde(with = "joined", skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) from_instance: BTreeSet<AlertId>,
+    /// The firing alerts that the diagnosis can outweigh.
+    #[serde(with = "joined", skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) about_state: BTreeSet<AlertId>,
     /// Oldest first.
     #[serde(with = "joined")]
     pub(crate) ended: VecDeque<AlertId>,
@@ -100,6 +109,20 @@ pub(crate) fn has_room(issue: &Issue) -> bool {
     let annotations = issue.meta().annotations.iter().flatten();
     let used: usize = annotations.map(|(key, value)| key.len() + value.len()).sum();
     used + MIN_FREE_BYTES <= MAX_ANNOTATIONS_BYTES && RECORD.read(issue).is_ok()
+}
+
+/// Returns whether an incident and an alert are about the same namespace. The author of an Issue
+/// can list the fingerprint of any alert in it.
+pub(crate) fn may_have(issue: &Issue, alert: &Alert) -> bool {
+    let (own, subject) = (&issue.spec.resource, &alert.subject.resource);
+    // The labels have no namespace, and the objects of the cluster are not read yet.
+    let is_unplaced_workload = subject.namespace.is_empty() && !CLUSTER_KINDS.contains(&subject.kind.as_str());
+    // An address names no node once the node is gone. Only an admin can write the Issue of a node.
+    let is_unplaced_node = own.kind == "Node" && subject.kind == NO_OBJECT;
+    Visibility::of_resource(own) == Visibility::of_resource(subject)
+        || (is_unplaced_workload && own.name == subject.name)
+        || is_unplaced_node
+        || alert.destination.as_ref() == Some(&own.namespace)
 }
 
 /// Severities are ordered from critical to low.
@@ -178,6 +201,9 @@ impl AlertRecord {
         }
         self.firing.insert(alert.id);
         self.from_instance.extend(alert.is_from_instance.then_some(alert.id));
+        if alert.is_about_state && self.about_state.len() < MAX_ABOUT_STATE {
+            self.about_state.insert(alert.id);
+        }
         self.forget_oldest_ends();
         self.expired = false;
         let start = alert.starts_at.unwrap_or(now);
@@ -191,6 +217,7 @@ impl AlertRecord {
         self.end_received_at = Some(now);
         self.firing.remove(&id);
         self.from_instance.remove(&id);
+        self.about_state.remove(&id);
         self.ended.push_back(id);
         if alert.id != id {
             self.ended.push_back(alert.id);
@@ -205,10 +232,34 @@ impl AlertRecord {
         }
     }
 
+    /// Returns the annotations in which alerts have ended without a message from their sender, or
+    /// None without such alerts. `reason` is a sentence for their summaries.
+    pub(crate) fn with_ends(mut self, ids: Vec<AlertId>, reason: &str, issue: &Issue, now: Timestamp) -> Option<Value> {
+        if ids.is_empty() {
+            return None;
+        }
+        for id in ids {
+            let end = Alert::end_of(id, issue.spec.resource.clone(), now);
+            self.end(id, &end, issue, now);
+            if let Some(at) = self.details_position(&end) {
+                let summary = &mut self.details[at].alert.summary;
+                *summary = format!("{summary}\n{reason}").trim_start().to_owned();
+            }
+        }
+        self.into_annotations(Some(issue))
+    }
+
+    /// Returns the firing alerts about the state of a Job, each with its Job.
+    pub(crate) fn job_alerts(&self) -> impl Iterator<Item = (AlertId, ResourceRef)> {
+        let firing = (self.details.iter()).filter(|details| self.about_state.contains(&details.id));
+        firing.filter_map(|details| Some((details.id, subject::job(&details.alert.labels)?)))
+    }
+
     /// Ends all alerts. They are not remembered as ended, so a repeat fires again.
     pub(crate) fn expire(&mut self, now: Timestamp) {
         self.firing.clear();
         self.from_instance.clear();
+        self.about_state.clear();
         self.last_end = Some(now);
         self.expired = true;
         for details in &mut self.details {

@@ -8,6 +8,8 @@ use std::sync::LazyLock;
 
 /// The kind of `spec.resource` if an alert names no object. The name is that of the alert.
 pub const NO_OBJECT: &str = "Alert";
+/// The kinds of subjects that need no namespace.
+pub(crate) const CLUSTER_KINDS: [&str; 4] = ["APIService", "Node", "PersistentVolume", NO_OBJECT];
 
 const MAX_NAME_CHARS: usize = 253;
 const MAX_NAMESPACE_CHARS: usize = 63;
@@ -20,6 +22,8 @@ const WORKLOAD_LABELS: [(&str, &str); 5] = [
     ("cronjob", "CronJob"),
     ("job_name", "Job"),
 ];
+/// Labels of Argo CD's metrics. Beside one of them, `name` is that of an Application.
+const APPLICATION_LABELS: [&str; 3] = ["dest_server", "health_status", "sync_status"];
 /// Labels that often have the name of a workload.
 const NAME_LABELS: [&str; 5] = ["service", "app", "app_kubernetes_io_name", "job", "container"];
 /// Labels that Prometheus adds to say which target it has scraped.
@@ -79,6 +83,11 @@ pub(crate) fn find(labels: &StringMap, inventory: &Inventory) -> Option<Subject>
     let mut related = (search.workload())
         .or_else(|| search.owned("horizontalpodautoscaler", "HorizontalPodAutoscaler"))
         .or_else(|| search.owned("persistentvolumeclaim", "PersistentVolumeClaim"))
+        .or_else(|| search.owned("poddisruptionbudget", "PodDisruptionBudget"))
+        .or_else(|| search.owned("resourcequota", "ResourceQuota"))
+        .or_else(|| search.of_cluster("persistentvolume", "PersistentVolume"))
+        .or_else(|| search.application())
+        .or_else(|| search.by_rule())
         .or_else(|| search.pod())
         .or_else(|| search.known_name())
         .or_else(|| search.node())
@@ -93,6 +102,17 @@ pub(crate) fn without_object(labels: &StringMap, alert_name: String) -> Subject 
         resource: resource(NO_OBJECT, namespace(labels), &alert_name),
         related: Vec::new(),
     }
+}
+
+pub(super) fn job(labels: &StringMap) -> Option<ResourceRef> {
+    Some(resource("Job", namespace(labels), object_name(labels, "job_name")?))
+}
+
+/// Returns the namespace into which an unhealthy Application deploys. Its alert can join an
+/// incident there, and in no other namespace.
+pub(super) fn destination(labels: &StringMap) -> Option<&str> {
+    let is_unhealthy = matches!(labels.get("health_status")?.as_str(), "Degraded" | "Progressing");
+    object_name(labels, "dest_namespace").filter(|_| is_unhealthy)
 }
 
 /// Each method returns objects of which the last one is the subject.
@@ -114,12 +134,43 @@ impl Search<'_> {
         Some(self.with_owners(kind, object_name(self.labels, label)?))
     }
 
+    fn of_cluster(&self, label: &str, kind: &str) -> Option<Vec<ResourceRef>> {
+        Some(vec![resource(kind, "", object_name(self.labels, label)?)])
+    }
+
+    fn application(&self) -> Option<Vec<ResourceRef>> {
+        let is_of_argo = APPLICATION_LABELS.iter().any(|label| self.labels.contains_key(*label));
+        let name = object_name(self.labels, "name").filter(|_| is_of_argo)?;
+        let known = self.namespace.is_empty().then(|| self.inventory.application(name));
+        let application = (known.flatten()).unwrap_or_else(|| resource("Application", self.namespace, name));
+        let causes = self.inventory.causes_of(&application).iter();
+        let causes = causes.filter(|cause| destination(self.labels) == Some(cause.namespace.as_str()));
+        Some(causes.cloned().chain([application]).collect())
+    }
+
+    /// Handles the rules of kube-prometheus whose labels have another meaning elsewhere.
+    fn by_rule(&self) -> Option<Vec<ResourceRef>> {
+        match self.labels.get("alertname")?.as_str() {
+            "KubeAggregatedAPIDown" | "KubeAggregatedAPIErrors" => self.of_cluster("name", "APIService"),
+            // The target itself is meant, even if it is an exporter.
+            "TargetDown" => {
+                let service = resource("Service", self.namespace, object_name(self.labels, "service")?);
+                (self.inventory.contains(&service)).then(|| self.inventory.with_owners(service))
+            }
+            _ => None,
+        }
+    }
+
     fn pod(&self) -> Option<Vec<ResourceRef>> {
         let mut labels = ["pod", "pod_name", "kubernetes_pod_name"].into_iter();
         let name = labels.find_map(|label| object_name(self.labels, label))?;
         // kube-state-metrics also reports on the pods of other exporters.
         let job = self.labels.get("job");
-        let is_target = |exporter: &&str| name.contains(exporter) && job.is_none_or(|job| job.contains(exporter));
+        let has_target = ["instance", "service"]
+            .iter()
+            .any(|label| self.labels.contains_key(*label));
+        let is_target =
+            |exporter: &&str| name.contains(exporter) && job.map_or(has_target, |job| job.contains(exporter));
         (!EXPORTERS.iter().any(is_target)).then(|| self.with_owners("Pod", name))
     }
 
@@ -136,8 +187,9 @@ impl Search<'_> {
     fn node(&self) -> Option<Vec<ResourceRef>> {
         let named = object_name(self.labels, "node").or_else(|| object_name(self.labels, "nodename"));
         let node = named.map(|name| resource("Node", "", name)).or_else(|| {
-            let host = self.labels.get("instance")?.split(':').next()?;
-            Some(resource("Node", "", host)).filter(|node| self.inventory.contains(node))
+            let instance = self.labels.get("instance")?;
+            let host = instance.rsplit_once(':').map_or(instance.as_str(), |(host, _)| host);
+            self.inventory.node(host.trim_matches(['[', ']']))
         })?;
         Some(vec![node])
     }

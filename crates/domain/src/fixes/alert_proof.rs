@@ -1,8 +1,10 @@
-//! The proof of a fix whose problem only alerts show: the workload is healthy, and the alerts end.
+//! The proof of a fix whose problem only alerts show: the workload is healthy, and the alerts end
+//! or its signals recover.
 
 use super::incident::Incident;
-use crate::{alerts::stored, incidents::status::is_open};
-use jiff::SignedDuration;
+use crate::{alerts::stored, incidents::status::is_open, origin};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_diagnosis::Signal;
 use opsdeck_remediation::{
     Progress,
     proof::{Diagnosed, Proof, Verdict},
@@ -14,7 +16,20 @@ use opsdeck_resources::Issue;
 const TIMEOUT_FACTOR: i32 = 4;
 /// Clocks differ, and Opsdeck notices the sync of a pull request up to a minute late.
 const END_TOLERANCE: SignedDuration = SignedDuration::from_mins(1);
+/// The signals that can prove a fix, each with its best value and the distance from that value
+/// which counts as a problem.
+const PROVING_SIGNALS: [(Signal, f64, f64); 3] = [
+    (Signal::SuccessRatio, 1.0, 0.02),
+    (Signal::LatencyP90, 0.0, 0.25),
+    (Signal::LogErrors, 0.0, 10.0),
+];
+/// A signal has recovered if at most this share of its problem is left.
+const MAX_REMAINING_SHARE: f64 = 0.2;
+/// The level of a signal is its mean in this time.
+const LEVEL_TIME: SignedDuration = SignedDuration::from_mins(2);
+const MIN_LEVEL_POINTS: usize = 3;
 
+const SIGNALS_RECOVERED: &str = "The signals have recovered after the change. The alert has not reported its end yet.";
 const WAITS_FOR_END: &str = "The change is complete. Opsdeck waits until the alert ends.";
 const IF_SILENCED: &str = "Otherwise the fix fails. A silenced alert reports no end: remove the silence, or resolve \
                            the incident to keep the change.";
@@ -45,6 +60,10 @@ impl Incident<'_> {
             },
             until,
         };
+        let has_recovered = || {
+            (issue.zip(observed))
+                .is_some_and(|(issue, (_, diagnosed))| signals_recovered(issue, proof.started_at, diagnosed))
+        };
         match (of_workload, ended_at) {
             (Verdict::Fixed(_), Some(ended_at)) if proof.started_at.duration_since(ended_at) > END_TOLERANCE => {
                 Verdict::Inconclusive(ENDED_BEFORE.into())
@@ -52,6 +71,7 @@ impl Incident<'_> {
             (Verdict::Fixed(_), Some(_)) => {
                 Verdict::Fixed("The alert has ended after the change, and the workload is healthy.".into())
             }
+            (Verdict::Fixed(_), None) if has_recovered() => Verdict::Fixed(SIGNALS_RECOVERED.into()),
             (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if seen_at < until => waiting,
             (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if is_incident_open => Verdict::Failed(format!(
                 "The alert has not ended within {:#} after the change.",
@@ -61,4 +81,19 @@ impl Incident<'_> {
             (verdict, _) => verdict,
         }
     }
+}
+
+/// Returns whether a signal showed a problem before the change, and no longer does. Signals that
+/// were good all along prove nothing, because the alert is then about something else.
+fn signals_recovered(issue: &Issue, changed_at: Timestamp, diagnosed: Diagnosed<'_>) -> bool {
+    PROVING_SIGNALS.into_iter().any(|(signal, best, min_problem)| {
+        let series = diagnosed.cluster.series(&origin::problem(issue), signal);
+        let problem_at = |end: Timestamp| {
+            let points = series.within(end.checked_sub(LEVEL_TIME).ok()?..end);
+            let mean = points.mean().filter(|_| points.len() >= MIN_LEVEL_POINTS)?;
+            Some((mean - best).abs())
+        };
+        let levels = problem_at(changed_at).zip(problem_at(diagnosed.time));
+        levels.is_some_and(|(before, after)| before >= min_problem && after <= before * MAX_REMAINING_SHARE)
+    })
 }

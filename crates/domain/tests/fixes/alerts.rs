@@ -258,3 +258,35 @@ fn diagnosed_cause_is_proven_without_alert() {
         assert_eq!(check(&mut record, &diagnosed, 1..=4), expected);
     }
 }
+
+#[test]
+fn recovered_signals_prove_despite_silence() {
+    for (signal, before, after, expected) in [
+        (Signal::SuccessRatio, 0.9, 1.0, FixState::Fixed),
+        (Signal::LatencyP90, 3.0, 0.1, FixState::Fixed),
+        (Signal::SuccessRatio, 0.9, 0.92, FixState::Undoing),
+        (Signal::SuccessRatio, 1.0, 1.0, FixState::Undoing),
+    ] {
+        let (issue, mut record) = (alerted(None), applied(&alerted(None)));
+        let time = |step: i64| noon() + SignedDuration::from_secs(step * 30);
+        for step in 0..=40 {
+            let mut observed = observed(&issue, time(step));
+            for earlier in -6..=step {
+                let (time, value) = (time(earlier), if earlier <= 0 { before } else { after });
+                (observed.cluster.signals).add(&record.incident.problem, signal, Point { time, value });
+            }
+            let (now, observed) = (observed.time, Some(&observed));
+            with(&issue, 0, |incident| {
+                if record.state == FixState::Verifying {
+                    Incident {
+                        observed,
+                        now,
+                        ..incident
+                    }
+                    .check_proof(&mut record, Some(&Progress::Done));
+                }
+            });
+        }
+        assert_eq!(record.state, expected, "{before} -> {after}: {}", record.message);
+    }
+}

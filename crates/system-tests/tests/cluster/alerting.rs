@@ -13,3 +13,4 @@ mod prometheus;
 mod service;
 mod signals;
 mod signature;
+mod silences;

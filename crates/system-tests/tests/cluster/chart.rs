@@ -26,6 +26,7 @@ oidc:
 retention: {incidents: 90d, auditEvents: 400d}
 autoscaling: {enabled: true}
 clusterName: production
+alertmanager: {url: 'http://alertmanager.monitoring'}
 notifications: {slack: {secretName: slack}, allowedNetworks: [10.96.0.0/12, 'fd00::/8']}
 prometheus:
   {url: 'http://prometheus.monitoring', token: {secretName: mimir}, tenant: ops, signals: false, monitoringNamespaces: [metrics],
@@ -94,6 +95,7 @@ fn environment_variables_exist() {
         ("OPSDECK_CLUSTER_NAME", "production"),
         ("OPSDECK_SLACK_WEBHOOK_URL", "slack"),
         ("OPSDECK_ALLOWED_NETWORKS", "10.96.0.0/12,fd00::/8"),
+        ("OPSDECK_ALERTMANAGER_URL", "http://alertmanager.monitoring"),
         ("OPSDECK_PROMETHEUS_URL", "http://prometheus.monitoring"),
         ("OPSDECK_PROMETHEUS_TOKEN_FILE", "/etc/opsdeck/prometheus/token"),
         ("OPSDECK_PROMETHEUS_QUERIES_FILE", "/etc/opsdeck/queries/queries.yaml"),
@@ -264,6 +266,19 @@ fn permissions(objects: &[Value]) -> BTreeSet<String> {
             json!([binding["kind"], binding["metadata"]["namespace"], role["rules"]]).to_string()
         })
         .collect()
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn sync_right_matches_rbac_command() {
+    let with = |list| {
+        permissions(&objects(&format!(
+            "permissions: {{remediation: all, argoSyncNamespaces: {list}}}"
+        )))
+    };
+    let printed = opsdeck_cluster::argo_sync_manifests(crate::rbac::NAMESPACE, &["argocd".into()]);
+    let printed: Vec<Value> = serde_saphyr::from_multiple(&printed).unwrap();
+    assert_eq!(&with("[argocd]") - &with("[]"), permissions(&printed));
 }
 
 #[test]
@@ -451,6 +466,10 @@ fn ports_of_receivers_are_open() {
     for (values, expected) in [
         ("notifications: null", &[6443, 443, 25, 465, 587, 53, 53][..]),
         ("notifications: {ports: []}", &[6443, 53, 53]),
+        (
+            "notifications: {ports: []}\nalertmanager: {url: 'http://am'}",
+            &[6443, 80, 9093, 53, 53],
+        ),
         (
             "notifications: {ports: [8080]}\nprometheus: {url: 'https://prometheus/a:1'}",
             &[6443, 8080, 443, 9090, 53, 53],

@@ -2,7 +2,7 @@
 //! workload, its recent changes, and the rollback of a rollout that came before the alert.
 
 use crate::{
-    alerts,
+    alerts::{self, stale::superseded_jobs, stored::AlertRecord},
     incidents::{
         changes,
         findings::mask_changes,
@@ -22,10 +22,15 @@ use opsdeck_diagnosis::{Cluster, Inspection, ResourceRef, inspect};
 use opsdeck_remediation::propose::{self, Proposal};
 use opsdeck_resources::{AIInsight, Address, Change, Issue, Typed as _, Verb, moment};
 use serde_json::json;
-use std::collections::BTreeMap;
+use std::{
+    collections::{BTreeMap, HashSet},
+    sync::Arc,
+};
 
 /// Bounds the work of a diagnosis, and the writes, during a storm of alerts.
 pub const MAX_WORKLOADS: usize = 200;
+
+const SUPERSEDED: &str = "Opsdeck has ended this alert, because a later run has succeeded.";
 
 /// The workloads of the newest open incidents of alerts, by the address of the incident.
 #[derive(Debug, Default)]
@@ -37,6 +42,7 @@ pub struct AlertedWorkload {
     inspection: Inspection,
     /// The rollback of a rollout that came shortly before the first alert.
     pub rollback: Option<Proposal>,
+    superseded_jobs: Arc<HashSet<opsdeck_resources::ResourceRef>>,
     time: Timestamp,
 }
 
@@ -52,6 +58,7 @@ impl AlertEvidence {
         let issues = issues.filter(|issue| is_wanted(issue));
         let (issues, problems): (Vec<_>, Vec<_>) = issues.filter_map(with_problem).unzip();
         let mut inspections = inspect(cluster, &problems, MAX_WORKLOADS, now);
+        let superseded_jobs = Arc::new(superseded_jobs(cluster));
         let workloads = issues.into_iter().zip(problems).filter_map(|(issue, (object, since))| {
             let mut inspection = inspections.remove(&object)?;
             let credentials = mask_changes(&mut inspection.changes, &object, cluster);
@@ -62,6 +69,7 @@ impl AlertEvidence {
             let workload = AlertedWorkload {
                 rollback: rollback(&object, &inspection, since),
                 inspection,
+                superseded_jobs: superseded_jobs.clone(),
                 time: now,
             };
             Some((issue.address(), workload))
@@ -84,6 +92,9 @@ impl AlertEvidence {
 impl AlertedWorkload {
     /// Returns the next write that stores the changes and the report, or None if they are current.
     pub fn next_write(&self, issue: &Issue, insight: Option<&AIInsight>) -> Option<Change> {
+        if let Some(change) = self.end_superseded_alerts(issue) {
+            return Some(change);
+        }
         if let Some(changes) = changes::updated(issue, &self.inspection.changes) {
             return Some(annotate(issue, json!({ keys::CHANGES: changes })));
         }
@@ -109,6 +120,15 @@ impl AlertedWorkload {
         }
         let is_due = is_graph_due || report::is_due(insight, &digest, self.time);
         Some(annotate_insight(issue, is_due.then(|| annotations(Some(insight)))??))
+    }
+
+    fn end_superseded_alerts(&self, issue: &Issue) -> Option<Change> {
+        let record = (issue.spec.resource.kind == "CronJob").then(|| AlertRecord::of(issue))??;
+        let superseded = record
+            .job_alerts()
+            .filter(|(_, job)| self.superseded_jobs.contains(job));
+        let ids = superseded.map(|(id, _)| id).collect();
+        Some(annotate(issue, record.with_ends(ids, SUPERSEDED, issue, self.time)?))
     }
 
     fn report(&self, issue: &Issue) -> IncidentDiagnosis {

@@ -8,7 +8,7 @@ use crate::{
         Outcome,
         alert::Alert,
         index::AlertIndex,
-        stored::{AlertRecord, has_room, is_as_severe},
+        stored::{AlertRecord, has_room, is_as_severe, may_have},
         subject::NO_OBJECT,
     },
     incidents::{lifecycle::REOPEN_TIME, manifest::issue_name, status::is_open, triage::SILENCING_ANNOTATIONS},
@@ -255,16 +255,6 @@ impl<'a, I: Incidents> Planner<'a, I> {
         });
         target.clone()
     }
-}
-
-/// Returns whether an incident and an alert are about the same namespace. The author of an Issue
-/// can list the fingerprint of any alert in it.
-fn may_have(issue: &Issue, alert: &Alert) -> bool {
-    let (own, subject) = (&issue.spec.resource, &alert.subject.resource);
-    // The labels have no namespace, and the objects of the cluster are not read yet.
-    let is_unplaced_workload = subject.namespace.is_empty() && !["Node", NO_OBJECT].contains(&subject.kind.as_str());
-    Visibility::of_resource(own) == Visibility::of_resource(subject)
-        || (is_unplaced_workload && own.name == subject.name)
 }
 
 /// Only a return of the same problem may keep the description and the acknowledgement.

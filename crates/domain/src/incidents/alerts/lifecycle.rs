@@ -19,6 +19,10 @@ use serde_json::json;
 
 /// After the end of its most severe alerts, an incident waits this long for the end of the others.
 const MAX_WAIT_FOR_MINOR_ALERTS: SignedDuration = SignedDuration::from_mins(30);
+/// A recovery outweighs alerts when it has lasted this long, and no alert has arrived meanwhile.
+const OUTWEIGH_TIME: SignedDuration = SignedDuration::from_mins(2);
+
+const OUTWEIGHED: &str = "Opsdeck has ended this alert, because the object has recovered.";
 
 /// The next thing to do for an incident.
 #[derive(Debug)]
@@ -65,6 +69,14 @@ pub fn next(issue: &Issue, now: Timestamp) -> Option<Next> {
         let annotations = record.into_annotations(Some(issue))?;
         return Some(Next::Update(Verb::Patch(annotations_patch(annotations))));
     }
+    if let Some(due) = outweighed_at(issue, &record) {
+        if now < due {
+            return Some(Next::WaitUntil(due));
+        }
+        let ids = record.about_state.iter().copied().collect();
+        let annotations = record.with_ends(ids, OUTWEIGHED, issue, now)?;
+        return Some(Next::Update(Verb::Patch(annotations_patch(annotations))));
+    }
     // After a person has reopened the incident, only a person tells that it is over.
     let is_reopened = issue.annotation(annotation::REOPENED_BY).is_some();
     let end = ended_at.filter(|_| !record.expired && !is_reopened).map(moment::format);
@@ -86,6 +98,13 @@ pub fn next(issue: &Issue, now: Timestamp) -> Option<Next> {
         true => resolve(&record, ended_at, now),
         false => Next::WaitUntil(due),
     })
+}
+
+/// Returns when the alerts about the state of the object end. The diagnosis must have seen both
+/// the failure and the recovery: otherwise the alerts mean something that it does not see.
+fn outweighed_at(issue: &Issue, record: &AlertRecord) -> Option<Timestamp> {
+    let recovered_at = recovered_at(issue).filter(|_| origin::is_diagnosed(issue) && !record.about_state.is_empty())?;
+    recovered_at.max(record.received_at).checked_add(OUTWEIGH_TIME).ok()
 }
 
 /// Returns whether Opsdeck has resolved the incident because its problem was gone.

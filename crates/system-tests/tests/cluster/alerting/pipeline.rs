@@ -13,11 +13,11 @@ use serde_json::{Value, json};
 use std::fs;
 use tempfile::NamedTempFile;
 
-const ALERTS_KEY: &str = "key-of-alertmanager";
+pub(super) const ALERTS_KEY: &str = "key-of-alertmanager";
 const PUBLIC_URL: &str = "https://opsdeck.example.test";
 
 /// Returns the configuration of the manual, with the values that a user fills in and short timers.
-fn documented_configuration(server: &TestServer) -> Value {
+pub(super) fn documented_configuration(server: &TestServer) -> Value {
     let manual = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/how-to/alerts.md")).unwrap();
     let mut blocks = manual.split("```").filter_map(|block| block.strip_prefix("yaml"));
     let block = blocks.find(|block| block.contains("webhook_configs")).unwrap();

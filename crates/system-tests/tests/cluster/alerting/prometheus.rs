@@ -56,19 +56,8 @@ impl Prometheus {
         tokio::spawn(axum::serve(listener, exporter).into_future());
 
         let labels = json!({"namespace": "shop", "deployment": "checkout"});
-        let configuration = json!({
-            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
-            "scrape_configs": [{"job_name": "checkout", "static_configs": [{"targets": [target], "labels": labels}]}],
-            "rule_files": ["rules.yml"],
-            "alerting": {"alertmanagers": [{"static_configs": [{"targets": alertmanagers}]}]},
-        });
-        let rules = json!({"groups": [{"name": "checkout", "rules": rules}]});
-        let files: [(&str, &str); 2] = [
-            ("prometheus.yml", &configuration.to_string()),
-            ("rules.yml", &rules.to_string()),
-        ];
-        let program = tool_directory("prometheus", "PROMETHEUS").join("prometheus");
-        let service = Service::start(&program, "--web.listen-address={address}", &files, "/-/ready").await;
+        let job = json!({"job_name": "checkout", "static_configs": [{"targets": [target], "labels": labels}]});
+        let service = start_prometheus(&job, &rules, alertmanagers).await;
         let has_rate =
             async || service.get("/api/v1/query?query=rate(requests_total%5B1m%5D)")["data"]["result"] != json!([]);
         wait_until("Prometheus has scraped twice", has_rate).await;
@@ -83,6 +72,22 @@ impl Prometheus {
     pub(super) fn set_failing(&self, is_failing: bool) {
         self.workload.lock().unwrap().is_failing = is_failing;
     }
+}
+
+pub(super) async fn start_prometheus(job: &Value, rules: &Value, alertmanagers: &[SocketAddr]) -> Service {
+    let configuration = json!({
+        "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+        "scrape_configs": [job],
+        "rule_files": ["rules.yml"],
+        "alerting": {"alertmanagers": [{"static_configs": [{"targets": alertmanagers}]}]},
+    });
+    let rules = json!({"groups": [{"name": "checkout", "rules": rules}]});
+    let files: [(&str, &str); 2] = [
+        ("prometheus.yml", &configuration.to_string()),
+        ("rules.yml", &rules.to_string()),
+    ];
+    let program = tool_directory("prometheus", "PROMETHEUS").join("prometheus");
+    Service::start(&program, "--web.listen-address={address}", &files, "/-/ready").await
 }
 
 pub(super) async fn start_alertmanager(configuration: &Value) -> Service {

@@ -54,6 +54,10 @@ impl Service {
         service
     }
 
+    pub(super) fn write(&self, file: &str, text: &str) {
+        fs::write(self.directory.path().join(file), text).unwrap();
+    }
+
     pub(super) fn get(&self, target: &str) -> Value {
         let response = client::get(self.address, target).unwrap();
         assert_eq!(response.status, 200, "{target}: {response:?}");
