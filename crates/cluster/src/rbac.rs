@@ -17,6 +17,7 @@ const CONFIGURATION_RULES: &str = include_str!("../../../deploy/chart/files/reme
 const NODE_RULES: &str = include_str!("../../../deploy/chart/files/remediation-nodes-rules.yaml");
 const ADMISSION_RULES: &str = include_str!("../../../deploy/chart/files/remediation-admission-rules.yaml");
 const GROUP_RULES: &str = include_str!("../../../deploy/chart/files/remediation-groups-rules.yaml");
+const ARGO_SYNC_RULES: &str = include_str!("../../../deploy/chart/files/argo-sync-rules.yaml");
 const INSTANCE_RULES: &str = include_str!("../../../deploy/chart/files/instances-rules.yaml");
 const INSTANCE_CLUSTER_RULES: &str = include_str!("../../../deploy/chart/files/instances-cluster-rules.yaml");
 const INSTANCE_BINDING_RULES: &str = include_str!("../../../deploy/chart/files/instances-binding-rules.yaml");
@@ -135,6 +136,15 @@ pub fn group_manifests(namespace: &str, allowed: &[String], groups: &[String]) -
     }
     let rules = GROUP_RULES.replace("[API_GROUPS]", &format!("{groups:?}"));
     let documents = grant("opsdeck-remediation-groups", &rules, allowed, namespace);
+    format!("---\n{}", documents.join("---\n"))
+}
+
+/// Returns further manifests, with the right to sync the Applications of the `allowed` namespaces.
+pub fn argo_sync_manifests(namespace: &str, allowed: &[String]) -> String {
+    if allowed.is_empty() {
+        return String::new();
+    }
+    let documents = grant("opsdeck-argo-sync", ARGO_SYNC_RULES, allowed, namespace);
     format!("---\n{}", documents.join("---\n"))
 }
 

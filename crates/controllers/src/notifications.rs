@@ -19,6 +19,8 @@ use term::Term;
 #[derive(Debug)]
 pub(crate) struct Notifications {
     pub directory: Arc<Directory>,
+    /// With access to Git, the first message waits for the commits of its incident.
+    pub git_secrets: Vec<String>,
 }
 
 impl Controller for Notifications {
@@ -44,7 +46,7 @@ impl Notifications {
     /// Works while this replica may write. The permission is checked before every step of a
     /// request, so that no trigger of a former leader can follow the resolve of the next one.
     async fn lead(&self, context: &Context) {
-        let mut term = pin!(Term::new(context, &self.directory).run());
+        let mut term = pin!(Term::new(context, &self.directory, &self.git_secrets).run());
         let mut checks = ticks();
         poll_fn(|task| {
             while checks.poll_tick(task).is_ready() {}

@@ -1,30 +1,33 @@
 //! Opens pull requests through the REST APIs of GitHub, GitLab and Gitea.
 
 mod api;
+mod app;
+mod files;
 mod gitea;
 mod github;
 mod gitlab;
+mod history;
 mod trees;
+
+pub use app::App;
 
 use crate::{
     Error,
     description::Description,
-    edit::{self, Files},
     refuse,
-    registration::{Registration, RepositoryUrl},
+    registration::Registration,
+    sources::{Checkout, Revision},
+    url::RepositoryUrl,
 };
 use api::{Api, Failure, encode};
-use base64::prelude::{BASE64_STANDARD, Engine as _};
-use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use http::StatusCode;
+use http::Method;
 use opsdeck_outgoing::Client;
-use opsdeck_remediation::PreparedFix;
 use secrecy::SecretString;
-use serde_json::Value;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
-/// Each file takes one request, and GitHub allows 900 per minute.
-const MAX_FILES: usize = 500;
-const CONCURRENT_READS: usize = 8;
+const FILE_MODE: &str = "100644";
+const LINK_MODE: &str = "120000";
 
 /// The software of a Git server. Forgejo has the API of Gitea.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -34,10 +37,17 @@ pub enum Kind {
     Gitea,
 }
 
+#[derive(Clone, Debug)]
+pub enum Login {
+    Token(SecretString),
+    App(App),
+}
+
 /// A registered repository on its server.
 #[derive(Debug)]
 pub struct Repository {
     registration: Registration,
+    default_branch: String,
     api: Api,
 }
 
@@ -47,6 +57,8 @@ pub struct PullRequest {
     /// The page for people.
     pub url: String,
     pub state: State,
+    /// The commit that the merge has put on the branch. Without meaning in other states.
+    pub merge_commit: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -61,12 +73,12 @@ pub enum State {
 #[derive(Debug)]
 struct Head {
     commit: String,
-    /// The name by which the API lists the files of the commit.
+    /// GitHub builds the next commit from this tree.
     tree: String,
 }
 
 /// A file in a commit.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 struct Entry {
     path: String,
     blob: String,
@@ -80,8 +92,8 @@ struct Commit<'a> {
     parent: &'a Head,
     branch: &'a str,
     message: String,
-    /// Each file with its new text.
-    files: Vec<(&'a Entry, &'a str)>,
+    /// Each file with its new text, or with None to delete it. A new file has no blob.
+    files: Vec<(Entry, Option<&'a str>)>,
 }
 
 // === impl Kind ===
@@ -126,13 +138,23 @@ impl Kind {
 
 impl Repository {
     /// Checks that the token can read the repository. Tries each API if the server is not known.
-    pub async fn connect(client: Client, registration: Registration, token: SecretString) -> Result<Self, Error> {
-        let known = registration.forge.or(Kind::of(&registration.url));
+    pub async fn connect(client: Client, registration: Registration, login: Login) -> Result<Self, Error> {
+        let (token, known) = match login {
+            Login::Token(token) => (token, registration.forge.or(Kind::of(&registration.url))),
+            Login::App(app) => (app.token(client.clone(), &registration).await?, Some(Kind::GitHub)),
+        };
         let mut failures = Vec::new();
         for kind in known.map_or(Kind::ALL.to_vec(), |kind| vec![kind]) {
             let api = Api::new(client.clone(), kind, &registration, token.clone());
             match api.get("").await {
-                Ok(repository) if repository["id"].is_number() => return Ok(Self { registration, api }),
+                Ok(repository) if repository["id"].is_number() => {
+                    let default_branch = repository["default_branch"].as_str().unwrap_or_default().to_owned();
+                    return Ok(Self {
+                        registration,
+                        default_branch,
+                        api,
+                    });
+                }
                 Ok(_) => failures.push(api.unexpected_response()),
                 Err(failure) if failure.status.is_none() => return Err(failure.into()),
                 Err(failure) => failures.push(failure),
@@ -148,11 +170,34 @@ impl Repository {
         Err(failures.swap_remove(index).into())
     }
 
+    pub fn registration(&self) -> &Registration {
+        &self.registration
+    }
+
+    /// Directs pull requests to the branch of an owner, unless only another one is registered.
+    pub fn following(mut self, checkout: &Checkout) -> Result<Self, Error> {
+        let branch = match &checkout.revision {
+            Revision::DefaultBranch => &self.default_branch,
+            Revision::Branch(name) => name,
+            Revision::Pinned(_) => return Ok(self),
+        };
+        let (owner, allowed) = (&checkout.named_by, &self.registration.branch);
+        if !allowed.is_empty() && allowed != branch {
+            let setting = self.registration.setting("branch");
+            return refuse(format!(
+                "{owner} follows {branch}, but {setting} allows only {allowed}."
+            ));
+        }
+        self.registration.branch.clone_from(branch);
+        Ok(self)
+    }
+
     /// Opens a pull request with the fix from a new branch. A repeated call with the same `branch`
     /// continues where the first one stopped, and returns the same pull request.
     pub async fn propose(
         &self,
-        fix: &PreparedFix,
+        parent: &str,
+        files: &BTreeMap<String, Option<String>>,
         branch: &str,
         description: &Description,
     ) -> Result<PullRequest, Error> {
@@ -160,7 +205,7 @@ impl Repository {
             return Ok(existing);
         }
         if self.head(branch).await?.is_none()
-            && let Err(error) = self.commit(fix, branch, description).await
+            && let Err(error) = self.commit(parent, files, branch, description).await
             // A concurrent call can have created the branch, or the response was lost.
             && !matches!(self.head(branch).await, Ok(Some(_)))
         {
@@ -178,14 +223,35 @@ impl Repository {
         }
     }
 
-    /// Returns the state of a pull request. A deleted one counts as closed.
-    pub async fn state(&self, number: u64) -> Result<State, Error> {
-        let path = match self.api.kind {
+    /// Returns None for a deleted pull request.
+    pub async fn pull_request(&self, number: u64) -> Result<Option<PullRequest>, Error> {
+        let found = self.api.get_if_exists(&self.path_of(number)).await?;
+        found.map(|found| self.parse(&found)).transpose()
+    }
+
+    /// Comments on a pull request, and closes it. The branch stays, so a person can reopen it.
+    pub async fn close(&self, number: u64, comment: &str) -> Result<(), Error> {
+        let path = self.path_of(number);
+        let (method, change) = match self.api.kind {
+            Kind::GitHub | Kind::Gitea => (Method::PATCH, json!({"state": "closed"})),
+            Kind::GitLab => (Method::PUT, json!({"state_event": "close"})),
+        };
+        let (comments, body) = match self.api.kind {
+            Kind::GitHub => (format!("/issues/{number}/comments"), json!({"body": comment})),
+            Kind::GitLab => (format!("{path}/notes"), json!({"body": comment})),
+            // A plain comment would need the further scope write:issue.
+            Kind::Gitea => (format!("{path}/reviews"), json!({"event": "COMMENT", "body": comment})),
+        };
+        self.api.post(&comments, body).await?;
+        self.api.send(method, &path, change.to_string().into()).await?;
+        Ok(())
+    }
+
+    fn path_of(&self, number: u64) -> String {
+        match self.api.kind {
             Kind::GitHub | Kind::Gitea => format!("/pulls/{number}"),
             Kind::GitLab => format!("/merge_requests/{number}"),
-        };
-        let found = self.api.get_if_exists(&path).await?;
-        found.map_or(Ok(State::Closed), |found| Ok(self.parse(&found)?.state))
+        }
     }
 
     async fn find(&self, branch: &str) -> Result<Option<PullRequest>, Error> {
@@ -203,8 +269,7 @@ impl Repository {
             Kind::GitHub | Kind::Gitea => github::parse(json),
             Kind::GitLab => gitlab::parse(json),
         };
-        // The dashboard shows the URL as a link.
-        let parsed = parsed.filter(|found| found.url.starts_with("https://") || found.url.starts_with("http://"));
+        let parsed = parsed.filter(|found| is_link(&found.url));
         parsed.ok_or_else(|| self.api.unexpected_response().into())
     }
 
@@ -226,30 +291,50 @@ impl Repository {
         }))
     }
 
-    async fn commit(&self, fix: &PreparedFix, branch: &str, description: &Description) -> Result<(), Error> {
-        let Registration {
-            name,
-            url,
-            branch: base_branch,
-            scope,
-            ..
-        } = &self.registration;
-        let Some(parent) = self.head(base_branch).await? else {
-            return refuse(format!(
-                "{url} has no branch {base_branch}. Correct spec.branch of the SourceRepository {name}."
-            ));
-        };
-        let entries = self.list(&parent).await?;
-        let changed = edit::apply(fix, &self.read_all(entries.clone()).await?, *scope)?;
-        let files = entries
-            .iter()
-            .filter_map(|entry| Some((entry, changed.get(&entry.path)?.as_str())));
+    /// Returns the newest commit of the branch that pull requests go to.
+    pub async fn base_commit(&self) -> Result<String, Error> {
+        Ok(self.base().await?.commit)
+    }
+
+    async fn base(&self) -> Result<Head, Error> {
+        let Registration { url, branch, .. } = &self.registration;
+        let missing = format!(
+            "{url} has no branch {branch}. Correct {}.",
+            self.registration.setting("branch")
+        );
+        self.head(branch).await?.ok_or(Error::Refused(missing))
+    }
+
+    async fn commit(
+        &self,
+        read_at: &str,
+        texts: &BTreeMap<String, Option<String>>,
+        branch: &str,
+        description: &Description,
+    ) -> Result<(), Error> {
+        let (parent, mut files) = (self.base().await?, Vec::new());
+        for (path, text) in texts {
+            let directory = path.rsplit_once('/').map_or("", |(directory, _)| directory);
+            let find = |entries: Vec<Entry>| {
+                let new = Entry {
+                    path: path.clone(),
+                    blob: String::new(),
+                    mode: FILE_MODE.into(),
+                };
+                entries.into_iter().find(|entry| entry.path == *path).unwrap_or(new)
+            };
+            let entry = find(self.entries(&parent.commit, directory).await?);
+            if parent.commit != read_at && find(self.entries(read_at, directory).await?).blob != entry.blob {
+                return Err(Error::Unavailable(format!("{path} has just changed. Try again.")));
+            }
+            files.push((entry, text.as_deref()));
+        }
         let commit = Commit {
-            base_branch,
+            base_branch: &self.registration.branch,
             parent: &parent,
             branch,
             message: description.title(),
-            files: files.collect(),
+            files,
         };
         Ok(match self.api.kind {
             Kind::GitHub => github::commit(&self.api, &commit).await,
@@ -257,81 +342,18 @@ impl Repository {
             Kind::Gitea => gitea::commit(&self.api, &commit).await,
         }?)
     }
-
-    /// Returns the YAML files below the registered paths.
-    async fn list(&self, head: &Head) -> Result<Vec<Entry>, Error> {
-        let Registration { name, url, paths, .. } = &self.registration;
-        let mut entries = Vec::new();
-        let whole_repository = [String::new()];
-        for path in if paths.is_empty() { &whole_repository[..] } else { paths } {
-            // The APIs list directories only.
-            let directory = match is_yaml(path) {
-                true => path.rsplit_once('/').map_or("", |(directory, _)| directory),
-                false => path,
-            };
-            let listed = match self.api.kind {
-                Kind::GitHub | Kind::Gitea => trees::list(&self.api, head, directory).await?,
-                Kind::GitLab => gitlab::list(&self.api, head, directory).await?,
-            };
-            let listed = listed.ok_or_else(|| self.too_large())?.into_iter();
-            let is_link = |entry: &Entry| entry.mode == "120000";
-            entries.extend(
-                listed.filter(|entry| {
-                    is_yaml(&entry.path) && !is_link(entry) && (directory == path || entry.path == *path)
-                }),
-            );
-        }
-        entries.sort_by(|a, b| a.path.cmp(&b.path));
-        entries.dedup_by(|a, b| a.path == b.path);
-        match entries.len() {
-            0 => refuse(format!(
-                "{url} has no YAML files there. Correct spec.paths of the SourceRepository {name}."
-            )),
-            1..=MAX_FILES => Ok(entries),
-            _ => Err(self.too_large()),
-        }
-    }
-
-    /// A search of some of the files could miss the second place of a value.
-    fn too_large(&self) -> Error {
-        let Registration { name, url, .. } = &self.registration;
-        Error::Refused(format!(
-            "{url} has too many files to search. Limit spec.paths of the SourceRepository {name} to directories with \
-             at most {MAX_FILES} YAML files."
-        ))
-    }
-
-    async fn read_all(&self, entries: Vec<Entry>) -> Result<Files, Failure> {
-        let reads = stream::iter(entries).map(|entry| self.read(entry));
-        let files: Vec<_> = reads.buffer_unordered(CONCURRENT_READS).try_collect().await?;
-        Ok(files.into_iter().flatten().collect())
-    }
-
-    /// Returns the path and text of a file, or None if it is too large or not UTF-8.
-    async fn read(&self, entry: Entry) -> Result<Option<(String, String)>, Failure> {
-        let path = match self.api.kind {
-            Kind::GitHub | Kind::Gitea => format!("/git/blobs/{}", encode(&entry.blob)),
-            Kind::GitLab => format!("/repository/blobs/{}", encode(&entry.blob)),
-        };
-        let blob = match self.api.get(&path).await {
-            Err(failure) if failure.status == Some(StatusCode::PAYLOAD_TOO_LARGE) => return Ok(None),
-            blob => blob?,
-        };
-        // Gitea leaves out the content of large files, and GitHub wraps the lines.
-        let encoded = blob["content"].as_str().unwrap_or_default().replace('\n', "");
-        let bytes = BASE64_STANDARD
-            .decode(encoded)
-            .map_err(|_| self.api.unexpected_response())?;
-        let text = String::from_utf8(bytes)
-            .ok()
-            .filter(|text| text.len() <= edit::MAX_FILE_BYTES);
-        Ok(text.map(|text| (entry.path, text)))
-    }
 }
 
-fn is_yaml(path: &str) -> bool {
-    [".yaml", ".yml", "/Kustomization"]
-        .iter()
-        .any(|end| path.ends_with(end))
-        || path == "Kustomization"
+/// The dashboard shows the URLs of the server as links.
+fn is_link(url: &str) -> bool {
+    url.starts_with("https://") || url.starts_with("http://")
+}
+
+/// Returns the operation on a file, as GitLab and Gitea name it.
+fn operation(entry: &Entry, text: Option<&str>) -> &'static str {
+    match text {
+        None => "delete",
+        Some(_) if entry.blob.is_empty() => "create",
+        Some(_) => "update",
+    }
 }

@@ -1,23 +1,22 @@
-//! Finds the repository that an admin has registered for an object, and its token.
+//! Finds the repository that an admin has registered for an object.
 
-use crate::{Error, edit::Scope, forge::Kind, refuse};
-use http::Uri;
-use k8s_openapi::api::core::v1::Secret;
+use crate::{Error, edit::Scope, forge::Kind, refuse, url::RepositoryUrl};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_resources::{SourceRepository, Typed as _};
-use secrecy::SecretString;
+use std::path::Path;
 
 /// Names the software of a self-hosted server, which saves the probing.
 const FORGE_ANNOTATION: &str = "opsdeck.io/forge";
 /// Stands for any kind, name or namespace in `spec.resource`.
 const ANY: &str = "*";
 
-/// A valid SourceRepository.
+/// The access to one repository.
 #[derive(Clone, Debug)]
 pub struct Registration {
-    /// Name of the SourceRepository.
-    pub name: String,
+    /// Name of the SourceRepository. None if a Secret alone gives the access.
+    pub name: Option<String>,
     pub url: RepositoryUrl,
+    /// Empty for any branch.
     pub branch: String,
     /// Directories and files, without slashes at their ends. Empty for the whole repository.
     pub paths: Vec<String>,
@@ -25,43 +24,62 @@ pub struct Registration {
     pub secret: String,
     pub forge: Option<Kind>,
     pub scope: Scope,
+    /// The paths limit reads, too, because a tenant has chosen the files.
+    pub reads_only_paths: bool,
 }
 
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct RepositoryUrl {
-    /// Scheme, host and port.
-    pub origin: String,
-    /// Owner and name, without `.git`.
-    pub segments: Vec<String>,
-}
-
-/// Returns the most specific registration for `target`. Only those in Opsdeck's own namespace
+/// Returns the most specific registrations for `target`. Only those in Opsdeck's own namespace
 /// count, because only admins can write there.
-pub fn select<'a>(
+pub fn matching<'a>(
     repositories: impl Iterator<Item = &'a SourceRepository>,
     own_namespace: &str,
     target: &ResourceRef,
-) -> Result<Registration, Error> {
+) -> Result<Vec<Registration>, Error> {
     let registered = repositories.filter(|repository| repository.namespace() == own_namespace);
     let mut matching: Vec<_> = registered
         .filter_map(|repository| Some((specificity(repository, target)?, repository)))
         .collect();
     let best = matching.iter().map(|(specificity, _)| *specificity).max();
     matching.retain(|(specificity, _)| Some(*specificity) == best);
-    match matching.as_slice() {
-        [(_, repository)] => Registration::new(repository),
-        [] => refuse(format!(
+    matching
+        .into_iter()
+        .map(|(_, repository)| Registration::new(repository))
+        .collect()
+}
+
+/// Returns the registration for an object whose sources are not known.
+pub fn select<'a>(
+    repositories: impl Iterator<Item = &'a SourceRepository>,
+    own_namespace: &str,
+    target: &ResourceRef,
+) -> Result<Registration, Error> {
+    at_most_one(matching(repositories, own_namespace, target)?, target)?.ok_or_else(|| {
+        Error::Refused(format!(
             "No repository is registered for {target}. An admin can create a SourceRepository in the namespace \
-             {own_namespace}."
-        )),
-        several => {
-            let names: Vec<_> = several.iter().map(|(_, repository)| repository.name()).collect();
-            refuse(format!(
-                "Several SourceRepositories match {target}: {}. Make spec.resource of one more specific.",
-                names.join(", ")
-            ))
-        }
+             {own_namespace}. Under Argo CD and Flux, a token in the chart value gitops.secrets is enough."
+        ))
+    })
+}
+
+/// Returns the registration of the repository that an owner names.
+pub fn with_url(mut registrations: Vec<Registration>, url: &str, target: &ResourceRef) -> Result<Registration, Error> {
+    registrations.retain(|registration| registration.url.has_path_of(url));
+    at_most_one(registrations, target)?.ok_or_else(|| {
+        Error::Refused(format!(
+            "{target} comes from {url}, but its SourceRepository allows another repository."
+        ))
+    })
+}
+
+fn at_most_one(mut registrations: Vec<Registration>, target: &ResourceRef) -> Result<Option<Registration>, Error> {
+    if registrations.len() <= 1 {
+        return Ok(registrations.pop());
     }
+    let names: Vec<_> = registrations.into_iter().filter_map(|it| it.name).collect();
+    refuse(format!(
+        "Several SourceRepositories match {target}: {}. Make spec.resource of one more specific.",
+        names.join(", ")
+    ))
 }
 
 /// Returns which of name, namespace and kind the repository names, or None if one of them differs.
@@ -106,13 +124,14 @@ impl Registration {
             paths.clear();
         }
         Ok(Self {
-            name: name.to_owned(),
+            name: Some(name.to_owned()),
             url,
             branch: Some(spec.branch.as_str())
                 .filter(|branch| !branch.is_empty())
                 .unwrap_or("main")
                 .to_owned(),
             paths,
+            reads_only_paths: false,
             secret: spec.secret_ref.clone(),
             forge: forge
                 .map(|name| Kind::from_name(name).ok_or_else(unknown_forge))
@@ -125,53 +144,16 @@ impl Registration {
         })
     }
 
-    /// Returns the token if the Secret itself allows this repository. Otherwise, whoever can write
-    /// a SourceRepository could send any Secret to a server of their own.
-    pub fn token(&self, secret: &Secret) -> Result<SecretString, Error> {
-        let entry = |key: &str| {
-            let value = str::from_utf8(&secret.data.as_ref()?.get(key)?.0).ok()?;
-            Some(value.trim()).filter(|value| !value.is_empty())
-        };
-        let (name, url) = (&self.secret, &self.url);
-        let allowed = entry("url").and_then(RepositoryUrl::parse);
-        if !allowed.is_some_and(|allowed| allowed.origin == url.origin && url.segments.starts_with(&allowed.segments)) {
-            return refuse(format!(
-                "The Secret {name} does not allow the repository {url}. Set its key url to that address, or to the \
-                 address of the owner or server."
-            ));
-        }
-        match entry("token").filter(|token| token.bytes().all(|byte| byte.is_ascii_graphic())) {
-            Some(token) => Ok(token.into()),
-            None => refuse(format!(
-                "The Secret {name} needs the key token, with an access token on one line."
-            )),
-        }
+    /// Returns whether a file is within the paths.
+    pub fn allows(&self, file: &str) -> bool {
+        self.paths.is_empty() || self.paths.iter().any(|path| Path::new(file).starts_with(path))
     }
-}
 
-// === impl RepositoryUrl ===
-
-impl RepositoryUrl {
-    fn parse(text: &str) -> Option<Self> {
-        let url: Uri = text.trim().parse().ok()?;
-        let scheme = url.scheme_str().filter(|scheme| ["http", "https"].contains(scheme))?;
-        let authority = url.authority().filter(|authority| !authority.as_str().contains('@'))?;
-        let path = url.path().trim_end_matches('/');
-        let segments = path.strip_suffix(".git").unwrap_or(path).split('/').skip(1);
-        let segments: Vec<_> = segments.map(str::to_owned).collect();
-        let is_name = |segment: &String| {
-            let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
-            segment.bytes().all(is_allowed) && !segment.trim_matches('.').is_empty()
-        };
-        (url.query().is_none() && segments.iter().all(is_name)).then(|| Self {
-            origin: format!("{scheme}://{}", authority.as_str().to_lowercase()),
-            segments,
-        })
-    }
-}
-
-impl std::fmt::Display for RepositoryUrl {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}/{}", self.origin, self.segments.join("/"))
+    /// Names the place of a setting for a message.
+    pub(crate) fn setting(&self, field: &str) -> String {
+        match &self.name {
+            Some(name) => format!("spec.{field} of the SourceRepository {name}"),
+            None => format!("the {field} in the Application or GitRepository"),
+        }
     }
 }

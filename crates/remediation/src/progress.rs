@@ -2,6 +2,7 @@
 
 use crate::{
     Check, Operation, PreparedFix, Progress, Request, Wait,
+    actions::argo_cd,
     object::Object as _,
     reads::{Objects, Stop},
 };
@@ -71,6 +72,9 @@ fn progress(operation: &Operation, check: &Check, objects: &Objects) -> Result<P
     let Some(live) = live else {
         return Ok(Progress::Overwritten(format!("{object} was deleted.")));
     };
+    if operation.check == Check::Synced {
+        return Ok(argo_cd::progress(operation, live));
+    }
     // The source of a Secret is often deleted after the rotation.
     if matches!(operation.request, Request::Patch { .. }) && !operation.has_effect_on(live, objects)? {
         return Ok(Progress::Overwritten(format!(
@@ -192,6 +196,7 @@ impl Check {
             Self::JobIdle => format!("{object} has no active pods."),
             Self::ClaimResized => format!("The volume and the file system of {object} have the new size."),
             Self::ClaimReplaced => format!("A new {object} is bound."),
+            Self::Synced => format!("Argo CD has synced {object}."),
             Self::Gone => format!("{object} is deleted."),
             Self::Replaced(owner) => format!("{owner} has replaced its deleted pods."),
             Self::Output => "The output and the exit status of the command are recorded.".into(),

@@ -75,7 +75,7 @@ subjects:
 {{- $withOwn = append . $.Release.Namespace | uniq }}
 {{- end }}
 {{- $needs := dict "approvals" "console" "configMaps" "diagnosis" "secretMetadata" "diagnosis" "allGroups" "diagnosis" }}
-{{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" "remediationGroups" "instances" }}
+{{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" "remediationGroups" "argoSyncNamespaces" "instances" }}
 {{- if and $granted (get $.Values.permissions (get $needs $value | default $value)) }}
 {{- $_ := set $scopes (kebabcase $value) (has $value (list "configMaps" "secretMetadata" "allGroups") | ternary $.Values.watchNamespaces $withOwn) }}
 {{- end }}
@@ -86,6 +86,9 @@ subjects:
 {{- $fixed := .Values.permissions.remediationNamespaces | default .Values.watchNamespaces }}
 {{- if ne (include "opsdeck.remediation" .) "none" }}
 {{- $_ := set $scopes "remediation-workloads" $fixed }}
+{{- with .Values.permissions.argoSyncNamespaces }}
+{{- $_ := set $scopes "argo-sync" (uniq .) }}
+{{- end }}
 {{- end }}
 {{- if eq (include "opsdeck.remediation" .) "all" }}
 {{- $_ := set $scopes "remediation-all" $fixed }}

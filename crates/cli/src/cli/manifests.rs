@@ -4,7 +4,9 @@ use super::{instances::InstanceScopeArgs, print, remediation::RightsArgs};
 use crate::config;
 use axum::BoxError;
 use clap::Args;
-use opsdeck_cluster::{Permissions, group_manifests, instance_manifests, rbac_manifests, remediation_manifests};
+use opsdeck_cluster::{
+    Permissions, argo_sync_manifests, group_manifests, instance_manifests, rbac_manifests, remediation_manifests,
+};
 use opsdeck_remediation::Rights;
 use opsdeck_server::rest;
 
@@ -37,6 +39,9 @@ pub struct RbacArgs {
     /// Allow setting back the custom resources of these API groups. Needs --remediation all.
     #[arg(long, value_name = "GROUP,…", value_delimiter = ',')]
     pub remediation_groups: Vec<String>,
+    /// Allow syncing the Argo CD Applications of these namespaces. The permission covers their specs.
+    #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',')]
+    pub argo_sync_namespaces: Vec<String>,
     #[command(flatten)]
     pub instances: InstanceScopeArgs,
 }
@@ -60,6 +65,8 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
     if !args.remediation_groups.iter().all(is_allowed) {
         return Err("--remediation-groups needs --remediation all, and groups such as postgresql.cnpg.io".into());
     }
+    let synced = (args.argo_sync_namespaces.iter()).map(|name| config::parse_namespace(name, "--argo-sync-namespaces"));
+    let synced: Vec<_> = synced.collect::<Result<_, _>>()?;
     let permissions = Permissions {
         diagnosis: !args.no_diagnosis,
         config_maps: args.config_maps,
@@ -71,6 +78,7 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
         rbac_manifests(&namespace, &watched, permissions),
         remediation_manifests(&namespace, fixed, args.remediation.remediation),
         group_manifests(&namespace, fixed, &args.remediation_groups),
+        argo_sync_manifests(&namespace, &synced),
         instance_manifests(
             &namespace,
             &args.instances.namespaces(&watched)?,

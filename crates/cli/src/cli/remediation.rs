@@ -42,6 +42,9 @@ pub struct RemediationArgs {
         default_value = "opsdeck-fixes"
     )]
     pub fixes_secret: String,
+    /// Secrets with the URL and the token of a Git server, in the namespace of the server.
+    #[arg(long, env = "OPSDECK_GIT_SECRETS", value_name = "NAME,…", value_delimiter = ',')]
+    pub git_secrets: Vec<String>,
 }
 
 #[derive(Debug, Args)]

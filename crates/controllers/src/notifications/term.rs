@@ -41,6 +41,7 @@ const NOT_STORED: &str = "Some notifications cannot be stored in their incident,
 pub(super) struct Term<'a> {
     context: &'a Context,
     directory: &'a Directory,
+    git_secrets: &'a [String],
     routes: Vec<Route>,
     /// By the id of the channel.
     lanes: BTreeMap<String, Lane>,
@@ -68,10 +69,11 @@ enum Done {
 }
 
 impl<'a> Term<'a> {
-    pub(super) fn new(context: &'a Context, directory: &'a Directory) -> Self {
+    pub(super) fn new(context: &'a Context, directory: &'a Directory, git_secrets: &'a [String]) -> Self {
         Self {
             context,
             directory,
+            git_secrets,
             routes: Vec::new(),
             lanes: BTreeMap::new(),
             queue: Queue::new(context.clock.clone(), MAX_PARALLEL_WRITES),

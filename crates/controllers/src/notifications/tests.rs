@@ -23,7 +23,10 @@ async fn start() -> (Harness, Receiver) {
         activity: Activity::since(noon()),
         ..Directory::default()
     });
-    harness.start(Notifications { directory });
+    harness.start(Notifications {
+        directory,
+        git_secrets: Vec::new(),
+    });
     harness.run_for(1).await;
     (harness, hook)
 }

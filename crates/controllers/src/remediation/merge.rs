@@ -1,8 +1,11 @@
 //! Follows the pull request of a fix until the cluster has its change.
 
-use super::reconcile::{Interruption, Worker};
-use opsdeck_cluster::executor::{ExecutorError, FixCluster};
-use opsdeck_diagnosis::ResourceRef;
+use super::{
+    access::Access,
+    reconcile::{Interruption, Worker},
+};
+use crate::sources;
+use opsdeck_cluster::executor::ExecutorError;
 use opsdeck_domain::{
     fixes::{
         Plan,
@@ -15,45 +18,15 @@ use opsdeck_gitops::{
     Error,
     differences::in_git,
     forge::{Repository, State},
-    registration::{self, Registration},
 };
-use opsdeck_outgoing::Client;
-use opsdeck_remediation::{ObjectRef, PreparedFix};
-use opsdeck_resources::SourceRepository;
-use opsdeck_store::{catalog::Snapshot, source::kubernetes::operator_namespace};
+use opsdeck_remediation::PreparedFix;
 use std::time::Duration;
 use tokio::time::timeout;
 
 /// The other fixes of the incident wait during a check.
 const REVIEW_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Returns the repository that is registered for an object.
-pub(super) fn registration_for(target: &ResourceRef, snapshot: &Snapshot) -> Result<Registration, Error> {
-    let repositories = snapshot.objects::<SourceRepository>();
-    registration::select(repositories, &operator_namespace(), target)
-}
-
-/// Reads the token of a repository, and connects to its server. The token is never cached, so a new
-/// one works at once.
-pub(super) async fn connect(registration: Registration, cluster: &dyn FixCluster) -> Result<Repository, Error> {
-    let (namespace, name) = (operator_namespace(), &registration.secret);
-    let secret = match cluster.read(&ObjectRef::new("Secret", &namespace, name)).await {
-        Ok(Some(secret)) => serde_json::from_value(secret).unwrap_or_default(),
-        Ok(None) => {
-            let reason =
-                format!("The Secret {namespace}/{name} does not exist. Create it with the keys token and url.");
-            return Err(Error::Refused(reason));
-        }
-        Err(ExecutorError::Refused(_)) => {
-            let reason = format!("Opsdeck may not read the Secret {name}. Add it to the chart value gitops.secrets.");
-            return Err(Error::Refused(reason));
-        }
-        Err(error) => return Err(Error::Unavailable(error.to_string())),
-    };
-    let token = registration.token(&secret)?;
-    let client = Client::from_environment().map_err(|error| Error::Refused(error.to_string()))?;
-    Repository::connect(client, registration, token).await
-}
+const CLOSING_COMMENT: &str = "The incident is resolved without this change, so Opsdeck closes the pull request. \
+                               Reopen it if the cluster was repaired by hand and Git still has the cause.";
 
 impl Worker<'_> {
     pub(super) async fn await_merge(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
@@ -65,7 +38,8 @@ impl Worker<'_> {
         let state = incident
             .issue
             .and_then(|issue| Some(issue.status.as_ref()?.state.as_str()));
-        let check = format!("merge {} {state:?} {}", uid(&*plan.object), incident.plans().count());
+        let state = (state, incident.finding().is_some(), incident.plans().count());
+        let check = format!("merge {} {state:?}", uid(&*plan.object));
         if !self.is_check_due(check, pull_request.poll_interval(incident.now)) {
             return Ok(());
         }
@@ -73,10 +47,11 @@ impl Worker<'_> {
         let Ok(synced) = self.synced(fix).await else {
             return Ok(());
         };
-        let review = match pull_request.merged_at {
+        let is_needless = pull_request::is_needless(plan, incident);
+        let review = match pull_request.synced_at {
             Some(_) => None,
             None => Some(
-                match timeout(REVIEW_TIMEOUT, self.review(pull_request, &fix.target)).await {
+                match timeout(REVIEW_TIMEOUT, self.review(pull_request, fix, is_needless)).await {
                     Ok(review) => review.unwrap_or_else(|error| Review::Unknown(error.to_string())),
                     Err(_) => Review::Unknown("The Git server does not respond.".into()),
                 },
@@ -100,19 +75,53 @@ impl Worker<'_> {
         Ok(Some(fix))
     }
 
-    async fn review(&self, pull_request: &PullRequest, target: &ResourceRef) -> Result<Review, Error> {
-        let registration = registration_for(target, &self.context.catalog.snapshot())?;
-        if registration.url.to_string() != pull_request.repository {
-            return Err(Error::Refused(format!(
-                "{} is no longer registered for {target}.",
-                pull_request.repository
-            )));
-        }
-        let repository = connect(registration, self.cluster).await?;
-        Ok(match repository.state(pull_request.number).await? {
-            State::Open => Review::Open,
-            State::Merged => Review::Merged,
-            State::Closed => Review::Closed,
+    /// Reads the state of the pull request, and closes one that is no longer needed.
+    async fn review(&self, pull_request: &PullRequest, fix: &PreparedFix, is_needless: bool) -> Result<Review, Error> {
+        let snapshot = self.context.catalog.snapshot();
+        let access = Access {
+            target: &fix.target,
+            secrets: &self.store.settings.git_secrets,
+            snapshot: &snapshot,
+        };
+        let repository = access.reopen(&pull_request.repository, self.cluster).await?;
+        let Some(found) = repository.pull_request(pull_request.number).await? else {
+            return Ok(Review::Closed);
+        };
+        Ok(match (found.state, found.merge_commit) {
+            (State::Open, _) if is_needless && self.context.may_write() => {
+                match repository.close(found.number, CLOSING_COMMENT).await {
+                    Ok(()) => Review::Closed,
+                    Err(error) => {
+                        tracing::warn!(%error, "a pull request that is no longer needed stays open");
+                        Review::Open
+                    }
+                }
+            }
+            (State::Open, _) => Review::Open,
+            (State::Closed, _) => Review::Closed,
+            // The next check asks for the sync again.
+            (State::Merged, Some(commit)) => self.sync_of(&commit, &repository, fix).await.unwrap_or(Review::Merged),
+            (State::Merged, None) => Review::Merged,
         })
+    }
+
+    /// Tells whether the owner of the object has synced a revision with the merge.
+    async fn sync_of(&self, merge: &str, repository: &Repository, fix: &PreparedFix) -> Result<Review, Error> {
+        let fix = in_git(fix).unwrap_or_else(|_| fix.clone());
+        if let Some(operation) = fix.operations.first()
+            && let Some(sources) = sources::read(self.cluster, &operation.object).await?
+        {
+            for checkout in sources.checkouts() {
+                if let Some(revision) = &checkout.synced
+                    && repository.registration().url.has_path_of(&checkout.url)
+                    && repository.is_ancestor(merge, revision).await?
+                {
+                    return Ok(Review::Synced {
+                        is_direct: sources.is_direct(),
+                    });
+                }
+            }
+        }
+        Ok(Review::Merged)
     }
 }

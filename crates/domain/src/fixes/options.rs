@@ -11,11 +11,13 @@ use opsdeck_api::{
 };
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{
-    ObjectRef, Rights,
+    ObjectRef, Rights, Tool,
     actions::{self, ActionSpec, is_own_configuration, used_objects},
     commands,
     diff::starts_private_key,
+    manager,
 };
+use opsdeck_resources::ActionType;
 use serde_json::Value;
 
 const MAX_CONFIG_MAPS: usize = 10;
@@ -27,9 +29,11 @@ pub fn of(target: &ResourceRef, object: &Value, settings: &Settings) -> FixOptio
     } else {
         Rights::None
     };
+    let tool = manager::of(&object["metadata"]).map(|manager| manager.tool);
     let is_offered = |spec: &&ActionSpec| {
         let fits = spec.kinds.is_empty() || spec.kinds.contains(&target.kind.as_str());
-        fits && spec.refusal.is_none() && spec.rights_for(&target.kind) <= rights
+        let has_owner = spec.action != ActionType::ArgoSyncApp || tool == Some(Tool::ArgoCd);
+        fits && has_owner && spec.refusal.is_none() && spec.rights_for(&target.kind) <= rights
     };
     let actions = actions::all().iter().filter(is_offered).map(|spec| Action {
         kind: spec.action.to_string(),

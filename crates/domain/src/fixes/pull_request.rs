@@ -9,6 +9,10 @@ use serde::{Deserialize, Serialize};
 
 /// Leaves time for a sync by hand or in a sync window.
 const SYNC_TIMEOUT: SignedDuration = SignedDuration::from_hours(24);
+/// The object is read before its owner, so it needs another check after the sync.
+const EFFECT_TIMEOUT: SignedDuration = SignedDuration::from_secs(5);
+/// A HelmRelease, or an Application of another one, follows in its own interval.
+const INDIRECT_EFFECT_TIMEOUT: SignedDuration = SignedDuration::from_mins(10);
 const MIN_POLL_INTERVAL: SignedDuration = SignedDuration::from_secs(2);
 const MAX_POLL_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
 /// Each step takes room in the record.
@@ -17,6 +21,10 @@ const MAX_LOGGED_REFUSALS: usize = 10;
 const MAX_BRANCH_NAME_CHARS: usize = 80;
 
 pub(super) const UNDO: &str = "To undo the change, revert the pull request.";
+const RESOLVED: &str = "The incident is resolved without this fix.";
+const NOT_SYNCED: &str = "The pull request is merged, but the cluster does not have its values. Check the sync.";
+const WITHOUT_EFFECT: &str = "The pull request is merged and synced, but has changed nothing: the object lacks the new \
+                              values. Look for another file or a later commit that overrides them.";
 const WAITS_FOR_MERGE: &str = "The pull request waits for its merge.";
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -29,6 +37,9 @@ pub struct PullRequest {
     pub opened_at: Timestamp,
     /// The time at which Opsdeck has seen the merge.
     pub merged_at: Option<Timestamp>,
+    /// The time at which Opsdeck has seen that the object's owner has synced the merge.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub synced_at: Option<Timestamp>,
 }
 
 /// The response of the Git server about a pull request.
@@ -36,6 +47,10 @@ pub struct PullRequest {
 pub enum Review {
     Open,
     Merged,
+    /// The owner has synced the merge. `is_direct` tells that no further controller has to follow.
+    Synced {
+        is_direct: bool,
+    },
     Closed,
     /// The text tells why the server could not be asked.
     Unknown(String),
@@ -46,7 +61,7 @@ pub enum Review {
 impl PullRequest {
     /// Returns the time between two checks, which grows with the time since the last event.
     pub fn poll_interval(&self, now: Timestamp) -> SignedDuration {
-        let age = now.duration_since(self.merged_at.unwrap_or(self.opened_at));
+        let age = now.duration_since(self.synced_at.or(self.merged_at).unwrap_or(self.opened_at));
         (age / 10).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL)
     }
 }
@@ -106,7 +121,7 @@ pub fn branch(plan: &Plan) -> String {
 
 /// Returns the next record of a fix that waits for its merge.
 ///
-/// `review` is None after the merge. `synced` is the part of the fix that is in Git, once the
+/// `review` is None after the sync. `synced` is the part of the fix that is in Git, once the
 /// cluster has it.
 pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, incident: &Incident<'_>) -> FixRecord {
     let (mut record, now) = (FixRecord::clone(&plan.record), incident.now);
@@ -114,22 +129,40 @@ pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, in
         // The proof needs the problems from before the change.
         incident.start_proof(&mut record);
     }
-    let is_open = review == Some(Review::Open);
+    let (is_open, is_resolved) = (review == Some(Review::Open), !incident.is_open(&record));
     match review {
+        Some(Review::Closed) if is_resolved => {
+            record.end(
+                FixState::Withdrawn,
+                format!("{RESOLVED} Its pull request is closed."),
+                now,
+            );
+            return record;
+        }
         Some(Review::Closed) => {
             record.end(FixState::Rejected, "The pull request was closed without a merge.", now);
             return record;
         }
         Some(Review::Merged) => set_merged(&mut record, now),
+        Some(Review::Synced { is_direct }) => set_synced(&mut record, is_direct, now),
         Some(Review::Open) => record.message = WAITS_FOR_MERGE.into(),
         Some(Review::Unknown(reason)) => record.message = format!("Opsdeck cannot check the pull request. {reason}"),
         None => {}
     }
-    let ending = match is_open {
-        true => " Its pull request is still open.",
-        false => "",
+    let pull_request = record.pull_request.as_ref();
+    let is_merged = pull_request.is_some_and(|it| it.merged_at.is_some());
+    let is_synced = pull_request.is_some_and(|it| it.synced_at.is_some());
+    // A revert has no values to look for, and its owner can report the sync after the recovery.
+    let (applied, awaits_owner) = match record.is_revert() {
+        true => (record.fix().filter(|_| is_synced).cloned(), is_merged),
+        false => (synced.filter(|_| !is_open), false),
     };
-    if let Some(fix) = synced.filter(|_| !is_open) {
+    let ending = if is_merged {
+        ""
+    } else {
+        " Its pull request is still open."
+    };
+    if let Some(fix) = applied {
         start_proof(&mut record, fix, now);
     } else if let Some(newer) = incident.replacement_of(plan) {
         record.end(
@@ -137,27 +170,53 @@ pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, in
             format!("Replaced by {}.{ending}", newer.object.name()),
             now,
         );
-    } else if !incident.is_open(&record) {
-        record.end(
-            FixState::Withdrawn,
-            format!("The incident is resolved without this fix.{ending}"),
-            now,
-        );
+    } else if is_resolved && !awaits_owner {
+        record.end(FixState::Withdrawn, format!("{RESOLVED}{ending}"), now);
     } else if record.until.is_some_and(|until| now >= until) {
-        let message = "The pull request is merged, but the cluster does not have its values. Check the sync.";
-        record.end(FixState::Inconclusive, message, now);
+        match is_synced {
+            true => record.end(FixState::Failed, WITHOUT_EFFECT, now),
+            false => record.end(FixState::Inconclusive, NOT_SYNCED, now),
+        }
     }
     record
 }
 
+/// Returns whether an open pull request can be closed. After a direct fix, Git still has the cause.
+pub fn is_needless(plan: &Plan, incident: &Incident<'_>) -> bool {
+    let is_direct_repair = |other: &Plan| {
+        let record = &other.record;
+        let stays = !matches!(record.state, FixState::Failed | FixState::Undone);
+        stays
+            && record.is_attempt()
+            && record.pull_request.is_none()
+            && record.fix().is_some_and(|it| it.manager.is_some())
+    };
+    let is_resolved = incident.issue_of(&plan.record).is_some() && !incident.is_open(&plan.record);
+    is_resolved && !incident.plans().any(is_direct_repair)
+}
+
+fn set_synced(record: &mut FixRecord, is_direct: bool, now: Timestamp) {
+    set_merged(record, now);
+    if let Some(pull_request) = &mut record.pull_request {
+        pull_request.synced_at = Some(now);
+    }
+    record.message = "The merge is synced, but the object does not have the new values yet.".into();
+    let timeout = if is_direct {
+        EFFECT_TIMEOUT
+    } else {
+        INDIRECT_EFFECT_TIMEOUT
+    };
+    record.until = now.checked_add(timeout).ok();
+}
+
 fn set_merged(record: &mut FixRecord, now: Timestamp) {
-    let Some(pull_request) = &mut record.pull_request else {
+    record.message = "The pull request is merged. Opsdeck waits until the cluster has the change.".into();
+    let Some(pull_request) = record.pull_request.as_mut().filter(|it| it.merged_at.is_none()) else {
         return;
     };
     pull_request.merged_at = Some(now);
     let url = pull_request.url.clone();
     record.log(StepKind::PullRequestMerged, url, now);
-    record.message = "The pull request is merged. Opsdeck waits until the cluster has the change.".into();
     record.until = now.checked_add(SYNC_TIMEOUT).ok();
 }
 

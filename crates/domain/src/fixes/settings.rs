@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 use opsdeck_api::fix::Freeze;
 use opsdeck_diagnosis::ResourceRef;
-use opsdeck_remediation::{PreparedFix, Rights, proof::ProofTimes};
+use opsdeck_remediation::{Check, PreparedFix, Rights, proof::ProofTimes};
 
 #[derive(Clone, Debug)]
 pub struct Settings {
@@ -15,6 +15,8 @@ pub struct Settings {
     pub mode: Mode,
     pub times: ProofTimes,
     pub max_automatic_per_hour: u32,
+    /// Names of the Secrets with access to Git servers.
+    pub git_secrets: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -72,9 +74,11 @@ impl Settings {
     /// Tells why this fix is only suggested.
     pub fn obstacle_to(&self, fix: &PreparedFix) -> Option<String> {
         let is_of_cluster = fix.target.namespace.is_empty() && fix.target.kind != "Node";
+        let is_sync = fix.operations.iter().any(|operation| operation.check == Check::Synced);
         let of_fix = match fix {
             _ if fix.rights > self.rights => Some(NEEDS_ALL_RIGHTS),
             _ if is_of_cluster && !self.namespaces.is_empty() => Some(NEEDS_ALL_NAMESPACES),
+            _ if !fix.is_checked_by_server && is_sync => Some(NEEDS_SYNC),
             _ if !fix.is_checked_by_server && !fix.target.group.is_empty() => Some(NEEDS_GROUP),
             _ if !fix.is_checked_by_server => Some(DRY_RUN_FORBIDDEN),
             _ => None,
@@ -89,6 +93,8 @@ const NEEDS_ALL_NAMESPACES: &str = "Opsdeck changes this object only if it may a
                                     the change yourself.";
 const NEEDS_GROUP: &str = "Opsdeck has no rights on this custom resource. To grant them, add its API group to \
                            permissions.remediationGroups in the Helm chart.";
+const NEEDS_SYNC: &str = "Opsdeck may not sync this application. To allow that, add its namespace to \
+                          permissions.argoSyncNamespaces in the Helm chart.";
 const DRY_RUN_FORBIDDEN: &str = "The cluster does not allow Opsdeck to make this change. `opsdeck rbac \
                                  --remediation` prints the permissions that it needs.";
 
@@ -104,6 +110,7 @@ impl Default for Settings {
                 timeout: SignedDuration::from_mins(5),
             },
             max_automatic_per_hour: 5,
+            git_secrets: Vec::new(),
         }
     }
 }

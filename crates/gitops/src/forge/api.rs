@@ -58,6 +58,12 @@ impl Api {
         }
     }
 
+    /// Removes `/repos/OWNER/NAME` from the URL.
+    pub(super) fn at_github_root(mut self) -> Self {
+        self.base = self.base.rsplitn(4, '/').last().unwrap_or_default().to_owned();
+        self
+    }
+
     pub(super) async fn get(&self, path: &str) -> Result<Value, Failure> {
         Ok(self.send(Method::GET, path, Bytes::new()).await?.into_body())
     }
@@ -102,11 +108,11 @@ impl Api {
     }
 
     pub(super) fn unexpected_response(&self) -> Failure {
-        let Registration { name, url, .. } = &self.registration;
+        let (url, setting) = (&self.registration.url, self.registration.setting("url"));
         Failure {
             status: Some(StatusCode::OK),
             error: Error::Refused(format!(
-                "{} does not respond like GitHub, GitLab or Gitea. Check spec.url of the SourceRepository {name}.",
+                "{} does not respond like GitHub, GitLab or Gitea. Check {setting}.",
                 url.origin
             )),
         }
@@ -127,7 +133,8 @@ impl Api {
     }
 
     fn explain(&self, status: StatusCode, headers: &HeaderMap, body: &Value, is_write: bool) -> Error {
-        let Registration { name, url, secret, .. } = &self.registration;
+        let Registration { url, secret, .. } = &self.registration;
+        let setting = self.registration.setting("url");
         let (server, message) = (&url.origin, self.message(status, body));
         if let Some(wait) = rate_limit(status, headers, &message) {
             return Error::Unavailable(format!(
@@ -144,7 +151,7 @@ impl Api {
             500.. => return Error::Unavailable(format!("{server} has failed ({message}). Try again later.")),
             300..=399 => format!(
                 "{server} redirects the request, and Opsdeck follows no redirects. If the repository has moved, \
-                 correct spec.url of the SourceRepository {name}."
+                 correct {setting}."
             ),
             401 => format!("{server} does not accept the token ({message}). Renew it in the Secret {secret}."),
             // GitHub hides missing rights as 404.
@@ -153,7 +160,7 @@ impl Api {
             }
             403 => format!("The token may not read {url} ({message}). It needs {rights}."),
             404 => format!(
-                "{url} does not exist, or the token cannot see it. Check spec.url of the SourceRepository {name}, \
+                "{url} does not exist, or the token cannot see it. Check {setting}, \
                  and the token in the Secret {secret}."
             ),
             _ if is_write => format!("{url} has refused the change ({message}). {branch_rules}."),

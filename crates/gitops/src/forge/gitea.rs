@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 /// Gitea refuses the commit if a file has changed since it was read.
 pub(super) async fn commit(api: &Api, commit: &Commit<'_>) -> Result<(), Failure> {
     let files = commit.files.iter().map(|(entry, text)| {
-        json!({"operation": "update", "path": entry.path, "sha": entry.blob, "content": BASE64_STANDARD.encode(text)})
+        json!({"operation": super::operation(entry, *text), "path": entry.path, "sha": entry.blob, "content": BASE64_STANDARD.encode(text.unwrap_or_default())})
     });
     let body = json!({
         "branch": commit.base_branch,

@@ -4,7 +4,7 @@ use super::{
     Commit, PullRequest, State,
     api::{Api, Failure, encode},
 };
-use crate::registration::RepositoryUrl;
+use crate::url::RepositoryUrl;
 use serde_json::{Value, json};
 
 /// Returns the API of GitHub's own services, which has a host of its own.
@@ -14,10 +14,15 @@ pub(super) fn cloud_api(url: &RepositoryUrl) -> Option<String> {
 }
 
 /// Creates the branch last, so it never exists without the change.
+///
+/// GitHub signs the commit of an App only if it names no author, committer or signature.
 pub(super) async fn commit(api: &Api, commit: &Commit<'_>) -> Result<(), Failure> {
     let files = commit.files.iter();
-    let files =
-        files.map(|(entry, text)| json!({"path": entry.path, "mode": entry.mode, "type": "blob", "content": text}));
+    let files = files.map(|(entry, text)| {
+        // A null `sha` deletes the file.
+        let key = if text.is_some() { "content" } else { "sha" };
+        json!({"path": entry.path, "mode": entry.mode, "type": "blob", key: text})
+    });
     let tree = json!({"base_tree": commit.parent.tree, "tree": files.collect::<Value>()});
     let tree = api.string(&api.post("/git/trees", tree).await?, "/sha")?;
     let created = json!({"message": commit.message, "tree": tree, "parents": [commit.parent.commit]});
@@ -51,6 +56,7 @@ pub(super) fn parse(json: &Value) -> Option<PullRequest> {
     Some(PullRequest {
         number: json["number"].as_u64()?,
         url: json["html_url"].as_str()?.to_owned(),
+        merge_commit: json["merge_commit_sha"].as_str().map(str::to_owned),
         state: match json["state"].as_str()? {
             "open" => State::Open,
             _ if json["merged_at"].is_string() => State::Merged,

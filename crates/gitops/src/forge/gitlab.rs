@@ -1,7 +1,7 @@
 //! GitLab: <https://docs.gitlab.com/api/rest/>.
 
 use super::{
-    Commit, Entry, Head, PullRequest, State,
+    Commit, Entry, PullRequest, State,
     api::{Api, Failure, encode},
 };
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 const MAX_PAGES: usize = 100;
 
 /// Returns the files below a directory, or None if there are too many.
-pub(super) async fn list(api: &Api, head: &Head, directory: &str) -> Result<Option<Vec<Entry>>, Failure> {
-    let (commit, directory) = (encode(&head.tree), encode(directory));
+pub(super) async fn list(api: &Api, commit: &str, directory: &str) -> Result<Option<Vec<Entry>>, Failure> {
+    let (commit, directory) = (encode(commit), encode(directory));
     let first_page =
         format!("/repository/tree?recursive=true&pagination=keyset&per_page=100&ref={commit}&path={directory}");
     let (mut path, mut entries) = (first_page.clone(), Vec::new());
@@ -48,7 +48,7 @@ fn next_query(links: &str) -> Option<&str> {
 
 pub(super) async fn commit(api: &Api, commit: &Commit<'_>) -> Result<(), Failure> {
     let actions = commit.files.iter().map(|(entry, text)| {
-        json!({"action": "update", "file_path": entry.path, "encoding": "base64", "content": BASE64_STANDARD.encode(text)})
+        json!({"action": super::operation(entry, *text), "file_path": entry.path, "encoding": "base64", "content": BASE64_STANDARD.encode(text.unwrap_or_default())})
     });
     let body = json!({
         "branch": commit.branch,
@@ -80,9 +80,12 @@ pub(super) async fn open(api: &Api, base: &str, branch: &str, title: &str, body:
 }
 
 pub(super) fn parse(json: &Value) -> Option<PullRequest> {
+    // A fast-forward has no merge commit.
+    let commits = ["merge_commit_sha", "squash_commit_sha", "sha"];
     Some(PullRequest {
         number: json["iid"].as_u64()?,
         url: json["web_url"].as_str()?.to_owned(),
+        merge_commit: commits.iter().find_map(|name| json[name].as_str()).map(str::to_owned),
         state: match json["state"].as_str()? {
             "merged" => State::Merged,
             "closed" => State::Closed,

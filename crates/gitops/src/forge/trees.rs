@@ -1,7 +1,7 @@
 //! Lists files with the API for Git trees, which GitHub and Gitea share.
 
 use super::{
-    Entry, Head, Kind,
+    Entry, Kind,
     api::{Api, Failure, encode},
 };
 use serde_json::Value;
@@ -10,8 +10,8 @@ use serde_json::Value;
 const MAX_PAGES: usize = 100;
 
 /// Returns the files below a directory, or None if the server cannot list them all.
-pub(super) async fn list(api: &Api, head: &Head, directory: &str) -> Result<Option<Vec<Entry>>, Failure> {
-    let (mut tree, mut prefix) = (head.tree.clone(), String::new());
+pub(super) async fn list(api: &Api, commit: &str, directory: &str) -> Result<Option<Vec<Entry>>, Failure> {
+    let (mut tree, mut prefix) = (commit.to_owned(), String::new());
     // The whole repository can be too large for one list, so this descends to the directory first.
     for name in directory.split('/').filter(|name| !name.is_empty()) {
         let Some(items) = items(api, &tree, false).await? else {

@@ -1,6 +1,7 @@
 //! Pull requests on the stand-ins. The cluster tests use a real Gitea.
 
 use crate::{
+    credentials::checkout,
     registration::registration,
     rollback,
     stand_in::{self, Forge, Reply, TOKEN, reply},
@@ -8,9 +9,11 @@ use crate::{
 };
 use opsdeck_gitops::{
     Error,
+    commits::{Commit, History as _},
     description::Description,
     edit::Files,
-    forge::{Kind, PullRequest, Repository, State},
+    forge::{Kind, Login, PullRequest, Repository, State},
+    sources::Revision,
 };
 use opsdeck_outgoing::Client;
 use serde_json::{Value, json};
@@ -39,7 +42,7 @@ impl Setup {
 
     async fn connect(&self, token: &str) -> Result<Repository, Error> {
         let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
-        Repository::connect(client, registration(self.spec.clone())?, token.into()).await
+        Repository::connect(client, registration(self.spec.clone())?, Login::Token(token.into())).await
     }
 
     async fn propose(&self) -> Result<PullRequest, Error> {
@@ -48,10 +51,11 @@ impl Setup {
             cause: "image not found".into(),
             ..Description::default()
         };
-        self.connect(TOKEN)
-            .await?
-            .propose(&rollback(), BRANCH, &description)
-            .await
+        let repository = self.connect(TOKEN).await?;
+        let (parent, scope) = (repository.base_commit().await?, registration(self.spec.clone())?.scope);
+        let files = opsdeck_gitops::edit::apply(&rollback(), &repository.manifests(&parent).await?, scope)?;
+        let files = files.into_iter().map(|(path, text)| (path, Some(text))).collect();
+        repository.propose(&parent, &files, BRANCH, &description).await
     }
 
     fn fail(&self, failure: Option<(&'static str, Reply)>) {
@@ -60,7 +64,7 @@ impl Setup {
 }
 
 #[track_caller]
-fn assert_error<T: std::fmt::Debug>(result: Result<T, Error>, expected: &str) {
+pub(crate) fn assert_error<T: std::fmt::Debug>(result: Result<T, Error>, expected: &str) {
     let error = result.unwrap_err().to_string();
     assert!(error.contains(expected) && !error.contains(TOKEN), "{error}");
 }
@@ -104,7 +108,7 @@ async fn retry_continues_with_the_branch() {
         let setup = Setup::new(kind, 0).await;
         setup.fail(Some((request, reply(502, Value::Null))));
         assert!(matches!(setup.propose().await, Err(Error::Unavailable(_))));
-        setup.fail(Some(("blobs", reply(500, Value::Null))));
+        setup.fail(Some(("commits", reply(500, Value::Null))));
         assert_eq!(setup.propose().await.unwrap().number, 1);
     }
 }
@@ -124,10 +128,81 @@ async fn state_tells_merged_from_closed() {
         setup.forge.lock().unwrap().pull_requests[0]["state"] = state.into();
         setup.forge.lock().unwrap().pull_requests[0]["merged_at"] = merged_at.into();
         let repository = setup.connect(TOKEN).await.unwrap();
-        assert_eq!(repository.state(number).await, Ok(expected));
+        assert_eq!(repository.pull_request(number).await.unwrap().unwrap().state, expected);
         assert_eq!(setup.propose().await.unwrap().state, expected);
-        assert_eq!(repository.state(number + 1).await, Ok(State::Closed));
+        assert_eq!(repository.pull_request(number + 1).await, Ok(None));
     }
+}
+
+#[tokio::test]
+async fn commit_creates_and_deletes_files() {
+    for kind in KINDS {
+        let repository = Setup::new(kind, 1).await.connect(TOKEN).await.unwrap();
+        let files = [("new/app.env".into(), Some("A=1".into())), (FILE.into(), None)].into();
+        repository
+            .propose("0", &files, BRANCH, &Description::default())
+            .await
+            .unwrap();
+        let blobs = repository.blobs("1").await.unwrap();
+        assert_eq!(Vec::from_iter(blobs.keys()), ["docs/0.md", "new/app.env"]);
+        assert_eq!(
+            repository.text(blobs["new/app.env"].as_ref().unwrap()).await,
+            Ok(Some("A=1".into()))
+        );
+        assert_error(repository.blobs("9").await, "has no commit 9");
+    }
+}
+
+#[tokio::test]
+async fn history_has_commits_and_ancestors() {
+    for kind in KINDS {
+        let setup = Setup::new(kind, 0).await;
+        setup.propose().await.unwrap();
+        let repository = setup.connect(TOKEN).await.unwrap();
+        let expected = Commit {
+            id: "1".into(),
+            parents: vec!["0".into()],
+            author: "Ana".into(),
+            title: "Edit".into(),
+            url: stand_in::LINK.into(),
+            time: stand_in::TIME.parse().unwrap(),
+        };
+        assert_eq!(repository.log("1", FILE).await, Ok(vec![expected]));
+        assert_eq!(repository.is_ancestor("0", "1").await, Ok(true));
+        assert_eq!(repository.is_ancestor("1", "0").await, Ok(false));
+    }
+}
+
+#[tokio::test]
+async fn closing_leaves_a_comment() {
+    for kind in KINDS {
+        let setup = Setup::new(kind, 0).await;
+        let number = setup.propose().await.unwrap().number;
+        setup
+            .connect(TOKEN)
+            .await
+            .unwrap()
+            .close(number, "Resolved.")
+            .await
+            .unwrap();
+        assert_eq!(setup.propose().await.unwrap().state, State::Closed);
+        assert_eq!(setup.forge.lock().unwrap().pull_requests[0]["comment"], "Resolved.");
+    }
+}
+
+#[tokio::test]
+async fn tenant_keeps_to_paths_and_branch() {
+    let mut registration = registration(Setup::new(Kind::GitHub, 1).await.spec).unwrap();
+    (registration.paths, registration.reads_only_paths) = (vec!["shop".into()], true);
+    let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
+    let repository = Repository::connect(client, registration, Login::Token(TOKEN.into()))
+        .await
+        .unwrap();
+    let blobs = repository.blobs("0").await.unwrap();
+    assert_eq!([FILE, "docs/0.md"].map(|path| blobs[path].is_some()), [true, false]);
+    let mut checkout = checkout("shop", "shop");
+    checkout.revision = Revision::Branch("staging".into());
+    assert_error(repository.following(&checkout), "allows only release/prod");
 }
 
 #[tokio::test]
@@ -135,6 +210,8 @@ async fn truncated_tree_needs_paths() {
     let mut setup = Setup::new(Kind::GitHub, 250).await;
     assert_error(setup.propose().await, "too many files to search. Limit spec.paths");
     setup.spec["paths"] = json!(["./shop/prod/"]);
+    let blobs = setup.connect(TOKEN).await.unwrap().blobs("0").await.unwrap();
+    assert_eq!(Vec::from_iter(blobs.keys()), [FILE]);
     assert_eq!(setup.propose().await.unwrap().state, State::Open);
 }
 

@@ -1,8 +1,9 @@
 //! The choice of the repository, and of its token.
 
+use crate::credentials::credential;
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_gitops::{
-    forge::Kind,
+    forge::{Kind, Login},
     registration::{Registration, select},
 };
 use opsdeck_resources::SourceRepository;
@@ -27,7 +28,7 @@ fn selected(repositories: &[(&str, &str)]) -> String {
     let named = |(namespace, resource): &(&str, &str)| repository(namespace, resource, resource, json!({"url": URL}));
     let repositories: Vec<_> = repositories.iter().map(named).collect();
     let target: ResourceRef = from_value(json!({"kind": "Deployment", "namespace": "shop", "name": "web"})).unwrap();
-    select(repositories.iter(), "opsdeck", &target).map_or_else(|error| error.to_string(), |found| found.name)
+    select(repositories.iter(), "opsdeck", &target).map_or_else(|error| error.to_string(), |found| found.name.unwrap())
 }
 
 #[test]
@@ -60,14 +61,9 @@ fn secret_must_name_the_repository() {
         ("https://git.test/ac", false),
         ("https://git.test/acme/other", false),
     ] {
-        let entry = |text: &str| k8s_openapi::ByteString(text.into());
-        let secret = from_value(json!({"data": {"url": entry(allowed), "token": entry("abc\n")}})).unwrap();
-        let token = registration.token(&secret).ok();
-        assert_eq!(
-            token.as_ref().map(|token| token.expose_secret()),
-            expected.then_some("abc"),
-            "{allowed}"
-        );
+        let login = credential(&[("url", allowed), ("token", "abc\n")]).login(&registration.url);
+        let has_token = matches!(login, Ok(Login::Token(token)) if token.expose_secret() == "abc");
+        assert_eq!(has_token, expected, "{allowed}");
     }
 }
 

@@ -17,6 +17,8 @@ use std::{
 use tokio::net::TcpListener;
 
 pub(crate) const TOKEN: &str = "the-token-1234";
+pub(crate) const TIME: &str = "2026-09-23T14:00:00+02:00";
+pub(crate) const LINK: &str = "https://git.test/commit";
 /// GitHub's limit is 100 000 entries.
 const MAX_TREE_ENTRIES: usize = 200;
 
@@ -72,6 +74,11 @@ pub(crate) async fn start(kind: Kind, files: Files) -> (String, Arc<Mutex<Forge>
 async fn respond(kind: Kind, forge: Arc<Mutex<Forge>>, request: Request) -> Response {
     let (head, body) = request.into_parts();
     let body = axum::body::to_bytes(body, usize::MAX).await.unwrap();
+    let body = serde_json::from_slice(&body).unwrap_or_default();
+    let (line, authorization) = (format!("{} {}", head.method, head.uri), &head.headers["authorization"]);
+    if let Some(reply) = crate::github_app::respond(&line, authorization.to_str().unwrap(), &body) {
+        return into_response(reply);
+    }
     let base = match kind {
         Kind::GitHub => "/api/v3/repos/acme/deploy",
         _ => "/api/v4/projects/acme%2Fdeploy",
@@ -85,17 +92,21 @@ async fn respond(kind: Kind, forge: Arc<Mutex<Forge>>, request: Request) -> Resp
         method: head.method.as_str(),
         segments: path.split('/').skip(1).map(decode).collect(),
         query: query.into_owned().collect(),
-        body: serde_json::from_slice(&body).unwrap_or_default(),
+        body,
     };
     let mut forge = forge.lock().unwrap();
     let reply = match &forge.failure {
         Some((text, reply)) if format!("{} {path}", call.method).contains(text) => reply.clone(),
         _ if !head.headers.contains_key("user-agent") => error(403, "Request forbidden by administrative rules"),
         _ if head.headers["authorization"] != format!("Bearer {TOKEN}") => error(401, "Bad credentials"),
-        _ if call.segments.is_empty() => reply(200, json!({"id": 7})),
+        _ if call.segments.is_empty() => reply(200, json!({"id": 7, "default_branch": "release/prod"})),
         _ if kind == Kind::GitHub => forge.github(&call).unwrap_or(error(404, "Not Found")),
         _ => forge.gitlab(&call).unwrap_or(error(404, "404 Not Found")),
     };
+    into_response(reply)
+}
+
+fn into_response(reply: Reply) -> Response {
     let mut response = (StatusCode::from_u16(reply.status).unwrap(), reply.body.to_string()).into_response();
     let headers = reply.headers.iter();
     let headers = headers.map(|(name, value)| (HeaderName::from_static(name), value.parse().unwrap()));
@@ -124,7 +135,7 @@ impl Forge {
                 )
             }
             ("GET", ["git", "trees", tree]) => {
-                let (commit, directory) = tree.split_once(':')?;
+                let (commit, directory) = tree.split_once(':').unwrap_or((tree, ""));
                 let mut tree = self.tree(commit.parse().ok()?, directory, call.query.contains_key("recursive"));
                 let truncated = tree.len() > MAX_TREE_ENTRIES;
                 tree.truncate(MAX_TREE_ENTRIES);
@@ -145,12 +156,22 @@ impl Forge {
                     .unwrap_or_default();
                 for item in body["tree"].as_array()? {
                     assert_eq!((&item["mode"], &item["type"]), (&json!("100644"), &json!("blob")));
-                    files.insert(item["path"].as_str()?.into(), item["content"].as_str()?.into());
+                    match (item.get("sha"), item.get("content")) {
+                        (Some(Value::Null), None) => drop(files.remove(item["path"].as_str()?)?),
+                        (None, Some(text)) => drop(files.insert(item["path"].as_str()?.into(), text.as_str()?.into())),
+                        _ => return Some(error(422, "Use either tree.sha or content")),
+                    }
                 }
                 self.commits.push(files);
                 reply(201, json!({"sha": format!("{}:", self.commits.len() - 1)}))
             }
             ("POST", ["git", "commits"]) => {
+                // GitHub would not sign the commit of an App with one of these.
+                assert!(
+                    ["author", "committer", "signature"]
+                        .iter()
+                        .all(|key| body.get(key).is_none())
+                );
                 assert!(body["message"].is_string() && body["parents"] == json!(["0"]), "{body}");
                 reply(201, json!({"sha": body["tree"].as_str()?.strip_suffix(':')?}))
             }
@@ -161,6 +182,20 @@ impl Forge {
                     reply(201, json!({}))
                 }
             },
+            ("GET", ["commits"]) => {
+                let id = self.last_change(call.query.get("sha")?, call.query.get("path")?)?;
+                let commit = json!({"message": "Edit\n\nWhy", "author": {"name": "Ana"}, "committer": {"date": TIME}});
+                reply(
+                    200,
+                    json!([{"sha": id, "commit": commit, "html_url": LINK, "parents": [{"sha": "0"}]}]),
+                )
+            }
+            ("GET", ["compare", range]) => {
+                let (base, head) = range.split_once("...")?;
+                reply(200, json!({"ahead_by": u8::from(head > base)}))
+            }
+            ("POST", ["issues", number, "comments"]) => self.set(number, "comment", body["body"].as_str()?)?,
+            ("PATCH", ["pulls", number]) => self.set(number, "state", body["state"].as_str()?)?,
             ("GET", ["pulls"]) => {
                 let branch = call.query.get("head")?.strip_prefix("acme:")?;
                 reply(200, self.list(call, "open", |found| found["head"]["ref"] == branch))
@@ -207,17 +242,34 @@ impl Forge {
                 assert!(body["commit_message"].is_string(), "{body}");
                 let mut files = self.commits.get(hash(&body["start_sha"])?)?.clone();
                 for action in body["actions"].as_array()? {
-                    assert_eq!(
-                        (&action["action"], &action["encoding"]),
-                        (&json!("update"), &json!("base64"))
-                    );
+                    assert_eq!(action["encoding"], "base64");
                     let content = BASE64_STANDARD.decode(action["content"].as_str()?).unwrap();
-                    *files.get_mut(action["file_path"].as_str()?)? = String::from_utf8(content).unwrap();
+                    let path = action["file_path"].as_str()?;
+                    match (action["action"].as_str()?, files.contains_key(path)) {
+                        ("create", false) | ("update", true) => {
+                            files.insert(path.into(), String::from_utf8(content).unwrap())
+                        }
+                        ("delete", true) => files.remove(path),
+                        _ => return Some(error(400, "The action does not fit the file")),
+                    };
                 }
                 self.branches
                     .insert(body["branch"].as_str()?.into(), self.commits.len());
                 self.commits.push(files);
                 reply(201, json!({}))
+            }
+            ("GET", ["repository", "commits"]) => {
+                let commit = json!({
+                    "id": self.last_change(query.get("ref_name")?, query.get("path")?)?, "parent_ids": ["0"],
+                    "title": "Edit", "author_name": "Ana", "committed_date": TIME, "web_url": LINK,
+                });
+                reply(200, json!([commit]))
+            }
+            // All branches start at the first commit.
+            ("GET", ["repository", "merge_base"]) if query.contains_key("refs[]") => reply(200, json!({"id": "0"})),
+            ("POST", ["merge_requests", number, "notes"]) => self.set(number, "comment", body["body"].as_str()?)?,
+            ("PUT", ["merge_requests", number]) if body["state_event"] == "close" => {
+                self.set(number, "state", "closed")?
             }
             ("GET", ["merge_requests"]) => {
                 let branch = query.get("source_branch")?;
@@ -282,7 +334,7 @@ impl Forge {
     /// `directory` is empty or ends with a slash. The paths are relative to it.
     fn tree(&mut self, commit: usize, directory: &str, is_recursive: bool) -> Vec<Value> {
         let (mut entries, mut directories) = (Vec::new(), BTreeSet::new());
-        for (path, text) in &self.commits[commit] {
+        for (path, text) in self.commits.get(commit).into_iter().flatten() {
             let Some(path) = path.strip_prefix(directory) else {
                 continue;
             };
@@ -305,6 +357,16 @@ impl Forge {
             .iter()
             .filter(|found| state == "all" || found["state"] == state);
         found.filter(|found| is_match(found)).cloned().collect()
+    }
+
+    fn last_change(&self, commit: &str, path: &str) -> Option<String> {
+        let files = self.commits.get(commit.parse::<usize>().ok()?)?;
+        (files.get(path) != self.commits[0].get(path)).then(|| commit.to_owned())
+    }
+
+    fn set(&mut self, number: &str, field: &str, value: &str) -> Option<Reply> {
+        self.pull_requests.get_mut(number.parse::<usize>().ok()? - 1)?[field] = value.into();
+        Some(reply(200, json!({})))
     }
 
     fn numbered(&self, number: &str) -> Option<Value> {

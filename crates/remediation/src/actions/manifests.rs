@@ -129,11 +129,3 @@ pub(super) fn helm_rollback(metadata: &Value, input: Input<'_>) -> Option<String
         revision.unwrap_or_default()
     ))
 }
-
-pub(super) fn argo_sync(metadata: &Value, input: Input<'_>) -> Option<String> {
-    let name = manager::argo_cd(metadata).map_or_else(|| "APPLICATION".into(), |application| quote(&application.name));
-    let revision = input
-        .get("revision")
-        .map(|revision| format!(" --revision {}", quote(revision)));
-    Some(format!("argocd app sync {name}{}", revision.unwrap_or_default()))
-}

@@ -1,7 +1,7 @@
 //! One row for each type of action.
 
 use super::{
-    ActionSpec, Effect, Param, Undo, configuration, diagnostics, field, jobs, manifests, network, nodes, pods,
+    ActionSpec, Effect, Param, Undo, argo_cd, configuration, diagnostics, field, jobs, manifests, network, nodes, pods,
     workloads,
 };
 use crate::{
@@ -84,10 +84,8 @@ pub(super) static ACTIONS: &[ActionSpec] = &[
         .params(&[REVISION])
         .refused("Opsdeck does not roll back Helm releases: Helm runs hooks and can change objects of any kind, \
                   which no dry run shows. Run Helm yourself, or roll back the workload."),
-    row(A::ArgoSyncApp, "Sync the Argo CD application", ANY, Medium, Command(manifests::argo_sync), "")
-        .params(&[REVISION])
-        .refused("Opsdeck does not sync Argo CD applications: a sync can change objects outside the namespace of \
-                  the incident, which no dry run shows. Sync it in Argo CD."),
+    row(A::ArgoSyncApp, "Sync the Argo CD application", ANY, High, Operations(argo_cd::sync), "The sync has succeeded")
+        .params(&[REVISION]).undo(Undo::Impossible("Argo CD applies what Git says")).once(),
     row(A::AdjustHpa, "Change the autoscaler", &["Deployment", "StatefulSet", "HorizontalPodAutoscaler"], Medium,
         Operations(workloads::adjust_autoscaler), "The replicas are within the new range")
         .params(&[

@@ -242,7 +242,11 @@ impl<'a> Builder<'a> {
         check: Check,
         is_reversible: bool,
     ) -> &mut Step {
-        let rights = known_kind(object.kind()).map_or(Rights::All, |kind| kind.rights);
+        let rights = match check {
+            // The right to sync is a switch of its own.
+            Check::Synced => Rights::Workloads,
+            _ => known_kind(object.kind()).map_or(Rights::All, |kind| kind.rights),
+        };
         self.raise(Risk::Low, rights);
         let operation = Operation {
             title,

@@ -18,7 +18,7 @@ fn table_has_each_type_once() {
 fn refused_actions_print_their_command() {
     let refused = actions::all().iter().filter(|spec| spec.refusal.is_some());
     let refused: Vec<_> = refused.map(|spec| spec.action.as_str()).collect();
-    assert_eq!(refused, ["HelmRollback", "ArgoSyncApp", "Custom"]);
+    assert_eq!(refused, ["HelmRollback", "Custom"]);
     let mut world = deployment();
     world.0[0]["metadata"]["annotations"]["meta.helm.sh/release-name"] = "store".into();
     let refusal = world.prepare_all(&[action("HelmRollback", &[("revision", "3; reboot")])]);

@@ -33,9 +33,18 @@ pub(crate) struct Gitea {
 
 impl Gitea {
     pub(crate) async fn start(files: &[(String, String)]) -> Self {
+        // Pages of ten entries make the list of all files span several pages.
+        let gitea = Self::start_empty(10).await;
+        let create = |(path, text): &(String, String)| json!({"operation": "create", "path": path, "content": BASE64_STANDARD.encode(text)});
+        let files: Value = files.iter().map(create).collect();
+        assert_eq!(gitea.call("POST", "/contents", &json!({"files": files})).status, 201);
+        gitea
+    }
+
+    pub(crate) async fn start_empty(files_per_page: usize) -> Self {
         let directory = TempDir::with_prefix("opsdeck-gitea-").unwrap();
         let (home, address) = (directory.path(), SocketAddr::from(([127, 0, 0, 1], free_port())));
-        install(home, address);
+        install(home, address, files_per_page);
         let run = |arguments: &str| {
             let output = command(home, arguments).output().unwrap();
             assert!(output.status.success(), "gitea {arguments}: {output:?}");
@@ -57,9 +66,6 @@ impl Gitea {
         wait_until("Gitea listens", async || client::get(address, "/api/healthz").is_ok()).await;
         let repository = json!({"name": "deploy", "private": true, "auto_init": true, "default_branch": BRANCH});
         assert_eq!(gitea.send("POST", "/api/v1/user/repos", &repository).status, 201);
-        let create = |(path, text): &(String, String)| json!({"operation": "create", "path": path, "content": BASE64_STANDARD.encode(text)});
-        let files: Value = files.iter().map(create).collect();
-        assert_eq!(gitea.call("POST", "/contents", &json!({"files": files})).status, 201);
         gitea
     }
 
@@ -94,13 +100,12 @@ impl Gitea {
     }
 }
 
-fn install(home: &Path, address: SocketAddr) {
-    // Pages of two entries make every list of files span several pages.
+fn install(home: &Path, address: SocketAddr, files_per_page: usize) {
     let settings = format!(
         "WORK_PATH = {}\n\
          [server]\nHTTP_ADDR = 127.0.0.1\nHTTP_PORT = {}\nROOT_URL = http://{address}/\n\
          DISABLE_SSH = true\nOFFLINE_MODE = true\n\
-         [api]\nDEFAULT_GIT_TREES_PER_PAGE = 2\n\
+         [api]\nDEFAULT_GIT_TREES_PER_PAGE = {files_per_page}\n\
          [database]\nDB_TYPE = sqlite3\nSQLITE_JOURNAL_MODE = WAL\nSQLITE_TIMEOUT = 60000\n\
          [security]\nINSTALL_LOCK = true\n\
          [cron.update_checker]\nENABLED = false\n\

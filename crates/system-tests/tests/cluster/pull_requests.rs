@@ -1,5 +1,7 @@
-//! Fixes through Git, with a real Gitea and the default rights of the chart. The test takes the
+//! Fixes through Git, with a real Gitea and rights on one workload only. The test takes the
 //! parts of Argo CD and of the controllers of Kubernetes.
+
+mod owners;
 
 use crate::{
     detection::create,
@@ -15,7 +17,23 @@ use std::{fs, process::Command};
 use tempfile::NamedTempFile;
 
 /// Each workload has a bad image, in a namespace of its name.
-const WORKLOADS: [&str; 4] = ["helped", "unhelped", "closed", "twice"];
+const WORKLOADS: [&str; 7] = [
+    "helped",
+    "unhelped",
+    "closed",
+    "twice",
+    "overridden",
+    "needless",
+    "synced",
+];
+
+const VALUES: &str = "gitops: {secrets: [git]}
+permissions: {remediation: workloads, remediationNamespaces: [synced, OWN], argoSyncNamespaces: [argocd, OWN]}";
+const ARGUMENTS: [&str; 3] = [
+    "--soak-time=2s",
+    "--remediation=workloads",
+    "--remediation-namespaces=synced",
+];
 
 struct Setup {
     cluster: TestCluster,
@@ -32,7 +50,7 @@ kind: Deployment\r
 metadata:\r
   name: web\r
   namespace: {name}\r
-  annotations: {{argocd.argoproj.io/tracking-id: 'shop:apps/Deployment:{name}/web'}}\r
+  annotations: {{argocd.argoproj.io/tracking-id: '{name}:apps/Deployment:{name}/web'}}\r
 spec:\r
   selector: {{matchLabels: {{app: web}}}}\r
   template:\r
@@ -49,8 +67,14 @@ spec:\r
 #[ignore = "needs kube-apiserver, helm and Gitea"]
 async fn fixes_go_through_gitea() {
     let setup = Setup::start().await;
+    owners::install(&setup);
     registration_is_checked(&setup).await;
     freeze_prevents_pull_request(&setup).await;
+    tokio::join!(
+        owners::merge_without_effect_fails(&setup),
+        owners::needless_pull_request_is_closed(&setup),
+        owners::application_is_synced(&setup),
+    );
     tokio::join!(
         merged_fix_is_proven(&setup),
         useless_fix_fails_without_undo(&setup),
@@ -96,7 +120,7 @@ async fn merged_fix_is_proven(setup: &Setup) {
     for fact in [
         "image not found",
         "shop:2: not found",
-        "image: shop:1",
+        "image: 'shop:1'",
         "Requested by: sre-tomasz",
     ] {
         assert!(description.contains(fact), "{fact}: {description}");
@@ -106,14 +130,7 @@ async fn merged_fix_is_proven(setup: &Setup) {
     setup.assert_page_has("helped", pull_request["html_url"].as_str().unwrap());
 
     setup.merge_and_sync("helped", &number).await;
-    setup.kubectl("-n helped delete pod web-2 --force", "");
-    setup.add_pod("helped", 1, true).await;
-    let counts = json!({"observedGeneration": 2, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1, "availableReplicas": 1});
-    let status = json!({"status": counts}).to_string();
-    setup.kubectl(
-        "-n helped patch deployment web --subresource status --patch-file FILE",
-        &status,
-    );
+    setup.recover("helped").await;
     assert_eq!(setup.wait_for("helped", "Fixed").await["canUndo"], false);
     wait_until("the timeline has the merge", async || {
         setup.page("helped").contains("Pull request merged")
@@ -196,14 +213,17 @@ impl Setup {
         files.push(("copy.yaml".into(), manifest("twice", "2")));
         let cluster = TestCluster::start().await;
         cluster.install_crds(|_| true).await;
-        let mut rights = render("opsdeck", OWN_NAMESPACE, "gitops: {secrets: [git]}").unwrap();
+        for name in WORKLOADS.into_iter().chain(["argocd"]) {
+            cluster.create_namespace(name).await;
+        }
+        let mut rights = render("opsdeck", OWN_NAMESPACE, &VALUES.replace("OWN", OWN_NAMESPACE)).unwrap();
         let is_right = |kind: &str| kind.contains("Role") || ["ServiceAccount", "Secret"].contains(&kind);
         rights.retain(|object| object["kind"].as_str().is_some_and(is_right));
         let rights: Vec<_> = rights.iter().map(Value::to_string).collect();
         let kubeconfig = cluster.kubeconfig(&apply_manifests(&cluster, &rights.join("\n---\n")).await);
         let setup = Self {
             gitea: Gitea::start(&files).await,
-            server: TestServer::start_replica_with(&kubeconfig, "one", &["--soak-time", "2s"]).await,
+            server: TestServer::start_replica_with(&kubeconfig, "one", &ARGUMENTS).await,
             admin: cluster.client(ADMIN).await,
             cluster,
         };
@@ -217,7 +237,6 @@ impl Setup {
     }
 
     async fn add_workload(&self, namespace: &str) {
-        self.cluster.create_namespace(namespace).await;
         let created = self.kubectl("apply --server-side -o json -f FILE", &manifest(namespace, "2"));
         let deployment: Value = serde_json::from_str(&created).unwrap();
         for revision in [1, 2] {
@@ -352,13 +371,28 @@ impl Setup {
         (fix, number)
     }
 
-    async fn merge_and_sync(&self, namespace: &str, number: &str) {
+    async fn recover(&self, namespace: &str) {
+        self.kubectl(&format!("-n {namespace} delete pod web-2 --force"), "");
+        self.add_pod(namespace, 1, true).await;
+        let counts = json!({"observedGeneration": 2, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1, "availableReplicas": 1});
+        let status = json!({"status": counts}).to_string();
+        self.kubectl(
+            &format!("-n {namespace} patch deployment web --subresource status --patch-file FILE"),
+            &status,
+        );
+    }
+
+    async fn merge(&self, number: &str) {
         // Gitea refuses a merge while it looks for conflicts.
         let merge = || {
             self.gitea
                 .call("POST", &format!("/pulls/{number}/merge"), &json!({"Do": "squash"}))
         };
         wait_until("the pull request is merged", async || merge().status == 200).await;
+    }
+
+    async fn merge_and_sync(&self, namespace: &str, number: &str) {
+        self.merge(number).await;
         let merged = self.gitea.get(&format!("/raw/apps/{namespace}/web.yaml")).text;
         assert_eq!(merged, manifest(namespace, "1"));
         self.kubectl("apply --server-side -f FILE", &merged);

@@ -1,0 +1,115 @@
+//! Lists and reads the files of a commit.
+
+use super::{
+    Entry, Kind, LINK_MODE, Repository,
+    api::{Failure, encode},
+    gitlab, trees,
+};
+use crate::{
+    Error,
+    edit::{self, Files},
+    refuse,
+};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use http::StatusCode;
+
+/// Each file takes one request, and GitHub allows 900 per minute.
+const MAX_FILES: usize = 500;
+const CONCURRENT_READS: usize = 8;
+
+impl Repository {
+    /// Returns the texts of the YAML files below the registered paths.
+    pub async fn manifests(&self, commit: &str) -> Result<Files, Error> {
+        let mut entries = self.registered_entries(commit).await?;
+        entries.retain(|entry| is_yaml(&entry.path) && entry.mode != LINK_MODE);
+        let (url, setting) = (&self.registration.url, self.registration.setting("paths"));
+        match entries.len() {
+            0 => refuse(format!("{url} has no YAML files there. Correct {setting}.")),
+            1..=MAX_FILES => Ok(self.read_all(entries).await?),
+            _ => Err(self.too_large()),
+        }
+    }
+
+    /// Returns all files. In a repository that is too large, returns those of the registered paths.
+    pub(super) async fn all_entries(&self, commit: &str) -> Result<Vec<Entry>, Error> {
+        match self.try_entries(commit, "").await? {
+            Some(entries) if entries.is_empty() => refuse(format!("{} has no commit {commit}.", self.registration.url)),
+            Some(entries) => Ok(entries),
+            None if self.registration.paths.is_empty() => Err(self.too_large()),
+            None => self.registered_entries(commit).await,
+        }
+    }
+
+    pub(super) async fn entries(&self, commit: &str, directory: &str) -> Result<Vec<Entry>, Error> {
+        self.try_entries(commit, directory)
+            .await?
+            .ok_or_else(|| self.too_large())
+    }
+
+    async fn try_entries(&self, commit: &str, directory: &str) -> Result<Option<Vec<Entry>>, Failure> {
+        match self.api.kind {
+            Kind::GitHub | Kind::Gitea => trees::list(&self.api, commit, directory).await,
+            Kind::GitLab => gitlab::list(&self.api, commit, directory).await,
+        }
+    }
+
+    async fn registered_entries(&self, commit: &str) -> Result<Vec<Entry>, Error> {
+        let (paths, whole_repository, mut entries) = (&self.registration.paths, [String::new()], Vec::new());
+        for path in if paths.is_empty() { &whole_repository[..] } else { paths } {
+            // The APIs list directories only.
+            let directory = match is_yaml(path) {
+                true => path.rsplit_once('/').map_or("", |(directory, _)| directory),
+                false => path,
+            };
+            entries.extend(self.entries(commit, directory).await?);
+        }
+        entries.retain(|entry| self.registration.allows(&entry.path));
+        entries.sort_by(|a, b| a.path.cmp(&b.path));
+        entries.dedup_by(|a, b| a.path == b.path);
+        Ok(entries)
+    }
+
+    /// A search of some of the files could miss the second place of a value.
+    fn too_large(&self) -> Error {
+        Error::Refused(format!(
+            "{} has too many files to search. Limit spec.paths of a SourceRepository to directories with at most \
+             {MAX_FILES} YAML files.",
+            self.registration.url
+        ))
+    }
+
+    async fn read_all(&self, entries: Vec<Entry>) -> Result<Files, Failure> {
+        let reads = stream::iter(entries).map(|entry| self.read(entry));
+        let files: Vec<_> = reads.buffer_unordered(CONCURRENT_READS).try_collect().await?;
+        Ok(files.into_iter().flatten().collect())
+    }
+
+    /// Returns the path and text of a file, or None if it is too large or not UTF-8.
+    pub(super) async fn read(&self, entry: Entry) -> Result<Option<(String, String)>, Failure> {
+        let path = match self.api.kind {
+            Kind::GitHub | Kind::Gitea => format!("/git/blobs/{}", encode(&entry.blob)),
+            Kind::GitLab => format!("/repository/blobs/{}", encode(&entry.blob)),
+        };
+        let blob = match self.api.get(&path).await {
+            Err(failure) if failure.status == Some(StatusCode::PAYLOAD_TOO_LARGE) => return Ok(None),
+            blob => blob?,
+        };
+        // Gitea leaves out the content of large files, and GitHub wraps the lines.
+        let encoded = blob["content"].as_str().unwrap_or_default().replace('\n', "");
+        let bytes = BASE64_STANDARD
+            .decode(encoded)
+            .map_err(|_| self.api.unexpected_response())?;
+        let text = String::from_utf8(bytes)
+            .ok()
+            .filter(|text| text.len() <= edit::MAX_FILE_BYTES);
+        Ok(text.map(|text| (entry.path, text)))
+    }
+}
+
+fn is_yaml(path: &str) -> bool {
+    [".yaml", ".yml", "/Kustomization"]
+        .iter()
+        .any(|end| path.ends_with(end))
+        || path == "Kustomization"
+}
