@@ -12,6 +12,7 @@ mod api_writes;
 mod approvals;
 mod audit_journal;
 mod backup;
+mod bad_commits;
 mod changes;
 mod channels;
 mod chart;

@@ -161,11 +161,11 @@ async fn roll_out(client: &Client, deployment: &Value) -> kube::Result<()> {
         .map(drop)
 }
 
-fn owner(kind: &str, metadata: &Value) -> Value {
+pub(crate) fn owner(kind: &str, metadata: &Value) -> Value {
     json!([{"apiVersion": "apps/v1", "kind": kind, "name": metadata["name"], "uid": metadata["uid"], "controller": true}])
 }
 
-pub(super) fn pod_status(image: &str, works: bool) -> Value {
+pub(crate) fn pod_status(image: &str, works: bool) -> Value {
     let state = match works {
         true => json!({"running": {}}),
         false => json!({"waiting": {"reason": "ErrImagePull", "message": format!("{image}: not found")}}),

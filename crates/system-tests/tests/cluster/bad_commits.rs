@@ -1,0 +1,162 @@
+//! Bad commits in one repository, from the incident to the proof of the merged pull request.
+//! `docs/developers/testing.md` describes the method.
+
+mod judge;
+mod kubelet;
+mod render;
+mod repository;
+mod stand_in;
+mod status;
+
+use crate::{
+    fixes::workloads::{api, apply},
+    gitea::Gitea,
+    helm,
+    rbac::{NAMESPACE, apply_manifests},
+    server::TestServer,
+    testbed::{ADMIN, TestCluster, wait_until},
+};
+use jiff::Timestamp;
+use judge::Trial;
+use kube::api::{DeleteParams, ListParams};
+use opsdeck_testkit::wait::TIMEOUT;
+use repository::{Case, Edit, Repository, Twist};
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+use stand_in::{StandIn, apply_server_side};
+use std::{process::Command, time::Instant};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs kube-apiserver, helm, Kustomize and Gitea"]
+async fn bad_commits_are_named_and_reverted() {
+    let cases: Vec<Case> = serde_saphyr::from_str(include_str!("bad_commits/cases.yaml")).unwrap();
+    let namespace_with = |twist| cases.iter().find(|case| case.twist == Some(twist)).unwrap().namespace();
+    let (cluster, gitea) = tokio::join!(TestCluster::start(), Gitea::start_empty(1000));
+    let settings = gitea.call(
+        "PATCH",
+        "",
+        &json!({"has_pull_requests": true, "allow_manual_merge": true}),
+    );
+    assert_eq!(settings.status, 200, "{settings:?}");
+    let (client, repository) = (cluster.client(ADMIN).await, Repository::create(&gitea, &cases));
+    let node = json!({"metadata": {"name": "one"}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
+    apply(&client, "Node", None, node).await.unwrap();
+    let mut stand_in = StandIn::install(&cluster, &repository).await;
+    stand_in.sync(&repository).await;
+    push_harmless(&repository, &cases, |case| &case.before);
+    assert_eq!(stand_in.sync(&repository).await, 0);
+    let server = start_server(&cluster, &gitea, &namespace_with(Twist::DirectFix)).await;
+
+    let start = |case| Trial::new(case, repository.commit_bad(case), &server, &gitea);
+    let mut trials: Vec<_> = cases.iter().map(start).collect();
+    push_harmless(&repository, &cases, |_| &[]);
+    stand_in.sync(&repository).await;
+    push_harmless(&repository, &cases, |case| &case.after);
+    let pods = api(&client, "Pod", Some(&namespace_with(Twist::LateRestart)));
+    let at_once = DeleteParams::default().grace_period(0);
+    pods.delete_collection(&at_once, &ListParams::default()).await.unwrap();
+    assert_eq!(stand_in.sync(&repository).await, cases.len());
+
+    step(&mut trials, Trial::await_commit).await;
+    step(&mut trials, async |trial| {
+        trial.try_direct_fix(&mut stand_in, &repository).await
+    })
+    .await;
+    step(&mut trials, Trial::await_revert).await;
+    step(&mut trials, async |trial| trial.open_pull_request(&repository)).await;
+    repository.git(&["fetch", "origin", "refs/pull/*:refs/pull/*"]);
+    step(&mut trials, async |trial| {
+        trial.review(&repository, &mut stand_in.renderer)
+    })
+    .await;
+    push_harmless(&repository, &cases, |_| &[]);
+    step(&mut trials, Trial::mark_as_merged).await;
+    stand_in.sync(&repository).await;
+    step(&mut trials, Trial::await_end).await;
+
+    println!("{}", judge::table(&trials));
+    let failures: Vec<_> = trials.iter().filter_map(Trial::describe_failure).collect();
+    assert!(failures.is_empty(), "{}\n\n{}", failures.join("\n\n"), server.log());
+}
+
+/// Advances the trials that have not failed. They share a deadline, so that timeouts do not add up.
+async fn step<'a>(trials: &mut [Trial<'a>], mut advance: impl AsyncFnMut(&mut Trial<'a>) -> Result<(), String>) {
+    let deadline = Instant::now() + 2 * TIMEOUT;
+    for trial in trials.iter_mut().filter(|trial| trial.failure.is_none()) {
+        trial.deadline = deadline;
+        trial.failure = advance(trial).await.err();
+    }
+}
+
+/// Ends with a commit that concerns no object, so that no synced revision is a bad commit itself.
+fn push_harmless(repository: &Repository, cases: &[Case], edits: impl Fn(&Case) -> &[Edit]) {
+    for case in cases.iter().filter(|case| !edits(case).is_empty()) {
+        repository.commit(&format!("Adjust {}", case.service), edits(case));
+    }
+    repository.commit("Add a note", &[("README.md".into(), String::new(), "A note.\n".into())]);
+    repository.push();
+}
+
+/// Starts a server with a token for Gitea and the default rights of the chart. It may change the
+/// workloads of only one namespace.
+async fn start_server(cluster: &TestCluster, gitea: &Gitea, writable: &str) -> TestServer {
+    cluster.install_crds(|_| true).await;
+    // `apply_manifests` waits until all rules hold in the namespace of Opsdeck.
+    let values = json!({
+        "gitops": {"secrets": ["git"]},
+        "permissions": {"remediation": "workloads", "remediationNamespaces": [writable, NAMESPACE]},
+    });
+    let mut rights = helm::render("opsdeck", NAMESPACE, &values.to_string()).unwrap();
+    let is_right = |kind: &str| kind.contains("Role") || ["ServiceAccount", "Secret"].contains(&kind);
+    rights.retain(|object| is_right(text(&object["kind"])));
+    let rights: Vec<_> = rights.iter().map(Value::to_string).collect();
+    let kubeconfig = cluster.kubeconfig(&apply_manifests(cluster, &rights.join("\n---\n")).await);
+    let secret = json!({
+        "apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": NAMESPACE, "name": "git"},
+        "stringData": {"url": gitea.repository_url().trim_end_matches("/ana/deploy.git"), "token": gitea.token},
+    });
+    apply_server_side(&cluster.client(ADMIN).await, "kubectl", &secret).await;
+    let arguments = [
+        "--git-secrets=git",
+        "--soak-time=2s",
+        "--rate-limit-key=1000000",
+        "--remediation=workloads",
+        "--remediation-namespaces",
+        writable,
+    ];
+    let server = TestServer::start_replica_with(&kubeconfig, "one", &arguments).await;
+    let checked_at = || server.get("/api/v1/diagnosis").body["spec"]["checkedAt"].clone();
+    wait_until("the healthy cluster is diagnosed", async || checked_at().is_string()).await;
+    server
+}
+
+/// Returns the output of a command, or its messages if it fails.
+fn run(command: &mut Command) -> Result<String, String> {
+    let output = command.output().unwrap();
+    match output.status.success() {
+        true => Ok(String::from_utf8(output.stdout).unwrap()),
+        false => Err(format!("{command:?}: {output:?}")),
+    }
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn items(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn group_and_version(object: &Value) -> (&str, &str) {
+    let version = text(&object["apiVersion"]);
+    version.split_once('/').unwrap_or(("", version))
+}
+
+fn digest(value: &Value) -> String {
+    format!("sha256:{}", hex::encode(Sha256::digest(value.to_string())))
+}
+
+/// Returns the time in whole seconds, as Kubernetes stores it.
+fn now() -> Value {
+    format!("{:.0}", Timestamp::now()).into()
+}

@@ -1,0 +1,178 @@
+# An edit is [file, old text, new text]. `Case` in repository.rs explains the other members.
+- service: cart
+  summary: "Argo CD: image in a manifest"
+  layouts: [manifest, application]
+  before: [[apps/cart/staging/app.yaml, 1.4.0, 2.0.0], [apps/cart/production/app.yaml, 1.4.0, 1.4.1]]
+  title: Promote cart to production
+  bad: [[apps/cart/production/app.yaml, 1.4.1, 2.0.0]]
+  after: [[apps/cart/production/app.yaml, "value: info", "value: debug"]]
+
+- service: checkout
+  summary: "Argo CD: newTag, three services at once"
+  layouts: [overlay, application]
+  title: Weekly release
+  bad: [[apps/checkout/production/kustomization.yaml, "checkout\n  newTag: 1.4.0", "checkout\n  newTag: 2.0.0"]]
+  beside:
+    - [apps/checkout/production/kustomization.yaml, "mailer\n  newTag: 1.4.0", "mailer\n  newTag: 2.0.0"]
+    - [charts/mailer/values-production.yaml, 1.4.0, 2.0.0]
+
+- service: search
+  summary: "Argo CD: patch file, from an old branch"
+  layouts: [overlay, application]
+  before: [[apps/search/production/settings.env, info, warn]]
+  title: Use the recommended memory limit
+  bad: [[apps/search/production/resources.yaml, 256Mi, 16Mi]]
+  after: [[apps/search/staging/resources.yaml, 256Mi, 16Mi]]
+  twist: OldBranch
+
+- service: payments
+  summary: "Argo CD: inline patch"
+  layouts: [overlay, application]
+  before:
+    - - apps/payments/production/kustomization.yaml
+      - "- path: resources.yaml\n"
+      - |
+        - path: resources.yaml
+        - target: {kind: Deployment, name: payments}
+          patch: |-
+            - op: replace
+              path: /spec/template/spec/containers/0/resources/limits/memory
+              value: 512Mi
+  title: "chore(payments): lower the limit after the sale"
+  bad: [[apps/payments/production/kustomization.yaml, 512Mi, 16Mi]]
+  after: [[apps/payments/production/kustomization.yaml, "mailer\n  newTag: 1.4.0", "mailer\n  newTag: 1.5.0"]]
+
+- service: orders
+  summary: "Argo CD: tag@digest in both environments"
+  layouts: [chart, helm-application]
+  title: "chore(deps): update orders to v2"
+  bad:
+    - - charts/orders/values-production.yaml
+      - 1.4.0
+      - &pinned 2.0.0@sha256:5f1c0e7a9b3d4c2e8f6a1b0d9c7e5f3a2b4d6c8e0f1a3b5d7c9e2f4a6b8d0c1e
+  beside: [[charts/orders/values-staging.yaml, 1.4.0, *pinned]]
+
+- service: ratings
+  summary: "Argo CD: appVersion"
+  layouts: [chart, helm-application]
+  before:
+    - [charts/ratings/values-production.yaml, "image:\n  tag: \"1.4.0\"\n", ""]
+    - [charts/ratings/values-staging.yaml, 1.4.0, 2.0.0]
+  title: Release ratings 2.0.0
+  bad: [[charts/ratings/Chart.yaml, 1.4.0, 2.0.0], [charts/ratings/Chart.yaml, 0.1.0, 0.2.0]]
+
+- service: reviews
+  summary: "Argo CD: defaults of two charts"
+  layouts: [chart, helm-application]
+  title: Reduce the memory of small services
+  bad: [[charts/reviews/values.yaml, 256Mi, 16Mi]]
+  beside: [[charts/mailer/values.yaml, 256Mi, 16Mi]]
+  after: [[charts/reviews/values.yaml, "image:\n", "# Owned by the content team.\nimage:\n"]]
+
+- service: accounts
+  summary: "Argo CD: ConfigMap, read at a later start"
+  layouts: [manifest, application]
+  title: Let accounts choose its threads
+  bad: [[apps/accounts/production/app.yaml, '"4"', auto]]
+  beside: [[apps/accounts/staging/app.yaml, '"4"', auto]]
+  twist: LateRestart
+
+- service: shipping
+  summary: "Argo CD: generated ConfigMap"
+  layouts: [overlay, application]
+  before: [[apps/shipping/production/resources.yaml, 256Mi, 384Mi]]
+  title: Remove unused settings
+  bad: [[apps/shipping/production/settings.env, "THREADS=4\nLOG_LEVEL", LOG_LEVEL]]
+
+- service: invoices
+  summary: "Argo CD: ConfigMap with a checksum"
+  layouts: [chart, helm-application]
+  before: [[charts/invoices/values-production.yaml, 1.4.0, 1.5.0]]
+  title: More threads for the end of the month
+  bad: [[charts/invoices/values-production.yaml, "config:\n", "config:\n  THREADS: 2x\n"]]
+  after: [[charts/invoices/values-staging.yaml, info, debug]]
+
+- service: catalog
+  summary: "Argo CD: ApplicationSet with two sources"
+  layouts: [application-set]
+  before: [[values/catalog/staging.yaml, "config:", "image:\n  tag: 1.5.0\nconfig:"]]
+  title: Make 2.0.0 the default of catalog
+  bad: [[values/catalog/common.yaml, 1.4.0, 2.0.0]]
+  mentions: catalog-staging
+
+- service: profile
+  summary: "Argo CD: values in an app of apps"
+  layouts: [chart, helm-application]
+  before:
+    - [clusters/production/argocd/profile.yaml, "helm:", "helm:\n      values: |\n        image:\n          tag: 1.4.1"]
+    - [charts/profile/values-staging.yaml, 1.4.0, 2.0.0]
+  title: Deploy the new profile page
+  bad: [[clusters/production/argocd/profile.yaml, 1.4.1, 2.0.0]]
+  beside: [[clusters/production/argocd/mailer.yaml, "helm:", "helm:\n      values: 'config: {LOG_LEVEL: warn}'"]]
+
+- service: stock
+  summary: "Flux: image automation"
+  layouts: [overlay, flux]
+  before:
+    - [apps/stock/production/kustomization.yaml, 1.4.0, '1.4.1 # {"$imagepolicy": "flux-system:stock-stable:tag"}']
+  title: Automated image update
+  bad: [[apps/stock/production/kustomization.yaml, 1.4.1, 2.0.0]]
+  beside: [[apps/stock/staging/kustomization.yaml, 1.4.0, 2.0.0]]
+  mentions: stock-stable
+
+- service: coupons
+  summary: "Flux: new patch file"
+  layouts: [overlay, flux]
+  title: Tune coupons
+  bad:
+    - [apps/coupons/production/kustomization.yaml, "patches:\n", "patches:\n- path: tuning.yaml\n"]
+    - - apps/coupons/production/tuning.yaml
+      - ""
+      - |
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata:
+          name: coupons
+        spec:
+          template:
+            spec:
+              containers:
+                - name: app
+                  env: [{name: THREADS, value: auto}]
+  after: [[apps/coupons/production/kustomization.yaml, "mailer\n  newTag: 1.4.0", "mailer\n  newTag: 1.5.0"]]
+
+- service: wishlist
+  summary: "Flux: values of a HelmRelease"
+  layouts: [release, flux]
+  before: [[apps/wishlist/staging/release.yaml, 1.4.0, 2.0.0], [apps/wishlist/production/settings.yaml, 256Mi, 384Mi]]
+  title: Promote wishlist
+  bad: [[apps/wishlist/production/release.yaml, 1.4.0, 2.0.0]]
+
+- service: returns
+  summary: "Flux: valuesFrom a generated ConfigMap"
+  layouts: [release, flux]
+  title: Save memory in all environments
+  bad: [[apps/returns/production/settings.yaml, 256Mi, 16Mi]]
+  beside: [[apps/returns/staging/settings.yaml, 256Mi, 16Mi]]
+
+- service: banners
+  summary: A person reverts first
+  layouts: [manifest, application]
+  title: Update banners
+  bad: [[apps/banners/production/app.yaml, 1.4.0, 2.0.0]]
+  twist: RevertedByPerson
+
+- service: taxes
+  summary: A later commit conflicts
+  layouts: [manifest, application]
+  title: Update taxes
+  bad: [[apps/taxes/production/app.yaml, 1.4.0, 2.0.0]]
+  twist: Conflict
+
+- service: gifts
+  summary: A direct fix under self-heal
+  layouts: [manifest, application]
+  title: Update gifts
+  bad: [[apps/gifts/production/app.yaml, 1.4.0, 2.0.0]]
+  after: [[apps/gifts/production/app.yaml, "Limit: 5", "Limit: 8"]]
+  twist: DirectFix

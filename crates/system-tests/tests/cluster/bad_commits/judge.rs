@@ -1,0 +1,262 @@
+//! Follows one case as a user does, through the REST API and Git.
+
+use super::{
+    items,
+    render::Renderer,
+    repository::{AUTHOR, Case, Repository, Twist, edited},
+    stand_in::StandIn,
+    text,
+};
+use crate::{
+    gitea::Gitea,
+    server::{TOMASZ, TestResponse, TestServer},
+};
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+type Verdict = Result<(), String>;
+
+pub(super) struct Trial<'a> {
+    pub deadline: Instant,
+    pub failure: Option<String>,
+    case: &'a Case,
+    /// The bad commit, and its merge commit if it has one.
+    commits: Vec<String>,
+    server: &'a TestServer,
+    gitea: &'a Gitea,
+    fix: String,
+    pull_request: Option<String>,
+    merge_commit: Option<String>,
+    is_named: bool,
+    outcome: &'static str,
+}
+
+impl<'a> Trial<'a> {
+    pub(super) fn new(case: &'a Case, commits: Vec<String>, server: &'a TestServer, gitea: &'a Gitea) -> Self {
+        Self {
+            deadline: Instant::now(),
+            failure: None,
+            case,
+            commits,
+            server,
+            gitea,
+            fix: String::new(),
+            pull_request: None,
+            merge_commit: None,
+            is_named: false,
+            outcome: "none",
+        }
+    }
+
+    pub(super) async fn await_commit(&mut self) -> Verdict {
+        let is_bad = |commit: &Value| {
+            self.commits
+                .iter()
+                .any(|id| commit["id"] == *id && text(&commit["url"]).ends_with(id))
+                && commit["author"] == AUTHOR
+                && text(&commit["title"]).contains(&self.case.title)
+        };
+        let named = || {
+            items(&self.incident("diagnosis")["commits"])
+                .iter()
+                .any(is_bad)
+                .then_some(())
+        };
+        self.poll("the incident names the commit", named).await?;
+        self.is_named = true;
+        Ok(())
+    }
+
+    pub(super) async fn try_direct_fix(&self, stand_in: &mut StandIn<'_>, repository: &Repository) -> Verdict {
+        if self.case.twist != Some(Twist::DirectFix) {
+            return Ok(());
+        }
+        let approve = || {
+            let fix = self.find_fix(|fix| fix["state"] == "WaitingForApproval")?;
+            let path = format!("approvals/{}/approve", text(&fix["approval"]["name"]));
+            let vote = json!({"approver": TOMASZ, "planHash": fix["approval"]["planHash"]});
+            (self.post(&path, &vote.to_string()).status == 200).then_some(fix)
+        };
+        let direct = self.poll("a direct fix is approved", approve).await?;
+        let with_time = |time: &str| self.find_fix(|fix| fix["name"] == direct["name"] && fix[time].is_string());
+        self.poll("the direct fix is applied", || with_time("appliedAt"))
+            .await?;
+        stand_in.sync(repository).await;
+        let ended = self.poll("the direct fix ends", || with_time("endedAt")).await?;
+        let blames_owner = ended["state"] == "Failed" && text(&ended["message"]).contains("Argo CD");
+        require(blames_owner, "the direct fix fails and names Argo CD")
+    }
+
+    pub(super) async fn await_revert(&mut self) -> Verdict {
+        let is_offer = |fix: &Value| fix["gitops"]["canOpenPullRequest"] == true;
+        let first_offer = || {
+            self.find_fix(is_offer)
+                .filter(|fix| !items(&fix["gitops"]["reverts"]).is_empty())
+        };
+        let fix = self.poll("the first offer is a revert", first_offer).await?;
+        self.fix = text(&fix["name"]).to_owned();
+        Ok(())
+    }
+
+    pub(super) fn open_pull_request(&mut self, repository: &Repository) -> Verdict {
+        let route = format!("remediations/{}/pull-request", self.fix);
+        if self.case.twist == Some(Twist::Conflict) {
+            let (path, _, bad) = self.case.bad[0].clone();
+            let later = repository.commit("Try the next release", &[(path, bad, "2.0.1".into())]);
+            repository.push();
+            let TestResponse { status, text, .. } = self.post(&route, "");
+            let is_refused = status == 409 && text.contains("conflict") && text.contains(&later[..7]);
+            require(is_refused, &format!("a conflict with {later}, not {text}"))?;
+            self.outcome = "refused, names the later commit";
+            return Ok(());
+        }
+        let opened = self.post(&route, "");
+        let url = text(&opened.body["spec"]["gitops"]["pullRequestUrl"]);
+        self.pull_request = url.rsplit_once('/').map(|(_, number)| number.to_owned());
+        require(
+            self.pull_request.is_some(),
+            &format!("a pull request, not {}", opened.text),
+        )
+    }
+
+    /// Merges the pull request if all environments then render as if the bad edits were never made.
+    pub(super) fn review(&mut self, repository: &Repository, renderer: &mut Renderer) -> Verdict {
+        let Some(number) = &self.pull_request else {
+            return Ok(());
+        };
+        if self.case.twist == Some(Twist::RevertedByPerson) {
+            repository.commit(&format!("Revert \"{}\"", self.case.title), &self.case.revert());
+            self.outcome = "left open";
+            return Ok(());
+        }
+        let expected = renderer
+            .all_objects(&edited(repository.files(), &self.case.revert()))
+            .unwrap();
+        let merged = repository
+            .squash(number)
+            .and_then(|_| renderer.all_objects(&repository.files()));
+        let changed = repository.git(&["diff", "--name-only", "HEAD"]);
+        let is_bad_file = |path: &str| self.case.bad.iter().any(|edit| edit.0 == path);
+        if merged != Ok(expected) || !changed.lines().all(is_bad_file) {
+            let diff = repository.git(&["diff", "HEAD"]);
+            repository.git(&["reset", "--hard"]);
+            self.outcome = "wrong";
+            return Err(format!(
+                "another change than\n{diff}\n{}",
+                merged.err().unwrap_or_default()
+            ));
+        }
+        self.merge_commit = Some(repository.commit(&format!("Repair {} (#{number})", self.case.service), &[]));
+        self.outcome = "right";
+        Ok(())
+    }
+
+    /// The merges arrive in one push, because a merge by Gitea takes seconds.
+    pub(super) async fn mark_as_merged(&mut self) -> Verdict {
+        let (Some(number), Some(commit)) = (&self.pull_request, &self.merge_commit) else {
+            return Ok(());
+        };
+        let (path, merge) = (
+            format!("/pulls/{number}/merge"),
+            json!({"Do": "manually-merged", "MergeCommitID": commit}),
+        );
+        let marked = || (self.gitea.call("POST", &path, &merge).status == 200).then_some(());
+        self.poll("Gitea accepts the merge", marked).await
+    }
+
+    pub(super) async fn await_end(&mut self) -> Verdict {
+        let Some(number) = &self.pull_request else {
+            return Ok(());
+        };
+        let gitea = self.gitea;
+        let read = || gitea.get(&format!("/issues/{number}")).body;
+        if self.merge_commit.is_none() {
+            // Opsdeck would watch the recovery for two minutes before it resolves the incident.
+            let resolved = self.post(&self.incident_path("resolve"), r#"{"resolution": "Reverted."}"#);
+            require(resolved.status == 200, &format!("a resolution, not {}", resolved.text))?;
+            let closed = || Some(read()).filter(|pull| pull["state"] == "closed" && pull["comments"] == 1);
+            self.poll("the pull request is closed with a comment", closed).await?;
+            self.outcome = "closed with a comment";
+            return Ok(());
+        }
+        let ended = || self.find_fix(|fix| fix["name"] == self.fix && fix["endedAt"].is_string());
+        require(
+            self.poll("the fix ends", ended).await?["state"] == "Fixed",
+            "the fix is proven",
+        )?;
+        self.outcome = "right, merged and proven";
+        let (description, fact) = (read()["body"].to_string(), &self.case.mentions);
+        require(description.contains(fact), &format!("{fact} in {description}"))
+    }
+
+    pub(super) fn describe_failure(&self) -> Option<String> {
+        let (expected, diagnosis) = (self.failure.as_ref()?, self.incident("diagnosis"));
+        let describe = |fix: &Value| json!([fix["title"], fix["state"], fix["message"], fix["gitops"]]);
+        let fixes: Value = items(&self.incident("fixes")["items"]).iter().map(describe).collect();
+        Some(format!(
+            "{} {:?}: expected: {expected}\ncommits: {} {}\nfixes: {fixes}",
+            self.case.service, self.commits, diagnosis["commits"], diagnosis["commitNotice"]
+        ))
+    }
+
+    fn incident(&self, part: &str) -> Value {
+        self.server.get(&self.target(&self.incident_path(part))).body["spec"].clone()
+    }
+
+    fn incident_path(&self, part: &str) -> String {
+        let incidents = self.server.get(&self.target("incidents")).body;
+        format!("incidents/{}/{part}", text(&incidents["items"][0]["name"]))
+    }
+
+    fn find_fix(&self, condition: impl Fn(&Value) -> bool) -> Option<Value> {
+        items(&self.incident("fixes")["items"])
+            .iter()
+            .find(|fix| condition(fix))
+            .cloned()
+    }
+
+    fn post(&self, path: &str, body: &str) -> TestResponse {
+        self.server.post(TOMASZ, &self.target(path), body)
+    }
+
+    fn target(&self, path: &str) -> String {
+        format!("/api/v1/{path}?namespace={}", self.case.namespace())
+    }
+
+    /// Waits as `wait_until` does, but a timeout ends only this case.
+    async fn poll<T>(&self, expected: &str, find: impl Fn() -> Option<T>) -> Result<T, String> {
+        loop {
+            if let Some(found) = find() {
+                return Ok(found);
+            }
+            require(Instant::now() < self.deadline, expected)?;
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+}
+
+pub(super) fn table(trials: &[Trial<'_>]) -> String {
+    let mut rows = vec![["Service", "Case", "Commit", "Pull request"]];
+    for Trial {
+        case,
+        is_named,
+        outcome,
+        ..
+    } in trials
+    {
+        rows.push([
+            &case.service,
+            &case.summary,
+            if *is_named { "named" } else { "-" },
+            outcome,
+        ]);
+    }
+    let line = |[service, case, commit, outcome]: [&str; 4]| format!("{service:10}{case:44}{commit:8}{outcome}");
+    rows.into_iter().map(line).collect::<Vec<_>>().join("\n")
+}
+
+fn require(holds: bool, expected: &str) -> Verdict {
+    holds.then_some(()).ok_or_else(|| expected.to_owned())
+}

@@ -1,0 +1,146 @@
+//! Renders the sources of Argo CD and Flux with the real Helm and Kustomize.
+
+use super::{
+    items,
+    repository::{ENVIRONMENTS, Files, write},
+    run, text,
+};
+use crate::testbed::tool_directory;
+use serde_json::Value;
+use std::{collections::BTreeMap, process::Command};
+use tempfile::TempDir;
+
+type Objects = Result<Vec<Value>, String>;
+
+#[derive(Default)]
+pub(super) struct Renderer {
+    /// The outputs by arguments and input files.
+    cache: BTreeMap<(String, Files), Objects>,
+}
+
+impl Renderer {
+    /// Returns each owner of an environment with the objects that it applies, parents first.
+    pub(super) fn owners(&mut self, files: &Files, environment: &str) -> Result<Vec<(Value, Vec<Value>)>, String> {
+        let mut objects = roots(files, environment);
+        let mut owners = Vec::new();
+        while let Some(owner) = objects.get(owners.len()).cloned() {
+            let children = self.children(files, &owner, &objects)?;
+            objects.extend(children.clone());
+            owners.push((owner, children));
+        }
+        owners.retain(|(_, children)| !children.is_empty());
+        Ok(owners)
+    }
+
+    pub(super) fn all_objects(&mut self, files: &Files) -> Objects {
+        let mut objects = Vec::new();
+        for environment in ENVIRONMENTS {
+            objects.extend(self.owners(files, environment)?.into_iter().flat_map(|owner| owner.1));
+        }
+        Ok(objects)
+    }
+
+    fn children(&mut self, files: &Files, owner: &Value, others: &[Value]) -> Objects {
+        let (spec, name) = (&owner["spec"], text(&owner["metadata"]["name"]));
+        let mut children = match text(&owner["kind"]) {
+            "Application" => self.application(files, name, spec["sources"].get(0).unwrap_or(&spec["source"]))?,
+            "ApplicationSet" => generate_applications(owner),
+            "Kustomization" => self.directory(files, text(&spec["path"]).trim_start_matches("./"))?,
+            "HelmRelease" => {
+                let is_named = |other: &&Value| other["metadata"]["name"] == spec["valuesFrom"][0]["name"];
+                let config_map = others.iter().find(is_named).ok_or("valuesFrom names no ConfigMap")?;
+                let values = [text(&config_map["data"]["values.yaml"]), &spec["values"].to_string()];
+                let chart = text(&spec["chart"]["spec"]["chart"]).trim_start_matches("./");
+                self.chart(files, chart, name, &values)?
+            }
+            _ => Vec::new(),
+        };
+        let namespace = &spec.get("destination").unwrap_or(&owner["metadata"])["namespace"];
+        for child in &mut children {
+            if child["metadata"]["namespace"].is_null() {
+                child["metadata"]["namespace"] = namespace.clone();
+            }
+        }
+        Ok(children)
+    }
+
+    fn application(&mut self, files: &Files, name: &str, source: &Value) -> Objects {
+        let path = text(&source["path"]);
+        if source_type(files, path) != "Helm" {
+            return self.directory(files, path);
+        }
+        let mut values = Vec::new();
+        for file in items(&source["helm"]["valueFiles"]).iter().map(text) {
+            let file = file
+                .strip_prefix("$values/")
+                .map_or(format!("{path}/{file}"), str::to_owned);
+            values.push(files.get(&file).ok_or(format!("{file} is missing"))?.as_str());
+        }
+        values.extend(source["helm"]["values"].as_str());
+        self.chart(files, path, name, &values)
+    }
+
+    fn directory(&mut self, files: &Files, path: &str) -> Objects {
+        if source_type(files, path) == "Directory" {
+            return parse(&below(files, path).into_values().collect::<Vec<_>>().join("---\n"));
+        }
+        // The base of an overlay is beside it.
+        let inputs = below(files, path.rsplit_once('/').unwrap().0);
+        self.output_of("kustomize", "KUSTOMIZE", format!("build {path}"), inputs)
+    }
+
+    fn chart(&mut self, files: &Files, path: &str, release: &str, values: &[&str]) -> Objects {
+        let (mut inputs, mut arguments) = (below(files, path), format!("template {release} {path}"));
+        for (number, values) in values.iter().enumerate() {
+            inputs.insert(format!("{number}.yaml"), (*values).to_owned());
+            arguments += &format!(" --values {number}.yaml");
+        }
+        self.output_of("helm", "HELM_4", arguments, inputs)
+    }
+
+    fn output_of(&mut self, tool: &str, variable: &str, arguments: String, inputs: Files) -> Objects {
+        let render = |(arguments, inputs): &(String, Files)| {
+            let directory = TempDir::new().unwrap();
+            write(directory.path(), inputs);
+            let mut command = Command::new(tool_directory(tool, variable).join(tool));
+            parse(&run(command.current_dir(&directory).args(arguments.split(' ')))?)
+        };
+        self.cache.entry((arguments, inputs)).or_insert_with_key(render).clone()
+    }
+}
+
+/// Returns the objects that an administrator applies by hand.
+pub(super) fn roots(files: &Files, environment: &str) -> Vec<Value> {
+    parse(&files[&format!("clusters/{environment}/roots.yaml")]).unwrap()
+}
+
+pub(super) fn source_type(files: &Files, path: &str) -> &'static str {
+    let has = |name: &str| files.contains_key(&format!("{path}/{name}"));
+    match path {
+        "" => "",
+        _ if has("Chart.yaml") => "Helm",
+        _ if has("kustomization.yaml") => "Kustomize",
+        _ => "Directory",
+    }
+}
+
+fn generate_applications(set: &Value) -> Vec<Value> {
+    let mut template = set["spec"]["template"].clone();
+    template["apiVersion"] = set["apiVersion"].clone();
+    template["kind"] = "Application".into();
+    let elements = items(&set["spec"]["generators"][0]["list"]["elements"]).iter();
+    elements
+        .map(|element| template.to_string().replace("{{env}}", text(&element["env"])))
+        .map(|application| serde_json::from_str(&application).unwrap())
+        .collect()
+}
+
+fn below(files: &Files, directory: &str) -> Files {
+    let prefix = format!("{directory}/");
+    let files = files.iter().filter(|(path, _)| path.starts_with(&prefix));
+    files.map(|(path, text)| (path.clone(), text.clone())).collect()
+}
+
+fn parse(yaml: &str) -> Objects {
+    serde_saphyr::from_multiple(yaml).map_err(|error| error.to_string())
+}
