@@ -61,7 +61,7 @@ fn facts(settings: &FixSettings) -> AnyView {
     };
     let mode = match settings.mode.as_str() {
         "observe" => tr("Opsdeck proposes fixes, and applies none."),
-        "auto" => tr("Opsdeck applies fixes by itself, unless their risk is high or a rule asks for approval."),
+        "auto" => tr("Opsdeck applies fixes by itself, unless the change needs a person or a rule asks for approval."),
         _ => tr("A fix runs after its approval."),
     };
     let namespaces = match settings.namespaces.as_slice() {

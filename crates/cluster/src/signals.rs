@@ -37,7 +37,7 @@ const TERMINAL_REQUESTS_PER_SECOND: u16 = 10;
 /// The first round in the terminal has no limit of requests, because it can be the only one.
 const FIRST_ROUND_WORKLOADS: usize = 200;
 /// Time for the logs of a round. ConfigMaps get another third of it.
-const ROUND_TIMEOUT: Duration = Duration::from_millis(1500);
+const ROUND_TIMEOUT: Duration = Duration::from_secs(4);
 const FIRST_ROUND_TIMEOUT: Duration = Duration::from_secs(6);
 const METRICS_INTERVAL: Duration = Duration::from_secs(30);
 /// An object keeps its priority for this time after its problem, for the proof of the fix.

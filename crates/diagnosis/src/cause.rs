@@ -193,3 +193,10 @@ causes! {
     // No rule knows the cause
     UnknownCause: "not ready, cause unknown", "pod_not_ready", 120;
 }
+
+impl Cause {
+    /// Returns whether the pods are ready, and only signals show the problem.
+    pub fn is_measured(self) -> bool {
+        matches!(self, Self::RequestsFail | Self::SlowResponses | Self::CPUOverload)
+    }
+}

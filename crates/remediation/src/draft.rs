@@ -225,8 +225,12 @@ impl Step {
             // The readers of the fix may not see the Application.
             _ if self.operation.check == Check::Synced => (Value::Null, json!({"operation": self.after["operation"]})),
             Request::Patch { .. } | Request::CopySecret { .. } => (writable(&self.before), writable(&self.after)),
-            Request::Create { .. } => {
+            Request::Create { manifest } => {
                 let mut created = writable(&self.after);
+                // A dry run reports an address that the Service will not get.
+                if object.kind == "Service" && manifest["spec"]["clusterIP"].is_null() {
+                    json_patch::merge(&mut created, &json!({"spec": {"clusterIP": null, "clusterIPs": null}}));
+                }
                 json_patch::merge(&mut created, &identity);
                 (Value::Null, created)
             }

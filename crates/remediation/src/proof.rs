@@ -12,13 +12,13 @@ mod sightings;
 pub use self::sightings::Sightings;
 
 use self::{
-    baseline::{Baseline, Comparison, NO_DATA},
+    baseline::{Baseline, Comparison},
     scope::Scope,
     sightings::INTERVAL,
 };
 use crate::{PreparedFix, Progress, Request, lookup::find};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, ResourceRef, next_run};
+use opsdeck_diagnosis::{Cluster, Diagnosis, ResourceRef, next_run};
 use serde::{Deserialize, Serialize};
 use std::ptr;
 
@@ -208,15 +208,10 @@ impl Proof {
             // The kubelet can wait longer before it restarts a caller than a proof may take.
             let until = after(now, INTERVAL);
             Verdict::Waiting { text, until }
-        } else if let Comparison::Pending { text: NO_DATA, result } = comparison
-            && is_ready
+        } else if is_ready
             && let Some(finding) = self.scope.remaining(diagnosed, self.started_at)
-            && matches!(
-                finding.cause,
-                Cause::RequestsFail | Cause::SlowResponses | Cause::CPUOverload
-            )
+            && let Some(result) = self.baseline.without_new_data(finding, diagnosed)
         {
-            // Without new requests, the finding still rests on those from before the fix.
             result
         } else if weight != Weight::Delay || self.scope.has_unready_pod(diagnosed.cluster) {
             Verdict::Failed(text)

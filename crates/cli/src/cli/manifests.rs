@@ -67,6 +67,12 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
     }
     let synced = (args.argo_sync_namespaces.iter()).map(|name| config::parse_namespace(name, "--argo-sync-namespaces"));
     let synced: Vec<_> = synced.collect::<Result<_, _>>()?;
+    // The role would cover all resources of the group, such as roles or certificate requests.
+    if let Some(group) = args.remediation_groups.iter().find(|group| group.ends_with(".k8s.io")) {
+        return Err(
+            format!("--remediation-groups: {group} belongs to Kubernetes; name only groups of operators").into(),
+        );
+    }
     let permissions = Permissions {
         diagnosis: !args.no_diagnosis,
         config_maps: args.config_maps,

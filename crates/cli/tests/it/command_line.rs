@@ -166,6 +166,13 @@ fn rbac_can_be_limited_to_namespaces() {
     assert!(usage_error(&output).contains("--watch-namespaces: invalid namespace \"a/b\""));
 }
 
+#[test]
+fn rbac_refuses_groups_of_kubernetes() {
+    let with = |group| run(&["rbac", "--remediation", "all", "--remediation-groups", group]);
+    assert!(with("cluster.x-k8s.io").status.success());
+    assert!(usage_error(&with("rbac.authorization.k8s.io")).contains("belongs to Kubernetes"));
+}
+
 #[tokio::test]
 async fn healthcheck_fails_without_server() {
     let mut server = start_server(&["preview", "--no-simulation", "--base-path", "/ops"]).await;

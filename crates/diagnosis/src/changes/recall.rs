@@ -22,6 +22,7 @@ use crate::{
 const REPLACEMENT_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// Each restart is an action, of which a fix has a limited number.
 const MAX_RESTARTS: usize = 10;
+const PROXIES: [&str; 4] = ["haproxy", "nginx", "openresty", "varnish"];
 
 /// Changes of one object that can explain a problem, with the ways to undo them.
 #[derive(Debug)]
@@ -73,7 +74,7 @@ impl<'r, 'a> Recall<'r, 'a> {
         objects.extend(finding.affected.iter().take(MAX_RESTARTS).cloned());
         // A tenant could otherwise have any workload reverted, by writing its address in a variable.
         objects.retain(|object| object.namespace == workload.resource.namespace);
-        let dns = rules::dns::service(index).filter(|_| finding.cause == Cause::DNSResolutionFailed);
+        let dns = rules::dns::service_of(index, workload).filter(|_| finding.cause == Cause::DNSResolutionFailed);
         objects.extend(dns.into_iter().flat_map(|service| index.with_workloads(service)));
         let services = objects.iter().filter(|object| object.kind == "Service");
         let edited = services.filter_map(|service| self.edited(service, |_| true));
@@ -194,15 +195,18 @@ impl<'r, 'a> Recall<'r, 'a> {
         let suspects = services.into_iter().filter_map(|service| {
             let deletion = self.differences.of(service).first()?.deletion()?;
             let callers = workloads.iter().copied();
-            let callers = restartable(callers.filter(|caller| calls::names_host(self.index, caller, &service.name)));
+            let callers = callers.filter(|caller| calls::names_host(self.index, caller, &service.name));
+            let proxies = restartable(callers.clone().filter(|caller| keeps_addresses(caller)));
+            let callers = restartable(callers);
             let is_named = *service == finding.resource
                 || (service.name != finding.resource.name && mentions(finding, &service.name));
             let is_gone = self.index.service(&service.namespace, &service.name).is_none();
             if !is_gone || !is_about_calls(finding) || (callers.is_empty() && !is_named) {
                 return None;
             }
-            // The Service gets a new address. Some proxies look names up only at their start.
-            let restarts = is_named.then(Vec::new).into_iter().chain([callers]);
+            // The Service gets a new address.
+            let mut restarts = vec![proxies, callers];
+            restarts.dedup();
             recreate(deletion, Relevance::Direct, restarts)
         });
         suspects.collect()
@@ -225,6 +229,13 @@ fn is_about_calls(finding: &Finding) -> bool {
                 | ServiceAddressWrong
                 | SlowResponses
         )
+}
+
+/// Returns whether a workload serves with a proxy that by default looks names up only at its start.
+fn keeps_addresses(workload: &Workload<'_>) -> bool {
+    let containers = workload.spec().into_iter().flat_map(|spec| &spec.containers);
+    let mut programs = containers.flat_map(|it| it.image.iter().chain(it.command.iter().flatten()));
+    workload.ready > 0 && programs.any(|program| PROXIES.iter().any(|proxy| program.contains(proxy)))
 }
 
 fn restartable<'w, 'a: 'w>(workloads: impl Iterator<Item = &'w Workload<'a>>) -> Vec<ResourceRef> {

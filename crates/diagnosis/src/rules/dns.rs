@@ -7,9 +7,9 @@ use k8s_openapi::{api::core::v1::Service, apimachinery::pkg::util::intstr::IntOr
 use super::{
     explanation::contains_any,
     hosts,
-    services::{containers, offered_ports, target_number},
+    services::{containers, offered_ports, target_number, use_cluster_dns},
 };
-use crate::{Cause, Finding, Fix, ResourceRef, Severity, index::Index, metadata::namespace, pod};
+use crate::{Cause, Finding, Fix, ResourceRef, Severity, index::Index, metadata::namespace, pod, workload::Workload};
 
 /// Namespace and name of the Service of the cluster DNS in Kubernetes, OpenShift, RKE2 and
 /// Kubespray.
@@ -47,6 +47,11 @@ pub(crate) fn service<'a>(index: &Index<'a>) -> Option<&'a Service> {
         .find_map(|(namespace, name)| index.service(namespace, name))
 }
 
+/// Returns the Service of the cluster DNS, unless the pods of a workload ask another server.
+pub(crate) fn service_of<'a>(index: &Index<'a>, workload: &Workload<'_>) -> Option<&'a Service> {
+    service(index).filter(|_| use_cluster_dns(index, workload).is_none())
+}
+
 /// Returns whether a distribution gives this name to the Service of its cluster DNS.
 pub(crate) fn is_service_name(name: &str) -> bool {
     SERVICES.iter().any(|(_, known)| *known == name)
@@ -75,7 +80,7 @@ pub(crate) fn pod_ports(index: &Index<'_>) -> Vec<i32> {
 
 /// Replaces the findings of workloads that get no answer by one about the cluster DNS.
 pub(crate) fn merge(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
-    let (failed, mut others): (Vec<Finding>, Vec<_>) = findings.into_iter().partition(gets_no_answer);
+    let (failed, mut others): (Vec<Finding>, Vec<_>) = findings.into_iter().partition(|it| gets_no_answer(index, it));
     let service = service(index);
     let workload = service.and_then(|service| index.selected_by(service).next());
     // The problem of a DNS server without ready pods explains those of its clients.
@@ -156,10 +161,13 @@ fn logs_upstream_errors(index: &Index<'_>) -> bool {
     })
 }
 
-fn gets_no_answer(finding: &Finding) -> bool {
+fn gets_no_answer(index: &Index<'_>, finding: &Finding) -> bool {
     let mut evidence = finding.evidence.iter();
     let is_of_node = finding.consequence_of.iter().any(|cause| cause.kind == "Node");
-    finding.cause == Cause::DNSResolutionFailed && !is_of_node && evidence.any(|evidence| is_unanswered(&evidence.text))
+    finding.cause == Cause::DNSResolutionFailed
+        && !is_of_node
+        && evidence.any(|evidence| is_unanswered(&evidence.text))
+        && (index.workload(&finding.resource)).is_none_or(|client| use_cluster_dns(index, client).is_none())
 }
 
 /// Returns whether the error of a lookup blames the DNS server, and not the name.

@@ -312,6 +312,21 @@ fn pods_with_external_dns_are_reported() {
 }
 
 #[test]
+fn other_resolver_does_not_blame_cluster_dns() {
+    let crash = crashing("exitCode: 1, message: 'dial tcp: lookup cart on 10.96.0.10:53: i/o timeout'");
+    let first = checkout("{name: app}", &crash);
+    let blames_dns = |policy: &str| {
+        let second = first
+            .replace("checkout", "mailer")
+            .replace("containers:", &format!("dnsPolicy: {policy}, containers:"));
+        let found = crate::findings(&format!("{first}\n---\n{second}"), &[]);
+        found.iter().any(|finding| finding.resource.name == "kube-dns")
+    };
+    assert!(blames_dns("ClusterFirst"));
+    assert!(!blames_dns("Default"));
+}
+
+#[test]
 fn unknown_host_explains_crash() {
     let message = "message: 'dial tcp: lookup cartt on 10.96.0.10:53: no such host'";
     let container = "{name: app, env: [{name: CART, value: 'cartt:80'}]}";

@@ -26,7 +26,7 @@ pub enum Mode {
     /// A person or a policy approves each fix.
     #[default]
     Approve,
-    /// The proposals of the rules run without a person, unless their risk is high.
+    /// The proposals of the rules run without a person, unless the change needs one.
     Auto,
 }
 

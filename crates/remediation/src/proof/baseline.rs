@@ -25,7 +25,8 @@ const MAX_TERMINATION_WAIT: SignedDuration = SignedDuration::from_secs(45);
 /// Signals get at least this time after the rollout and the soak to arrive and to recover.
 const RECOVERY_TIME: SignedDuration = SignedDuration::from_mins(3);
 
-pub(super) const NO_DATA: &str = "There are no logs or metrics from after the change yet.";
+const UNKNOWN: &str = "It is unknown whether the service works again.";
+const NO_DATA: &str = "There are no logs or metrics from after the change yet.";
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -128,15 +129,22 @@ impl Baseline {
         let result = match flaw {
             Flaw::Worse => return Comparison::Worse(format!("Errors have risen since the change. {facts}")),
             Flaw::Failing => Verdict::Failed(format!("The service has not recovered. {facts}")),
-            Flaw::Unclear | Flaw::NoData => {
-                Verdict::Inconclusive(format!("It is unknown whether the service works again. {facts}"))
-            }
+            Flaw::Unclear | Flaw::NoData => Verdict::Inconclusive(format!("{UNKNOWN} {facts}")),
         };
         let text = match flaw {
             Flaw::NoData => NO_DATA,
             _ => "Errors or latency are not back to normal yet.",
         };
         Comparison::Pending { text, result }
+    }
+
+    /// Returns the result if a finding still rests on the requests from before the fix. Its signal
+    /// need not be the one that has opened the incident.
+    pub(super) fn without_new_data(&self, finding: &Finding, diagnosed: Diagnosed<'_>) -> Option<Verdict> {
+        let (resource, signal) = finding.signals.first().filter(|_| finding.cause.is_measured())?;
+        let level = Level::new(resource, *signal, None, diagnosed);
+        let reading = level.read(self.rollout_end.unwrap_or(diagnosed.time), diagnosed)?;
+        (reading.value.is_none()).then(|| Verdict::Inconclusive(format!("{UNKNOWN} {}", reading.describe())))
     }
 
     /// Returns the objects that began to fail after `start` for another reason than the fix, and

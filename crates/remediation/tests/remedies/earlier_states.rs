@@ -126,7 +126,10 @@ fn deleted_service_is_created_for_its_callers() {
         let caller = deployment().set(2 * DAY, json!({"args": [format!("--store={host}:6379")]}));
         undoing(&drifted(&caller.pod(5, State::Crashing), &cache, None, 6))
     };
-    assert_eq!(calling("cache"), ["create Service shop/cache, restart web"]);
+    assert_eq!(
+        calling("cache"),
+        ["create Service shop/cache", "create Service shop/cache, restart web"]
+    );
     assert_eq!(calling("sessions"), NONE);
 }
 

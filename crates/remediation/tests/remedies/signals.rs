@@ -327,6 +327,15 @@ fn missing_data_proves_no_recovery() {
 }
 
 #[test]
+fn finding_from_old_data_undoes_nothing() {
+    let mut trial = Trial::new(&[("web", SuccessRatio, |second| phases(second, [1.0, 0.1, NONE]))]);
+    let opened_by_crash = trial.start();
+    trial.opened_by = Some((SuccessRatio, 600));
+    let (_, result) = trial.finish(opened_by_crash);
+    assert!(result.starts_with("Inconclusive"), "{result}");
+}
+
+#[test]
 fn wait_for_other_signals_is_bounded() {
     let silent: Metric = ("cart", LogErrors, |second| phases(second, [5.0, 5.0, NONE]));
     Trial::new(&[silent]).assert_ends(105, "Only readiness");

@@ -238,6 +238,7 @@ impl<'a> Session<'a> {
             };
         }
         let (object, is_alternative) = (&problem.finding.resource, problem.offers > 1);
+        let is_serving = problem.finding.cause.is_measured();
         let name = scope::confirming_object(fix, object);
         let reason = match &fix.owner {
             _ if name.is_some() && self.scope.object() == name => return None,
@@ -246,7 +247,7 @@ impl<'a> Session<'a> {
             None if target.namespace != *self.scope.namespace.as_ref().unwrap_or(&object.namespace) => {
                 "it changes another namespace".into()
             }
-            None if is_alternative && fix.caution == Some(Caution::Migration) => {
+            None if (is_alternative || is_serving) && fix.caution == Some(Caution::Migration) => {
                 "the image may have migrated data".into()
             }
             None => return None,

@@ -360,7 +360,7 @@ pub(crate) fn explain_address(pod: &PodContext<'_, '_>, finding: &mut Finding) {
         service.filter(|service| key(service).0 == workload.resource.namespace)
     };
     if let Some(service) = named_service(index, workload, &log).or_else(addressed) {
-        let cluster_dns = dns::service(index).filter(|_| is_unknown_host);
+        let cluster_dns = dns::service_of(index, workload).filter(|_| is_unknown_host);
         let services = [service].into_iter().chain(cluster_dns);
         finding
             .consequence_of

@@ -68,7 +68,8 @@ impl<'i, 'a> Trace<'i, 'a> {
         let has_own_symptoms = |other: &ResourceRef| self.symptoms(other).is_some_and(|s| s.severity().is_some());
         called.retain(|other| other.namespace == workload.resource.namespace || has_own_symptoms(other));
         if line.and_then(logs::cause) == Some(Cause::DNSResolutionFailed) {
-            called.extend(dns::service(index).into_iter().flat_map(|s| index.with_workloads(s)));
+            let server = dns::service_of(index, workload);
+            called.extend(server.into_iter().flat_map(|it| index.with_workloads(it)));
         }
         called.iter().filter_map(|resource| index.workload(resource)).collect()
     }
