@@ -319,7 +319,7 @@ fn other_resolver_does_not_blame_cluster_dns() {
         let second = first
             .replace("checkout", "mailer")
             .replace("containers:", &format!("dnsPolicy: {policy}, containers:"));
-        let found = crate::findings(&format!("{first}\n---\n{second}"), &[]);
+        let found = crate::findings(&format!("{first}\n---\n{second}"));
         found.iter().any(|finding| finding.resource.name == "kube-dns")
     };
     assert!(blames_dns("ClusterFirst"));
