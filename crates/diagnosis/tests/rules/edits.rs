@@ -147,6 +147,32 @@ fn anti_affinity_becomes_preference() {
 }
 
 #[test]
+fn spread_constraint_becomes_preference() {
+    let spec = "topologySpreadConstraints: [{maxSkew: 1, topologyKey: rack, whenUnsatisfiable: DoNotSchedule}],";
+    let yaml = pending(spec, "", "node(s) didn't match pod topology spread constraints");
+    assert_edits(
+        &yaml,
+        &[],
+        &["topologySpreadConstraints[0].whenUnsatisfiable=ScheduleAnyway"],
+    );
+}
+
+#[test]
+fn unknown_scheduler_and_node_are_dropped() {
+    let unseen = |spec| {
+        pending(spec, "", "")
+            .replace("PodScheduled", "Other")
+            .replace("{name: app, ready: false}", "")
+    };
+    assert_edits(
+        &unseen("schedulerName: batch,"),
+        &[],
+        &["schedulerName=default-scheduler"],
+    );
+    assert_edits(&unseen("nodeName: two,"), &[], &["nodeName=null"]);
+}
+
+#[test]
 fn host_port_is_removed_behind_service() {
     let reason = "node(s) didn't have free ports for the requested pod ports";
     let yaml = pending("", "ports: [{containerPort: 80, hostPort: 80}]", reason);
