@@ -15,6 +15,7 @@ pub mod fixes;
 pub mod imported;
 pub mod incidents;
 pub mod instances;
+pub mod kind_names;
 pub mod metrics;
 pub mod notifications;
 pub mod object;

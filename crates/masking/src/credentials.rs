@@ -1,6 +1,6 @@
 //! The values that are masked somewhere in an object, so that they can be masked everywhere else.
 
-use crate::{MASK, is_sensitive_name, is_sensitive_variable, json_value};
+use crate::{MASK, files::secret_settings, is_sensitive_name, is_sensitive_variable, json_value};
 use aho_corasick::AhoCorasick;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -222,18 +222,6 @@ fn sensitive_setting(line: &str) -> Option<&str> {
     let (name, value) = line.split_once([':', '='])?;
     let (name, value) = (name.trim_matches(PUNCTUATION), value.trim_matches(PUNCTUATION));
     (!name.contains(' ') && is_sensitive_name(name)).then_some(value)
-}
-
-/// Returns the values of lines such as `SIGNING_KEY=x` and `requirepass x`.
-fn secret_settings(file: &str) -> impl Iterator<Item = &str> {
-    file.lines().filter_map(|line| {
-        let line = line.trim().trim_start_matches("export ");
-        let (name, value) = line.split_once(['=', ':', ' ', '\t'])?;
-        // A plain `key` is common in YAML, and names no credential.
-        let is_secret =
-            matches!(name, "requirepass" | "masterauth") || (name != "key" && is_sensitive_variable(name, ""));
-        is_secret.then_some(value.trim_matches([' ', '\t', '=', '"', '\'', ';']))
-    })
 }
 
 /// Calls `visit` for every text below `value`, with the name of its member.

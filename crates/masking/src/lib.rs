@@ -5,6 +5,7 @@
 
 mod credentials;
 mod errors;
+mod files;
 mod names;
 mod policy;
 mod tokens;

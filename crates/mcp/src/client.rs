@@ -62,7 +62,9 @@ fn describe(error: &ErrorBody) -> String {
     let advice = match error.reason {
         Some(Reason::Forbidden) => " Reading needs the role viewer, and proposing the role agent. Tell the user.",
         Some(Reason::NotFound) => " list_problems and get_problem show the valid names.",
-        Some(Reason::Invalid) => " get_problem shows the actions that apply, with their parameters.",
+        Some(Reason::Invalid) if error.fields.iter().all(|it| it.field != "since") => {
+            " get_problem shows the actions that apply, with their parameters."
+        }
         Some(Reason::Unavailable | Reason::KindUnavailable | Reason::Timeout) => " Try again in a few seconds.",
         _ => "",
     };

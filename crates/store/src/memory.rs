@@ -18,12 +18,14 @@ use serde_json::json;
 use std::{collections::BTreeSet, io, path::PathBuf, time::Duration};
 use tokio::{
     task::spawn_blocking,
-    time::{sleep, timeout},
+    time::{Instant, sleep, timeout},
 };
 
 const IDLE_PAUSE: Duration = Duration::from_secs(2);
 const MIN_WRITE_PAUSE: Duration = Duration::from_secs(30);
 const MAX_RETRY_PAUSE: Duration = Duration::from_secs(300);
+/// Replaces shards that others have damaged or deleted.
+const REWRITE_INTERVAL: Duration = Duration::from_mins(30);
 const ROUND_TIMEOUT: Duration = Duration::from_secs(60);
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_BYTES_PER_SECOND: usize = 30_000;
@@ -86,8 +88,12 @@ impl MemoryStore {
     }
 
     async fn sync_periodically(&mut self, is_leader: &(impl Fn() -> bool + Sync)) {
-        let mut failures = 0;
+        let (mut failures, mut rewritten) = (0, Instant::now());
         loop {
+            if rewritten.elapsed() >= REWRITE_INTERVAL {
+                self.unsaved.extend(0..SHARDS);
+                rewritten = Instant::now();
+            }
             let synced = timeout(ROUND_TIMEOUT, self.sync(is_leader)).await;
             let synced = synced.unwrap_or_else(|elapsed| Err(elapsed.into()));
             self.journal.set_stored(synced.is_ok());
@@ -101,7 +107,7 @@ impl MemoryStore {
                         tracing::warn!(
                             %error,
                             "cannot store the memory of changes, so a restart loses it. `opsdeck rbac` prints the \
-                             Secrets and the permissions"
+                             Secrets and the permissions, and `helm upgrade` creates them again"
                         );
                     }
                     MAX_RETRY_PAUSE.min(Duration::from_secs(2_u64.saturating_pow(failures)))
@@ -124,18 +130,22 @@ impl MemoryStore {
             return Ok(0);
         }
         self.read_key().await?;
-        let mut bytes = 0;
-        while let Some(&number) = self.unsaved.first() {
+        let (mut bytes, mut failure) = (0, None);
+        for number in self.unsaved.clone() {
             let shard = self.journal.shard(number);
             let encoded = spawn_blocking(|| shard.encode()).await??;
             if !is_leader() {
                 break;
             }
             bytes += encoded.len();
-            self.write(&self.names[number], encoded).await?;
-            self.unsaved.remove(&number);
+            let name = &self.names[number];
+            if let Err(error) = self.write(name, encoded).await {
+                failure = Some(format!("{name}: {error}"));
+            } else {
+                self.unsaved.remove(&number);
+            }
         }
-        Ok(bytes)
+        failure.map_or(Ok(bytes), |failure| Err(failure.into()))
     }
 
     async fn read_key(&mut self) -> Result<(), BoxError> {

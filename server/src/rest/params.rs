@@ -7,6 +7,7 @@ use opsdeck_api::{
     ListMeta, Query,
     period::{Bound, to_rfc3339},
 };
+use opsdeck_domain::kind_names::names_kind;
 use opsdeck_resources::moment;
 use std::{collections::BTreeSet, sync::Mutex};
 
@@ -106,11 +107,10 @@ impl Params {
     /// Returns a check of an object's `kind`, `namespace` and `name` against these parameters.
     pub(super) fn object_filter(&self) -> impl Fn(&str, &str, &str) -> bool {
         let [kinds, namespaces, names] = ["kind", "namespace", "name"].map(|name| self.get_all(name));
-        let kinds: BTreeSet<_> = kinds.iter().map(|kind| kind.to_ascii_lowercase()).collect();
         move |kind, namespace, name| {
             (namespaces.is_empty() || namespaces.contains(namespace))
                 && (names.is_empty() || names.contains(name))
-                && (kinds.is_empty() || kinds.contains(&kind.to_ascii_lowercase()))
+                && (kinds.is_empty() || kinds.iter().any(|word| names_kind(word, kind)))
         }
     }
 

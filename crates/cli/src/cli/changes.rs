@@ -17,6 +17,7 @@ use opsdeck_cluster::{
     recording,
 };
 use opsdeck_diagnosis::{Cluster, ResourceRef, list_changes};
+use opsdeck_domain::kind_names::names_kind;
 use std::{
     collections::BTreeSet,
     io::{self, Write as _},
@@ -25,7 +26,8 @@ use std::{
     time::Duration,
 };
 
-const NO_CHANGES: &str = "The cluster shows no changes in this period. It does not keep a record of every change.\n";
+const NO_CHANGES: &str =
+    "The cluster shows no such changes in this period. It does not keep a record of every change.\n";
 
 #[derive(Clone, Debug, Args)]
 pub struct ChangesArgs {
@@ -64,11 +66,7 @@ fn print_changes(args: &ChangesArgs) -> Result<(), BoxError> {
     check_namespace(&cluster, args.namespace.as_deref())?;
     let mut changes = list_changes(&cluster, now.checked_sub(args.since).unwrap_or(Timestamp::MIN), now);
     changes.retain(|it| args.namespace.iter().all(|name| *name == it.resource.namespace));
-    changes.retain(|it| {
-        args.kind
-            .iter()
-            .all(|kind| kind.eq_ignore_ascii_case(&it.resource.kind))
-    });
+    changes.retain(|it| args.kind.iter().all(|kind| names_kind(kind, &it.resource.kind)));
     let list = List::whole("ChangeList", opsdeck_domain::changes::items(&changes, &cluster));
     print(&match args.output {
         DiagnoseFormat::Text if changes.is_empty() => NO_CHANGES.to_owned(),

@@ -2,7 +2,7 @@
 
 use super::source::Opened;
 use crate::config::{Config, ConfigError, SourceConfig};
-use opsdeck_cluster::journal::Journal;
+use opsdeck_cluster::journal::{Journal, shard_names};
 use opsdeck_controllers::Name;
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_store::{memory::MemoryStore, source::kubernetes::operator_namespace};
@@ -26,7 +26,11 @@ pub(super) async fn open(
         return Ok(None);
     }
     let (namespace, fixes_secret) = (operator_namespace(), &config.fixes.secret);
-    for name in [audit_secret, fixes_secret, &config.notifications.secret] {
+    let shards = shard_names(memory_secrets);
+    for name in shards
+        .iter()
+        .chain([audit_secret, fixes_secret, &config.notifications.secret])
+    {
         journal.ignore(ResourceRef::new("Secret", &namespace, name));
     }
     Ok(Some(match &opened.file {

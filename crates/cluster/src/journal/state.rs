@@ -3,7 +3,7 @@
 use super::{
     budget::{fit, remove_excess},
     record::{Entry, Record},
-    shards::{SHARD_KEY, shard_of},
+    shards::shard_of,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Change, Drift, ObjectVersion, ResourceRef, Standings};
@@ -59,13 +59,13 @@ fn is_namespace(object: &ResourceRef) -> bool {
     object.kind == "Namespace" && object.group.is_empty()
 }
 
-/// Returns whether an object holds a Helm release, API keys, the cluster's CA or a journal.
+/// Returns whether an object holds a Helm release, API keys or the cluster's CA.
 fn is_internal(version: &ObjectVersion) -> bool {
     let ResourceRef { kind, name, .. } = &version.resource;
     let is_release = name.starts_with("sh.helm.release.");
     match kind.as_str() {
         "ConfigMap" => is_release || name == "chatcli-operator-config" || name == "kube-root-ca.crt",
-        "Secret" => is_release || version.manifest["data"].get(SHARD_KEY).is_some(),
+        "Secret" => is_release,
         _ => false,
     }
 }

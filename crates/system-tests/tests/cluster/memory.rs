@@ -160,6 +160,7 @@ async fn journal_survives_restart_unless_forged() {
     set_mode(&client, "second-editor", "gamma").await;
     let second = TestServer::start_replica(&kubeconfig, "two").await;
     wait_until("the unobserved edit is shown", async || shows(&second, "second-editor")).await;
+    assert!(second.get("/api/v1/changes?kind=cm").text.contains("alpha"));
     assert!(shows(&second, "alpha") && shows(&second, "first-editor"));
     second.terminate();
 

@@ -54,7 +54,11 @@ pub(crate) async fn get_workload(Path(name): Path<String>, request: ApiRequest) 
 }
 
 fn find(request: &ApiRequest, name: &str) -> Result<WorkloadDetail, Error> {
-    let not_found = || Error::not_found(format!("workload not found: the latest diagnosis has no {name}"));
+    let not_found = || {
+        Error::not_found(format!(
+            "workload not found: the latest diagnosis has no {name} that fits the query"
+        ))
+    };
     let observed = request.app.observed().ok_or_else(not_found)?;
     let (scope, matches) = (request.scope(), request.params.object_filter());
     let mut found = workloads::list(&observed, &scope);

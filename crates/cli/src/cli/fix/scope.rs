@@ -1,6 +1,7 @@
 //! The part of the cluster that `opsdeck fix` works on.
 
 use opsdeck_diagnosis::{BuiltInKind, Cluster, Finding, ObjectList, ResourceRef};
+use opsdeck_domain::kind_names::names_kind;
 use opsdeck_remediation::{PreparedFix, Request, propose::proposals};
 use std::str::FromStr;
 
@@ -8,32 +9,30 @@ use std::str::FromStr;
 #[derive(Debug)]
 struct Kind {
     name: &'static str,
-    /// The names that kubectl accepts, besides the name of the kind.
-    aliases: &'static [&'static str],
     lacks: fn(&Cluster, &ResourceRef) -> bool,
 }
 
 macro_rules! kinds {
-    ($($name:literal, $list:ident: $($alias:literal)*;)*) => {
-        &[$(Kind { name: $name, aliases: &[$($alias),*], lacks: |cluster, object| lacks(&cluster.$list, object) },)*]
+    ($($name:literal, $list:ident;)*) => {
+        &[$(Kind { name: $name, lacks: |cluster, object| lacks(&cluster.$list, object) },)*]
     };
 }
 
 const KINDS: &[Kind] = kinds! {
-    "Deployment", deployments: "deployments" "deploy";
-    "StatefulSet", stateful_sets: "statefulsets" "sts";
-    "DaemonSet", daemon_sets: "daemonsets" "ds";
-    "CronJob", cron_jobs: "cronjobs" "cj";
-    "Job", jobs: "jobs";
-    "Pod", pods: "pods" "po";
-    "Service", services: "services" "svc";
-    "Ingress", ingresses: "ingresses" "ing";
-    "NetworkPolicy", network_policies: "networkpolicies" "netpol";
-    "HorizontalPodAutoscaler", autoscalers: "horizontalpodautoscalers" "hpa";
-    "PodDisruptionBudget", disruption_budgets: "poddisruptionbudgets" "pdb";
-    "PersistentVolumeClaim", persistent_volume_claims: "persistentvolumeclaims" "pvc";
-    "ResourceQuota", resource_quotas: "resourcequotas" "quota";
-    "Node", nodes: "nodes" "no";
+    "Deployment", deployments;
+    "StatefulSet", stateful_sets;
+    "DaemonSet", daemon_sets;
+    "CronJob", cron_jobs;
+    "Job", jobs;
+    "Pod", pods;
+    "Service", services;
+    "Ingress", ingresses;
+    "NetworkPolicy", network_policies;
+    "HorizontalPodAutoscaler", autoscalers;
+    "PodDisruptionBudget", disruption_budgets;
+    "PersistentVolumeClaim", persistent_volume_claims;
+    "ResourceQuota", resource_quotas;
+    "Node", nodes;
 };
 
 fn lacks<K: BuiltInKind>(list: &ObjectList<K>, object: &ResourceRef) -> bool {
@@ -75,9 +74,9 @@ impl FromStr for NamedObject {
             .filter(|(_, name)| !name.is_empty() && !name.contains('/'));
         let (kind, name) = parts.ok_or("expected an object such as deployment/checkout")?;
         // kubectl prints names with their group: deployment.apps/checkout.
-        let word = kind.split('.').next().unwrap_or_default().to_ascii_lowercase();
+        let word = kind.split('.').next().unwrap_or_default();
         let mut kinds = KINDS.iter();
-        let known = kinds.find(|kind| kind.name.eq_ignore_ascii_case(&word) || kind.aliases.contains(&word.as_str()));
+        let known = kinds.find(|kind| names_kind(word, kind.name));
         let kind = known.ok_or_else(|| {
             let names: Vec<_> = KINDS.iter().map(|kind| kind.name.to_lowercase()).collect();
             format!("expected one of the kinds {}", names.join(", "))
