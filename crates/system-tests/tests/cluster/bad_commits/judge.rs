@@ -176,7 +176,13 @@ impl<'a> Trial<'a> {
             // Opsdeck would watch the recovery for two minutes before it resolves the incident.
             let resolved = self.post(&self.incident_path("resolve"), r#"{"resolution": "Reverted."}"#);
             require(resolved.status == 200, &format!("a resolution, not {}", resolved.text))?;
-            let closed = || Some(read()).filter(|pull| pull["state"] == "closed" && pull["comments"] == 1);
+            let has_comment = || {
+                gitea
+                    .get(&format!("/issues/{number}/timeline"))
+                    .text
+                    .contains("incident is resolved")
+            };
+            let closed = || (read()["state"] == "closed" && has_comment()).then_some(());
             self.poll("the pull request is closed with a comment", closed).await?;
             self.outcome = "closed with a comment";
             return Ok(());
