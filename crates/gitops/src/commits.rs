@@ -14,6 +14,7 @@ use crate::{
 };
 use futures_util::future::try_join_all;
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_masking::Credentials;
 use opsdeck_remediation::{DiffLine, PreparedFix};
 use std::{cmp::Reverse, collections::BTreeMap};
 use suspects::{Clues, Step};
@@ -92,10 +93,10 @@ impl Commit {
 // === impl Changeset ===
 
 impl Changeset {
-    pub fn add(&mut self, path: String, before: &str, after: Option<String>) {
+    pub fn add(&mut self, path: String, before: &str, after: Option<String>, live: &Credentials) {
         let text = after.as_deref().unwrap_or_default();
         if text != before {
-            self.diff.extend(diff::of_file(&path, before, text));
+            self.diff.extend(diff::of_file(&path, before, text, live));
             self.warnings.extend(edit::automation_warnings(before, text));
             self.files.insert(path, after);
         }
@@ -124,7 +125,7 @@ impl<H: History> Reader<'_, H> {
                 details.push((from, to, changes, is_first));
             }
         }
-        let mut blame = Blame::default();
+        let (mut blame, live) = (Blame::default(), Credentials::of([&self.sources.live]));
         for index in suspects::select(&steps, clues) {
             let (good, bad, changes, is_first) = &details[index];
             let paths = Vec::from_iter(changes.iter().map(|change| change.path.clone()));
@@ -137,7 +138,7 @@ impl<H: History> Reader<'_, H> {
             };
             for (good, bad) in ranges {
                 for change in self.changes(&good, &bad).await? {
-                    (blame.diff).extend(diff::of_file(&change.path, &change.bad, &change.reverted()));
+                    (blame.diff).extend(diff::of_file(&change.path, &change.bad, &change.reverted(), &live));
                 }
                 blame.ranges.push((good, bad));
             }
@@ -187,6 +188,7 @@ impl<H: History> Reader<'_, H> {
         let (mut tree, mut changeset) = (self.with_neighbours(head).await?, Changeset::default());
         let paths = Vec::from_iter(files.keys().cloned());
         self.read(head, &mut tree, paths).await?;
+        let live = Credentials::of([&self.sources.live]);
         for (path, after) in files {
             let others = self.sources.also_fed(self.checkout, &tree, &path).into_iter();
             let others =
@@ -195,7 +197,7 @@ impl<H: History> Reader<'_, H> {
                 changeset.warnings.push(format!("{path} also feeds {others}."));
             }
             let before = tree.texts.get(&path).and_then(Option::as_deref);
-            changeset.add(path, before.unwrap_or_default(), after);
+            changeset.add(path, before.unwrap_or_default(), after, &live);
         }
         Ok(changeset)
     }

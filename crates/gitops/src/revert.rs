@@ -6,6 +6,20 @@ use crate::{
 };
 use std::{collections::BTreeSet, ops::Range};
 
+/// Kinds that no pod reads, and the usual keys for them in the values of a chart.
+const UNREAD_BY_PODS: [&str; 10] = [
+    "autoscaling",
+    "HorizontalPodAutoscaler",
+    "HTTPRoute",
+    "Ingress",
+    "pdb",
+    "PodDisruptionBudget",
+    "PodMonitor",
+    "PrometheusRule",
+    "Service",
+    "ServiceMonitor",
+];
+
 /// The files of one commit, and their parts that feed the object.
 #[derive(Clone, Debug)]
 pub struct Version {
@@ -232,10 +246,20 @@ impl FileChange {
         self.hunks.iter().map(texts).unzip()
     }
 
-    /// Returns whether the change has lines outside the manifests of this kind.
-    pub(crate) fn is_outside(&self, kind: &str) -> bool {
-        let kinds = lines::kinds(&lines::split(&self.bad));
-        (self.hunks.iter()).any(|hunk| kinds.get(hunk.range.end.saturating_sub(1)) != Some(&kind))
+    /// Returns whether the change has lines outside the manifests of this kind that can affect it.
+    pub fn is_outside(&self, kind: &str) -> bool {
+        let is_unread = |name: &str| UNREAD_BY_PODS.iter().any(|other| other.eq_ignore_ascii_case(name));
+        let reverted = self.reverted();
+        let (old, new) = (lines::split(&reverted), lines::split(&self.bad));
+        let (removed, added): (Vec<_>, Vec<_>) = lines::changed(&old, &new).into_iter().unzip();
+        [(old, removed), (new, added)].into_iter().any(|(file, ranges)| {
+            let kinds = lines::kinds(&file);
+            let mut changed = ranges.into_iter().flatten().filter(|&line| has_content(file[line]));
+            changed.any(|line| {
+                let is_unrelated = is_unread(kinds[line]) || section(&file, line).is_some_and(is_unread);
+                kinds[line] != kind && (is_unread(kind) || !is_unrelated)
+            })
+        })
     }
 
     /// Returns the bad text without the change.
@@ -272,6 +296,13 @@ impl FileChange {
         }
         Ok(Some(text).filter(|text| !(self.is_new && text.is_empty())))
     }
+}
+
+/// Returns the outermost key of a line within the values of a chart, which can be inline.
+fn section<'a>(file: &[&'a str], line: usize) -> Option<&'a str> {
+    let path = lines::parents(file, line).into_iter().chain([line]);
+    let mut keys = path.filter_map(|line| Some(file[line].split_once(':')?.0.trim()));
+    keys.find(|key| !matches!(*key, "spec" | "source" | "helm" | "values" | "valuesObject"))
 }
 
 fn replace(text: &str, hunks: &[Hunk]) -> String {

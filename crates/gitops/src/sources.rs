@@ -34,7 +34,7 @@ const OWNER_KINDS: [&str; 4] = [
 pub struct Sources {
     pub object: ObjectRef,
     pub owner: Owner,
-    live: Value,
+    pub(crate) live: Value,
     /// The owner of `owner`, then its owner, and so on.
     parents: Vec<Owner>,
     /// All other owners in the cluster.

@@ -80,7 +80,7 @@ impl GitFix<'_> {
         let (files, mut changeset) = (repository.manifests(&parent).await?, Changeset::default());
         for (path, text) in edit::apply(self.fix, &files, repository.registration().scope)? {
             let before = files.get(&path).map_or("", String::as_str);
-            changeset.add(path, before, Some(text));
+            changeset.add(path, before, Some(text), &self.fix.credentials);
         }
         Ok(PlannedCommit {
             repository,

@@ -37,13 +37,10 @@ pub(crate) const COMMITS_TIMEOUT: SignedDuration = SignedDuration::from_secs(5);
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const MAX_RUNNING: usize = 4;
-/// The owner can record its sync after the start of the problem, so a search without a result is
-/// repeated after each of these seconds. After errors, the last delay applies without an end.
-const RETRY_SECONDS: [i64; 4] = [3, 10, 30, 300];
 
 type Outcome = Result<Option<RevertOffer>, Error>;
 
-/// The searches of the open incidents that have no commits yet.
+/// The searches of the open incidents that their stored commits do not explain.
 pub(super) struct Searches {
     cluster: Arc<dyn FixCluster>,
     permits: Arc<Semaphore>,
@@ -52,7 +49,8 @@ pub(super) struct Searches {
 
 #[derive(Default)]
 struct Search {
-    onset: Timestamp,
+    /// The onset and the number of suspected changes. Another value starts a new search.
+    subject: (Timestamp, usize),
     created_at: Timestamp,
     attempts: usize,
     next_at: Option<Timestamp>,
@@ -90,12 +88,17 @@ impl Worker<'_> {
             );
             let onset = outage.relapsed_at().unwrap_or(outage.began_at);
             let stored = commits::stored(insight).unwrap_or_default();
-            let is_explained = stored.onset == Some(onset) && !stored.commits.is_empty();
-            (!is_explained).then_some((issue, insight, onset))
+            let changes = clues::suspected_changes(issue);
+            (!stored.explains(onset, changes)).then_some((issue, insight, onset, changes, stored))
         });
-        let Some((issue, insight, onset)) = unexplained else {
+        let Some((issue, insight, onset, changes, stored)) = unexplained else {
             lock(&self.searches.by_incident).remove(key);
             return Ok(());
+        };
+        let known = if stored.onset == Some(onset) {
+            stored.commits
+        } else {
+            Vec::new()
         };
         let question = || {
             Question::new(
@@ -103,10 +106,11 @@ impl Worker<'_> {
                 report::of(issue, Some(insight)),
                 incident,
                 onset,
+                known,
                 snapshot.clone(),
             )
         };
-        let Some(outcome) = self.searches.poll(key, onset, incident.now, question) else {
+        let Some(outcome) = self.searches.poll(key, (onset, changes), incident.now, question) else {
             return Ok(());
         };
         let (notice, offer) = (outcome.as_ref().err().map(Error::to_string), outcome.ok().flatten());
@@ -120,6 +124,7 @@ impl Worker<'_> {
         }
         let record = CommitRecord {
             onset: Some(onset),
+            changes,
             commits: offer.map(|offer| offer.revert.commits).unwrap_or_default(),
             notice,
         };
@@ -155,15 +160,15 @@ impl Searches {
     fn poll(
         &self,
         key: &Address,
-        onset: Timestamp,
+        subject: (Timestamp, usize),
         now: Timestamp,
         question: impl FnOnce() -> Question,
     ) -> Option<Outcome> {
         let mut all = lock(&self.by_incident);
         let search = all.entry(key.clone()).or_default();
-        if search.onset != onset {
+        if search.subject != subject {
             *search = Search::default();
-            (search.onset, search.created_at, search.next_at) = (onset, now, Some(now));
+            (search.subject, search.created_at, search.next_at) = (subject, now, Some(now));
         }
         if let Some(result) = search.task.as_mut().and_then(|task| task.now_or_never()) {
             let failed = |_| Err(Error::Unavailable("The search for commits has failed.".into()));
@@ -184,12 +189,10 @@ impl Searches {
 
 impl Search {
     fn finish(&mut self, outcome: Outcome, now: Timestamp) {
-        let seconds = match &outcome {
-            Ok(Some(_)) => None,
-            Ok(None) => RETRY_SECONDS.get(self.attempts),
-            Err(_) => RETRY_SECONDS.get(self.attempts).or(RETRY_SECONDS.last()),
-        };
-        self.next_at = seconds.map(|seconds| now + SignedDuration::from_secs(*seconds));
+        let delay = commits::retry_delay(self.attempts, outcome.is_err());
+        self.next_at = delay
+            .filter(|_| !matches!(outcome, Ok(Some(_))))
+            .map(|delay| now + delay);
         (self.attempts, self.task, self.outcome) = (self.attempts + 1, None, Some(outcome));
     }
 }

@@ -5,7 +5,7 @@ use crate::{
     stored::{RecordKind, keys},
     text::{clean, shorten},
 };
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::diagnosis::IncidentCommit;
 use opsdeck_resources::{AIInsight, Change, Verb};
 use serde::{Deserialize, Serialize};
@@ -15,6 +15,11 @@ const RECORD: RecordKind<CommitRecord> = RecordKind::new(keys::COMMITS, 1, 32 * 
 const MAX_ITEMS: usize = 10;
 const MAX_LINE_CHARS: usize = 200;
 const MAX_NOTICE_CHARS: usize = 1000;
+/// The owner can record its sync after the start of the problem, so a search without a result is
+/// repeated after each of these seconds.
+const RETRY_SECONDS: [i64; 4] = [3, 10, 30, 300];
+/// The further delays after errors. The last one repeats. A search can take hundreds of requests.
+const BACKOFF_MINUTES: [i64; 4] = [15, 60, 180, 360];
 
 /// The result of the last search in Git.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
@@ -22,10 +27,30 @@ const MAX_NOTICE_CHARS: usize = 1000;
 pub struct CommitRecord {
     /// The start of the outage, or of the relapse, that the commits explain.
     pub onset: Option<Timestamp>,
+    /// The number of changes that the diagnosis had suspected.
+    pub changes: usize,
     /// Newest first.
     pub commits: Vec<IncidentCommit>,
     /// Tells why Git could not be read.
     pub notice: Option<String>,
+}
+
+impl CommitRecord {
+    /// Returns false after a relapse or a further suspected change, which need a new search.
+    pub fn explains(&self, onset: Timestamp, changes: usize) -> bool {
+        self.onset == Some(onset) && self.changes == changes && !self.commits.is_empty()
+    }
+}
+
+/// Returns the delay after a search without a result, or None to give up. `attempt` counts from 0.
+pub fn retry_delay(attempt: usize, has_failed: bool) -> Option<SignedDuration> {
+    if let Some(seconds) = RETRY_SECONDS.get(attempt) {
+        return Some(SignedDuration::from_secs(*seconds));
+    }
+    let minutes = BACKOFF_MINUTES
+        .get(attempt - RETRY_SECONDS.len())
+        .or(BACKOFF_MINUTES.last())?;
+    has_failed.then(|| SignedDuration::from_mins(*minutes))
 }
 
 /// Returns None until a search has ended.
@@ -33,10 +58,12 @@ pub fn stored(insight: &AIInsight) -> Option<CommitRecord> {
     RECORD.read(insight).ok()?.map(cleaned)
 }
 
-/// Returns the write that stores a result. A result without commits replaces none with commits.
+/// Returns the write that stores a result. One without commits keeps those of the same onset.
 pub fn write(insight: &AIInsight, record: CommitRecord) -> Option<Change> {
     let mut record = cleaned(record);
-    if stored(insight).is_some_and(|old| old == record || (record.commits.is_empty() && !old.commits.is_empty())) {
+    let knows_more =
+        |old: &CommitRecord| old.onset == record.onset && record.commits.is_empty() && !old.commits.is_empty();
+    if stored(insight).is_some_and(|old| old == record || knows_more(&old)) {
         return None;
     }
     let text = RECORD.write_shrinking(insight, &mut record, |record| record.commits.pop().is_some());

@@ -8,10 +8,14 @@ use std::collections::BTreeSet;
 const TOLERANCE: SignedDuration = SignedDuration::from_secs(5);
 /// The longest usual time from a sync to its problem.
 const MAX_DELAY: SignedDuration = SignedDuration::from_hours(1);
-/// The same for configuration, if no pod tells when the object last started well.
+/// The same for configuration, unless a new pod was the first to read it.
 const MAX_CONFIG_DELAY: SignedDuration = SignedDuration::from_hours(24);
 /// Shorter words occur in a log by chance.
 const MIN_QUOTED_LENGTH: usize = 4;
+/// A log has these words regardless of the cause.
+const LOG_LEVELS: [&str; 8] = [
+    "trace", "debug", "info", "warn", "warning", "error", "critical", "fatal",
+];
 
 /// The facts of the cluster about a problem.
 #[derive(Clone, Debug, Default)]
@@ -20,6 +24,9 @@ pub struct Clues {
     pub created_at: Option<Timestamp>,
     /// The start of the newest pod that has worked.
     pub worked_at: Option<Timestamp>,
+    pub began_with_new_pod: bool,
+    /// The end of the earlier outage, if the problem is a relapse.
+    pub recovered_at: Option<Timestamp>,
     /// The old and new values of the fields that the diagnosis blames.
     pub values: Vec<(String, String)>,
     /// The diagnosis blames a write that did not come from Git.
@@ -36,7 +43,7 @@ pub struct Step {
     pub at: Timestamp,
     pub removed: String,
     pub added: String,
-    /// Some lines are outside the manifest of the object itself.
+    /// Some lines are outside the manifest of the object itself, and can reach its pods.
     pub is_indirect: bool,
 }
 
@@ -47,22 +54,45 @@ pub fn select(steps: &[Step], clues: &Clues) -> BTreeSet<usize> {
     let untried = || (0..steps.len()).filter(|&index| is_untried(&steps[index]));
     let config = || untried().filter(|&index| clues.depends_on_config && steps[index].can_be_config());
 
-    let mut selected = BTreeSet::from_iter(clues.values.iter().flat_map(|(from, to)| writers(steps, from, to)));
+    let values = (clues.values.iter()).filter(|(from, to)| !is_repaired(steps, from, to, clues));
+    let mut selected = BTreeSet::from_iter(values.flat_map(|(from, to)| writers(steps, from, to)));
     if let Some(quoted) = config().find(|&index| steps[index].is_quoted_in(&clues.evidence)) {
         // A later commit has only restarted the pods.
         selected.retain(|&other| other > quoted);
         selected.insert(quoted);
         return selected;
     }
-    if selected.is_empty() && clues.is_changed_by_hand {
+    if !selected.is_empty() || clues.is_changed_by_hand {
         return selected;
     }
-    selected.extend(config().filter(|_| clues.worked_at.is_some()));
+    // From here on, only the time speaks against a step.
+    let within = |limit: SignedDuration| {
+        move |&index: &usize| age(&steps[index]) <= limit && Some(steps[index].at) > clues.recovered_at
+    };
+    let recent = config().chain(untried()).find(within(MAX_DELAY));
+    if clues.worked_at.is_some() {
+        // A recent sync explains a new pod better than old configuration does.
+        let is_first_read = clues.began_with_new_pod && recent.is_none();
+        let limit = if is_first_read {
+            SignedDuration::MAX
+        } else {
+            MAX_CONFIG_DELAY
+        };
+        selected.extend(config().filter(within(limit)));
+    }
     if selected.is_empty() {
-        let recent = config().chain(untried()).find(|&index| age(&steps[index]) <= MAX_DELAY);
-        selected.extend(recent.or_else(|| config().find(|&index| age(&steps[index]) <= MAX_CONFIG_DELAY)));
+        selected.extend(recent.or_else(|| config().find(within(MAX_CONFIG_DELAY))));
     }
     selected
+}
+
+/// Returns whether a value of an earlier outage was replaced before the recovery.
+fn is_repaired(steps: &[Step], from: &str, to: &str, clues: &Clues) -> bool {
+    let later = &steps[..writers(steps, from, to).first().copied().unwrap_or(0)];
+    (later.iter().filter(|step| Some(step.at) <= clues.recovered_at)).any(|step| {
+        !only_in(to, from).is_disjoint(&only_in(&step.removed, &step.added))
+            || !only_in(from, to).is_disjoint(&only_in(&step.added, &step.removed))
+    })
 }
 
 /// Returns the steps that led from one value to another. Compares words, because a file can have
@@ -101,6 +131,7 @@ impl Step {
         })
     }
 
+    /// Returns whether the evidence has a distinctive word of the change, or a key with its value.
     fn is_quoted_in(&self, evidence: &str) -> bool {
         let own = only_in(&self.added, &self.removed);
         let own = if own.is_empty() {
@@ -108,13 +139,27 @@ impl Step {
         } else {
             own
         };
-        words(evidence).any(|word| word.len() >= MIN_QUOTED_LENGTH && own.contains(word))
+        let is_level = |word: &str| LOG_LEVELS.iter().any(|level| word.eq_ignore_ascii_case(level));
+        let quoted = BTreeSet::from_iter(words(evidence).filter(|word| !is_level(word)));
+        let has_setting = |line: &str| {
+            let mut words = words(line);
+            words.next().is_some_and(|key| quoted.contains(key))
+                && words.any(|value| own.contains(value) && quoted.contains(value))
+        };
+        own.intersection(&quoted).any(|word| is_distinctive(word))
+            || self.added.lines().chain(self.removed.lines()).any(has_setting)
     }
 
     fn can_be_config(&self) -> bool {
         let mut names = (self.removed.lines().chain(self.added.lines())).filter_map(|line| words(line).next());
         self.is_indirect && names.any(|name| !matches!(name, "replicas" | "replicaCount" | "count"))
     }
+}
+
+/// Recognizes `db-2`, `10.0.0.1`, `maxPool` and `THREADS`, but no plain words or numbers.
+fn is_distinctive(word: &str) -> bool {
+    let is_plain = word.chars().skip(1).all(char::is_lowercase) || word.parse::<f64>().is_ok();
+    word.len() >= MIN_QUOTED_LENGTH && !is_plain
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {

@@ -12,6 +12,7 @@ use opsdeck_gitops::{
     revert::{Conflict, Version, changes},
     sources::{Deployed, Sources, Tree},
 };
+use opsdeck_masking::Credentials;
 use serde_json::json;
 
 const MANIFESTS: &str = "shop/all.yaml";
@@ -131,12 +132,38 @@ fn diff_shows_keys_without_credentials() {
             "other: x\npatch: |\n  env:\n  - name: DB_PASSWORD\n    value: a{value}\nliterals:\n- API_TOKEN=b{value}\n- MODE={value}\n"
         )
     };
-    let lines = diff::of_file("a.yaml", &file("old"), &file("new"));
+    let lines = diff::of_file("a.yaml", &file("old"), &file("new"), &Credentials::default());
     let lines: Vec<_> = lines.iter().map(|line| line.text.trim()).collect();
     assert_eq!(
         lines.join(";"),
         "# a.yaml;patch: |;env:;- name: DB_PASSWORD;***;***;literals:;- API_TOKEN=***;- API_TOKEN=***;- MODE=old;- MODE=new"
     );
+}
+
+#[test]
+fn diff_masks_patches_but_no_images() {
+    let live = Credentials::of([&json!({"env": [{"name": "DB_PASSWORD", "value": "swordfish"}]})]);
+    let hash = "9f86d081884c7d659a2feaa0c55ad015";
+    let patch = |path: &str| format!("- op: replace\n  path: {path}\n  value");
+    for (key, old, new, is_shown) in [
+        (patch("/env/0/value"), "Hunter2abc", "Hunter3abc # new", false),
+        (patch("/env/0/value"), "swordfish", "sunshine", false),
+        (patch("/data/DB_PASSWORD"), "moonlight", "sunshine", false),
+        ("smtp".into(), "Hunter2abc", hash, false),
+        (patch("/env/0/value"), "info", "debug", true),
+        (
+            patch("/containers/0/image"),
+            "web:1",
+            format!("web:{hash}").as_str(),
+            true,
+        ),
+        ("newTag".into(), "1.4.0", hash, true),
+        ("ref".into(), "web:1", format!("web:2@sha256:{hash}").as_str(), true),
+    ] {
+        let lines = diff::of_file("a.yaml", &format!("{key}: {old}\n"), &format!("{key}: {new}\n"), &live);
+        let shows = |value: &str| lines.iter().any(|line| line.text.contains(value));
+        assert_eq!([old, new].map(shows), [is_shown; 2], "{lines:?}");
+    }
 }
 
 fn minute(number: i64) -> Timestamp {
@@ -196,6 +223,60 @@ fn unrelated_problem_blames_no_sync() {
     assert!(selected(&steps, |it| it.depends_on_config = false).is_empty());
 }
 
+#[test]
+fn old_configuration_needs_unexplained_new_pod() {
+    let steps = [step(599, "tag", "1.4", "1.5"), step(-20_000, "host", "a", "b")];
+    let blamed = |steps: &[Step], is_new: bool| {
+        selected(steps, |it| {
+            (it.worked_at, it.began_with_new_pod) = (Some(minute(-30_000)), is_new)
+        })
+    };
+    assert_eq!(blamed(&steps, true), [0]);
+    assert_eq!(blamed(&steps[1..], true), [0]);
+    assert!(blamed(&steps[1..], false).is_empty());
+}
+
+fn blame_image(clues: &mut Clues) {
+    clues.worked_at = Some(minute(0));
+    clues.values = vec![("web:1.4".into(), "web:1.5".into())];
+}
+
+#[test]
+fn only_distinctive_quote_clears_blamed_value() {
+    for (key, value, evidence, expected) in [
+        ("host", "shop.example", "", 0),
+        ("LOG_LEVEL", "error", "error: no such table", 0),
+        ("level", "ERROR", "level=ERROR no such table", 0),
+        ("FORMAT", "table", "no such table", 0),
+        ("FORMAT", "table", "unknown FORMAT table", 1),
+        ("HOST", "db-typo", "cannot resolve db-typo", 1),
+    ] {
+        let steps = [step(599, "tag", "1.4", "1.5"), step(500, key, "old", value)];
+        let blamed = selected(&steps, |it| {
+            blame_image(it);
+            it.evidence = evidence.into();
+        });
+        assert_eq!(blamed, [expected], "{evidence}");
+        let by_hand = selected(&steps[1..], |it| {
+            (it.is_changed_by_hand, it.evidence) = (true, evidence.into())
+        });
+        assert_eq!(by_hand.len(), expected, "{evidence}");
+    }
+}
+
+#[test]
+fn relapse_blames_only_values_still_deployed() {
+    let relapse = |clues: &mut Clues| {
+        blame_image(clues);
+        clues.recovered_at = Some(minute(595));
+    };
+    for repair in ["1.4", "1.6"] {
+        let steps = [step(594, "tag", "1.5", repair), step(590, "tag", "1.4", "1.5")];
+        assert!(selected(&steps, relapse).is_empty());
+        assert_eq!(selected(&steps[1..], relapse), [0]);
+    }
+}
+
 /// The versions of one file. A commit and its blob have their position as id.
 struct Texts(Vec<String>);
 
@@ -253,6 +334,46 @@ async fn own_commit_is_found_among_others() {
             reader.revert(&blame.ranges, "6").await.unwrap_err().to_string(),
             "The revert conflicts with later changes of shop/all.yaml. Commit 6 by Ana: Release. Edit the file by hand."
         );
+    }
+}
+
+#[tokio::test]
+async fn second_bad_commit_joins_the_revert() {
+    let (sources, texts) = (sources(), Texts([1, 2, 3].map(|tag| deployment("web", tag, 1)).into()));
+    let mut checkout = sources.checkouts()[0].clone();
+    checkout.synced = Some("2".into());
+    let clues = Clues {
+        onset: minute(1),
+        values: vec![("web:1".into(), "web:2".into()), ("web:1".into(), "web:3".into())],
+        ..Clues::default()
+    };
+    let mut reader = Reader::new(&texts, &sources, &checkout);
+    let ranges = reader.blame(&clues).await.unwrap().ranges;
+    let files = reader.revert(&ranges, "2").await.unwrap().files;
+    assert_eq!(files[MANIFESTS], Some(deployment("web", 1, 1)));
+}
+
+#[test]
+fn ingress_is_no_configuration_of_pods() {
+    let chart = |path: &str, text: String| {
+        let files = Files::from([
+            ("shop/Chart.yaml".into(), "name: web\n".into()),
+            ("shop/templates/web.yaml".into(), deployment("web", 1, 1)),
+            (format!("shop/{path}"), text),
+        ]);
+        let (sources, tree) = (sources(), Tree::from(files));
+        let feed = sources.feed(sources.checkouts()[0], &tree);
+        Version { tree, feed }
+    };
+    for (path, start, expected) in [
+        ("values.yaml", "ingress", false),
+        ("values.yaml", "database", true),
+        ("templates/other.yaml", "kind: Ingress\nspec", false),
+        ("templates/other.yaml", "kind: ConfigMap\ndata", true),
+    ] {
+        let [good, bad] = ["a", "b"].map(|host| chart(path, format!("{start}:\n  host: {host}\n")));
+        let is_config = changes(&good, &bad).iter().any(|it| it.is_outside("Deployment"));
+        assert_eq!(is_config, expected, "{start}");
     }
 }
 

@@ -3,7 +3,10 @@
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::diagnosis::{IncidentChange, IncidentDiagnosis};
 use opsdeck_diagnosis::Cause;
-use opsdeck_domain::{incidents::report::deciding_line, origin};
+use opsdeck_domain::{
+    incidents::{changes, report::deciding_line},
+    origin,
+};
 use opsdeck_gitops::commits::suspects::Clues;
 use opsdeck_remediation::{Query, Selector};
 use opsdeck_resources::Issue;
@@ -19,8 +22,17 @@ pub(super) fn of_report(issue: &Issue, report: &IncidentDiagnosis, onset: Timest
     };
     let only_starts_pods =
         |change: &IncidentChange| change.field.contains("restartedAt") || change.field == "spec.replicas";
-    let (from_git, by_hand): (Vec<_>, Vec<_>) =
-        (report.changes.iter().filter(|it| !only_starts_pods(it))).partition(is_from_git);
+    // A change during the outage counts only if it rewrites the likeliest field.
+    let time = |change: &IncidentChange| change.time.as_ref()?.parse::<Timestamp>().ok();
+    let is_later = |change: &IncidentChange| {
+        (report.changes.first())
+            .is_some_and(|first| change.field != first.field && time(change) > time(first).max(Some(onset)))
+    };
+    let (from_git, by_hand): (Vec<_>, Vec<_>) = (report
+        .changes
+        .iter()
+        .filter(|it| !only_starts_pods(it) && !is_later(it)))
+    .partition(is_from_git);
     let values = from_git
         .iter()
         .map(|it| (it.from.clone().unwrap_or_default(), it.to.clone().unwrap_or_default()));
@@ -28,12 +40,19 @@ pub(super) fn of_report(issue: &Issue, report: &IncidentDiagnosis, onset: Timest
     let is_scheduled = report.pods.is_empty() || report.pods.iter().all(|pod| pod.node.is_some());
     Clues {
         onset,
+        recovered_at: issue.served_periods().pop().map(|(from, _)| from),
         values: values.collect(),
         is_changed_by_hand: !by_hand.is_empty(),
         depends_on_config: is_scheduled && !is_limit && issue.spec.signal_type != Cause::ImageNotFound.signal(),
         evidence: deciding_line(report).to_owned(),
         ..Clues::default()
     }
+}
+
+/// Counts the changes of the likeliest field. A further one conflicts with the revert of the first.
+pub(super) fn suspected_changes(issue: &Issue) -> usize {
+    let all = changes::stored(issue);
+    all.iter().filter(|change| change.field == all[0].field).count()
 }
 
 /// Returns the query for the pods of a workload.
@@ -61,6 +80,10 @@ pub(super) fn worked_at(pods: &[Value], onset: Timestamp) -> Option<Timestamp> {
         (has_lasted || (has_failing && is_healthy(pod))).then_some(start)
     });
     starts.max()
+}
+
+pub(super) fn began_with_new_pod(pods: &[Value], onset: Timestamp) -> bool {
+    (pods.iter().filter_map(created_at)).any(|start| start <= onset && onset.duration_since(start) < STABLE_TIME)
 }
 
 pub(super) fn created_at(object: &Value) -> Option<Timestamp> {

@@ -38,6 +38,8 @@ pub(super) struct Question {
     /// The objects whose sources can have the cause, likeliest first.
     targets: Vec<ResourceRef>,
     clues: Clues,
+    /// The commits that an earlier search has found for this outage.
+    known: Vec<IncidentCommit>,
     secrets: Vec<String>,
     snapshot: Arc<Snapshot>,
 }
@@ -48,6 +50,7 @@ impl Question {
         report: IncidentDiagnosis,
         incident: &Incident<'_>,
         onset: Timestamp,
+        known: Vec<IncidentCommit>,
         snapshot: Arc<Snapshot>,
     ) -> Self {
         let clues = clues::of_report(issue, &report, onset);
@@ -65,16 +68,19 @@ impl Question {
         Self {
             targets,
             clues,
+            known,
             secrets: incident.settings.git_secrets.clone(),
             snapshot,
         }
     }
 
+    /// Known commits are no result, because the owner may not have recorded its latest sync yet.
     pub(super) async fn answer(self, cluster: &dyn FixCluster) -> Outcome {
+        let is_new = |commit: &IncidentCommit| self.known.iter().all(|known| known.id != commit.id);
         let mut outcome = Ok(None);
         for target in &self.targets {
             match self.in_sources_of(target, cluster).await {
-                Ok(Some(offer)) => return Ok(Some(offer)),
+                Ok(Some(offer)) => return Ok(offer.revert.commits.iter().any(is_new).then_some(offer)),
                 other => outcome = outcome.and(other),
             }
         }
@@ -98,6 +104,7 @@ impl Question {
         if let Some(query) = clues::pods_of(&live) {
             let pods = cluster.query(&query).await.unwrap_or_default();
             clues.worked_at = clues::worked_at(&pods, clues.onset);
+            clues.began_with_new_pod = clues::began_with_new_pod(&pods, clues.onset);
         }
         let (mut offers, mut refusal) = (Vec::new(), None);
         for checkout in sources.checkouts() {
