@@ -242,8 +242,9 @@ impl Repository {
             // A plain comment would need the further scope write:issue.
             Kind::Gitea => (format!("{path}/reviews"), json!({"event": "COMMENT", "body": comment})),
         };
-        self.api.post(&comments, body).await?;
         self.api.send(method, &path, change.to_string().into()).await?;
+        // The comment comes last, so that a further attempt does not repeat it.
+        self.api.post(&comments, body).await?;
         Ok(())
     }
 

@@ -10,12 +10,13 @@ mod patches;
 pub(crate) mod paths;
 pub(crate) mod spot;
 pub(crate) mod target;
+mod trust;
 
 pub use feed::Feed;
 
 use crate::{Error, edit::Files, refuse};
 use jiff::Timestamp;
-use opsdeck_remediation::{ObjectRef, PathSegment, Query, Selector};
+use opsdeck_remediation::{ObjectRef, PathSegment, Query, Selector, application};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -48,6 +49,8 @@ pub struct Owner {
     pub checkouts: Vec<Checkout>,
     /// The name of the ApplicationSet that generates the Application.
     pub generator: Option<String>,
+    /// The namespace of the Argo CD that syncs the Application.
+    controller_namespace: Option<String>,
     sources: Vec<Source>,
     /// The objects that the owner has deployed to this cluster.
     members: Vec<ObjectRef>,
@@ -130,7 +133,7 @@ impl Sources {
             selector: Selector::Labels(labels),
         };
         let mut queries = Vec::new();
-        if argo_cd::claim(object).is_some() || flux::claim(object).is_some() {
+        if application::claim(object).is_some() || flux::claim(object).is_some() {
             queries.extend(OWNER_KINDS.map(|kind| list(kind, "", String::new())));
         }
         if let Some(labels) = flux::release_selector(object) {
@@ -144,7 +147,7 @@ impl Sources {
     /// Either alone is a claim that a tenant can write.
     pub fn of(object: &Value, cluster: &[Value]) -> Result<Option<Self>, Error> {
         let read = |owner: &Value| match string(owner, "/kind") {
-            "Application" => Some(argo_cd::application(owner)),
+            "Application" => Some(argo_cd::application(owner, &ObjectRef::of(object))),
             "Kustomization" => Some(flux::kustomization(owner, cluster)),
             "HelmRelease" => Some(flux::helm_release(owner, object, cluster)),
             _ => None,
@@ -196,7 +199,7 @@ impl Sources {
 fn take_owner(object: &Value, owners: &mut Vec<Owner>) -> Result<Option<Owner>, Error> {
     let reference = ObjectRef::of(object);
     let is_owner = |owner: &mut Owner| {
-        let is_named = argo_cd::names(object, &owner.reference) || flux::names(object, &owner.reference);
+        let is_named = application::names(object, &owner.reference) || flux::names(object, &owner.reference);
         is_named && owner.has_member(&reference)
     };
     let mut found: Vec<_> = owners.extract_if(.., is_owner).collect();
@@ -218,6 +221,7 @@ impl Owner {
             reference: ObjectRef::of(object),
             checkouts: Vec::new(),
             generator: None,
+            controller_namespace: None,
             sources: Vec::new(),
             members: Vec::new(),
             manifest: parts.into_iter().collect(),

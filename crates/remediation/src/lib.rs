@@ -7,6 +7,7 @@
 #![forbid(unsafe_code)]
 
 pub mod actions;
+pub mod application;
 pub mod availability;
 pub mod commands;
 pub mod diff;

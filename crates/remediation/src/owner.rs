@@ -1,7 +1,7 @@
 //! Tells people how a fix and the owners of its objects affect each other.
 
 use crate::{
-    FieldChange, HelmRelease, ObjectRef, Operation, PreparedFix, Request, Tool,
+    FieldChange, HelmRelease, ObjectRef, Operation, PreparedFix, Request, Tool, application,
     commands::quote,
     draft::Builder,
     fields, leftovers, manager,
@@ -11,6 +11,7 @@ use crate::{
 };
 use opsdeck_diagnosis::{Cluster, release_state};
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// Records the owner of the changed objects, and warns of what it will do.
 pub(crate) fn describe(builder: &mut Builder<'_>) -> Result<(), Stop> {
@@ -37,6 +38,43 @@ pub(crate) fn describe(builder: &mut Builder<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
+/// Warns of the ConfigMaps that only the `restored` template needs. An owner prunes the earlier
+/// outputs of a generator.
+pub(crate) fn warn_of_pruning(builder: &mut Builder<'_>, live: &Value, restored: &Value) -> Result<(), Stop> {
+    if !manager::has_manifest(live) {
+        return Ok(());
+    }
+    for name in required_config_maps(&restored["spec"]).difference(&required_config_maps(&live["spec"])) {
+        let config_map = ObjectRef::new("ConfigMap", live.text("/metadata/namespace"), name);
+        let state = match builder.objects.find(&config_map) {
+            Ok(None) => "no longer exists",
+            Err(Stop::Refused(_)) if manager::of(&live["metadata"]).is_some() => {
+                "Opsdeck may not read, and which can be pruned already"
+            }
+            Ok(Some(_)) | Err(Stop::Refused(_)) => continue,
+            Err(needs) => return Err(needs),
+        };
+        builder.warn(format!(
+            "The revision needs {config_map}, which {state}. New pods cannot start without it, so prefer to revert \
+             the change at its source."
+        ));
+    }
+    Ok(())
+}
+
+fn required_config_maps(value: &Value) -> BTreeSet<&str> {
+    match value {
+        Value::Array(items) => items.iter().flat_map(required_config_maps).collect(),
+        Value::Object(members) => {
+            let references = ["configMap", "configMapRef", "configMapKeyRef"].map(|field| &value[field]);
+            let required = references.into_iter().filter(|it| it["optional"] != true);
+            let names = required.filter_map(|it| it["name"].as_str());
+            names.chain(members.values().flat_map(required_config_maps)).collect()
+        }
+        _ => BTreeSet::new(),
+    }
+}
+
 fn keda_warning(object: &Value) -> Option<String> {
     let owner = object
         .controller()
@@ -50,22 +88,10 @@ fn keda_warning(object: &Value) -> Option<String> {
 }
 
 fn argo_cd_warning(object: &Value, objects: &Objects) -> Result<Option<String>, Stop> {
-    let Some(manager) = manager::argo_cd(&object["metadata"]) else {
+    let Some(application) = application::of(object, objects)? else {
         return Ok(None);
     };
-    // Only an Application outside the namespace of Argo CD has its namespace in the name.
-    let (namespace, name) = manager.name.split_once('_').unwrap_or(("", &manager.name));
-    let application = objects.find(&ObjectRef {
-        api_version: "argoproj.io/v1alpha1".into(),
-        ..ObjectRef::new("Application", namespace, name)
-    })?;
-    // Whoever writes an object can name any Application in it.
-    let is_object = |it: &Value| {
-        it["kind"] == object.kind() && it["name"] == object.name() && it["namespace"] == object["metadata"]["namespace"]
-    };
-    let Some(application) = application.filter(|it| it.items("/status/resources").iter().any(is_object)) else {
-        return Ok(None);
-    };
+    let name = application.name();
     let automated = application.at("/spec/syncPolicy/automated");
     Ok(if automated["selfHeal"] == true && automated["enabled"] != false {
         Some(format!(

@@ -92,7 +92,7 @@ impl Worker<'_> {
                 match repository.close(found.number, CLOSING_COMMENT).await {
                     Ok(()) => Review::Closed,
                     Err(error) => {
-                        tracing::warn!(%error, "a pull request that is no longer needed stays open");
+                        tracing::warn!(%error, "cannot close a pull request with a comment");
                         Review::Open
                     }
                 }

@@ -1,7 +1,7 @@
 //! A fix that goes through Git: from its pull request until the cluster has the change.
 
 use super::{Execution, FixRecord, FixState, Plan, StepKind, incident::Incident};
-use crate::{object::uid, principal::Principal};
+use crate::{object::uid, origin, principal::Principal};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_remediation::PreparedFix;
 use opsdeck_resources::Typed as _;
@@ -13,6 +13,8 @@ const SYNC_TIMEOUT: SignedDuration = SignedDuration::from_hours(24);
 const EFFECT_TIMEOUT: SignedDuration = SignedDuration::from_secs(5);
 /// A HelmRelease, or an Application of another one, follows in its own interval.
 const INDIRECT_EFFECT_TIMEOUT: SignedDuration = SignedDuration::from_mins(10);
+/// Limits the attempts to close a pull request that is no longer needed.
+const CLOSING_TIMEOUT: SignedDuration = SignedDuration::from_mins(10);
 const MIN_POLL_INTERVAL: SignedDuration = SignedDuration::from_secs(2);
 const MAX_POLL_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
 /// Each step takes room in the record.
@@ -130,6 +132,7 @@ pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, in
         incident.start_proof(&mut record);
     }
     let (is_open, is_resolved) = (review == Some(Review::Open), !incident.is_open(&record));
+    let is_synced_directly = review == Some(Review::Synced { is_direct: true });
     match review {
         Some(Review::Closed) if is_resolved => {
             record.end(
@@ -152,9 +155,22 @@ pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, in
     let pull_request = record.pull_request.as_ref();
     let is_merged = pull_request.is_some_and(|it| it.merged_at.is_some());
     let is_synced = pull_request.is_some_and(|it| it.synced_at.is_some());
+    let is_closing = !is_merged && is_needless(plan, incident);
+    if !is_merged {
+        record.until = record
+            .until
+            .or(now.checked_add(CLOSING_TIMEOUT).ok())
+            .filter(|_| is_closing);
+    }
+    if is_closing {
+        record.message = format!("{RESOLVED} Opsdeck tries to close its pull request.");
+    }
+    let is_overdue = record.until.is_some_and(|until| now >= until);
+    // Until a further controller has followed, the old pods would fail the proof.
+    let has_arrived = is_synced && (is_synced_directly || is_resolved || is_overdue || has_recovered(incident));
     // A revert has no values to look for, and its owner can report the sync after the recovery.
     let (applied, awaits_owner) = match record.is_revert() {
-        true => (record.fix().filter(|_| is_synced).cloned(), is_merged),
+        true => (record.fix().filter(|_| has_arrived).cloned(), is_merged),
         false => (synced.filter(|_| !is_open), false),
     };
     let ending = if is_merged {
@@ -170,9 +186,9 @@ pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, in
             format!("Replaced by {}.{ending}", newer.object.name()),
             now,
         );
-    } else if is_resolved && !awaits_owner {
+    } else if is_resolved && !awaits_owner && (!is_closing || is_overdue) {
         record.end(FixState::Withdrawn, format!("{RESOLVED}{ending}"), now);
-    } else if record.until.is_some_and(|until| now >= until) {
+    } else if is_overdue {
         match is_synced {
             true => record.end(FixState::Failed, WITHOUT_EFFECT, now),
             false => record.end(FixState::Inconclusive, NOT_SYNCED, now),
@@ -193,6 +209,11 @@ pub fn is_needless(plan: &Plan, incident: &Incident<'_>) -> bool {
     };
     let is_resolved = incident.issue_of(&plan.record).is_some() && !incident.is_open(&plan.record);
     is_resolved && !incident.plans().any(is_direct_repair)
+}
+
+/// An incident from an alert or a person can lack a finding all along.
+fn has_recovered(incident: &Incident<'_>) -> bool {
+    incident.issue.is_some_and(origin::is_diagnosed) && incident.observed.is_some() && incident.finding().is_none()
 }
 
 fn set_synced(record: &mut FixRecord, is_direct: bool, now: Timestamp) {

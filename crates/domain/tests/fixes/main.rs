@@ -5,6 +5,7 @@
 mod alerts;
 mod commits;
 mod limits;
+mod merges;
 mod people;
 mod runbooks;
 mod storage;

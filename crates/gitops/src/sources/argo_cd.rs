@@ -1,40 +1,31 @@
 //! Reads an Application of Argo CD.
 
-use super::{Checkout, Deployed, Location, Owner, Renderer, Revision, Source, commit, items, optional, paths, string};
+use super::{
+    Checkout, Deployed, Location, Owner, Renderer, Revision, Source, commit, is_same_object, items, optional, paths,
+    string,
+};
 use crate::differences::child;
-use opsdeck_remediation::{ObjectRef, PathSegment, fields::keys};
+use opsdeck_remediation::{
+    ObjectRef, PathSegment,
+    application::{member, members},
+    fields::keys,
+};
 use serde_json::Value;
 
-/// Returns the Application that an object names, as `NAME` or `NAMESPACE_NAME`.
-pub(super) fn claim(object: &Value) -> Option<&str> {
-    let tracking_id = optional(object, "/metadata/annotations/argocd.argoproj.io~1tracking-id");
-    tracking_id
-        .and_then(|id| id.split(':').next())
-        .or(optional(object, "/metadata/labels/argocd.argoproj.io~1instance"))
-        .or(optional(object, "/metadata/labels/app.kubernetes.io~1instance"))
-}
-
-pub(super) fn names(object: &Value, owner: &ObjectRef) -> bool {
-    let is_owner = |claim: &str| claim == owner.name || claim.split_once('_') == Some((&owner.namespace, &owner.name));
-    owner.kind == "Application" && claim(object).is_some_and(is_owner)
-}
-
-pub(super) fn application(application: &Value) -> Owner {
+pub(super) fn application(application: &Value, object: &ObjectRef) -> Owner {
     let mut owner = Owner::new(application);
     let mut references = items(application, "/metadata/ownerReferences").iter();
     let generator = references.find(|reference| reference["kind"] == "ApplicationSet");
     owner.generator = generator.map(|reference| string(reference, "/name").to_owned());
-    if is_this_cluster(&application["spec"]["destination"]) {
-        let member = |item| ObjectRef::new(string(item, "/kind"), string(item, "/namespace"), string(item, "/name"));
-        owner.members = items(application, "/status/resources").iter().map(member).collect();
-    }
+    owner.members = members(application);
+    owner.controller_namespace = optional(application, "/status/controllerNamespace").map(str::to_owned);
     let sources = one_or_many(&application["spec"], "source");
     let in_git: Vec<_> = (0..sources.len()).filter(|index| is_git(&sources[*index])).collect();
     let checkout_of = |index| in_git.iter().position(|other| *other == index);
     for (index, source) in sources.iter().enumerate() {
         owner
             .checkouts
-            .extend(is_git(source).then(|| checkout(application, index, source)));
+            .extend(is_git(source).then(|| checkout(application, index, source, object)));
         let path = optional(source, "/chart").or(optional(source, "/path"));
         if path.is_none() && optional(source, "/ref").is_some() {
             continue;
@@ -76,14 +67,6 @@ pub(super) fn application(application: &Value) -> Owner {
     owner
 }
 
-/// An Application for another cluster can list an object with the same name.
-fn is_this_cluster(destination: &Value) -> bool {
-    match optional(destination, "/server") {
-        Some(server) => server.starts_with("https://kubernetes.default.svc"),
-        None => optional(destination, "/name").is_none_or(|name| name == "in-cluster"),
-    }
-}
-
 fn is_git(source: &Value) -> bool {
     optional(source, "/chart").is_none() && optional(source, "/repoURL").is_some_and(|url| !url.starts_with("oci://"))
 }
@@ -96,7 +79,7 @@ fn one_or_many<'a>(object: &'a Value, name: &str) -> &'a [Value] {
     }
 }
 
-fn checkout(application: &Value, index: usize, source: &Value) -> Checkout {
+fn checkout(application: &Value, index: usize, source: &Value, object: &ObjectRef) -> Checkout {
     let (url, status) = (string(source, "/repoURL"), &application["status"]);
     let revision_in = |record: &Value| {
         // The position can have had another repository at that time.
@@ -104,20 +87,32 @@ fn checkout(application: &Value, index: usize, source: &Value) -> Checkout {
         let is_same = then.is_none_or(|then| paths::repository(string(then, "/repoURL")) == paths::repository(url));
         commit(one_or_many(record, "revision").get(index)?.as_str()?).filter(|_| is_same)
     };
+    let sync = |record: &Value, time: &str| {
+        let then = one_or_many(record, "source").get(index);
+        Some((
+            Deployed::new(&revision_in(record)?, time)?,
+            then.is_some_and(|then| has_moved(then, source)),
+        ))
+    };
     let entries = items(status, "/history").iter().filter_map(|entry| {
-        let time = optional(entry, "/deployStartedAt").or(optional(entry, "/deployedAt"))?;
-        Deployed::new(&revision_in(entry)?, time)
+        sync(
+            entry,
+            optional(entry, "/deployStartedAt").or(optional(entry, "/deployedAt"))?,
+        )
     });
-    let mut history: Vec<_> = entries.collect();
-    let in_sync = revision_in(&status["sync"]).filter(|_| status["sync"]["status"] == "Synced");
-    let synced = in_sync.or_else(|| Some(history.last()?.commit.clone()));
-    // A sync that waits for the health of a wave has applied objects, but has no entry yet.
+    let mut syncs: Vec<_> = entries.collect();
     let operation = &status["operationState"];
-    if operation["phase"] != "Succeeded"
-        && let Some(commit) = revision_in(&operation["syncResult"])
-        && history.last().is_none_or(|last| last.commit != commit)
+    let applied = applied_objects(operation);
+    let has_object = operation["phase"] == "Succeeded" && applied.iter().any(|it| is_same_object(it, object));
+    let synced = (revision_in(&status["sync"]).filter(|_| status["sync"]["status"] == "Synced"))
+        .or_else(|| revision_in(&operation["syncResult"]).filter(|_| has_object))
+        .or_else(|| Some(syncs.last()?.0.commit.clone()));
+    // A sync has no entry if it is selective, has failed halfway, or waits for the health of a wave.
+    if !applied.is_empty()
+        && let Some(latest) = sync(&operation["syncResult"], string(operation, "/startedAt"))
+        && syncs.last().is_none_or(|(last, _)| last.commit != latest.0.commit)
     {
-        history.extend(Deployed::new(&commit, string(operation, "/startedAt")));
+        syncs.push(latest);
     }
     Checkout {
         owner: ObjectRef::of(application),
@@ -125,8 +120,41 @@ fn checkout(application: &Value, index: usize, source: &Value) -> Checkout {
         url: paths::without_credentials(url),
         revision: revision(string(source, "/targetRevision")),
         synced,
-        history,
+        history: since_move(syncs),
     }
+}
+
+/// Returns no objects for a sync that has ended in its dry run or in a PreSync hook.
+fn applied_objects(operation: &Value) -> Vec<ObjectRef> {
+    let is_applied = |entry: &&Value| {
+        operation["operation"]["sync"]["dryRun"] != true
+            && optional(entry, "/hookType").is_none()
+            && matches!(string(entry, "/status"), "Synced" | "Pruned")
+    };
+    items(operation, "/syncResult/resources")
+        .iter()
+        .filter(is_applied)
+        .map(member)
+        .collect()
+}
+
+/// A pinned source gets no pull request, so the commits between its pins can still be named.
+fn has_moved(then: &Value, now: &Value) -> bool {
+    let [old, new] = [then, now].map(|source| revision(string(source, "/targetRevision")));
+    let path = |source: &Value| paths::join("", string(source, "/path"));
+    path(then) != path(now) || (old != new && !matches!(new, Revision::Pinned(_)))
+}
+
+/// Drops the syncs up to the last one that is marked as being from another branch or path.
+fn since_move(syncs: Vec<(Deployed, bool)>) -> Vec<Deployed> {
+    let last_elsewhere = syncs.iter().rposition(|(_, is_elsewhere)| *is_elsewhere);
+    let mut history = Vec::from_iter(syncs.into_iter().map(|(deployed, _)| deployed));
+    if let Some(last) = last_elsewhere {
+        history.drain(..(last + 1).min(history.len() - 1));
+        // The move stays as a sync without a change. With one entry, the log would be searched.
+        history.insert(0, history[0].clone());
+    }
+    history
 }
 
 fn revision(target: &str) -> Revision {

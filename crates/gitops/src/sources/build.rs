@@ -70,6 +70,8 @@ pub(crate) struct Builder<'a> {
     pub(super) stack: Vec<String>,
     /// The ConfigMaps beside the owner, which a HelmRelease can take values from.
     pub(super) config_maps: Vec<Resource>,
+    /// The only paths that the owner may name. None for a trusted owner.
+    allowed_paths: Option<BTreeSet<String>>,
     parsed: BTreeMap<String, Option<Vec<Spot>>>,
     steps: usize,
 }
@@ -83,6 +85,9 @@ impl Sources {
         if owner.manifest["spec"]["valuesFrom"].is_array() {
             let mut parent = Builder::new(builder.tree, self.target(level + 1, &owner.reference));
             builder.config_maps = self.build(level + 1, checkout, &mut parent);
+        }
+        if !self.is_trusted(level, checkout) {
+            builder.allowed_paths = Some(self.defined_paths(level, checkout, builder.tree));
         }
         builder.owner(owner, level, &|other| other.is_same(checkout))
     }
@@ -154,6 +159,7 @@ impl<'a> Builder<'a> {
             wanted: BTreeSet::new(),
             stack: Vec::new(),
             config_maps: Vec::new(),
+            allowed_paths: None,
             parsed: BTreeMap::new(),
             steps: 0,
         }
@@ -164,9 +170,16 @@ impl<'a> Builder<'a> {
         let Some(root) = Spot::parse(&Origin::Owner(level), &owner.manifest.to_string()).and_then(first) else {
             return Vec::new();
         };
+        let allowed = self.allowed_paths.take();
         let locate = |location: &Location| {
             let path = &location.path;
             match location.checkout.and_then(|index| owner.checkouts.get(index)) {
+                Some(checkout) if is_read(checkout) && allowed.as_ref().is_some_and(|it| !it.contains(path)) => {
+                    Err(format!(
+                        "{} names /{path}, but no trusted definition in Git does",
+                        owner.reference
+                    ))
+                }
                 Some(checkout) if is_read(checkout) => Ok(path.clone()),
                 Some(checkout) => Err(format!("/{path} is in another repository or branch, {}", checkout.url)),
                 None => Err(format!("{} reads \"{path}\" from outside of Git", owner.reference)),

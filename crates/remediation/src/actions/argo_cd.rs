@@ -2,12 +2,12 @@
 
 use super::{params::Input, privileges::belongs_to_opsdeck};
 use crate::{
-    Caution, Check, Operation, Progress, Query, Refusal, Request, Selector,
+    Caution, Check, Operation, Progress, Refusal, Request, application,
     commands::quote,
     draft::Builder,
-    fields, manager,
+    fields,
     object::{FIELD_MANAGER, Object as _, put},
-    reads::{Objects, Stop, if_readable, refuse},
+    reads::{Stop, if_readable, refuse},
 };
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ pub(super) fn sync(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), St
         return by_hand(reason, &builder.fix.target.name);
     }
     let (target, namespace) = (builder.target()?, builder.context.namespace);
-    let Some(application) = if_readable(application_of(&target, builder.objects))? else {
+    let Some(application) = if_readable(application::of(&target, builder.objects))? else {
         return refuse(format!(
             "Opsdeck sees no single Argo CD application that owns {}.",
             target.label()
@@ -94,31 +94,6 @@ pub(crate) fn progress(operation: &Operation, application: &Value) -> Progress {
         }
         _ => Progress::Pending(format!("Argo CD has not synced {object} yet")),
     }
-}
-
-/// The object must name the Application, and be listed by it. A tenant can write either alone.
-fn application_of<'a>(object: &Value, objects: &'a Objects) -> Result<Option<&'a Value>, Stop> {
-    let Some(manager) = manager::argo_cd(&object["metadata"]) else {
-        return Ok(None);
-    };
-    let (namespace, name) = manager.name.split_once('_').unwrap_or(("", &manager.name));
-    let applications = objects.query(Query::List {
-        kind: "Application.argoproj.io",
-        namespace: String::new(),
-        selector: Selector::Fields(format!("metadata.name={name}")),
-    })?;
-    let is_object = |it: &Value| {
-        it["kind"] == object.kind() && it["name"] == object.name() && it["namespace"] == object["metadata"]["namespace"]
-    };
-    let mut owners = applications.iter().filter(|it| {
-        let is_named = it.name() == name && ["", it.text("/metadata/namespace")].contains(&namespace);
-        let is_here = it.text("/spec/destination/name") == "in-cluster"
-            || it
-                .text("/spec/destination/server")
-                .starts_with("https://kubernetes.default.svc");
-        is_named && is_here && it.items("/status/resources").iter().any(is_object)
-    });
-    Ok(owners.next().filter(|_| owners.next().is_none()))
 }
 
 /// Pins the sync, so that an approval covers no later commit and no branch without a review.

@@ -6,6 +6,7 @@ use crate::{
     draft::Builder,
     fields,
     object::{Object as _, RESTARTED_AT, put, put_entry},
+    owner,
     reads::{Stop, if_readable, refuse},
     revisions::Revisions,
 };
@@ -162,7 +163,9 @@ pub(super) fn roll_back(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(
     let live = builder.objects.find(&object)?.unwrap_or(&workload);
     let revisions = Revisions::read(live, builder.objects)?;
     let revision = revisions.find(input.text("toRevision"))?;
+    let before = workload.clone();
     revision.restore(&mut workload);
+    owner::warn_of_pruning(builder, &before, &workload)?;
     let title = format!("Roll back {object} to revision {}", revision.number);
     if let Some(step) = builder.patch(title, workload)? {
         step.command = Some(commands::rollback(&object, revision.number));

@@ -67,3 +67,12 @@ fn sync_needs_the_idle_owner() {
     world.0[2]["metadata"]["namespace"] = "tenant".into();
     assert_contains(&world.refusal("ArgoSyncApp", &[]), "no single");
 }
+
+#[test]
+fn self_heal_elsewhere_gets_no_warning() {
+    for (cluster, warns) in [("in-cluster", true), ("staging", false)] {
+        let spec = json!({"destination": {"name": cluster}, "syncPolicy": {"automated": {"selfHeal": true}}});
+        let fix = world(json!({"spec": spec})).prepare("ScaleDeployment", &[("replicas", "5")]);
+        assert_eq!(fix.warnings.join(" ").contains("has self-heal"), warns, "{fix:?}");
+    }
+}

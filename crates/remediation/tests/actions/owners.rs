@@ -95,3 +95,19 @@ fn budget_protects_only_ready_pods() {
         assert_contains(&world.refusal(action, &[param]), "budget all requires all of its pods");
     }
 }
+
+#[test]
+fn rollback_warns_of_pruned_config_map() {
+    for (existing, is_optional, warns) in [("new", false, true), ("old", false, false), ("new", true, false)] {
+        let mut world = marked(json!({"labels": {"argocd.argoproj.io/instance": "store"}}));
+        world.0[1]["spec"]["template"]["spec"]["containers"][0]["envFrom"] =
+            json!([{"configMapRef": {"name": "old", "optional": is_optional}}]);
+        world.0.push(object("ConfigMap", existing, json!({})));
+        let warnings = world.prepare("RollbackDeployment", &[]).warnings.join(" ");
+        assert_eq!(
+            warnings.contains("ConfigMap old, which no longer exists"),
+            warns,
+            "{warnings}"
+        );
+    }
+}

@@ -168,11 +168,49 @@ fn key_for_remote_chart_has_warning() {
 fn packaged_chart_is_overridden_inline() {
     let chart =
         json!({"chart": "./chart", "sourceRef": {"kind": "GitRepository", "name": "apps", "namespace": "flux"}});
-    let release = format!("{RELEASE}«→  values:\n    image:\n      tag: \"1.9\"\n»");
+    let release = format!("{RELEASE}  chart:\n    spec: {chart}\n«→  values:\n    image:\n      tag: \"1.9\"\n»");
     let files = [CHART, (DEFAULTS.0, "image: {tag: '2.0'}"), ("prod/web.yaml", &release)];
     assert_edits(
         &under_release("prod", json!({"chart": {"spec": chart}})),
         &rollback(),
         &files,
     );
+}
+
+#[test]
+fn tenants_paths_need_definition_in_git() {
+    let spec = |chart: &str, files: &[&str]| {
+        let source = json!({"kind": "GitRepository", "name": "apps", "namespace": "flux"});
+        json!({"chart": {"spec": {"chart": chart, "valuesFiles": files, "sourceRef": source}}})
+    };
+    let release = format!("{RELEASE}  chart: {}\n", spec("./chart", &["own.yaml"])["chart"]);
+    let overlay = "resources: [web.yaml]\npatches: [{path: patch.yaml, target: {name: web}}]";
+    let files = [
+        CHART,
+        ("own.yaml", "a: 1"),
+        ("added.yaml", "b: 1"),
+        ("other/Chart.yaml", "name: other"),
+        ("other/values.yaml", "c: 1"),
+        ("prod/web.yaml", &release),
+        ("prod/kustomization.yaml", overlay),
+        (
+            "prod/patch.yaml",
+            "- {op: add, path: '/spec/chart/spec/valuesFiles/-', value: added.yaml}",
+        ),
+    ];
+    for (live, expected) in [
+        (
+            spec("chart", &["own.yaml", "added.yaml"]),
+            vec!["added.yaml", CHART.0, "own.yaml"],
+        ),
+        (spec("chart", &["other/values.yaml", "other/*"]), vec![CHART.0]),
+        (spec("other", &[]), vec![]),
+    ] {
+        let sources = under_release("prod", live);
+        let feed = sources.feed(sources.checkouts()[0], &tree(&sources, &files));
+        assert_eq!(
+            Vec::from_iter(feed.paths().filter(|path| !path.starts_with("prod/"))),
+            expected
+        );
+    }
 }

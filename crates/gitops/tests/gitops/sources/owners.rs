@@ -97,3 +97,54 @@ fn two_owners_are_refused() {
     let qualified = Sources::of(&live(argo_labels("shop_web")), &cluster).unwrap().unwrap();
     assert_eq!(qualified.owner.reference.namespace, "shop");
 }
+
+#[test]
+fn parent_elsewhere_needs_its_childs_word() {
+    for (namespace, is_followed) in [("gitops", true), ("tenant", false)] {
+        let mut cluster = with_parent(application("web", json!({"path": "web"})));
+        cluster[0]["status"]["controllerNamespace"] = "gitops".into();
+        cluster[1]["metadata"]["namespace"] = namespace.into();
+        let read = tree(&under_argo(&cluster), &[("apps/web.yaml", "kind: Application")]).texts;
+        assert_eq!(read.contains_key("apps/web.yaml"), is_followed);
+    }
+}
+
+#[test]
+fn operation_counts_if_it_applied_objects() {
+    let web = |status: &str| json!({"kind": "Deployment", "namespace": "shop", "name": "web", "status": status});
+    let hook = json!({"kind": "Job", "hookType": "PreSync", "status": "Synced"});
+    for (phase, is_dry_run, resource, entries, synced) in [
+        ("Failed", false, web("SyncFailed"), 1, "aaaaaaa"),
+        ("Failed", false, hook, 1, "aaaaaaa"),
+        ("Running", false, web("Synced"), 2, "aaaaaaa"),
+        ("Succeeded", false, web("Synced"), 2, "bbbbbbb"),
+        ("Succeeded", true, web("Synced"), 1, "aaaaaaa"),
+    ] {
+        let mut owner = application("web", json!({}));
+        owner["status"]["history"] = json!([{"revision": "aaaaaaa", "deployedAt": hour(1)}]);
+        owner["status"]["operationState"] = json!({
+            "phase": phase, "startedAt": hour(2), "operation": {"sync": {"dryRun": is_dry_run}},
+            "syncResult": {"revision": "bbbbbbb", "resources": [resource]},
+        });
+        let checkout = under_argo(&[owner]).owner.checkouts.remove(0);
+        assert_eq!(history(&checkout), ["aaaaaaa 01", "bbbbbbb 02"][..entries]);
+        assert_eq!(checkout.synced.as_deref(), Some(synced));
+    }
+}
+
+#[test]
+fn moved_source_starts_a_new_history() {
+    for (branch, path, first) in [
+        ("main", "./prod", "aaaaaaa 01"),
+        ("next", "prod", "bbbbbbb 02"),
+        ("main", "staging", "bbbbbbb 02"),
+    ] {
+        let mut owner = application("web", json!({"targetRevision": "main", "path": "prod"}));
+        let earlier = json!({"repoURL": URL, "targetRevision": branch, "path": path});
+        owner["status"]["history"] = json!([
+            {"revision": "aaaaaaa", "deployedAt": hour(1), "source": earlier},
+            {"revision": "bbbbbbb", "deployedAt": hour(2), "source": owner["spec"]["source"]},
+        ]);
+        assert_eq!(history(under_argo(&[owner]).checkouts()[0]), [first, "bbbbbbb 02"]);
+    }
+}
