@@ -109,7 +109,7 @@ fn check_scale<'i, 'a>(
     let fix = Fix::new("Scale up, if this is not deliberate.")
         .remedies([Remedy::Scale {
             workload: resource.clone(),
-            replicas: replicas.try_into().unwrap_or(1),
+            replicas,
         }])
         .action(
             &format!("Scale{}", resource.kind),

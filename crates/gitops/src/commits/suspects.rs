@@ -27,7 +27,7 @@ pub struct Clues {
     pub began_with_new_pod: bool,
     /// The end of the earlier outage, if the problem is a relapse.
     pub recovered_at: Option<Timestamp>,
-    /// The old and new values of the fields that the diagnosis blames.
+    /// The old and new values of the fields that the diagnosis blames, the likeliest first.
     pub values: Vec<(String, String)>,
     /// The diagnosis blames a write that did not come from Git.
     pub is_changed_by_hand: bool,
@@ -55,7 +55,16 @@ pub fn select(steps: &[Step], clues: &Clues) -> BTreeSet<usize> {
     let config = || untried().filter(|&index| clues.depends_on_config && steps[index].can_be_config());
 
     let values = (clues.values.iter()).filter(|(from, to)| !is_repaired(steps, from, to, clues));
-    let mut selected = BTreeSet::from_iter(values.flat_map(|(from, to)| writers(steps, from, to)));
+    let mut chains = values
+        .map(|(from, to)| writers(steps, from, to))
+        .filter(|chain| !chain.is_empty());
+    let mut selected = BTreeSet::from_iter(chains.next().unwrap_or_default());
+    // Other fields count only if the cause is not specific, and they changed before the problem.
+    selected.extend(
+        chains
+            .flatten()
+            .filter(|&index| clues.depends_on_config && age(&steps[index]) >= -TOLERANCE),
+    );
     if let Some(quoted) = config().find(|&index| steps[index].is_quoted_in(&clues.evidence)) {
         // A later commit has only restarted the pods.
         selected.retain(|&other| other > quoted);

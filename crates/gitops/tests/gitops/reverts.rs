@@ -190,6 +190,20 @@ fn selected(steps: &[Step], change: impl FnOnce(&mut Clues)) -> Vec<usize> {
 }
 
 #[test]
+fn later_change_of_other_field_stays() {
+    let with = |at, depends_on_config| {
+        let steps = [step(at, "mode", "safe", "fast"), step(598, "tag", "1.4", "1.5")];
+        selected(&steps, |it| {
+            it.values = vec![("web:1.4".into(), "web:1.5".into()), ("safe".into(), "fast".into())];
+            it.depends_on_config = depends_on_config;
+        })
+    };
+    assert_eq!(with(601, true), [1]);
+    assert_eq!(with(599, false), [1]);
+    assert_eq!(with(599, true), [0, 1]);
+}
+
+#[test]
 fn blamed_value_selects_its_syncs() {
     let steps = [
         step(600, "replicaCount", "1", "2"),

@@ -29,7 +29,18 @@ use std::{process::Command, time::Instant};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs kube-apiserver, helm, Kustomize and Gitea"]
 async fn bad_commits_are_named_and_reverted() {
-    let cases: Vec<Case> = serde_saphyr::from_str(include_str!("bad_commits/cases.yaml")).unwrap();
+    try_cases(|service| ["cart", "accounts", "wishlist", "gifts"].contains(&service)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "measure: takes minutes"]
+async fn measure_all_bad_commits() {
+    try_cases(|_| true).await;
+}
+
+async fn try_cases(is_selected: fn(&str) -> bool) {
+    let mut cases: Vec<Case> = serde_saphyr::from_str(include_str!("bad_commits/cases.yaml")).unwrap();
+    cases.retain(|case| is_selected(&case.service));
     let namespace_with = |twist| cases.iter().find(|case| case.twist == Some(twist)).unwrap().namespace();
     let (cluster, gitea) = tokio::join!(TestCluster::start(), Gitea::start_empty(1000));
     let settings = gitea.call(

@@ -11,6 +11,7 @@ use opsdeck_gitops::commits::suspects::Clues;
 use opsdeck_remediation::{Query, Selector};
 use opsdeck_resources::Issue;
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// A pod that ran for this long before the problem has worked.
 const STABLE_TIME: SignedDuration = SignedDuration::from_mins(15);
@@ -22,17 +23,8 @@ pub(super) fn of_report(issue: &Issue, report: &IncidentDiagnosis, onset: Timest
     };
     let only_starts_pods =
         |change: &IncidentChange| change.field.contains("restartedAt") || change.field == "spec.replicas";
-    // A change during the outage counts only if it rewrites the likeliest field.
-    let time = |change: &IncidentChange| change.time.as_ref()?.parse::<Timestamp>().ok();
-    let is_later = |change: &IncidentChange| {
-        (report.changes.first())
-            .is_some_and(|first| change.field != first.field && time(change) > time(first).max(Some(onset)))
-    };
-    let (from_git, by_hand): (Vec<_>, Vec<_>) = (report
-        .changes
-        .iter()
-        .filter(|it| !only_starts_pods(it) && !is_later(it)))
-    .partition(is_from_git);
+    let (from_git, by_hand): (Vec<_>, Vec<_>) =
+        (report.changes.iter().filter(|it| !only_starts_pods(it))).partition(is_from_git);
     let values = from_git
         .iter()
         .map(|it| (it.from.clone().unwrap_or_default(), it.to.clone().unwrap_or_default()));
@@ -49,10 +41,11 @@ pub(super) fn of_report(issue: &Issue, report: &IncidentDiagnosis, onset: Timest
     }
 }
 
-/// Counts the changes of the likeliest field. A further one conflicts with the revert of the first.
+/// Counts the values of the likeliest field. A further one conflicts with the revert of the first.
 pub(super) fn suspected_changes(issue: &Issue) -> usize {
     let all = changes::stored(issue);
-    all.iter().filter(|change| change.field == all[0].field).count()
+    let of_field = all.iter().filter(|change| change.field == all[0].field);
+    BTreeSet::from_iter(of_field.map(|change| &change.to)).len()
 }
 
 /// Returns the query for the pods of a workload.
