@@ -56,23 +56,30 @@ pub fn print_openapi() -> Result<(), BoxError> {
     Ok(())
 }
 
+fn check_groups(args: &RbacArgs) -> Result<(), config::ConfigError> {
+    let refuse = |reason: &str| Err(config::ConfigError(format!("--remediation-groups {reason}")));
+    for group in &args.remediation_groups {
+        if !group.contains('.') || args.remediation.remediation != Rights::All {
+            return refuse("needs --remediation all, and groups such as postgresql.cnpg.io");
+        }
+        // The role would cover all resources of the group, such as roles or certificate requests.
+        if group.ends_with(".k8s.io") {
+            return refuse(&format!(
+                "takes only groups of operators, but {group} belongs to Kubernetes"
+            ));
+        }
+    }
+    Ok(())
+}
+
 pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
     let namespace = config::parse_namespace(&args.namespace, "--namespace")?;
     let watched = config::parse_namespaces(&args.watch_namespaces)?;
     let fixed = args.remediation.namespaces()?;
     let fixed = if fixed.is_empty() { &watched } else { &fixed };
-    let is_allowed = |group: &String| group.contains('.') && args.remediation.remediation == Rights::All;
-    if !args.remediation_groups.iter().all(is_allowed) {
-        return Err("--remediation-groups needs --remediation all, and groups such as postgresql.cnpg.io".into());
-    }
+    check_groups(args)?;
     let synced = (args.argo_sync_namespaces.iter()).map(|name| config::parse_namespace(name, "--argo-sync-namespaces"));
     let synced: Vec<_> = synced.collect::<Result<_, _>>()?;
-    // The role would cover all resources of the group, such as roles or certificate requests.
-    if let Some(group) = args.remediation_groups.iter().find(|group| group.ends_with(".k8s.io")) {
-        return Err(
-            format!("--remediation-groups: {group} belongs to Kubernetes; name only groups of operators").into(),
-        );
-    }
     let permissions = Permissions {
         diagnosis: !args.no_diagnosis,
         config_maps: args.config_maps,
