@@ -55,16 +55,17 @@ pub fn select(steps: &[Step], clues: &Clues) -> BTreeSet<usize> {
     let config = || untried().filter(|&index| clues.depends_on_config && steps[index].can_be_config());
 
     let values = (clues.values.iter()).filter(|(from, to)| !is_repaired(steps, from, to, clues));
-    let mut chains = values
-        .map(|(from, to)| writers(steps, from, to))
-        .filter(|chain| !chain.is_empty());
-    let mut selected = BTreeSet::from_iter(chains.next().unwrap_or_default());
-    // Other fields count only if the cause is not specific, and they changed before the problem.
-    selected.extend(
-        chains
-            .flatten()
-            .filter(|&index| clues.depends_on_config && age(&steps[index]) >= -TOLERANCE),
-    );
+    let (mut selected, mut of_likeliest) = (BTreeSet::new(), BTreeSet::new());
+    for (from, to) in values {
+        let mut chain = writers(steps, from, to);
+        if selected.is_empty() || of_likeliest.contains(from) || of_likeliest.contains(to) {
+            of_likeliest.extend([from, to].into_iter().filter(|value| !value.is_empty()));
+        } else {
+            // Another field counts only for an unspecific cause, and from before the onset.
+            chain.retain(|&index| clues.depends_on_config && age(&steps[index]) >= -TOLERANCE);
+        }
+        selected.extend(chain);
+    }
     if let Some(quoted) = config().find(|&index| steps[index].is_quoted_in(&clues.evidence)) {
         // A later commit has only restarted the pods.
         selected.retain(|&other| other > quoted);
