@@ -30,7 +30,8 @@ pub struct ChangeItem {
     pub to: Option<String>,
     #[schema(format = DateTime)]
     pub time: Option<String>,
-    /// The field manager that wrote the change, for example `kubectl-set`. Clients choose this name.
+    /// The field manager that wrote the change, for example `kubectl-set`. Clients choose this
+    /// name.
     pub manager: Option<String>,
     /// Cut after 200 lines. Empty if the values are unknown, or differ only in a credential.
     pub diff: Vec<DiffLine>,

@@ -239,7 +239,8 @@ impl<H: History> Reader<'_, H> {
         Ok(moves)
     }
 
-    /// Drops the commits that only moved a good value. They cause no sync, so they count to the next.
+    /// Drops the commits that only moved a good value. They cause no sync, so they count to the
+    /// next.
     async fn without_preparations(&mut self, commits: &[OwnCommit], clues: &Clues) -> Result<Vec<OwnCommit>, Error> {
         let (mut kept, mut later) = (Vec::new(), Vec::new());
         for own in commits {

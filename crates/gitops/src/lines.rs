@@ -1,4 +1,5 @@
-//! Files as lines. Templates and configuration files are no YAML, so indentation gives the structure.
+//! Files as lines. Templates and configuration files are no YAML, so indentation gives the
+//! structure.
 
 use similar::{Algorithm, DiffOp, capture_diff_slices_deadline};
 use std::{

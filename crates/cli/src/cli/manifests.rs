@@ -39,7 +39,8 @@ pub struct RbacArgs {
     /// Allow setting back the custom resources of these API groups. Needs --remediation all.
     #[arg(long, value_name = "GROUP,…", value_delimiter = ',')]
     pub remediation_groups: Vec<String>,
-    /// Allow syncing the Argo CD Applications of these namespaces. The permission covers their specs.
+    /// Allow syncing the Argo CD Applications of these namespaces. The permission covers their
+    /// specs.
     #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',')]
     pub argo_sync_namespaces: Vec<String>,
     #[command(flatten)]

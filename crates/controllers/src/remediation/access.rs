@@ -45,7 +45,8 @@ impl Access<'_> {
         repository.following(checkout)
     }
 
-    /// Connects to the repository of a pull request. Its record is signed, so no tenant chose `url`.
+    /// Connects to the repository of a pull request. Its record is signed, so no tenant chose
+    /// `url`.
     pub(super) async fn reopen(self, url: &str, cluster: &dyn FixCluster) -> Result<Repository, Error> {
         let (credential, registration) = self.find(url, cluster).await?;
         connect(&credential, registration).await
@@ -56,8 +57,8 @@ impl Access<'_> {
         self.reopen(&self.registration()?.url.to_string(), cluster).await
     }
 
-    /// Returns whether the object has a SourceRepository that none of its owners may use. The search
-    /// in the registered files is still safe then, because it checks their namespaces.
+    /// Returns whether the object has a SourceRepository that none of its owners may use. The
+    /// search in the registered files is still safe then, because it checks their namespaces.
     pub(super) async fn ignores(self, sources: &Sources, cluster: &dyn FixCluster) -> Result<bool, Error> {
         let Ok(registration) = self.registration() else {
             return Ok(false);

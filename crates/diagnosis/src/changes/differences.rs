@@ -1,4 +1,4 @@
-//! What differs from an earlier state of each object, by the good states and by the journal.
+//! The differences of each object from its good states and from its states in the journal.
 
 use std::collections::BTreeMap;
 

@@ -72,7 +72,8 @@ impl<'r, 'a> Recall<'r, 'a> {
         let mut objects = calls::callees(index, workload);
         objects.extend(workload.services.iter().map(|service| ResourceRef::of(*service)));
         objects.extend(finding.affected.iter().take(MAX_RESTARTS).cloned());
-        // A tenant could otherwise have any workload reverted, by writing its address in a variable.
+        // A tenant could otherwise have any workload reverted, by writing its address in a
+        // variable.
         objects.retain(|object| object.namespace == workload.resource.namespace);
         let dns = rules::dns::service_of(index, workload).filter(|_| finding.cause == Cause::DNSResolutionFailed);
         objects.extend(dns.into_iter().flat_map(|service| index.with_workloads(service)));

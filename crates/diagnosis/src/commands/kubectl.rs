@@ -36,8 +36,8 @@ const MERGE_KEYS: &[(&str, &str)] = &[
 ];
 
 impl Remedy {
-    /// Returns the command that makes the change. None unless one short command can, without showing
-    /// a credential.
+    /// Returns the command that makes the change. None unless one short command can, without
+    /// showing a credential.
     pub(crate) fn command(&self, index: &Index<'_>) -> Option<String> {
         let resource = self.resource();
         let object = resource.kubectl();

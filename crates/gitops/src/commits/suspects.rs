@@ -127,7 +127,8 @@ pub(super) fn writers(steps: &[Step], from: &str, to: &str) -> Vec<usize> {
 }
 
 impl Step {
-    /// Returns whether all changed values are the good one, which a later step still found in place.
+    /// Returns whether all changed values are the good one, which a later step still found in
+    /// place.
     pub(super) fn only_moves_good_value(&self, later: &[Self], clues: &Clues) -> bool {
         clues.values.iter().any(|(from, to)| {
             let good = only_in(from, to);

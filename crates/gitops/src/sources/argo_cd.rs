@@ -107,7 +107,8 @@ fn checkout(application: &Value, index: usize, source: &Value, object: &ObjectRe
     let synced = (revision_in(&status["sync"]).filter(|_| status["sync"]["status"] == "Synced"))
         .or_else(|| revision_in(&operation["syncResult"]).filter(|_| has_object))
         .or_else(|| Some(syncs.last()?.0.commit.clone()));
-    // A sync has no entry if it is selective, has failed halfway, or waits for the health of a wave.
+    // A sync has no entry if it is selective, has failed halfway, or waits for the health of a
+    // wave.
     if !applied.is_empty()
         && let Some(latest) = sync(&operation["syncResult"], string(operation, "/startedAt"))
         && syncs.last().is_none_or(|(last, _)| last.commit != latest.0.commit)

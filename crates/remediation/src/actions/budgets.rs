@@ -9,7 +9,8 @@ use opsdeck_diagnosis::selects;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// Returns whether a budget can count on the pod. Refuses if waiting would never allow its eviction.
+/// Returns whether a budget can count on the pod. Refuses if waiting would never allow its
+/// eviction.
 pub(super) fn protects(pod: &Value, objects: &Objects) -> Result<bool, Stop> {
     if pod.condition("Ready").is_none() {
         return Ok(false);

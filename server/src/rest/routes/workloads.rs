@@ -32,7 +32,8 @@ pub(crate) async fn list_workloads(request: ApiRequest) -> Result<Response, Erro
 
 /// Get a workload
 ///
-/// Returns its graph, pods, changes and calls. Objects outside the caller's namespaces are left out.
+/// Returns its graph, pods, changes and calls. Objects outside the caller's namespaces are left
+/// out.
 #[utoipa::path(
     get,
     path = "/workloads/{name}",

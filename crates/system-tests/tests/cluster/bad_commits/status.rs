@@ -74,7 +74,8 @@ fn operation(done: &Reconciliation<'_>, revisions: &Value, sources: &Value) -> V
     let sync = json!({"prune": true, "resources": null, "autoHealAttemptsCount": null});
     let (mut sync, mut status) = (with(sync, revisions), json!({}));
     let last = &before["operationState"]["syncResult"];
-    // A repeated sync of one target selects the changed objects, and so gets no entry in the history.
+    // A repeated sync of one target selects the changed objects, and so gets no entry in the
+    // history.
     let is_repeated = with(last.clone(), &target) == *last;
     if is_repeated {
         let select = |object: &Value| {
