@@ -73,18 +73,19 @@ impl<'a> Trial<'a> {
         if self.case.twist != Some(Twist::DirectFix) {
             return Ok(());
         }
-        let approve = || {
-            let fix = self.find_fix(|fix| fix["state"] == "WaitingForApproval")?;
-            let path = format!("approvals/{}/approve", text(&fix["approval"]["name"]));
-            let vote = json!({"approver": TOMASZ, "planHash": fix["approval"]["planHash"]});
-            (self.post(&path, &vote.to_string()).status == 200).then_some(fix)
+        // A diff from before the harmless commit is withdrawn at its approval, and proposed again.
+        let approve_until_applied = || {
+            if let Some(fix) = self.find_fix(|fix| fix["state"] == "WaitingForApproval") {
+                let path = format!("approvals/{}/approve", text(&fix["approval"]["name"]));
+                let vote = json!({"approver": TOMASZ, "planHash": fix["approval"]["planHash"]});
+                self.post(&path, &vote.to_string());
+            }
+            self.find_fix(|fix| fix["appliedAt"].is_string())
         };
-        let direct = self.poll("a direct fix is approved", approve).await?;
-        let with_time = |time: &str| self.find_fix(|fix| fix["name"] == direct["name"] && fix[time].is_string());
-        self.poll("the direct fix is applied", || with_time("appliedAt"))
-            .await?;
+        let direct = self.poll("a direct fix is applied", approve_until_applied).await?;
         stand_in.sync(repository).await;
-        let ended = self.poll("the direct fix ends", || with_time("endedAt")).await?;
+        let ended = || self.find_fix(|fix| fix["name"] == direct["name"] && fix["endedAt"].is_string());
+        let ended = self.poll("the direct fix ends", ended).await?;
         let blames_owner = ended["state"] == "Failed" && text(&ended["message"]).contains("Argo CD");
         require(blames_owner, "the direct fix fails and names Argo CD")
     }
