@@ -14,11 +14,11 @@ help: ## List all targets
 
 # With --examples, Cargo enables the features of the dev-dependencies, so the tests can use the same
 # compiled dependencies.
-run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--no-simulation'
+run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--samples all'
 	@scripts/bundle.sh dev
 	@echo "== Building the server"
 	@cargo build --locked --workspace --bin opsdeck --examples
-	@"$(TARGET_DIR)/debug/opsdeck" preview $(ARGS)
+	@"$(TARGET_DIR)/debug/opsdeck" preview --samples own $(ARGS)
 
 build: ## Build the release binary target/release/opsdeck
 	@scripts/tools.sh build

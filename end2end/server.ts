@@ -45,6 +45,16 @@ export async function spawnServer(args: string[], env?: Record<string, string>) 
   }
 }
 
+/** Starts the preview of `make run`. */
+export async function startPreview() {
+  const { child, url } = await spawnServer(["preview", "--samples", "own"]);
+  const stop = async () => {
+    stoppedServers.add(url);
+    await killServer(child);
+  };
+  return { url, [Symbol.asyncDispose]: stop };
+}
+
 /** Ends a server at once. After SIGTERM, it would drain its connections for seconds. */
 export async function killServer(child: ChildProcess) {
   if (child.kill("SIGKILL")) await once(child, "exit");

@@ -1,4 +1,4 @@
-# Operator instances, from healthy to misconfigured.
+# Operator instances, from healthy to misconfigured. `--samples own` shows only the first.
 ---
 apiVersion: platform.chatcli.io/v1alpha1
 kind: Instance

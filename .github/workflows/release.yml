@@ -29,7 +29,7 @@ jobs:
           gh release create "$VERSION" --draft --verify-tag --generate-notes --notes-file - <<END
           ~~~
           curl --fail --location https://github.com/$GITHUB_REPOSITORY/releases/download/$VERSION/opsdeck-linux-amd64.tar.gz | tar xz opsdeck
-          docker run --rm --publish 127.0.0.1:8085:8085 $image:${VERSION#v} preview --listen 0.0.0.0:8085
+          docker run --rm --publish 127.0.0.1:8085:8085 $image:${VERSION#v} preview --samples own --listen 0.0.0.0:8085
           helm install opsdeck oci://$(dirname "$image")/charts/opsdeck --version ${VERSION#v} --namespace opsdeck --create-namespace
           ~~~
           END

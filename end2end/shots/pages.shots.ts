@@ -1,5 +1,6 @@
 // Takes screenshots of every page. They are written to shots/ for manual review.
-import { open, pages, PHONE, SIGNED_OUT, test } from "../fixtures.ts";
+import { expect, hydrated, KEY, open, pages, PHONE, signIn, SIGNED_OUT, test } from "../fixtures.ts";
+import { startPreview } from "../server.ts";
 
 const DESKTOP = { width: 1440, height: 900 };
 const TABLET = { width: 820, height: 1180 };
@@ -7,6 +8,20 @@ const FOLDER = "../shots";
 const README_SCREENSHOT = "../docs/screenshot.png";
 
 test.describe.configure({ timeout: 240_000 });
+
+test.describe(() => {
+  test.use({ viewport: DESKTOP, storageState: SIGNED_OUT });
+
+  test("picture of the README", async ({ page }) => {
+    await using preview = await startPreview();
+    await page.goto(preview.url);
+    await signIn(page, KEY.operator);
+    await page.getByRole("link", { name: "booking-api: out of memory" }).first().click();
+    await hydrated(page);
+    await expect(page.getByRole("button", { name: "Approve", exact: true })).toBeVisible();
+    await page.screenshot({ path: README_SCREENSHOT });
+  });
+});
 
 for (const [size, viewport] of Object.entries({ desktop: DESKTOP, tablet: TABLET, phone: PHONE })) {
   for (const theme of ["light", "dark"]) {
@@ -17,7 +32,6 @@ for (const [size, viewport] of Object.entries({ desktop: DESKTOP, tablet: TABLET
         for (const { name, address } of await pages(api)) {
           await open(page, address);
           await page.screenshot({ path: `${FOLDER}/${name}-${size}-${theme}.png`, fullPage: true });
-          if (name === "overview" && size === "desktop" && theme === "light") await page.screenshot({ path: README_SCREENSHOT });
         }
       });
 

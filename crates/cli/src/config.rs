@@ -5,7 +5,8 @@ use crate::{
     cli::metrics::MetricsAccess,
     cli::remediation::RemediationArgs,
     cli::serve::{
-        AccessArgs, ClusterArgs, ControllerChoice, DetectMode, PreviewArgs, ServeArgs, SourceChoice, StoreArgs, UrlArgs,
+        AccessArgs, ClusterArgs, ControllerChoice, DetectMode, PreviewArgs, Samples, ServeArgs, SourceChoice,
+        StoreArgs, UrlArgs,
     },
 };
 use axum::BoxError;
@@ -30,7 +31,6 @@ use opsdeck_server::{
         listen::tls::{Certificate, CertificateFiles},
         rate_limits::RateLimits,
     },
-    state::SignInLink,
 };
 use std::{
     collections::BTreeSet,
@@ -135,7 +135,7 @@ pub enum SourceConfig {
     /// The embedded store in this file.
     Stored { file: PathBuf },
     /// Sample data, with a number of additional generated incidents.
-    Sample { generated: u32 },
+    Sample { samples: Samples, generated: u32 },
 }
 
 /// The Secret with the API keys of a cluster.
@@ -166,11 +166,9 @@ impl From<ClusterConfigError> for ConfigError {
 impl Config {
     /// Returns the configuration of `opsdeck diagnose --web`: a server for this machine, with a
     /// link that signs in.
-    pub fn for_diagnosis(input: DiagnosisInput) -> Result<Self, BoxError> {
-        let key = SignInLink::random_token()?;
+    pub fn for_diagnosis(input: DiagnosisInput, key: &str) -> Result<Self, BoxError> {
         let keys = KeySet::parse(&format!("- {{key: {key}, role: admin, name: local}}"), None)?;
         Ok(Self {
-            sign_in_token: Some(key),
             controllers: [Name::Incidents, Name::PostMortems, Name::Approvals, Name::Explanations].into(),
             ..Self::local(AccessControl::new(keys), SourceConfig::Diagnosed(input))
         })
@@ -306,7 +304,8 @@ impl TryFrom<PreviewArgs> for Config {
             controllers.extend([Name::Simulator, Name::Remediation]);
         }
         let certificate = load_certificate(&args.access)?;
-        let (access, generated) = (access_control(keys, &args.url, args.access)?, args.objects);
+        let access = access_control(keys, &args.url, args.access)?;
+        let (samples, generated) = (args.samples, args.objects);
         Ok(Self {
             listen: args.listen,
             metrics_listen: args.metrics_listen,
@@ -315,7 +314,7 @@ impl TryFrom<PreviewArgs> for Config {
             mcp: true,
             explanations: (args.test_model_url.as_deref()).map_or(Ok(None), ExplanationConfig::for_tests)?,
             controllers,
-            ..Self::local(access, SourceConfig::Sample { generated })
+            ..Self::local(access, SourceConfig::Sample { samples, generated })
         })
     }
 }

@@ -85,7 +85,7 @@ impl Simulator {
 impl Controller for Simulator {
     fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
         Box::pin(async move {
-            let templates = Template::all();
+            let templates = loaded_templates(&context.catalog.snapshot());
             let mut interval = tokio::time::interval(INTERVAL);
             loop {
                 interval.tick().await;
@@ -100,8 +100,8 @@ impl Controller for Simulator {
                         Err(error) => return Err(error.into()),
                     }
                 }
-                if self.ticks.is_multiple_of(INCIDENT_INTERVALS) && pending_approvals(&snapshot) < MAX_PENDING_APPROVALS
-                {
+                let is_due = !templates.is_empty() && self.ticks.is_multiple_of(INCIDENT_INTERVALS);
+                if is_due && pending_approvals(&snapshot) < MAX_PENDING_APPROVALS {
                     let number = self.ticks / INCIDENT_INTERVALS;
                     let template = &templates[number as usize % templates.len()];
                     self.store.load(new_incident(template, number, now)).await?;
@@ -127,6 +127,15 @@ async fn update_graphs(observation: Observation<'_>, context: &Context) -> Resul
         }
     }
     Ok(())
+}
+
+/// Returns the templates whose original is stored, so that a preview without the operator's samples
+/// gets no copies of them.
+fn loaded_templates(snapshot: &Snapshot) -> Vec<Template> {
+    let issues = snapshot.table::<Issue>();
+    let mut templates = Template::all();
+    templates.retain(|template| issues.iter().any(|row| row.object.name() == template.incident()));
+    templates
 }
 
 fn pending_approvals(snapshot: &Snapshot) -> usize {
@@ -241,14 +250,30 @@ fn patch_status<K: Typed>(object: &K, status: Value) -> Change {
 
 #[cfg(test)]
 mod tests {
-    use super::{PLAN_DURATION, new_incident, next_changes};
+    use super::{PLAN_DURATION, loaded_templates, new_incident, next_changes};
     use opsdeck_resources::{Issue, IssueState, RemediationPlan};
     use opsdeck_store::{
         catalog::Catalog,
-        source::{Source as _, embedded::Embedded, sample::Template},
+        source::{
+            Source as _,
+            embedded::Embedded,
+            sample::{self, Template},
+        },
     };
     use opsdeck_testkit::fixtures::noon;
     use std::sync::Arc;
+
+    #[tokio::test]
+    async fn only_loaded_samples_are_copied() {
+        let catalog = Arc::new(Catalog::new(0));
+        let store = Embedded::temporary(catalog.clone()).expect("a store");
+        let history: Vec<_> = sample::history(3, noon()).collect();
+        store.load(history).await.expect("valid objects");
+        assert!(loaded_templates(&catalog.snapshot()).is_empty());
+
+        store.load(sample::objects(noon())).await.expect("valid objects");
+        assert_eq!(loaded_templates(&catalog.snapshot()).len(), 3);
+    }
 
     #[tokio::test]
     async fn new_incident_is_resolved_after_its_plan() {

@@ -119,7 +119,9 @@ mod tests {
     }
 
     fn without_cluster(flags: &str) -> Result<Settings, ConfigError> {
-        parse(flags).unwrap().settings(&SourceConfig::Sample { generated: 0 })
+        parse(flags)
+            .unwrap()
+            .settings(&SourceConfig::Stored { file: "store".into() })
     }
 
     #[test]

@@ -204,6 +204,10 @@ pub struct PreviewArgs {
     /// Address to listen on.
     #[arg(long, env = "OPSDECK_LISTEN", default_value = "127.0.0.1:8085")]
     pub listen: SocketAddr,
+    /// Sample data to show.
+    // Scripts rely on the default. `make run` passes `own`, which its ARGS can override.
+    #[arg(long, value_enum, default_value = "all", overrides_with = "samples")]
+    pub samples: Samples,
     /// Do not simulate new incidents and the execution of remediation plans.
     #[arg(long, alias = "calm")]
     pub no_simulation: bool,
@@ -221,6 +225,14 @@ pub struct PreviewArgs {
     pub url: UrlArgs,
     #[command(flatten)]
     pub access: AccessArgs,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum Samples {
+    /// The incidents that Opsdeck's rules find in a simulated cluster, and one Instance.
+    Own,
+    /// Also objects of every kind, as the ChatCLI operator writes them.
+    All,
 }
 
 /// The address at which browsers reach the server.

@@ -1,6 +1,9 @@
 //! Opens the source of the objects.
 
-use crate::config::{Config, ConfigError, DiagnosisInput, KeySecretConfig, STORE_FILE, SourceConfig};
+use crate::{
+    cli::serve::Samples,
+    config::{Config, ConfigError, DiagnosisInput, KeySecretConfig, STORE_FILE, SourceConfig},
+};
 use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
@@ -120,13 +123,17 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
             import_recording(recording, catalog, &store).await?;
             Ok(Opened::embedded(store, "embedded", None))
         }
-        SourceConfig::Sample { generated } => {
+        SourceConfig::Sample { samples, generated } => {
             let store = temporary()?;
             let now = Timestamp::now();
             let mut recording = sample::recording(now);
             recording.cluster.signals = sample_signals(recording.time);
             let diagnosis = write_recorded_incidents(&recording, catalog, &store).await?;
-            let mut objects = sample::history(*generated, now).chain(sample::objects(now));
+            let selected = match samples {
+                Samples::Own => vec![sample::instance(now)],
+                Samples::All => sample::objects(now),
+            };
+            let mut objects = sample::history(*generated, now).chain(selected);
             loop {
                 let chunk: Vec<_> = objects.by_ref().take(SAMPLE_CHUNK).collect();
                 if chunk.is_empty() {
@@ -142,12 +149,10 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
     }
 }
 
-/// Returns None unless agents are served, and there is a live cluster.
+/// Returns None without a live cluster.
 pub(super) async fn log_reader(config: &Config) -> Result<Option<LogReader>, ConfigError> {
     match &config.source {
-        SourceConfig::Cluster { access, .. } | SourceConfig::Diagnosed(DiagnosisInput::Cluster(access, _))
-            if config.mcp =>
-        {
+        SourceConfig::Cluster { access, .. } | SourceConfig::Diagnosed(DiagnosisInput::Cluster(access, _)) => {
             Ok(Some(LogReader::connect(access).await?))
         }
         _ => Ok(None),

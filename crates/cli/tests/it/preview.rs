@@ -41,6 +41,26 @@ async fn rules_diagnose_the_sample_recording() {
 }
 
 #[tokio::test]
+async fn last_samples_flag_selects_the_objects() {
+    let all = (5, true);
+    for (flags, (instances, has_operator_samples)) in [
+        ("", all),
+        ("--samples own", (1, false)),
+        ("--samples own --samples all", all),
+    ] {
+        let server = ServerProcess::start(preview().args(flags.split_whitespace())).await;
+        let count = |list: &str| {
+            let body = get(server.address, &format!("/api/v1/{list}")).body;
+            body["items"].as_array().expect("a list").len()
+        };
+        assert_eq!(count("incidents?namespace=travel"), 4, "{flags}");
+        assert_eq!(count("incidents") > 4, has_operator_samples, "{flags}");
+        assert_eq!(count("clusters") > 0, has_operator_samples, "{flags}");
+        assert_eq!(count("instances"), instances, "{flags}");
+    }
+}
+
+#[tokio::test]
 async fn only_recorded_namespace_accepts_proposals() {
     let mut command = Command::new(preview().get_program());
     let server = ServerProcess::start(command.arg("preview")).await;

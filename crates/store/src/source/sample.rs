@@ -37,6 +37,12 @@ pub fn objects(now: Timestamp) -> Vec<Value> {
     manifests_in(&MANIFESTS, now)
 }
 
+/// Returns the first sample Instance, which is healthy.
+pub fn instance(now: Timestamp) -> Value {
+    let manifest = MANIFESTS.get_file("instances.yaml").and_then(File::contents_utf8);
+    parse(&resolve_times(manifest.expect("the manifest exists"), now)).swap_remove(0)
+}
+
 fn manifests_in(folder: &Dir<'_>, now: Timestamp) -> Vec<Value> {
     let files = folder
         .files()
@@ -132,6 +138,11 @@ impl Template {
             }
         };
         TEMPLATES.into_iter().map(template).collect()
+    }
+
+    /// Returns the name of the original incident.
+    pub fn incident(&self) -> &str {
+        &self.incident
     }
 
     /// Copies the incident to another workload. `number` makes the names unique.
