@@ -125,12 +125,27 @@ gitops:
   # Ports of the Git servers, or of their proxy. With `secrets`, the NetworkPolicy opens them.
   ports: [443]
 
+fleet:
+  # Secrets with the `kubeconfig` of other clusters, in the namespace of the release. Opsdeck may read only these. Needs clusterName.
+  secrets: []
+  # Ports of their API servers, or of the proxy. With `secrets`, the NetworkPolicy opens them.
+  ports: [443, 6443]
+
 notifications:
   slack:
     # Secret with the URL of a Slack webhook, which gets all incidents but those of low severity. Pods read it when they start.
     secretName: ""
     # Entry of that Secret with the URL.
     key: webhook_url
+    # The URL itself, instead of `secretName`. The chart puts it into a Secret, and Helm stores it with the release.
+    webhookUrl: ""
+  slackApp:
+    # Secret with the `bot_token` and the `app_token` of a Slack app, whose messages have buttons. It replaces the webhook.
+    secretName: ""
+    # Channel that gets all incidents but those of low severity, such as "#incidents".
+    channel: ""
+    # People whose clicks count, such as [{id: U024BE7LH, workspace: T012AB3C4, name: mira, role: operator, namespaces: [shop]}].
+    users: []
   # Secrets that NotificationPolicies name: NAME in the namespace of the release, or NAMESPACE/NAME. Opsdeck may read only these.
   secrets: []
   # Private networks that channels may reach, such as [10.96.0.0/12] for receivers in the cluster.

@@ -15,4 +15,6 @@ pub mod session;
 pub mod sign_out;
 pub mod signature;
 pub mod single_sign_on;
+pub mod slack_users;
+pub mod terminal;
 mod token_cache;

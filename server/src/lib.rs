@@ -8,6 +8,7 @@ mod file_watch;
 pub mod http;
 pub mod mcp;
 pub mod pages;
+pub mod replies;
 pub mod rest;
 pub mod state;
 pub mod telemetry;

@@ -1,7 +1,10 @@
 //! The parts of a message that every channel shows, without control characters and of bounded size.
 
 use crate::text::{cut, json_width, one_line, printable};
-use opsdeck_domain::notifications::message::{IncidentFacts, Message, Subject, SummaryLine};
+use opsdeck_domain::notifications::{
+    message::{IncidentFacts, Message, Subject, SummaryLine},
+    replies::Buttons,
+};
 use opsdeck_resources::Severity;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 
@@ -31,6 +34,7 @@ pub(crate) struct Content {
     pub(crate) omitted: Option<String>,
     /// Labels and URLs.
     pub(crate) links: Vec<Field>,
+    pub(crate) buttons: Buttons,
 }
 
 impl Content {
@@ -52,6 +56,7 @@ impl Content {
         };
         match &message.subject {
             Subject::Incident(_, incident) => {
+                content.buttons = incident.buttons.clone();
                 content.facts.extend(facts(incident));
                 content.details.extend(details(incident, message));
                 let approval = (incident.approval_link.as_deref()).filter(|url| Some(*url) != message.link.as_deref());

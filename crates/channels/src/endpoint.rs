@@ -110,6 +110,11 @@ impl Endpoint {
         Ok(())
     }
 
+    /// Returns whether both have the same URL and credentials.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        self.url == other.url && self.headers == other.headers
+    }
+
     /// Builds a request with a JSON body. `path` is percent-encoded, and is added to the URL.
     pub(crate) fn request(&self, method: Method, path: &str, body: &Value) -> Request<Bytes> {
         let mut request = Request::new(body.to_string().into());

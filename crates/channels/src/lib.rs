@@ -17,6 +17,12 @@ mod teams;
 mod text;
 mod webhook;
 
+pub use pagerduty::webhook::Acknowledgement;
+pub use slack::{
+    app::SlackApp,
+    buttons::{Button, Click},
+};
+
 use crate::{
     email::Email,
     opsgenie::Opsgenie,

@@ -67,36 +67,27 @@ pub(crate) fn prefix(settings: Settings<'_>) -> Result<String, InvalidSettings> 
 }
 
 pub(crate) async fn send(pager: &impl Pager, client: &Client, message: &Message, now: Timestamp) -> Outcome {
-    let page = |action, namespace: &str, name: &str| Page {
+    let test_page = |action| Page {
         action,
-        key: key(pager.prefix(), namespace, name),
+        key: key(pager.prefix(), "test", &message.id),
         message,
     };
     match &message.subject {
         Subject::Incident(event, incident) => match action(*event, &incident.state) {
             Ok(action) => {
-                let page = match &incident.page_key {
-                    PageKey::Plain => page(action, &incident.namespace, &incident.name),
-                    PageKey::Moved(namespace) => page(action, namespace, &incident.name),
-                    // No namespace or name has an underscore.
-                    PageKey::Separated => page(action, &format!("{}_", incident.namespace), &incident.name),
-                };
-                pager.page(client, &page, now).await
+                let key = incident_key(pager.prefix(), &incident.namespace, &incident.name, &incident.page_key);
+                pager.page(client, &Page { action, key, message }, now).await
             }
             Err(reason) => skipped(reason),
         },
         Subject::Summary(_) => skipped("A pager gets no summaries"),
         Subject::Test => {
-            let opened = pager
-                .page(client, &page(Action::Trigger, "test", &message.id), now)
-                .await;
+            let opened = pager.page(client, &test_page(Action::Trigger), now).await;
             if !opened.is_accepted() {
                 return opened;
             }
             tokio::time::sleep(TEST_ALERT_DURATION).await;
-            let closed = pager
-                .page(client, &page(Action::Resolve, "test", &message.id), now)
-                .await;
+            let closed = pager.page(client, &test_page(Action::Resolve), now).await;
             if closed.is_accepted() {
                 closed
             } else {
@@ -123,6 +114,15 @@ fn action(event: EventKind, state: &IssueState) -> Result<Action, &'static str> 
         | EventKind::FixSucceeded
         | EventKind::FixUndone
         | EventKind::SlaWarning => Err("This event pages nobody"),
+    }
+}
+
+pub(crate) fn incident_key(prefix: &str, namespace: &str, name: &str, page_key: &PageKey) -> String {
+    match page_key {
+        PageKey::Plain => key(prefix, namespace, name),
+        PageKey::Moved(former) => key(prefix, former, name),
+        // No namespace or name has an underscore.
+        PageKey::Separated => key(prefix, &format!("{namespace}_"), name),
     }
 }
 

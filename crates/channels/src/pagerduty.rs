@@ -1,5 +1,7 @@
 //! The Events API v2 of PagerDuty: <https://developer.pagerduty.com/docs/events-api-v2-overview>.
 
+pub(crate) mod webhook;
+
 use crate::{
     InvalidSettings, Outcome, Verdict,
     content::{self, Content},
@@ -17,7 +19,7 @@ use opsdeck_resources::Severity;
 use serde_json::{Map, Value, json};
 use std::time::Duration;
 
-pub(crate) const KEYS: &[&str] = &["routing_key", "base_url", "api_url", "dedup_prefix"];
+pub(crate) const KEYS: &[&str] = &["routing_key", "base_url", "api_url", "dedup_prefix", "webhook_secret"];
 
 const API_URL: &str = "https://events.pagerduty.com";
 const PATH: &str = "/v2/enqueue";
@@ -29,6 +31,8 @@ pub(crate) struct PagerDuty {
     pub(crate) endpoint: Endpoint,
     routing_key: String,
     prefix: String,
+    /// Separated by white space. There are several during a rotation.
+    webhook_secrets: String,
 }
 
 impl PagerDuty {
@@ -40,6 +44,7 @@ impl PagerDuty {
             endpoint,
             routing_key,
             prefix: pager::prefix(settings)?,
+            webhook_secrets: settings.optional("webhook_secret").unwrap_or_default().to_owned(),
         })
     }
 

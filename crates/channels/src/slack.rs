@@ -1,6 +1,9 @@
 //! Slack, through an incoming webhook or as a bot: <https://docs.slack.dev/messaging>.
 
+pub(crate) mod app;
 mod blocks;
+pub(crate) mod buttons;
+mod socket;
 
 use crate::{
     InvalidSettings, Outcome, Verdict,

@@ -11,7 +11,7 @@ use crate::{
 };
 use axum::BoxError;
 use ipnet::IpNet;
-use opsdeck_channels::Channel;
+use opsdeck_channels::{Channel, SlackApp};
 use opsdeck_cluster::{ClusterAccess, ClusterConfigError, recording::Recording, runs_in_pod, signals::Pace};
 use opsdeck_controllers::{
     Name,
@@ -31,6 +31,8 @@ use opsdeck_server::{
         listen::tls::{Certificate, CertificateFiles},
         rate_limits::RateLimits,
     },
+    state::Installation,
+    state::SignInLink,
 };
 use std::{
     collections::BTreeSet,
@@ -77,6 +79,7 @@ pub struct Config {
     pub sign_in_token: Option<String>,
     /// Serve agents at `/mcp`.
     pub mcp: bool,
+    pub installation: Installation,
     pub source: SourceConfig,
     pub controllers: BTreeSet<Name>,
     pub fixes: FixConfig,
@@ -105,6 +108,7 @@ pub struct NotificationConfig {
     pub channel_secrets: Vec<String>,
     /// The channel of `--slack-webhook-url`.
     pub slack: Option<Channel>,
+    pub slack_app: Option<SlackApp>,
     pub cluster_name: Option<String>,
     pub allowed_networks: Vec<IpNet>,
     /// Name of the Secret with the state of the channels.
@@ -166,9 +170,14 @@ impl From<ClusterConfigError> for ConfigError {
 impl Config {
     /// Returns the configuration of `opsdeck diagnose --web`: a server for this machine, with a
     /// link that signs in.
-    pub fn for_diagnosis(input: DiagnosisInput, key: &str) -> Result<Self, BoxError> {
+    pub fn for_diagnosis(input: DiagnosisInput) -> Result<Self, BoxError> {
+        Self::for_diagnosis_with_key(input, &SignInLink::random_token()?)
+    }
+
+    pub(crate) fn for_diagnosis_with_key(input: DiagnosisInput, key: &str) -> Result<Self, BoxError> {
         let keys = KeySet::parse(&format!("- {{key: {key}, role: admin, name: local}}"), None)?;
         Ok(Self {
+            sign_in_token: Some(key.to_owned()),
             controllers: [Name::Incidents, Name::PostMortems, Name::Approvals, Name::Explanations].into(),
             ..Self::local(AccessControl::new(keys), SourceConfig::Diagnosed(input))
         })
@@ -189,6 +198,7 @@ impl Config {
             sign_in_token: None,
             instances: instances::Settings::default(),
             mcp: false,
+            installation: Installation::default(),
             aiops_instance: None,
             source,
             fixes: FixConfig::default(),
@@ -207,6 +217,7 @@ impl TryFrom<ServeArgs> for Config {
     type Error = ConfigError;
 
     fn try_from(args: ServeArgs) -> Result<Self, ConfigError> {
+        let installation = args.installation();
         let mut controllers = selected_controllers(&args.controllers)?;
         if args.detect == DetectMode::Off {
             controllers.remove(&Name::Incidents);
@@ -276,6 +287,7 @@ impl TryFrom<ServeArgs> for Config {
             key_file,
             sign_in_token: None,
             mcp: args.mcp,
+            installation,
             source,
             fixes: fix_config(args.remediation)?,
             notifications: args.notifications.try_into()?,

@@ -17,8 +17,8 @@ use opsdeck_server::{
         listen::{ConnectionLimits, Listener, tls::Certificate},
         router::router,
     },
-    rest,
-    state::{App, AppState, Shutdown, SignInLink},
+    replies, rest,
+    state::{App, AppState, Installation, Shutdown, SignInLink},
     telemetry::metrics::{ConnectionMetrics, Metrics},
 };
 use opsdeck_store::{catalog::Catalog, source::kubernetes::WRITE_TIMEOUT};
@@ -50,10 +50,7 @@ pub fn run(config: Config) -> Result<(), BoxError> {
 
 /// Calls `on_start` with the state and the address of the server before it serves requests.
 pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, SocketAddr)) -> Result<(), BoxError> {
-    if let Err(error) = rlimit::increase_nofile_limit(MAX_OPEN_FILES) {
-        tracing::warn!(%error, "failed to raise the limit of open files");
-    }
-
+    raise_open_files_limit();
     let started = Timestamp::now();
     let metrics = Metrics::default();
     metrics.keys.set_loaded(config.access.keys.load().len());
@@ -69,7 +66,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     };
     let fixes = fixes::open(&config, &opened, catalog.snapshot().own_namespace()).await?;
     let logs = source::log_reader(&config).await?;
-    let notifications = Arc::new(notifications::open(&config, &opened, started).await?);
+    let notifications = Arc::new(notifications::open(&config, &opened, &fixes, started).await?);
     let explainer = explanations::open(&config, &opened).await?;
     let controllers::Started {
         controllers,
@@ -77,6 +74,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         latest,
         alerts,
         journal,
+        fleet,
     } = controllers::start(
         &config,
         &catalog,
@@ -108,8 +106,14 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         alerts: (!matches!(config.source, SourceConfig::Diagnosed(_))).then(|| Arc::new(alerts)),
         sign_in_link: Mutex::new(config.sign_in_token.map(SignInLink::with_key)),
         mcp: config.mcp,
+        installation: Installation {
+            namespace: catalog.snapshot().own_namespace().to_owned(),
+            ..config.installation.clone()
+        },
+        cluster_name: config.notifications.cluster_name.clone(),
         logs,
         journal,
+        fleet,
         sign_in_hint: matches!(config.source, SourceConfig::Sample { .. }).then_some(PREVIEW_HINT),
         ..App::new(
             catalog.clone(),
@@ -158,8 +162,10 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     let address = listener.socket.local_addr()?;
     log_start(&app, address);
     on_start(&app, address);
+    let clicks = tokio::spawn(replies::slack::run(app.clone()));
     let requests = async {
         listener.serve(router(app.clone()), shutdown).await;
+        finish_writes(async { drop(clicks.await) }).await;
         finish_writes(app.writer.finish()).await;
     };
     let controllers = async {
@@ -172,6 +178,12 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     };
     tokio::join!(requests, controllers);
     Ok(())
+}
+
+pub(crate) fn raise_open_files_limit() {
+    if let Err(error) = rlimit::increase_nofile_limit(MAX_OPEN_FILES) {
+        tracing::warn!(%error, "failed to raise the limit of open files");
+    }
 }
 
 async fn finish_writes(writes: impl Future<Output = ()>) {

@@ -154,6 +154,10 @@ impl Author {
 impl AuditEntry {
     /// Returns the write that creates the event. `suffix` separates events of the same nanosecond.
     pub fn change(&self, suffix: &str) -> Change {
+        let mut details = self.details.clone();
+        if let Author::User(principal) = &self.by {
+            details.extend(principal.audit_detail());
+        }
         self.by.create_event(
             format!("audit-{}-{suffix}", self.at.as_nanosecond()),
             AuditEventSpec {
@@ -165,7 +169,7 @@ impl AuditEntry {
                     namespace: self.on.namespace.clone(),
                     uid: self.uid.clone(),
                 },
-                details: shorten(masking::details(&self.details, &self.by.actor())),
+                details: shorten(masking::details(&details, &self.by.actor())),
                 severity: self.action.severity().into(),
                 correlation_id: self.incident.clone().unwrap_or_default(),
                 timestamp: Some(moment::format(self.at).as_str().into()),

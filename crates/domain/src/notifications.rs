@@ -9,6 +9,7 @@ pub mod outbox;
 pub mod page_key;
 pub mod record;
 pub mod render;
+pub mod replies;
 pub(crate) mod routing;
 pub mod status;
 mod template;

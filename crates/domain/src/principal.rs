@@ -11,6 +11,9 @@ pub struct Principal {
     pub name: String,
     /// None for an API key.
     pub person: Option<Person>,
+    /// The service and the account from which a request came, such as Slack. Only audit events
+    /// store it.
+    pub via: Option<String>,
 }
 
 /// The JSON of a principal. An API key is only its name, as in the records of earlier releases.
@@ -26,6 +29,7 @@ impl Principal {
         Self {
             name: name.into(),
             person: None,
+            via: None,
         }
     }
 
@@ -33,7 +37,12 @@ impl Principal {
         Self {
             name: name.into(),
             person: Some(person),
+            via: None,
         }
+    }
+
+    pub(crate) fn audit_detail(&self) -> Option<(String, String)> {
+        Some(("via".to_owned(), self.via.clone()?))
     }
 }
 
@@ -47,7 +56,7 @@ impl From<Stored> for Principal {
 }
 
 impl From<Principal> for Stored {
-    fn from(Principal { name, person }: Principal) -> Self {
+    fn from(Principal { name, person, .. }: Principal) -> Self {
         match person {
             Some(person) => Self::Person { name, person },
             None => Self::Key(name),

@@ -10,8 +10,11 @@ use crate::{
 use bytes::Bytes;
 use http::{HeaderValue, Request, Response, Uri, header};
 use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::{client::legacy, rt::TokioExecutor};
+use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder, MaybeHttpsStream};
+use hyper_util::{
+    client::legacy,
+    rt::{TokioExecutor, TokioIo},
+};
 use ipnet::IpNet;
 use rustls::{
     ClientConfig, RootCertStore,
@@ -21,16 +24,19 @@ use rustls::{
 use std::{fmt, io, net::IpAddr, sync::Arc, time::Duration};
 use tokio::{net::TcpStream, time::timeout};
 use tokio_rustls::{TlsConnector, client::TlsStream};
-use tower::{BoxError, service_fn};
+use tower::{BoxError, Service as _, service_fn};
 
 const NETWORK_POLICY: &str =
     "the NetworkPolicy (chart values notifications.ports, gitops.ports, prometheus.ports, oidc.ports, model.ports)";
 const USER_AGENT: &str = concat!("opsdeck/", env!("CARGO_PKG_VERSION"));
 
+pub type Connection = TokioIo<MaybeHttpsStream<proxy::Stream>>;
+
 /// Clones share their connections.
 #[derive(Clone)]
 pub struct Client {
     pool: legacy::Client<HttpsConnector<Connector>, Full<Bytes>>,
+    connector: HttpsConnector<Connector>,
     dialer: Arc<Dialer>,
 }
 
@@ -117,8 +123,23 @@ impl Client {
             .https_or_http()
             .enable_http1()
             .wrap_connector(Connector::new(guarded));
-        let pool = legacy::Client::builder(TokioExecutor::new()).build(connector);
-        Self { pool, dialer }
+        let pool = legacy::Client::builder(TokioExecutor::new()).build(connector.clone());
+        Self {
+            pool,
+            connector,
+            dialer,
+        }
+    }
+
+    /// Opens a connection for a WebSocket, with the guard, the proxy and the TLS of a request.
+    pub async fn connect_for_upgrade(&self, url: Uri) -> Result<Connection, Error> {
+        let host = url.host().unwrap_or_default().to_owned();
+        // The connector is always ready. With `oneshot`, the compiler cannot prove `Send`.
+        let connecting = self.connector.clone().call(url);
+        let stream = connecting.await;
+        stream
+            .map(TokioIo::new)
+            .map_err(|error| Error::from_cause(&host, &*error))
     }
 
     /// Opens a guarded connection for another protocol than HTTP, and therefore without a proxy.

@@ -10,7 +10,7 @@ pub mod guard;
 pub mod proxy;
 pub mod trust;
 
-pub use client::{Client, Error, Limits};
+pub use client::{Client, Connection, Error, Limits};
 
 /// Returns the innermost cause of an error, which says more than "client error".
 pub fn root_cause(mut error: &dyn std::error::Error) -> String {

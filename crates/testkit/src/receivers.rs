@@ -3,6 +3,7 @@
 
 mod pagers;
 mod slack;
+mod slack_socket;
 mod teams;
 
 use crate::wait::wait_until;
@@ -82,6 +83,7 @@ struct Server {
     requests: Vec<Received>,
     alerts: Vec<Alert>,
     messages: Vec<SlackMessage>,
+    sockets: slack_socket::Sockets,
 }
 
 #[derive(Debug)]
@@ -125,6 +127,7 @@ impl Receiver {
             requests: Vec::new(),
             alerts: Vec::new(),
             messages: Vec::new(),
+            sockets: slack_socket::Sockets::default(),
         }));
         let router = Router::new().fallback(respond).with_state(server.clone());
         let (_stop, stopped) = oneshot::channel();
@@ -289,6 +292,7 @@ impl Server {
         require(has_any_method || request.method == Method::POST, 405, "")?;
         match self.vendor {
             Vendor::SlackWebhook => slack::webhook(self, request),
+            Vendor::SlackApi if request.path == "/api/apps.connections.open" => slack_socket::open(self, request),
             Vendor::SlackApi => slack::api(self, request),
             Vendor::Teams => teams::workflow(self, request),
             Vendor::PagerDuty => pagers::pagerduty(self, request),

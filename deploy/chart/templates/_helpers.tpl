@@ -78,6 +78,12 @@ prometheus:
   secret: {secretName: {{ quote .secretName }}, defaultMode: 288, items: [{key: {{ .key | default "token" | quote }}, path: token}]}
 {{- end }}
 {{- end }}
+{{- with ((.Values.notifications).slackApp).secretName }}
+slack-app:
+  projected:
+    defaultMode: 288
+    sources: [{secret: {name: {{ quote . }}}}, {configMap: {name: {{ include "opsdeck.name" $ }}-slack-app}}]
+{{- end }}
 {{- if (.Values.prometheus).queries }}
 queries:
   configMap: {name: {{ include "opsdeck.name" . }}-queries}
@@ -208,6 +214,9 @@ tlsConfig:
 {{- if and $.Values.watchNamespaces (ne $namespace $.Release.Namespace) (not (has $namespace $.Values.watchNamespaces)) }}
 {{- fail (printf "notifications.secrets needs the NotificationPolicies in %s: add that namespace to watchNamespaces." $namespace) }}
 {{- end }}
+{{- end }}
+{{- if and ((.Values.notifications).slack).webhookUrl (or .Values.notifications.slack.secretName .Values.env.OPSDECK_SLACK_WEBHOOK_URL) }}
+{{- fail "The Slack URL is set twice: remove notifications.slack.webhookUrl, or the Secret or variable that also has it." }}
 {{- end }}
 {{- if and ((.Values.notifications).slack).secretName .Values.env.OPSDECK_SLACK_WEBHOOK_URL }}
 {{- fail "The Slack URL is set twice: remove env.OPSDECK_SLACK_WEBHOOK_URL, and keep notifications.slack.secretName." }}

@@ -27,6 +27,9 @@ spec:
       {{- with (.Values.prometheus).queries }}
       {{- $_ := set $checksums "checksum/queries" (toJson . | sha256sum) }}
       {{- end }}
+      {{- with ((.Values.notifications).slack).webhookUrl }}
+      {{- $_ := set $checksums "checksum/slack-webhook" (sha256sum .) }}
+      {{- end }}
       {{- with merge $checksums .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -80,6 +83,9 @@ spec:
               "OPSDECK_SOURCE" "kubernetes"
               "OPSDECK_METRICS_LISTEN" "0.0.0.0:8080"
               "OPSDECK_LOG" "json"
+              "OPSDECK_HELM_RELEASE" .Release.Name
+              "OPSDECK_DEPLOYMENT" (include "opsdeck.name" .)
+              "OPSDECK_SERVICE_URL" (printf "%s://%s.%s.svc:%v" (empty $tlsSecret | ternary "http" "https") (include "opsdeck.name" .) .Release.Namespace .Values.service.port)
               "OPSDECK_API_KEYS_SECRET" (include "opsdeck.keySecret" .)
               "OPSDECK_CREATE_ADMIN_KEY" (empty .Values.apiKeys.existingSecret)
               "OPSDECK_DETECT" (.Values.permissions.diagnosis | ternary "auto" "off")
@@ -98,6 +104,7 @@ spec:
               "OPSDECK_FIXES_SECRET" (printf "%s-fixes" (include "opsdeck.name" .))
               "OPSDECK_NOTIFICATIONS_SECRET" (printf "%s-notifications" (include "opsdeck.name" .))
               "OPSDECK_CHANNEL_SECRETS" (join "," $notifications.secrets)
+              "OPSDECK_SLACK_APP_DIR" (hasKey $volumes "slack-app" | ternary "/etc/opsdeck/slack-app" "")
               "OPSDECK_ALLOWED_NETWORKS" (join "," $notifications.allowedNetworks)
               "OPSDECK_CLUSTER_NAME" (.Values.clusterName | default "")
               "OPSDECK_ALERTMANAGER_URL" ((.Values.alertmanager).url | default "")
@@ -136,6 +143,11 @@ spec:
             {{- /* toString would print 1000000 as 1e+06. */}}
             - {name: {{ $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}}
             {{- end }}
+            {{- end }}
+            {{- if ($notifications.slack).webhookUrl }}
+            - name: OPSDECK_SLACK_WEBHOOK_URL
+              valueFrom:
+                secretKeyRef: {name: {{ include "opsdeck.name" . }}-slack-webhook, key: url}
             {{- end }}
             {{- with ($notifications.slack).secretName }}
             - name: OPSDECK_SLACK_WEBHOOK_URL

@@ -11,6 +11,7 @@ use super::{
     session::CookiePolicy,
     sign_out,
     single_sign_on::SingleSignOn,
+    terminal,
 };
 use crate::http::{
     client_ip::{self, ClientIp, TrustedProxies},
@@ -203,6 +204,15 @@ impl AccessControl {
         if self.is_cross_site_write(method, uri, headers) && !cors.is_some_and(|(cors, origin)| cors.names(origin)) {
             return Err(AuthError::CrossSiteToken);
         }
+        if terminal::is_token(token) {
+            let session = terminal::session(token, &single_sign_on.cipher(&self.keys.load()))
+                .filter(|session| !session.has_expired(now) && !sign_out::has_ended(&self.catalog, session.id))
+                .ok_or_else(|| AuthError::InvalidToken("the session has ended: run opsdeck login".into()))?;
+            let (session, identity) = (Some(session.id), session.into_identity());
+            // An agent can read the token from its file, so it is no browser session.
+            let caller = single_sign_on.caller(identity, AuthMethod::Token)?;
+            return Ok(Caller { session, ..caller });
+        }
         let check_limit = || self.limits.check_token(client);
         single_sign_on.authenticate_token(token, check_limit, now).await
     }
@@ -221,6 +231,8 @@ impl AccessControl {
         let has_signed_out = |session| sign_out::has_ended(&self.catalog, session);
         if has_expired || caller.session.is_some_and(has_signed_out) {
             false
+        } else if caller.via == AuthMethod::Reply {
+            true
         } else if caller.via == AuthMethod::Dev {
             self.is_open(&keys)
         } else if caller.principal.person.is_some() {

@@ -35,11 +35,13 @@ pub struct Caller {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum AuthMethod {
     Key,
-    /// A bearer token of the OpenID provider.
+    /// A bearer token of the OpenID provider or of `opsdeck login`.
     Token,
     /// The cookie of an API key or of a person.
     Session,
     Dev,
+    /// A click in Slack, or a signed webhook of PagerDuty. The caller lasts for one request.
+    Reply,
 }
 
 // === impl AuthResult ===
@@ -83,6 +85,20 @@ impl Caller {
             groups: Vec::new(),
             is_agent: false,
             via: AuthMethod::Dev,
+            expires_at: None,
+            session: None,
+        }
+    }
+
+    pub(crate) fn of_reply(principal: Principal, grants: Grants) -> Self {
+        Self {
+            id: format!("reply:{}", principal.name),
+            principal,
+            role: grants.highest_role().ok_or(NoRole::Unknown(String::new())),
+            grants,
+            groups: Vec::new(),
+            is_agent: false,
+            via: AuthMethod::Reply,
             expires_at: None,
             session: None,
         }
@@ -140,6 +156,7 @@ impl AuthMethod {
             Self::Token => "token",
             Self::Session => "session",
             Self::Dev => "dev",
+            Self::Reply => "reply",
         }
     }
 }

@@ -5,7 +5,9 @@ use crate::{
         cors,
         headers::{self, Compressible},
     },
-    mcp, pages, rest,
+    mcp, pages,
+    replies::pagerduty,
+    rest,
     state::AppState,
 };
 use axum::{
@@ -29,6 +31,7 @@ pub fn router(app: AppState) -> Router {
     let routes = rest::router(app.clone());
     let api = rest::with_public_layers(routes.clone(), &app);
     let cors_layer = app.access.cors.clone().map(|cors| from_fn_with_state(cors, cors::cors));
+    let hooks = pagerduty::router(&app, routes.clone());
     let internal_api = rest::with_internal_layers(routes, &app);
     let agents = mcp::router(app.clone(), internal_api.clone());
     let pages = pages::router(app.clone(), internal_api).layer(option_layer(cors_layer));
@@ -43,6 +46,7 @@ pub fn router(app: AppState) -> Router {
                 let router = match uri.path() {
                     path if rest::is_api(path) => &api,
                     path if mcp::is_mcp(path) => &agents,
+                    path if path.starts_with(pagerduty::PREFIX) => &hooks,
                     _ => &site,
                 };
                 *request.uri_mut() = uri;

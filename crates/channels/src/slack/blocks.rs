@@ -2,6 +2,7 @@
 //!
 //! Text from the cluster is always `plain_text`, because `mrkdwn` cannot escape `*` or a backtick.
 
+use super::buttons;
 use crate::{
     content::{Content, labeled},
     text::cut,
@@ -26,6 +27,7 @@ pub(super) fn message(content: &Content) -> Value {
         json!({"type": "context", "elements": elements})
     }));
     blocks.extend(content.omitted.as_deref().and_then(section));
+    blocks.extend(buttons::blocks(&content.buttons));
     body(content, blocks)
 }
 
@@ -50,7 +52,7 @@ fn body(content: &Content, mut blocks: Vec<Value>) -> Value {
     })
 }
 
-fn section(text: &str) -> Option<Value> {
+pub(super) fn section(text: &str) -> Option<Value> {
     (!text.is_empty()).then(|| json!({"type": "section", "text": plain(text, MAX_TEXT_CHARS)}))
 }
 

@@ -31,6 +31,7 @@ fn messages(text: &str, link_length: usize, count: usize) -> [Message; 3] {
     let text = || text.to_owned();
     let facts = IncidentFacts {
         page_key: PageKey::Plain,
+        buttons: Default::default(),
         namespace: text(),
         name: text(),
         number: text(),

@@ -3,10 +3,11 @@
 use super::{serve::NetworkEntry, values::parse_network};
 use crate::config::{ConfigError, NotificationConfig};
 use clap::Args;
-use opsdeck_channels::Channel;
+use opsdeck_channels::{Channel, SlackApp};
 use opsdeck_resources::ChannelType;
+use opsdeck_server::auth::slack_users::SlackUsers;
 use secrecy::{ExposeSecret as _, SecretString};
-use std::convert::Infallible;
+use std::{convert::Infallible, path::PathBuf};
 
 #[derive(Debug, Args)]
 pub struct NotificationArgs {
@@ -21,6 +22,10 @@ pub struct NotificationArgs {
         value_parser = |text: &str| Ok::<_, Infallible>(SecretString::from(text.trim()))
     )]
     pub slack_webhook_url: Option<SecretString>,
+    /// Directory with the files bot_token, app_token, channel and users.yaml of a Slack app, whose
+    /// messages have buttons. Takes the place of --slack-webhook-url.
+    #[arg(long, env = "OPSDECK_SLACK_APP_DIR", value_name = "DIR")]
+    pub slack_app_dir: Option<PathBuf>,
     /// Name of the cluster in notifications [default: the context of the kubeconfig, or the host of
     /// --public-url].
     #[arg(long, env = "OPSDECK_CLUSTER_NAME", value_name = "NAME")]
@@ -72,6 +77,12 @@ fn parse_secret(text: &str) -> Result<String, &'static str> {
     }
 }
 
+fn open_slack_app(directory: PathBuf) -> Result<SlackApp, ConfigError> {
+    let invalid = |error: String| ConfigError(format!("--slack-app-dir: {error}"));
+    SlackUsers::read(&directory).map_err(invalid)?;
+    SlackApp::open(directory).map_err(|error| invalid(error.0))
+}
+
 impl TryFrom<NotificationArgs> for NotificationConfig {
     type Error = ConfigError;
 
@@ -88,6 +99,7 @@ impl TryFrom<NotificationArgs> for NotificationConfig {
         let names = [args.cluster_name, args.operator_cluster_name].into_iter().flatten();
         Ok(Self {
             slack: slack.transpose().map_err(invalid)?,
+            slack_app: args.slack_app_dir.map(open_slack_app).transpose()?,
             cluster_name: names.map(|name| name.trim().to_owned()).find(|name| !name.is_empty()),
             allowed_networks: args.allowed_networks.into_iter().flatten().collect(),
             channel_secrets: args.channel_secrets,

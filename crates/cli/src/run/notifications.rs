@@ -1,6 +1,6 @@
 //! Opens the directory of notification channels.
 
-use super::source::Opened;
+use super::{fixes::Fixes, source::Opened};
 use crate::config::{Config, ConfigError, SourceConfig};
 use http::Uri;
 use jiff::Timestamp;
@@ -29,7 +29,12 @@ const READ_ONLY: &str = "`opsdeck diagnose` sends no notifications. Start `opsde
 const CONTROLLER_OFF: &str = "Opsdeck sends no notifications, because its controller notifications is off. Add it to \
                               --controllers.";
 
-pub(super) async fn open(config: &Config, opened: &Opened, started: Timestamp) -> Result<Directory, ConfigError> {
+pub(super) async fn open(
+    config: &Config,
+    opened: &Opened,
+    fixes: &Fixes,
+    started: Timestamp,
+) -> Result<Directory, ConfigError> {
     let (location, secrets) = match &config.source {
         SourceConfig::Cluster {
             access,
@@ -84,6 +89,8 @@ pub(super) async fn open(config: &Config, opened: &Opened, started: Timestamp) -
             is_embedded,
         },
         slack: config.notifications.slack.clone(),
+        slack_app: config.notifications.slack_app.clone(),
+        fixes: fixes.store.clone(),
         store: ChannelStore::new(file.map_or(location, Location::file)),
         secrets,
         activity: Activity::since(started),

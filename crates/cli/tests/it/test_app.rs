@@ -127,8 +127,12 @@ impl TestApp {
 
     /// Starts the app with controllers, and with channels that may reach loopback addresses.
     pub(crate) async fn with_notifications(objects: Vec<Value>, slack_url: Option<&str>, controllers: &[Name]) -> Self {
+        Self::with_directory(objects, directory(slack_url), controllers).await
+    }
+
+    pub(crate) async fn with_directory(objects: Vec<Value>, directory: Directory, controllers: &[Name]) -> Self {
         let (catalog, store) = load(objects).await;
-        let (store, directory) = (Arc::new(store), Arc::new(directory(slack_url)));
+        let (store, directory) = (Arc::new(store), Arc::new(directory));
         let setup = Setup {
             selected: controllers.iter().copied().collect(),
             catalog: catalog.clone(),
@@ -144,6 +148,7 @@ impl TestApp {
             instances: None,
             explanations: None,
             retention: None,
+            hub: None,
             clock: Clock::system(),
         };
         let metrics = Metrics::default();

@@ -1,6 +1,7 @@
 //! The channels of a server, from its flags and from the NotificationPolicies. The controller and
 //! the REST API share it.
 
+mod replies;
 mod secret_errors;
 
 use super::unstored::Unstored;
@@ -10,7 +11,7 @@ use opsdeck_api::{
     access::Scope,
     notification::{Attempt, NotificationSettings},
 };
-use opsdeck_channels::{Channel, InvalidSettings, Outcome, Verdict};
+use opsdeck_channels::{Channel, InvalidSettings, Outcome, SlackApp, Verdict};
 use opsdeck_domain::{
     notifications::{
         channels::{self, Definition, Installation, SharedState},
@@ -22,6 +23,7 @@ use opsdeck_outgoing::Client;
 use opsdeck_resources::{Issue, NotificationPolicy, Typed as _, moment};
 use opsdeck_store::{
     catalog::Snapshot,
+    fixes::FixStore,
     lock,
     notifications::{ATTEMPT_INTERVAL, ChannelStore, SecretCache},
     source::BoxError,
@@ -62,6 +64,10 @@ pub struct Directory {
     pub installation: Installation,
     /// The channel of `--slack-webhook-url`.
     pub slack: Option<Channel>,
+    /// Takes the place of `slack`.
+    pub slack_app: Option<SlackApp>,
+    /// Verifies the fixes that messages show beside their buttons.
+    pub fixes: Arc<FixStore>,
     pub store: ChannelStore,
     pub secrets: SecretCache,
     pub activity: Activity,
@@ -222,10 +228,11 @@ impl Directory {
                 .channels
                 .push(self.installation.status(definition, destination, &state));
         }
-        let failure = failure.filter(|_| *snapshot.scope() == Scope::Cluster);
-        settings
-            .warnings
-            .extend(failure.map(|failure| self.store_warning(&failure)));
+        if *snapshot.scope() == Scope::Cluster {
+            let warnings = &mut settings.warnings;
+            warnings.extend(failure.map(|failure| self.store_warning(&failure)));
+            warnings.extend(self.slack_app.as_ref().and_then(SlackApp::warning));
+        }
         settings
     }
 
@@ -292,14 +299,17 @@ impl Directory {
     fn definitions<'a>(&self, snapshot: &'a Snapshot) -> Vec<Definition<'a>> {
         let mut policies: Vec<&NotificationPolicy> = snapshot.objects().collect();
         policies.sort_by_key(|policy| (policy.namespace(), policy.name()));
-        let flag = self.slack.iter().filter(|_| *snapshot.scope() == Scope::Cluster);
-        let flag = flag.map(|_| Definition::Flag);
+        let has_flag = (self.slack.is_some() || self.slack_app.is_some()) && *snapshot.scope() == Scope::Cluster;
+        let flag = has_flag.then_some(Definition::Flag).into_iter();
         flag.chain(policies.into_iter().flat_map(Definition::of_policy))
             .collect()
     }
 
     async fn channel(&self, definition: Definition<'_>, read: SecretRead) -> Result<Channel, InvalidSettings> {
         let Definition::Policy(policy, channel) = definition else {
+            if let Some(app) = &self.slack_app {
+                return app.channel();
+            }
             return (self.slack.clone()).ok_or_else(|| InvalidSettings("Set --slack-webhook-url.".into()));
         };
         let Some(secret) = channel.secret_ref.as_ref().filter(|secret| !secret.name.is_empty()) else {
@@ -331,6 +341,8 @@ impl Default for Directory {
             dashboard_url: None,
             installation: Installation::default(),
             slack: None,
+            slack_app: None,
+            fixes: Arc::default(),
             store: ChannelStore::default(),
             secrets: SecretCache::default(),
             activity: Activity::default(),

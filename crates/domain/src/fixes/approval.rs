@@ -83,6 +83,7 @@ pub fn vote(plan: &Plan, vote: &NewVote, by: &Principal, now: Timestamp) -> Resu
     }
     let step = record.log(StepKind::Voted, "", now);
     (step.by, step.details) = (Some(by.clone()), details);
+    step.details.extend(by.audit_detail());
     Ok(record)
 }
 

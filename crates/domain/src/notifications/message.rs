@@ -3,7 +3,7 @@
 //! Every text is plain and masked already. It can contain any character, so each channel escapes it
 //! for its own format.
 
-use super::page_key::PageKey;
+use super::{page_key::PageKey, replies::Buttons};
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
 use opsdeck_resources::{IssueState, ResourceRef, Severity};
@@ -67,6 +67,7 @@ pub struct IncidentFacts {
     /// The duration of the outage, such as `4m2s`. Only in the message about the end.
     pub outage: String,
     pub page_key: PageKey,
+    pub buttons: Buttons,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -5,6 +5,7 @@ use super::{
     message::{IncidentFacts, Message, Subject, Summary, SummaryLine},
     page_key::PageKey,
     record::Entry,
+    replies::Buttons,
     template,
     topic::{self, Topic},
 };
@@ -176,6 +177,7 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
     let acknowledged_by = acknowledged_by.filter(|_| triage::is_acknowledged(issue));
     IncidentFacts {
         page_key: PageKey::Plain,
+        buttons: Buttons::default(),
         namespace: issue.namespace().to_owned(),
         name: issue.name().to_owned(),
         number: text(issue.label(NUMBER_LABEL).unwrap_or_default()),

@@ -2,6 +2,7 @@
 
 mod access;
 mod admission;
+mod commands;
 mod instances;
 
 use crate::helm::{render, template};
@@ -27,7 +28,8 @@ retention: {incidents: 90d, auditEvents: 400d}
 autoscaling: {enabled: true}
 clusterName: production
 alertmanager: {url: 'http://alertmanager.monitoring'}
-notifications: {slack: {secretName: slack}, allowedNetworks: [10.96.0.0/12, 'fd00::/8']}
+notifications: {slack: {secretName: slack}, allowedNetworks: [10.96.0.0/12, 'fd00::/8'],
+  slackApp: {secretName: app, channel: '#ops', users: [{id: U1, workspace: T1, name: mira, role: operator}]}}
 prometheus:
   {url: 'http://prometheus.monitoring', token: {secretName: mimir}, tenant: ops, signals: false, monitoringNamespaces: [metrics],
    queries: [{signal: success_ratio, query: orders}]}
@@ -94,6 +96,7 @@ fn environment_variables_exist() {
         ("OPSDECK_LOG_AUDIT_EVENTS", "true"),
         ("OPSDECK_CLUSTER_NAME", "production"),
         ("OPSDECK_SLACK_WEBHOOK_URL", "slack"),
+        ("OPSDECK_SLACK_APP_DIR", "/etc/opsdeck/slack-app"),
         ("OPSDECK_ALLOWED_NETWORKS", "10.96.0.0/12,fd00::/8"),
         ("OPSDECK_ALERTMANAGER_URL", "http://alertmanager.monitoring"),
         ("OPSDECK_PROMETHEUS_URL", "http://prometheus.monitoring"),

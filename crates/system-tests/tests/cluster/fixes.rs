@@ -13,7 +13,9 @@ mod notifications;
 mod owners;
 mod pages;
 mod races;
+mod slack;
 mod steering;
+mod team;
 pub(crate) mod workloads;
 
 use crate::{
@@ -35,6 +37,10 @@ use owners::{
     failed_release_remains, pending_release_remains, reverted_fix_fails_command, reverted_fix_offers_pull_request,
 };
 use serde_json::json;
+use team::{
+    command_approves_only_shown_diff, command_respects_freeze_and_reports, command_starts_fix_before_next_answer,
+    command_warns_of_unreadable_freezes,
+};
 use workloads::deployment;
 
 const REQUESTED: [&str; 2] = ["remediation_proposed", "approval_requested"];
@@ -67,6 +73,10 @@ scenarios! {
     end_of_alert_withdraws_proposal,
     finding_continues_incident_of_alert,
     person_approves_fix_of_local_agent,
+    command_respects_freeze_and_reports,
+    command_warns_of_unreadable_freezes,
+    command_starts_fix_before_next_answer,
+    command_approves_only_shown_diff,
 }
 
 #[ignore = "needs etcd and kube-apiserver"]

@@ -1,11 +1,11 @@
-//! Incoming webhooks, `chat.postMessage` and `chat.update`: <https://docs.slack.dev>.
+//! Incoming webhooks and the methods `chat.*`: <https://docs.slack.dev>.
 
 use super::{Handled, Received, Reply, SECRET, Server, is_list, is_text, require};
 use serde_json::{Value, json};
 use std::time::Duration;
 
 pub(super) const CHANNEL: &str = "#incidents";
-const CHANNEL_ID: &str = "C0123456789";
+pub(super) const CHANNEL_ID: &str = "C0123456789";
 
 #[derive(Clone, Debug)]
 pub struct SlackMessage {
@@ -42,6 +42,11 @@ pub(super) fn api(server: &mut Server, request: &Received) -> Handled {
                 content: body.clone(),
             });
             ts
+        }
+        "/api/chat.postEphemeral" => {
+            check(body["channel"] == CHANNEL_ID, "channel_not_found")?;
+            check(is_text(&body["user"], 32), "user_not_in_channel")?;
+            return Ok(Reply::new(200, json!({"ok": true, "message_ts": "1700000000.000000"})));
         }
         "/api/chat.update" => {
             limit_rate(server, request, 50, Duration::from_secs(60), failure("ratelimited"))?;
@@ -92,9 +97,23 @@ fn is_block(block: &Value) -> bool {
             is_list(fields, 10, |field| is_text_object(field, 2000)) && (text.is_null() || is_text_object(text, 3000))
         }
         Some("context") => is_list(&block["elements"], 10, |element| is_text_object(element, 3000)),
+        Some("actions") => is_list(&block["elements"], 25, is_button),
+        Some("rich_text") => is_list(&block["elements"], usize::MAX, |code| {
+            let is_part = |part: &Value| part["type"] == "text" && is_text(&part["text"], 3000);
+            code["type"] == "rich_text_preformatted" && is_list(&code["elements"], usize::MAX, is_part)
+        }),
         Some("divider") => true,
         _ => false,
     }
+}
+
+fn is_button(button: &Value) -> bool {
+    button["type"] == "button"
+        && button["text"]["type"] == "plain_text"
+        && is_text_object(&button["text"], 75)
+        && is_text(&button["action_id"], 255)
+        && is_text(&button["value"], 2000)
+        && matches!(button["style"].as_str(), None | Some("primary" | "danger"))
 }
 
 fn is_text_object(object: &Value, max: usize) -> bool {

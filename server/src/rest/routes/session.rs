@@ -25,7 +25,9 @@ pub(crate) async fn create_session(
 ) -> Result<Response, Error> {
     match request.caller.via {
         // A session cannot extend itself.
-        AuthMethod::Session => return Err(Error::unauthorized("missing API key in X-API-Key header")),
+        AuthMethod::Session | AuthMethod::Reply => {
+            return Err(Error::unauthorized("missing API key in X-API-Key header"));
+        }
         // The session would outlive the token.
         AuthMethod::Token => {
             return Err(Error::forbidden(

@@ -11,14 +11,12 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::notification::{DeliveryState, EventKind};
 use opsdeck_channels::{Outcome, Verdict};
-use opsdeck_domain::{
-    notifications::{
-        message::{Message, Subject},
-        page_key::PageKey,
-        record::Attempted,
-        render::Sender,
-    },
-    route::Route,
+use opsdeck_domain::notifications::{
+    message::{Message, Subject},
+    page_key::PageKey,
+    record::Attempted,
+    render::Sender,
+    replies::Buttons,
 };
 use opsdeck_resources::ApprovalState;
 use opsdeck_store::catalog::Snapshot;
@@ -37,14 +35,14 @@ impl Term<'_> {
             }
         }
         for (destination, load) in loads {
-            let message = self.render(&load, &destination.route, snapshot, now);
+            let message = self.render(&load, &destination, snapshot, now);
             self.start_request(destination, load, message);
         }
         next_times.into_iter().min()
     }
 
     /// Returns None if the incident is gone.
-    fn render(&self, load: &Load, route: &Route, snapshot: &Snapshot, now: Timestamp) -> Option<Message> {
+    fn render(&self, load: &Load, destination: &Destination, snapshot: &Snapshot, now: Timestamp) -> Option<Message> {
         let sender = Sender {
             cluster: &self.directory.cluster,
             dashboard_url: self.directory.dashboard_url.as_deref(),
@@ -53,9 +51,13 @@ impl Term<'_> {
             Load::Message(job) => {
                 let issue = self.issue(&job.key, snapshot)?;
                 let incident = incident(&issue, snapshot, now);
-                let mut message = sender.message(job.entries.first()?, &incident, snapshot.insight_of(&issue), route);
+                let (entry, route) = (job.entries.first()?, &destination.route);
+                let mut message = sender.message(entry, &incident, snapshot.insight_of(&issue), route);
                 if let Subject::Incident(_, facts) = &mut message.subject {
                     facts.page_key = PageKey::of(&issue, snapshot.own_namespace());
+                    if self.directory.has_buttons(destination) {
+                        facts.buttons = Buttons::of(entry, &incident, &self.directory.fixes.plans(snapshot));
+                    }
                 }
                 Some(message)
             }

@@ -1,0 +1,78 @@
+//! The people behind the users of Slack, with their roles.
+
+use super::namespaces::NamespacesField;
+use opsdeck_api::{
+    Role,
+    access::{Grant, Grants},
+};
+use serde::Deserialize;
+use std::{collections::BTreeMap, fs, path::Path};
+
+const FILE: &str = "users.yaml";
+const EXAMPLE: &str = "an entry looks like `- {id: U0123, workspace: T0123, name: mira, role: operator}`";
+
+/// By workspace and id. Names and addresses in Slack prove nothing, because users choose them.
+#[derive(Debug)]
+pub struct SlackUsers(BTreeMap<(String, String), SlackUser>);
+
+#[derive(Debug)]
+pub(crate) struct SlackUser {
+    /// Shares one vote with the API keys and the signed-in person of this name.
+    pub name: String,
+    pub grants: Grants,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Entry {
+    id: String,
+    workspace: String,
+    name: String,
+    role: String,
+    #[serde(default)]
+    namespaces: NamespacesField,
+}
+
+impl SlackUsers {
+    /// Reads the list in the directory of the Slack app.
+    pub fn read(directory: &Path) -> Result<Self, String> {
+        let path = directory.join(FILE);
+        let yaml = fs::read_to_string(&path).map_err(|error| error.to_string());
+        (yaml.and_then(|yaml| Self::parse(&yaml))).map_err(|error| format!("cannot read {}: {error}", path.display()))
+    }
+
+    pub(crate) fn get(&self, workspace: &str, id: &str) -> Option<&SlackUser> {
+        self.0.get(&(workspace.to_owned(), id.to_owned()))
+    }
+
+    fn parse(yaml: &str) -> Result<Self, String> {
+        let entries: Option<Vec<Entry>> =
+            serde_saphyr::from_str(yaml).map_err(|error| format!("{}; {EXAMPLE}", error.without_snippet()))?;
+        let mut users = Self(BTreeMap::new());
+        for (number, entry) in (1..).zip(entries.unwrap_or_default()) {
+            users.add(entry).map_err(|error| format!("entry {number}: {error}"))?;
+        }
+        Ok(users)
+    }
+
+    fn add(&mut self, entry: Entry) -> Result<(), String> {
+        let is_id = |id: &str| !id.is_empty() && id.chars().all(|c| c.is_ascii_uppercase() || c.is_ascii_digit());
+        let name = entry.name.trim();
+        if !is_id(&entry.id) || !is_id(&entry.workspace) || name.is_empty() {
+            return Err(format!("invalid id, workspace or name; {EXAMPLE}"));
+        }
+        let Ok(role @ (Role::Viewer | Role::Operator | Role::Admin)) = entry.role.parse::<Role>() else {
+            return Err("the role is not viewer, operator or admin".into());
+        };
+        let namespaces = entry.namespaces.into_patterns().map_err(|error| error.to_string())?;
+        let user = self.0.entry((entry.workspace, entry.id)).or_insert_with(|| SlackUser {
+            name: name.to_owned(),
+            grants: Grants(Vec::new()),
+        });
+        if user.name != name {
+            return Err("an earlier entry gives this user another name".into());
+        }
+        user.grants.0.push(Grant { role, namespaces });
+        Ok(())
+    }
+}
