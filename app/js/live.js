@@ -3,7 +3,7 @@ import { BASE, TIMEOUT_MS, tr } from "./dom.js";
 
 /** Limits the requests while objects change all the time. */
 const PAUSE_MS = 1000;
-/** Pods and graphs change without an event. */
+/** Pods and graphs change without an event. The value of `data-live` can set another interval. */
 const REFRESH_INTERVAL_MS = 10_000;
 
 const content = /** @type {Element} */ (document.querySelector("[data-live]"));
@@ -21,6 +21,13 @@ function showStatus(isLive) {
   if (status.textContent !== text) status.textContent = text;
 }
 
+/**
+ * Returns the section of the new content that replaces the one around an element.
+ * @type {(element: Element, fresh: Element) => Element | undefined}
+ */
+const sameSection = (element, fresh) =>
+  [...fresh.querySelectorAll("section[aria-label]")].find(({ ariaLabel }) => ariaLabel === element.closest("section")?.ariaLabel);
+
 async function load() {
   const response = await fetch(location.href, { headers: { accept: "text/html" }, redirect: "manual", signal: AbortSignal.timeout(TIMEOUT_MS) });
   // The session has ended. Loading the page renews that of a person, or shows the sign-in form.
@@ -30,10 +37,17 @@ async function load() {
   // New content would end the selection of a person who copies a value.
   const selection = getSelection();
   if (selection?.type === "Range" && content.contains(selection.anchorNode)) return showStatus(false);
+  // A log scrolls from its end. New lines would move those that a person has scrolled back to.
+  if ((content.querySelector(".log")?.scrollTop ?? 0) < -1) return showStatus(false);
+  for (const open of content.querySelectorAll("section[aria-label] details[open]")) {
+    sameSection(open, fresh)?.querySelector("details")?.setAttribute("open", "");
+  }
   if (fresh.innerHTML !== content.innerHTML) {
-    const focused = content.querySelector(":focus")?.getAttribute("href");
+    const focused = content.querySelector(":focus");
+    const summary = focused?.matches("summary") ? sameSection(focused, fresh)?.querySelector("summary") : null;
     content.replaceChildren(...fresh.childNodes);
-    [...content.querySelectorAll("a")].find((link) => link.getAttribute("href") === focused)?.focus({ preventScroll: true });
+    const link = [...content.querySelectorAll("a")].find((link) => link.getAttribute("href") === focused?.getAttribute("href"));
+    (link ?? summary ?? document.getElementById(focused?.id ?? ""))?.focus({ preventScroll: true });
   }
   updatedAt = new Date();
   showStatus(stream?.readyState !== EventSource.CLOSED);
@@ -54,8 +68,9 @@ async function refresh() {
 function follow() {
   if (document.hidden) return stream?.close();
   if (!stream || stream.readyState === EventSource.CLOSED) {
-    stream = new EventSource(`${BASE}api/v1/events?kinds=Issue&journal=true`);
-    stream.addEventListener("journal", refresh);
+    stream = new EventSource(`${BASE}api/v1/events?kinds=Issue&journal=true&fleet=${content.hasAttribute("data-fleet")}`);
+    stream.addEventListener("fleet", refresh);
+    stream.addEventListener(content.getAttribute("data-event") ?? "journal", refresh);
     stream.addEventListener("error", () => showStatus(false));
   }
   refresh();
@@ -65,5 +80,5 @@ function follow() {
 if (content && status.textContent !== tr("Recording")) {
   follow();
   document.addEventListener("visibilitychange", follow);
-  setInterval(follow, REFRESH_INTERVAL_MS);
+  setInterval(follow, Number(content.getAttribute("data-live")) || REFRESH_INTERVAL_MS);
 }

@@ -20,6 +20,8 @@ mod access;
 #[cfg(feature = "ssr")]
 mod changes;
 mod client;
+#[cfg(feature = "ssr")]
+mod clusters;
 mod codec;
 mod components;
 #[cfg(feature = "ssr")]
@@ -31,6 +33,8 @@ mod hydration;
 mod labels;
 mod language;
 mod live;
+#[cfg(feature = "ssr")]
+mod logs;
 mod pages;
 #[cfg(feature = "ssr")]
 mod provider_failure;
@@ -65,7 +69,7 @@ pub use {
     runbook_editor::{EditorChoices, RunbookEditor},
     server_page::ServerPage,
     session::session,
-    settings::PublicUrl,
+    settings::{Feature, Installation, PublicUrl},
     shell::{Assets, PageStatus, shell},
     wallboard::wallboard,
 };

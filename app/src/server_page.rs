@@ -3,6 +3,9 @@
 use crate::{
     FixEditor, RunbookEditor,
     changes::changes,
+    clusters::clusters,
+    logs::logs,
+    pages::analytics::analytics,
     settings::settings,
     workloads::{workload, workloads},
 };
@@ -16,7 +19,10 @@ pub enum ServerPage {
     RunbookEditor(Box<RunbookEditor>),
     FixEditor(Box<FixEditor>),
     Settings,
+    Analytics,
     Changes,
+    Clusters,
+    Logs { namespace: String, name: String },
     Workloads,
     Workload { namespace: String, name: String },
 }
@@ -27,7 +33,13 @@ impl ServerPage {
         let decode = |segment| percent_decode_str(segment).decode_utf8_lossy().into_owned();
         Some(match path.split_terminator('/').skip(1).collect::<Vec<_>>()[..] {
             ["settings"] => Self::Settings,
+            ["analytics"] => Self::Analytics,
             ["changes"] => Self::Changes,
+            ["incidents", namespace, name, "logs"] => Self::Logs {
+                namespace: decode(namespace),
+                name: decode(name),
+            },
+            ["clusters"] => Self::Clusters,
             ["workloads"] => Self::Workloads,
             ["workloads", namespace, name] => Self::Workload {
                 namespace: decode(namespace),
@@ -42,7 +54,10 @@ impl ServerPage {
             Self::RunbookEditor(editor) => editor.view(),
             Self::FixEditor(editor) => editor.view(),
             Self::Settings => settings(),
+            Self::Analytics => analytics(),
             Self::Changes => changes(),
+            Self::Logs { namespace, name } => logs(namespace, name),
+            Self::Clusters => clusters(),
             Self::Workloads => workloads(),
             Self::Workload { namespace, name } => workload(namespace, name),
         }

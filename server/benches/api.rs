@@ -2,7 +2,8 @@
 //! of a page compared with `/livez`, that of limited keys compared with a cluster-wide one, the
 //! latency of the event stream, and the memory of idle streams. Client and server share a machine.
 //!
-//! `cargo bench -p opsdeck --bench api`. With `-- namespaces`, only the limited keys.
+//! `cargo bench -p opsdeck-server --bench api`. With `-- namespaces`, only the limited keys. With
+//! `-- fleet`, only the list of a hub.
 
 mod server;
 
@@ -10,10 +11,14 @@ use axum::{Router, routing::get};
 use bytes::Bytes;
 use http::header;
 use jiff::Timestamp;
-use opsdeck_resources::{Kind, Object};
+use opsdeck_controllers::fleet::PUBLISH_INTERVAL;
+use opsdeck_domain::{fleet::Mirror as _, stored::keys};
+use opsdeck_resources::{Kind, Object, issue::CAUSE_LABEL};
+use opsdeck_server::http::router::router;
 use opsdeck_store::{catalog::Catalog, source::sample};
-use serde_json::Value;
-use server::{KEYS, LIMITED_KEYS, listen, resident_kib, serve};
+use opsdeck_testkit::fixtures;
+use serde_json::{Value, json};
+use server::{KEYS, LIMITED_KEYS, app, listen, resident_kib, serve};
 use std::{
     env,
     net::SocketAddr,
@@ -36,10 +41,19 @@ const READERS: usize = 100;
 const CHANGES: u64 = 50;
 const IDLE_READERS: usize = 1000;
 const NAMESPACES: usize = 1000;
+const MEMBERS: usize = 50;
+const INCIDENTS_PER_MEMBER: usize = 200;
 const CHANGE_INTERVAL: Duration = Duration::from_millis(10);
 
 #[tokio::main]
 async fn main() {
+    // First, so that the memory is that of the hub alone.
+    if !env::args().any(|argument| argument == "namespaces") {
+        measure_fleet().await;
+    }
+    if env::args().any(|argument| argument == "fleet") {
+        return;
+    }
     for size in [10_000, 100_000] {
         measure_limited_keys(size).await;
     }
@@ -106,6 +120,59 @@ async fn measure_throughput(size: u32, address: SocketAddr) {
             100.0 * rate / best[0]
         );
     }
+}
+
+/// Measures a hub whose members change all the time. They are filled in process, without
+/// connections. The targets are a fifth of `/livez` and 300 MB.
+async fn measure_fleet() {
+    let app = app(Vec::new()).await;
+    for number in 0..MEMBERS {
+        let registration = fixtures::cluster(&format!("member-{number}"));
+        let registration = registration.annotated("opsdeck.io/dashboard-url", "https://opsdeck.example.com");
+        app.fleet.add(&registration, Timestamp::now()).update(|member| {
+            // Each workload is broken in about five clusters.
+            for workload in (number * INCIDENTS_PER_MEMBER / 5..).take(INCIDENTS_PER_MEMBER) {
+                let name = format!("service-{workload}");
+                let issue = fixtures::incident().named(&name).on("Deployment", &name);
+                let field = "spec.template.spec.containers[app].image";
+                let changes = json!([{"resource": issue.spec.resource, "field": field, "to": format!("{name}:2")}]);
+                let issue = (issue.annotated(keys::CHANGES, &changes.to_string()))
+                    .labelled(CAUSE_LABEL, "ImageNotFound")
+                    .with(|issue| issue.spec.description = format!("{name}: Image not found"));
+                member.incidents.insert(Some(&issue));
+            }
+            member.set_current(Timestamp::now());
+        });
+    }
+    let address = listen(router(app.clone())).await;
+    let changes = tokio::spawn(async move {
+        let (member, mut ticks) = (
+            app.fleet.member("member-0").expect("a member"),
+            interval(PUBLISH_INTERVAL),
+        );
+        loop {
+            ticks.tick().await;
+            member.update(|member| member.set_current(Timestamp::now()));
+            app.fleet.publish(Timestamp::now());
+        }
+    });
+    let list = "/api/v1/fleet/incidents?pageSize=50";
+    let page: Value = serde_json::from_slice(&send_get(address, list, "").await.1).expect("a list");
+    assert_eq!(page["metadata"]["totalCount"], MEMBERS * INCIDENTS_PER_MEMBER);
+    let (targets, mut best) = (["/livez", list, &format!("{list}&cluster=member-7")], [0.0_f64; 3]);
+    for _ in 0..RUNS {
+        for (target, best) in targets.iter().zip(&mut best) {
+            *best = best.max(throughput(address, KEYS[0], target, "").await);
+        }
+    }
+    changes.abort();
+    for (target, rate) in targets.iter().zip(best) {
+        println!(
+            "fleet: {target} {rate:.0} requests/s, {:.0} % of /livez",
+            100.0 * rate / best[0]
+        );
+    }
+    println!("fleet: {MEMBERS} members, {} MiB", resident_kib() / 1024);
 }
 
 /// Compares limited keys with a cluster-wide one, while incidents change. The target is a ratio of

@@ -4,6 +4,7 @@
 mod alerts;
 mod deadlines;
 pub(crate) mod diagnosis;
+mod elsewhere;
 mod explanation;
 mod facts;
 pub(crate) mod graph;
@@ -15,7 +16,7 @@ use crate::{
         approval,
         badge::{Severity, State, StateLabel},
         channels,
-        diagnosis::unchecked,
+        diagnosis::{has_gaps, unchecked},
         field::{list, text},
         fix,
         form::{ObjectRef, bulk, unsent_drafts},
@@ -120,7 +121,7 @@ pub(crate) fn Incident() -> impl IntoView {
             };
             details_view(details)
         })}
-        {diagnosis.view_or_empty(|response| unchecked(&response.spec).into_any())}
+        {diagnosis.view_or_empty(|response| unchecked(&response.spec).filter(|_| has_gaps(&response.spec)).into_any())}
     }
 }
 
@@ -209,9 +210,8 @@ fn details_view(details: IncidentDetails) -> AnyView {
     let may_snooze_all = of_resource > 1 && incident.is_open() && has_role(Role::Operator, &incident.namespace);
     view! {
         {title(&incident, &diagnosis, is_fix_applied)}
-        {graph::graph(&diagnosis, fix::spec(&fixes), incident.is_open())}
         {summary.map(summary_panel)}
-        <div class="two">
+        <div class="two incident">
             <div class="stack">
                 {errors.collect_view()}
                 {no_analysis
@@ -219,23 +219,29 @@ fn details_view(details: IncidentDetails) -> AnyView {
                         view! { <section class="panel"><p class="body dim">{tr("There is no AI analysis or fix yet.")}</p></section> }
                     })}
                 {has_cause.then(|| diagnosis::cause_panel(&incident, &diagnosis))}
+                {elsewhere::notes(&diagnosis)}
                 {alerts::alerts_panel(&diagnosis)}
+                {graph::graph(&diagnosis, fix::spec(&fixes), incident.is_open())}
                 {has_changes.then(|| diagnosis::changes_panel(&incident, &diagnosis))}
                 {explanation}
                 {insights.into_iter().map(insight_panel).collect_view()}
+            </div>
+            <div class="stack beside">
                 {fix::fix_card(&incident, &fixes, &diagnosis["fix"])}
+                <aside class="stack">
+                    {deadlines::deadlines_panel(&notifications)}
+                    {facts::facts(&incident)}
+                    {may_snooze_all.then(|| bulk::workload_actions(&incident))}
+                    {state_history(history)}
+                </aside>
+            </div>
+            <div class="stack">
                 {plans.collect_view()}
                 {diagnosis::earlier_panel(&incident, &diagnosis)}
                 {diagnosis::evidence_panel(&diagnosis)}
                 {post_mortems.collect_view()}
                 {diagnosis::panel(tr("Activity timeline"), ().into_any(), view! { <Timeline events=timeline /> {channels::pending_deliveries(&notifications)} {untold} })}
             </div>
-            <aside class="stack">
-                {deadlines::deadlines_panel(&notifications)}
-                {facts::facts(&incident)}
-                {may_snooze_all.then(|| bulk::workload_actions(&incident))}
-                {state_history(history)}
-            </aside>
         </div>
     }
 }
@@ -256,6 +262,10 @@ fn title(incident: &IncidentItem, diagnosis: &Value, is_fix_applied: bool) -> An
     } else {
         "lead impact"
     };
+    let logs = (!list(diagnosis, "/pods").is_empty()).then(|| {
+        let page = object_href("/incidents", &incident.namespace, &incident.name) + "/logs";
+        view! { <a class="go" href=page rel="external">{tr("Logs")}</a> }
+    });
     view! {
         <div class="head">
             <p class="crumbs">
@@ -270,7 +280,7 @@ fn title(incident: &IncidentItem, diagnosis: &Value, is_fix_applied: bool) -> An
                 {incident.number().map(|number| view! { <span class="tag">{number}</span> })}
                 {incident.chaos_induced.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> })}
             </div>
-            <p class=class>{lead}</p>
+            <div class="effect"><p class=class>{lead}</p> {logs}</div>
             {incident_actions(incident)}
         </div>
     }

@@ -1,7 +1,7 @@
 //! Descriptions of the pages of each kind. [`KindInfo`] adds the paths and filters.
 
 mod audit;
-mod clusters;
+pub(crate) mod clusters;
 pub(crate) mod effect;
 pub(crate) mod incidents;
 mod insights;
@@ -153,6 +153,11 @@ impl KindView {
 
     pub(crate) fn list_href(&self) -> String {
         href(&self.page_query().on(self.info.page))
+    }
+
+    /// Only the server renders the page of all clusters.
+    pub(crate) fn list_rel(&self) -> Option<&'static str> {
+        (self.info.page == clusters::VIEW.info.page).then_some("external")
     }
 
     /// Returns the views of the kinds that share the page of this kind.

@@ -52,7 +52,7 @@ fn object_page(kind: &'static KindView) -> AnyView {
                                 unsent_drafts(ObjectRef::new(kind.info.page, namespace, name), Vec::new())
                             })}
                         <p>
-                            <a class="go" href=kind.list_href()>
+                            <a class="go" href=kind.list_href() rel=kind.list_rel()>
                                 {tr_format!("All {}", tr(kind.plural))}
                             </a>
                         </p>
@@ -96,7 +96,7 @@ fn item_view(kind: &'static KindView, item: &Value, notice: Option<AnyView>) -> 
     view! {
         <div class="head">
             <p class="crumbs">
-                <a href=kind.list_href()>{tr(kind.info.label)}</a>
+                <a href=kind.list_href() rel=kind.list_rel()>{tr(kind.info.label)}</a>
                 " / "
                 <a href=namespace_href>{namespace.to_owned()}</a>
             </p>

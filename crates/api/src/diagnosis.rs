@@ -1,6 +1,6 @@
 //! The diagnosis: its state, and what it knows about an incident.
 
-use crate::{Number, ResourceRef, alert::IncidentAlert, graph::IncidentGraph};
+use crate::{Number, ResourceRef, alert::IncidentAlert, fleet::FailureElsewhere, graph::IncidentGraph};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt};
 use utoipa::ToSchema;
@@ -162,6 +162,10 @@ pub struct IncidentDiagnosis {
     /// The closed incidents with the same cause and object, newest first. At most 5.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub earlier: Vec<EarlierIncident>,
+    /// Other clusters in which the image or change has failed before. At most 3, and only for
+    /// callers who see the whole cluster.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub failed_elsewhere: Vec<FailureElsewhere>,
 }
 
 /// A commit in the repository from which Argo CD or Flux applies an object.

@@ -14,6 +14,8 @@ pub const SUPERSEDED_PREFIX: &str = "superseded: ";
 pub const ALERT_CAUSE: &str = "Alert";
 /// The cause of an incident that a service level objective has opened.
 pub const SLO_CAUSE: &str = "ErrorBudget";
+/// The cause of an incident that a hub has opened for a cluster that it cannot read.
+pub const SILENT_CLUSTER_CAUSE: &str = "ClusterUnreachable";
 
 pub static INCIDENTS: KindInfo = KindInfo {
     kind: "Issue",
@@ -304,9 +306,9 @@ impl IncidentItem {
         !matches!(self.status.stage, Stage::Resolved | Stage::Closed)
     }
 
-    /// Returns whether an alert or an SLO has opened the incident, and its cause is unknown.
+    /// Returns whether an alert, an SLO or a hub has opened the incident, and its cause is unknown.
     pub fn is_symptom(&self) -> bool {
-        matches!(self.cause.as_str(), ALERT_CAUSE | SLO_CAUSE)
+        matches!(self.cause.as_str(), ALERT_CAUSE | SLO_CAUSE | SILENT_CLUSTER_CAUSE)
     }
 
     /// Returns a number that is unique in all namespaces. Only incidents of Opsdeck have a cause.

@@ -5,12 +5,14 @@
 
 mod exec;
 mod kubeconfig;
+mod member;
 mod oidc;
 mod renewal;
 mod retry;
 mod transport;
 
 pub use self::kubeconfig::{ClusterAccess, runs_in_pod};
+pub use self::member::member_client;
 pub use opsdeck_outgoing::root_cause;
 
 use self::{kubeconfig::UserEntry, renewal::CredentialSource};

@@ -46,6 +46,14 @@ const LEADER_RULES: &str = "- apiGroups: [coordination.k8s.io]
   resourceNames: [chatcli-operator-lock]
   verbs: [get]
 ";
+/// A hub's rights in a member.
+const HUB_RULES: &str = r#"- apiGroups: [""]
+  resources: [namespaces, nodes]
+  verbs: [list]
+- apiGroups: [platform.chatcli.io]
+  resources: [issues, remediationplans]
+  verbs: [list, watch]
+"#;
 
 /// The permissions that a server can run without.
 #[derive(Clone, Copy, Debug, Default)]
@@ -181,6 +189,30 @@ pub fn instance_manifests(namespace: &str, managed: &BTreeSet<String>, grants: &
         .collect()
 }
 
+/// Returns further manifests, with a hub's right to read the kubeconfigs of its members.
+pub fn fleet_manifests(namespace: &str, secrets: &[String]) -> String {
+    if secrets.is_empty() {
+        return String::new();
+    }
+    let rules = format!("- apiGroups: [\"\"]\n  resources: [secrets]\n  resourceNames: {secrets:?}\n  verbs: [get]\n");
+    let role = role("Role", "opsdeck-fleet", Some(namespace), &rules);
+    let binding = binding("Role", "opsdeck-fleet", Some(namespace), namespace);
+    format!("---\n{role}---\n{binding}")
+}
+
+/// Returns the manifests for a member: the account with which a hub reads it, and its token.
+pub fn hub_manifests(namespace: &str) -> String {
+    const NAME: &str = "opsdeck-hub";
+    let object = |kind| format!("apiVersion: v1\nkind: {kind}\nmetadata:\n  name: {NAME}\n  namespace: {namespace}\n");
+    let token = format!(
+        "{}  annotations: {{kubernetes.io/service-account.name: {NAME}}}\ntype: kubernetes.io/service-account-token\n",
+        object("Secret")
+    );
+    let role = role("ClusterRole", NAME, None, HUB_RULES);
+    let binding = binding_to(NAME, "ClusterRole", NAME, None, namespace);
+    [object("ServiceAccount"), token, role, binding].join("---\n")
+}
+
 /// Returns a ClusterRole with its bindings in `scopes`, or in the whole cluster if there are none.
 fn grant(name: &str, rules: &str, scopes: &[String], account_namespace: &str) -> Vec<String> {
     let bind = |scope| binding("ClusterRole", name, scope, account_namespace);
@@ -196,6 +228,10 @@ fn role(kind: &str, name: &str, namespace: Option<&str>, rules: &str) -> String 
 
 /// Binds a role to the service account in `account_namespace`.
 fn binding(role: &str, name: &str, namespace: Option<&str>, account_namespace: &str) -> String {
+    binding_to("opsdeck", role, name, namespace, account_namespace)
+}
+
+fn binding_to(account: &str, role: &str, name: &str, namespace: Option<&str>, account_namespace: &str) -> String {
     let kind = if namespace.is_some() {
         "RoleBinding"
     } else {
@@ -203,7 +239,7 @@ fn binding(role: &str, name: &str, namespace: Option<&str>, account_namespace: &
     };
     format!(
         "{}roleRef: {{apiGroup: rbac.authorization.k8s.io, kind: {role}, name: {name}}}\n\
-         subjects: [{{kind: ServiceAccount, name: opsdeck, namespace: {account_namespace}}}]\n",
+         subjects: [{{kind: ServiceAccount, name: {account}, namespace: {account_namespace}}}]\n",
         header(kind, name, namespace)
     )
 }

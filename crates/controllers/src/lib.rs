@@ -5,6 +5,7 @@ pub mod approvals;
 pub mod diagnoser;
 mod escalations;
 pub mod explanations;
+pub mod fleet;
 pub mod incidents;
 pub mod instance_alerts;
 pub mod instances;
@@ -44,6 +45,7 @@ pub enum Name {
     InstanceAlerts,
     Explanations,
     Retention,
+    Fleet,
     Simulator,
 }
 
@@ -75,11 +77,13 @@ pub struct Setup {
     pub explanations: Option<explanations::Explanations>,
     /// None if everything is kept for ever.
     pub retention: Option<retention::Retention>,
+    /// None for an embedded store.
+    pub hub: Option<fleet::Hub>,
     pub clock: Clock,
 }
 
 impl Name {
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Incidents,
         Self::Approvals,
         Self::Remediation,
@@ -92,6 +96,7 @@ impl Name {
         Self::InstanceAlerts,
         Self::Explanations,
         Self::Retention,
+        Self::Fleet,
         Self::Simulator,
     ];
 
@@ -109,6 +114,7 @@ impl Name {
             Self::InstanceAlerts => "instance-alerts",
             Self::Explanations => "explanations",
             Self::Retention => "retention",
+            Self::Fleet => "fleet",
             Self::Simulator => "simulator",
         }
     }
@@ -133,6 +139,7 @@ impl Name {
             Self::InstanceAlerts => Some("Reads the alerts of an Instance. Needs --aiops-instance and `alerts`"),
             Self::Explanations => Some("Asks a language model. Needs --model-url or --model-from-instance"),
             Self::Retention => Some("Deletes old objects. Needs --keep-incidents or --keep-audit-events"),
+            Self::Fleet => Some("Watches the clusters that are registered in the namespace of the server"),
             Self::Simulator => None,
         }
     }
@@ -171,6 +178,7 @@ impl Setup {
             Name::InstanceAlerts => Box::new(self.instance_alerts.take()?),
             Name::Explanations => Box::new(self.explanations.take()?),
             Name::Retention => Box::new(self.retention.take()?),
+            Name::Fleet => Box::new(self.hub.take()?),
             Name::Simulator => Box::new(simulator::Simulator::new(
                 self.embedded.clone()?,
                 self.simulated.take()?,

@@ -12,6 +12,7 @@ pub mod duration;
 pub mod explanations;
 pub mod federation;
 pub mod fixes;
+pub mod fleet;
 pub mod imported;
 pub mod incidents;
 pub mod instances;

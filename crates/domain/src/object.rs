@@ -31,13 +31,17 @@ impl<'a> Conditions<'a> {
 
     /// Keeps the time of the transition if the status is the same. Masks the message.
     pub(crate) fn set(&mut self, type_: &str, is_true: bool, reason: &str, message: &str) {
+        let status = match is_true {
+            true => ConditionStatus::True,
+            false => ConditionStatus::False,
+        };
+        self.set_status(type_, status, reason, message);
+    }
+
+    pub(crate) fn set_status(&mut self, type_: &str, status: ConditionStatus, reason: &str, message: &str) {
         let mut new = Condition {
             type_: type_.to_owned(),
-            status: if is_true {
-                ConditionStatus::True
-            } else {
-                ConditionStatus::False
-            },
+            status,
             observed_generation: self.generation,
             last_transition_time: Some(self.now),
             reason: reason.to_owned(),

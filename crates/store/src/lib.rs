@@ -6,6 +6,7 @@ pub mod catalog;
 pub mod document;
 pub mod explanations;
 pub mod fixes;
+pub mod fleet;
 pub mod json;
 pub mod memory;
 pub mod notifications;

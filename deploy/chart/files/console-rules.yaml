@@ -49,9 +49,10 @@
 - apiGroups: [platform.chatcli.io]
   resources: [aiinsights, aiinsights/status]
   verbs: [patch]
-# The results of notifications, escalations, SLAs and SLOs.
+# The results of health checks, notifications, escalations, SLAs and SLOs.
 - apiGroups: [platform.chatcli.io]
   resources:
+    - clusterregistrations/status
     - escalationpolicies/status
     - incidentslas/status
     - notificationpolicies/status

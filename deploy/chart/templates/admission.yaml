@@ -29,7 +29,7 @@ metadata:
 {{- $groups := .Values.admission.exemptGroups | default list | toJson }}
 {{- $isTrusted := printf "request.userInfo.username in %s || request.userInfo.?groups.orValue([]).exists(name, name in %s)" $users $groups }}
 {{- /* The annotations that people set. All others with the prefix are records. */}}
-{{- $settings := list "client-namespaces" "forge" "ignore" "metrics-namespaces" "network-policy" "pod-disruption-budget"
+{{- $settings := list "client-namespaces" "dashboard-url" "forge" "ignore" "metrics-namespaces" "network-policy" "pod-disruption-budget"
   "require-sign-in" "service-monitor" "service-monitor-labels" }}
 {{ include "opsdeck.admissionPolicy" (dict "root" . "name" "records") }}
 spec:

@@ -33,10 +33,13 @@ spec:
     {{- with (.Values.oidc).issuer }}
     {{- $ports = concat $ports (list (include "opsdeck.port" .)) (dig "ports" (list 443) $.Values.oidc) }}
     {{- end }}
+    {{- if (.Values.fleet).secrets }}
+    {{- $ports = concat $ports (.Values.fleet.ports | default (list 443 6443)) }}
+    {{- end }}
     {{- with (.Values.model).url }}
     {{- $ports = concat $ports (list (include "opsdeck.port" .)) (dig "ports" list $.Values.model) }}
     {{- end }}
-    # API server, notification channels, Prometheus, Alertmanager, OpenID provider, model and DNS.
+    # API servers, notification channels, Prometheus, Alertmanager, OpenID provider, model and DNS.
     # They may run outside of pods, so only ports can be matched.
     - ports:
         {{- range toStrings $ports | uniq }}

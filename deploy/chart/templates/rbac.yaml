@@ -53,6 +53,14 @@ rules:
       {{- end }}
     verbs: [get, patch]
   {{- end }}
+  {{- with (.Values.fleet).secrets }}
+  {{- $_ := required "fleet.secrets needs clusterName, which tells this cluster from the others" $.Values.clusterName }}
+  # Kubeconfigs of other clusters.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: {{ toJson . }}
+    verbs: [get]
+  {{- end }}
   {{- with (.Values.gitops).secrets }}
   # Tokens for pull requests.
   - apiGroups: [""]

@@ -24,6 +24,11 @@ pub(crate) const LIMITED_KEYS: [&str; 2] = ["team-1*", "team-*"];
 
 /// Starts a server with these objects. Returns its address and catalog.
 pub(crate) async fn serve(objects: Vec<Value>) -> (SocketAddr, Arc<Catalog>) {
+    let app = app(objects).await;
+    (listen(router(app.clone())).await, app.catalog.clone())
+}
+
+pub(crate) async fn app(objects: Vec<Value>) -> Arc<App> {
     let catalog = Arc::new(Catalog::new(1));
     let source = Embedded::temporary(catalog.clone()).expect("a temporary store");
     source.load(objects).await.expect("objects that are valid");
@@ -38,8 +43,7 @@ pub(crate) async fn serve(objects: Vec<Value>) -> (SocketAddr, Arc<Catalog>) {
         source: "embedded",
         context: None,
     };
-    let app = App::new(catalog.clone(), Arc::new(source), access, Metrics::default(), about);
-    (listen(router(Arc::new(app))).await, catalog)
+    Arc::new(App::new(catalog, Arc::new(source), access, Metrics::default(), about))
 }
 
 /// Serves a router on a free port, with the same listener as the server.

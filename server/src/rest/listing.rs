@@ -146,8 +146,15 @@ pub(super) fn list_body<K: Indexed>(rows: &Page<K>, page: usize, page_size: usiz
         page: page as u64,
         page_size: page_size as u64,
     };
-    let mut body = Vec::with_capacity(rows.size() + 256);
-    let kind = K::info().api_kind;
+    let mut body = list_start(K::info().api_kind, meta, rows.size());
+    rows.join(&mut body);
+    body.extend(b"]}\n");
+    body
+}
+
+/// Returns the body of a list response up to its first item, with room for `item_bytes`.
+pub(super) fn list_start(kind: &str, meta: ListMeta, item_bytes: usize) -> Vec<u8> {
+    let mut body = Vec::with_capacity(item_bytes + 256);
     // Writing to a vector cannot fail.
     let _ = write!(
         body,
@@ -155,8 +162,6 @@ pub(super) fn list_body<K: Indexed>(rows: &Page<K>, page: usize, page_size: usiz
     );
     body.extend(json::to_bytes(&meta));
     body.extend(br#","items":["#);
-    rows.join(&mut body);
-    body.extend(b"]}\n");
     body
 }
 

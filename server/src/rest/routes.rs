@@ -17,6 +17,7 @@ pub(super) mod federation;
 pub(super) mod fix_options;
 pub(super) mod fix_settings;
 pub(super) mod fixes;
+pub(super) mod fleet;
 pub(super) mod health;
 pub(super) mod incidents;
 pub(super) mod insights;
@@ -46,6 +47,7 @@ use utoipa::OpenApi as _;
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 const VIEWER: RequiredRole = RequiredRole::Role(Role::Viewer);
+const CLUSTER_VIEWER: RequiredRole = RequiredRole::ClusterWide(Role::Viewer);
 const AGENT: RequiredRole = RequiredRole::Role(Role::Agent);
 const OPERATOR: RequiredRole = RequiredRole::Role(Role::Operator);
 const ADMIN: RequiredRole = RequiredRole::Role(Role::Admin);
@@ -138,6 +140,8 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(federation::get_federation_status)),
         (VIEWER, routes!(federation::list_federation_clusters)),
         (VIEWER, routes!(federation::list_correlations)),
+        (CLUSTER_VIEWER, routes!(fleet::get_fleet)),
+        (CLUSTER_VIEWER, routes!(fleet::list_fleet_incidents)),
         (VIEWER, routes!(policies::list_policies)),
         (VIEWER, routes!(policies::get_policy)),
         (VIEWER, routes!(notifications::list_channels)),

@@ -3,14 +3,12 @@
 use super::{Column, KindView};
 use crate::{
     components::{
-        badge::{Severity, StateLabel},
-        field::{Field, Format, count, facts, is_true, list, text},
-        format::{format_count, plural, signal_label},
-        link::object_href,
+        badge::StateLabel,
+        field::{Field, Format, count, facts, is_true},
+        format::format_count,
         panel::panel,
-        resource::{ApiResource, use_api},
     },
-    tr, tr_format, view,
+    tr, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::cluster::CLUSTERS;
@@ -21,7 +19,7 @@ const STATE: Format =
 const NODES: Format = Format::Custom(|item| number(item, "/nodeCount"));
 const ACTIVE_INCIDENTS: Format = Format::Custom(|item| number(item, "/activeIssues"));
 
-pub(super) static VIEW: KindView = KindView {
+pub(crate) static VIEW: KindView = KindView {
     columns: &[
         Column::new("State", "/connected", "c-state", STATE),
         Column::name("Cluster").with_detail("/displayName", Format::Text),
@@ -34,8 +32,7 @@ pub(super) static VIEW: KindView = KindView {
     ],
     default_sort: "name",
     default_order: "By name",
-    above: Some(overview),
-    empty_hint: "This page lists other clusters, which only the ChatCLI operator watches. The settings show the cluster of this server.",
+    empty_hint: "A ClusterRegistration in the namespace of this server adds the incidents of another cluster.",
     badges: &[Field::new("", "", STATE)],
     summary: |item| {
         let summary = match (is_true(item, "/connected"), is_true(item, "/degraded")) {
@@ -74,47 +71,4 @@ pub(super) static VIEW: KindView = KindView {
 fn number(item: &Value, pointer: &str) -> Option<AnyView> {
     let count = count(item, pointer);
     Some(view! { <span class:faint={count == 0}>{format_count(count)}</span> })
-}
-
-/// Shows the health of all clusters, and the incidents that affect several of them.
-fn overview() -> AnyView {
-    let status: ApiResource<Value> = use_api(|| "/clusters/global-status".into());
-    let correlations: ApiResource<Value> = use_api(|| "/federation/correlations".into());
-    view! {
-        {status.view_or_empty(|status| {
-            let count = |member| count(&status["spec"], member);
-            let summary = tr_format!("{}: {} healthy, {} degraded, {} offline.", plural(count("/totalClusters"), "cluster", "clusters"), count("/healthyClusters"), count("/degradedClusters"), count("/offlineClusters"));
-            view! { <p class="lead">{summary}</p> }
-        })}
-        {correlations.view_or_empty(|response| {
-            let correlations = list(&response, "/items");
-            if correlations.is_empty() {
-                return ().into_any();
-            }
-            let items = correlations.iter().map(correlation).collect_view();
-            panel(tr("Incidents on several clusters"), "", view! { <ul class="body related">{items}</ul> })
-        })}
-    }
-}
-
-fn correlation(item: &Value) -> AnyView {
-    let issue = text(item, "/issue");
-    let href = object_href("/incidents", text(item, "/namespace"), issue);
-    let signal = signal_label(text(item, "/signalType"));
-    let mut details = tr_format!("{} on {} clusters", signal, text(item, "/correlatedClusters"));
-    if is_true(item, "/elevated") {
-        details.push_str(tr(", severity raised"));
-    }
-    if is_true(item, "/cascade") {
-        details.push_str(tr(", started on staging"));
-    }
-    view! {
-        <li>
-            <Severity severity=text(item, "/severity") />
-            {format!(" {details}: ")}
-            <a class="go mono" href=href>
-                {issue.to_owned()}
-            </a>
-        </li>
-    }
 }

@@ -3,9 +3,10 @@
 use super::{instances::InstanceScopeArgs, print, remediation::RightsArgs};
 use crate::config;
 use axum::BoxError;
-use clap::Args;
+use clap::{Args, builder::NonEmptyStringValueParser};
 use opsdeck_cluster::{
-    Permissions, argo_sync_manifests, group_manifests, instance_manifests, rbac_manifests, remediation_manifests,
+    Permissions, argo_sync_manifests, fleet_manifests, group_manifests, hub_manifests, instance_manifests,
+    rbac_manifests, remediation_manifests,
 };
 use opsdeck_remediation::Rights;
 use opsdeck_server::rest;
@@ -15,6 +16,12 @@ pub struct RbacArgs {
     /// Namespace of the server and the operator.
     #[arg(long, default_value = "chatcli-system")]
     pub namespace: String,
+    /// Print only the read-only account with which a hub watches this cluster.
+    #[arg(long, conflicts_with_all = ["fleet_secrets", "watch_namespaces"])]
+    pub hub: bool,
+    /// Allow reading these Secrets, which have the kubeconfigs of other clusters.
+    #[arg(long, value_name = "NAME,…", value_delimiter = ',', value_parser = NonEmptyStringValueParser::new())]
+    pub fleet_secrets: Vec<String>,
     /// Leave out the permissions to find incidents.
     #[arg(long)]
     pub no_diagnosis: bool,
@@ -75,6 +82,10 @@ fn check_groups(args: &RbacArgs) -> Result<(), config::ConfigError> {
 
 pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
     let namespace = config::parse_namespace(&args.namespace, "--namespace")?;
+    if args.hub {
+        print(&hub_manifests(&namespace))?;
+        return Ok(());
+    }
     let watched = config::parse_namespaces(&args.watch_namespaces)?;
     let fixed = args.remediation.namespaces()?;
     let fixed = if fixed.is_empty() { &watched } else { &fixed };
@@ -92,6 +103,7 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
         rbac_manifests(&namespace, &watched, permissions),
         remediation_manifests(&namespace, fixed, args.remediation.remediation),
         group_manifests(&namespace, fixed, &args.remediation_groups),
+        fleet_manifests(&namespace, &args.fleet_secrets),
         argo_sync_manifests(&namespace, &synced),
         instance_manifests(
             &namespace,

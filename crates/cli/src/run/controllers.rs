@@ -22,6 +22,7 @@ use opsdeck_controllers::{
     alerts::Intake,
     diagnoser::Diagnoser,
     explanations::{Explainer, Explanations},
+    fleet::Hub,
     incidents::{Detector, Relocation},
     instances::Instances,
     notifications::Directory,
@@ -33,6 +34,7 @@ use opsdeck_domain::fixes::Observed;
 use opsdeck_server::telemetry::metrics::Metrics;
 use opsdeck_store::{
     catalog::Catalog,
+    fleet::Fleet,
     relocation::RelocationStore,
     set_aside::SetAside,
     source::{kubernetes::operator_namespace, sample},
@@ -49,6 +51,7 @@ pub(super) struct Started {
     pub latest: watch::Receiver<Latest>,
     pub alerts: Intake,
     pub journal: Journal,
+    pub fleet: Arc<Fleet>,
 }
 
 pub(super) async fn start(
@@ -63,6 +66,8 @@ pub(super) async fn start(
     let (status, diagnosis) = watch::channel(opened.recorded.clone().unwrap_or_default());
     let (latest, diagnoses) = watch::channel(None);
     let alerts = Intake::new(catalog.clone(), opened.source.clone(), diagnoses.clone());
+    let alerts = alerts.in_cluster(config.notifications.cluster_name.clone());
+    let fleet = Arc::new(Fleet::new(&directory.cluster));
     let instance_alerts = super::aiops::instance_alerts(config, catalog, opened, diagnoses.clone()).await?;
     let simulated = (config.controllers.contains(&Name::Simulator))
         .then(|| Arc::new(SimulatedCluster::new(latest.clone(), Timestamp::now())));
@@ -91,6 +96,7 @@ pub(super) async fn start(
         instance_alerts,
         explanations: explainer.map(|explainer| Explanations::new(explainer, metrics.model.clone())),
         retention: Retention::new(config.retention, metrics.retention.clone()),
+        hub: hub(config, opened, fleet.clone()).await?,
         clock: Clock::system(),
     };
     let journal = match (&setup.detector, &config.source) {
@@ -119,6 +125,7 @@ pub(super) async fn start(
         latest,
         alerts,
         journal,
+        fleet,
     })
 }
 
@@ -176,6 +183,15 @@ async fn relocation(config: &Config, opened: &Opened) -> Result<Option<Arc<Reloc
     let (client, secret) = (access.config().await?.client().await?, &config.notifications.secret);
     let store = RelocationStore::new(client, &operator_namespace(), secret, namespaces.clone());
     Ok(Some(Arc::new(Relocation::new(store))))
+}
+
+/// Returns None for an embedded store, whose registrations are copies without their Secrets.
+async fn hub(config: &Config, opened: &Opened, fleet: Arc<Fleet>) -> Result<Option<Hub>, ConfigError> {
+    let (SourceConfig::Cluster { access, .. }, None) = (&config.source, &opened.embedded) else {
+        return Ok(None);
+    };
+    let client = access.config().await?.client().await?;
+    Ok(Some(Hub { fleet, client }))
 }
 
 /// Returns None if no namespace is managed.

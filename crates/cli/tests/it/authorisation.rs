@@ -96,6 +96,8 @@ const OPERATIONS: &[(&str, &str, RequiredRole)] = &[
     ("GET", "/federation", Role(Viewer)),
     ("GET", "/federation/status", Role(Viewer)),
     ("GET", "/federation/clusters", Role(Viewer)),
+    ("GET", "/fleet", Role(Viewer)),
+    ("GET", "/fleet/incidents", Role(Viewer)),
     ("GET", "/federation/correlations", Role(Viewer)),
     ("GET", "/policies/{kind}", Role(Viewer)),
     ("GET", "/policies/{kind}/{name}", Role(Viewer)),

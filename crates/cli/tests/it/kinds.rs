@@ -24,6 +24,8 @@ const SERVER_ROUTES: &[&str] = &[
     "/controllers",
     "/diagnosis",
     "/events",
+    "/fleet",
+    "/fleet/incidents",
     "/openapi.json",
     "/retention",
     "/warnings",

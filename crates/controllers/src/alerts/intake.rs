@@ -42,6 +42,7 @@ pub struct Intake {
     writer: Writer,
     /// Gets the incidents that cannot be stored beside their object.
     own_namespace: String,
+    cluster_name: Option<String>,
     latest: watch::Receiver<Latest>,
     /// The inventory of the diagnosis of this time.
     inventory: Mutex<(Option<Timestamp>, Arc<Inventory>)>,
@@ -81,6 +82,7 @@ impl Intake {
         let own_namespace = catalog.snapshot().own_namespace().to_owned();
         Self {
             own_namespace,
+            cluster_name: None,
             writer: Writer::new(source),
             latest,
             inventory: Mutex::default(),
@@ -89,13 +91,23 @@ impl Intake {
         }
     }
 
+    /// Keeps the alerts of other clusters away from the workloads of this one.
+    #[must_use]
+    pub fn in_cluster(self, cluster_name: Option<String>) -> Self {
+        lock(&self.inventory).1 = Arc::new(Inventory::default().named(cluster_name.clone()));
+        Self { cluster_name, ..self }
+    }
+
     /// Returns the objects of the latest diagnosis. Blocks for a while after a new one.
     pub fn inventory(&self) -> Arc<Inventory> {
         let latest = self.latest.borrow().clone();
         let mut cached = lock(&self.inventory);
         if let Some(observed) = latest.filter(|observed| Some(observed.time) != cached.0) {
             let inventory = Inventory::new(&observed.cluster).with_causes(&observed.diagnosis);
-            *cached = (Some(observed.time), Arc::new(inventory));
+            *cached = (
+                Some(observed.time),
+                Arc::new(inventory.named(self.cluster_name.clone())),
+            );
         }
         cached.1.clone()
     }

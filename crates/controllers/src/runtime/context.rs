@@ -7,12 +7,13 @@ use super::{
 };
 use crate::metrics::OperatorMetrics;
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_domain::{duration::later, object::whole_second};
-use opsdeck_resources::Kind;
+use opsdeck_resources::{Change, Kind, Verb};
 use opsdeck_store::{
     catalog::Catalog,
     lock,
-    source::{Source, SyncState},
+    source::{Source, SyncState, WriteError},
     writer::Writer,
 };
 use std::{
@@ -181,6 +182,21 @@ impl Context {
             message,
             failures.iter().find(|failure| !failure.is_forbidden())?,
         ))
+    }
+
+    /// Writes the objects of a new incident, and gives its Issue a number.
+    pub(crate) async fn write_new_incident(&self, changes: Vec<Change>) -> Result<(), WriteError> {
+        for mut change in changes {
+            if let (Kind::Issue, Verb::Create(manifest)) = (change.address.kind, &mut change.verb) {
+                manifest["metadata"]["labels"][NUMBER_LABEL] = self.catalog.next_incident_number(self.now()).into();
+            }
+            match self.writer.write(change).await {
+                // An earlier try has come this far.
+                Ok(_) | Err(WriteError::Exists(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn note_pause(&self) {

@@ -2,7 +2,7 @@
 
 use crate::{Name, runtime::Context};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::incident::{NUMBER_LABEL, UNRESOLVED};
+use opsdeck_api::incident::UNRESOLVED;
 use opsdeck_domain::{
     audit::{AuditAction, Author},
     imported,
@@ -14,7 +14,7 @@ use opsdeck_domain::{
         status,
     },
 };
-use opsdeck_resources::{Issue, Kind, ServiceLevelObjective, Typed as _, Verb};
+use opsdeck_resources::{Issue, ServiceLevelObjective, Typed as _};
 use opsdeck_store::{
     catalog::{Selection, Snapshot},
     source::WriteError,
@@ -81,16 +81,8 @@ async fn open_incidents(
         for _ in 0..STEPS_PER_INCIDENT {
             let (issues, now) = (incidents_of(objective, &context.catalog.snapshot()), context.now());
             let issues: Vec<_> = issues.iter().map(|issue| &**issue).collect();
-            for mut change in incidents::open(objective, alert, measurement, &issues, now) {
-                if let (Kind::Issue, Verb::Create(manifest)) = (change.address.kind, &mut change.verb) {
-                    manifest["metadata"]["labels"][NUMBER_LABEL] = context.catalog.next_incident_number(now).into();
-                }
-                match context.writer.write(change).await {
-                    // An earlier try has come this far.
-                    Ok(_) | Err(WriteError::Exists(_)) => {}
-                    Err(error) => return Err(error),
-                }
-            }
+            let changes = incidents::open(objective, alert, measurement, &issues, now);
+            context.write_new_incident(changes).await?;
         }
     }
     Ok(())

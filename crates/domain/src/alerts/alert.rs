@@ -49,6 +49,8 @@ pub struct Alert {
     /// None if the sender gave no valid time.
     pub(crate) starts_at: Option<Timestamp>,
     pub(crate) ends_at: Option<Timestamp>,
+    /// No label names another cluster.
+    pub(crate) is_local: bool,
     /// The sender is a ChatCLI Instance, which reports no ends.
     pub(crate) is_from_instance: bool,
     /// The diagnosis has a rule for this alert of an Instance, and finds the object healthy.
@@ -94,13 +96,23 @@ impl Alert {
         // Go writes a missing time as the year 1.
         let time = |text: &str| moment::parse(text).filter(|at| *at > Timestamp::UNIX_EPOCH);
         let starts_at = time(&fields.starts_at);
-        let subject = match fields.failed_rule() {
-            Some(_) => None,
-            None => subject::find(&fields.labels, inventory),
+        let is_other = |name: &&String| inventory.is_other_cluster(subject::namespace(&fields.labels), name);
+        let other_cluster = fields.labels.get("cluster").filter(is_other);
+        let is_local = other_cluster.is_none();
+        let subject = match (other_cluster, fields.failed_rule()) {
+            (Some(cluster), _) => {
+                let cluster = shorten(&clean(&shorten(cluster, MAX_MASKED_CHARS)), MAX_NAME_CHARS);
+                let name = format!("{} in cluster {cluster}", fields.name());
+                Some(subject::without_object(&fields.labels, name))
+            }
+            (None, Some(_)) => None,
+            (None, None) => subject::find(&fields.labels, inventory),
         };
-        let destination = subject::destination(&fields.labels).map(str::to_owned);
-        let is_about_state =
-            destination.is_some() || stale::reads_only_state(fields.label("alertname"), &fields.generator_url);
+        let destination = subject::destination(&fields.labels)
+            .filter(|_| is_local)
+            .map(str::to_owned);
+        let is_about_state = is_local
+            && (destination.is_some() || stale::reads_only_state(fields.label("alertname"), &fields.generator_url));
         let is_stale = is_about_state && subject::job(&fields.labels).is_some_and(|job| inventory.is_superseded(&job));
         Self {
             is_resolved: is_stale || fields.status == "resolved" || (fields.status.is_empty() && is_group_resolved),
@@ -109,6 +121,7 @@ impl Alert {
             id: fields.id(starts_at),
             starts_at: starts_at.map(|at| at.min(now)),
             ends_at: time(&fields.ends_at).map(|at| at.min(now)),
+            is_local,
             is_from_instance: false,
             is_contradicted: false,
             is_about_state,
@@ -146,6 +159,7 @@ impl Alert {
             id,
             starts_at: None,
             ends_at: Some(ends_at),
+            is_local: true,
             is_from_instance: true,
             is_contradicted: false,
             is_about_state: false,

@@ -22,6 +22,10 @@ pub struct Inventory {
     /// The Applications of Argo CD, each with the objects whose problems make it unhealthy.
     applications: HashMap<ResourceRef, Vec<ResourceRef>>,
     superseded_jobs: HashSet<ResourceRef>,
+    /// The namespaces and names of custom resources, without their kinds.
+    custom: HashSet<ResourceRef>,
+    /// None unless the admin has named the cluster.
+    cluster_name: Option<String>,
 }
 
 /// The workloads of each namespace, with the labels of their pods.
@@ -66,11 +70,25 @@ impl Inventory {
             inventory.objects.insert(object, workload);
         }
         for object in &cluster.dynamic_objects {
+            inventory.custom.insert(reference("", &object.metadata));
             if object.kind == "Application" && object.api_version.starts_with("argoproj.io/") {
                 (inventory.applications).insert(reference("Application", &object.metadata), Vec::new());
             }
         }
         inventory
+    }
+
+    #[must_use]
+    pub fn named(self, cluster_name: Option<String>) -> Self {
+        Self { cluster_name, ..self }
+    }
+
+    /// Returns whether the label `cluster` of an alert names another Kubernetes cluster. The
+    /// exporters of databases use the label for their own objects.
+    pub(super) fn is_other_cluster(&self, namespace: &str, name: &str) -> bool {
+        (self.cluster_name.as_ref()).is_some_and(|own| !own.eq_ignore_ascii_case(name))
+            && !self.workloads.contains_key(&(name.to_owned(), namespace.to_owned()))
+            && !self.custom.contains(&resource("", namespace, name))
     }
 
     /// Adds the problems that make Applications unhealthy.

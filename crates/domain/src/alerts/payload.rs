@@ -57,6 +57,11 @@ struct Envelope<'a> {
 impl Payload {
     /// Ignores the alerts outside the scope. An error would make the sender repeat them forever.
     pub fn limit_to(&mut self, scope: &Scope) {
+        // A tenant must not see the alerts of another cluster's namespace, unless it sends them.
+        if *scope == Scope::Cluster {
+            let foreign = self.alerts.iter_mut().filter(|alert| !alert.is_local);
+            foreign.for_each(|alert| alert.subject.resource.namespace.clear());
+        }
         let received = self.alerts.len();
         (self.alerts).retain(|alert| scope.contains(&alert.subject.resource.namespace));
         if let outside @ 1.. = received - self.alerts.len() {

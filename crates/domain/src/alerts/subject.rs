@@ -227,7 +227,7 @@ impl Search<'_> {
 }
 
 /// Returns an empty text if the labels name no valid namespace.
-fn namespace(labels: &StringMap) -> &str {
+pub(super) fn namespace(labels: &StringMap) -> &str {
     let name = object_name(labels, "namespace").or_else(|| object_name(labels, "kubernetes_namespace"));
     let name = name.filter(|name| name.len() <= MAX_NAMESPACE_CHARS && !name.contains('.'));
     name.unwrap_or_default()

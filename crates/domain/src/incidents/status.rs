@@ -31,20 +31,23 @@ pub struct Outage {
 
 /// Returns the status of an incident whose fixes have these states.
 pub fn of(issue: &Issue, fixes: impl IntoIterator<Item = FixState>) -> Status {
-    use FixState as F;
     let outage = outage(issue);
-    let of_fix = |fix| match fix {
-        F::Applying | F::Verifying | F::Undoing => Stage::Applying,
-        F::Suggested | F::WaitingForApproval | F::Approved | F::WaitingForMerge => Stage::FixReady,
-        _ => Stage::Broken,
-    };
     let stage = match issue.status.as_ref().map(|status| &status.state) {
         Some(IssueState::Resolved) => Stage::Resolved,
         _ if !is_open(issue) => Stage::Closed,
         _ if outage.ended_at.is_some() => Stage::Recovering,
-        _ => fixes.into_iter().map(of_fix).max().unwrap_or_default(),
+        _ => fixes.into_iter().map(stage_of_fix).max().unwrap_or_default(),
     };
     Status { stage, outage }
+}
+
+pub(crate) fn stage_of_fix(fix: FixState) -> Stage {
+    use FixState as F;
+    match fix {
+        F::Applying | F::Verifying | F::Undoing => Stage::Applying,
+        F::Suggested | F::WaitingForApproval | F::Approved | F::WaitingForMerge => Stage::FixReady,
+        _ => Stage::Broken,
+    }
 }
 
 /// Returns the state of an incident. One without a status is `Detected`.

@@ -115,7 +115,7 @@ impl fmt::Debug for Kubernetes {
     }
 }
 
-fn api(client: &Client, kind: Kind, namespace: Option<&str>) -> Api<DynamicObject> {
+pub(crate) fn api(client: &Client, kind: Kind, namespace: Option<&str>) -> Api<DynamicObject> {
     let (group, version) = kind.api_version().split_once('/').unwrap_or(("", kind.api_version()));
     let gvk = GroupVersionKind::gvk(group, version, kind.as_str());
     let resource = ApiResource::from_gvk_with_plural(&gvk, kind.plural());
@@ -140,7 +140,7 @@ pub(crate) const HIDDEN_ANNOTATIONS: [&str; 3] =
     [super::LAST_APPLIED, journal::MARK, opsdeck_domain::restore::CREATED_AT];
 
 /// Returns the object as JSON. Objects in lists lack apiVersion and kind, so both are added.
-fn manifest(kind: Kind, mut object: DynamicObject) -> Value {
+pub(crate) fn manifest(kind: Kind, mut object: DynamicObject) -> Value {
     if backup::is_custom(kind) {
         apply_creation_time(&mut object.metadata);
     }

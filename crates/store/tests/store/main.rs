@@ -5,5 +5,6 @@
 mod batches;
 mod crash;
 mod dumps;
+mod fleet;
 mod processes;
 mod semantics;

@@ -25,6 +25,7 @@ mod deployment;
 mod detection;
 mod escalations;
 mod fixes;
+mod fleet;
 mod gitea;
 mod helm;
 mod in_pod;

@@ -1,5 +1,6 @@
 //! The state of the diagnosis, and its result for an incident.
 
+use super::fleet::with_members;
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
 use jiff::SignedDuration;
@@ -9,6 +10,7 @@ use opsdeck_api::{
     diagnosis::{DiagnosisStatus, IncidentDiagnosis, Origin},
 };
 use opsdeck_domain::{
+    fleet::Summary,
     incidents::{earlier, imports, report, status::is_open},
     origin, redaction,
 };
@@ -59,7 +61,7 @@ pub(crate) async fn get_diagnosis(request: ApiRequest) -> Result<Response, Error
     responses((status = 200, body = Single<IncidentDiagnosis>)),
 )]
 pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.conditional(&[Issue::KIND, AIInsight::KIND], |snapshot| {
+    with_members(&request, &[Issue::KIND, AIInsight::KIND], |snapshot, fleet| {
         let issue = request.find::<Issue>(snapshot, &name)?.stored();
         let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
         let mut report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
@@ -68,6 +70,7 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
             .filter("resource", [issue.spec.resource.name.as_str()]);
         let others = snapshot.table::<Issue>().matching(&same_object);
         report.earlier = earlier::incidents(issue, others.map(|row| &*row.object));
+        report.failed_elsewhere = fleet.map_or(Vec::new(), |fleet| fleet.failed_in_members(&Summary::of(issue)));
         json(&Single::<_, ()>::report("IncidentDiagnosis", report))
     })
 }

@@ -56,6 +56,8 @@ struct EventStream {
     is_disconnected: bool,
     /// None unless the client has asked for the event `journal`.
     journal: Option<JournalWatch>,
+    /// None unless a caller with a cluster-wide role has asked for the event `fleet`.
+    fleet: Option<watch::Receiver<Option<Timestamp>>>,
     _permit: OwnedSemaphorePermit,
 }
 
@@ -74,6 +76,7 @@ struct JournalWatch {
         ("kinds" = Option<String>, Query, description = "Kinds of custom resources, separated by commas. The default is all."),
         ("namespace" = Option<Vec<String>>, Query),
         ("journal" = Option<bool>, Query, description = "Sends the event `journal` when `GET /changes` has new items."),
+        ("fleet" = Option<bool>, Query, description = "Sends the event `fleet` when another cluster has changed. Needs a cluster-wide role."),
         ("lastEventId" = Option<String>, Query, description = "Replaces the header `Last-Event-ID` in the first request."),
     ),
     responses((status = 200, content_type = "text/event-stream", body = String)),
@@ -167,6 +170,8 @@ impl EventStream {
                 newest: None,
                 paused_until: Instant::now(),
             }),
+            fleet: (request.params.flag("fleet") == Some(true) && request.scope() == Scope::Cluster)
+                .then(|| request.app.fleet.subscribe()),
             _permit: permit,
         };
         event_stream.check_journal();
@@ -195,6 +200,9 @@ impl EventStream {
                     }
                 },
                 Some(()) = journal_changed(self.journal.as_mut()) => self.check_journal(),
+                Some(()) = async { self.fleet.as_mut()?.changed().await.ok() } => {
+                    self.pending.push_back(format_event("fleet", None, "{}"));
+                }
                 () = shutdown.cancelled() => self.end(),
                 _ = self.checks.tick() => self.check(),
             }

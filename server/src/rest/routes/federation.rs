@@ -1,5 +1,6 @@
 //! Status and incidents across clusters. Like upstream, these routes ignore `namespace`.
 
+use super::fleet::with_members;
 use crate::rest::{
     Error, csv,
     listing::list_body,
@@ -10,6 +11,7 @@ use axum::response::Response;
 use opsdeck_api::{
     List, Single,
     cluster::{ClusterItem, CorrelationItem, FederationStatus},
+    fleet::FleetGroup,
 };
 use opsdeck_domain::{
     federation::{self, Correlation},
@@ -63,13 +65,28 @@ pub(crate) async fn list_federation_clusters(request: ApiRequest) -> Result<Resp
 /// List signals that several clusters report
 #[utoipa::path(get, path = "/federation/correlations", responses((status = 200, body = List<CorrelationItem>)))]
 pub(crate) async fn list_correlations(request: ApiRequest) -> Result<Response, Error> {
-    request
-        .report(&[Kind::Issue], |_, snapshot| {
-            let issues = snapshot.objects::<Issue>();
-            let items = federation::correlations(issues).iter().map(item).collect();
-            json(&List::whole("FederationCorrelations", items))
-        })
-        .await
+    request.run_blocking(correlations).await
+}
+
+fn correlations(request: &ApiRequest) -> Result<Response, Error> {
+    with_members(request, &[Kind::Issue], |snapshot, fleet| {
+        let of_operator = federation::correlations(snapshot.objects::<Issue>());
+        let groups = fleet.into_iter().flat_map(|fleet| fleet.status().groups);
+        let items = of_operator.iter().map(item).chain(groups.map(group_item)).collect();
+        json(&List::whole("FederationCorrelations", items))
+    })
+}
+
+fn group_item(group: FleetGroup) -> CorrelationItem {
+    CorrelationItem {
+        correlation_id: group.id,
+        issue: group.first.name,
+        namespace: group.first.namespace,
+        severity: group.severity,
+        signal_type: group.first.signal_type,
+        correlated_clusters: group.clusters.len().to_string(),
+        ..CorrelationItem::default()
+    }
 }
 
 fn item(correlation: &Correlation<'_>) -> CorrelationItem {

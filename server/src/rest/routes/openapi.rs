@@ -134,6 +134,12 @@ fn describe(path: &str, method: &str, operation: &mut Value, schemas: &Value) {
         add_paging(operation);
         add_csv(operation);
     }
+    if path == "/fleet/incidents" {
+        for (name, _) in super::fleet::FILTERS {
+            add_parameter(operation, name, "", filter_schema(&NAMESPACE));
+        }
+        add_paging(operation);
+    }
     if matches!(path, "/changes" | "/workloads") {
         for name in ["namespace", "kind", "name"] {
             add_parameter(operation, name, "", filter_schema(&NAMESPACE));

@@ -1,0 +1,233 @@
+//! The state of one watched cluster. Its size is bounded, whatever the cluster sends.
+
+use super::{
+    registration,
+    summary::{Digest, Summary, digest, line},
+};
+use crate::{fixes, incidents::status::stage_of_fix};
+use jiff::Timestamp;
+use opsdeck_api::{fleet::FleetCluster, incident::Stage};
+use opsdeck_resources::{ClusterRegistration, Issue, PlanState, RemediationPlan, Typed, moment};
+use std::{collections::HashMap, sync::Arc};
+
+const MAX_OPEN: usize = 2000;
+const MAX_CLOSED: usize = 200;
+
+#[derive(Debug, Default)]
+pub struct Member {
+    pub incidents: Incidents,
+    pub fixes: Fixes,
+    url: Option<String>,
+    /// The last time at which the incidents were known to be current.
+    current_at: Timestamp,
+    is_current: bool,
+    /// The time and the result of the last health check.
+    pub(super) check: Option<(Timestamp, Result<Health, Failure>)>,
+    /// The last failure since the incidents were current, and the number of these failures.
+    pub(super) failure: Option<(Failure, usize)>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Health {
+    pub version: String,
+    pub nodes: i32,
+    pub unready_nodes: i32,
+    pub namespaces: i32,
+}
+
+#[derive(Clone, Debug)]
+pub struct Failure {
+    pub reason: Reason,
+    pub message: String,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Reason {
+    /// The admin has not given the hub the right to read the Secret.
+    NotGranted,
+    Kubeconfig,
+    Nodes,
+    Namespaces,
+    Watch,
+}
+
+/// The part of one kind that a hub keeps.
+pub trait Mirror: Default {
+    type Object: Typed;
+
+    fn remove(&mut self, namespace: &str, name: &str);
+
+    /// Adds an object that is new or was just removed. None stands for an invalid one.
+    fn insert(&mut self, object: Option<&Self::Object>);
+}
+
+#[derive(Debug, Default)]
+pub struct Incidents {
+    pub(super) open: HashMap<Digest, Arc<Summary>>,
+    /// The newest ones that followed a change.
+    closed: HashMap<Digest, Arc<Summary>>,
+    is_incomplete: bool,
+}
+
+/// The fixes that wait or run.
+#[derive(Debug, Default)]
+pub struct Fixes {
+    all: HashMap<Digest, Fix>,
+    is_incomplete: bool,
+}
+
+#[derive(Debug)]
+struct Fix {
+    incident: Digest,
+    stage: Stage,
+    is_active: bool,
+}
+
+// === impl Member ===
+
+impl Member {
+    /// Creates a member that is stale until its incidents are read.
+    pub fn new(registration: &ClusterRegistration, now: Timestamp) -> Self {
+        Self {
+            url: registration::dashboard_url(registration),
+            current_at: registration::disconnected_at(registration).map_or(now, |at| at.min(now)),
+            ..Self::default()
+        }
+    }
+
+    pub fn stale_since(&self) -> Option<Timestamp> {
+        (!self.is_current).then_some(self.current_at)
+    }
+
+    pub fn is_incomplete(&self) -> bool {
+        self.incidents.is_incomplete || self.fixes.is_incomplete
+    }
+
+    pub fn set_current(&mut self, now: Timestamp) {
+        (self.current_at, self.is_current, self.failure) = (now, true, None);
+    }
+
+    pub fn set_checked(&mut self, mut health: Health, now: Timestamp) {
+        health.version = line(&health.version);
+        self.check = Some((now, Ok(health)));
+        if self.is_current {
+            self.current_at = now;
+        }
+    }
+
+    pub fn set_failed(&mut self, failure: Failure, now: Timestamp) {
+        // The operator calls a cluster without its custom resources connected.
+        if failure.reason != Reason::Watch {
+            self.check = Some((now, Err(failure.clone())));
+        }
+        let earlier = self.failure.as_ref().map_or(0, |(_, count)| *count);
+        (self.is_current, self.failure) = (false, Some((failure, earlier + 1)));
+    }
+
+    /// Returns the state without the counts, which [`super::View`] adds.
+    pub fn cluster(&self, name: &str) -> FleetCluster {
+        FleetCluster {
+            name: name.to_owned(),
+            url: self.url.clone(),
+            stale_since: self.stale_since().map(moment::format),
+            problem: self.failure.as_ref().map(|(failure, _)| failure.message.clone()),
+            incomplete: self.is_incomplete(),
+            ..FleetCluster::default()
+        }
+    }
+
+    /// Returns the incidents, each with the stage that its fixes give it.
+    pub fn summaries(&self) -> Vec<(Arc<Summary>, Stage)> {
+        let mut stages = HashMap::<_, Stage>::new();
+        for fix in self.fixes.all.values() {
+            let stage = stages.entry(fix.incident).or_default();
+            *stage = fix.stage.max(*stage);
+        }
+        let of_fixes = |key| stages.get(key).copied().unwrap_or_default();
+        (self.incidents.open.iter().chain(&self.incidents.closed))
+            .map(|(key, summary)| (summary.clone(), summary.item.stage.max(of_fixes(key))))
+            .collect()
+    }
+}
+
+// === impl Failure ===
+
+impl Failure {
+    /// `detail` can come from the member.
+    pub fn new(reason: Reason, detail: &str) -> Self {
+        let what = match reason {
+            Reason::NotGranted => "Opsdeck may not read the Secret. Add it to fleet.secrets of the chart",
+            Reason::Kubeconfig => "The kubeconfig cannot be used",
+            Reason::Nodes => "The nodes cannot be listed",
+            Reason::Namespaces => "The namespaces cannot be listed",
+            Reason::Watch => "The incidents and fixes cannot be watched",
+        };
+        let message = format!("{what}: {}", line(detail));
+        Self { reason, message }
+    }
+}
+
+// === impl Incidents ===
+
+impl Mirror for Incidents {
+    type Object = Issue;
+
+    fn remove(&mut self, namespace: &str, name: &str) {
+        let key = digest(&[namespace, name]);
+        self.open.remove(&key);
+        self.closed.remove(&key);
+    }
+
+    fn insert(&mut self, issue: Option<&Issue>) {
+        self.is_incomplete |= issue.is_none();
+        let Some(issue) = issue else { return };
+        let (key, summary) = (digest(&[issue.namespace(), issue.name()]), Arc::new(Summary::of(issue)));
+        if summary.is_open {
+            self.open.insert(key, summary);
+            self.is_incomplete |= evict(&mut self.open, MAX_OPEN, |summary| usize::MAX - summary.rank);
+        } else if !summary.changes.is_empty() {
+            self.closed.insert(key, summary);
+            evict(&mut self.closed, MAX_CLOSED, |summary| summary.began_at);
+        }
+    }
+}
+
+/// Removes the entry with the lowest priority if there are too many. Returns whether it has.
+fn evict<T, P: Ord>(entries: &mut HashMap<Digest, T>, max: usize, priority: impl Fn(&T) -> P) -> bool {
+    if entries.len() <= max {
+        return false;
+    }
+    let lowest = entries.iter().map(|(key, entry)| (priority(entry), *key)).min();
+    lowest.and_then(|(_, key)| entries.remove(&key)).is_some()
+}
+
+// === impl Fixes ===
+
+impl Fixes {
+    pub(super) fn active(&self) -> usize {
+        self.all.values().filter(|fix| fix.is_active).count()
+    }
+}
+
+impl Mirror for Fixes {
+    type Object = RemediationPlan;
+
+    fn remove(&mut self, namespace: &str, name: &str) {
+        self.all.remove(&digest(&[namespace, name]));
+    }
+
+    fn insert(&mut self, plan: Option<&RemediationPlan>) {
+        use PlanState::{Executing, Pending, Verifying};
+        self.is_incomplete |= plan.is_none();
+        let Some(plan) = plan else { return };
+        let fix = Fix {
+            incident: digest(&[plan.namespace(), &plan.spec.issue_ref.name]),
+            stage: stage_of_fix(fixes::state(plan)),
+            is_active: (plan.status.iter()).any(|status| matches!(status.state, Pending | Executing | Verifying)),
+        };
+        if fix.is_active || fix.stage != Stage::Broken {
+            self.all.insert(digest(&[plan.namespace(), plan.name()]), fix);
+            self.is_incomplete |= evict(&mut self.all, MAX_OPEN, |fix| fix.stage);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! The incident that a hub opens for a member that it cannot read.
+
+use super::{Member, Reason};
+use crate::{
+    incidents::{
+        lifecycle::{create_insight, insight_address},
+        manifest::issue_name,
+        recovery::RECOVERED_PREFIX,
+        status::{detected, is_open, resolved},
+    },
+    object::{self, MANAGED_BY_LABEL, MANAGER, conditional, uid},
+    planned_write::PlannedWrite,
+    stored::keys::REPORT,
+};
+use jiff::Timestamp;
+use opsdeck_api::incident::SILENT_CLUSTER_CAUSE;
+use opsdeck_resources::{
+    Address, Change, ClusterRegistration, Issue, Kind, Typed as _, Verb,
+    issue::{CAUSE_LABEL, annotation},
+    moment,
+    vocabulary::Tier,
+};
+use serde_json::json;
+
+/// A restart of an API server must not page anybody.
+const MIN_FAILURES: usize = 3;
+const SIGNAL: &str = "cluster_unreachable";
+const ADVICE: &str = "Check the cluster's API server, the network between the clusters, and the kubeconfig.";
+
+/// Returns the next writes for a silent member. `issues` are the hub's incidents about it.
+///
+/// The first call creates the Issue, which still needs its number. The second call completes it.
+pub fn open(registration: &ClusterRegistration, member: &Member, issues: &[&Issue], now: Timestamp) -> Vec<Change> {
+    let (Some(since), Some((failure, MIN_FAILURES..))) = (member.stale_since(), &member.failure) else {
+        return Vec::new();
+    };
+    let readable = format!("cluster-{}-silent", registration.name());
+    let name = issue_name(&readable, &[uid(registration), &moment::format(since)]);
+    // The name keeps an incident resolved that a person has resolved during this outage.
+    match issues.iter().find(|issue| is_open(issue) || issue.name() == name) {
+        // After an upgrade, the registrations of the operator lack the grant, and nothing is wrong.
+        None if failure.reason != Reason::NotGranted => vec![create(registration, name)],
+        Some(issue) if issue.status.is_none() => describe(issue, &failure.message, since, now),
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the write that resolves the incident. `member` is None if its registration is deleted.
+pub fn resolve(issue: &Issue, member: Option<&Member>, now: Timestamp) -> Option<PlannedWrite> {
+    let resolution = match member.map(Member::stale_since) {
+        None => "The registration was deleted".to_owned(),
+        Some(None) => format!("{RECOVERED_PREFIX}the cluster responds again"),
+        Some(Some(_)) => return None,
+    };
+    if !is_open(issue) || issue.annotation(annotation::REOPENED_BY).is_some() {
+        return None;
+    }
+    let mut write = resolved(resolution, now);
+    // The first status of an Issue must have these fields.
+    if let (None, Verb::PatchStatus(patch)) = (&issue.status, &mut write.verb) {
+        patch["status"]["remediationAttempts"] = 0.into();
+        patch["status"]["maxRemediationAttempts"] = 0.into();
+    }
+    Some(write)
+}
+
+fn create(registration: &ClusterRegistration, name: String) -> Change {
+    let severity = match registration.spec.tier {
+        Tier::Critical => "critical",
+        Tier::NonCritical => "medium",
+        _ => "high",
+    };
+    // Without a namespace in the resource, only callers with a cluster-wide role see the incident.
+    let resource = object::resource("Cluster", "", registration.name());
+    let labels =
+        json!({MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: SILENT_CLUSTER_CAUSE, "platform.chatcli.io/signal": SIGNAL});
+    let manifest = json!({
+        "metadata": {"labels": labels},
+        "spec": {
+            "severity": severity, "source": "watcher", "signalType": SIGNAL, "resource": resource,
+            "description": format!("{}: Cluster cannot be read", registration.name()),
+        },
+    });
+    let address = Address::new(Kind::Issue, registration.namespace(), name);
+    Change::unconditional(address, Verb::Create(manifest))
+}
+
+fn describe(issue: &Issue, failure: &str, since: Timestamp, now: Timestamp) -> Vec<Change> {
+    let (cluster, at) = (&issue.spec.resource.name, moment::format(now));
+    let cause = format!("The incidents of the cluster {cluster} are unknown. {failure}");
+    let report = json!({"checkedAt": at, "cause": cause, "confidence": 1.0, "fix": {"text": ADVICE, "readOnly": true}});
+    let status = json!({"analysis": cause, "confidence": 1.0, "recommendations": [ADVICE], "generatedAt": at});
+    // The status of the Issue comes last, because notifications wait for it.
+    vec![
+        create_insight(issue, &json!({REPORT: report.to_string()})),
+        Change::unconditional(insight_address(issue), Verb::PatchStatus(json!({"status": status}))),
+        conditional(issue, detected(since)),
+    ]
+}

@@ -1,0 +1,49 @@
+//! The health check of a member: its nodes and namespaces.
+
+use k8s_openapi::api::core::v1::{Namespace, Node};
+use kube::{Api, Client, Resource, api::ListParams};
+use opsdeck_cluster::client::root_cause;
+use opsdeck_domain::fleet::{Failure, Health, Reason};
+use serde::de::DeserializeOwned;
+use std::{fmt::Debug, time::Duration};
+use tokio::time::{Instant, timeout_at};
+
+pub(super) const PAGE_SIZE: u32 = 100;
+const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
+const CHECK_TIMEOUT: Duration = Duration::from_secs(25);
+
+pub(super) async fn check(client: &Client) -> Result<Health, Failure> {
+    let (mut health, deadline) = (Health::default(), Instant::now() + CHECK_TIMEOUT);
+    let count_node = |node: Node| {
+        let status = node.status.unwrap_or_default();
+        let is_ready = (status.conditions.iter().flatten()).any(|it| it.type_ == "Ready" && it.status == "True");
+        if health.nodes == 0 {
+            health.version = status.node_info.unwrap_or_default().kubelet_version;
+        }
+        health.nodes += 1;
+        health.unready_nodes += i32::from(!is_ready);
+    };
+    list(client, deadline, Reason::Nodes, count_node).await?;
+    list(client, deadline, Reason::Namespaces, |_: Namespace| {
+        health.namespaces += 1
+    })
+    .await?;
+    Ok(health)
+}
+
+async fn list<K>(client: &Client, deadline: Instant, reason: Reason, mut visit: impl FnMut(K)) -> Result<(), Failure>
+where
+    K: Clone + Debug + DeserializeOwned + Resource<DynamicType = ()>,
+{
+    let (api, mut params) = (Api::<K>::all(client.clone()), ListParams::default().limit(PAGE_SIZE));
+    loop {
+        let page = timeout_at(deadline.min(Instant::now() + PAGE_TIMEOUT), api.list(&params)).await;
+        let page = page.map_err(|_| Failure::new(reason, "the API server does not respond"))?;
+        let page = page.map_err(|error| Failure::new(reason, &root_cause(&error)))?;
+        page.items.into_iter().for_each(&mut visit);
+        params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
+        if params.continue_token.is_none() {
+            return Ok(());
+        }
+    }
+}

@@ -1,0 +1,197 @@
+//! A hub's view of its members, and the kubeconfigs that it accepts.
+
+use opsdeck_api::{fleet::FleetIncident, incident::Stage};
+use opsdeck_cluster::client::member_client;
+use opsdeck_domain::{
+    fleet::{Failure, Member, Mirror as _, Reason, View, registration, silence},
+    stored::keys::CHANGES,
+};
+use opsdeck_resources::{Issue, PlanState, issue::CAUSE_LABEL};
+use opsdeck_store::{
+    catalog::Catalog,
+    fleet::{Fleet, MemberHandle},
+};
+use opsdeck_testkit::fixtures::{Fixture, cluster, incident, noon, plan, texts};
+use serde_json::json;
+use std::sync::Arc;
+
+const URL: &str = "opsdeck.io/dashboard-url";
+const IMAGE: &str = "spec.template.spec.containers[app].image";
+
+fn add(fleet: &Fleet, name: &str, issues: &[Fixture<Issue>]) -> MemberHandle {
+    let member = fleet.add(&cluster(name).annotated(URL, "https://ops.example/base/"), noon());
+    member.update(|member| {
+        issues.iter().for_each(|issue| member.incidents.insert(Some(issue)));
+        member.set_current(noon());
+    });
+    member
+}
+
+fn view(fleet: &Fleet, own: Vec<Fixture<Issue>>) -> Arc<View> {
+    let catalog = Catalog::new(1);
+    catalog.apply(own.into_iter().map(Fixture::object).collect(), noon());
+    fleet.view(&catalog.snapshot())
+}
+
+fn items(view: &View) -> Vec<FleetIncident> {
+    view.open().iter().map(|row| view.item(row)).collect()
+}
+
+fn after_change(workload: &str, field: &str, to: &str) -> Fixture<Issue> {
+    let resource = json!({"kind": "Deployment", "namespace": "shop", "name": workload});
+    let changes = json!([{"resource": resource, "field": field, "from": "1", "to": to}]);
+    incident().annotated(CHANGES, &changes.to_string())
+}
+
+#[test]
+fn same_cause_and_workload_form_group() {
+    let crash = |name: &str| incident().named(name).labelled(CAUSE_LABEL, "OOMKilled");
+    let fleet = Fleet::new("hub");
+    add(&fleet, "east", &[crash("a").critical()]);
+    add(
+        &fleet,
+        "other-workload",
+        &["b", "c"].map(|name| crash(name).on("Deployment", "cart")),
+    );
+    add(
+        &fleet,
+        "other-cause",
+        &[crash("d").labelled(CAUSE_LABEL, "ImageNotFound")],
+    );
+    add(&fleet, "resolved", &[crash("e").resolved()]);
+    add(&fleet, "itself", &[crash("own")]);
+    let view = view(&fleet, vec![crash("own")]);
+    let names: Vec<_> = items(&view).into_iter().map(|item| item.name).collect();
+    assert_eq!(names, ["a", "own", "d", "b", "c"]);
+    let groups = view.status().groups;
+    assert_eq!((groups.len(), &*groups[0].severity), (1, "critical"));
+    assert_eq!(groups[0].clusters, ["hub", "east"]);
+}
+
+#[test]
+fn only_earlier_equal_change_has_failed() {
+    let (before, after) = ("2026-09-23T11:00:00Z", "2026-09-23T13:00:00Z");
+    for (field, [own, other], workload, at, expected) in [
+        (IMAGE, ["web:2", "web:2"], "cart", before, 1),
+        (IMAGE, ["web:2", "web:3"], "web", before, 0),
+        (IMAGE, ["web:2", "web:2"], "web", after, 0),
+        ("spec.replicas", ["0", "0"], "web", before, 1),
+        ("spec.replicas", ["0", "0"], "cart", before, 0),
+        ("data.password", ["***", "***"], "web", before, 0),
+    ] {
+        let fleet = Fleet::new("hub");
+        add(
+            &fleet,
+            "staging",
+            &[after_change(workload, field, other).created(at).resolved()],
+        );
+        let items = items(&view(&fleet, vec![after_change("web", field, own).named("own")]));
+        assert_eq!(
+            items[0].failed_elsewhere.len(),
+            expected,
+            "{field} {other} {workload} {at}"
+        );
+    }
+}
+
+#[test]
+fn waiting_fix_sets_stage() {
+    let fleet = Fleet::new("hub");
+    let member = add(&fleet, "east", &[incident(), incident().named("other")]);
+    member.update(|member| member.fixes.insert(Some(&plan().state(PlanState::WaitingApproval))));
+    let stages: Vec<_> = items(&view(&fleet, Vec::new())).iter().map(|item| item.stage).collect();
+    assert_eq!(stages, [Stage::FixReady, Stage::Broken]);
+}
+
+#[test]
+fn member_data_is_bounded_and_masked() {
+    let mut issues: Vec<_> = (0..2005)
+        .map(|number| incident().named(&format!("i-{number}")))
+        .collect();
+    let text = format!("password=hunter2 {}", "long ".repeat(5000));
+    issues.push(
+        incident()
+            .named("../../settings")
+            .critical()
+            .with(|issue| issue.spec.description = text),
+    );
+    let fleet = Fleet::new("hub");
+    add(&fleet, "east", &issues);
+    let view = view(&fleet, Vec::new());
+    let (items, east) = (items(&view), &view.status().clusters[1]);
+    assert_eq!((east.open_incidents, east.incomplete), (2000, true));
+    assert!(items[0].description.starts_with("password=***") && items[0].description.len() < 300);
+    assert_eq!(items[0].url, None);
+    assert_eq!(
+        items[1].url.as_deref(),
+        Some("https://ops.example/base/incidents/shop/i-0")
+    );
+}
+
+#[test]
+fn dashboard_url_must_be_plain_http() {
+    for url in [
+        "javascript:void(0)",
+        "//ops.example",
+        "https://a:b@ops.example",
+        "https://ops.example?a",
+        "https://",
+    ] {
+        let member = Member::new(&cluster("east").annotated(URL, url), noon());
+        assert_eq!(member.cluster("east").url, None, "{url}");
+    }
+}
+
+#[test]
+fn third_failure_opens_incident_if_granted() {
+    for (reason, expected) in [(Reason::Nodes, [0, 0, 1]), (Reason::NotGranted, [0, 0, 0])] {
+        let mut member = Member::new(&cluster("east"), noon());
+        let writes = [(); 3].map(|()| {
+            member.set_failed(Failure::new(reason, "refused"), noon());
+            silence::open(&cluster("east"), &member, &[], noon()).len()
+        });
+        assert_eq!(writes, expected);
+    }
+}
+
+#[test]
+fn secret_must_name_its_registration() {
+    for (value, expected) in [("shop/west, shop/east", true), ("edge/east", false), ("east", false)] {
+        let annotations = texts(&[(registration::BINDING, value)]);
+        assert_eq!(registration::is_bound(&cluster("east"), &annotations), expected);
+    }
+}
+
+/// Sends no request.
+#[test]
+fn kubeconfig_with_other_fields_is_refused() {
+    let error = |cluster: &str, user: &str| {
+        let text = format!(
+            "current-context: a\ncontexts: [{{name: a, context: {{cluster: a, user: a}}}}]\n\
+             clusters: [{{name: a, cluster: {{{cluster}}}}}]\nusers: [{{name: a, user: {{{user}}}}}]"
+        );
+        let error = member_client(text.as_bytes()).err().expect("an error");
+        assert!(!error.contains("hunter2"), "{error}");
+        error
+    };
+    let (server, token) = ("server: 'https://member.invalid'", "token: hunter2");
+    for field in [
+        "exec",
+        "auth-provider",
+        "tokenFile",
+        "client-certificate",
+        "client-key",
+        "as",
+        "password",
+    ] {
+        assert!(error(server, &format!("{token}, {field}: hunter2")).contains(&format!("field {field} ")));
+    }
+    for field in ["proxy-url", "certificate-authority", "insecure-skip-tls-verify"] {
+        assert!(error(&format!("{server}, {field}: true"), token).contains(&format!("field {field} ")));
+    }
+    for url in ["http://member.invalid", "https://a:hunter2@member.invalid"] {
+        assert!(error(&format!("server: '{url}'"), token).contains("https URL"));
+    }
+    assert!(error(server, "").contains("needs a token"));
+    assert!(error(server, "token: 'hunter2").contains("YAML"));
+}

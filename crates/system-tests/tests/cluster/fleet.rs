@@ -1,0 +1,243 @@
+//! A hub with two replicas watches two other API servers, with the rights of `opsdeck rbac`.
+
+use crate::{
+    catalog::issue,
+    objects::{objects, put},
+    proxy::{Mode, Proxy},
+    rbac::{NAMESPACE, apply_manifests, wait_for_permissions},
+    server::{KEYS, MIRA, TestServer},
+    testbed::{ADMIN, TestCluster},
+};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use opsdeck_cluster::{Permissions, fleet_manifests, hub_manifests, rbac_manifests};
+use opsdeck_resources::{Address, Kind};
+use opsdeck_testkit::wait::TIMEOUT;
+use serde_json::{Value, json};
+use std::fs;
+use tokio::{
+    io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader, Lines},
+    net::TcpStream,
+    time::timeout,
+};
+
+const TENANT: &str = "tenant";
+const FLEET: &str = "/api/v1/fleet";
+const DIAGNOSIS: &str = "/api/v1/incidents/cart/diagnosis";
+/// Positions in `GET /fleet`, after the hub.
+const EAST: usize = 1;
+const HANGING: usize = 2;
+const WEST: usize = 3;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs etcd and kube-apiserver"]
+async fn hub_follows_members_and_notices_silence() {
+    let of_member = |kind| matches!(kind, Kind::Issue | Kind::RemediationPlan);
+    let (hub, east, mut west) = tokio::join!(start(|_| true), start(of_member), start(of_member));
+    let secrets = ["east", "hanging", "west"].map(str::to_owned);
+    let rights = rbac_manifests(NAMESPACE, &[], Permissions::default()) + &fleet_manifests(NAMESPACE, &secrets);
+    let kubeconfig = hub.kubeconfig(&apply_manifests(&hub, &rights).await);
+    let (token, proxy) = (hub_token(&east).await, Proxy::start(east.ports.api, 1).await);
+    register(&hub, (NAMESPACE, "east"), &east, east.ports.api, &token).await;
+    register(&hub, (NAMESPACE, "hanging"), &east, proxy.port, &token).await;
+    register(&hub, (NAMESPACE, "west"), &west, west.ports.api, ADMIN).await;
+    register(&hub, ("shop", "of-tenant"), &east, east.ports.api, &token).await;
+    open_incident(&west).await;
+
+    let keys = format!("{KEYS}- {{key: {TENANT}, role: admin, namespaces: [shop, {NAMESPACE}]}}");
+    let args = ["--controllers=fleet", "--cluster-name=hub", "--rate-limit-key=100000"];
+    let leader = TestServer::start_with(&kubeconfig, &keys, &args).await;
+    (leader.wait_until("/api/v1/clusters/west", |it| it.body["spec"]["activeIssues"] == 1)).await;
+    let follower = TestServer::start_with(&kubeconfig, &keys, &args).await;
+    follower.wait_until_ready().await;
+    for member in [EAST, HANGING, WEST] {
+        wait_for_member(&follower, member, false).await;
+    }
+    assert_eq!(
+        follower.get(FLEET).body["spec"]["clusters"].as_array().unwrap().len(),
+        4
+    );
+
+    proxy.set_mode(Mode::Blackhole);
+    west.kill_api_server();
+    incident_arrives_with_event(&follower, &east).await;
+    open_incident(&hub).await;
+    shared_cause_is_shown(&follower).await;
+    stopped_member_is_stale(&follower).await;
+    foreign_alert_joins_no_workload(&follower);
+    tenant_learns_nothing(&follower);
+
+    let hanging = wait_for_member(&follower, HANGING, true).await;
+    assert!(hanging["problem"].is_string(), "{hanging}");
+    proxy.set_mode(Mode::Closed);
+    wait_for_incident(&leader, "hanging", "Detected").await;
+    proxy.set_mode(Mode::Forward);
+    let registrations = objects(&hub.client(ADMIN).await, Kind::ClusterRegistration, Some(NAMESPACE));
+    registrations.delete("west", &Default::default()).await.unwrap();
+    wait_for_incident(&leader, "hanging", "Resolved").await;
+    wait_for_incident(&leader, "west", "Resolved").await;
+    (leader.wait_until(FLEET, |it| it.body["spec"]["clusters"][WEST].is_null())).await;
+}
+
+async fn incident_arrives_with_event(server: &TestServer, east: &TestCluster) {
+    let mut stream = TcpStream::connect(server.url().replace("http://", "")).await.unwrap();
+    let request = format!("GET /api/v1/events?fleet=true HTTP/1.1\r\nHost: hub\r\nX-API-Key: {MIRA}\r\n\r\n");
+    stream.write_all(request.as_bytes()).await.unwrap();
+    let mut lines = BufReader::new(stream).lines();
+    let arrival = async {
+        read_until(&mut lines, "event: hello").await;
+        open_incident(east).await;
+        loop {
+            read_until(&mut lines, "event: fleet").await;
+            if let Some(item) = server.get("/api/v1/fleet/incidents?cluster=east").body["items"].get(0) {
+                return item.clone();
+            }
+        }
+    };
+    let item = timeout(TIMEOUT, arrival).await.unwrap();
+    assert_eq!(item["description"], "<b>cart</b> fails with password=***");
+    let page = server.get("/clusters").text;
+    assert!(
+        page.contains(r#"href="https://east.example/incidents/shop/cart""#),
+        "{page}"
+    );
+    assert!(page.contains("&lt;b&gt;cart") && !page.contains("<b>cart"));
+}
+
+async fn read_until(lines: &mut Lines<BufReader<TcpStream>>, expected: &str) {
+    while lines.next_line().await.unwrap().unwrap() != expected {}
+}
+
+async fn shared_cause_is_shown(server: &TestServer) {
+    (server.wait_until(DIAGNOSIS, |it| it.body["spec"]["failedElsewhere"][1].is_object())).await;
+    assert!(
+        server
+            .get("/incidents/shop/cart")
+            .text
+            .contains("Already failed in west")
+    );
+    let group = server.get(FLEET).body["spec"]["groups"][0].take();
+    assert_eq!(group["clusters"], json!(["hub", "east", "west"]));
+    let list = server.get(&format!("{FLEET}/incidents?group={}", group["id"].as_str().unwrap()));
+    assert_eq!(list.body["metadata"]["totalCount"], 3);
+    let correlations = server.get("/api/v1/federation/correlations").body;
+    assert_eq!(correlations["items"][0]["correlatedClusters"], "3");
+}
+
+async fn stopped_member_is_stale(server: &TestServer) {
+    let west = wait_for_member(server, WEST, true).await;
+    let kept = server.get("/api/v1/fleet/incidents?cluster=west").body;
+    assert_eq!(kept["items"][0]["staleSince"], west["staleSince"]);
+    assert!(server.get("/clusters").text.contains("stale since"));
+    (server.wait_until("/api/v1/clusters/west", |it| it.body["spec"]["connected"] == false)).await;
+    assert_eq!(server.get("/api/v1/clusters/west").body["spec"]["activeIssues"], 1);
+    wait_for_incident(server, "west", "Detected").await;
+}
+
+fn foreign_alert_joins_no_workload(server: &TestServer) {
+    for (cluster, outcome, namespace) in [("west", "opened", NAMESPACE), ("hub", "joined", "shop")] {
+        let labels = json!({"alertname": "Slow", "namespace": "shop", "deployment": "cart", "cluster": cluster});
+        let body = json!({"alerts": [{"labels": labels}]}).to_string();
+        let receipt = server.post(MIRA, "/api/v1/alerts", &body).body["spec"].take();
+        assert_eq!(receipt[outcome], 1, "{receipt}");
+        assert_eq!(receipt["incidents"][0]["namespace"], namespace);
+    }
+}
+
+fn tenant_learns_nothing(server: &TestServer) {
+    let get = |path: &str| server.send(TENANT, "GET", path, "");
+    assert_eq!([get(FLEET).status, get("/api/v1/fleet/incidents").status], [403, 403]);
+    assert_eq!(get("/api/v1/federation/correlations").body["items"], json!([]));
+    for path in [
+        DIAGNOSIS,
+        "/api/v1/incidents",
+        "/api/v1/aiinsights",
+        "/api/v1/audit",
+        "/clusters",
+    ] {
+        let response = get(path);
+        assert_eq!(response.status, 200, "{path}");
+        assert!(
+            response
+                .text
+                .split(|c: char| !c.is_alphabetic())
+                .all(|word| word != "west"),
+            "{path}"
+        );
+    }
+}
+
+async fn start(has_kind: fn(Kind) -> bool) -> TestCluster {
+    let cluster = TestCluster::start().await;
+    cluster.install_crds(has_kind).await;
+    cluster.create_namespace("shop").await;
+    cluster
+}
+
+async fn hub_token(member: &TestCluster) -> String {
+    let manifests = hub_manifests("default");
+    let mut shell = member
+        .shell(r#"echo "$MANIFESTS" | kubectl create --validate=false -f - >&2; kubectl create token opsdeck-hub"#);
+    let output = shell.env("MANIFESTS", &manifests).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let token = String::from_utf8(output.stdout).unwrap().trim().to_owned();
+    let documents: Vec<Value> = serde_saphyr::from_multiple(&manifests).unwrap();
+    wait_for_permissions(member, &token, &documents).await;
+    token
+}
+
+async fn register(hub: &TestCluster, (namespace, name): (&str, &str), member: &TestCluster, port: u16, token: &str) {
+    let authority = BASE64_STANDARD.encode(fs::read(member.certificate()).unwrap());
+    let cluster = json!({"server": format!("https://127.0.0.1:{port}"), "certificate-authority-data": authority});
+    let kubeconfig = json!({
+        "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+        "clusters": [{"name": "a", "cluster": cluster}], "users": [{"name": "a", "user": {"token": token}}],
+    });
+    let binding = json!({"platform.chatcli.io/cluster-registration": format!("{namespace}/{name}")});
+    let secret = json!({
+        "metadata": {"name": name, "annotations": binding},
+        "stringData": {"kubeconfig": kubeconfig.to_string()},
+    });
+    let (client, secret) = (hub.client(ADMIN).await, serde_json::from_value(secret).unwrap());
+    let secrets = Api::<Secret>::namespaced(client.clone(), namespace);
+    secrets.create(&Default::default(), &secret).await.unwrap();
+    let registration = json!({
+        "metadata": {"annotations": {"opsdeck.io/dashboard-url": format!("https://{name}.example")}},
+        "spec": {"displayName": name, "kubeconfigSecretRef": {"name": name}, "healthCheckInterval": "1s"},
+    });
+    put(
+        &client,
+        &Address::new(Kind::ClusterRegistration, namespace, name),
+        registration,
+    )
+    .await;
+}
+
+async fn open_incident(cluster: &TestCluster) {
+    let mut issue = issue();
+    let field = "spec.template.spec.containers[app].image";
+    let changes = json!([{"resource": issue["spec"]["resource"], "field": field, "from": "cart:1", "to": "cart:2"}]);
+    issue["metadata"]["annotations"]["opsdeck.io/changes"] = changes.to_string().into();
+    issue["spec"]["description"] = "<b>cart</b> fails with password=hunter2".into();
+    put(
+        &cluster.client(ADMIN).await,
+        &Address::new(Kind::Issue, "shop", "cart"),
+        issue,
+    )
+    .await;
+}
+
+async fn wait_for_member(server: &TestServer, position: usize, is_stale: bool) -> Value {
+    let is_reached = |member: &Value| member.is_object() && member["staleSince"].is_string() == is_stale;
+    (server.wait_until(FLEET, |it| is_reached(&it.body["spec"]["clusters"][position]))).await;
+    server.get(FLEET).body["spec"]["clusters"][position].take()
+}
+
+async fn wait_for_incident(server: &TestServer, member: &str, state: &str) {
+    let path = format!("/api/v1/incidents?cause=ClusterUnreachable&resource={member}");
+    server
+        .wait_until(&path, |it| it.body["items"][0]["state"] == state)
+        .await;
+    assert_eq!(server.get(&path).body["metadata"]["totalCount"], 1);
+}
