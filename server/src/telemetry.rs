@@ -55,7 +55,7 @@ pub fn init_logging(format: LogFormat, only_errors: bool, has_audit_events: bool
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(writer)
-        .with_ansi(io::stderr().is_terminal())
+        .with_ansi(io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty()))
         .with_target(false);
     match format {
         LogFormat::Text => builder.init(),

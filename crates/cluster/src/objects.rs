@@ -118,14 +118,18 @@ impl ObjectWatches {
     /// Starts again, with only the namespace of the context.
     pub fn limit_to_context_namespace(self) -> Self {
         let client = &self.reader.client;
-        let namespace = Some(client.default_namespace()).filter(|name| !name.is_empty());
-        let namespaces = vec![namespace.unwrap_or("default").to_owned()];
+        let namespaces = vec![self.context_namespace().to_owned()];
         Self {
             context: self.context,
             server: self.server,
             lacks_other_namespaces: true,
             ..Self::start(client.clone(), namespaces, self.reader.mode)
         }
+    }
+
+    pub fn context_namespace(&self) -> &str {
+        let namespace = Some(self.reader.client.default_namespace());
+        namespace.filter(|name| !name.is_empty()).unwrap_or("default")
     }
 
     /// Also reads the cluster DNS, if its namespace is not selected and the user may.

@@ -78,6 +78,8 @@ pub struct Recording {
     pub skipped: BTreeMap<String, usize>,
     /// Files, objects and fields that could not be read. The last line counts those not listed.
     pub warnings: Vec<String>,
+    /// True if an archive could not be read to its end.
+    pub is_truncated: bool,
 }
 
 #[derive(Debug, thiserror::Error)]

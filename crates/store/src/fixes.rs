@@ -1,6 +1,7 @@
 //! Reads and writes the records of fixes. Handlers and the controller share one [`FixStore`].
 
 mod control;
+pub mod installation;
 mod lost;
 
 pub use control::Control;
@@ -85,7 +86,7 @@ impl FixStore {
 
     /// Returns the command that fixes the object of an incident, if the dashboard is read-only.
     pub fn command_for(&self, object: &ResourceRef) -> Option<String> {
-        let ClusterAccess { kubeconfig, context } = self.read_only_access.clone()?;
+        let flags = self.read_only_access.as_ref()?.flags();
         let ResourceRef { kind, name, namespace } = object;
         // The command reaches the objects of all other kinds through their namespace.
         let is_named = [
@@ -101,12 +102,10 @@ impl FixStore {
         let arguments = [
             ("", is_named.then(|| format!("{}/{name}", kind.to_lowercase()))),
             ("-n ", Some(namespace.clone()).filter(|name| !name.is_empty())),
-            ("--context ", context),
-            ("--kubeconfig ", kubeconfig.map(|path| path.display().to_string())),
         ];
         let words = arguments.map(|(flag, value)| value.map(|value| format!(" {flag}{}", quote(&value))));
         Some(format!(
-            "opsdeck fix{}",
+            "opsdeck fix{}{flags}",
             words.into_iter().flatten().collect::<String>()
         ))
     }

@@ -2,8 +2,9 @@
 
 use super::{
     connection::ConnectionArgs,
-    diagnose::{DiagnoseFormat, check_namespace, exit_code, read_cluster, report::printable},
+    diagnose::{DiagnoseFormat, check_namespace, exit_code, read_cluster},
     print,
+    terminal::printable,
     values::parse_duration,
 };
 use crate::config::parse_namespace;

@@ -1,4 +1,4 @@
-//! The flags that select the cluster of `opsdeck diagnose`, `opsdeck fix` and `opsdeck mcp`.
+//! The flags that select the cluster of a command.
 
 use clap::Args;
 use opsdeck_cluster::ClusterAccess;

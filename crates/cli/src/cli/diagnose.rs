@@ -1,54 +1,65 @@
 //! The command `opsdeck diagnose`.
 
+mod contexts;
+mod document;
 mod excerpt;
 mod explain;
-pub(super) mod report;
+pub(super) mod finding;
+mod live;
+mod report;
+mod web;
 
 use self::{
+    contexts::ContextArgs,
     explain::{ExplainArgs, Explainer},
-    report::{Report, format_time, printable},
+    finding::format_time,
+    live::LiveCluster,
+    report::Report,
 };
 use super::{
-    connection::ConnectionArgs, explanations::ExplanationConfig, progress::show_progress, prometheus::SignalArgs,
+    progress::show_progress,
+    prometheus::SignalArgs,
+    scope::{NamedObject, Scope},
+    terminal::printable,
 };
-use crate::config::{Config, ConfigError, DiagnosisInput, parse_namespace};
+use crate::config::{ConfigError, parse_namespace};
 use axum::BoxError;
 use clap::{Args, ValueEnum};
-use jiff::Timestamp;
 use opsdeck_cluster::{
     ClusterAccess, ObjectWatches, ReadMode, Unreachable,
     recording::{self, Recording, RecordingError},
 };
-use opsdeck_controllers::diagnoser::Diagnoser;
 use opsdeck_diagnosis::Cluster;
-use opsdeck_domain::incidents::{basis::basis, findings::find_problems};
+use opsdeck_domain::incidents::findings::find_problems;
 use std::{
     io::{self, Write as _},
     path::PathBuf,
     process::ExitCode,
-    time::{Duration, Instant},
+    time::Instant,
 };
-use tokio::time::sleep;
 
 /// Exit codes, in addition to 0 for a healthy cluster.
 pub(super) const PROBLEMS_FOUND: u8 = 1;
 const NOT_CHECKED: u8 = 2;
 
-/// Delay before the next try to reach the cluster.
-const RETRY_DELAY: Duration = Duration::from_secs(1);
-
 #[derive(Clone, Debug, Args)]
 pub struct DiagnoseArgs {
+    /// Print only the problems of this object, for example deploy/checkout.
+    #[arg(value_name = "KIND/NAME", conflicts_with = "web")]
+    object: Option<NamedObject>,
     /// Read a recorded cluster instead of a live one: the output of `opsdeck record`,
     /// `kubectl get` or `kubectl describe`, a log, a support bundle, a must-gather, or a folder. -
     /// stands for standard input. Repeat it to add further files, such as signals.csv.
-    #[arg(short, long, conflicts_with_all = ["kubeconfig", "context", "watch"])]
+    #[arg(short, long, conflicts_with_all = ["kubeconfig", "context", "all_contexts", "watch"])]
     pub file: Vec<PathBuf>,
     /// Namespace to check [default: all].
     #[arg(short, long)]
     pub namespace: Option<String>,
+    /// Check all namespaces. Unlike the default, fails if you may read only some.
+    #[arg(short = 'A', long, conflicts_with = "namespace")]
+    all_namespaces: bool,
     #[command(flatten)]
-    pub connection: ConnectionArgs,
+    contexts: ContextArgs,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = DiagnoseFormat::Text)]
     pub output: DiagnoseFormat,
@@ -74,6 +85,19 @@ pub enum DiagnoseFormat {
     Yaml,
 }
 
+impl DiagnoseArgs {
+    pub(crate) fn has_several_contexts(&self) -> bool {
+        self.contexts.are_several()
+    }
+
+    fn namespaces(&self) -> Result<Vec<String>, ConfigError> {
+        self.namespace
+            .iter()
+            .map(|name| parse_namespace(name, "--namespace"))
+            .collect()
+    }
+}
+
 /// Prints the problems of a cluster or recording.
 pub fn run(args: &DiagnoseArgs) -> ExitCode {
     exit_code(diagnose(args))
@@ -96,30 +120,20 @@ pub(super) fn exit_code(result: Result<bool, BoxError>) -> ExitCode {
 fn diagnose(args: &DiagnoseArgs) -> Result<bool, BoxError> {
     let explainer = args.explain.explainer()?;
     if args.web {
-        return serve(args, explainer).map(|()| false);
+        return web::serve(args).map(|()| false);
     }
     // The allocator keeps freed memory for each thread, and the API server sets the pace.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    if args.file.is_empty() {
+    if args.contexts.are_several() {
+        if args.watch || explainer.is_some() {
+            return Err("--watch and --explain take one context. For several, use --web".into());
+        }
+        runtime.block_on(contexts::diagnose(args))
+    } else if args.file.is_empty() {
         runtime.block_on(diagnose_cluster(args, explainer))
     } else {
         runtime.block_on(diagnose_recording(args, explainer))
     }
-}
-
-/// Shows the problems in the dashboard until the server is stopped.
-fn serve(args: &DiagnoseArgs, explainer: Option<Explainer>) -> Result<(), BoxError> {
-    let input = if args.file.is_empty() {
-        let (access, namespaces) = cluster(args)?;
-        DiagnosisInput::Cluster(access, namespaces)
-    } else {
-        DiagnosisInput::Recording(Box::new(read_recording(args)?))
-    };
-    let mut config = Config::for_diagnosis(input)?;
-    let model = explainer.and_then(|explainer| explainer.model);
-    config.prometheus_signals = args.signals.for_terminal()?;
-    config.explanations = model.map(ExplanationConfig::new);
-    crate::run::run(config)
 }
 
 /// Reads a cluster. A user who may not list the pods of all namespaces gets the namespace of the
@@ -160,12 +174,6 @@ async fn wait_with_progress(watches: &mut ObjectWatches) -> Result<(), Unreachab
     listed
 }
 
-/// Returns the selected cluster and its namespaces.
-fn cluster(args: &DiagnoseArgs) -> Result<(ClusterAccess, Vec<String>), ConfigError> {
-    let namespaces = args.namespace.iter().map(|name| parse_namespace(name, "--namespace"));
-    Ok((args.connection.access(), namespaces.collect::<Result<_, _>>()?))
-}
-
 fn read_recording(args: &DiagnoseArgs) -> Result<Recording, RecordingError> {
     show_progress("Reading the recording");
     let recording = recording::read_all(&args.file);
@@ -183,85 +191,57 @@ fn read_recording(args: &DiagnoseArgs) -> Result<Recording, RecordingError> {
 async fn diagnose_recording(args: &DiagnoseArgs, explainer: Option<Explainer>) -> Result<bool, BoxError> {
     let started = Instant::now();
     let recording = match read_recording(args) {
-        Err(RecordingError::Excerpt(_, excerpt)) => return excerpt::report(args, excerpt),
+        Err(RecordingError::Excerpt(_, excerpt)) if args.object.is_none() => return excerpt::report(args, excerpt),
         recording => recording?,
     };
+    let scope = Scope::find(args.namespace.clone(), args.object.as_ref(), None, &recording.cluster)?;
     let diagnosis = find_problems(&recording.cluster, recording.time);
     let mut report = Report {
         origin: format!("recorded at {}", format_time(recording.time)),
         took: started.elapsed(),
         now: recording.time,
-        basis: basis(&recording.cluster, args.namespace.as_deref()),
         unrecorded: recording.missing_kinds(),
         skipped: recording.skipped,
         warnings: recording.warnings,
-        ..Report::new(args, diagnosis)
+        ..Report::new(&scope, args.all, diagnosis, &recording.cluster)
     };
-    excerpt::add_to(&mut report, args, recording.excerpt);
-    if report.print(args.output, false)?
-        && let Some(explainer) = explainer
-    {
-        explainer.explain(&report, &recording.cluster, args.output).await?;
+    if args.object.is_none() {
+        excerpt::add_to(&mut report, args, recording.excerpt);
     }
+    if recording.is_truncated && recording.cluster.pods.is_empty() && !report.has_problems() {
+        return Err("the recording is cut off before its pods, so they were not checked. Copy it again".into());
+    }
+    print_first(args, &report, &recording.cluster, explainer).await?;
     Ok(report.has_problems())
 }
 
 async fn diagnose_cluster(args: &DiagnoseArgs, explainer: Option<Explainer>) -> Result<bool, BoxError> {
-    let mut started = Instant::now();
-    let (access, namespaces) = cluster(args)?;
-    let prometheus = args.signals.for_terminal()?;
-    let mode = if args.watch { ReadMode::Watch } else { ReadMode::Once };
-    let watches = read_cluster(&access, &namespaces, mode).await?;
-    let scope = match watches.namespaces() {
-        [name] if namespaces.is_empty() => format!(", only namespace {name}"),
-        _ => String::new(),
-    };
-    let args = &DiagnoseArgs {
-        namespace: watches.namespaces().first().cloned(),
-        ..args.clone()
-    };
-    check_namespace(&watches.cluster(), args.namespace.as_deref())?;
-    let context = watches.context.clone().unwrap_or_else(|| "this pod".into());
-    let mut diagnoser = Diagnoser::new(watches).with_prometheus(prometheus);
-    let mut last = None;
-    loop {
-        let now = Timestamp::now();
-        let (cluster, diagnosis) = diagnoser.diagnose(now).await?;
-        let watches = &diagnoser.watches;
-        let report = Report {
-            origin: format!("context {context}{scope}"),
-            took: started.elapsed(),
-            now,
-            basis: basis(&cluster, args.namespace.as_deref()),
-            unchecked: watches.refused(),
-            unavailable: watches.unavailable(),
-            warnings: diagnoser.prometheus_warning().into_iter().collect(),
-            ..Report::new(args, diagnosis)
-        };
-        // New evidence alone is no reason to print the problems again.
-        let problems = report.findings.iter();
-        let problems: Vec<_> = problems
-            .map(|finding| (finding.cause, finding.resource.clone(), finding.severity))
-            .collect();
-        let result = (problems, watches.unchecked());
-        if last.as_ref() != Some(&result) {
-            let is_output_open = report.print(args.output, last.is_some())?;
-            last = is_output_open.then_some(result);
-        }
-        if let Some(explainer) = explainer.as_ref().filter(|_| last.is_some()) {
-            explainer.explain(&report, &cluster, args.output).await?;
-        }
-        if !args.watch || last.is_none() {
-            return Ok(report.has_problems());
-        }
-        diagnoser.wait().await;
-        while let Err(error) = diagnoser.check_access().await {
-            show_progress(&error.to_string());
-            sleep(RETRY_DELAY).await;
-        }
-        show_progress("");
-        started = Instant::now();
+    let mut live = LiveCluster::connect(args, args.contexts.first(), args.signals.for_terminal()?).await?;
+    let (mut report, cluster) = live.diagnose().await?;
+    let mut is_output_open = print_first(args, &report, &cluster, explainer).await?;
+    // A watch would keep the first version of every object in memory.
+    drop(cluster);
+    while args.watch && is_output_open {
+        report = live.next_report(&report).await?;
+        is_output_open = report.print(args.output, true)?;
+        report.print_fix_command(args.output)?;
     }
+    Ok(report.has_problems())
+}
+
+/// Prints the first report with its explanations. Returns false if nobody reads the output.
+async fn print_first(
+    args: &DiagnoseArgs,
+    report: &Report,
+    cluster: &Cluster,
+    explainer: Option<Explainer>,
+) -> Result<bool, BoxError> {
+    let is_output_open = report.print(args.output, false)?;
+    if let Some(explainer) = explainer.filter(|_| is_output_open) {
+        explainer.explain(report, cluster, args.output).await?;
+    }
+    report.print_fix_command(args.output)?;
+    Ok(is_output_open)
 }
 
 /// Fails if the namespace does not exist.

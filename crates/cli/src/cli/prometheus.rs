@@ -1,6 +1,6 @@
 //! The flags for the Prometheus that signals and SLOs come from, and for its Alertmanager.
 
-use super::diagnose::report::printable;
+use super::terminal::printable;
 use crate::config::{ConfigError, parse_namespace};
 use clap::{Args, builder::BoolishValueParser};
 use http::HeaderValue;

@@ -6,6 +6,7 @@ use kube::{
     config::{KubeConfigOptions, Kubeconfig, KubeconfigError},
 };
 use opsdeck_outgoing::{proxy, trust};
+use opsdeck_remediation::commands::quote;
 use std::{env, io, path::PathBuf};
 
 /// Command line options that select a cluster.
@@ -67,6 +68,20 @@ impl ClusterAccess {
             .into_iter()
             .find(|user| Some(&user.name) == selected.user.as_ref());
         Ok(ClusterConfig { context, api, user })
+    }
+
+    pub fn context_names(&self) -> Result<Vec<String>, ClusterConfigError> {
+        let (kubeconfig, _) = self.read_files()?;
+        Ok(kubeconfig.contexts.into_iter().map(|context| context.name).collect())
+    }
+
+    /// Returns the flags that select the same cluster in another command, each after a space.
+    pub fn flags(&self) -> String {
+        let context = self.context.iter().map(|name| format!(" --context {}", quote(name)));
+        let file = self.kubeconfig.iter().map(|path| quote(&path.to_string_lossy()));
+        context
+            .chain(file.map(|path| format!(" --kubeconfig {path}")))
+            .collect()
     }
 
     /// Returns the address of the API server as a file name, such as `api.example.com-6443`.

@@ -156,6 +156,7 @@ impl Collector {
             excerpt,
             skipped: self.skipped,
             warnings,
+            is_truncated: self.coverage.is_truncated,
         }
     }
 }

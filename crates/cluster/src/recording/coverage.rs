@@ -12,6 +12,7 @@ const ROOT_CERTIFICATE: &str = "kube-root-ca.crt";
 pub(super) struct Coverage {
     /// True if the recording names each kind that is incomplete.
     pub has_all_gaps: bool,
+    pub is_truncated: bool,
     /// Kinds with objects that could not be read, and their namespace if it is known.
     gaps: BTreeSet<(String, Option<String>)>,
     /// Namespaces of which all ConfigMaps or Secrets were recorded.

@@ -86,7 +86,7 @@ impl Input {
         };
         match result {
             Err(error) if is_too_large(&error) => return Err(RecordingError::TooLarge(path)),
-            Err(error) => reader.warn(&path, &format!("cannot read it to the end: {error}")),
+            Err(error) => reader.skip_rest(&path, &error),
             Ok(()) => {}
         }
         Ok(())
@@ -186,7 +186,9 @@ fn detect_stream(mut input: Box<dyn Read>) -> io::Result<Format> {
 
 fn add_text(reader: &mut Reader, text: impl Read) -> io::Result<()> {
     let mut text = BufReader::new(text.take(MAX_SIZE + 1));
-    if signals::delimiter(text.fill_buf()?).is_some() {
+    let start = text.fill_buf()?;
+    let is_empty_table = start.trim_ascii().is_empty() && reader.root.extension().is_some_and(|it| it == "csv");
+    if is_empty_table || signals::delimiter(start).is_some() {
         let path = reader.root.clone();
         reader.add_signals(&path, &mut text)?;
     } else {

@@ -140,7 +140,11 @@ impl Reader {
     }
 
     pub(super) fn add_signals(&mut self, path: &Path, input: &mut dyn Read) -> io::Result<()> {
-        if let Some(warning) = signals::read(input, &mut self.collector.cluster.signals)? {
+        // `opsdeck record` writes the file even if the cluster has no signals.
+        let is_own = self.collector.coverage.has_all_gaps && path != self.root;
+        if let Some(warning) = signals::read(input, &mut self.collector.cluster.signals)?
+            && !(is_own && warning == signals::NO_ROWS)
+        {
             self.warn(path, &warning);
         }
         Ok(())
@@ -151,6 +155,11 @@ impl Reader {
         self.warn(path, &format!("cannot read it: {error}"));
         let coverage = &mut self.collector.coverage;
         coverage.add_gap(layout::kind_of_file(path), layout::namespace_of_file(path));
+    }
+
+    pub(super) fn skip_rest(&mut self, path: &Path, error: &io::Error) {
+        self.warn(path, &format!("cannot read it to the end: {error}"));
+        self.collector.coverage.is_truncated = true;
     }
 
     pub(super) fn warn(&mut self, path: &Path, message: &str) {

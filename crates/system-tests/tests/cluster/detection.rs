@@ -1,6 +1,7 @@
 //! Finds incidents in a cluster: failures that the test writes into the status of pods.
 
 mod commands;
+mod contexts;
 
 use crate::{
     catalog::new_catalog,

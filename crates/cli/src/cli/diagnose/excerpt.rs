@@ -2,15 +2,13 @@
 
 use super::{
     DiagnoseArgs, DiagnoseFormat,
-    report::{Report, printable, write_advice, write_problem},
+    finding::{write_advice, write_problem},
+    report::Report,
 };
-use crate::cli::print;
+use crate::cli::{print, terminal::Text};
 use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_cluster::recording::{Excerpt, RecordingError};
-use std::fmt;
-
-struct Text<'a>(&'a Excerpt);
 
 fn select_namespace(excerpt: &mut Excerpt, args: &DiagnoseArgs) {
     if let Some(selected) = &args.namespace {
@@ -40,7 +38,9 @@ pub(super) fn report(args: &DiagnoseArgs, mut excerpt: Excerpt) -> Result<bool, 
     select_namespace(&mut excerpt, args);
     let has_problems = !excerpt.findings.is_empty();
     if args.output == DiagnoseFormat::Text {
-        print(&printable(&Text(&excerpt).to_string()))?;
+        let mut text = Text::for_stdout();
+        write(&mut text, &excerpt);
+        print(&text.to_string())?;
     } else {
         let report = Report {
             findings: excerpt.findings,
@@ -52,28 +52,28 @@ pub(super) fn report(args: &DiagnoseArgs, mut excerpt: Excerpt) -> Result<bool, 
     Ok(has_problems)
 }
 
-impl fmt::Display for Text<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let findings = &self.0.findings;
-        let (input, calm) = match (self.0.tables, self.0.logs) {
-            (0, 1) => ("a log", "Its end has no error."),
-            (0, _) => ("logs", "None ends with an error."),
-            (_, 0) => ("a table", "No pod, workload, claim or node in it shows a failure."),
-            _ => ("tables and logs", "They show no failure."),
-        };
-        let result = if findings.is_empty() { calm } else { "It shows this:" };
-        writeln!(f, "The input is only {input}, so the cluster was not checked. {result}")?;
-        for finding in findings {
-            writeln!(f)?;
-            write_problem(f, finding, Timestamp::now())?;
-            write_advice(f, finding)?;
-        }
-        writeln!(
-            f,
-            "\nA full recording also has the state of the pods, their events, logs and recent changes:\n  \
-             opsdeck record cluster.tar.gz && opsdeck diagnose -f cluster.tar.gz\n\
-             With kubectl alone:\n  \
-             kubectl cluster-info dump --all-namespaces > cluster.dump"
-        )
+fn write(text: &mut Text, excerpt: &Excerpt) {
+    let findings = &excerpt.findings;
+    let (input, calm) = match (excerpt.tables, excerpt.logs) {
+        (0, 1) => ("a log", "Its end has no error."),
+        (0, _) => ("logs", "None ends with an error."),
+        (_, 0) => ("a table", "No pod, workload, claim or node in it shows a failure."),
+        _ => ("tables and logs", "They show no failure."),
+    };
+    let result = if findings.is_empty() { calm } else { "It shows this:" };
+    text.line(format!(
+        "The input is only {input}, so the cluster was not checked. {result}"
+    ));
+    for finding in findings {
+        text.line("");
+        write_problem(text, finding, Timestamp::now());
+        write_advice(text, finding);
     }
+    text.line("\nA full recording also has the state of the pods, their events, logs and recent changes:");
+    text.command(
+        "  ",
+        "opsdeck record cluster.tar.gz && opsdeck diagnose -f cluster.tar.gz",
+    );
+    text.line("With kubectl alone:");
+    text.command("  ", "kubectl cluster-info dump --all-namespaces > cluster.dump");
 }

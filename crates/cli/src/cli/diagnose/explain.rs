@@ -1,11 +1,13 @@
 //! `opsdeck diagnose --explain`: asks a model about findings that are printed already.
 
-use super::{
-    DiagnoseFormat,
-    report::{Report, printable, write_entry},
-};
+use super::{DiagnoseFormat, report::Report};
 use crate::{
-    cli::{model::EndpointArgs, print, progress::show_progress},
+    cli::{
+        model::EndpointArgs,
+        print,
+        progress::show_progress,
+        terminal::{BOLD, PLAIN, Text, printable},
+    },
     config::ConfigError,
 };
 use axum::BoxError;
@@ -20,7 +22,6 @@ use opsdeck_diagnosis::{Cluster, Finding};
 use opsdeck_domain::incidents::report::of_finding;
 use opsdeck_model::{Facts, Model, Question};
 use serde::Serialize;
-use std::fmt;
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct ExplainArgs {
@@ -113,7 +114,7 @@ impl Explainer {
         for finding in report.findings.iter().take(self.max_findings) {
             let item = self.ask(finding, &facts(finding, cluster, report.now)).await;
             let is_text = format == DiagnoseFormat::Text;
-            if is_text && !print(&printable(&fmt::from_fn(|f| self.write(f, &item)).to_string()))? {
+            if is_text && !print(&self.text(&item).to_string())? {
                 return Ok(());
             }
             if items.push_mut(item).failure.is_some() {
@@ -161,23 +162,32 @@ impl Explainer {
         item
     }
 
-    fn write(&self, f: &mut fmt::Formatter<'_>, item: &Explained<'_>) -> fmt::Result {
-        let Some(model) = &self.model else {
-            writeln!(f, "\nQUESTION  {}: not sent", item.resource)?;
-            let mut parts = item.sent.iter();
-            return parts.try_for_each(|part| write_entry(f, &format!("{}: ", part.name), [&part.text]));
-        };
-        let (resource, model) = (item.resource, model.name());
-        let Some(answer) = &item.answer else {
-            writeln!(f, "\nMODEL     {resource}: no answer from {model}")?;
-            return write_entry(f, "Failed: ", &item.failure);
-        };
-        writeln!(f, "\nMODEL     {resource}: answer of {model}, which can be wrong")?;
-        write_entry(f, "", [&answer.analysis])?;
-        write_entry(f, "Advice: ", &answer.recommendations)?;
-        write_entry(f, "Suggested, not run: ", answer.actions.iter().map(action))?;
-        write_entry(f, "Refused: ", &answer.refused_actions)?;
-        write_entry(f, "Tokens: ", item.usage.as_ref().map(tokens))
+    fn text(&self, item: &Explained<'_>) -> Text {
+        let mut text = Text::for_stdout();
+        text.line("");
+        let mut heading =
+            |label: &str, title: &str| text.heading((BOLD, label), (PLAIN, &format!("{}: {title}", item.resource)));
+        match (self.model.as_ref().map(Model::name), &item.answer) {
+            (None, _) => {
+                heading("QUESTION", "not sent");
+                for part in &item.sent {
+                    text.verbatim(&format!("{}: ", part.name), [&part.text]);
+                }
+            }
+            (Some(model), None) => {
+                heading("MODEL", &format!("no answer from {model}"));
+                text.entry("Failed: ", &item.failure);
+            }
+            (Some(model), Some(answer)) => {
+                heading("MODEL", &format!("answer of {model}, which can be wrong"));
+                text.entry("", [&answer.analysis]);
+                text.entry("Advice: ", &answer.recommendations);
+                text.entry("Suggested, not run: ", answer.actions.iter().map(action));
+                text.entry("Refused: ", &answer.refused_actions);
+                text.entry("Tokens: ", item.usage.as_ref().map(tokens));
+            }
+        }
+        text
     }
 }
 

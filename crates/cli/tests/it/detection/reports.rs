@@ -202,6 +202,7 @@ async fn import_is_named_after_restart() {
     let test = Test::new();
     assert_eq!(get(&test.restart().await, "/diagnosis").await["spec"]["origin"], "none");
     let recording = Recording {
+        is_truncated: false,
         name: "bundle.zip".into(),
         cluster: crashing_pod("checkout", DENIED),
         time: test.now + MINUTE * 6,

@@ -1,4 +1,4 @@
-//! The part of the cluster that `opsdeck fix` works on.
+//! The part of the cluster that `opsdeck diagnose` or `opsdeck fix` works on.
 
 use opsdeck_diagnosis::{BuiltInKind, Cluster, Finding, ObjectList, ResourceRef};
 use opsdeck_domain::kind_names::names_kind;
@@ -9,12 +9,12 @@ use std::str::FromStr;
 #[derive(Debug)]
 struct Kind {
     name: &'static str,
-    lacks: fn(&Cluster, &ResourceRef) -> bool,
+    namespaces_with: fn(&Cluster, &str) -> Vec<String>,
 }
 
 macro_rules! kinds {
     ($($name:literal, $list:ident;)*) => {
-        &[$(Kind { name: $name, lacks: |cluster, object| lacks(&cluster.$list, object) },)*]
+        &[$(Kind { name: $name, namespaces_with: |cluster, name| namespaces_with(&cluster.$list, name) },)*]
     };
 }
 
@@ -35,11 +35,13 @@ const KINDS: &[Kind] = kinds! {
     "Node", nodes;
 };
 
-fn lacks<K: BuiltInKind>(list: &ObjectList<K>, object: &ResourceRef) -> bool {
-    let mut all = list.iter().map(|other| other.metadata());
-    !all.any(|other| {
-        other.name.as_ref() == Some(&object.name) && other.namespace.as_deref().unwrap_or_default() == object.namespace
-    })
+/// Returns the namespaces that have an object of this name. That of a node is empty.
+fn namespaces_with<K: BuiltInKind>(list: &ObjectList<K>, name: &str) -> Vec<String> {
+    let all = list.iter().map(|object| object.metadata());
+    let named = all.filter(|object| object.name.as_deref() == Some(name));
+    named
+        .map(|object| object.namespace.clone().unwrap_or_default())
+        .collect()
 }
 
 /// Returns the object that KIND/NAME must name to confirm a fix: the target, or else the object of
@@ -109,6 +111,28 @@ impl Scope {
         Self { namespace, object }
     }
 
+    /// Looks for the named object. Of several with that name, selects the one in `preferred`.
+    pub(super) fn find(
+        namespace: Option<String>,
+        named: Option<&NamedObject>,
+        preferred: Option<&str>,
+        cluster: &Cluster,
+    ) -> Result<Self, String> {
+        let Some(NamedObject { kind, name }) = named.filter(|_| namespace.is_none()) else {
+            let scope = Self::new(namespace, named, "");
+            return scope.check_object(cluster).map(|()| scope);
+        };
+        let (found, kind) = ((kind.namespaces_with)(cluster, name), kind.name);
+        match (found.iter().find(|it| Some(it.as_str()) == preferred), &found[..]) {
+            (Some(namespace), _) | (None, [namespace]) => Ok(Self::new(None, named, namespace)),
+            (None, []) => Err(format!("{kind} {name} does not exist, or you may not list its kind")),
+            (None, _) => Err(format!(
+                "{kind} {name} exists in the namespaces {}. Select one with --namespace",
+                found.join(", ")
+            )),
+        }
+    }
+
     pub(super) fn object(&self) -> Option<&ResourceRef> {
         self.object.as_ref().map(|(_, object)| object)
     }
@@ -116,9 +140,9 @@ impl Scope {
     /// Fails if the named object was not read, because it would seem healthy.
     pub(super) fn check_object(&self, cluster: &Cluster) -> Result<(), String> {
         match &self.object {
-            Some((kind, object)) if (kind.lacks)(cluster, object) => Err(format!(
-                "{object} does not exist, or you may not list its kind. Check the name and --namespace"
-            )),
+            Some((kind, object)) if !(kind.namespaces_with)(cluster, &object.name).contains(&object.namespace) => Err(
+                format!("{object} does not exist, or you may not list its kind. Check the name and --namespace"),
+            ),
             _ => Ok(()),
         }
     }
@@ -131,6 +155,14 @@ impl Scope {
             }
             (None, None) => true,
         }
+    }
+
+    /// Also checks the failing pods, because the finding of a pod names only its workload.
+    pub(super) fn is_affected_by(&self, finding: &Finding) -> bool {
+        let mut objects = finding.affected.iter().chain([&finding.resource]);
+        let mut failing = finding.situation.pods.iter().filter(|pod| !pod.is_ready);
+        objects.any(|object| self.contains(object))
+            || failing.any(|pod| self.object() == Some(&ResourceRef::new("Pod", &pod.namespace, &pod.name)))
     }
 
     /// Returns whether a finding is a problem of the scope. A named object also gets the fixes for

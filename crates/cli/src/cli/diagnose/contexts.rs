@@ -1,0 +1,164 @@
+//! The diagnosis of several contexts of a kubeconfig at once.
+
+use super::{DiagnoseArgs, DiagnoseFormat, document, live::LiveCluster, report::Report};
+use crate::cli::{
+    print,
+    progress::show_progress,
+    terminal::{BOLD, RED, Text},
+};
+use axum::BoxError;
+use clap::Args;
+use futures_util::future::try_join_all;
+use opsdeck_cluster::ClusterAccess;
+use opsdeck_controllers::prometheus::SignalSettings;
+use std::{collections::BTreeSet, io, path::PathBuf, time::Duration};
+use tokio::time::timeout;
+
+/// A sign-in command can wait for a person forever, and JSON needs the results of all clusters.
+const READ_TIMEOUT: Duration = Duration::from_secs(120);
+
+#[derive(Clone, Debug, Args)]
+pub(super) struct ContextArgs {
+    /// Path of the kubeconfig [default: $KUBECONFIG or ~/.kube/config].
+    #[arg(long, value_name = "FILE")]
+    kubeconfig: Option<PathBuf>,
+    /// Context of the kubeconfig [default: the current context]. Repeat it to check several
+    /// clusters at once.
+    #[arg(long)]
+    context: Vec<String>,
+    /// Check all contexts of the kubeconfig at once.
+    #[arg(long, conflicts_with = "context")]
+    all_contexts: bool,
+}
+
+pub(super) struct ContextResult {
+    pub name: String,
+    /// The error tells why the cluster was not checked.
+    pub report: Result<Report, String>,
+}
+
+impl ContextArgs {
+    /// Depends only on the flags, so that a script gets the same JSON for every kubeconfig.
+    pub(super) fn are_several(&self) -> bool {
+        self.all_contexts || self.context.len() > 1
+    }
+
+    pub(super) fn first(&self) -> ClusterAccess {
+        ClusterAccess {
+            kubeconfig: self.kubeconfig.clone(),
+            context: self.context.first().cloned(),
+        }
+    }
+
+    pub(super) fn access(&self, name: &str) -> ClusterAccess {
+        ClusterAccess {
+            context: Some(name.to_owned()),
+            ..self.first()
+        }
+    }
+
+    pub(super) fn names(&self) -> Result<BTreeSet<String>, BoxError> {
+        let names = match self.all_contexts {
+            true => self.first().context_names()?,
+            false => self.context.clone(),
+        };
+        if names.is_empty() {
+            return Err("the kubeconfig has no contexts. Select another one with --kubeconfig".into());
+        }
+        Ok(names.into_iter().collect())
+    }
+}
+
+/// Returns whether there are problems. Fails after the output if a cluster was not checked.
+pub(super) async fn diagnose(args: &DiagnoseArgs) -> Result<bool, BoxError> {
+    crate::run::raise_open_files_limit();
+    let prometheus = signal_settings(args)?;
+    let checks = args.contexts.names()?.into_iter().map(async |name| {
+        let report = check(args, &name, prometheus.clone()).await;
+        let report = report.map_err(|error| error.to_string());
+        let result = ContextResult { name, report };
+        print_progress(&result, args.output).map(|_| result)
+    });
+    let results = try_join_all(checks).await?;
+    print(&match args.output {
+        DiagnoseFormat::Text => summary(&results).to_string(),
+        format => document::of_contexts(&results, format)?,
+    })?;
+    let failed = results.iter().filter(|result| result.report.is_err());
+    require_all_checked(&Vec::from_iter(failed.map(|result| result.name.as_str())))?;
+    Ok(results
+        .iter()
+        .flat_map(|result| &result.report)
+        .any(Report::has_problems))
+}
+
+pub(super) fn signal_settings(args: &DiagnoseArgs) -> Result<Option<SignalSettings>, BoxError> {
+    let settings = args.signals.for_terminal()?;
+    if settings.as_ref().is_some_and(|settings| settings.prometheus.is_some()) {
+        return Err(
+            "--prometheus-url would give all clusters the same metrics. Leave it out, so that Opsdeck looks \
+                    for the Prometheus of each cluster, or add --no-prometheus-signals"
+                .into(),
+        );
+    }
+    Ok(settings)
+}
+
+pub(super) fn require_all_checked(failed: &[&str]) -> Result<(), BoxError> {
+    match failed {
+        [] => Ok(()),
+        names => Err(format!("contexts that were not checked: {}", names.join(", ")).into()),
+    }
+}
+
+async fn check(args: &DiagnoseArgs, name: &str, prometheus: Option<SignalSettings>) -> Result<Report, BoxError> {
+    // The lines of the reader name no cluster, so the report shows its warning instead.
+    let prometheus = prometheus.map(|settings| SignalSettings {
+        report: |_| {},
+        ..settings
+    });
+    let connect = LiveCluster::connect(args, args.contexts.access(name), prometheus);
+    let connected = timeout(READ_TIMEOUT, connect).await;
+    let too_slow = |_| format!("no result after {} s. Check this context alone", READ_TIMEOUT.as_secs());
+    let (report, _) = connected.map_err(too_slow)??.diagnose().await?;
+    Ok(report)
+}
+
+/// Prints the text of a cluster as soon as it is ready.
+fn print_progress(result: &ContextResult, format: DiagnoseFormat) -> io::Result<bool> {
+    show_progress("");
+    if format != DiagnoseFormat::Text {
+        return Ok(true);
+    }
+    let mut text = Text::for_stdout();
+    text.styled(BOLD, format!("== {} ==", result.name));
+    match &result.report {
+        Ok(report) => {
+            report.write(&mut text);
+            text.entry("Warning: ", &report.warnings);
+        }
+        Err(error) => text.styled(RED, format!("Not checked: {error}")),
+    }
+    print(&format!("{text}\n"))
+}
+
+fn summary(results: &[ContextResult]) -> Text {
+    let mut text = Text::for_stdout();
+    let width = results.iter().map(|result| result.name.chars().count()).max();
+    let width = width.unwrap_or_default();
+    text.styled(BOLD, "== Summary ==");
+    for ContextResult { name, report } in results {
+        let (style, result) = report.as_ref().map_or((RED, "Not checked".into()), Report::result);
+        let is_partial = report.as_ref().is_ok_and(Report::is_partial);
+        let note = if is_partial {
+            " (not everything was checked)"
+        } else {
+            ""
+        };
+        text.styled(style, format!("{name:width$}  {result}{note}"));
+    }
+    for report in results.iter().flat_map(|result| &result.report) {
+        report.write_fix_command(&mut text);
+    }
+    text
+}

@@ -1,0 +1,274 @@
+//! The text of one finding.
+
+use crate::cli::terminal::{BOLD, Text, severity_style};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::graph::IncidentGraph;
+use opsdeck_diagnosis::{Change, Finding};
+use opsdeck_domain::incidents::graph;
+use std::fmt;
+
+/// Affected resources and skipped kinds that the text output lists.
+const MAX_LISTED: usize = 5;
+/// Changes and lines of evidence that the text output prints. The other formats have all.
+const MAX_CHANGES: usize = 3;
+const MAX_EVIDENCE_LINES: usize = 5;
+const MAX_EVIDENCE_LINE_LENGTH: usize = 600;
+
+/// Writes a finding without its fix.
+pub(crate) fn write_problem(text: &mut Text, finding: &Finding, now: Timestamp) {
+    let severity = finding.severity.name().to_uppercase();
+    text.heading((severity_style(&severity), &severity), (BOLD, &finding.summary));
+    text.entry("", [finding.detail.trim()]);
+    if let Some(since) = finding.since {
+        let age = format_age(now.duration_since(since));
+        let revision = finding.revision.map(|revision| format!(", revision {revision}"));
+        let revision = revision.unwrap_or_default();
+        let start = format_start(since, now);
+        text.entry("", [format!("Since {start} ({age}){revision}.")]);
+    }
+    text.entry("", graph::of_finding(finding, now).iter().flat_map(graph_lines));
+    text.entry("Evidence: ", deciding_evidence(finding));
+    text.entry("Changed: ", changes(finding, now));
+    if !finding.affected.is_empty() {
+        text.entry("Affected: ", [join(finding.affected.iter())]);
+    }
+}
+
+pub(crate) fn write_advice(text: &mut Text, finding: &Finding) {
+    let Some(fix) = &finding.fix else { return };
+    text.entry("Fix: ", [&fix.text]);
+    text.verbatim(if fix.is_read_only { "Inspect: " } else { "     " }, &fix.command);
+}
+
+/// Returns one line for each series: `p90 latency  ▁▁▁▂▇██  12 ms -> 5 s`.
+fn graph_lines(shown: &IncidentGraph) -> Vec<String> {
+    let width = shown.views().map(|view| view.label().chars().count()).max();
+    let width = width.unwrap_or_default();
+    let lines = shown.series.iter().filter_map(|series| {
+        let view = series.view.as_ref()?;
+        let numbers = [&view.before, &view.worst, &view.latest].into_iter().flatten();
+        let mut numbers: Vec<_> = numbers.map(String::as_str).collect();
+        numbers.dedup();
+        let (label, blocks) = (view.label(), graph::blocks(series));
+        let numbers = match numbers[..] {
+            [worst, latest] if view.before.is_none() => format!("{worst} at worst, {latest} now"),
+            _ => numbers.join(" -> "),
+        };
+        Some(format!("{label:width$}  {blocks}  {numbers}"))
+    });
+    lines.collect()
+}
+
+fn changes(finding: &Finding, now: Timestamp) -> Vec<String> {
+    let describe = |change: &Change| match change.describe(now) {
+        text if change.resource == finding.resource => text,
+        text => format!("{}: {text}", change.resource),
+    };
+    let more = finding.changes.len().saturating_sub(MAX_CHANGES);
+    let more = (more > 0).then(|| format!("and {more} more; -o yaml lists them"));
+    let first = finding.changes.iter().take(MAX_CHANGES);
+    first.map(describe).chain(more).collect()
+}
+
+/// Returns the end of the first evidence and its source, unless the detail already quotes it.
+fn deciding_evidence(finding: &Finding) -> Vec<String> {
+    let first = finding
+        .evidence
+        .iter()
+        .find(|evidence| !evidence.text.trim().is_empty());
+    let Some(evidence) = first.filter(|evidence| !finding.detail.contains(evidence.text.trim())) else {
+        return Vec::new();
+    };
+    let lines: Vec<_> = evidence.text.lines().filter(|line| !line.trim().is_empty()).collect();
+    let last = &lines[lines.len().saturating_sub(MAX_EVIDENCE_LINES)..];
+    let source = format!("({})", evidence.source);
+    last.iter().map(|line| shorten(line)).chain([source]).collect()
+}
+
+/// Leaves out the middle of a long line. Nested errors end with their cause.
+fn shorten(line: &str) -> String {
+    let characters: Vec<char> = line.chars().collect();
+    if characters.len() <= MAX_EVIDENCE_LINE_LENGTH {
+        return line.to_owned();
+    }
+    let half = MAX_EVIDENCE_LINE_LENGTH / 2;
+    let parts = [&characters[..half], &characters[characters.len() - half..]];
+    parts.map(String::from_iter).join(" … ")
+}
+
+/// Lists the first items, and counts the others.
+pub(crate) fn join(items: impl ExactSizeIterator<Item: fmt::Display>) -> String {
+    let more = items.len().saturating_sub(MAX_LISTED);
+    let first: Vec<_> = items.take(MAX_LISTED).map(|item| item.to_string()).collect();
+    match more {
+        0 => first.join(", "),
+        _ => format!("{} and {more} more", first.join(", ")),
+    }
+}
+
+/// Formats the start of a problem, without the date if it is today.
+fn format_start(time: Timestamp, now: Timestamp) -> String {
+    let is_same_day = time.strftime("%F").to_string() == now.strftime("%F").to_string();
+    if is_same_day {
+        time.strftime("%H:%M UTC").to_string()
+    } else {
+        format_time(time)
+    }
+}
+
+pub(super) fn format_time(time: Timestamp) -> String {
+    time.strftime("%Y-%m-%d %H:%M UTC").to_string()
+}
+
+pub(crate) fn format_age(age: SignedDuration) -> String {
+    match age.as_secs().max(0) {
+        seconds @ 0..120 => format!("{seconds} s"),
+        seconds @ 120..7200 => format!("{} min", seconds / 60),
+        seconds @ 7200..172_800 => format!("{} h", seconds / 3600),
+        seconds => format!("{} days", seconds / 86_400),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::cli::{
+        diagnose::{DiagnoseFormat, document, report::Report},
+        terminal::Text,
+    };
+    use jiff::{SignedDuration, Timestamp};
+    use opsdeck_diagnosis::{Cluster, Evidence, Finding, Fix, Point, Signal, Trend, diagnose};
+    use serde_json::json;
+
+    const NOW: &str = "2026-01-01T12:00:00Z";
+
+    /// Returns the finding of a node that is not ready, with few texts.
+    fn finding() -> Finding {
+        let status = json!({"conditions": [{"type": "Ready", "status": "Unknown"}]});
+        let mut cluster = Cluster::default();
+        let node = json!({"metadata": {"name": "one"}, "status": status});
+        cluster.add("Node", vec![node]).unwrap();
+        let mut finding = diagnose(&cluster, NOW.parse().unwrap()).findings.remove(0);
+        (finding.detail, finding.since, finding.fix) = ("It is down.".into(), None, None);
+        finding.evidence.clear();
+        finding
+    }
+
+    fn report(finding: Finding) -> Report {
+        Report {
+            findings: vec![finding],
+            now: NOW.parse().unwrap(),
+            ..Report::default()
+        }
+    }
+
+    fn plain(report: &Report) -> String {
+        let mut text = Text::default();
+        report.write(&mut text);
+        text.to_string()
+    }
+
+    /// Returns the lines after the detail, without their common indentation.
+    fn lines(finding: Finding) -> Vec<String> {
+        let text = plain(&report(finding));
+        text.lines().skip(4).map(|line| line[10..].to_owned()).collect()
+    }
+
+    fn with_evidence(text: &str) -> Finding {
+        let mut finding = finding();
+        finding.evidence.push(Evidence {
+            source: "log of container app".into(),
+            text: text.into(),
+            time: None,
+        });
+        finding
+    }
+
+    #[test]
+    fn deciding_evidence_is_printed_once() {
+        assert_eq!(
+            lines(with_evidence("panic: no key\nCRITICAL")),
+            [
+                "Evidence: panic: no key",
+                "          CRITICAL",
+                "          (log of container app)"
+            ]
+        );
+        assert_eq!(lines(with_evidence("It is down")), [""; 0]);
+    }
+
+    /// Returns a finding whose latency rose 20 seconds ago.
+    fn slow() -> Finding {
+        let now: Timestamp = NOW.parse().unwrap();
+        let ago = |seconds| now - SignedDuration::from_secs(seconds);
+        let points = [(40, 0.012), (20, 5.0), (0, 5.0)].map(|(age, value)| Point { time: ago(age), value });
+        let mut finding = finding();
+        finding.since = Some(ago(20));
+        finding.situation.trends = vec![Trend {
+            resource: finding.resource.clone(),
+            signal: Signal::LatencyP90,
+            series: points.into_iter().collect(),
+        }];
+        finding
+    }
+
+    #[test]
+    fn series_is_a_line_of_blocks() {
+        assert_eq!(lines(slow())[1], "p90 latency  ▁▁▁▁█████  12 ms -> 5 s");
+    }
+
+    #[test]
+    fn graph_is_a_member_of_finding() {
+        let yaml = document::of_report(&report(slow()), DiagnoseFormat::Yaml).unwrap();
+        let list: serde_json::Value = serde_saphyr::from_str(&yaml).unwrap();
+        assert_eq!(list["items"][0]["resource"]["name"], "one");
+        assert_eq!(list["items"][0]["graph"]["series"][0]["worst"], 5);
+    }
+
+    #[test]
+    fn starting_workloads_are_named() {
+        let report = Report {
+            starting: vec![finding().resource],
+            ..Report::default()
+        };
+        assert!(plain(&report).ends_with("\nStill starting: Node one\n"));
+    }
+
+    #[test]
+    fn long_evidence_keeps_its_end() {
+        let lines = lines(with_evidence(&format!("pull: {}: denied", "ä".repeat(5000))));
+        assert!(lines[0].starts_with("Evidence: pull: ") && lines[0].ends_with(": denied"));
+        assert!(lines[0].chars().count() < 700);
+    }
+
+    #[test]
+    fn reading_command_is_labelled_inspect() {
+        for (is_read_only, second) in [(true, "Inspect: kubectl"), (false, "     kubectl")] {
+            let mut finding = finding();
+            let fix = finding.fix.insert(Fix::default());
+            fix.text = "Start it.".into();
+            fix.command = Some("kubectl".into());
+            fix.is_read_only = is_read_only;
+            assert_eq!(lines(finding), ["Fix: Start it.", second]);
+        }
+    }
+
+    #[test]
+    fn change_of_other_object_names_it() {
+        let mut finding = finding();
+        let other = json!({"kind": "Deployment", "namespace": "shop", "name": "cart"});
+        let changes = [json!(finding.resource), other].map(|resource| {
+            json!({
+                "resource": resource, "field": "spec.replicas", "from": "3", "to": "0",
+                "time": "2026-01-01T11:54:00Z", "manager": "kubectl",
+            })
+        });
+        finding.changes = serde_json::from_value(json!(changes)).unwrap();
+        assert_eq!(
+            lines(finding),
+            [
+                "Changed: replicas 3 → 0, 6 min ago, by kubectl",
+                "         Deployment shop/cart: replicas 3 → 0, 6 min ago, by kubectl",
+            ]
+        );
+    }
+}

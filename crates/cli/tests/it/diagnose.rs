@@ -1,0 +1,94 @@
+//! The selection and the text of `opsdeck diagnose`.
+
+use opsdeck_testkit::model::crash_recording;
+use serde_json::{Value, json};
+use std::{fs, path::Path, process::Command};
+use tempfile::TempDir;
+
+/// Returns the exit code, and the output followed by the error message.
+fn diagnose(recording: &Path, args: &[&str], variables: &[&str]) -> (Option<i32>, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_opsdeck"));
+    command.env_clear().envs(variables.iter().map(|name| (name, "1")));
+    let output = command
+        .args(["diagnose", "-f"])
+        .arg(recording)
+        .args(args)
+        .output()
+        .unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat());
+    (output.status.code(), text.unwrap())
+}
+
+fn healthy_pod(namespace: &str, name: &str) -> Value {
+    json!({
+        "apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": namespace},
+        "spec": {"nodeName": "one", "containers": [{"name": "app"}]},
+        "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]},
+    })
+}
+
+#[test]
+fn named_object_selects_its_problems() {
+    let recording = crash_recording(&["cart"], "panic: unknown mode");
+    let pods = json!([healthy_pod("shop", "web"), healthy_pod("bank", "web")]);
+    fs::write(recording.path().join("web.json"), pods.to_string()).unwrap();
+    for (args, code, expected) in [
+        (&["po/cart", "-A"][..], 1, "1 problem with Pod shop/cart"),
+        (&["po/web", "-n", "shop"], 0, "Other problems in its namespace: 1."),
+        (&["po/web"], 2, "Select one with --namespace"),
+        (&["deploy/cart"], 2, "Deployment cart does not exist"),
+        (&["po/cart", "-n", "bank"], 2, "Pod bank/cart does not exist"),
+    ] {
+        let (status, text) = diagnose(recording.path(), args, &[]);
+        assert_eq!(status, Some(code), "{text}");
+        assert!(text.contains(expected) && !text.contains("opsdeck fix"), "{text}");
+    }
+}
+
+#[test]
+fn no_color_overrides_forced_colours() {
+    let recording = crash_recording(&["cart"], "panic: unknown mode");
+    let has_colour = |variables: &[&str]| diagnose(recording.path(), &[], variables).1.contains('\x1b');
+    assert!(!has_colour(&[]));
+    assert!(has_colour(&["CLICOLOR_FORCE"]));
+    assert!(!has_colour(&["CLICOLOR_FORCE", "NO_COLOR"]));
+}
+
+#[test]
+fn empty_signals_give_a_warning() {
+    let (recording, folder) = (crash_recording(&["cart"], ""), TempDir::new().unwrap());
+    let file = folder.path().join("signals.csv");
+    for content in ["", "time,kind,namespace,name,signal,value\n"] {
+        fs::write(&file, content).unwrap();
+        for path in [file.as_path(), folder.path()] {
+            let (_, text) = diagnose(recording.path(), &["-f", path.to_str().unwrap()], &[]);
+            assert!(text.contains("signals.csv: it has no rows"), "{text}");
+        }
+    }
+}
+
+#[test]
+fn archive_cut_before_pods_is_unchecked() {
+    let mut archive = tar::Builder::new(Vec::new());
+    for (name, content) in [
+        ("opsdeck-recording.json", json!({})),
+        ("Pod.json", healthy_pod("shop", "web")),
+    ] {
+        let (mut header, content) = (tar::Header::new_gnu(), content.to_string());
+        header.set_size(content.len() as u64);
+        archive.append_data(&mut header, name, content.as_bytes()).unwrap();
+    }
+    let (bytes, folder) = (archive.into_inner().unwrap(), TempDir::new().unwrap());
+    let file = folder.path().join("cluster.tar");
+    // The cuts are in the header and in the content of the second file.
+    for (length, code, start) in [
+        (1100, 2, "warning"),
+        (1600, 2, "warning"),
+        (bytes.len(), 0, "No problems"),
+    ] {
+        fs::write(&file, &bytes[..length]).unwrap();
+        let (status, text) = diagnose(&file, &[], &[]);
+        assert_eq!(status, Some(code), "{text}");
+        assert!(text.starts_with(start), "{text}");
+    }
+}
