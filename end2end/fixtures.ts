@@ -124,10 +124,10 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
   const instance = findByPrefix(instances, "chatcli-eu");
   const names = (items: Item[]) => items.map(({ name }) => name);
   const all = [
-    { name: "overview", address: "/", texts: pending.map(({ policy }) => policy) },
+    { name: "overview", address: "/", texts: ["booking-api: out of memory", "Fix ready"] },
     { name: "incidents", address: "/incidents", texts: incidents.map(({ name, causeSummary }) => causeSummary?.slice(0, 40) || name) },
     { name: "incident", address: address("incidents", incident), texts: [incident["description"], "PayoutBacklog", "sre-main/pager", "sla-high"] },
-    { name: "approvals", address: "/approvals", texts: approvalsWithIncident.map(({ issue }) => issue.name) },
+    { name: "approvals", address: "/approvals", texts: approvalsWithIncident.map(({ issue, issueTitle }) => issueTitle ?? issue.name) },
     { name: "approval", address: address("approvals", pending[0]!), texts: [pending[0]!["rule"]] },
     { name: "changes", address: "/changes?since=24h", texts: ["memory limit 512Mi → 64Mi", "cache_seconds: 300", "by helm"] },
     { name: "workloads", address: "/workloads", texts: names(await api.list("workloads")) },
@@ -140,7 +140,7 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
     { name: "slo", address: address("slos", slo), texts: [slo["service"]] },
     { name: "insights", address: "/insights", texts: names(insights!) },
     { name: "insight", address: address("insights", insight), texts: [insight["recommendations"][0]] },
-    { name: "remediations", address: "/remediations", texts: names(plans!) },
+    { name: "remediations", address: "/remediations", texts: plans!.map(({ title, name }) => title ?? name) },
     { name: "remediation", address: address("remediations", plan), texts: [plan["result"]] },
     { name: "runbooks", address: "/runbooks", texts: names(runbooks!) },
     { name: "runbook", address: address("runbooks", runbook), texts: runbook["steps"].map(({ name }: Item) => name) },
@@ -149,7 +149,7 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
     { name: "clusters", address: "/clusters", texts: names(clusters!) },
     { name: "cluster", address: address("clusters", cluster), texts: [cluster["displayName"], cluster["version"]] },
     { name: "audit", address: "/audit", texts: names(events!.slice(0, 50)) },
-    { name: "event", address: address("audit", events![0]!), texts: [events![0]!["resourceName"]] },
+    { name: "event", address: address("audit", events![0]!), texts: [events![0]!.name] },
     { name: "approval-policies", address: "/policies", texts: names(approvalPolicies!) },
     { name: "approval-policy", address: address("policies", approvalPolicies![0]!), texts: ruleNames(approvalPolicies![0]!) },
     { name: "notification-policies", address: "/policies?kind=notification", texts: names(notifications!) },

@@ -89,4 +89,4 @@ export async function startReplicas(proxy: Proxy, options: ReplicaOptions): Prom
 }
 
 export const providerLink = (page: Page) => page.getByRole("link", { name: /^Sign in with / });
-export const accountMenu = (page: Page) => page.getByLabel("account and theme");
+export const accountMenu = (page: Page) => page.locator("summary", { hasText: "account and theme" });

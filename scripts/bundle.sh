@@ -10,7 +10,7 @@ source "$(dirname "$0")/env.sh"
 
 inputs() {
   find crates/api app style public -type f -print0 | LC_ALL=C sort -z
-  printf '%s\0' .cargo/config.toml Cargo.toml Cargo.lock rust-toolchain.toml scripts/bundle.sh scripts/compress.mjs
+  printf '%s\0' .cargo/config.toml Cargo.toml Cargo.lock rust-toolchain.toml scripts/{bundle.sh,compress.mjs,browser-translations.mjs}
 }
 
 profile=${1:-wasm-release}
@@ -42,8 +42,8 @@ names=keep-names
 # Unoptimized code has many functions with long names, and every browser test loads them.
 [ "$profile" != wasm-dev ] || [ "${CARGO_PROFILE_DEV_DEBUG:-}" = true ] || names=remove-names
 opsdeck-bindgen "$TARGET/wasm32-unknown-unknown/$profile/opsdeck-app.wasm" "$new" $names
-# Similar functions compress better if they are next to each other.
-[ "$profile" = wasm-dev ] || wasm-opt -Oz --reorder-functions-by-name \
+# Similar functions compress better if they are next to each other, and not inlined.
+[ "$profile" = wasm-dev ] || wasm-opt -Oz --reorder-functions-by-name --one-caller-inline-max-function-size 20 \
   --enable-bulk-memory --enable-nontrapping-float-to-int --enable-sign-ext \
   --enable-mutable-globals --enable-reference-types --enable-multivalue \
   "$new/app_bg.wasm" -o "$new/app_bg.wasm"
@@ -54,9 +54,7 @@ opsdeck-bindgen "$TARGET/wasm32-unknown-unknown/$profile/opsdeck-app.wasm" "$new
 } >"$new/main.css"
 esbuild --log-level=warning --minify --allow-overwrite --outdir="$new" "$new/app.js" "$new/main.css"
 esbuild --log-level=warning --minify --bundle --format=esm --outdir="$new" app/js/page.js
-# A JSON text, because both Rust and JavaScript parse it.
-node --print '"globalThis.translations=" + JSON.stringify(JSON.stringify(require("./app/locales/pt-BR.json")))' |
-  esbuild --minify --charset=utf8 >"$new/pt-BR.js"
+node scripts/browser-translations.mjs "$new" | esbuild --minify --charset=utf8 >"$new/pt-BR.js"
 [ "$profile" = wasm-dev ] || node scripts/compress.mjs "$new"
 
 rm -rf "$SITE"

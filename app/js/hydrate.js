@@ -33,7 +33,12 @@ async function hydrate() {
   const page = () => location.pathname + location.search;
   const initialPage = page();
   addEventListener("popstate", () => page() !== initialPage && location.reload(), { signal });
+  // Leptos empties the title at the start, and sets it only after the last section.
+  const title = document.title;
+  const keepTitle = new MutationObserver(() => (document.title ||= title));
+  keepTitle.observe(document.querySelector("title"), { childList: true });
   await app.hydrate();
+  keepTitle.disconnect();
   hydration.abort();
   restorePlace();
   // The browser tests wait for this attribute.

@@ -1,4 +1,4 @@
-// Menus with a field: it gets the focus, suggestions for namespaces, and a date picker for times.
+// Closes menus. The field of a menu gets the focus, suggestions for namespaces, or a date picker.
 import { element, getList } from "./dom.js";
 
 const findField = (menu) => menu.querySelector(".typed input:not([type=hidden])");
@@ -63,3 +63,17 @@ addEventListener(
   // Before the page reads the form.
   { capture: true },
 );
+
+/** Closes all menus except the one that contains `clicked`. */
+function closeMenus(clicked = null) {
+  for (const menu of document.querySelectorAll(".menu[open]")) {
+    if (menu.contains(clicked)) continue;
+    if (menu.contains(document.activeElement)) menu.querySelector("summary").focus();
+    menu.open = false;
+  }
+}
+
+// The router keeps the frame, so a link to another page closes its own menu, too.
+addEventListener("click", ({ target }) => closeMenus(target.closest(".rail a") ? null : target));
+addEventListener("popstate", () => closeMenus());
+addEventListener("keydown", ({ key }) => key === "Escape" && closeMenus());

@@ -5,6 +5,7 @@ pub(crate) mod approval;
 pub(crate) mod badge;
 pub(crate) mod channels;
 pub(crate) mod chart;
+pub(crate) mod cluster_name;
 pub(crate) mod comment;
 pub(crate) mod condition;
 pub(crate) mod controllers;

@@ -1,5 +1,6 @@
 //! The pages of the dashboard.
 
+#[cfg(feature = "ssr")]
 pub(crate) mod analytics;
 pub(crate) mod approval;
 pub(crate) mod approvals;

@@ -7,8 +7,8 @@ use crate::{
     hydration::with_cleanup,
     live::Live,
     pages::{
-        analytics::Analytics, approval::Approval, approvals::Approvals, incident::Incident, list::ListPage,
-        not_found::NotFound, object::ObjectPage, overview::Overview, sign_in::SignIn, unavailable::Unavailable,
+        approval::Approval, approvals::Approvals, incident::Incident, list::ListPage, not_found::NotFound,
+        object::ObjectPage, overview::Overview, sign_in::SignIn, unavailable::Unavailable,
     },
     shell::PageContext,
     view,
@@ -62,7 +62,6 @@ fn pages() -> AnyView {
     view! {
         <FlatRoutes fallback=NotFound>
             <Route path=path!("/") view=Overview ssr=SsrMode::Async />
-            <Route path=path!("/analytics") view=Analytics ssr=SsrMode::Async />
             <Route path=path!("/approvals") view=Approvals ssr=SsrMode::Async />
             <Route path=path!("/approvals/:namespace/:name") view=Approval ssr=SsrMode::Async />
             <Route path=path!("/incidents/:namespace/:name") view=Incident ssr=SsrMode::Async />

@@ -8,7 +8,8 @@ use crate::{
     components::{
         approval::{approval_count, title},
         badge::{StateLabel, severity_class},
-        diagnosis::{failure, outside_cause},
+        cluster_name::cluster_name,
+        diagnosis::{failure, has_gaps, outside_cause},
         format::{format_count, person_name, plural, signal_label},
         frame::source_label,
         incident_summary::headline,
@@ -114,6 +115,7 @@ async fn render(api: &ServerApi, page: &PageContext, assets: &Assets, nonce: &st
         let text = tr_format!("Session expires in {}. Sign in again.", format_age(end - now));
         view! { <p>{text}</p> }
     });
+    let cluster = cluster_name(&user.server).map_or_else(String::new, |name| format!("{name} · "));
     let (base, Assets(assets)) = (&page.base, assets);
     let html = view! {
         <html lang=Language::current().tag() data-theme=page.theme.attribute()>
@@ -121,7 +123,7 @@ async fn render(api: &ServerApi, page: &PageContext, assets: &Assets, nonce: &st
                 <meta charset="utf-8" />
                 <meta name="viewport" content="width=device-width, initial-scale=1" />
                 <meta name="color-scheme" content="light dark" />
-                <title>{tr("Wallboard · Opsdeck")}</title>
+                <title>{cluster + tr("Wallboard · Opsdeck")}</title>
                 <link rel="icon" href=format!("{base}/favicon.svg") type="image/svg+xml" />
                 <link rel="stylesheet" href=format!("{base}/{assets}/main.css") />
                 // The query makes browsers load the file again after an update.
@@ -195,7 +197,7 @@ fn diagnosis_warning(status: &DiagnosisStatus) -> Option<(&'static str, String)>
     }
     let text = match status.unchecked.len() {
         _ if status.origin == Origin::Recording => tr("This is a recording, not the present state.").to_owned(),
-        0 => return None,
+        _ if !has_gaps(status) => return None,
         1..=MAX_NAMED_KINDS => tr_format!("Not checked: {}.", status.unchecked.join(", ")),
         count => tr_format!("Not checked: {}.", plural(count as u64, "kind", "kinds")),
     };

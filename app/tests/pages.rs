@@ -16,7 +16,9 @@ use opsdeck_api::{
     remediation::RemediationItem,
     whoami::{ServerInfo, WhoAmI},
 };
-use opsdeck_app::{Assets, PageContext, PageStatus, PublicUrl, ServerApi, ServerPage, Theme, session, shell};
+use opsdeck_app::{
+    Assets, Installation, PageContext, PageStatus, PublicUrl, ServerApi, ServerPage, Theme, session, shell,
+};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::Arc};
@@ -116,7 +118,8 @@ impl MockApi {
     }
 
     async fn render(self, path: &str) -> RenderedPage {
-        self.render_page(path, None).await
+        self.render_page(path, path.split('?').next().and_then(ServerPage::at))
+            .await
     }
 
     async fn render_page(self, path: &str, page: Option<ServerPage>) -> RenderedPage {
@@ -133,6 +136,12 @@ impl MockApi {
                 page.clone().into_iter().for_each(provide_context);
                 provide_context(Assets("pkg-0".into()));
                 provide_context(PublicUrl("https://ops.example.com".into()));
+                provide_context(Installation {
+                    namespace: "tools".into(),
+                    release: Some("blue".into()),
+                    deployment: Some("blue-opsdeck".into()),
+                    ..Installation::default()
+                });
             }
         };
         let request = Request::builder().uri(path).body(Body::empty()).unwrap();

@@ -1,4 +1,6 @@
-import { expect, open, test } from "../fixtures.ts";
+import { incident, KEYS, openSignedIn } from "../approval-fixtures.ts";
+import { expect, open, SIGNED_OUT, test } from "../fixtures.ts";
+import { startServer } from "../server.ts";
 import type { Page } from "@playwright/test";
 
 const section = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
@@ -42,4 +44,29 @@ test("new incidents can be grouped by week", async ({ page, api }) => {
   await open(page, "/analytics?groupBy=week");
   await section(page, "New incidents").getByText("Show as table").click();
   await expect(section(page, "New incidents").locator("tbody tr td").first()).toHaveText(weeks.at(-1)!["date"]);
+});
+
+test("menus close without the bundle", async ({ page }) => {
+  await open(page, "/analytics");
+  for (const close of [() => page.keyboard.press("Escape"), () => page.getByRole("heading", { level: 1 }).click()]) {
+    await page.getByText("Time any").click();
+    await expect(page.getByRole("link", { name: "last hour" })).toBeVisible();
+    await close();
+    await expect(page.getByRole("link", { name: "last hour" })).toBeHidden();
+  }
+});
+
+test.describe("with changes", () => {
+  test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401/] });
+
+  test("live update keeps an open table", async ({ page }) => {
+    await using server = await startServer({ keys: KEYS, objects: [incident("first")] });
+    await openSignedIn(page, `${server.url}/analytics`);
+    const toggle = section(page, "New incidents").getByText("Show as table");
+    await toggle.click();
+    server.importObjects([incident("second")]);
+    await expect(fact(page, "Summary", "Incidents")).toHaveText("2");
+    await expect(section(page, "New incidents").getByRole("table")).toBeVisible();
+    await expect(toggle).toBeFocused();
+  });
 });

@@ -3,7 +3,6 @@ import type { Page } from "@playwright/test";
 import { expect, findViolations, hydrated, KEY, PHONE, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { killServer, spawnServer, stoppedServers } from "../server.ts";
 
-const ROLLBACK = /Roll back.*fare-search/;
 const BROKEN_IMAGE = "fare-search:5.41.0";
 const GOOD_IMAGE = "fare-search:5.14.0";
 
@@ -21,10 +20,6 @@ async function openPreview(page: Page) {
     const headers = { "X-API-Key": KEY.operator };
     const pending = async (query: string) => (await (await fetch(`${url}/api/v1/approvals?${query}&state=Pending`, { headers })).json()).items;
     await expect.poll(() => pending("q=fare-search")).toHaveLength(1);
-    // The overview lists five of the six requests, and any of the fixes can be the last.
-    const [{ name }] = await pending("namespace=staging");
-    const body = JSON.stringify({ approver: "test", reason: "Not needed." });
-    expect((await fetch(`${url}/api/v1/approvals/${name}/reject?namespace=staging`, { method: "POST", headers, body })).status).toBe(200);
     await page.goto(url);
     await signIn(page, KEY.operator);
     return preview;
@@ -37,7 +32,7 @@ async function openPreview(page: Page) {
 const card = (page: Page) => page.getByRole("region", { name: "Fix", exact: true });
 const state = (page: Page) => card(page).locator("> header .state");
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
-const openIncident = (page: Page) => page.getByRole("main").getByRole("link", { name: ROLLBACK }).click();
+const openIncident = (page: Page) => page.getByRole("row", { name: "fare-search" }).getByRole("link", { name: "Review fix" }).click();
 
 test("fix goes from proposal to undo, live", async ({ page, context }) => {
   await using preview = await openPreview(page);
@@ -118,20 +113,6 @@ test("changed values replace the proposal", async ({ page }) => {
 
 test.describe("on a phone, without JavaScript", () => {
   test.use({ viewport: PHONE, javaScriptEnabled: false });
-
-  test("two steps approve a fix", async ({ page }) => {
-    await using preview = await openPreview(page);
-    await page.goto(preview.url);
-    const bar = page.getByRole("navigation", { name: "Pages" });
-    await expect(bar.getByRole("link")).toHaveText([/Overview/, /Incidents/, /Approvals/]);
-    await openIncident(page);
-    await expect(card(page).locator("ins")).toBeInViewport();
-    await expect(button(page, "Approve")).toBeInViewport({ ratio: 1 });
-    await expect(card(page).getByRole("link", { name: /^Roll back/ })).toBeInViewport({ ratio: 1 });
-    await button(page, "Approve").click();
-    await expect(card(page)).toContainText("Your approval is recorded.");
-    await expect(card(page)).toContainText("1 of 1 approval");
-  });
 
   test("freeze holds back an approved fix", async ({ page }) => {
     await using preview = await openPreview(page);

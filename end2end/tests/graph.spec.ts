@@ -1,4 +1,4 @@
-// The graph under the headline of an incident.
+// The graph of an incident.
 import { address, type Api, expect, findByPrefix, findViolations, open, test } from "../fixtures.ts";
 
 async function incident(api: Api, prefix: string): Promise<string> {

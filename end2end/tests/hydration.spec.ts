@@ -26,6 +26,11 @@ test("link works during hydration", async ({ page }) => {
   await hydrated(page);
 });
 
+test("title stays during hydration", async ({ page }) => {
+  await openPartlyHydrated(page, "/incidents");
+  await expect(page).toHaveTitle(/Incidents · Opsdeck$/);
+});
+
 test("previous list is not refetched", async ({ page }) => {
   await open(page, "/slos");
   await page.getByRole("link", { name: "Runbooks" }).click();

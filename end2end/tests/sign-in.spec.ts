@@ -25,7 +25,7 @@ test("unknown key shows an error", async ({ page }) => {
 test("sign-out ends the session", async ({ page }) => {
   await open(page, "/");
   await signIn(page, KEY.admin);
-  await page.getByLabel("account and theme").click();
+  await page.locator("summary", { hasText: "account and theme" }).click();
   await page.getByRole("button", { name: "Sign out" }).click();
   await expect(page.getByLabel("API key")).toBeVisible();
   await page.goto("/incidents");

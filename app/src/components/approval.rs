@@ -1,9 +1,10 @@
-//! Approval requests as table rows and list entries.
+//! Approval requests as table rows.
 
 pub(crate) mod sign_in;
 
 use crate::components::{
     badge::{State, StateLabel},
+    field::incident_link,
     format::{join_names, plural, summarize_actions},
     link::object_href,
     time::{Age, Ago, Clock, Until, format_duration, parse_time},
@@ -30,7 +31,10 @@ const MAX_QUORUM_BARS: i32 = 12;
 /// Returns the requested actions in one line, such as "Roll back web".
 pub(crate) fn title(item: &ApprovalItem) -> String {
     if item.actions.is_empty() && is_fix(item) {
-        return tr_format!("Undo the fix of {}", item.resource);
+        return tr_format!(
+            "Undo the fix of {}",
+            item.issue_title.as_ref().unwrap_or(&item.resource)
+        );
     }
     let steps = item.actions.iter().map(|action| {
         let target = action.target.as_ref().map(|target| target.name.as_str());
@@ -186,9 +190,7 @@ fn row(item: ApprovalItem) -> AnyView {
             </td>
             <td class="c-for c-wide">
                 {match &item.issue {
-                    Some(issue) => {
-                        view! { <a class="mono clip" href=object_href("/incidents", &issue.namespace, &issue.name)>{issue.name.clone()}</a> }
-                    }
+                    Some(issue) => incident_link(&issue.namespace, &issue.name, item.issue_title.as_deref()),
                     None => view! { <span class="faint">{tr("none")}</span> },
                 }}
             </td>
@@ -198,43 +200,6 @@ fn row(item: ApprovalItem) -> AnyView {
                 <Age at=item.creation_timestamp.clone() />
             </td>
         </tr>
-    }
-}
-
-/// Shows a pending request as a list entry of the overview.
-pub(crate) fn pending_approval(item: ApprovalItem) -> AnyView {
-    let (href, rel) = match item.issue.as_ref().filter(|_| is_fix(&item)) {
-        // The card has the diff and the buttons. The router would scroll before it is loaded.
-        Some(issue) => (
-            object_href("/incidents", &issue.namespace, &issue.name) + "#fix",
-            Some("external"),
-        ),
-        None => (object_href(PATH, &item.namespace, &item.name), None),
-    };
-    let policy = item.policy.as_deref().unwrap_or(tr("Fix"));
-    let scope = match &item.blast_radius {
-        Some(radius) => tr_format!(
-            "Blast radius {}, {} in {}",
-            tr(&radius.risk_level),
-            policy,
-            item.namespace
-        ),
-        None => tr_format!("{} in {}", policy, item.namespace),
-    };
-    view! {
-        <li>
-            <div class="grow">
-                <a href=href rel=rel>{title(&item)}</a>
-                <p>{scope}</p>
-            </div>
-            <div class="votes">
-                <Quorum given=item.given required=item.required />
-                <p>{approvals_by(&item)}</p>
-            </div>
-            <div class="num">
-                <TimeLeft at=item.expires_at />
-            </div>
-        </li>
     }
 }
 

@@ -4,7 +4,9 @@ use crate::{
     Session,
     access::limit,
     components::{
+        cluster_name::cluster_name,
         format::plural,
+        notice::settings_notice,
         time::{Ago, DateTime},
     },
     tr, tr_format, view,
@@ -43,6 +45,13 @@ pub(crate) fn failure(status: &DiagnosisStatus) -> Option<&str> {
     }
 }
 
+/// Returns whether the diagnosis lacks objects that a default installation reads. The rights to
+/// Secrets, ConfigMaps and further custom resources (`plural.group`) are optional.
+pub(crate) fn has_gaps(status: &DiagnosisStatus) -> bool {
+    let is_optional = |kind: &str| matches!(kind, "secrets" | "configmaps") || kind.contains('.');
+    !status.unchecked.iter().all(|kind| is_optional(kind))
+}
+
 /// Explains problems without an incident to a user who is limited to namespaces. The incident
 /// belongs to the cause, such as a node, so the user may not see it.
 pub(crate) fn outside_cause(status: &DiagnosisStatus) -> Option<&'static str> {
@@ -71,11 +80,19 @@ pub(crate) fn no_cluster_notice(class: &'static str, text: &str) -> AnyView {
     }
 }
 
+/// Warns that new problems are not found. Empty if the diagnosis works.
+pub(crate) fn failure_notice(status: &DiagnosisStatus) -> AnyView {
+    match (status.origin, failure(status)) {
+        (Origin::Sample, _) | (_, None) => ().into_any(),
+        (Origin::None, Some(text)) => no_cluster_notice("notice bad", text),
+        (_, Some(text)) => view! { <p class="notice bad" role="status">{text.to_owned()}</p> },
+    }
+}
+
 /// Shows what was checked, and what could not be checked.
 pub(crate) fn diagnosis_panel(status: &DiagnosisStatus) -> AnyView {
-    let failure = failure(status);
     match status.origin {
-        Origin::None => return no_cluster_notice("notice bad", failure.unwrap_or_default()),
+        Origin::None => return ().into_any(),
         Origin::Sample => return no_cluster_notice("notice", tr("These are sample data. No cluster is connected.")),
         Origin::Cluster | Origin::Recording => {}
     }
@@ -91,10 +108,14 @@ pub(crate) fn diagnosis_panel(status: &DiagnosisStatus) -> AnyView {
         let is_current = !status.stale && status.notice.is_empty();
         view! { {is_current.then_some(result)} <p class="dim">{when} ": " {checked(status)}</p> }
     });
+    // An import changes the recording while the page is open.
+    let title = match expect_context::<RwSignal<Session>>().get_untracked() {
+        Ok(user) if !is_recording => subject(status.origin, cluster_name(&user.server)),
+        _ => subject(status.origin, status.name.as_deref()),
+    };
     view! {
-        {failure.map(|text| view! { <p class="notice bad" role="status">{text.to_owned()}</p> })}
         <section class="panel checked" aria-label=tr("Diagnosis")>
-            <h2>{subject(status.origin, status.name.as_deref())}</h2>
+            <h2>{title}</h2>
             {result}
             {unchecked(status)}
         </section>
@@ -103,11 +124,9 @@ pub(crate) fn diagnosis_panel(status: &DiagnosisStatus) -> AnyView {
 
 fn result(status: &DiagnosisStatus) -> String {
     match status.problems {
-        0 if status.unchecked.is_empty() && limit(Role::Viewer).is_some() => {
-            tr("No problems found in your namespaces.").into()
-        }
-        0 if status.unchecked.is_empty() => tr("No problems found.").into(),
-        0 => tr("Not everything was checked. No problems found.").into(),
+        0 if has_gaps(status) => tr("Not everything was checked. No problems found.").into(),
+        0 if limit(Role::Viewer).is_some() => tr("No problems found in your namespaces.").into(),
+        0 => tr("No problems found.").into(),
         count => tr_format!("{} found.", plural(count as u64, "problem", "problems")),
     }
 }
@@ -142,12 +161,15 @@ fn logs_and_metrics(basis: &Basis) -> String {
 /// Tells which problems cannot be found, because objects are missing or cannot be read.
 pub(crate) fn unchecked(status: &DiagnosisStatus) -> Option<AnyView> {
     let kinds = Some(status.unchecked.join(", ")).filter(|kinds| !kinds.is_empty())?;
-    let text = match status.origin {
-        Origin::Recording => tr_format!("Not checked, because the recording lacks them: {}.", kinds).into_any(),
-        _ => view! {
-            {tr("Not checked, because Opsdeck cannot read them: ")} {kinds} ". " <code>"opsdeck rbac --help"</code>
-            {tr(" lists the permissions.")}
-        },
+    let class = if has_gaps(status) {
+        "warn unchecked"
+    } else {
+        "dim unchecked"
     };
-    Some(view! { <p class="warn unchecked">{text}</p> })
+    Some(match status.origin {
+        Origin::Recording => {
+            view! { <p class=class>{tr_format!("Not checked, because the recording lacks them: {}.", kinds)}</p> }
+        }
+        _ => settings_notice(class, &tr_format!("Not checked: {}.", kinds), "cluster"),
+    })
 }

@@ -2,7 +2,6 @@
 
 mod account_menu;
 mod live_status;
-mod menus;
 mod navigation;
 
 pub(crate) use self::account_menu::{LanguageSwitch, ThemeSwitch};
@@ -12,11 +11,11 @@ pub(crate) use self::navigation::other_pages;
 use self::{
     account_menu::AccountMenu,
     live_status::{ClusterNotice, LiveStatus},
-    menus::{close_menus, close_menus_automatically},
     navigation::nav_items,
 };
 use crate::{
     components::{
+        cluster_name::{cluster_badge, cluster_name},
         diagnosis::subject,
         form::{FormState, escape_html, focus},
         icon::Icon,
@@ -35,15 +34,14 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
     FormState::provide();
     #[cfg(not(feature = "ssr"))]
     crate::live::connect(&user);
-    close_menus_automatically();
     focus_new_pages();
     let has_no_keys = user.via == "dev";
-    let is_preview = user.server.source == "preview";
     // Not an `RwSignal`: Leptos may not find one when it formats the title on the server.
     let pending_approvals = ArcRwSignal::new(0);
     mark_tab_icon(pending_approvals.clone());
     let title_count = pending_approvals.clone();
-    let formatter = move |title: String| tab_title(&title, title_count.get());
+    let cluster = cluster_name(&user.server).map(str::to_owned);
+    let formatter = move |title: String| tab_title(&title, cluster.as_deref(), title_count.get());
     view! {
         <Title formatter=formatter />
         // `external` keeps the router from handling the link, which would not move the focus.
@@ -58,7 +56,7 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
                 </a>
                 <nav aria-label=tr("Pages")>{nav_items(pending_approvals, &user.server.kinds_in_use)}</nav>
                 <div class="foot">
-                    <p class=if is_preview { "tag" } else { "faint" }>{source_label(&user)}</p>
+                    <p class="faint">{source_label(&user)}</p>
                     <p class="faint">{format!("Opsdeck {}", user.server.version)}</p>
                 </div>
             </section>
@@ -66,8 +64,9 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
                 <header class="bar">
                     <a class="brand phone" href=href("/") aria-label=tr("Opsdeck, overview")>
                         {Icon::Logo.view()}
-                        "Opsdeck"
+                        <span>"Opsdeck"</span>
                     </a>
+                    {cluster_badge()}
                     <Search id="search" />
                     <LiveStatus />
                     <AccountMenu user=user />
@@ -88,14 +87,15 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
     }
 }
 
-/// Formats the title of the tab: `(2) Incidents · Opsdeck`. The number tells people who look at
-/// another tab that approvals are pending.
-fn tab_title(title: &str, pending_approvals: u64) -> String {
+/// Formats the title of the tab: `(2) production · Incidents · Opsdeck`. The number of pending
+/// approvals and the cluster come first, because a narrow tab shows only the start.
+fn tab_title(title: &str, cluster: Option<&str>, pending_approvals: u64) -> String {
+    let title = cluster.map_or_else(|| title.to_owned(), |cluster| format!("{cluster} · {title}"));
     // Leptos does not escape the title on the server.
     let title = if cfg!(feature = "ssr") {
-        escape_html(title)
+        escape_html(&title)
     } else {
-        title.to_owned()
+        title
     };
     match pending_approvals {
         0 => format!("{title} · Opsdeck"),
@@ -117,7 +117,7 @@ fn mark_tab_icon(pending_approvals: ArcRwSignal<u64>) {
 /// Returns the name of the cluster or recording that the data comes from.
 pub(crate) fn source_label(user: &WhoAmI) -> String {
     let server = &user.server;
-    subject(server.origin, server.recording.as_deref().or(server.context.as_deref()))
+    subject(server.origin, server.recording.as_deref().or(cluster_name(server)))
 }
 
 /// Moves the focus to the content after navigation, so that screen readers start there.
@@ -126,7 +126,6 @@ fn focus_new_pages() {
     Effect::new(move |previous: Option<String>| {
         let path = pathname.get();
         if previous.is_some_and(|previous| previous != path) {
-            close_menus(None);
             focus(document().get_element_by_id("main"));
         }
         path

@@ -28,11 +28,6 @@ const EXAMPLE_TIME: &str = "2026-09-23 12:00 UTC";
 /// Parameters of a page that select a period.
 pub(crate) const PERIOD_PARAMETERS: [&str; 3] = ["range", "from", "to"];
 
-#[component]
-pub(crate) fn PeriodFilter(path: &'static str) -> impl IntoView {
-    period_filters(path).into_iter().map(|(_, chip)| chip).collect_view()
-}
-
 /// Returns the label and the chip of each filter for a period.
 pub(crate) fn period_filters(path: &'static str) -> [(&'static str, AnyView); 3] {
     let range = view! { <ChoiceFilter path=path name="range" label="Time" choices=RANGES /> };

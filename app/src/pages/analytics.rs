@@ -12,7 +12,7 @@ use crate::{
         format::{action_label, format_count, format_dollars, format_part, format_percent},
         incident_chart::{IncidentChart, fill_days},
         link::{href, object_href, use_query},
-        period::{PeriodFilter, invalid_date_notice},
+        period::{invalid_date_notice, period_filters},
         resource::{ApiResource, use_api},
         time::{Ago, format_duration, format_utc, parse_time},
     },
@@ -32,8 +32,7 @@ const PATH: &str = "/analytics";
 /// More bars do not fit on a phone.
 const MAX_BARS: usize = 92;
 
-#[component]
-pub(crate) fn Analytics() -> impl IntoView {
+pub(crate) fn analytics() -> AnyView {
     let query = use_query();
     view! {
         <Title text=tr("Analytics") />
@@ -41,11 +40,17 @@ pub(crate) fn Analytics() -> impl IntoView {
             <h1>{tr("Analytics")}</h1>
         </div>
         <div class="chips" role="group" aria-label=tr("Filters")>
-            <PeriodFilter path=PATH />
+            {period_filters(PATH).map(|(_, chip)| chip).collect_view()}
             <TextFilter path=PATH name="namespace" label="Namespace" hint="Exact value" />
             <ChoiceFilter path=PATH name="groupBy" label="Chart" choices=&[("week", "by week")] default="by day" />
         </div>
-        {move || query.with(invalid_date_notice)}
+        {query.with_untracked(invalid_date_notice)}
+        <div class="stack" data-live="" data-event="change">{reports()}</div>
+    }
+}
+
+fn reports() -> AnyView {
+    view! {
         {section("Summary", "summary", |report: Single<AnalyticsSummary>| Some(summary(&report.spec)))}
         {section("New incidents", "trends", |list: List<TrendPoint>| new_incidents(list.items))}
         <div class="two">

@@ -1,4 +1,4 @@
-//! The overview: what was checked, work that needs a person, open incidents and trends.
+//! The overview: the open incidents first, then what was checked, totals and trends.
 
 mod tiles;
 mod warnings;
@@ -6,18 +6,18 @@ mod warnings;
 use crate::{
     access::{coverage, limit},
     components::{
-        approval::pending_approval,
         badge::Severity,
         channels::{CHANNELS_PATH, channel_notices},
         chart::StackedBar,
         controllers::who_acts,
-        diagnosis::{diagnosis_panel, failure, origin, outside_cause},
-        field::{self, count, parse},
+        diagnosis::{diagnosis_panel, failure, failure_notice, has_gaps, origin, outside_cause},
+        field::{self, count},
         fix::freeze_notice,
         format::{format_count, format_part, plural},
+        icon::Icon,
         incident_chart::{IncidentChart, fill_days},
         link::href,
-        notice::{EmptyNotice, ErrorNotice},
+        notice::ErrorNotice,
         panel::titled_panel,
         resource::{ApiResource, transition, use_api, use_count},
         time::{Clock, DAY},
@@ -29,7 +29,7 @@ use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::{
     List, Query, Role, Single,
-    analytics::{AnalyticsSummary, TrendPoint},
+    analytics::TrendPoint,
     controller::ControllerReport,
     diagnosis::{DiagnosisStatus, Origin},
     incident::{active, unresolved},
@@ -45,7 +45,7 @@ const SEVERITIES: [&str; 4] = ["critical", "high", "medium", "low"];
 #[component]
 pub(crate) fn Overview() -> impl IntoView {
     let approvals: ApiResource<Value> =
-        use_api(|| "/approvals?state=Pending&expired=false&sort=expiresAt&pageSize=5".into());
+        use_api(|| "/approvals?state=Pending&expired=false&sort=expiresAt&pageSize=1".into());
     let snoozed: ApiResource<Value> = use_api(|| {
         let query = unresolved().with("snoozed", "true").with("sort", "need");
         query.with("pageSize", "3").on("/incidents")
@@ -64,17 +64,20 @@ pub(crate) fn Overview() -> impl IntoView {
                 <a href=href("/wallboard") rel="external">{tr("Wallboard")}</a>
             </span>
         </div>
+        // Only notices that change the meaning of the list stand above it.
         {diagnosis
             .reload_every(STATUS_RELOAD_INTERVAL)
-            .view_or_error(tr("the state of the diagnosis"), |response| diagnosis_panel(&response.spec))}
-        {warnings.reload_every(STATUS_RELOAD_INTERVAL).view_or_empty(|response| warnings::notices(&response))}
+            .view_or_error(tr("the state of the diagnosis"), |response| failure_notice(&response.spec))}
         {tiles::snooze_notices(snoozed)}
         {freeze_notice()}
-        {tiles::tiles(snoozed, approvals)}
-        {controllers.reload_every(STATUS_RELOAD_INTERVAL).view_or_empty(|response| who_acts(response.spec))}
-        {channels.reload_every(STATUS_RELOAD_INTERVAL).view_or_empty(|response| channel_notices(&response["spec"]))}
-        {pending_approvals_panel(approvals)}
         {unresolved_panel(diagnosis, snoozed)}
+        {warnings.reload_every(STATUS_RELOAD_INTERVAL).view_or_empty(|response| warnings::notices(&response))}
+        <div class="stack tight">
+            {diagnosis.view_or_empty(|response| diagnosis_panel(&response.spec))}
+            {channels.reload_every(STATUS_RELOAD_INTERVAL).view_or_empty(|response| channel_notices(&response["spec"]))}
+            {controllers.reload_every(STATUS_RELOAD_INTERVAL).view_or_empty(|response| who_acts(response.spec))}
+        </div>
+        {tiles::tiles(snoozed, approvals)}
         // A recording shows one moment, so it has no trend.
         <div class="two">{(origin() != Origin::Recording).then(trend_panel)} {remediation_panel()}</div>
     }
@@ -85,56 +88,57 @@ fn with_chaos(query: &Query) -> Query {
     query.clone().with("chaos", "all").without("snoozed")
 }
 
-fn pending_approvals_panel(approvals: ApiResource<Value>) -> AnyView {
-    approvals.view_or_empty(|response| {
-        let items = field::list(&response, "/items");
-        if items.is_empty() {
-            return ().into_any();
-        }
-        let more = count(&response, "/metadata/totalCount").saturating_sub(items.len() as u64);
-        let link = match more {
-            0 => tr("All approvals").to_owned(),
-            more => tr_format!("{} more", format_count(more)),
-        };
-        let entries = items.iter().map(|item| pending_approval(parse(item, "")));
-        let body = view! { <ul class="waiting">{entries.collect_view()}</ul> };
-        linked_panel(tr("Fixes waiting for approval"), "/approvals", &link, body)
-    })
-}
-
 fn unresolved_panel(diagnosis: ApiResource<Single<DiagnosisStatus>>, snoozed: ApiResource<Value>) -> AnyView {
     let incidents: ApiResource<Value> =
-        use_api(|| active().with("sort", "need").with("pageSize", "8").on("/incidents"));
-    let is_limited = limit(Role::Viewer).is_some();
+        use_api(|| active().with("sort", "need").with("pageSize", "10").on("/incidents"));
     let table = transition(move || async move {
         let (response, snoozed, status) = (incidents.get().await, snoozed.get().await, diagnosis.get().await);
-        let items = match response {
-            Ok(response) => field::list(&response, "/items").to_vec(),
+        let response = match response {
+            Ok(response) => response,
             Err(error) => return view! { <ErrorNotice what=tr("the unresolved incidents") error=error /> },
         };
-        if !items.is_empty() {
-            return list::table(
-                &incidents::VIEW,
-                items,
-                tr("Unresolved incidents, most urgent first"),
-                false,
-            );
+        let items = field::list(&response, "/items").to_vec();
+        if items.is_empty() {
+            let snoozed = snoozed.ok().map(|response| count(&response, "/metadata/totalCount"));
+            return no_incidents(status.as_ref().ok().map(|status| &status.spec), snoozed);
         }
-        let outside = status.as_ref().ok().and_then(|status| outside_cause(&status.spec));
-        let is_complete =
-            status.is_ok_and(|status| failure(&status.spec).is_none() && status.spec.unchecked.is_empty());
-        let why = match snoozed.map(|response| count(&response, "/metadata/totalCount")) {
-            Ok(1..) => tr("All unresolved incidents are snoozed."),
-            Ok(0) if is_limited && (is_complete || outside.is_some()) => {
-                outside.unwrap_or(tr("There are no unresolved incidents in your namespaces."))
-            }
-            Ok(0) if is_complete => tr("There are no unresolved incidents."),
-            _ => tr("No incident is known, but there may be undetected problems."),
-        };
-        view! { <EmptyNotice why=why>{tr("The full list also has snoozed and resolved incidents.")}</EmptyNotice> }
+        let more = count(&response, "/metadata/totalCount").saturating_sub(items.len() as u64);
+        let more = (more > 0).then(|| {
+            let page = href(&with_chaos(&active()).on("/incidents"));
+            view! { <a class="go remaining" href=page>{tr_format!("{} more", format_count(more))}</a> }
+        });
+        let caption = tr("Unresolved incidents, most urgent first");
+        view! { {list::table(&incidents::OVERVIEW, items, caption, false)} {more} }
     });
-    let body = view! { {severity_distribution()} {table} };
-    linked_panel(tr("Unresolved incidents"), "/incidents", tr("All incidents"), body)
+    view! {
+        <section class="panel urgent">
+            <header>
+                <h2>{tr("Unresolved incidents")}</h2>
+                <a class="dim" href=href("/incidents")>{tr("All incidents")}</a>
+            </header>
+            {table}
+            {severity_distribution()}
+        </section>
+    }
+}
+
+/// Explains an empty list. An argument is None if it could not be loaded.
+fn no_incidents(status: Option<&DiagnosisStatus>, snoozed: Option<u64>) -> AnyView {
+    let outside = status.and_then(outside_cause);
+    let is_complete = status.is_some_and(|status| failure(status).is_none() && !has_gaps(status));
+    let why = match snoozed {
+        Some(1..) => tr("All unresolved incidents are snoozed."),
+        Some(0) if limit(Role::Viewer).is_some() && (is_complete || outside.is_some()) => {
+            outside.unwrap_or(tr("There are no unresolved incidents in your namespaces."))
+        }
+        Some(0) if is_complete => tr("There are no unresolved incidents."),
+        _ => tr("No incident is known, but there may be undetected problems."),
+    };
+    // A new problem has no incident yet.
+    match is_complete && snoozed == Some(0) && status.is_some_and(|status| status.problems == 0) {
+        true => view! { <p class="empty all-clear">{Icon::Check.view()} {why}</p> },
+        false => view! { <p class="empty">{why}</p> },
+    }
 }
 
 fn severity_distribution() -> AnyView {
@@ -204,22 +208,23 @@ fn trend_panel() -> AnyView {
 }
 
 fn remediation_panel() -> AnyView {
-    let summary: ApiResource<Single<AnalyticsSummary>> = use_api(|| "/analytics/summary".into());
-    summary.view_or_empty(|response| remediation_summary(&response.spec))
+    let summary: ApiResource<Value> = use_api(|| "/analytics/summary".into());
+    summary.view_or_empty(|response| remediation_summary(&response["spec"]))
 }
 
 /// Shows the figures that this installation has. Empty if there are none.
-fn remediation_summary(summary: &AnalyticsSummary) -> AnyView {
-    let finished = summary.successful_remediations + summary.failed_remediations;
+fn remediation_summary(summary: &Value) -> AnyView {
+    let figure = |pointer| count(summary, pointer);
+    let (successful, failed) = (figure("/successfulRemediations"), figure("/failedRemediations"));
     let facts = [
-        (tr("Successful fixes"), summary.successful_remediations, finished),
-        (tr("Failed or rolled back"), summary.failed_remediations, finished),
+        (tr("Successful fixes"), successful, successful + failed),
+        (tr("Failed or rolled back"), failed, successful + failed),
         (
             tr("Post-mortems with required actions"),
-            summary.post_mortems_requiring_human_action,
-            summary.total_post_mortems,
+            figure("/postMortemsRequiringHumanAction"),
+            figure("/totalPostMortems"),
         ),
-        (tr("SLOs at risk"), summary.slos_at_risk, summary.total_slos),
+        (tr("SLOs at risk"), figure("/slosAtRisk"), figure("/totalSLOs")),
     ];
     let facts = facts.into_iter().filter(|(_, _, whole)| *whole > 0);
     let facts = facts.map(|(label, part, whole)| view! { <dt>{label}</dt> <dd>{format_part(part, whole)}</dd> });
@@ -227,12 +232,13 @@ fn remediation_summary(summary: &AnalyticsSummary) -> AnyView {
     if facts.is_empty() {
         return ().into_any();
     }
-    let body = view! { <div class="body"><dl class="facts">{facts}</dl></div> };
-    linked_panel(tr("Results"), "/analytics", tr("Analytics"), body)
-}
-
-/// Renders a panel whose header links to the page with the details.
-fn linked_panel(title: &'static str, page: &str, label: &str, body: AnyView) -> AnyView {
-    let link = view! { <a class="dim" href=href(page)>{label.to_owned()}</a> };
-    view! { <section class="panel"><header><h2>{title}</h2> {link}</header> {body}</section> }
+    view! {
+        <section class="panel">
+            <header>
+                <h2>{tr("Results")}</h2>
+                <a class="dim" href=href("/analytics") rel="external">{tr("Analytics")}</a>
+            </header>
+            <dl class="facts body">{facts}</dl>
+        </section>
+    }
 }

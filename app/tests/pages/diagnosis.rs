@@ -3,10 +3,11 @@
 use super::*;
 use opsdeck_api::{diagnosis::Origin, incident::unresolved};
 
-const CALM: [&str; 3] = [
+const CALM: [&str; 4] = [
     "There are no unresolved incidents.",
     "No unresolved incidents.",
     "<b>No problems found.",
+    "all-clear",
 ];
 
 fn api(origin: Origin) -> MockApi {
@@ -49,6 +50,41 @@ async fn checked_cluster_is_named_and_calm() {
     }
     for text in ["Cluster prod", "checked 10 s ago", CALM[1], "<b>0</b> Critical"] {
         wallboard.assert_contains(text);
+    }
+}
+
+#[tokio::test]
+async fn default_permissions_look_healthy() {
+    let unchecked = json!({"unchecked": ["secrets", "configmaps", "*.example.com"]});
+    let [overview, wallboard] = overview_and_wallboard(with_status(Origin::Cluster, unchecked)).await;
+    let line = r#"class="dim unchecked">Not checked: secrets, configmaps, *.example.com."#;
+    for text in ["all-clear", CALM[0], CALM[2], line] {
+        overview.assert_contains(text);
+    }
+    wallboard.assert_contains(CALM[1]);
+    wallboard.assert_contains("3 kinds not checked");
+    wallboard.assert_lacks("caution");
+}
+
+#[tokio::test]
+async fn problem_without_incident_gives_no_all_clear() {
+    let page = with_status(Origin::Cluster, json!({"problems": 1})).render("/").await;
+    page.assert_contains("1 problem found.");
+    page.assert_lacks("all-clear");
+}
+
+#[tokio::test]
+async fn cluster_name_precedes_context_and_is_escaped() {
+    let api = MockApi::with_server(ServerInfo {
+        origin: Origin::Cluster,
+        cluster_name: Some("</title>eu".into()),
+        context: Some("prod".into()),
+        ..ServerInfo::default()
+    });
+    for page in overview_and_wallboard(api).await {
+        page.assert_contains("<title>&lt;/title");
+        page.assert_contains("Cluster &lt;/title&gt;eu");
+        page.assert_lacks("</title>eu");
     }
 }
 
@@ -181,7 +217,7 @@ async fn incident_parts_are_in_order() {
         "Raise the limit.",
         ">Inspect<",
         "<h2>Evidence</h2>",
-        "/incidents?q=cart",
+        "/workloads/shop/cart?kind=Deployment",
         "CrashLoopBackOff, not ready, 5 restarts",
         "Back-off restarting",
         "<mark>&lt;b&gt;no heap",

@@ -38,6 +38,9 @@ pub struct ServerInfo {
     pub source: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub context: Option<String>,
+    /// The value of `--cluster-name`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cluster_name: Option<String>,
     #[serde(default)]
     pub origin: Origin,
     /// File name of the recording, if that is the origin.

@@ -5,6 +5,7 @@ use crate::{
     access::{has_role, user_name},
     components::{
         approval::sign_in,
+        cluster_name::cluster_badge,
         field::{is_true, list, text},
         form::{Form, FormField, ObjectRef, Operation, PLAN_HASH, operation_forms},
         link::{api_href, object_href, object_path},
@@ -37,6 +38,7 @@ pub(super) fn buttons(fix: &Value) -> AnyView {
     view! {
         <div class="buttons">
             <a class="subject" href="#fix">{text(fix, "/title").to_owned()}</a>
+            {cluster_badge().filter(|_| state(fix) == FixState::WaitingForApproval)}
             {patch}
             {operation_forms(ObjectRef::new("/remediations", namespace, name), "", operations)}
             {fix["approval"].is_object().then(|| vote_forms(fix, is_reverted))}

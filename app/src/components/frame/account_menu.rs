@@ -10,7 +10,7 @@ use crate::{
         time::{DateTime, ZoneSwitch},
     },
     shell::PageContext,
-    tr, tr_format, view,
+    tr, view,
 };
 use leptos::prelude::*;
 use leptos_router::hooks::use_location;
@@ -41,10 +41,11 @@ pub(crate) fn AccountMenu(user: WhoAmI) -> impl IntoView {
     let forms = expect_context::<FormState>();
     view! {
         <details class="menu who" name="account">
-            <summary aria-label=tr_format!("{}, {}: account and theme", user.identity, user.role)>
+            <summary>
                 {Icon::Person.view()}
                 <b>{user.identity.clone()}</b>
                 <span class="faint">{user.role.clone()}</span>
+                <span class="vh">{tr("account and theme")}</span>
             </summary>
             <div class="fold">
                 <p>

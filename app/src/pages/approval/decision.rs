@@ -6,6 +6,7 @@ use crate::{
     components::{
         approval::{AUTO_APPROVER, Quorum, TimeLeft, approval_count, is_open, outcome, sign_in},
         badge::{State, StateLabel},
+        cluster_name::cluster_badge,
         copy::Command,
         format::lowercase,
         format::plural,
@@ -56,6 +57,7 @@ pub(super) fn decision(details: &ApprovalDetails) -> AnyView {
                 {if is_open { how_to_decide(approval, own_vote, refusal) } else { result(details) }}
                 {(is_open && approval.requires_sign_in).then(|| sign_in::notice(details.fix.is_none() && !details.lacks_operator))}
                 {(is_open && will_never_run).then(|| view! { <p class="warn">{tr(NO_OPERATOR)}</p> })}
+                {cluster_badge().filter(|_| is_open)}
                 {approval_actions(approval, allowed, will_never_run)}
                 // Opsdeck runs a fix only after votes that it has recorded itself.
                 {(is_open && details.fix.is_none() && !approval.requires_sign_in).then(|| kubectl_commands(approval))}

@@ -8,14 +8,13 @@ use crate::{
         diagnosis::origin,
         field::{count, is_true, list, parse, text},
         format::{capitalize, format_percent, plural, resource_label},
-        link::{href, object_href},
+        link::{href, object_href, resource_link},
         time::{Ago, Clock, DateTime, format_age, parse_time, time_view},
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
-    Query,
     diagnosis::Origin,
     incident::{ALERT_CAUSE, IncidentItem, SLO_CAUSE, Stage},
 };
@@ -84,7 +83,7 @@ pub(super) fn cause_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyView
 pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyView {
     let revision = diagnosis["revision"]
         .as_i64()
-        .map(|revision| tr_format!("revision {}", revision));
+        .map(|revision| tr_format!("revision {}", revision) + " · ");
     let changes = list(diagnosis, "/changes").iter().map(|change| {
         let time = text(change, "/time");
         let when = parse_time(time).map(|at| match recorded_at(diagnosis) {
@@ -124,7 +123,8 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyVi
         0 => view! { <p class="dim">{tr("Opsdeck knows of no change that explains this problem.")}</p> },
         _ => items(rows),
     };
-    panel(tr("What changed"), revision.unwrap_or_default().into_any(), body)
+    let all = view! { <a class="go" href=href("/changes?since=1h") rel="external">{tr("All changes")}</a> };
+    panel(tr("What changed"), view! { {revision} {all} }, body)
 }
 
 /// Empty for the first incident of a cause and an object.
@@ -180,12 +180,8 @@ fn fact(fact: &Value) -> AnyView {
     }
 }
 
-/// Links to the incidents that are about an object, or affect it.
 fn affected(resource: &Value) -> AnyView {
-    let query = Query::default()
-        .with("q", text(resource, "/name"))
-        .with("snoozed", "all");
-    view! { <li><a class="go" href=href(&query.on("/incidents"))>{resource_label(&parse(resource, ""))}</a></li> }
+    view! { <li>{resource_link(&parse(resource, ""))}</li> }
 }
 
 pub(crate) fn pod(pod: &Value) -> AnyView {

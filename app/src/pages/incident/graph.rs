@@ -1,4 +1,4 @@
-//! The graph under the headline. The server has drawn its lines and formatted its numbers.
+//! The graph of an incident. The server has drawn its lines and formatted its numbers.
 
 use crate::{
     components::{

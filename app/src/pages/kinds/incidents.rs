@@ -8,6 +8,7 @@ use crate::{
         field::{Format, count, is_true, parse, text},
         format::{person_name, short_description},
         incident_summary::headline,
+        link::object_href,
         search::Search,
         time::Until,
     },
@@ -16,26 +17,44 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     diagnosis::Origin,
-    incident::{ALERT_CAUSE, INCIDENTS, IncidentItem, SLO_CAUSE, UNRESOLVED},
+    incident::{ALERT_CAUSE, INCIDENTS, IncidentItem, SLO_CAUSE, Stage, UNRESOLVED},
 };
 use serde_json::Value;
 
+const SEVERITY: Column = Column::new("Severity", "/severity", "c-sev", Format::Severity);
+const TITLE: Column = Column {
+    is_link: true,
+    ..Column::new("Incident", "/name", "c-name", Format::Custom(title))
+}
+.with_detail("", Format::Custom(identity));
+const STATE: Column = Column::new(
+    "State",
+    "/state",
+    "c-state",
+    Format::State(|item| StateLabel::incident(parse(item, "/status/stage"), text(item, "/state"))),
+)
+.with_detail("", Format::Custom(acknowledgement));
+
+/// The table of the overview.
+pub(crate) static OVERVIEW: KindView = KindView {
+    columns: &[
+        SEVERITY,
+        TITLE,
+        RESOURCE,
+        STATE,
+        AGE,
+        Column::new("Fix", "", "c-review", Format::Custom(fix_link))
+            .only_for(|item| text(item, "/status/stage") == Stage::FixReady.as_str()),
+    ],
+    ..KindView::new(&INCIDENTS, "incident", "incidents")
+};
+
 pub(crate) static VIEW: KindView = KindView {
     columns: &[
-        Column::new("Severity", "/severity", "c-sev", Format::Severity),
-        Column {
-            is_link: true,
-            ..Column::new("Incident", "/name", "c-name", Format::Custom(title))
-        }
-        .with_detail("", Format::Custom(identity)),
+        SEVERITY,
+        TITLE,
         RESOURCE,
-        Column::new(
-            "State",
-            "/state",
-            "c-state",
-            Format::State(|item| StateLabel::incident(parse(item, "/status/stage"), text(item, "/state"))),
-        )
-        .with_detail("", Format::Custom(acknowledgement)),
+        STATE,
         Column::new("Risk", "/riskScore", "c-risk num", Format::Number("")).only_for(is_rated),
         Column::new(
             "Attempts",
@@ -113,6 +132,12 @@ fn identity(item: &Value) -> Option<AnyView> {
         {name.map(|name| view! { <span class="mono">{name}</span> " " })}
         <span title=detail.to_owned()>{short_description(detail).to_owned()}</span>
     })
+}
+
+fn fix_link(item: &Value) -> Option<AnyView> {
+    let href = object_href(INCIDENTS.page, text(item, "/namespace"), text(item, "/name")) + "#fix";
+    // `external`, because the router would scroll before the fix is loaded.
+    Some(view! { <a class="btn" href=href rel="external">{tr("Review fix")}</a> })
 }
 
 fn acknowledgement(item: &Value) -> Option<AnyView> {

@@ -40,6 +40,7 @@ pub(crate) async fn get_whoami(request: ApiRequest) -> Result<Response, Error> {
                 version: env!("CARGO_PKG_VERSION").to_owned(),
                 source: about.source.to_owned(),
                 context: about.context.clone(),
+                cluster_name: request.app.cluster_name.clone(),
                 origin: diagnosis.origin,
                 recording: diagnosis.name.filter(|_| diagnosis.origin == Origin::Recording),
                 time: moment::format(request.now),

@@ -1,0 +1,87 @@
+// The positions of incidents and fixes, and the steps to an approval.
+import type { Page } from "@playwright/test";
+import { KEYS, openSignedIn } from "../approval-fixtures.ts";
+import { expect, findViolations, hydrated, KEY, PHONE, rows, signIn, SIGNED_OUT, test } from "../fixtures.ts";
+import { startPreview, startServer } from "../server.ts";
+
+test.use({ storageState: SIGNED_OUT });
+
+const WHOLE = { ratio: 1 };
+const MAX_TAB_PRESSES = 12;
+
+const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
+const approve = (page: Page) => page.getByRole("button", { name: "Approve", exact: true });
+
+/** Shows the overview once the most severe incident has a fix, and returns its row. */
+async function openOverview(page: Page, url: string) {
+  const pending = () => fetch(`${url}/api/v1/approvals?q=booking-api&state=Pending`, { headers: { "X-API-Key": KEY.viewer } });
+  await expect.poll(async () => (await (await pending()).json()).items).toHaveLength(1);
+  await page.goto(url);
+  await signIn(page, KEY.operator);
+  const row = rows(page).first();
+  await expect(row).toContainText(/Critical.*booking-api: out of memory.*Fix ready/);
+  await expect(row).toBeInViewport(WHOLE);
+  return row;
+}
+
+test.describe("on a laptop", () => {
+  test.use({ viewport: { width: 1280, height: 720 } });
+
+  test("fix stands beside the cause", async ({ page }) => {
+    await using preview = await startPreview();
+    const row = await openOverview(page, preview.url);
+    await hydrated(page);
+    await row.getByRole("link", { name: "booking-api" }).click();
+    const [cause, fix] = [region(page, "Cause"), region(page, "Fix")];
+    const logs = page.getByRole("link", { name: "Logs", exact: true });
+    for (const part of [cause, logs, fix.locator("ins").first(), approve(page), fix.getByText("Sample data")]) {
+      await expect(part).toBeInViewport(WHOLE);
+    }
+    const [left, right] = [(await cause.boundingBox())!, (await fix.boundingBox())!];
+    expect(right.y).toBe(left.y);
+    expect(right.x).toBeGreaterThan(left.x + left.width);
+    const [line, buttons] = [(await fix.locator("ins").first().boundingBox())!, (await fix.locator("> .buttons").boundingBox())!];
+    expect(line.y + line.height, "the buttons do not cover the change").toBeLessThanOrEqual(buttons.y);
+
+    await fix.getByText("Reject", { exact: true }).click();
+    await expect(page.getByRole("button", { name: "Reject fix" })).toBeInViewport(WHOLE);
+
+    await page.getByRole("main").focus();
+    const hasFocus = () => approve(page).evaluate((button) => button === document.activeElement);
+    for (let presses = 0; presses < MAX_TAB_PRESSES && !(await hasFocus()); presses++) await page.keyboard.press("Tab");
+    await expect(approve(page)).toBeFocused();
+  });
+});
+
+test.describe("on a phone", () => {
+  test.use({ viewport: PHONE });
+
+  test("top bar and tab name the cluster", async ({ page }) => {
+    const name = "production-europe-west-4-payments-and-checkout";
+    await using server = await startServer({ keys: KEYS, args: ["--cluster-name", name] });
+    await openSignedIn(page, server.url);
+    await expect(page).toHaveTitle(`${name} · Overview · Opsdeck`);
+    await expect(page.getByRole("banner").getByText(name)).toBeInViewport(WHOLE);
+    await expect(page.getByRole("banner").locator("summary")).toHaveAccessibleName(/^sre-mira/);
+    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(PHONE.width);
+    expect(await findViolations(page)).toEqual([]);
+  });
+
+  test.describe("without JavaScript", () => {
+    test.use({ javaScriptEnabled: false });
+
+    test("two steps approve a fix", async ({ page }) => {
+      await using preview = await startPreview();
+      const row = await openOverview(page, preview.url);
+      await expect(page.getByRole("navigation", { name: "Pages" }).getByRole("link")).toHaveText([/Overview/, /Incidents/, /Approvals/]);
+      await row.getByRole("link", { name: "Review fix" }).click();
+      const fix = region(page, "Fix");
+      for (const part of [fix.locator("ins").first(), fix.locator(".subject"), fix.getByText("Sample data"), approve(page)]) {
+        await expect(part).toBeInViewport(WHOLE);
+      }
+      await approve(page).click();
+      await expect(fix).toContainText("Your approval is recorded.");
+      await expect(fix).toContainText("1 of 1 approval");
+    });
+  });
+});
