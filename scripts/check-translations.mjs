@@ -14,3 +14,15 @@ for (const text of new Set(calls.map((call) => call[1]))) {
   console.error(`${FILE}: add a translation of "${text}" with the same number of {}`);
   process.exitCode = 1;
 }
+
+// The server translates the sentences of fixes. Their keys have a capital first letter.
+const SERVER_FILE = "server/locales/pt-BR.json";
+const ofServer = { ...translations, ...JSON.parse(readFileSync(SERVER_FILE, "utf8")) };
+for (const name of readdirSync("crates", { recursive: true }).filter((name) => /\/src\/.*\.rs$/.test(name))) {
+  for (const [, literal] of readFileSync(`crates/${name}`, "utf8").matchAll(/\bphrase!\(\s*"([^"]*)"/g)) {
+    const text = literal.replace(/\\\n\s*/g, "").replace(/^./, (first) => first.toUpperCase());
+    if (!/[a-z]/.test(text) || (text in ofServer && placeholders(text) === placeholders(ofServer[text]))) continue;
+    console.error(`${SERVER_FILE}: add a translation of "${text}" with the same number of {}`);
+    process.exitCode = 1;
+  }
+}

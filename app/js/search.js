@@ -60,16 +60,19 @@ export function openSearch(commands) {
     search = new AbortController();
     const { signal } = search;
     const words = normalize(input.value).split(/\s+/).filter(Boolean);
-    const matches = [...actions, ...pages].filter(({ label }) => words.every((word) => normalize(label).includes(word)));
+    const matches = [...actions, ...pages, ...settings()].filter(({ label, detail = "" }) =>
+      words.every((word) => normalize(`${label} ${detail}`).includes(word)),
+    );
     if (words.length === 0) return show(matches, "");
     try {
-      const query = new URLSearchParams({ q: input.value, limit: MAX_RESULTS });
+      const query = new URLSearchParams({ q: input.value, limit: MAX_RESULTS, group: "incident" });
       const found = await getList(`search?${query}`, { signal });
       const objects = await Promise.all(found.map((result) => describe(result, pages)));
       signal.throwIfAborted();
       const count = matches.length + objects.length;
       // A page or action whose name starts with the text is more likely than an object that contains it.
-      const isPrefix = ({ label }) => normalize(label).startsWith(words[0]);
+      // Not so a task of the settings, because "api" is also a common name of workloads.
+      const isPrefix = ({ label, kind }) => kind !== tr("Settings") && normalize(label).startsWith(words[0]);
       show([...matches.filter(isPrefix), ...objects, ...matches.filter((match) => !isPrefix(match))], count ? "" : tr("Nothing found."));
     } catch {
       if (!signal.aborted) show(matches, tr("The search failed. Objects are missing."));
@@ -100,7 +103,7 @@ export function openSearch(commands) {
 async function describe({ kind, title, name, namespace, state, href }, pages) {
   const url = BASE + href.slice(1);
   const list = pages.find((page) => url.startsWith(`${page.href.split("?")[0]}/`))?.label;
-  const detail = [name, namespace, state && tr(state)].filter(Boolean).join(" · ");
+  const detail = [kind !== "AuditEvent" && name, namespace, state && tr(state)].filter(Boolean).join(" · ");
   const label = kind in CODE_TITLES && title !== name ? await labelOf(CODE_TITLES[kind], title) : title;
   return { label: visible(label), kind: list, detail: visible(detail), href: url };
 }
@@ -110,6 +113,24 @@ function findPages() {
   const links = [...document.querySelectorAll(".rail nav a, .rail .foot a")];
   const pages = links.map((link) => ({ label: (link.querySelector("span") ?? link).textContent, kind: tr("Page"), href: link.href, rel: link.rel }));
   return [...new Map(pages.map((page) => [page.href, page])).values()];
+}
+
+/** Returns the tasks of the settings. The ids are those of `SECTIONS` in settings.rs. */
+function settings() {
+  return [
+    ["fixes", tr("Freeze fixes")],
+    ["fixes", tr("End freeze")],
+    ["notifications", tr("Notifications"), "Slack, Teams, PagerDuty, Opsgenie"],
+    ["alerts", tr("Alerts"), "Alertmanager, Grafana"],
+    ["approval-rules", tr("Approval rules")],
+    ["model", tr("Model"), "LLM"],
+    ["agents", tr("Agents"), "MCP"],
+    ["access", tr("API keys")],
+    ["access", tr("Single sign-on"), "SSO, OIDC"],
+    ["retention", tr("Retention")],
+    ["cluster", tr("Cluster and permissions"), "RBAC"],
+    ["controllers", tr("Controllers")],
+  ].map(([id, label, detail]) => ({ label, detail, kind: tr("Settings"), href: `${BASE}settings#${id}`, rel: "external" }));
 }
 
 /** Returns the visible operations of the page, and the settings in the user menu. */

@@ -1,6 +1,6 @@
 //! The words of the pages for values of the API, for the scripts in `app/js/`.
 
-use crate::components::format::{action_label, signal_label};
+use crate::components::format::{action_label, event_label};
 use wasm_bindgen::prelude::wasm_bindgen;
 
 /// Returns the label of an action type, such as `ResizePVC`.
@@ -12,5 +12,5 @@ pub fn action(kind: &str) -> String {
 /// Returns the label of the type of an audit event, such as `issue_created`.
 #[wasm_bindgen(js_name = eventLabel)]
 pub fn event(kind: &str) -> String {
-    signal_label(kind)
+    event_label(kind)
 }

@@ -60,6 +60,13 @@ impl Language {
         })
     }
 
+    pub fn translation(self, text: &str) -> Option<&'static str> {
+        match self {
+            Self::English => None,
+            Self::Portuguese => PORTUGUESE.get(text).map(String::as_str),
+        }
+    }
+
     pub(crate) fn current() -> Self {
         if cfg!(feature = "ssr") {
             leptos::context::use_context().unwrap_or_default()
@@ -72,12 +79,17 @@ impl Language {
     }
 }
 
+/// Asks the API for its sentences in the language of the page. `path` must have a query.
+pub(crate) fn translated(path: String) -> String {
+    match Language::current() {
+        Language::English => path,
+        language => path + "&lang=" + language.tag(),
+    }
+}
+
 /// Translates a text into the language of the page.
 pub(crate) fn tr(text: &str) -> &str {
-    match Language::current() {
-        Language::English => text,
-        Language::Portuguese => PORTUGUESE.get(text).map_or(text, String::as_str),
-    }
+    Language::current().translation(text).unwrap_or(text)
 }
 
 /// Translates a text and replaces each `{}` with the next value.

@@ -54,6 +54,7 @@ mod wallboard;
 #[cfg(feature = "ssr")]
 mod workloads;
 
+pub use components::cluster_name::lists_contexts;
 pub use language::Language;
 pub use routes::App;
 pub use session::Session;

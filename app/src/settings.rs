@@ -3,6 +3,7 @@
 mod access;
 mod agents;
 mod alerts;
+mod commands;
 mod fixes;
 mod installation;
 mod instances;
@@ -11,14 +12,18 @@ mod notifications;
 mod retention;
 mod rules;
 
+pub use commands::{Feature, Installation};
+
 use crate::{
     PageContext,
+    access::has_role,
     components::{channels, format::capitalize, link::href},
     pages::kinds::instances::runner,
     tr, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
+use opsdeck_api::Role;
 
 /// The scheme, host and port at which clients reach the server. The server provides it as context.
 #[derive(Clone, Debug)]
@@ -27,10 +32,14 @@ pub struct PublicUrl(pub String);
 /// The id, the title and the content of a section.
 type Section = (&'static str, &'static str, fn() -> AnyView);
 
+/// The sections after these are folded.
+const OPEN_SECTIONS: usize = 2;
+
+/// `app/js/search.js` has the ids, too.
 const SECTIONS: &[Section] = &[
+    ("fixes", "Fixes", fixes::section),
     (channels::SECTION, "Notifications", notifications::section),
     ("alerts", "Alerts", alerts::section),
-    ("fixes", "Fixes", fixes::section),
     ("approval-rules", "Approval rules", rules::section),
     ("model", "Model", model::section),
     ("agents", "Agents", agents::section),
@@ -43,14 +52,15 @@ const SECTIONS: &[Section] = &[
 ];
 
 pub(crate) fn settings() -> AnyView {
-    let links = SECTIONS
-        .iter()
-        .map(|(id, title, _)| view! { <li><a class="go" href=format!("#{id}")>{tr(title)}</a></li> });
-    let sections = SECTIONS.iter().map(|(id, title, content)| {
+    // The id is inside the `details`, so that the browser opens it for a link.
+    let sections = SECTIONS.iter().enumerate().map(|(index, (id, title, content))| {
+        let is_open = index < OPEN_SECTIONS;
         view! {
-            <section class="panel" id=*id aria-label=tr(title)>
-                <header><h2>{tr(title)}</h2></header>
-                <div class="body stack tight">{content()}</div>
+            <section class="panel" aria-label=tr(title)>
+                <details open=is_open>
+                    <summary><h2>{tr(title)}</h2></summary>
+                    <div class="body stack tight" id=*id>{content()}</div>
+                </details>
             </section>
         }
     });
@@ -58,7 +68,6 @@ pub(crate) fn settings() -> AnyView {
         <Title text=tr("Settings") />
         <div class="title"><h1>{tr("Settings")}</h1></div>
         <div class="stack settings">
-            <nav aria-label=tr("Sections")><ul>{links.collect_view()}</ul></nav>
             {sections.collect_view()}
         </div>
     }
@@ -73,10 +82,14 @@ fn public_url(path: &str) -> String {
 /// Returns the command that creates an API key for this installation.
 fn add_key_command(role: &str, name: &str) -> String {
     let user = expect_context::<PageContext>().session.unwrap_or_default();
-    let add_key = format!("opsdeck keys add --role {role} --name {name}");
-    match user.server.source.as_str() {
-        "kubernetes" => format!("kubectl -n NAMESPACE exec deployment/opsdeck -- /{add_key}"),
-        _ => format!("{add_key} --api-keys-file FILE"),
+    let installation = Installation::current();
+    let command = installation.run(&format!("keys add --role {role} --name {name}"));
+    match installation.key_file {
+        Some(file) if has_role(Role::Admin, "") => format!("{command} --api-keys-file {}", commands::quote(&file)),
+        None if installation.deployment.is_some() => command,
+        // The current context of the reader can be another cluster.
+        None if user.server.source == "kubernetes" => command + r#" --kubeconfig "${SERVER_KUBECONFIG:?}""#,
+        _ => command + r#" --api-keys-file "${API_KEYS_FILE:?}""#,
     }
 }
 

@@ -425,6 +425,11 @@ fn generic_kinds() -> Vec<(&'static str, &'static str, Value)> {
     kinds.collect()
 }
 
+/// Leaves out the clusters, whose list has a page of its own.
+fn generic_lists() -> impl Iterator<Item = (&'static str, &'static str, Value)> {
+    generic_kinds().into_iter().filter(|(path, ..)| *path != "/clusters")
+}
+
 /// Returns the API response for one object. Policies are returned as they are stored.
 fn single(path: &str, item: &Value) -> Value {
     let meta = json!({"name": item["name"], "namespace": item["namespace"]});
@@ -438,7 +443,7 @@ fn single(path: &str, item: &Value) -> Value {
 
 #[tokio::test]
 async fn generic_list_page_renders_rows() {
-    for (path, list_page, item) in generic_kinds() {
+    for (path, list_page, item) in generic_lists() {
         let name = item["name"].as_str().unwrap().to_owned();
         let api = MockApi::signed_in().with(path, &list("AnyList", 1234, vec![item]));
         let page = api.render(list_page).await;
@@ -481,7 +486,7 @@ async fn missing_generic_object_returns_404() {
 
 #[tokio::test]
 async fn empty_generic_list_explains_filters() {
-    for (path, list_page, _) in generic_kinds() {
+    for (path, list_page, _) in generic_lists() {
         let api = MockApi::signed_in().with(path, &list::<Value>("AnyList", 0, Vec::new()));
         let filtered = api.clone().render(&format!("{list_page}?namespace=none")).await;
         filtered.assert_contains(" match the filters.");
@@ -493,7 +498,7 @@ async fn empty_generic_list_explains_filters() {
 
 #[tokio::test]
 async fn failed_generic_list_returns_502() {
-    for (path, list_page, _) in generic_kinds() {
+    for (path, list_page, _) in generic_lists() {
         let page = MockApi::signed_in()
             .with_error(path, 503, "not yet")
             .render(list_page)

@@ -144,7 +144,7 @@ notifications:
     secretName: ""
     # Channel that gets all incidents but those of low severity, such as "#incidents".
     channel: ""
-    # People whose clicks count, such as [{id: U024BE7LH, workspace: T012AB3C4, name: mira, role: operator, namespaces: [shop]}].
+    # People whose clicks count: [{id: U024BE7LH, workspace: T012AB3C4, name: mira, role: operator}]. With `oidc`, each needs `subject`.
     users: []
   # Secrets that NotificationPolicies name: NAME in the namespace of the release, or NAMESPACE/NAME. Opsdeck may read only these.
   secrets: []

@@ -20,7 +20,9 @@ def release():
     reset_cluster()
     page = Path("docs/how-to/install.md").read_text()
     [command] = re.findall(r"^helm install (?:.*\\\n)*.*", page, re.MULTILINE)
-    return Release("opsdeck", command.replace(DOCUMENTED_IMAGE, IMAGE))
+    command = command.replace(DOCUMENTED_IMAGE, IMAGE).replace("${SLACK_WEBHOOK_URL:?}", "")
+    # With an https URL, the cookie would not be sent to the address of the Service.
+    return Release("opsdeck", f"{command} --set publicUrl=")
 
 
 @pytest.fixture

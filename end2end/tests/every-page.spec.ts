@@ -12,6 +12,7 @@ for (const [colorScheme, locale] of [["light", "en-GB"], ["dark", "pt-BR"]] as c
     test("pages are accessible and fit every width", async ({ page, api }) => {
       for (const { name, address } of await pages(api)) {
         await open(page, address);
+        await page.locator(".settings details").evaluateAll((all) => all.forEach((details) => details.setAttribute("open", "")));
         for (const width of [PHONE.width, 768, 820, 901, 1024, 1101, 1440]) {
           await page.setViewportSize({ width, height: 900 });
           const needed = await page.evaluate(() => document.documentElement.scrollWidth);

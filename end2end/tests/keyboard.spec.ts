@@ -36,12 +36,14 @@ test("search finds objects, pages and actions", async ({ page, api }) => {
   await expect(search).toHaveCount(0);
 });
 
-test("search shows words instead of code names", async ({ page }) => {
+test("search shows words instead of code names", async ({ page, api }) => {
+  const approval = (await api.list("approvals")).find(({ action }) => action === "RollbackDeployment")!;
+  const [event] = await api.list("audit?type=issue_created");
   await open(page, "/");
   await page.keyboard.press("Control+k");
-  await page.getByRole("combobox").fill("RollbackDeployment");
+  await page.getByRole("combobox").fill(approval.name);
   await expect(page.getByRole("option", { name: /^Roll back Deployment/ }).first()).toBeVisible();
-  await page.getByRole("combobox").fill("issue_created");
+  await page.getByRole("combobox").fill(event!.name);
   await expect(page.getByRole("option", { name: /^Incident created/ }).first()).toBeVisible();
 });
 

@@ -17,3 +17,23 @@ test("search replaces invisible characters", async ({ page }) => {
   await expect(result.locator("b")).toHaveJSProperty("textContent", shown);
   await expect(result.locator("span")).toHaveJSProperty("textContent", shown);
 });
+
+test("search finds incidents once, and settings", async ({ page }) => {
+  await open(page, "/");
+  await page.keyboard.press("Control+k");
+  const dialog = page.getByRole("dialog", { name: "Search" });
+  await dialog.getByRole("combobox").fill("booking");
+  await expect(dialog.getByRole("option")).toHaveText([/^booking-api: out of memory/]);
+
+  await dialog.getByRole("combobox").fill("freeze");
+  await dialog.getByRole("option", { name: /^Freeze fixes/ }).click();
+  await expect(page).toHaveURL(/settings#fixes$/);
+  await page.waitForLoadState();
+  const keys = page.getByRole("table", { name: "API keys" });
+  await expect(keys).toBeHidden();
+
+  await page.keyboard.press("Control+k");
+  await dialog.getByRole("combobox").fill("api keys");
+  await dialog.getByRole("option", { name: /^API keys/ }).click();
+  await expect(keys).toBeVisible();
+});

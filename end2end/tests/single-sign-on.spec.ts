@@ -199,6 +199,7 @@ test("team sees and changes only its namespaces", async ({ page, site }) => {
 test("settings show provider, groups and keys", async ({ page, site }) => {
   await signInAs(page, `${site.url}/settings`, "ana");
   const access = page.getByRole("region", { name: "Access" });
+  await access.getByRole("heading", { name: "Access" }).click();
   await expect(access).toContainText(site.provider.issuer);
   await expect(access).toContainText(`${site.url}/oidc/callback`);
   await expect(access.getByRole("row", { name: "shop-team operator shop, shop-*" })).toBeVisible();

@@ -9,7 +9,7 @@ mod reference;
 mod runbook_editor;
 mod single_sign_on;
 
-pub use single_sign_on::CALLBACK_PATH;
+pub use single_sign_on::{CALLBACK_PATH, START_PATH, TOKEN_PATH};
 
 use self::redirect::{local_path, see_other};
 use crate::{
@@ -83,8 +83,9 @@ pub fn router(app: AppState, api: Router) -> Router {
         .route("/index.html", any(redirect_to_home))
         .route("/sign-in/{token}", get(forms::follow_sign_in_link))
         .route("/session", post(forms::sign_in).get(forms::redirect_home))
-        .route(single_sign_on::START_PATH, get(single_sign_on::start))
+        .route(START_PATH, get(single_sign_on::start))
         .route(CALLBACK_PATH, get(single_sign_on::callback))
+        .route(TOKEN_PATH, post(single_sign_on::token))
         .route("/docs/api", get(reference::reference))
         .route("/session/end", post(forms::sign_out).get(forms::redirect_home))
         .route("/act", post(forms::act).get(forms::redirect_home))
@@ -114,6 +115,10 @@ async fn page_or_file(State(pages): State<Pages>, request: Request) -> Response 
     let has_extension = path.rsplit('/').next().is_some_and(|name| name.contains('.'));
     if has_extension && !is_object {
         return not_found();
+    }
+    // The other pages would be empty, as if the clusters had no incidents.
+    if opsdeck_app::lists_contexts(pages.app.about.source) && path != "/clusters" {
+        return see_other(&pages.app.base_path, "/clusters");
     }
     let accepts_html = accepts_html(request.headers());
     let access = &pages.app.access;
@@ -230,6 +235,7 @@ impl Pages {
             .is_err_and(|error| error.status == StatusCode::UNAUTHORIZED.as_u16());
         let preference_cookies = self.preference_cookies(&request);
         let public_url = PublicUrl(origin::of_server(&request, &self.app.access));
+        let installation = self.app.installation.clone();
         let is_home = request.uri().path() == "/";
         let page_status = PageStatus::default();
         let nonce: Arc<Mutex<Option<String>>> = Arc::default();
@@ -241,6 +247,7 @@ impl Pages {
                 provide_context(assets.clone());
                 provide_context(language);
                 provide_context(public_url.clone());
+                provide_context(installation.clone());
                 provide_context(page_status.clone());
                 if let Some(page) = &page {
                     provide_context(page.clone());

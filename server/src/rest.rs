@@ -16,6 +16,7 @@ mod response;
 mod route;
 mod routes;
 mod scope;
+mod translation;
 mod write;
 
 pub use error::Error;

@@ -83,7 +83,7 @@ pub struct App {
 /// Describes the source of the objects in `whoami`.
 #[derive(Clone, Debug)]
 pub struct About {
-    /// `kubernetes`, `embedded` or `preview`.
+    /// `kubernetes`, `embedded`, `preview`, or `contexts` for the list of `opsdeck diagnose --web`.
     pub source: &'static str,
     /// The kubeconfig context.
     pub context: Option<String>,
@@ -110,6 +110,9 @@ pub struct Shutdown {
 }
 
 pub type AppState = Arc<App>;
+
+/// A cluster is checked every ten seconds, or less often if a check takes long.
+pub const DIAGNOSIS_STALE_AFTER: jiff::SignedDuration = jiff::SignedDuration::from_mins(2);
 
 // === impl SignInLink ===
 

@@ -66,11 +66,7 @@ impl Field {
             Format::Age => view! { <Age at=value()? /> },
             Format::DateTime => view! { <DateTime at=value()? /> },
             Format::State(label) => view! { <State label=label(item) /> },
-            Format::Issue => {
-                let name = value()?.to_owned();
-                let href = object_href("/incidents", text(item, "/namespace"), &name);
-                view! { <a class="mono clip" href=href>{name}</a> }
-            }
+            Format::Issue => incident_link(text(item, "/namespace"), value()?, item["issueTitle"].as_str()),
             Format::Custom(view) => view(item)?,
         })
     }
@@ -80,6 +76,12 @@ impl Field {
         self.view(item)
             .unwrap_or_else(|| view! { <span class="faint">{tr("unknown")}</span> })
     }
+}
+
+/// Links to an incident by its title, or else by its name.
+pub(crate) fn incident_link(namespace: &str, name: &str, title: Option<&str>) -> AnyView {
+    let class = if title.is_some() { "clip" } else { "mono clip" };
+    view! { <a class=class href=object_href("/incidents", namespace, name)>{title.unwrap_or(name).to_owned()}</a> }
 }
 
 /// Renders a number. Zero has a faint color.

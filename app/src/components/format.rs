@@ -128,6 +128,7 @@ pub(crate) fn signal_label(signal: &str) -> String {
             "slo" => "SLO",
             "sla" => "SLA",
             "issue" => "incident",
+            "remediation" | "plan" => "fix",
             "postmortem" => "post-mortem",
             "argocd" => "Argo CD",
             "cronjob" => "CronJob",
@@ -138,6 +139,15 @@ pub(crate) fn signal_label(signal: &str) -> String {
         })
         .collect();
     tr(&capitalize(&words.join(" "))).to_owned()
+}
+
+/// Returns the label of the type of an audit event, as the filter of the list has it.
+pub(crate) fn event_label(kind: &str) -> String {
+    let filters = opsdeck_api::audit::AUDIT_EVENTS.filters.iter();
+    let known = filters
+        .flat_map(|filter| filter.suggestions)
+        .find(|(value, _)| *value == kind);
+    known.map_or_else(|| signal_label(kind), |(_, label)| tr(label).to_owned())
 }
 
 /// Formats the name of a JSON member: `timeoutMinutes` as `Timeout minutes`.

@@ -278,12 +278,14 @@ pub(crate) fn short_time(unix: i64, now: i64) -> String {
     }
 }
 
-/// Formats an offset from UTC in seconds: `UTC`, `UTC+2`, `UTC-3:30`.
+/// Formats an offset from UTC in seconds: `UTC`, `UTC+2`, `UTC−3:30`.
 fn zone_name(offset: i64) -> String {
+    // Browsers break a line after a hyphen, but not after a minus sign.
+    let sign = if offset < 0 { '−' } else { '+' };
     match (offset / HOUR, offset.abs() % HOUR / MINUTE) {
         (0, 0) => "UTC".to_owned(),
-        (hours, 0) => format!("UTC{hours:+}"),
-        (hours, minutes) => format!("UTC{hours:+}:{minutes:02}"),
+        (hours, 0) => format!("UTC{sign}{}", hours.abs()),
+        (hours, minutes) => format!("UTC{sign}{}:{minutes:02}", hours.abs()),
     }
 }
 
@@ -338,9 +340,9 @@ mod tests {
         for (offset, name) in [
             (0, "UTC"),
             (2 * HOUR, "UTC+2"),
-            (-3 * HOUR, "UTC-3"),
+            (-3 * HOUR, "UTC−3"),
             (5 * HOUR + 30 * MINUTE, "UTC+5:30"),
-            (-3 * HOUR - 30 * MINUTE, "UTC-3:30"),
+            (-3 * HOUR - 30 * MINUTE, "UTC−3:30"),
         ] {
             assert_eq!(zone_name(offset), name);
         }

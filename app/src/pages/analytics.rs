@@ -245,7 +245,7 @@ fn compliance(report: &Value) -> Option<AnyView> {
     }
     let audit_events = format_count(count(report, "/AuditSummary/TotalEvents"));
     shown.extend([
-        linked("Approval requests", Some(format_count(requests)), "/approvals"),
+        linked("Approvals", Some(format_count(requests)), "/approvals"),
         fact("Approved automatically", request_part("/AutoApproved")),
         fact("Approved by people", request_part("/ManualApproved")),
         fact("Rejected", request_part("/Rejected")),

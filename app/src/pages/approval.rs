@@ -122,7 +122,7 @@ async fn load_details(api: Api, namespace: String, name: String) -> Result<Value
         let path = |route: &str| object_path("/remediations", &namespace, plan, route);
         details["plan"] = json!(load_spec(&api, path("")).await.ok());
         if approval["labels"][MANAGED_BY] == MANAGER {
-            details["fix"] = json!(load_spec(&api, path("/fix")).await.ok());
+            details["fix"] = json!(load_spec(&api, crate::language::translated(path("/fix"))).await.ok());
         }
     }
     Ok(details)

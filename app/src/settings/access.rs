@@ -1,6 +1,6 @@
 //! The user's own roles and, for admins of the whole cluster, everybody's ways to get access.
 
-use super::fact;
+use super::{Feature, fact};
 use crate::{
     PageContext,
     access::{has_role, roles},
@@ -22,10 +22,6 @@ use opsdeck_api::{
 
 /// Time before the expiry of a key from which the key is marked.
 const EXPIRY_WARNING: i64 = 14 * DAY;
-
-const FLAGS: &str = "\
-opsdeck serve --public-url URL --oidc-issuer ISSUER --oidc-client-id ID \\
-  --oidc-client-secret-file FILE --oidc-groups-file groups.yaml";
 
 const GROUPS_EXAMPLE: &str = "\
 - {group: sre, role: admin}
@@ -77,8 +73,8 @@ fn first_step() -> AnyView {
     view! {
         <p>{tr("Single sign-on is off, so votes and audit events name API keys. To let people sign in, register Opsdeck as a client at your OpenID provider:")}</p>
         <dl class="facts">{fact(tr("Redirect URL"), code(&super::public_url("/oidc/callback")))}</dl>
-        <p>{with_code(tr("Then set the values under `oidc` in the Helm chart, or these flags:"))}</p>
-        <Command text=FLAGS />
+        <p>{with_code(tr("Then turn it on. If the client has a secret, add `oidc.clientSecret.secretName` or `--oidc-client-secret-file`."))}</p>
+        {Feature::SIGN_ON.view()}
         <p>{tr("A list gives each group its role:")}</p>
         <Command text=GROUPS_EXAMPLE />
     }

@@ -1,6 +1,6 @@
 //! The MCP endpoint for agents.
 
-use super::{add_key_command, fact, public_url};
+use super::{Feature, add_key_command, fact, public_url};
 use crate::{
     PageContext,
     components::copy::{Command, with_code},
@@ -13,7 +13,7 @@ pub(super) fn section() -> AnyView {
     let endpoint = match user.server.mcp {
         true => endpoint(),
         false => {
-            view! { <p>{with_code(tr("The MCP endpoint is off. `--mcp` turns it on, or `mcp.enabled` in the Helm chart."))}</p> }
+            view! { <p>{tr("The MCP endpoint is off. To turn it on:")}</p> {Feature::MCP.view()} }
         }
     };
     view! {
@@ -31,6 +31,6 @@ fn endpoint() -> AnyView {
             {fact(tr("Header"), view! { <code>"Authorization: Bearer KEY"</code> })}
         </dl>
         <p>{tr("Give each agent a key of its own:")}</p>
-        <Command text=add_key_command("agent", "NAME") />
+        <Command text=add_key_command("agent", r#""${AGENT_NAME:?}""#) />
     }
 }

@@ -1,6 +1,6 @@
 //! The configuration with which Alertmanager and Grafana send their alerts to this server.
 
-use super::{add_key_command, fact, public_url};
+use super::{Installation, add_key_command, fact, public_url};
 use crate::{
     client::API_ROOT,
     components::copy::{Command, with_code},
@@ -10,6 +10,9 @@ use leptos::prelude::*;
 
 pub(super) fn section() -> AnyView {
     let url = public_url(&format!("{API_ROOT}/alerts"));
+    let service = Installation::current()
+        .service_url
+        .map(|url| format!("{url}{API_ROOT}/alerts"));
     view! {
         <p>{tr("An alert joins the open incident of its workload, or opens an incident that resolves with the alert.")}</p>
         <h3>{tr("1. Create a key that can only send alerts")}</h3>
@@ -30,7 +33,8 @@ pub(super) fn section() -> AnyView {
             {with_code(tr("Grafana can sign instead. Create the key with `--plain`, use it as the HMAC secret, and set the timestamp header to `X-Grafana-Alerting-Timestamp`."))}
         </p>
         <p class="dim">
-            {with_code(tr("The sender must reach this URL. Inside the cluster, use the Service: `http://opsdeck.NAMESPACE.svc:8090`. `--public-url` sets the URL that this page shows."))}
+            {with_code(tr("The sender must reach this URL. `--public-url` sets the URL that this page shows."))}
+            {service.map(|url| view! { {tr(" Inside the cluster, use ")} <code>{url}</code> "." })}
         </p>
     }
 }

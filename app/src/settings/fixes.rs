@@ -1,11 +1,11 @@
 //! The rights, the mode and the limits of fixes, and the switch that freezes them.
 
-use super::{fact, failure, form};
+use super::{Feature, fact, failure, form};
 use crate::{
     PageContext,
     access::{has_role, has_role_anywhere, limit},
     components::{
-        copy::{Command, with_code},
+        copy::with_code,
         fix::describe_freeze,
         resource::{ApiResource, use_api},
         time::{Ago, format_duration},
@@ -37,12 +37,13 @@ pub(super) fn section() -> AnyView {
         };
         view! {
             {notice}
-            {facts(&spec)}
             <h3>{tr("Freeze")}</h3>
             <p class="dim">{tr("During a freeze, Opsdeck changes no workloads. It still finds problems.")}</p>
             {failure("/fix-settings/")}
-            {spec.freezes.into_iter().map(freeze).collect_view()}
+            {spec.freezes.iter().cloned().map(freeze).collect_view()}
             {controls}
+            <h3>{tr("Rights and limits")}</h3>
+            {facts(&spec)}
         }
     })
 }
@@ -54,8 +55,7 @@ fn facts(settings: &FixSettings) -> AnyView {
         _ => {
             return view! {
                 <p>{tr("Opsdeck may change nothing in the cluster. It shows each fix with a command to copy. To let it apply approved fixes:")}</p>
-                <Command text="helm upgrade RELEASE CHART --reuse-values --set permissions.remediation=workloads" />
-                <p class="dim">{tr("Without the chart, use ")} <code>"opsdeck serve --remediation workloads"</code> "."</p>
+                {Feature::FIXES.view()}
             };
         }
     };

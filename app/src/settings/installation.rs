@@ -1,6 +1,6 @@
 //! The cluster that Opsdeck reads, its controllers, and the kinds that it shows.
 
-use super::fact;
+use super::{Feature, fact};
 use crate::{
     PageContext,
     components::{
@@ -27,6 +27,7 @@ pub(super) fn cluster() -> AnyView {
             Some(at) => view! { <Ago at=at /> },
             None => tr("The cluster is not diagnosed.").into_any(),
         };
+        let lacks_config_maps = status.unchecked.iter().any(|kind| kind.eq_ignore_ascii_case("configmaps"));
         let readable = status.checked.into_keys().collect::<Vec<_>>().join(", ");
         view! {
             {(!status.notice.is_empty()).then(|| view! { <p class="warn">{with_code(&status.notice)}</p> })}
@@ -37,6 +38,8 @@ pub(super) fn cluster() -> AnyView {
                 {(!status.unchecked.is_empty()).then(|| fact(tr("Not checked"), status.unchecked.join(", ")))}
                 {fact(tr("Version"), user.server.version.clone())}
             </dl>
+            <p>{with_code(tr("In the chart, `permissions.configMaps` adds ConfigMaps and their changes. `permissions.secretMetadata` adds Secrets and Helm releases, but also grants the values of all Secrets."))}</p>
+            {Feature::CONFIG_MAPS.view().filter(|_| lacks_config_maps)}
             <p class="dim"><code>"opsdeck rbac --help"</code> {tr(" lists the permissions.")}</p>
         }
     })

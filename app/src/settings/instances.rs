@@ -1,18 +1,13 @@
 //! The namespaces in which Opsdeck runs Instances.
 
-use super::{fact, installation::controller_state};
+use super::{Feature, fact, installation::controller_state};
 use crate::{
-    components::{
-        copy::{Command, with_code},
-        resource::{ApiResource, use_api},
-    },
+    components::resource::{ApiResource, use_api},
     pages::kinds::instances::runner::CONTROLLER,
     tr, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{Single, controller::ControllerReport};
-
-const FLAG: &str = "opsdeck serve --manage-instances NAMESPACE";
 
 pub(super) fn section() -> AnyView {
     let report: ApiResource<Single<ControllerReport>> = use_api(|| "/controllers".into());
@@ -31,8 +26,8 @@ pub(super) fn section() -> AnyView {
         };
         view! {
             {state}
-            <p class="dim">{with_code(tr("An Instance is a ChatCLI server. Opsdeck runs those in the namespaces under `permissions.instances` in the Helm chart, or in this flag, which needs a cluster:"))}</p>
-            <Command text=FLAG />
+            <p class="dim">{tr("An Instance is a ChatCLI server. This command sets all namespaces in which Opsdeck runs them, and needs a cluster:")}</p>
+            {Feature::INSTANCES.view()}
         }
     })
 }

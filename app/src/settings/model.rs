@@ -1,9 +1,9 @@
 //! The language model that explains incidents, and its budget.
 
-use super::fact;
+use super::{Feature, fact};
 use crate::{
     components::{
-        copy::{Command, with_code},
+        copy::with_code,
         format::format_count,
         resource::{ApiResource, use_api},
     },
@@ -11,8 +11,6 @@ use crate::{
 };
 use leptos::prelude::*;
 use opsdeck_api::{Single, explanation::ModelSettings};
-
-const FLAGS: &str = "opsdeck serve --model-url URL --model NAME --model-key-file FILE";
 
 pub(super) fn section() -> AnyView {
     let settings: ApiResource<Single<ModelSettings>> = use_api(|| "/model".into());
@@ -25,8 +23,8 @@ pub(super) fn section() -> AnyView {
 fn first_step() -> AnyView {
     view! {
         <p>{tr("No model is configured, so Opsdeck sends nothing to one. Where the rules find no cause, a model can suggest one.")}</p>
-        <p>{with_code(tr("For an OpenAI-compatible endpoint, set the values under `model` in the Helm chart, or these flags:"))}</p>
-        <Command text=FLAGS />
+        <p>{with_code(tr("Name an OpenAI-compatible endpoint. If it needs a key, add `model.key.secretName` or `--model-key-file`."))}</p>
+        {Feature::MODEL.view()}
     }
 }
 

@@ -1,13 +1,13 @@
 //! The notification channels, with the forms that test them and enable imported policies.
 
-use super::{fact, failure, form};
+use super::{Feature, fact, failure, form};
 use crate::{
     PageContext, Submission,
     access::{has_role, limit},
     components::{
         badge::State,
         channels::{CHANNELS_PATH, SECTION, no_own_channel, state_label, type_label},
-        copy::{Command, with_code},
+        copy::with_code,
         field::parse,
         link::{href, object_href, object_path},
         resource::{ApiResource, use_api},
@@ -21,10 +21,6 @@ use opsdeck_api::{
     notification::{Attempt, ChannelState, ChannelStatus, NotificationSettings, PolicyRef, TEST_PATH},
     policy::NOTIFICATION_POLICIES,
 };
-
-const CHART_COMMANDS: &str = "\
-kubectl -n NAMESPACE create secret generic opsdeck-slack --from-literal=webhook_url=URL
-helm upgrade RELEASE CHART -n NAMESPACE --reuse-values --set notifications.slack.secretName=opsdeck-slack";
 
 /// The operations that the page offers.
 #[derive(Clone, Copy)]
@@ -73,9 +69,8 @@ fn may_manage(channel: &ChannelStatus) -> bool {
 
 fn first_step() -> AnyView {
     view! {
-        <p>{tr("There is no channel, so nobody is told about incidents. To send them to Slack, give the chart the URL of an incoming webhook:")}</p>
-        <Command text=CHART_COMMANDS />
-        <p class="dim">{tr("Without the chart, use ")} <code>"opsdeck serve --slack-webhook-url URL"</code> "."</p>
+        <p>{tr("There is no channel, so nobody is told about incidents. To send them to Slack, give Opsdeck the URL of an incoming webhook:")}</p>
+        {Feature::SLACK.view()}
     }
 }
 

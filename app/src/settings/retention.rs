@@ -1,6 +1,6 @@
 //! The periods for which objects are kept, and the numbers of stored objects.
 
-use super::fact;
+use super::{Installation, fact};
 use crate::{
     components::{
         copy::{Command, with_code},
@@ -17,7 +17,7 @@ use opsdeck_api::{
     retention::RetentionSettings,
 };
 
-const DRY_RUN: &str = "opsdeck prune --dry-run --keep-incidents 90d --keep-audit-events 400d";
+const DRY_RUN: &str = "prune --dry-run --keep-incidents 90d --keep-audit-events 400d";
 
 pub(super) fn section() -> AnyView {
     let settings: ApiResource<Single<RetentionSettings>> = use_api(|| "/retention".into());
@@ -35,7 +35,7 @@ pub(super) fn section() -> AnyView {
             {tr("An incident is deleted with its fixes, approvals and deliveries. Anything open is kept.")} " "
             {with_code(tr("`--keep-incidents` and `--keep-audit-events` set the periods, or `retention.incidents` and `retention.auditEvents` in the chart. This command shows what they would delete:"))}
         </p>
-        <Command text=DRY_RUN />
+        <Command text=Installation::current().run(DRY_RUN) />
     }
 }
 

@@ -103,7 +103,7 @@ async fn access_settings_need_cluster_wide_admin() {
     let render = |grants| settings(with_grants(grants), AccessSettings::default());
     let page = render(json!([{"role": "admin"}])).await;
     page.assert_contains("https://ops.example.com/oidc/callback");
-    page.assert_contains("--oidc-issuer");
+    page.assert_contains("oidc.issuer");
     let page = render(json!([{"role": "admin", "namespaces": ["shop"]}])).await;
     page.assert_contains("Your roles");
     page.assert_lacks("Single sign-on");

@@ -233,6 +233,8 @@ async fn settings_promise_only_what_runs() {
         api.render_page("/settings", ServerPage::at("/settings")).await
     };
     let page = render(None).await;
+    page.assert_contains("helm upgrade blue deploy/chart -n tools --reset-then-reuse-values");
+    page.assert_contains("kubectl -n tools exec deployment/blue-opsdeck -- /opsdeck keys add");
     page.assert_contains("--set permissions.remediation=workloads");
     page.assert_lacks("A fix runs after its approval.");
 

@@ -137,8 +137,7 @@ async fn settings_show_first_step_and_receiver() {
     let render = |api: MockApi| api.render_page("/settings", ServerPage::at("/settings"));
     let page = render(with_channels("", &[])).await;
     for text in [
-        "notifications.slack.secretName",
-        "--slack-webhook-url",
+        "notifications.slack.webhookUrl",
         "url: https://ops.example.com/api/v1/alerts",
     ] {
         page.assert_contains(text);

@@ -82,6 +82,7 @@ pub static APPROVALS: KindInfo = KindInfo {
         "withdrawn",
         "requiresSignIn",
         "fixState",
+        "issueTitle",
     ],
     search: SearchFields {
         title: "/action",
@@ -128,6 +129,9 @@ pub struct ApprovalItem {
 
     // Added by Opsdeck. Without a value, these members are null or empty, never absent.
     pub issue: Option<IssueName>,
+    /// The title of the incident, in lists, if Opsdeck has opened it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub issue_title: Option<String>,
     pub plan: Option<String>,
     /// State of the plan, once it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -4,6 +4,9 @@ use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchF
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The type of an event that `opsdeck fix` has written. The server cannot verify it.
+pub const REPORTED_FIX: &str = "remediation_reported";
+
 pub static AUDIT_EVENTS: KindInfo = KindInfo {
     kind: "AuditEvent",
     api_kind: "AuditEvent",
@@ -38,15 +41,16 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
             ("remediation_undone", "Fix undone"),
             ("remediation_refused", "Fix refused"),
             ("remediation_withdrawn", "Fix withdrawn"),
+            (REPORTED_FIX, "Fix reported, not verified"),
             ("pull_request_opened", "Pull request opened"),
             ("pull_request_refused", "Pull request refused"),
             ("pull_request_merged", "Pull request merged"),
             ("fixes_frozen", "Fixes frozen"),
             ("fixes_unfrozen", "Fixes unfrozen"),
             ("approval_requested", "Approval requested"),
-            ("approval_voted", "Approval voted"),
-            ("approval_approved", "Approval approved"),
-            ("approval_rejected", "Approval rejected"),
+            ("approval_voted", "Vote cast"),
+            ("approval_approved", "Fix approved"),
+            ("approval_rejected", "Fix rejected"),
             ("approval_expired", "Approval expired"),
             ("escalation_triggered", "Escalation triggered"),
             ("notification_sent", "Notification sent"),
@@ -80,6 +84,7 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
         ),
         Filter::new("resource", "Object", FilterValues::Text),
         ISSUE,
+        Filter::new("actor", "User", FilterValues::Text),
     ],
     has_period: true,
     sort_fields: &[
@@ -111,6 +116,7 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
         "actorSubject",
         "actorId",
         "note",
+        "issueTitle",
     ],
     search: SearchFields {
         title: "/eventType",
@@ -138,6 +144,9 @@ pub struct AuditEventItem {
     /// Name of the related incident.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub correlation_id: String,
+    /// The title of the incident, in lists, if Opsdeck has opened it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub issue_title: Option<String>,
     /// `system`, `user` or `controller`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub actor_type: String,
@@ -161,7 +170,8 @@ pub struct AuditEventItem {
     /// Details as `key=value` pairs, separated by `; `. Secrets are masked as `***`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub detail: String,
-    /// The resolution, reason or assignee that a person has entered for an incident.
+    /// The resolution, reason or assignee that a person has entered for an incident, or the report
+    /// of `opsdeck fix`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub note: String,
     /// Time as stored, which may not be valid RFC 3339.

@@ -1,6 +1,6 @@
 //! Fixes of incidents, from the proposal to the undo.
 
-use crate::{Action, ResourceRef, approval::DiffLine};
+use crate::{Action, Phrases, ResourceRef, approval::DiffLine};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use utoipa::ToSchema;
@@ -23,6 +23,8 @@ pub struct IncidentFixes {
     pub command: Option<String>,
     /// Names of the runbooks that match the incident, in its namespace.
     pub runbooks: Vec<String>,
+    #[serde(skip)]
+    pub phrases: Phrases,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -79,6 +81,8 @@ pub struct Fix {
     pub applied_at: Option<String>,
     #[schema(format = DateTime)]
     pub ended_at: Option<String>,
+    #[serde(skip)]
+    pub phrases: Phrases,
 }
 
 /// A program that suggests fixes, and that text from the cluster can mislead.

@@ -12,7 +12,7 @@ pub enum Bound {
 /// The date is `2026-09-23` or `23/09/2026`, the time `14:30`, `14:30:05`, `14h30` or `2:30 pm`,
 /// and the zone `Z`, `UTC`, `UTC-3` or `+02:00`. Without a zone, the time is in UTC.
 pub fn to_rfc3339(text: &str, bound: Bound) -> Option<String> {
-    let text = text.trim().to_ascii_lowercase();
+    let text = text.trim().to_ascii_lowercase().replace('−', "-");
     let (date, rest) = text.split_once([' ', ',', 't']).unwrap_or((&text, ""));
     let rest = rest.trim_start();
     let rest = rest
@@ -86,6 +86,7 @@ mod tests {
             ("2026-09-23t12:00z", "2026-09-23T12:00:00Z"),
             (" 2026-9-3 ", "2026-09-03T00:00:00Z"),
             ("2026-09-23 18:47:00 UTC", "2026-09-23T18:47:00Z"),
+            ("2026-09-23 18:47:00 UTC−3", "2026-09-23T18:47:00-03:00"),
             ("2026-09-23 18:47:00 UTC-3:30", "2026-09-23T18:47:00-03:30"),
             ("2026-09-23 18:47 +0530", "2026-09-23T18:47:00+05:30"),
             ("2026/09/23 at 12:05 AM GMT+2", "2026-09-23T00:05:00+02:00"),

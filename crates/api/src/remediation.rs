@@ -59,6 +59,7 @@ pub static REMEDIATIONS: KindInfo = KindInfo {
         "creationTimestamp",
         "fixState",
         "title",
+        "issueTitle",
     ],
     search: SearchFields {
         title: "/strategy",
@@ -73,6 +74,9 @@ pub struct RemediationItem {
     pub name: String,
     pub namespace: String,
     pub issue_ref: String,
+    /// The title of the incident, in lists, if Opsdeck has opened it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub issue_title: Option<String>,
     pub attempt: i32,
     pub strategy: String,
     /// `Failed` also stands for a fix that never ran.

@@ -155,6 +155,8 @@ pub enum DiagnosisInput {
     /// A cluster and the namespaces to read, or all if empty.
     Cluster(ClusterAccess, Vec<String>),
     Recording(Box<Recording>),
+    /// Nothing. The server lists the incidents of other servers in this process.
+    Contexts,
 }
 
 // === impl ConfigError ===

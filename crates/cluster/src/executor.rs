@@ -12,8 +12,8 @@ use kube::{Api, Client};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_masking::Credentials;
 use opsdeck_remediation::{
-    Draft, DryRun, ObjectRef, Objects, Operation, PreparedFix, Progress, Query, Refusal, Request, State, Step, Stop,
-    actions, fingerprint, patch_body,
+    Draft, DryRun, ObjectRef, Objects, Operation, Phrase, PreparedFix, Progress, Query, Refusal, Request, State, Step,
+    Stop, actions, fingerprint, patch_body, phrase,
 };
 use opsdeck_resources::shared::Action;
 use serde_json::Value;
@@ -110,7 +110,7 @@ pub trait FixCluster: fmt::Debug + Send + Sync {
     }
 
     /// Tells who has restored the values from before the fix, if somebody has.
-    async fn reversal(&self, fix: &PreparedFix) -> Result<Option<String>, ExecutorError> {
+    async fn reversal(&self, fix: &PreparedFix) -> Result<Option<Phrase>, ExecutorError> {
         decide(self, |objects| fix.reversal(objects)).await
     }
 
@@ -191,8 +191,9 @@ impl FixCluster for Executor {
             && let Err(Rejection::Throttled(_)) = self.send_if_unchanged(operation, Mode::DryRun).await?
         {
             let pod = &operation.object;
-            return Ok(Progress::Pending(format!(
-                "a disruption budget delays the eviction of {pod}"
+            return Ok(Progress::Pending(phrase!(
+                "a disruption budget delays the eviction of {}",
+                pod
             )));
         }
         Ok(progress)

@@ -37,6 +37,7 @@ use crate::{
     object::Object as _,
     reads::{Objects, Stop, refuse},
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_resources::{manifest::depth, shared::Action, vocabulary::ActionType};
 use serde_json::Value;
@@ -81,7 +82,7 @@ pub enum Undo {
 }
 
 /// Changes an object, and returns the title of the change.
-type Edit = fn(&mut Value, Input<'_>) -> Result<String, Refusal>;
+type Edit = fn(&mut Value, Input<'_>) -> Result<Phrase, Refusal>;
 
 #[derive(Clone, Copy, Debug)]
 enum Effect {
@@ -167,7 +168,8 @@ pub fn resolve(
     }
     workloads::warn_of_autoscaler(&mut builder)?;
     crate::owner::describe(&mut builder)?;
-    builder.fix.title = title(&builder);
+    let title = title(&builder);
+    builder.fix.title = builder.fix.phrases.add(title);
     builder.fix.actions = actions.to_vec();
     let draft = builder.finish()?;
     installation::require_allowed(&draft, context.own_namespace, objects)?;
@@ -175,12 +177,12 @@ pub fn resolve(
 }
 
 /// Joins the titles of the operations. A run of equal requests, such as evictions, is counted.
-fn title(builder: &Builder<'_>) -> String {
+fn title(builder: &Builder<'_>) -> Phrase {
     let operations: Vec<_> = builder.steps.iter().map(|step| &step.operation).collect();
     let runs = operations.chunk_by(|first, second| first.request == second.request);
     join_titles(runs.map(|run| match run.len() {
-        1 => run[0].title.clone(),
-        count => format!("{} and {} more", run[0].title, count - 1),
+        1 => builder.fix.phrases.get(&run[0].title),
+        count => phrase!("{} and {} more", builder.fix.phrases.get(&run[0].title), count - 1),
     }))
 }
 
@@ -203,7 +205,7 @@ impl ActionSpec {
             Undo::Needless(reason) | Undo::Impossible(reason) => Some(reason),
         };
         for name in input.unknown_names() {
-            builder.warn(format!("{} has no parameter {name}, so it is ignored.", self.action));
+            builder.warn(phrase!("{} has no parameter {}, so it is ignored.", self.action, name));
         }
         match self.effect {
             Effect::Edit(edit) => workloads::edit_target(builder, input, edit),

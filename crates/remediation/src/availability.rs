@@ -1,11 +1,12 @@
 //! Number of replicas that keep serving while a workload changes.
 
 use crate::object::Object as _;
+use opsdeck_api::{Phrase, phrase};
 use serde_json::Value;
 
 /// Describes the effect of a change on the serving replicas. None for other kinds than Deployments,
 /// StatefulSets and DaemonSets.
-pub fn describe(before: &Value, after: &Value) -> Option<String> {
+pub fn describe(before: &Value, after: &Value) -> Option<Phrase> {
     let (wanted, available, strategy) = match after.kind() {
         "Deployment" => (after.replicas(), "/status/availableReplicas", "/spec/strategy"),
         "StatefulSet" => (after.replicas(), "/status/readyReplicas", "/spec/updateStrategy"),
@@ -22,9 +23,9 @@ pub fn describe(before: &Value, after: &Value) -> Option<String> {
     }
     if before.template() == after.template() {
         return Some(match (wanted < available, available) {
-            (true, _) => format!("{wanted} of {available} replicas keep serving."),
+            (true, _) => phrase!("{} of {} replicas keep serving.", wanted, available),
             (false, 0) => "No replica serves at present.".into(),
-            (false, _) => format!("All {available} available replicas keep serving."),
+            (false, _) => phrase!("All {} available replicas keep serving.", available),
         });
     }
     if *after.at("/spec/paused") == true {
@@ -35,16 +36,20 @@ pub fn describe(before: &Value, after: &Value) -> Option<String> {
         "Recreate" => "No replica serves until the new pods are ready (strategy Recreate).".into(),
         "OnDelete" => "Running pods get the change only when somebody deletes them (strategy OnDelete).".into(),
         _ if serving <= 0 => "Possibly no replica serves while the pods are replaced.".into(),
-        _ => format!("At least {serving} of {wanted} replicas keep serving while the pods are replaced."),
+        _ => phrase!(
+            "At least {} of {} replicas keep serving while the pods are replaced.",
+            serving,
+            wanted
+        ),
     })
 }
 
 /// Describes the effect of deleting some of the pods of a workload.
-pub(crate) fn without_pods(pods: &[&Value], deleted: &[&Value]) -> String {
+pub(crate) fn without_pods(pods: &[&Value], deleted: &[&Value]) -> Phrase {
     let remaining = pods.iter().filter(|pod| !deleted.contains(pod));
     match remaining.filter(|pod| pod.condition("Ready").is_some()).count() {
         0 => "No replica serves until a new pod is ready.".into(),
-        serving => format!("{serving} of {} replicas keep serving.", pods.len()),
+        serving => phrase!("{} of {} replicas keep serving.", serving, pods.len()),
     }
 }
 

@@ -13,6 +13,7 @@ use crate::{
     precondition::{eviction, fingerprint},
     reads::refuse,
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_masking::Credentials;
 use serde_json::{Value, json};
 
@@ -96,13 +97,15 @@ impl Draft {
         let credentials = Credentials::of(steps.iter().flat_map(|step| [&step.live, &step.before, &step.after]));
         for mut step in steps {
             if matches!(step.operation.request, Request::Patch { .. }) {
-                fix.availability = availability::describe(&step.before, &step.after).or(fix.availability);
+                let availability = availability::describe(&step.before, &step.after);
+                fix.availability = availability.map(|text| fix.phrases.add(text)).or(fix.availability);
             }
             if step.is_reverted_by_manager() {
                 fix.manager = fix.manager.or_else(|| manager::of(&step.live["metadata"]));
             }
             push_new(&mut fix.commands, step.command());
-            push_new(&mut fix.success, step.operation.check.describe(&step.operation));
+            let success = step.operation.check.describe(&step.operation);
+            push_new(&mut fix.success, fix.phrases.add(success));
             step.operation.diff = step.diff();
             fix.operations.push(step.operation);
         }
@@ -119,15 +122,18 @@ fn describe_undo(fix: &mut PreparedFix, steps: &[Step]) {
         let object = &step.operation.object;
         let (sentence, command) = match step.operation.request {
             Request::Create { .. } => (
-                format!("An undo deletes {object}, unless somebody has changed it since."),
+                phrase!("An undo deletes {}, unless somebody has changed it since.", object),
                 commands::delete(object, false),
             ),
             Request::Delete { .. } => (
-                format!("An undo creates {object} again."),
+                phrase!("An undo creates {} again.", object),
                 commands::create(&json!(step.operation.deleted), "-f -"),
             ),
             _ => (
-                format!("An undo restores the old values of {object}, except those that somebody has changed since."),
+                phrase!(
+                    "An undo restores the old values of {}, except those that somebody has changed since.",
+                    object
+                ),
                 commands::patch(&step.after, &step.before),
             ),
         };
@@ -135,14 +141,17 @@ fn describe_undo(fix: &mut PreparedFix, steps: &[Step]) {
         fix.undo_commands.push(step.undo_command.clone().unwrap_or(command));
     }
     for reason in steps.iter().filter_map(|step| step.no_undo) {
-        let subject = if reversible.is_empty() { "The fix" } else { "The rest" };
-        push_new(&mut sentences, format!("{subject} cannot be undone: {reason}."));
+        let sentence = match reversible.is_empty() {
+            true => phrase!("The fix cannot be undone: {}.", Phrase::from(reason)),
+            false => phrase!("The rest cannot be undone: {}.", Phrase::from(reason)),
+        };
+        push_new(&mut sentences, sentence);
     }
     fix.is_reversible = !reversible.is_empty();
-    fix.undo = sentences.join(" ");
+    fix.undo = fix.phrases.add(Phrase::join(sentences, " "));
 }
 
-fn push_new(texts: &mut Vec<String>, text: String) {
+fn push_new<T: PartialEq>(texts: &mut Vec<T>, text: T) {
     if !texts.contains(&text) {
         texts.push(text);
     }

@@ -8,6 +8,7 @@ use crate::{
     fields, handover, manager,
     object::{LAST_APPLIED, Object as _, RESTARTED_AT, content},
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::is_map;
 use serde_json::{Value, json};
 
@@ -21,7 +22,7 @@ struct Place {
 }
 
 /// Returns the warning for a patch from `live` to `after`, with the command that cleans up.
-pub(crate) fn warning(live: &Value, after: &Value) -> Option<String> {
+pub(crate) fn warning(live: &Value, after: &Value) -> Option<Phrase> {
     if live.kind() == "Node" || !manager::has_manifest(live) || handover::applier(live).is_some() {
         return None;
     }
@@ -32,9 +33,11 @@ pub(crate) fn warning(live: &Value, after: &Value) -> Option<String> {
     let names = Vec::from_iter(added.iter().map(|place| fields::text(&place.path))).join(", ");
     let object = ObjectRef::of(live);
     (!added.is_empty()).then(|| {
-        format!(
-            "The fix adds {names} to {object}. Later deployments leave that in place, even if their manifests lack \
+        phrase!(
+            "The fix adds {} to {}. Later deployments leave that in place, even if their manifests lack \
              it. Add it to the manifests, or remove it when it is no longer needed: {}",
+            names,
+            object,
             removal(&object, &added)
         )
     })

@@ -32,7 +32,11 @@ pub use draft::{Draft, DryRun, FixContext, NOTHING_TO_UNDO, Step, undo};
 pub use effects::Effect;
 pub use lookup::workload;
 pub use object::FIELD_MANAGER;
-pub use opsdeck_api::approval::{DiffLine, LineChange};
+pub use opsdeck_api::{
+    Phrase,
+    approval::{DiffLine, LineChange},
+    phrase,
+};
 pub use precondition::{State, fingerprint, patch_body};
 pub use prepared::{
     Caution, Check, FieldChange, HelmRelease, Manager, ObjectRef, Operation, PathSegment, PreparedFix, Progress,

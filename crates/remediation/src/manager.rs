@@ -5,6 +5,7 @@ use crate::{
     handover::is_apply,
     object::{LAST_APPLIED, Object as _},
 };
+use opsdeck_api::{Phrase, Phrases, phrase};
 use serde_json::Value;
 
 /// Returns the tool that manages the object with this metadata.
@@ -50,9 +51,10 @@ pub(crate) fn argo_cd(metadata: &Value) -> Option<Manager> {
     let name = tracking_id.or_else(|| label(metadata, "argocd.argoproj.io/instance"));
     // By default, older versions use a label that other tools set, too.
     let name = name.or_else(|| instance_of(metadata, "argocd"))?;
-    let warning = format!(
-        "Argo CD, application {name}. It reverts the change at the next sync, or immediately with self-heal. \
-         Change the Git repository as well."
+    let warning = phrase!(
+        "Argo CD, application {}. It reverts the change at the next sync, or immediately with self-heal. \
+         Change the Git repository as well.",
+        name
     );
     Some(manager(Tool::ArgoCd, name, warning))
 }
@@ -63,13 +65,14 @@ fn flux(metadata: &Value) -> Option<Manager> {
             Some("disabled") => "It does not revert the change, because its reconciliation is disabled.",
             _ => "It reverts the change at the next reconciliation. Change the Git repository instead.",
         };
-        let warning = format!("Flux, Kustomization {name}. {effect}");
+        let warning = phrase!("Flux, Kustomization {}. {}", name, Phrase::from(effect));
         return Some(manager(Tool::Flux, name, warning));
     }
     let name = label(metadata, "helm.toolkit.fluxcd.io/name")?;
-    let warning = format!(
-        "Flux, HelmRelease {name}. It reverts the change at the next upgrade, or earlier with drift detection. Change \
-         the Git repository as well."
+    let warning = phrase!(
+        "Flux, HelmRelease {}. It reverts the change at the next upgrade, or earlier with drift detection. Change \
+         the Git repository as well.",
+        name
     );
     Some(manager(Tool::Flux, name, warning))
 }
@@ -77,12 +80,23 @@ fn flux(metadata: &Value) -> Option<Manager> {
 pub(crate) fn helm(metadata: &Value) -> Option<Manager> {
     let name = annotation(metadata, "meta.helm.sh/release-name").or_else(|| instance_of(metadata, "helm"))?;
     let effect = "The next upgrade sets the values of the release again. Change them as well.";
-    Some(manager(Tool::Helm, name, format!("Helm, release {name}. {effect}")))
+    Some(manager(
+        Tool::Helm,
+        name,
+        phrase!("Helm, release {}. {}", name, Phrase::from(effect)),
+    ))
 }
 
-fn manager(tool: Tool, name: &str, warning: String) -> Manager {
+fn manager(tool: Tool, name: &str, warning: Phrase) -> Manager {
     let name = name.to_owned();
-    Manager { tool, name, warning }
+    let mut phrases = Phrases::default();
+    let warning = phrases.add(warning);
+    Manager {
+        tool,
+        name,
+        warning,
+        phrases,
+    }
 }
 
 fn label<'a>(metadata: &'a Value, name: &str) -> Option<&'a str> {

@@ -9,6 +9,7 @@ use crate::{
     precondition::has_written,
     reads::{Objects, Stop, if_readable},
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Cluster, release_state};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -54,9 +55,11 @@ pub(crate) fn warn_of_pruning(builder: &mut Builder<'_>, live: &Value, restored:
             Ok(Some(_)) | Err(Stop::Refused(_)) => continue,
             Err(needs) => return Err(needs),
         };
-        builder.warn(format!(
-            "The revision needs {config_map}, which {state}. New pods cannot start without it, so prefer to revert \
-             the change at its source."
+        builder.warn(phrase!(
+            "The revision needs {}, which {}. New pods cannot start without it, so prefer to revert \
+             the change at its source.",
+            config_map,
+            Phrase::from(state)
         ));
     }
     Ok(())
@@ -75,11 +78,11 @@ fn required_config_maps(value: &Value) -> BTreeSet<&str> {
     }
 }
 
-fn keda_warning(object: &Value) -> Option<String> {
+fn keda_warning(object: &Value) -> Option<Phrase> {
     let owner = object
         .controller()
         .filter(|owner| owner.text("/apiVersion").starts_with("keda.sh/"))?;
-    Some(format!(
+    Some(phrase!(
         "KEDA owns {} and will write its own values back. Change {} {} instead.",
         object.label(),
         owner.kind(),
@@ -87,20 +90,25 @@ fn keda_warning(object: &Value) -> Option<String> {
     ))
 }
 
-fn argo_cd_warning(object: &Value, objects: &Objects) -> Result<Option<String>, Stop> {
+fn argo_cd_warning(object: &Value, objects: &Objects) -> Result<Option<Phrase>, Stop> {
     let Some(application) = application::of(object, objects)? else {
         return Ok(None);
     };
     let name = application.name();
     let automated = application.at("/spec/syncPolicy/automated");
     Ok(if automated["selfHeal"] == true && automated["enabled"] != false {
-        Some(format!(
-            "Do not apply this fix directly: the application {name} has self-heal, so Argo CD reverts it within \
-             seconds. Open a pull request instead."
+        Some(phrase!(
+            "Do not apply this fix directly: the application {} has self-heal, so Argo CD reverts it within \
+             seconds. Open a pull request instead.",
+            name
         ))
     } else {
-        (application.text("/status/operationState/phase") == "Running")
-            .then(|| format!("Argo CD is syncing the application {name}, and can overwrite the fix."))
+        (application.text("/status/operationState/phase") == "Running").then(|| {
+            phrase!(
+                "Argo CD is syncing the application {}, and can overwrite the fix.",
+                name
+            )
+        })
     })
 }
 
@@ -141,11 +149,11 @@ impl PreparedFix {
         let state = cluster.and_then(|cluster| release_state(cluster, &release.namespace, &release.name));
         let named = format!("-n {} {}", quote(&release.namespace), quote(&release.name));
         if state.as_ref().is_some_and(|state| state.is_pending) {
-            self.warnings.push(format!(
+            self.warnings.push(self.phrases.add(phrase!(
                 "Helm is at work on the release {}, or was interrupted. If it still waits, this fix makes it record \
                  the broken revision as deployed. Let it end first.",
                 release.name
-            ));
+            )));
         }
         let revision = match state {
             Some(state) if release.is_edited && !state.is_unfinished => Some(format!(" {}", state.revision)),
@@ -156,11 +164,12 @@ impl PreparedFix {
             true => "To restore the values of the release instead (Helm 4 needs --force-conflicts)",
             false => "If the last upgrade has caused the problem, undo it instead",
         };
-        (self.warnings).extend(revision.map(|revision| format!("{advice}: helm rollback {named}{revision}")));
+        let advice = revision.map(|revision| phrase!("{}: helm rollback {}{}", Phrase::from(advice), named, revision));
+        self.warnings.extend(advice.map(|advice| self.phrases.add(advice)));
     }
 
     /// Tells who has restored the state from before the fix. None if an object has a third state.
-    pub fn reversal(&self, objects: &Objects) -> Result<Option<String>, Stop> {
+    pub fn reversal(&self, objects: &Objects) -> Result<Option<Phrase>, Stop> {
         // Only the last operation on an object is meant to stand.
         for (index, operation) in self.operations.iter().enumerate() {
             let object = &operation.object;
@@ -169,11 +178,11 @@ impl PreparedFix {
             {
                 let writer = last_writer(live, operation.stored_changes());
                 let who = match (writer.and_then(manager::tool_of), writer) {
-                    (Some(tool), _) => tool.into(),
-                    (None, Some(name)) => format!("The field manager {name}"),
-                    (None, None) => manager::owner(live).unwrap_or("Somebody").to_owned(),
+                    (Some(tool), _) => Phrase::from(tool),
+                    (None, Some(name)) => phrase!("The field manager {}", name),
+                    (None, None) => manager::owner(live).unwrap_or("Somebody").into(),
                 };
-                return Ok(Some(format!("{who} has reverted the change of {object}.")));
+                return Ok(Some(phrase!("{} has reverted the change of {}.", who, object)));
             }
         }
         Ok(None)

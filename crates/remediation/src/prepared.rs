@@ -1,6 +1,6 @@
 //! A fix after its dry run: the exact requests that people approve and the executor sends.
 
-use opsdeck_api::approval::DiffLine;
+use opsdeck_api::{Phrase, Phrases, approval::DiffLine};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_masking::Credentials;
 use opsdeck_resources::shared::Action;
@@ -49,6 +49,8 @@ pub struct PreparedFix {
     /// The credentials of the objects that occur in the actions, requests, diffs or commands.
     #[serde(default, skip_serializing_if = "Credentials::is_empty")]
     pub credentials: Credentials,
+    #[serde(default, skip_serializing_if = "Phrases::is_empty")]
+    pub phrases: Phrases,
 }
 
 /// One request to the API server.
@@ -220,6 +222,8 @@ pub struct Manager {
     pub name: String,
     /// Tells when the tool reverts a direct change.
     pub warning: String,
+    #[serde(default, skip_serializing_if = "Phrases::is_empty")]
+    pub phrases: Phrases,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -253,12 +257,12 @@ pub struct Refusal {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Progress {
     /// For example "1 of 3 replicas are updated and ready".
-    Pending(String),
+    Pending(Phrase),
     Done,
     /// Waiting does not help. For example, the new Job has failed.
-    Failed(String),
+    Failed(Phrase),
     /// Somebody else has changed a written field or deleted the object.
-    Overwritten(String),
+    Overwritten(Phrase),
 }
 
 impl Tool {
@@ -299,6 +303,12 @@ impl PreparedFix {
         for text in sentences.chain(&mut self.success).chain(&mut self.warnings) {
             *text = of_objects.mask(text);
         }
+        let sentences = [&self.title, &self.undo]
+            .into_iter()
+            .chain(&self.availability)
+            .chain(&self.warnings);
+        let titles = self.operations.iter().map(|operation| &operation.title);
+        self.phrases.retain(sentences.chain(&self.success).chain(titles));
         let mut texts = json!([self.actions, self.operations]).to_string();
         let lines = self.operations.iter().flat_map(|operation| &operation.diff);
         let params = self.actions.iter().flat_map(|action| action.params.values());

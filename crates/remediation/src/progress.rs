@@ -6,6 +6,7 @@ use crate::{
     object::Object as _,
     reads::{Objects, Stop},
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::quantity;
 use serde_json::Value;
 
@@ -57,42 +58,47 @@ fn progress(operation: &Operation, check: &Check, objects: &Objects) -> Result<P
     let live = found.filter(|live| operation.uid.is_empty() || live.uid() == operation.uid);
     if matches!(operation.request, Request::Delete { .. } | Request::Evict) {
         return Ok(match check {
-            _ if live.is_some() => Progress::Pending(format!("{object} is still terminating")),
+            _ if live.is_some() => Progress::Pending(phrase!("{} is still terminating", object)),
             _ if found.is_some() && operation.deleted.is_some() => {
-                Progress::Overwritten(format!("Somebody has created {object} again."))
+                Progress::Overwritten(phrase!("Somebody has created {} again.", object))
             }
             Check::Replaced(owner) => objects.find(owner)?.map_or(Progress::Done, has_all_pods),
             Check::ClaimReplaced => done_if(
                 found.is_some_and(|claim| claim.text("/status/phase") == "Bound"),
-                format!("the new {object} is not bound yet"),
+                phrase!("the new {} is not bound yet", object),
             ),
             _ => Progress::Done,
         });
     }
     let Some(live) = live else {
-        return Ok(Progress::Overwritten(format!("{object} was deleted.")));
+        return Ok(Progress::Overwritten(phrase!("{} was deleted.", object)));
     };
     if operation.check == Check::Synced {
         return Ok(argo_cd::progress(operation, live));
     }
     // The source of a Secret is often deleted after the rotation.
     if matches!(operation.request, Request::Patch { .. }) && !operation.has_effect_on(live, objects)? {
-        return Ok(Progress::Overwritten(format!(
-            "Somebody else has changed {object} since the fix."
+        return Ok(Progress::Overwritten(phrase!(
+            "Somebody else has changed {} since the fix.",
+            object
         )));
     }
     let is_observed = live.number("/status/observedGeneration") >= live.number("/metadata/generation");
     Ok(match check {
         Check::Observed | Check::Rollout if has_rollout(live) && !is_observed => {
-            Progress::Pending(format!("the controller of {object} has not seen the change yet"))
+            Progress::Pending(phrase!("the controller of {} has not seen the change yet", object))
         }
         Check::Rollout => rollout(live),
         Check::Autoscaler => autoscaler(live),
-        Check::JobComplete => job(live, live.condition("Complete").is_some(), "has not completed yet"),
+        Check::JobComplete => job(
+            live,
+            live.condition("Complete").is_some(),
+            phrase!("{} has not completed yet", object),
+        ),
         Check::JobRunning => has_all_pods(live),
         Check::JobIdle => done_if(
             live.number("/status/active") == 0,
-            format!("{object} still has active pods"),
+            phrase!("{} still has active pods", object),
         ),
         Check::ClaimResized => claim(live),
         _ => Progress::Done,
@@ -103,7 +109,7 @@ pub(crate) fn has_rollout(object: &Value) -> bool {
     matches!(object.kind(), "Deployment" | "StatefulSet" | "DaemonSet")
 }
 
-fn done_if(is_done: bool, otherwise: String) -> Progress {
+fn done_if(is_done: bool, otherwise: Phrase) -> Progress {
     if is_done {
         Progress::Done
     } else {
@@ -130,11 +136,11 @@ fn rollout(workload: &Value) -> Progress {
         _ => wanted - workload.number("/spec/updateStrategy/rollingUpdate/partition"),
     };
     Progress::Pending(if updated < to_update {
-        format!("{updated} of {to_update} replicas are updated")
+        phrase!("{} of {} replicas are updated", updated, to_update)
     } else if ready < wanted {
-        format!("{ready} of {wanted} replicas are ready")
+        phrase!("{} of {} replicas are ready", ready, wanted)
     } else if existing > wanted {
-        format!("{existing} replicas exist, and {wanted} are wanted")
+        phrase!("{} replicas exist, and {} are wanted", existing, wanted)
     } else {
         return Progress::Done;
     })
@@ -143,19 +149,19 @@ fn rollout(workload: &Value) -> Progress {
 fn has_all_pods(owner: &Value) -> Progress {
     if owner.kind() == "Job" {
         let is_running = owner.number("/status/active") > 0 || owner.condition("Complete").is_some();
-        return job(owner, is_running, "has no active pod yet");
+        return job(owner, is_running, phrase!("{} has no active pod yet", owner.label()));
     }
     let (wanted, ready, _) = pod_counts(owner);
     done_if(
         ready >= wanted,
-        format!("{ready} of {wanted} replicas of {} are ready", owner.label()),
+        phrase!("{} of {} replicas of {} are ready", ready, wanted, owner.label()),
     )
 }
 
-fn job(job: &Value, is_done: bool, otherwise: &str) -> Progress {
+fn job(job: &Value, is_done: bool, otherwise: Phrase) -> Progress {
     match job.condition("Failed") {
-        Some(condition) => Progress::Failed(format!("{} has failed: {}.", job.label(), condition.text("/reason"))),
-        None => done_if(is_done, format!("{} {otherwise}", job.label())),
+        Some(condition) => Progress::Failed(phrase!("{} has failed: {}.", job.label(), condition.text("/reason"))),
+        None => done_if(is_done, otherwise),
     }
 }
 
@@ -167,7 +173,13 @@ fn autoscaler(autoscaler: &Value) -> Progress {
     let current = autoscaler.number("/status/currentReplicas");
     done_if(
         (min..=max).contains(&current),
-        format!("{} has {current} replicas, not {min} to {max}", autoscaler.label()),
+        phrase!(
+            "{} has {} replicas, not {} to {}",
+            autoscaler.label(),
+            current,
+            min,
+            max
+        ),
     )
 }
 
@@ -176,7 +188,7 @@ fn claim(claim: &Value) -> Progress {
     let has_size = size("/status/capacity/storage") >= size("/spec/resources/requests/storage");
     done_if(
         has_size && claim.condition("FileSystemResizePending").is_none(),
-        format!("{} does not have its new size yet", claim.label()),
+        phrase!("{} does not have its new size yet", claim.label()),
     )
 }
 
@@ -184,21 +196,21 @@ fn claim(claim: &Value) -> Progress {
 
 impl Check {
     /// Returns the condition of success as a sentence.
-    pub(crate) fn describe(&self, operation: &Operation) -> String {
+    pub(crate) fn describe(&self, operation: &Operation) -> Phrase {
         let object = &operation.object;
         match self {
-            Self::Written => format!("{object} keeps the new values."),
-            Self::Observed => format!("{object} has the new values, and its controller has seen them."),
-            Self::Rollout => format!("All replicas of {object} are updated and ready."),
-            Self::Autoscaler => format!("The replicas are within the range of {object}."),
-            Self::JobComplete => format!("{object} completes."),
-            Self::JobRunning => format!("{object} runs or completes."),
-            Self::JobIdle => format!("{object} has no active pods."),
-            Self::ClaimResized => format!("The volume and the file system of {object} have the new size."),
-            Self::ClaimReplaced => format!("A new {object} is bound."),
-            Self::Synced => format!("Argo CD has synced {object}."),
-            Self::Gone => format!("{object} is deleted."),
-            Self::Replaced(owner) => format!("{owner} has replaced its deleted pods."),
+            Self::Written => phrase!("{} keeps the new values.", object),
+            Self::Observed => phrase!("{} has the new values, and its controller has seen them.", object),
+            Self::Rollout => phrase!("All replicas of {} are updated and ready.", object),
+            Self::Autoscaler => phrase!("The replicas are within the range of {}.", object),
+            Self::JobComplete => phrase!("{} completes.", object),
+            Self::JobRunning => phrase!("{} runs or completes.", object),
+            Self::JobIdle => phrase!("{} has no active pods.", object),
+            Self::ClaimResized => phrase!("The volume and the file system of {} have the new size.", object),
+            Self::ClaimReplaced => phrase!("A new {} is bound.", object),
+            Self::Synced => phrase!("Argo CD has synced {}.", object),
+            Self::Gone => phrase!("{} is deleted.", object),
+            Self::Replaced(owner) => phrase!("{} has replaced its deleted pods.", owner),
             Self::Output => "The output and the exit status of the command are recorded.".into(),
         }
     }

@@ -18,6 +18,7 @@ use self::{
 };
 use crate::{PreparedFix, Progress, Request, lookup::find};
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, Phrases, phrase};
 use opsdeck_diagnosis::{Cluster, Diagnosis, ResourceRef, next_run};
 use serde::{Deserialize, Serialize};
 use std::ptr;
@@ -56,6 +57,8 @@ pub struct Proof {
     baseline: Baseline,
     /// A sentence that tells what has proven the fix.
     pub checks: Option<String>,
+    #[serde(default, skip_serializing_if = "Phrases::is_empty")]
+    pub phrases: Phrases,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Serialize)]
@@ -85,7 +88,7 @@ pub struct Diagnosed<'a> {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Verdict {
     Waiting {
-        text: String,
+        text: Phrase,
         until: Timestamp,
     },
     Soaking {
@@ -93,17 +96,17 @@ pub enum Verdict {
     },
     /// There is no current diagnosis, so the time limit does not run.
     Paused,
-    Fixed(String),
+    Fixed(Phrase),
     /// The fix is to be undone.
-    Failed(String),
+    Failed(Phrase),
     /// The effect is unknown, so the change stays.
-    Inconclusive(String),
+    Inconclusive(Phrase),
 }
 
 /// A reason why the soak cannot start or go on.
 struct Obstacle {
     weight: Weight,
-    text: String,
+    text: Phrase,
 }
 
 #[derive(Clone, Copy, Eq, PartialEq)]
@@ -136,6 +139,7 @@ impl Proof {
             unseen: SignedDuration::ZERO,
             backoff: SignedDuration::ZERO,
             checks: None,
+            phrases: Phrases::default(),
         }
     }
 
@@ -147,8 +151,8 @@ impl Proof {
         now: Timestamp,
     ) -> Verdict {
         let observed = match observed {
-            Some((Progress::Failed(reason), _)) => return Verdict::Failed(sentence(reason)),
-            Some((Progress::Overwritten(reason), _)) => return Verdict::Inconclusive(sentence(reason)),
+            Some((Progress::Failed(reason), _)) => return Verdict::Failed(reason.clone().into_sentence()),
+            Some((Progress::Overwritten(reason), _)) => return Verdict::Inconclusive(reason.clone().into_sentence()),
             Some(_) if !self.changes_something => return Verdict::Inconclusive("The command changes nothing.".into()),
             observed => observed,
         };
@@ -200,7 +204,7 @@ impl Proof {
         } else if diagnosed.time < deadline {
             // The problem of the old pods is no news while they are replaced.
             let text = match progress {
-                Progress::Pending(step) if !has_failing_pod => sentence(step),
+                Progress::Pending(step) if !has_failing_pod => step.clone().into_sentence(),
                 _ => text,
             };
             Verdict::Waiting { text, until: deadline }
@@ -216,9 +220,10 @@ impl Proof {
         } else if weight != Weight::Delay || self.scope.has_unready_pod(diagnosed.cluster) {
             Verdict::Failed(text)
         } else {
-            Verdict::Inconclusive(format!(
-                "The change has not finished within {:#}. {text}",
-                times.timeout
+            Verdict::Inconclusive(phrase!(
+                "The change has not finished within {}. {}",
+                format!("{:#}", times.timeout),
+                text
             ))
         }
     }
@@ -245,7 +250,7 @@ impl Proof {
     }
 
     /// Returns the reason why waiting cannot tell whether the problem is gone.
-    fn unprovable(&self, progress: &Progress, cluster: &Cluster, deadline: Timestamp) -> Option<String> {
+    fn unprovable(&self, progress: &Progress, cluster: &Cluster, deadline: Timestamp) -> Option<Phrase> {
         let problem = &self.scope.problem;
         if let Some(cron_job) = find(&cluster.cron_jobs, problem) {
             let status = cron_job.status.as_ref();
@@ -253,7 +258,7 @@ impl Proof {
             return match next_run(cron_job, self.started_at) {
                 _ if is_running || !self.scope.awaits_run(cluster) => None,
                 Some(next) if next < deadline => None,
-                Some(next) => Some(format!("The next run is at {}.", next.strftime("%Y-%m-%d %H:%M UTC"))),
+                Some(next) => Some(phrase!("The next run is at {}.", next.strftime("%Y-%m-%d %H:%M UTC"))),
                 None => Some("The CronJob has no next run.".into()),
             };
         }
@@ -262,7 +267,7 @@ impl Proof {
             None => find(&cluster.stateful_sets, problem)?.spec.as_ref()?.replicas,
         };
         let is_stopped = replicas == Some(0) && *progress == Progress::Done && !self.scope.was_scaled_to_zero();
-        is_stopped.then(|| format!("{problem} has no replicas, so the problem cannot show."))
+        is_stopped.then(|| phrase!("{} has no replicas, so the problem cannot show.", problem))
     }
 
     fn obstacle(&self, progress: &Progress, diagnosed: Diagnosed<'_>) -> Option<Obstacle> {
@@ -287,7 +292,7 @@ impl Proof {
             }
             let has_settled = diagnosis.findings.iter().any(|settled| ptr::eq(settled, finding));
             let weight = if has_settled { Weight::Failure } else { Weight::Doubt };
-            return obstacle(weight, format!("{start}: {}.", finding.summary));
+            return obstacle(weight, phrase!("{}: {}.", Phrase::from(start), finding.summary));
         }
         if self
             .soak
@@ -295,20 +300,20 @@ impl Proof {
         {
             return obstacle(
                 Weight::Failure,
-                "A container has restarted during the soak time.".into(),
+                "A container has restarted during the verification.".into(),
             );
         }
         if let Progress::Pending(text) = progress {
-            return obstacle(Weight::Delay, sentence(text));
+            return obstacle(Weight::Delay, text.clone().into_sentence());
         }
         if self.scope.awaits_run(cluster) {
             return obstacle(Weight::Doubt, "A pod of the new Job has failed.".into());
         }
         if let Some(finding) = self.scope.still_affected(diagnosed, self.started_at) {
-            return obstacle(Weight::Delay, format!("{} has not recovered yet.", finding.resource));
+            return obstacle(Weight::Delay, phrase!("{} has not recovered yet.", finding.resource));
         }
         let starting = self.scope.starting(diagnosis)?;
-        obstacle(Weight::Delay, format!("{starting} is still starting."))
+        obstacle(Weight::Delay, phrase!("{} is still starting.", starting))
     }
 
     /// Signals only delay the end of the soak, so that their noise cannot start it again.
@@ -328,8 +333,12 @@ impl Proof {
                 until: deadline,
             },
             Comparison::Passed(checks) => {
-                self.checks = Some(checks);
-                Verdict::Fixed(format!("The problem has stayed away for {:#}.", times.soak))
+                self.checks = Some(self.phrases.add(checks));
+                self.phrases.retain(&self.checks);
+                Verdict::Fixed(phrase!(
+                    "The problem has stayed away for {}.",
+                    format!("{:#}", times.soak)
+                ))
             }
         }
     }

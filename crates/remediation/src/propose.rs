@@ -7,6 +7,7 @@ use crate::{
     actions::WHOLE_OBJECT,
     lookup::{find, has_controller},
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Cause, Cluster, Finding, Remedy, ResourceRef};
 use opsdeck_resources::{shared::Action, vocabulary::ActionType};
 use serde_json::Value;
@@ -45,11 +46,11 @@ pub struct Proposal {
     pub target: ResourceRef,
     pub actions: Vec<Action>,
     /// Tells why the actions should help, in one sentence.
-    pub reason: String,
+    pub reason: Phrase,
 }
 
 impl Proposal {
-    fn new<const N: usize>(target: &ResourceRef, kind: ActionType, params: [(&str, &str); N], reason: String) -> Self {
+    fn new<const N: usize>(target: &ResourceRef, kind: ActionType, params: [(&str, &str); N], reason: Phrase) -> Self {
         Self {
             target: target.clone(),
             actions: vec![action(kind, params)],
@@ -77,21 +78,21 @@ pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
 }
 
 /// Returns the proposal to restore a revision. None if the kind of the workload has no rollback.
-pub fn rollback(workload: &ResourceRef, revision: i64, reason: String) -> Option<Proposal> {
+pub fn rollback(workload: &ResourceRef, revision: i64, reason: Phrase) -> Option<Proposal> {
     let [action, ..] = workload_actions(workload)?;
     let revision = revision.to_string();
     Some(Proposal::new(workload, action?, [("toRevision", &revision)], reason))
 }
 
 fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Proposal> {
-    let began = |subject: &str| format!("The problem began after the change of the {subject}");
+    let began = |subject: &str| phrase!("The problem began after the change of the {}", Phrase::from(subject));
     Some(match remedy {
         Remedy::Rollback {
             workload,
             revision,
             subject,
         } => {
-            let mut proposal = rollback(workload, *revision, format!("{}.", began(subject)))?;
+            let mut proposal = rollback(workload, *revision, began(subject).into_sentence())?;
             // A paused Deployment keeps the pods of the broken revision.
             if is_paused(workload, cluster) {
                 proposal.actions.push(set_field("spec.paused", &Value::Null));
@@ -99,7 +100,7 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
             proposal
         }
         Remedy::RestoreJob { cron_job, job, subject } => {
-            let reason = format!("{}, and the Job {job} has completed without it.", began(subject));
+            let reason = phrase!("{}, and the Job {} has completed without it.", began(subject), job);
             Proposal::new(cron_job, ActionType::ReplaceCronJobTemplate, [("job", job)], reason)
         }
         Remedy::Revert {
@@ -108,7 +109,7 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
             subject,
             restarts,
         } => {
-            let reason = format!("{} of {resource}.", began(subject));
+            let reason = phrase!("{} of {}.", began(subject), resource);
             set_fields(resource, fields, restarts, reason, cluster)
         }
         Remedy::Recreate {
@@ -117,18 +118,18 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
             restarts,
         } => {
             let fields = [(WHOLE_OBJECT.into(), manifest.clone())];
-            let reason = format!("{resource} is needed, but does not exist.");
+            let reason = phrase!("{} is needed, but does not exist.", resource);
             set_fields(resource, &fields, restarts, reason, cluster)
         }
         Remedy::Delete { resource } => {
-            let reason = format!("The problem began after the creation of {resource}.");
+            let reason = phrase!("The problem began after the creation of {}.", resource);
             set_fields(resource, &[(WHOLE_OBJECT.into(), Value::Null)], &[], reason, cluster)
         }
         Remedy::Correct {
             resource,
             fields,
             reason,
-        } => set_fields(resource, fields, &[], reason.clone(), cluster),
+        } => set_fields(resource, fields, &[], reason.into(), cluster),
         Remedy::Scale { workload, replicas } => scale(workload, &replicas.to_string(), finding)?,
         Remedy::RaiseMemoryLimit {
             workload,
@@ -137,7 +138,11 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
         } => {
             let [.., set_resources] = workload_actions(workload)?;
 
-            let reason = format!("The container {container} needs more memory, and there is room for {limit}.");
+            let reason = phrase!(
+                "The container {} needs more memory, and there is room for {}.",
+                container,
+                limit
+            );
             let params = [("container", container.as_str()), ("memory_limit", limit)];
             Proposal::new(workload, set_resources?, params, reason)
         }
@@ -149,7 +154,7 @@ fn set_fields(
     target: &ResourceRef,
     fields: &[(String, Value)],
     restarts: &[ResourceRef],
-    reason: String,
+    reason: Phrase,
     cluster: &Cluster,
 ) -> Proposal {
     let mut actions: Vec<_> = fields.iter().map(|(field, value)| set_field(field, value)).collect();

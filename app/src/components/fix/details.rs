@@ -37,7 +37,7 @@ pub(crate) fn summary(fix: &Value) -> AnyView {
                 <p class="dim pre">{non_empty(fix, "/reason")}</p>
             </div>
             {track(fix)}
-            {non_empty(fix, "/message").map(|message| view! { <p class="message">{with_code(tr(&message))} {until}</p> })}
+            {non_empty(fix, "/message").map(|message| view! { <p class="message">{with_code(&message)} {until}</p> })}
         </div>
     }
 }
@@ -55,7 +55,7 @@ pub(crate) fn changes(fix: &Value) -> AnyView {
     warnings.dedup();
     let warnings = warnings
         .into_iter()
-        .map(|text| view! { <p class="warn">{tr(text).to_owned()}</p> });
+        .map(|text| view! { <p class="warn">{text.to_owned()}</p> });
     view! {
         {operations.iter().map(|item| operation(item, operations.len() > 1)).collect_view()}
         {(!undo.is_empty()).then(|| view! { <h4 class="operation">{tr("Automatic undo")}</h4> })}
@@ -79,12 +79,10 @@ fn operation(operation: &Value, has_title: bool) -> AnyView {
 }
 
 fn facts(fix: &Value) -> AnyView {
-    // Sentences of the server have a translation only if they contain no names or numbers.
-    let fact = |pointer| non_empty(fix, pointer).map(|text| tr(&text).to_owned().into_any());
+    let fact = |pointer| non_empty(fix, pointer).map(IntoAny::into_any);
     let time = |pointer| non_empty(fix, pointer).map(|at| view! { <Ago at=at /> });
     let risk = non_empty(fix, "/risk").map(|risk| view! { <span class="cap">{tr(&risk).to_owned()}</span> });
-    let success: Vec<_> = texts(fix, "/success").into_iter().map(tr).collect();
-    let success = Some(success.join("\n")).filter(|text| !text.is_empty());
+    let success = Some(texts(fix, "/success").join("\n")).filter(|text| !text.is_empty());
     let pull_request = non_empty(fix, "/gitops/pullRequestUrl").filter(|url| url.starts_with("http"));
     let pull_request =
         pull_request.map(|url| view! { <a class="go" href=url.clone() rel="external noreferrer">{url.clone()}</a> });

@@ -4,7 +4,7 @@ use super::{Column, KindView};
 use crate::{
     components::{
         field::{Field, Format, text},
-        format::signal_label,
+        format::{event_label, field_label, signal_label},
         link::{href, object_href},
         panel::panel,
         time::DateTime,
@@ -12,7 +12,7 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{Query, audit::AUDIT_EVENTS, incident::INCIDENTS, kinds::KindInfo};
+use opsdeck_api::{Query, audit::AUDIT_EVENTS, kinds::KindInfo};
 use serde_json::Value;
 
 const SHOWN_ID_DIGITS: usize = 8;
@@ -24,12 +24,12 @@ pub(super) static VIEW: KindView = KindView {
         Column::new("Object", "/resourceName", "c-for", Format::Custom(object)),
         Column::new("User", "/actorName", "c-fact c-user", Format::Text)
             .with_detail("/actorType", Format::Custom(actor_detail)),
-        Column::new("Time", "/timestamp", "c-age num dim", Format::Age),
+        Column::new("Time", "/timestamp", "c-fact c-time dim", Format::DateTime),
     ],
     empty_hint: "Changes by people and by controllers are recorded here.",
     json_export: Some("/audit/export"),
     badges: &[Field::new("", "/severity", Format::Severity)],
-    summary: |item| signal_label(text(item, "/eventType")),
+    summary: |item| event_label(text(item, "/eventType")),
     body: |item| panel(tr("Event"), "", view! { <div class="body">{event_details(item)}</div> }),
     facts: &[Field::new("Object", "/resourceName", Format::Custom(object))],
     ..KindView::new(&AUDIT_EVENTS, "audit event", "audit events")
@@ -42,22 +42,30 @@ fn object(item: &Value) -> Option<AnyView> {
     if name.is_empty() {
         return None;
     }
+    let noun = match kind {
+        "Issue" => tr("Incident"),
+        "RemediationPlan" => tr("Fix"),
+        "ApprovalRequest" => tr("Approval"),
+        "PostMortem" => tr("Post-mortem"),
+        other => other,
+    };
+    // The names of an incident's objects are generated.
+    let title = item["issueTitle"].as_str().filter(|_| noun != kind);
     let link = match KindInfo::find(kind) {
         Some(info) => {
             let href = object_href(info.page, namespace, &name) + info.page_query;
-            view! { <a class="mono clip" href=href>{name}</a> }
+            view! { <a class="clip" href=href>{title.map_or(name, str::to_owned)}</a> }
         }
         None => view! { <span class="mono clip">{name}</span> },
     };
-    let kind = if kind == INCIDENTS.kind { tr("Incident") } else { kind };
-    Some(view! { {link} <p>{tr_format!("{} in {}", kind, namespace)}</p> })
+    Some(view! { {link} <p>{tr_format!("{} in {}", noun, namespace)}</p> })
 }
 
 /// Shows the start of a person's id, because names are not unique, or else the type of the actor.
 fn actor_detail(item: &Value) -> Option<AnyView> {
     let detail = match text(item, "/actorId").get(..SHOWN_ID_DIGITS) {
         Some(id) => tr_format!("person {}", id),
-        None => text(item, "/actorType").to_owned(),
+        None => tr(text(item, "/actorType")).to_owned(),
     };
     (!detail.is_empty()).then(|| detail.into_any())
 }
@@ -67,12 +75,32 @@ fn event(item: &Value) -> Option<AnyView> {
     Some(view! {
         <details class="event">
             <summary>
-                <b>{signal_label(text(item, "/eventType"))}</b>
-                <span class="clip faint">{text(item, "/detail").to_owned()}</span>
+                <b>{event_label(text(item, "/eventType"))}</b>
+                <span class="clip faint">{outline(item)}</span>
             </summary>
             {event_details(item)}
         </details>
     })
+}
+
+/// Returns the message of the event, or else all its details.
+fn outline(item: &Value) -> String {
+    let mut parts = Vec::new();
+    for (label, value) in parse_details(text(item, "/detail")) {
+        if label == tr("Message") {
+            return value;
+        }
+        parts.push(format!("{label}: {value}"));
+    }
+    parts.join(" · ")
+}
+
+fn detail_label(key: &str) -> String {
+    match key {
+        "planHash" => tr("Hash of the diff").to_owned(),
+        _ if key.bytes().any(|byte| byte.is_ascii_uppercase()) => field_label(key),
+        _ => signal_label(key),
+    }
 }
 
 fn event_details(item: &Value) -> AnyView {
@@ -120,7 +148,7 @@ fn parse_details(text: &str) -> Vec<(String, String)> {
     let mut details: Vec<(String, String)> = Vec::new();
     for part in text.split("; ").filter(|part| !part.is_empty()) {
         match (part.split_once('=').filter(|(key, _)| is_key(key)), details.last_mut()) {
-            (Some((key, value)), _) => details.push((signal_label(key), value.to_owned())),
+            (Some((key, value)), _) => details.push((detail_label(key), value.to_owned())),
             (None, Some((_, previous))) => *previous = format!("{previous}; {part}"),
             (None, None) => details.push((tr("Details").to_owned(), part.to_owned())),
         }

@@ -105,7 +105,7 @@ fn timeline(item: &Value) -> Vec<TimelineEvent> {
             COMMENT_ENTRY => EventTone::Person,
             _ => EventTone::Automation,
         };
-        let title = signal_label(&text(event, "/type").replace("remediation_", "fix_"));
+        let title = signal_label(text(event, "/type"));
         timeline.add(Some(text(event, "/timestamp")), tone, title, text(event, "/detail"));
     }
     timeline.build()

@@ -19,7 +19,10 @@ const STATE: Format = Format::State(|item| StateLabel::plan(&parse(item, "")));
 pub(super) static VIEW: KindView = KindView {
     columns: &[
         Column::new("State", "/state", "c-state", STATE),
-        Column::name("Fix").with_detail("", Format::Custom(description)),
+        Column {
+            field: Field::new("Fix", "/name", Format::Custom(title)),
+            ..Column::name("Fix").with_detail("/strategy", Format::Text)
+        },
         INCIDENT,
         Column::new("Attempt", "/attempt", "c-fact num", Format::Number("")),
         Column::new("Steps", "", "c-fact c-wide num", Format::Custom(steps)),
@@ -53,9 +56,10 @@ pub(super) static VIEW: KindView = KindView {
     ..KindView::new(&REMEDIATIONS, "fix", "fixes")
 };
 
-fn description(item: &Value) -> Option<AnyView> {
-    let description = item["title"].as_str().unwrap_or(text(item, "/strategy"));
-    Some(description.to_owned().into_any())
+/// Only the fixes of Opsdeck have a title.
+fn title(item: &Value) -> Option<AnyView> {
+    let title = item["title"].as_str().unwrap_or(text(item, "/name"));
+    Some(title.to_owned().into_any())
 }
 
 /// Agentic plans have no list of actions, only a count of the steps taken.

@@ -16,6 +16,7 @@ use clap::{Args, ValueEnum, builder::BoolishValueParser};
 use ipnet::IpNet;
 use opsdeck_controllers::Name;
 use opsdeck_server::http::rate_limits;
+use opsdeck_server::state::Installation;
 use std::{net::SocketAddr, num::NonZeroU32, path::PathBuf, time::Duration};
 
 /// One value of `--controllers`.
@@ -113,6 +114,15 @@ pub struct ServeArgs {
     /// Serve agents at /mcp. Lets viewers read the masked logs of the pods of open incidents.
     #[arg(long, env = "OPSDECK_MCP", value_parser = BoolishValueParser::new())]
     pub mcp: bool,
+    /// Helm release of the server, for the commands on the page Settings. The chart sets it.
+    #[arg(long, env = "OPSDECK_HELM_RELEASE", value_name = "NAME")]
+    pub helm_release: Option<String>,
+    /// Deployment of the server, for the commands on the page Settings. The chart sets it.
+    #[arg(long, env = "OPSDECK_DEPLOYMENT", value_name = "NAME")]
+    pub deployment: Option<String>,
+    /// URL of the server inside the cluster, for the page Settings. The chart sets it.
+    #[arg(long, env = "OPSDECK_SERVICE_URL", value_name = "URL")]
+    pub service_url: Option<String>,
     /// YAML list of API keys. Reloaded when it changes.
     #[arg(long, env = "OPSDECK_API_KEYS_FILE", value_name = "FILE")]
     pub api_keys_file: Option<PathBuf>,
@@ -140,6 +150,23 @@ pub struct ServeArgs {
     pub url: UrlArgs,
     #[command(flatten)]
     pub access: AccessArgs,
+}
+
+impl ServeArgs {
+    /// Returns the names without the namespace, which is known only after connecting.
+    pub fn installation(&self) -> Installation {
+        let key_file = self
+            .api_keys_file
+            .as_ref()
+            .and_then(|path| std::path::absolute(path).ok());
+        Installation {
+            namespace: String::new(),
+            release: self.helm_release.clone(),
+            deployment: self.deployment.clone(),
+            service_url: self.service_url.clone(),
+            key_file: key_file.map(|path| path.display().to_string()),
+        }
+    }
 }
 
 pub(super) const DEFAULT_METRICS_LISTEN: &str = "127.0.0.1:8080";

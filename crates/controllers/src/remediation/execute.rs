@@ -2,6 +2,7 @@
 
 use super::reconcile::{Interruption, Worker};
 use jiff::SignedDuration;
+use opsdeck_api::phrase;
 use opsdeck_cluster::executor::ExecutorError;
 use opsdeck_domain::{
     fixes::{
@@ -47,7 +48,7 @@ impl Worker<'_> {
                 waiting::withdraw_outdated(&mut record, &reason, now);
             }
             Err(ExecutorError::Refused(refusal)) if starts => record.fail(&refusal.reason, now),
-            Err(error) if starts => record.hold_back(format!("The fix waits for the cluster: {error}")),
+            Err(error) if starts => record.hold_back(phrase!("The fix waits for the cluster: {}", error)),
             Ok(()) if starts => return self.start(plan, record, incident).await,
             Ok(()) | Err(_) => {}
         }
@@ -96,7 +97,7 @@ impl Worker<'_> {
         let in_progress = self.writes_in_progress.read().await;
         let freeze = match self.store.refresh().await {
             Ok(control) => record.freeze(&control.freezes, plan.object.namespace()),
-            Err(_) => Some(FREEZE_UNKNOWN.to_owned()),
+            Err(_) => Some(FREEZE_UNKNOWN.into()),
         };
         if let Some(freeze) = freeze {
             drop(in_progress);

@@ -3,6 +3,7 @@
 //! The controller stores the record after each step, and `opsdeck fix` keeps it in memory.
 
 use crate::runtime::Clock;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_cluster::executor::{ExecutorError, FixCluster, FixContext};
 use opsdeck_domain::fixes::{Execution, FixRecord, FixState, Origin, Proposed, incident::Incident};
 use opsdeck_remediation::{NOTHING_TO_UNDO, Progress, Request};
@@ -34,8 +35,8 @@ impl<'a> Machine<'a> {
                     return true;
                 }
                 Ok(Progress::Pending(condition)) => self.wait_for(record, condition),
-                Ok(Progress::Overwritten(reason)) => record.object_changed(&reason, self.clock.now()),
-                Ok(Progress::Failed(reason)) => record.fail(&reason, self.clock.now()),
+                Ok(Progress::Overwritten(reason)) => record.object_changed(reason, self.clock.now()),
+                Ok(Progress::Failed(reason)) => record.fail(reason, self.clock.now()),
                 Err(error) => self.handle(record, error),
             }
         } else if let Some(change) = &record.change {
@@ -96,7 +97,7 @@ impl<'a> Machine<'a> {
             Err(ExecutorError::Unavailable(_)) => {}
             Err(ExecutorError::Refused(refusal)) => record.end_unknown(&refusal.reason, self.clock.now()),
             Ok(false) | Err(ExecutorError::Changed(_)) => {
-                self.wait_for(record, record.message.clone());
+                self.wait_for(record, record.phrases.get(&record.message));
                 return record.is_sending();
             }
         }
@@ -110,12 +111,12 @@ impl<'a> Machine<'a> {
         };
         match self.cluster.progress(fix).await {
             Err(ExecutorError::Refused(refusal)) => {
-                let message = format!("The effect of the change cannot be checked. {refusal}");
+                let message = phrase!("The effect of the change cannot be checked. {}", refusal);
                 record.end(FixState::Inconclusive, message, self.clock.now());
             }
             Ok(Progress::Overwritten(reason)) => match self.cluster.reversal(fix).await {
                 Err(ExecutorError::Unavailable(_)) => self.incident.check_proof(record, None),
-                reversal => record.overwritten(&reason, reversal.ok().flatten(), self.clock.now()),
+                reversal => record.overwritten(reason, reversal.ok().flatten(), self.clock.now()),
             },
             progress => self.incident.check_proof(record, progress.ok().as_ref()),
         }
@@ -124,17 +125,17 @@ impl<'a> Machine<'a> {
     /// Handles an error after which the next operation has certainly not run.
     fn handle(&self, record: &mut FixRecord, error: ExecutorError) {
         match error {
-            ExecutorError::Unavailable(reason) => self.wait_for(record, reason),
-            ExecutorError::Changed(reason) => record.object_changed(&reason, self.clock.now()),
+            ExecutorError::Unavailable(reason) => self.wait_for(record, reason.into()),
+            ExecutorError::Changed(reason) => record.object_changed(reason, self.clock.now()),
             ExecutorError::Refused(refusal) => record.fail(&refusal.reason, self.clock.now()),
         }
     }
 
     /// Waits for a condition. The time limit runs only while Opsdeck sees the cluster.
-    fn wait_for(&self, record: &mut FixRecord, condition: String) {
+    fn wait_for(&self, record: &mut FixRecord, condition: Phrase) {
         match self.incident.observed {
             Some(_) => record.wait_for(condition, self.incident.settings.times.timeout, self.clock.now()),
-            None => record.message = condition,
+            None => record.set_message(condition),
         }
     }
 }

@@ -3,6 +3,7 @@
 use super::{Latest, Remediation, commits::Searches, machine::Machine};
 use crate::runtime::{Context, Panicked};
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::phrase;
 use opsdeck_cluster::executor::{ExecutorError, FixCluster};
 use opsdeck_domain::{
     fixes::{
@@ -233,10 +234,14 @@ impl<'a> Worker<'a> {
             Err(ExecutorError::Changed(reason) | ExecutorError::Unavailable(reason)) => {
                 let mut record = FixRecord::clone(&plan.record);
                 record.unfinished_dry_runs = 0;
-                record.message = format!("Opsdeck repeats the dry run. {reason}");
+                record.set_message(phrase!("Opsdeck repeats the dry run. {}", reason));
                 if incident.now.duration_since(record.proposed_at) >= self.store.settings.times.timeout {
                     // Unlike a refusal, this does not rule the fix out.
-                    waiting::withdraw_outdated(&mut record, &format!("The dry run has failed: {reason}"), incident.now);
+                    waiting::withdraw_outdated(
+                        &mut record,
+                        phrase!("The dry run has failed: {}", reason),
+                        incident.now,
+                    );
                 }
                 return self.save_result(plan, record).await;
             }

@@ -10,7 +10,7 @@ use super::reconcile::next_plan;
 use crate::{Name, explanations::Explainer, runtime::Statuses};
 use jiff::Timestamp;
 use opsdeck_api::{
-    Action,
+    Action, Phrases,
     access::Scope,
     controller::ControllerState,
     fix::{Fix, IncidentFixes, ProposalBody, Suggester},
@@ -92,10 +92,12 @@ impl Workflow<'_> {
             let leads = record.is_revert() && (!record.has_ended() || record.state == FixState::Fixed);
             (!record.is_running(), !leads)
         });
+        let mut phrases = Phrases::default();
         IncidentFixes {
             items: ordered.into_iter().map(|plan| self.show(plan)).collect(),
             accepts_proposals: obstacle.is_none() && proposal::refusal(&incident, false).is_none(),
-            notice: obstacle.or_else(|| proposal::notice(&incident)),
+            notice: obstacle.or_else(|| Some(phrases.add(proposal::notice(&incident)?))),
+            phrases,
             command: self.store.command_for(&issue.spec.resource),
             runbooks: proposal::matching_runbooks(issue, runbooks),
         }
@@ -103,6 +105,8 @@ impl Workflow<'_> {
 
     pub fn show(&self, plan: &Plan) -> Fix {
         let mut fix = view::fix(plan, self.caller);
+        let proof = view::proof_condition(&plan.record, self.store.settings.times.soak);
+        fix.success.extend(proof.map(|proof| fix.phrases.add(proof)));
         if let Some(gitops) = &mut fix.gitops {
             self.describe_gitops(gitops, plan);
         }

@@ -4,6 +4,7 @@
 use super::incident::Incident;
 use crate::{alerts::stored, incidents::status::is_open, origin};
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::Signal;
 use opsdeck_remediation::{
     Progress,
@@ -55,7 +56,7 @@ impl Incident<'_> {
         let seen_at = self.observed.map_or(self.now, |observed| observed.time);
         let waiting = Verdict::Waiting {
             text: match is_incident_open {
-                true => format!("{WAITS_FOR_END} {IF_SILENCED}"),
+                true => phrase!("{} {}", Phrase::from(WAITS_FOR_END), Phrase::from(IF_SILENCED)),
                 false => WAITS_FOR_END.into(),
             },
             until,
@@ -73,9 +74,9 @@ impl Incident<'_> {
             }
             (Verdict::Fixed(_), None) if has_recovered() => Verdict::Fixed(SIGNALS_RECOVERED.into()),
             (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if seen_at < until => waiting,
-            (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if is_incident_open => Verdict::Failed(format!(
-                "The alert has not ended within {:#} after the change.",
-                times.timeout
+            (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if is_incident_open => Verdict::Failed(phrase!(
+                "The alert has not ended within {} after the change.",
+                format!("{:#}", times.timeout)
             )),
             (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) => Verdict::Inconclusive(NOT_FOLLOWED.into()),
             (verdict, _) => verdict,

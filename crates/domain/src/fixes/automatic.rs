@@ -2,6 +2,7 @@
 
 use super::Settings;
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use serde::{Deserialize, Serialize};
 
 const PERIOD: SignedDuration = SignedDuration::from_hours(1);
@@ -23,7 +24,7 @@ impl AutomaticFixes {
     pub const NONE: &'static Self = &Self(Vec::new());
 
     /// Tells why a plan is over the limit. A plan that is counted already is not.
-    pub fn refusal(&self, namespace: &str, plan: &str, settings: &Settings, now: Timestamp) -> Option<String> {
+    pub fn refusal(&self, namespace: &str, plan: &str, settings: &Settings, now: Timestamp) -> Option<Phrase> {
         let limit = settings.max_automatic_per_hour;
         // No team can take the places of all others.
         let share = if settings.namespaces.len() == 1 {
@@ -34,13 +35,17 @@ impl AutomaticFixes {
         let reached = if self.has(plan) {
             return None;
         } else if self.recent(now).count() >= limit as usize {
-            format!("The limit of {limit} automatic fixes per hour is reached.")
+            phrase!("The limit of {} automatic fixes per hour is reached.", limit)
         } else if self.plans_in(namespace, now).count() >= share as usize {
-            format!("This namespace has had its {share} of the {limit} automatic fixes per hour.")
+            phrase!(
+                "This namespace has had its {} of the {} automatic fixes per hour.",
+                share,
+                limit
+            )
         } else {
             return None;
         };
-        Some(format!("{reached} A person can approve this one."))
+        Some(phrase!("{} A person can approve this one.", reached))
     }
 
     /// Counts a plan, unless it is over the limit or counted already.

@@ -2,7 +2,7 @@
 
 use super::{Execution, FixRecord, FixState, StepKind, freeze_of, pull_request, view, waiting::withdraw_outdated};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::fix::Freeze;
+use opsdeck_api::{Phrase, fix::Freeze, phrase};
 use opsdeck_remediation::{
     Operation,
     proof::{PAUSED, SOAKING, Sightings, Verdict, sentence},
@@ -29,7 +29,7 @@ impl FixRecord {
     }
 
     /// Describes a freeze of the plan's `namespace`, or of one in which a drain evicts pods.
-    pub fn freeze(&self, freezes: &[Freeze], namespace: &str) -> Option<String> {
+    pub fn freeze(&self, freezes: &[Freeze], namespace: &str) -> Option<Phrase> {
         let operations = self.fix().into_iter().flat_map(|fix| &fix.operations);
         let mut namespaces = operations
             .map(|operation| operation.object.namespace.as_str())
@@ -51,7 +51,7 @@ impl FixRecord {
 
     /// Holds back the next operation, which was not sent. A fix that has written nothing yet is
     /// checked again before it starts.
-    pub fn hold_back(&mut self, reason: String) {
+    pub fn hold_back(&mut self, reason: Phrase) {
         self.set_sending(false);
         let is_untouched = self.change.as_ref().is_some_and(|change| change.applied() == 0);
         self.set_state(if is_untouched { FixState::Approved } else { self.state }, reason);
@@ -59,19 +59,25 @@ impl FixRecord {
 
     /// Waits for the condition of the next operation, and fails after `timeout`. The time between
     /// two calls counts unless it is so long that Opsdeck cannot have seen the cluster.
-    pub fn wait_for(&mut self, condition: String, timeout: SignedDuration, now: Timestamp) {
+    pub fn wait_for(&mut self, condition: Phrase, timeout: SignedDuration, now: Timestamp) {
         if self.is_wait_over(timeout, now) {
-            return self.fail(&format!("The next step could not start in time: {condition}"), now);
+            return self.fail(phrase!("The next step could not start in time: {}", condition), now);
         }
-        self.message = condition;
+        self.set_message(condition);
     }
 
     /// Pauses a proof while the diagnosis lacks the kind of its object, for at most `timeout`.
     pub(super) fn wait_for_kind(&mut self, timeout: SignedDuration, now: Timestamp) {
         self.until = self.until.filter(|_| self.sightings.is_some());
-        self.message = format!("Opsdeck cannot read objects of kind {}.", self.incident.problem.kind);
+        self.set_message(phrase!(
+            "Opsdeck cannot read objects of kind {}.",
+            self.incident.problem.kind
+        ));
         if self.is_wait_over(timeout, now) {
-            let message = format!("{} The effect of the change is unknown.", self.message);
+            let message = phrase!(
+                "{} The effect of the change is unknown.",
+                self.phrases.get(&self.message)
+            );
             self.end(FixState::Inconclusive, message, now);
         }
     }
@@ -86,8 +92,9 @@ impl FixRecord {
     /// Ends a fix whose last request got no response, and whose object cannot be read.
     pub fn end_unknown(&mut self, reason: &str, now: Timestamp) {
         let title = self.next_operation().map_or("", |operation| &operation.title);
-        let message = format!(
-            "It is unknown whether this step has run: {title}. {} Check the object.",
+        let message = phrase!(
+            "It is unknown whether this step has run: {}. {} Check the object.",
+            title,
             sentence(reason)
         );
         self.set_sending(false);
@@ -117,14 +124,14 @@ impl FixRecord {
         let warnings = self
             .execution()
             .into_iter()
-            .flat_map(|execution| &execution.fix.warnings);
-        let warnings: String = warnings.flat_map(|warning| [" ", warning]).collect();
+            .flat_map(|Execution { fix, .. }| fix.warnings.iter().map(|text| phrase!(" {}", fix.phrases.get(text))));
+        let warnings = Phrase::join(warnings, "");
         if is_undoing {
-            self.end_after_undo(&format!("The change was undone.{warnings}"), now);
+            self.end_after_undo(&phrase!("The change was undone.{}", warnings), now);
         } else if let Some(plan) = &self.proposal.undoes {
             self.end(
                 FixState::Undone,
-                format!("The change of {plan} was undone.{warnings}"),
+                phrase!("The change of {} was undone.{}", plan, warnings),
                 now,
             );
         } else if self.change.as_ref().is_some_and(Execution::is_diagnostic) {
@@ -140,7 +147,7 @@ impl FixRecord {
     }
 
     /// Handles an operation whose object is no longer the one that was shown.
-    pub fn object_changed(&mut self, reason: &str, now: Timestamp) {
+    pub fn object_changed(&mut self, reason: impl Into<Phrase>, now: Timestamp) {
         self.set_sending(false);
         match self.execution().map(Execution::applied) {
             // The undo is computed again, for the values that still stand.
@@ -151,24 +158,32 @@ impl FixRecord {
     }
 
     /// Ends the fix as failed, after the undo if there is something to undo.
-    pub fn fail(&mut self, reason: &str, now: Timestamp) {
+    pub fn fail(&mut self, reason: impl Into<Phrase>, now: Timestamp) {
         self.set_sending(false);
-        let reason = sentence(reason);
+        let reason = reason.into().into_sentence();
         if self.state == FixState::Undoing {
-            return self.end_after_undo(&format!("The change was not undone: {reason}"), now);
+            return self.end_after_undo(&phrase!("The change was not undone: {}", reason), now);
         }
         match &self.change {
             Some(change) if change.applied() == 0 => {
-                self.end(FixState::Refused, format!("{reason} Nothing was applied."), now);
+                self.end(FixState::Refused, phrase!("{} Nothing was applied.", reason), now);
             }
             Some(change) if self.is_attempt() && change.fix.is_reversible => {
-                self.set_state(FixState::Undoing, format!("{reason} Opsdeck undoes the change."));
-                self.failure = Some(reason);
+                self.set_state(FixState::Undoing, phrase!("{} Opsdeck undoes the change.", reason));
+                self.failure = Some(self.phrases.add(reason));
             }
             _ if self.pull_request.is_some() => {
-                self.end(FixState::Failed, format!("{reason} {}", pull_request::UNDO), now);
+                self.end(
+                    FixState::Failed,
+                    phrase!("{} {}", reason, Phrase::from(pull_request::UNDO)),
+                    now,
+                );
             }
-            _ => self.end(FixState::Failed, format!("{reason} The change cannot be undone."), now),
+            _ => self.end(
+                FixState::Failed,
+                phrase!("{} The change cannot be undone.", reason),
+                now,
+            ),
         }
     }
 
@@ -189,17 +204,23 @@ impl FixRecord {
 
     pub fn set_verdict(&mut self, verdict: Verdict, now: Timestamp) {
         match verdict {
-            Verdict::Waiting { text, until } => (self.message, self.until) = (text, Some(until)),
+            Verdict::Waiting { text, until } => {
+                self.set_message(text);
+                self.until = Some(until);
+            }
             Verdict::Paused => (self.message, self.until) = (PAUSED.into(), None),
             Verdict::Soaking { until } => (self.message, self.until) = (SOAKING.into(), Some(until)),
             Verdict::Fixed(_) if self.incident.cause.is_none() => self.end(FixState::Inconclusive, NOT_DIAGNOSED, now),
             Verdict::Fixed(text) => {
-                let checks = self.proof.as_ref().and_then(|proof| proof.checks.clone());
-                let sentences = Vec::from_iter([text].into_iter().chain(checks));
-                self.end(FixState::Fixed, sentences.join(" "), now);
+                let checks = self
+                    .proof
+                    .as_ref()
+                    .and_then(|proof| Some(proof.phrases.get(proof.checks.as_ref()?)));
+                let sentences = Phrase::join([text].into_iter().chain(checks), " ");
+                self.end(FixState::Fixed, sentences, now);
             }
             Verdict::Inconclusive(text) => self.end(FixState::Inconclusive, text, now),
-            Verdict::Failed(text) => self.fail(&text, now),
+            Verdict::Failed(text) => self.fail(text, now),
         }
     }
 
@@ -223,8 +244,8 @@ impl FixRecord {
         }
     }
 
-    fn end_after_undo(&mut self, result: &str, now: Timestamp) {
-        let failure = self.failure.clone().unwrap_or_default();
-        self.end(FixState::Failed, format!("{failure} {result}"), now);
+    fn end_after_undo(&mut self, result: &Phrase, now: Timestamp) {
+        let failure = self.phrases.get(self.failure.as_deref().unwrap_or_default());
+        self.end(FixState::Failed, phrase!("{} {}", failure, result), now);
     }
 }

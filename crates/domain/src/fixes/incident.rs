@@ -13,7 +13,7 @@ use crate::{
     visibility::changes_node,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::fix::Freeze;
+use opsdeck_api::{Phrase, fix::Freeze, phrase};
 use opsdeck_diagnosis::{Finding, ResourceRef};
 use opsdeck_remediation::{PreparedFix, propose::Proposal};
 use opsdeck_resources::{ApprovalPolicy, Issue, IssueState, PlanState, RemediationPlan, Typed as _};
@@ -219,7 +219,7 @@ impl<'a> Incident<'a> {
         };
         if let Some(undo) = self.plans().find(is_undo).filter(|_| record.can_undo()) {
             let by = undo.record.proposal.origin.name();
-            record.end(FixState::Undone, format!("Undone at the request of {by}."), self.now);
+            record.end(FixState::Undone, phrase!("Undone at the request of {}.", by), self.now);
         }
         record
     }
@@ -331,18 +331,19 @@ impl<'a> Incident<'a> {
     }
 
     /// Tells how fixes of the same object with the same types of actions have ended.
-    pub(super) fn history(&self, proposal: &Proposed) -> Option<String> {
+    pub(super) fn history(&self, proposal: &Proposed) -> Option<Phrase> {
         let same = self.attempts_like(proposal).map(|plan| &*plan.record);
         let same: Vec<_> = same
             .filter(|record| record.proposal.target == proposal.target)
             .collect();
         let last = same.last()?;
         let helped = same.iter().filter(|record| record.state == FixState::Fixed).count();
-        Some(format!(
-            "This fix has helped {helped} of {} times on this object. Last time, on {}: {}",
+        Some(phrase!(
+            "This fix has helped {} of {} times on this object. Last time, on {}: {}",
+            helped,
             same.len(),
             last.ended_at()?.strftime("%Y-%m-%d"),
-            view::masked(&last.message)
+            last.phrases.get(&view::masked(&last.message))
         ))
     }
 
@@ -406,7 +407,7 @@ fn from_rules(proposal: &Proposal) -> Proposed {
         actions,
         reason,
     } = proposal.clone();
-    Proposed::new(Origin::Rules, target, actions, reason)
+    Proposed::new(Origin::Rules, target, actions, String::new()).with_reason(reason)
 }
 
 /// Returns the target of a fix and the objects of its operations.

@@ -2,7 +2,11 @@
 
 use super::{FixState, IncidentRef, Origin, Plan, Proposed, freeze_of, incident::Incident, storable::actions_fit};
 use crate::{incidents::status::is_open, masking::MASK, principal::Principal};
-use opsdeck_api::fix::{ProposalBody, Suggester};
+use opsdeck_api::{
+    Phrase,
+    fix::{ProposalBody, Suggester},
+    phrase,
+};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::actions::{self, MAX_ACTIONS};
 use opsdeck_resources::{Action, Invalid, Issue, IssueState, Runbook, StringMap, Typed as _};
@@ -45,11 +49,11 @@ pub fn by_person<'a>(
             let missing = format!("there is no runbook {name} in {}", incident.namespace);
             let runbook = find_runbook(name).ok_or_else(|| Invalid::new("runbook", missing))?;
             let actions = runbook.spec.steps.iter().map(|step| action(&step.action, &step.params));
-            (actions.collect(), format!("Steps of the runbook {name}."))
+            (actions.collect(), phrase!("Steps of the runbook {}.", name))
         }
         None => {
             let actions = body.actions.iter().map(|given| action(&given.kind, &given.params));
-            (actions.collect(), format!("Proposed by {}.", person.name))
+            (actions.collect(), phrase!("Proposed by {}.", person.name))
         }
     };
     check_actions(&actions)?;
@@ -58,15 +62,13 @@ pub fn by_person<'a>(
         .as_deref()
         .map(str::trim)
         .filter(|reason| !reason.is_empty());
+    let target =
+        target(body, &actions, incident).ok_or_else(|| Invalid::new("target", "the incident has no object"))?;
     let proposal = Proposed {
-        origin: Origin::Person(person.clone()),
-        target: target(body, &actions, incident).ok_or_else(|| Invalid::new("target", "the incident has no object"))?,
-        reason: reason.map_or(default_reason, str::to_owned),
-        actions,
-        undoes: None,
-        revert: None,
         suggested_by: body.explanation.as_ref().map(|_| Suggester::Model),
+        ..Proposed::new(Origin::Person(person.clone()), target, actions, String::new())
     };
+    let proposal = proposal.with_reason(reason.map_or(default_reason, Phrase::from));
     if !incident.is_in_scope(&proposal) {
         return Err(Invalid::new("target", super::incident::OUT_OF_SCOPE));
     }
@@ -74,12 +76,12 @@ pub fn by_person<'a>(
 }
 
 /// Tells why the rules propose or apply nothing for an incident.
-pub fn notice(incident: &Incident<'_>) -> Option<String> {
+pub fn notice(incident: &Incident<'_>) -> Option<Phrase> {
     let issue = incident.issue?;
     let is_escalated = (issue.status.as_ref()).is_some_and(|status| status.state == IssueState::Escalated);
     let is_escalated = is_escalated && incident.plans().all(|plan| plan.record.has_ended());
     freeze_of(&incident.freezes, incident.namespace)
-        .or_else(|| is_escalated.then(|| ESCALATED.to_owned()))
+        .or_else(|| is_escalated.then(|| ESCALATED.into()))
         .or_else(|| incident.settings.obstacle(&IncidentRef::of(issue).problem))
 }
 
@@ -127,15 +129,14 @@ pub fn undo(plan: &Plan, person: &Principal, incident: &Incident<'_>) -> Result<
         return Err(format!("the undo is requested already, as {}", other.object.name()));
     }
     match plan.record.fix() {
-        _ if plan.record.can_undo() => Ok(Proposed {
-            origin: Origin::Person(person.clone()),
-            target: plan.record.proposal.target.clone(),
-            actions: Vec::new(),
-            reason: format!("Undoes {name}: {}.", plan.record.title()),
-            undoes: Some(name.to_owned()),
-            revert: None,
-            suggested_by: None,
-        }),
+        Some(fix) if plan.record.can_undo() => {
+            let target = plan.record.proposal.target.clone();
+            let undo = Proposed {
+                undoes: Some(name.to_owned()),
+                ..Proposed::new(Origin::Person(person.clone()), target, Vec::new(), String::new())
+            };
+            Ok(undo.with_reason(phrase!("Undoes {}: {}.", name, fix.phrases.get(&fix.title))))
+        }
         Some(fix) if !fix.is_reversible => Err(format!("the fix cannot be undone: {}", fix.undo)),
         _ if plan.record.is_running() => Err("the fix is in progress; wait for its result".into()),
         _ if plan.record.applied_at().is_none() => Err("the fix was not applied, so there is nothing to undo".into()),

@@ -3,6 +3,7 @@
 use super::{Execution, FixRecord, FixState, Plan, StepKind, incident::Incident};
 use crate::{object::uid, origin, principal::Principal};
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::PreparedFix;
 use opsdeck_resources::Typed as _;
 use serde::{Deserialize, Serialize};
@@ -137,7 +138,7 @@ pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, in
         Some(Review::Closed) if is_resolved => {
             record.end(
                 FixState::Withdrawn,
-                format!("{RESOLVED} Its pull request is closed."),
+                phrase!("{} Its pull request is closed.", Phrase::from(RESOLVED)),
                 now,
             );
             return record;
@@ -149,7 +150,9 @@ pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, in
         Some(Review::Merged) => set_merged(&mut record, now),
         Some(Review::Synced { is_direct }) => set_synced(&mut record, is_direct, now),
         Some(Review::Open) => record.message = WAITS_FOR_MERGE.into(),
-        Some(Review::Unknown(reason)) => record.message = format!("Opsdeck cannot check the pull request. {reason}"),
+        Some(Review::Unknown(reason)) => {
+            record.set_message(phrase!("Opsdeck cannot check the pull request. {}", reason))
+        }
         None => {}
     }
     let pull_request = record.pull_request.as_ref();
@@ -163,7 +166,10 @@ pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, in
             .filter(|_| is_closing);
     }
     if is_closing {
-        record.message = format!("{RESOLVED} Opsdeck tries to close its pull request.");
+        record.set_message(phrase!(
+            "{} Opsdeck tries to close its pull request.",
+            Phrase::from(RESOLVED)
+        ));
     }
     let is_overdue = record.until.is_some_and(|until| now >= until);
     // Until a further controller has followed, the old pods would fail the proof.
@@ -173,21 +179,21 @@ pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, in
         true => (record.fix().filter(|_| has_arrived).cloned(), is_merged),
         false => (synced.filter(|_| !is_open), false),
     };
-    let ending = if is_merged {
+    let ending = Phrase::from(if is_merged {
         ""
     } else {
         " Its pull request is still open."
-    };
+    });
     if let Some(fix) = applied {
         start_proof(&mut record, fix, now);
     } else if let Some(newer) = incident.replacement_of(plan) {
         record.end(
             FixState::Withdrawn,
-            format!("Replaced by {}.{ending}", newer.object.name()),
+            phrase!("Replaced by {}.{}", newer.object.name(), ending),
             now,
         );
     } else if is_resolved && !awaits_owner && (!is_closing || is_overdue) {
-        record.end(FixState::Withdrawn, format!("{RESOLVED}{ending}"), now);
+        record.end(FixState::Withdrawn, Phrase::join([RESOLVED.into(), ending], ""), now);
     } else if is_overdue {
         match is_synced {
             true => record.end(FixState::Failed, WITHOUT_EFFECT, now),

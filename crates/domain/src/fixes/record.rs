@@ -8,7 +8,7 @@ use crate::{
     visibility::Visibility,
 };
 use jiff::Timestamp;
-use opsdeck_api::fix::Suggester;
+use opsdeck_api::{Phrase, Phrases, fix::Suggester};
 use opsdeck_diagnosis::{Finding, ResourceRef};
 use opsdeck_remediation::{
     Check, PreparedFix, Request, Rights,
@@ -52,6 +52,8 @@ pub struct FixRecord {
     pub unfinished_dry_runs: u32,
     /// Tells how the same fix ended before.
     pub history: Option<String>,
+    #[serde(default, skip_serializing_if = "Phrases::is_empty")]
+    pub phrases: Phrases,
     /// The rights that Opsdeck could use on the target at the time of the dry run.
     pub allowed_rights: Rights,
     /// None until the dry run has succeeded.
@@ -107,6 +109,8 @@ pub struct Proposed {
     pub target: ResourceRef,
     pub actions: Vec<Action>,
     pub reason: String,
+    #[serde(default, skip_serializing_if = "Phrases::is_empty")]
+    pub phrases: Phrases,
     /// Name of the plan that this one undoes.
     pub undoes: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -219,6 +223,7 @@ impl FixRecord {
             sightings: None,
             unfinished_dry_runs: 0,
             history: None,
+            phrases: Phrases::default(),
             allowed_rights: Rights::None,
             change: None,
             approval: None,
@@ -329,12 +334,17 @@ impl FixRecord {
     }
 
     /// Sets a state that is not final.
-    pub fn set_state(&mut self, state: FixState, message: impl Into<String>) {
-        (self.state, self.message, self.until) = (state, message.into(), None);
-        self.sightings = None;
+    pub fn set_state(&mut self, state: FixState, message: impl Into<Phrase>) {
+        (self.state, self.until, self.sightings) = (state, None, None);
+        self.set_message(message);
     }
 
-    pub fn end(&mut self, state: FixState, message: impl Into<String>, now: Timestamp) {
+    pub fn set_message(&mut self, message: impl Into<Phrase>) {
+        self.message = self.phrases.add(message.into());
+        self.drop_unused_phrases();
+    }
+
+    pub fn end(&mut self, state: FixState, message: impl Into<Phrase>, now: Timestamp) {
         self.set_state(state, message);
         self.log(StepKind::Ended(state), self.message.clone(), now);
     }
@@ -373,10 +383,17 @@ impl Proposed {
             target,
             actions,
             reason,
+            phrases: Phrases::default(),
             undoes: None,
             revert: None,
             suggested_by: None,
         }
+    }
+
+    #[must_use]
+    pub fn with_reason(mut self, reason: Phrase) -> Self {
+        self.reason = self.phrases.add(reason);
+        self
     }
 
     /// Returns whether both proposals have the same actions for the same object.

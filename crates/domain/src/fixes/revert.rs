@@ -4,7 +4,7 @@ use super::{
     Execution, FixRecord, FixState, IncidentRef, Origin, Proposed, StepKind, incident::Incident, pull_request,
 };
 use jiff::Timestamp;
-use opsdeck_api::diagnosis::IncidentCommit;
+use opsdeck_api::{Phrases, diagnosis::IncidentCommit, phrase};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{Check, DiffLine, Manager, ObjectRef, Operation, PreparedFix};
 use serde::{Deserialize, Serialize};
@@ -77,7 +77,8 @@ fn prepared(offer: RevertOffer) -> PreparedFix {
         ..=MAX_TITLE_COMMITS => Vec::from_iter(commits.iter().map(IncidentCommit::short_id)).join(", "),
         count => format!("{count} commits"),
     };
-    let title = format!("Revert {commits} for {object}");
+    let mut phrases = Phrases::default();
+    let title = phrases.add(phrase!("Revert {} for {}", commits, object));
     let check = match object.kind.as_str() {
         "Deployment" | "StatefulSet" | "DaemonSet" => Check::Rollout,
         _ => Check::Written,
@@ -100,6 +101,7 @@ fn prepared(offer: RevertOffer) -> PreparedFix {
             ..manager
         }),
         warnings: offer.warnings,
+        phrases,
         ..PreparedFix::default()
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{Execution, FixRecord, FixState, StepKind, incident::Incident};
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -14,20 +15,20 @@ pub enum Overwrite {
 
 impl FixRecord {
     /// Ends the proof. `reversal` tells who has restored the old values, if somebody has.
-    pub fn overwritten(&mut self, reason: &str, reversal: Option<String>, now: Timestamp) {
+    pub fn overwritten(&mut self, reason: impl Into<Phrase>, reversal: Option<Phrase>, now: Timestamp) {
         let Some(reversal) = reversal else {
             self.overwrite = Some(Overwrite::Replaced);
             return self.end(FixState::Inconclusive, reason, now);
         };
         self.overwrite = Some(Overwrite::Reverted);
-        let advice = match self.needs_pull_request() {
-            true => " Make the change in its source, with a pull request.",
-            false => "",
+        let message = match self.needs_pull_request() {
+            true => phrase!("{} Make the change in its source, with a pull request.", reversal),
+            false => reversal,
         };
         // An undo removes what the owner has left of the fix, such as an added field.
         match self.fix().is_some_and(|fix| fix.is_reversible) {
-            true => self.fail(&format!("{reversal}{advice}"), now),
-            false => self.end(FixState::Failed, format!("{reversal}{advice}"), now),
+            true => self.fail(message, now),
+            false => self.end(FixState::Failed, message, now),
         }
     }
 
@@ -38,7 +39,8 @@ impl FixRecord {
     /// Ends a reverted fix of which nothing is left to undo.
     pub fn end_reverted(&mut self, now: Timestamp) {
         self.undo = Some(Execution::new(Default::default()));
-        self.end(FixState::Failed, self.failure.clone().unwrap_or_default(), now);
+        let failure = self.phrases.get(self.failure.as_deref().unwrap_or_default());
+        self.end(FixState::Failed, failure, now);
     }
 
     fn needs_pull_request(&self) -> bool {
@@ -76,7 +78,9 @@ impl Incident<'_> {
         (offer.change, offer.allowed_rights) = (Some(Execution::new(fix)), reverted.allowed_rights);
         offer.set_state(
             FixState::Suggested,
-            reverted.failure.as_ref().unwrap_or(&reverted.message),
+            reverted
+                .phrases
+                .get(reverted.failure.as_ref().unwrap_or(&reverted.message)),
         );
         offer
     }

@@ -1,7 +1,7 @@
 //! The rights, the mode and the limits of an installation.
 
 use jiff::SignedDuration;
-use opsdeck_api::fix::Freeze;
+use opsdeck_api::{Phrase, fix::Freeze, phrase};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{Check, PreparedFix, Rights, proof::ProofTimes};
 
@@ -53,7 +53,7 @@ impl Settings {
     }
 
     /// Tells why no fix of this object is applied, and how to change that.
-    pub fn obstacle(&self, target: &ResourceRef) -> Option<String> {
+    pub fn obstacle(&self, target: &ResourceRef) -> Option<Phrase> {
         let namespace = &target.namespace;
         Some(match self.rights {
             Rights::None => "Opsdeck has no rights to apply fixes. To grant them, set permissions.remediation \
@@ -64,15 +64,16 @@ impl Settings {
                 .into(),
             _ if self.covers(namespace) => return None,
             _ if namespace.is_empty() => NEEDS_ALL_RIGHTS.into(),
-            _ => format!(
-                "Opsdeck has no rights to apply fixes in the namespace {namespace}. To grant them, add it to \
-                 permissions.remediationNamespaces in the Helm chart (--remediation-namespaces)."
+            _ => phrase!(
+                "Opsdeck has no rights to apply fixes in the namespace {}. To grant them, add it to \
+                 permissions.remediationNamespaces in the Helm chart (--remediation-namespaces).",
+                namespace
             ),
         })
     }
 
     /// Tells why this fix is only suggested.
-    pub fn obstacle_to(&self, fix: &PreparedFix) -> Option<String> {
+    pub fn obstacle_to(&self, fix: &PreparedFix) -> Option<Phrase> {
         let is_of_cluster = fix.target.namespace.is_empty() && fix.target.kind != "Node";
         let is_sync = fix.operations.iter().any(|operation| operation.check == Check::Synced);
         let of_fix = match fix {
@@ -83,7 +84,7 @@ impl Settings {
             _ if !fix.is_checked_by_server => Some(DRY_RUN_FORBIDDEN),
             _ => None,
         };
-        self.obstacle(&fix.target).or(of_fix.map(str::to_owned))
+        self.obstacle(&fix.target).or(of_fix.map(Phrase::from))
     }
 }
 
@@ -130,16 +131,17 @@ impl Mode {
 }
 
 /// Describes the freeze that holds back the fixes of a namespace, if there is one.
-pub fn freeze_of(freezes: &[Freeze], namespace: &str) -> Option<String> {
+pub fn freeze_of(freezes: &[Freeze], namespace: &str) -> Option<Phrase> {
     let applies = |freeze: &&Freeze| freeze.namespace.as_ref().is_none_or(|frozen| frozen == namespace);
     let Freeze {
         namespace, by, reason, ..
     } = freezes.iter().find(applies)?;
-    let scope = namespace.as_ref().map(|name| format!("the namespace {name}"));
+    let scope = namespace.as_ref().map(|name| phrase!("the namespace {}", name));
     let reason = Some(reason).filter(|reason| !reason.is_empty());
-    Some(format!(
-        "{by} has frozen all fixes in {}{}. Nothing is applied or undone until the freeze ends.",
-        scope.as_deref().unwrap_or("the cluster"),
+    Some(phrase!(
+        "{} has frozen all fixes in {}{}. Nothing is applied or undone until the freeze ends.",
+        by,
+        scope.unwrap_or_else(|| "the cluster".into()),
         reason.map(|reason| format!(" ({reason})")).unwrap_or_default()
     ))
 }

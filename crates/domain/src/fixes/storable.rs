@@ -2,6 +2,7 @@
 
 use super::{FixRecord, FixState};
 use crate::masking::{Credentials, cut, without_values};
+use opsdeck_api::Phrases;
 use opsdeck_remediation::{PathSegment, PreparedFix, Request};
 use opsdeck_resources::Action;
 use serde_json::{Value, json};
@@ -41,7 +42,15 @@ impl FixRecord {
         self.proposal.reason = credentials.mask(&self.proposal.reason);
         cut(&mut self.proposal.reason, MAX_REASON_BYTES);
         self.command.take_if(|command| command.len() > MAX_TEXT_BYTES);
+        self.drop_unused_phrases();
         self
+    }
+
+    /// A phrase holds its text as it was before the masking.
+    pub(super) fn drop_unused_phrases(&mut self) {
+        let texts = [&self.message].into_iter().chain(&self.failure).chain(&self.history);
+        self.phrases.retain(texts);
+        self.proposal.phrases.retain([&self.proposal.reason]);
     }
 
     /// Refuses a hand-made plan whose actions no record can hold.
@@ -58,13 +67,16 @@ impl FixRecord {
 
 /// The steps that make a record smaller, the most harmless first. None of them removes what is
 /// needed to approve, apply or undo the fix.
-pub(super) const SHRINKING_STEPS: [fn(&mut FixRecord); 4] =
-    [drop_commands, shorten_history, drop_applied_diff, |record| {
-        record.alternatives.clear()
-    }];
+pub(super) const SHRINKING_STEPS: [fn(&mut FixRecord); 4] = [
+    drop_commands_and_phrases,
+    shorten_history,
+    drop_applied_diff,
+    |record| record.alternatives.clear(),
+];
 
-fn drop_commands(record: &mut FixRecord) {
+fn drop_commands_and_phrases(record: &mut FixRecord) {
     for execution in record.change.iter_mut().chain(&mut record.undo) {
+        execution.fix.phrases = Phrases::default();
         execution.fix.commands.clear();
         execution.fix.undo_commands.clear();
     }

@@ -9,9 +9,12 @@ use crate::{
     masking::{self, Credentials, MASK, is_sensitive_name, is_sensitive_variable},
     principal::Principal,
 };
+use jiff::SignedDuration;
 use opsdeck_api::{
+    Phrase, Phrases,
     approval::{ApprovalDiff, voter},
     fix::{Fix, FixApproval, FixOperation, GitOps},
+    phrase,
 };
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{DiffLine, LineChange, Manager, Operation, PreparedFix};
@@ -50,6 +53,7 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
         proposed_at: Some(moment::format(record.proposed_at)),
         applied_at: record.applied_at().map(moment::format),
         ended_at: record.ended_at().map(moment::format),
+        phrases: phrases(record),
         ..Fix::default()
     };
     if let Some(prepared) = record.fix() {
@@ -57,13 +61,6 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
         fix.risk = prepared.risk.name().into();
         fix.availability.clone_from(&prepared.availability);
         fix.success.clone_from(&prepared.success);
-        if record.proposal.undoes.is_none() && record.change.as_ref().is_some_and(|change| !change.is_diagnostic()) {
-            let proof = match record.incident.is_from_alert() {
-                true => "The alert ends, and the diagnosis finds no problem for the soak time.",
-                false => "For the soak time, the diagnosis finds neither this problem nor a new one.",
-            };
-            fix.success.push(proof.into());
-        }
         fix.undo = record.undo_text().to_owned();
         fix.warnings.clone_from(&prepared.warnings);
         fix.commands = usable_commands(prepared, &prepared.commands);
@@ -74,6 +71,34 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
         }
     }
     fix
+}
+
+/// Returns the last condition of success. None for an undo, and for a diagnostic command.
+pub fn proof_condition(record: &FixRecord, soak: SignedDuration) -> Option<Phrase> {
+    if record.proposal.undoes.is_some() || record.change.as_ref()?.is_diagnostic() {
+        return None;
+    }
+    let time = match soak.as_secs() {
+        // The setting can have changed since.
+        _ if record.has_ended() => "the whole verification".into(),
+        1 => "1 second".into(),
+        seconds @ 120.. if seconds % 60 == 0 => phrase!("{} minutes", seconds / 60),
+        seconds => phrase!("{} seconds", seconds),
+    };
+    Some(match record.incident.is_from_alert() {
+        true => phrase!("The alert ends, and the diagnosis finds no problem for {}.", time),
+        false => phrase!("For {}, the diagnosis finds neither this problem nor a new one.", time),
+    })
+}
+
+fn phrases(record: &FixRecord) -> Phrases {
+    let mut phrases = record.phrases.clone();
+    phrases.merge(&record.proposal.phrases);
+    for Execution { fix, .. } in record.change.iter().chain(&record.undo) {
+        phrases.merge(&fix.phrases);
+        fix.manager.iter().for_each(|manager| phrases.merge(&manager.phrases));
+    }
+    phrases
 }
 
 /// Returns the stored diff in the form of `/approvals/{name}/diff`.

@@ -13,6 +13,7 @@ use crate::{
     stored::keys,
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::{PreparedFix, Refusal, Request};
 use opsdeck_resources::{ActionType, ApprovalState, RemediationPlan, Typed as _};
 use serde_json::json;
@@ -33,9 +34,10 @@ const NEEDS_PERSON: &str = "The diff of this plan would show configuration to wh
 pub fn before_dry_run(record: &FixRecord, now: Timestamp) -> FixRecord {
     let mut record = record.clone();
     if record.unfinished_dry_runs >= MAX_UNFINISHED_DRY_RUNS {
-        let message = format!(
-            "Opsdeck has stopped {MAX_UNFINISHED_DRY_RUNS} times during the dry run of this fix, so the fix is set \
-             aside. The log of the server has the reason."
+        let message = phrase!(
+            "Opsdeck has stopped {} times during the dry run of this fix, so the fix is set \
+             aside. The log of the server has the reason.",
+            MAX_UNFINISHED_DRY_RUNS
         );
         record.end(FixState::Refused, message, now);
     } else {
@@ -68,7 +70,7 @@ pub fn prepared(
     let step = record.log(StepKind::Proposed, record.title(), now);
     step.by = proposer;
     (step.details).extend(suggester.map(|suggester| ("suggestedBy".into(), suggester.as_str().into())));
-    record.history = incident.history(&record.proposal);
+    record.history = incident.history(&record.proposal).map(|text| record.phrases.add(text));
     record.allowed_rights = incident.settings.rights_on(&record.proposal.target);
     let Some(fix) = record.fix().cloned() else {
         let (reason, command) = refusal.unwrap_or_default();
@@ -117,10 +119,10 @@ pub fn next(plan: &Plan, incident: &Incident<'_>) -> FixRecord {
 }
 
 /// Ends a fix whose dry run no longer holds. A new plan takes its place.
-pub fn withdraw_outdated(record: &mut FixRecord, reason: &str, now: Timestamp) {
+pub fn withdraw_outdated(record: &mut FixRecord, reason: impl Into<Phrase>, now: Timestamp) {
     record.is_outdated = true;
-    let reason = reason.trim_end_matches('.');
-    record.end(FixState::Withdrawn, format!("{reason}. Nothing was applied."), now);
+    let reason = reason.into().into_sentence();
+    record.end(FixState::Withdrawn, phrase!("{} Nothing was applied.", reason), now);
 }
 
 /// Returns the record that replaces one that somebody else has changed.
@@ -161,12 +163,12 @@ fn shows_configuration(record: &FixRecord, fix: Option<&PreparedFix>) -> bool {
         })
 }
 
-fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Option<String> {
+fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Option<Phrase> {
     let is_unsupported = |since| incident.now.duration_since(since) >= WITHDRAWAL_DELAY;
     if record.proposal.undoes.is_some() {
         None
     } else if let Some(newer) = incident.replacement_of(plan) {
-        Some(format!("Replaced by {}.", newer.object.name()))
+        Some(phrase!("Replaced by {}.", newer.object.name()))
     } else if incident.have_alerts_ended() {
         Some("The alert has ended.".into())
     } else if !incident.is_open(record) {
@@ -224,7 +226,7 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
     let obstacle = automatic_refusal(plan, incident).or(hold.clone());
     let state = match record.evaluate(approval, obstacle.is_none()).outcome(now) {
         Outcome::Rejected => {
-            let message = format!("Rejected by {}.", rejecters(&approval.votes));
+            let message = phrase!("Rejected by {}.", rejecters(&approval.votes));
             set_decision(record, ApprovalState::Rejected, now);
             return record.end(FixState::Rejected, message, now);
         }
@@ -258,13 +260,13 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
 }
 
 /// Tells why an approved fix cannot start yet.
-fn hold(record: &FixRecord, is_window_open: bool, incident: &Incident<'_>) -> Option<String> {
+fn hold(record: &FixRecord, is_window_open: bool, incident: &Incident<'_>) -> Option<Phrase> {
     if let Some(freeze) = record.freeze(&incident.freezes, incident.namespace) {
         Some(freeze)
     } else if !is_window_open {
         Some("The fix waits for the change window of the policy.".into())
     } else if let Some(other) = incident.running_on_objects_of(record) {
-        Some(format!(
+        Some(phrase!(
             "The fix waits for {}, which changes the same object.",
             other.object.name()
         ))
@@ -278,7 +280,7 @@ fn hold(record: &FixRecord, is_window_open: bool, incident: &Incident<'_>) -> Op
 }
 
 /// Tells why a fix that its terms would let run needs a person.
-fn automatic_refusal(plan: &Plan, incident: &Incident<'_>) -> Option<String> {
+fn automatic_refusal(plan: &Plan, incident: &Incident<'_>) -> Option<Phrase> {
     let (namespace, settings) = (incident.namespace, incident.settings);
     let over_limit = (incident.automatic).refusal(namespace, uid(&*plan.object), settings, incident.now);
     if incident.is_escalated() {

@@ -49,6 +49,7 @@ fn record(origin: Origin) -> FixRecord {
         undoes: None,
         revert: None,
         suggested_by: None,
+        phrases: Default::default(),
     };
     FixRecord::new(incident, proposal, noon())
 }
@@ -136,6 +137,7 @@ fn automatic_approval_has_limits() {
             tool,
             name: "shop".into(),
             warning: String::new(),
+            phrases: Default::default(),
         }),
         ..fix(Risk::Low)
     };
@@ -318,6 +320,7 @@ fn direct_repair_keeps_pull_request_open() {
         tool: Tool::ArgoCd,
         name: "shop".into(),
         warning: String::new(),
+        phrases: Default::default(),
     });
     for (state, expected) in [(FixState::Fixed, false), (FixState::Failed, true)] {
         direct.state = state;

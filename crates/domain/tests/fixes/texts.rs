@@ -2,6 +2,7 @@
 
 use crate::{approved, fix, mira, opened_at_noon, record, stored, with_incident};
 use jiff::SignedDuration;
+use opsdeck_api::phrase;
 use opsdeck_domain::{
     fixes::{FixRecord, FixState, Origin, mirror, view, waiting},
     postmortem::{
@@ -89,6 +90,7 @@ fn postmortem_names_approvers_and_undo() {
             .started_at
             .take_if(|_| record.state == FixState::Withdrawn);
         let facts = Facts {
+            events: Vec::new(),
             cluster: "prod",
             evidence: "FATAL no heap",
             issue: &issue,
@@ -176,5 +178,40 @@ fn undo_promises_no_further_undo() {
         assert!(text(&record).starts_with("An undo restores"));
         record.proposal.undoes = Some("checkout-oom-plan-0".into());
         assert!(text(&record).starts_with("An undo cannot be undone"));
+    });
+}
+
+#[test]
+fn success_names_the_soak_time() {
+    with_incident(&[], |incident| {
+        let plan = approved(fix(Risk::Low), &incident);
+        for (seconds, start) in [(120, "For 2 minutes, "), (90, "For 90 seconds, ")] {
+            let text = view::proof_condition(&plan.record, SignedDuration::from_secs(seconds)).unwrap();
+            assert!(text.starts_with(start), "{text}");
+        }
+    });
+}
+
+#[test]
+fn stored_message_translates_all_but_names() {
+    with_incident(&[], |incident| {
+        let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
+        record.fail(phrase!("the pod {} is gone", "café-{}"), noon());
+        let record: FixRecord = serde_json::from_value(serde_json::json!(record.storable())).unwrap();
+        assert_eq!(record.message, "The pod café-{} is gone. Nothing was applied.");
+        let translated = record
+            .phrases
+            .get(&record.message)
+            .translate(&|template| Some(template.to_uppercase()));
+        assert_eq!(translated, "THE POD café-{} IS GONE. NOTHING WAS APPLIED.");
+    });
+}
+
+#[test]
+fn masked_message_leaves_no_phrase() {
+    with_incident(&[], |incident| {
+        let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
+        record.fail(phrase!("{} is down", "postgres://app:hunter2secret@db/shop"), noon());
+        assert!(!serde_json::json!(record.storable()).to_string().contains("hunter2"));
     });
 }

@@ -69,6 +69,34 @@ fn decided_approval_is_not_announced() {
 }
 
 #[test]
+fn ended_approval_edits_only_open_buttons() {
+    for state in [
+        FixState::Approved,
+        FixState::Rejected,
+        FixState::Expired,
+        FixState::Withdrawn,
+    ] {
+        let mut record: FixRecord = serde_json::from_str(include_str!("../fixes/released_record.json")).unwrap();
+        record.state = state;
+        let plan = |name| {
+            RemediationPlan::clone(
+                &fixtures::plan()
+                    .named(name)
+                    .annotated(keys::FIX, &json!(record).to_string()),
+            )
+        };
+        let mut case = Case::new(&[Slack, Webhook]);
+        case.routes[0].has_buttons = true;
+        case.send();
+        case.plans.push(plan("first"));
+        assert_eq!(case.at(1).send_all(), [vec![ApprovalEnded], vec![]]);
+        assert_eq!(case.set_state(IssueState::Resolved).send(), [Resolved, Resolved]);
+        case.plans.push(plan("second"));
+        assert_eq!(case.send(), []);
+    }
+}
+
+#[test]
 fn plan_of_operator_has_results() {
     for (state, expected) in [
         (PlanState::Executing, vec![Opened]),
@@ -107,6 +135,7 @@ fn only_applied_fix_has_results() {
             undoes,
             revert: None,
             suggested_by: None,
+            phrases: Default::default(),
         };
         let mut record = FixRecord::new(incident, proposal, noon());
         record.end(state, "", noon());

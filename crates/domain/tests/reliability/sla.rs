@@ -56,6 +56,7 @@ fn proposal(origin: Origin, at: Timestamp) -> String {
         undoes: None,
         revert: None,
         suggested_by: None,
+        phrases: Default::default(),
     };
     json!(FixRecord::new(incident, proposal, at)).to_string()
 }

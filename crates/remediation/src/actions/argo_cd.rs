@@ -9,6 +9,7 @@ use crate::{
     object::{FIELD_MANAGER, Object as _, put},
     reads::{Stop, if_readable, refuse},
 };
+use opsdeck_api::{Phrase, phrase};
 use serde_json::{Value, json};
 
 const MAX_NAMED_OBJECTS: usize = 10;
@@ -49,8 +50,9 @@ pub(super) fn sync(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), St
     if !others.is_empty() {
         let entry = |it: &&Value| json!({"group": it.text("/group"), "kind": it.kind(), "namespace": namespace, "name": it["name"]});
         request["resources"] = own.iter().map(entry).collect();
-        builder.warn(format!(
-            "The sync leaves out the objects outside of {namespace}, so Argo CD runs no hooks."
+        builder.warn(phrase!(
+            "The sync leaves out the objects outside of {}, so Argo CD runs no hooks.",
+            namespace
         ));
     }
     builder.warn(describe_effect(&own));
@@ -62,7 +64,7 @@ pub(super) fn sync(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), St
         "sync": request,
     });
     let (title, fields) = (
-        format!("Sync {}", application.label()),
+        phrase!("Sync {}", application.label()),
         fields::changes(application, &after),
     );
     builder
@@ -90,9 +92,9 @@ pub(crate) fn progress(operation: &Operation, application: &Value) -> Progress {
     ) {
         (Value::Null, "Succeeded") => Progress::Done,
         (Value::Null, "Error" | "Failed") => {
-            Progress::Failed(format!("The sync of {object} has failed. Argo CD shows why."))
+            Progress::Failed(phrase!("The sync of {} has failed. Argo CD shows why.", object))
         }
-        _ => Progress::Pending(format!("Argo CD has not synced {object} yet")),
+        _ => Progress::Pending(phrase!("Argo CD has not synced {} yet", object)),
     }
 }
 
@@ -126,14 +128,17 @@ fn compared_revisions(application: &Value, input: Input<'_>) -> Result<Value, St
     Ok(json!({field: compared[field]}))
 }
 
-fn describe_effect(members: &[&Value]) -> String {
+fn describe_effect(members: &[&Value]) -> Phrase {
     let differing = members.iter().filter(|it| it["status"] == "OutOfSync");
     let names = Vec::from_iter(differing.map(|it| format!("{} {}", it.kind(), it.text("/name"))));
     let names = match names.len() {
-        1..=MAX_NAMED_OBJECTS => names.join(", "),
-        count => format!("{count} objects"),
+        1..=MAX_NAMED_OBJECTS => names.join(", ").into(),
+        count => phrase!("{} objects", count),
     };
-    format!("No dry run shows what the sync changes, so read the diff in Argo CD. Out of sync: {names}.")
+    phrase!(
+        "No dry run shows what the sync changes, so read the diff in Argo CD. Out of sync: {}.",
+        names
+    )
 }
 
 fn by_hand<T>(reason: &str, application: &str) -> Result<T, Stop> {

@@ -8,6 +8,7 @@ use crate::{
     progress::has_rollout,
     reads::{Stop, refuse},
 };
+use opsdeck_api::phrase;
 use opsdeck_diagnosis::quantity;
 use serde_json::{Map, Value};
 
@@ -26,7 +27,7 @@ pub(super) fn patch_config(builder: &mut Builder<'_>, input: Input<'_>) -> Resul
     if after == before {
         return Ok(());
     }
-    builder.patch(format!("Set {} in {}", keys.join(", "), before.label()), after)?;
+    builder.patch(phrase!("Set {} in {}", keys.join(", "), before.label()), after)?;
     restart_consumer(builder, input, &before)
 }
 
@@ -69,7 +70,7 @@ fn restart_consumer(builder: &mut Builder<'_>, input: Input<'_>, changed: &Value
         builder.wait = Wait::Observed;
         return workloads::edit_target(builder, input, workloads::restart);
     }
-    builder.warn(format!(
+    builder.warn(phrase!(
         "Pods that use {} may need a restart to get the new values.",
         changed.label()
     ));
@@ -84,6 +85,6 @@ pub(super) fn resize_claim(builder: &mut Builder<'_>, input: Input<'_>) -> Resul
     }
     input.write_fields(&mut claim);
     builder
-        .patch(format!("Enlarge {} to {new}", claim.label()), claim)
+        .patch(phrase!("Enlarge {} to {}", claim.label(), new), claim)
         .map(drop)
 }

@@ -7,6 +7,7 @@ use crate::{
     object::Object as _,
     reads::{Stop, refuse},
 };
+use opsdeck_api::phrase;
 
 /// The whole command lines that may run, by topic. They run without a shell.
 ///
@@ -69,7 +70,7 @@ pub(super) fn exec(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), St
         .into();
     let request = Request::Exec { container, command };
     builder.add(
-        format!("Run {line} in {}", pod.label()),
+        phrase!("Run {} in {}", line, pod.label()),
         pod,
         request,
         Check::Output,

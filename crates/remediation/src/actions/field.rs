@@ -11,6 +11,7 @@ use crate::{
     reads::{Stop, refuse},
     revisions::Revisions,
 };
+use opsdeck_api::phrase;
 use serde_json::{Value, json};
 
 /// Fields of a kind that `RevertField` may set, with everything below them.
@@ -118,7 +119,8 @@ pub(super) fn finish_remedy(builder: &mut Builder<'_>, count: usize) -> Result<(
         return Ok(());
     };
     if count > MAX_FIELDS_IN_TITLE {
-        step.operation.title = format!("Change {count} fields of {}", step.operation.object);
+        let title = phrase!("Change {} fields of {}", count, step.operation.object);
+        step.operation.title = builder.fix.phrases.add(title);
     }
     let after = step.after.clone();
     match after.kind() == "CronJob" && after.template() != step.before.template() {
@@ -157,7 +159,10 @@ fn set(builder: &mut Builder<'_>, input: Input<'_>, allowed: &[&str]) -> Result<
     let value = input
         .verbatim("value")
         .and_then(|text| parse_value(text, &path, &before));
-    let verb = if value.is_some() { "Set" } else { "Remove" };
+    let title = match value {
+        Some(_) => phrase!("Set {} of {}", field, before.label()),
+        None => phrase!("Remove {} of {}", field, before.label()),
+    };
     let mut after = before.clone();
     if !fields::set(&mut after, &path, value) {
         return refuse(format!("{} has no {field}.", before.label()));
@@ -176,9 +181,7 @@ fn set(builder: &mut Builder<'_>, input: Input<'_>, allowed: &[&str]) -> Result<
         true => builder.raise(High, Rights::Workloads),
         false => {}
     }
-    builder
-        .patch(format!("{verb} {field} of {}", before.label()), after)
-        .map(drop)
+    builder.patch(title, after).map(drop)
 }
 
 /// Reads a value as JSON, unless the field holds text. Returns None for `null`.

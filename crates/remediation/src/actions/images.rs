@@ -6,6 +6,7 @@ use crate::{
     object::Object as _,
     reads::{Stop, if_readable},
 };
+use opsdeck_api::phrase;
 use serde_json::Value;
 
 /// Reasons of a terminated container whose program never started.
@@ -20,8 +21,9 @@ pub(super) fn warn_of_migration(builder: &mut Builder<'_>, before: &Value, after
     for image in only_in(old, new).map(|container| container.text("/image")) {
         if pods.iter().any(|pod| has_run(pod, image)) {
             builder.require_person(Caution::Migration);
-            builder.warn(format!(
-                "The image {image} has run, and may have migrated data that an earlier version cannot read."
+            builder.warn(phrase!(
+                "The image {} has run, and may have migrated data that an earlier version cannot read.",
+                image
             ));
         }
     }

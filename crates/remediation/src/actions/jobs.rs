@@ -8,6 +8,7 @@ use crate::{
     reads::{Stop, refuse},
     revisions::Revision,
 };
+use opsdeck_api::{Phrase, phrase};
 use serde_json::{Value, json};
 
 fn has_finished(job: &Value) -> bool {
@@ -31,27 +32,27 @@ fn require_failed(job: &Value) -> Result<(), Refusal> {
     }
 }
 
-pub(super) fn set_fields(object: &mut Value, input: Input<'_>) -> Result<String, Refusal> {
+pub(super) fn set_fields(object: &mut Value, input: Input<'_>) -> Result<Phrase, Refusal> {
     require_unfinished(object)?;
     let values = input.write_fields(object);
     Ok(set_title(object, &values))
 }
 
-pub(super) fn suspend(object: &mut Value, _: Input<'_>) -> Result<String, Refusal> {
+pub(super) fn suspend(object: &mut Value, _: Input<'_>) -> Result<Phrase, Refusal> {
     require_unfinished(object)?;
     put(object, "spec.suspend", true);
-    Ok(format!("Suspend {}", object.label()))
+    Ok(phrase!("Suspend {}", object.label()))
 }
 
-pub(super) fn resume(object: &mut Value, _: Input<'_>) -> Result<String, Refusal> {
+pub(super) fn resume(object: &mut Value, _: Input<'_>) -> Result<Phrase, Refusal> {
     require_unfinished(object)?;
     put(object, "spec.suspend", false);
-    Ok(format!("Resume {}", object.label()))
+    Ok(phrase!("Resume {}", object.label()))
 }
 
-pub(super) fn retry(job: &mut Value, _: Input<'_>) -> Result<String, Refusal> {
+pub(super) fn retry(job: &mut Value, _: Input<'_>) -> Result<Phrase, Refusal> {
     require_failed(job)?;
-    Ok(format!("Run {} again", job.label()))
+    Ok(phrase!("Run {} again", job.label()))
 }
 
 /// Creates the copy first, so that a refusal of the copy does not lose the Job.
@@ -68,7 +69,7 @@ pub(super) fn replace(builder: &mut Builder<'_>, input: Input<'_>, edit: Edit) -
     if let Some(owner) = job.controller().filter(|owner| owner.kind() == "CronJob") {
         set_cron_job(&mut manifest, owner.text("/name"), owner.text("/uid"));
     }
-    builder.create(format!("{title} as {name}"), manifest);
+    builder.create(phrase!("{} as {}", title, name), manifest);
     builder.delete(&job, false, Check::Gone);
     Ok(())
 }
@@ -90,7 +91,7 @@ pub(super) fn trigger(builder: &mut Builder<'_>, _: Input<'_>) -> Result<(), Sto
         "manual",
     );
     set_cron_job(&mut manifest, cron_job.name(), cron_job.uid());
-    builder.create(format!("Run {} now as {name}", cron_job.label()), manifest);
+    builder.create(phrase!("Run {} now as {}", cron_job.label(), name), manifest);
     Ok(())
 }
 

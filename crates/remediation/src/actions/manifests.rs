@@ -10,6 +10,7 @@ use crate::{
     reads::{Stop, refuse},
     revisions::Revision,
 };
+use opsdeck_api::phrase;
 use serde_json::{Value, json};
 
 pub(super) const MANIFEST_KEY: &str = "manifest.yaml";
@@ -82,10 +83,10 @@ pub(super) fn apply(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
         }
     }
     match existing {
-        Some(_) => builder.patch(format!("Replace {object}"), manifest).map(drop),
+        Some(_) => builder.patch(phrase!("Replace {}", object), manifest).map(drop),
         None => {
             privileges::check_added(builder, &Value::Null, &manifest)?;
-            builder.create(format!("Create {object}"), manifest);
+            builder.create(phrase!("Create {}", object), manifest);
             Ok(())
         }
     }
@@ -101,7 +102,7 @@ pub(super) fn replace_job_template(builder: &mut Builder<'_>, input: Input<'_>) 
                 return refuse(format!("Job {name} does not belong to {}.", before.label()));
             }
             Revision::of(&job).restore(&mut cron_job);
-            format!("Roll back {} to the template of Job {name}", before.label())
+            phrase!("Roll back {} to the template of Job {}", before.label(), name)
         }
         (None, _) => {
             builder.raise(Risk::High, Rights::All);
@@ -110,7 +111,7 @@ pub(super) fn replace_job_template(builder: &mut Builder<'_>, input: Input<'_>) 
                 "spec.jobTemplate",
                 read_document(builder, input, JOB_TEMPLATE_KEY)?,
             );
-            format!("Replace the template of {}", before.label())
+            phrase!("Replace the template of {}", before.label())
         }
         (Some(_), Some(_)) => return refuse("ReplaceCronJobTemplate: set job or configmap, not both."),
     };

@@ -6,6 +6,7 @@ use crate::{
     object::{Object as _, put, put_entry},
     reads::{Stop, refuse},
 };
+use opsdeck_api::phrase;
 use serde_json::{Value, json};
 
 pub(super) fn update_ingress(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
@@ -18,7 +19,7 @@ pub(super) fn update_ingress(builder: &mut Builder<'_>, input: Input<'_>) -> Res
             return refuse(format!("{} has no backend that is a Service.", before.label()));
         }
         if backends.len() > 1 {
-            builder.warn(format!("All {} backends of {} change.", backends.len(), before.label()));
+            builder.warn(phrase!("All {} backends of {} change.", backends.len(), before.label()));
         }
         for pointer in backends {
             let Some(backend) = ingress.pointer_mut(&pointer) else {
@@ -36,7 +37,7 @@ pub(super) fn update_ingress(builder: &mut Builder<'_>, input: Input<'_>) -> Res
     for (name, value) in input.others() {
         put_entry(&mut ingress, "metadata.annotations", name, value);
     }
-    builder.patch(format!("Update {}", ingress.label()), ingress).map(drop)
+    builder.patch(phrase!("Update {}", ingress.label()), ingress).map(drop)
 }
 
 /// Returns the pointers to the backends that are Services. Others refer to a resource.
@@ -67,7 +68,7 @@ fn require_port(service: &Value, wanted: &Value) -> Result<(), Stop> {
 
 pub(super) fn patch_policy(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
     let mut policy = builder.get("NetworkPolicy", input.text("networkPolicy"))?;
-    let mut title = format!("Patch {}", policy.label());
+    let mut title = phrase!("Patch {}", policy.label());
     if let Some(text) = input.get("patch") {
         let patch: Value = serde_json::from_str(text).unwrap_or_default();
         if !patch["spec"].is_object() || patch.as_object().is_some_and(|fields| fields.len() > 1) {
@@ -78,7 +79,7 @@ pub(super) fn patch_policy(builder: &mut Builder<'_>, input: Input<'_>) -> Resul
         json_patch::merge(&mut policy, &patch);
     }
     if let Some(number) = input.number("allowPort") {
-        title = format!("Allow port {number} in {}", policy.label());
+        title = phrase!("Allow port {} in {}", number, policy.label());
         let port = json!({"port": number, "protocol": input.get("protocol").unwrap_or("TCP")});
         let mut rules = policy.items("/spec/ingress").to_vec();
         // A rule without ports allows all of them.
@@ -91,7 +92,7 @@ pub(super) fn patch_policy(builder: &mut Builder<'_>, input: Input<'_>) -> Resul
             }
         }
         if rules.is_empty() {
-            builder.warn(format!(
+            builder.warn(phrase!(
                 "{} has no ingress rule, so the port is opened to all sources.",
                 policy.label()
             ));

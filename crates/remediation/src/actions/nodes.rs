@@ -7,18 +7,19 @@ use crate::{
     object::{Object as _, put},
     reads::Stop,
 };
+use opsdeck_api::phrase;
 use serde_json::Value;
 
 pub(super) fn cordon(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
     let mut node = builder.node(input.text("node"))?;
     put(&mut node, "spec.unschedulable", true);
-    builder.patch(format!("Cordon {}", node.label()), node).map(drop)
+    builder.patch(phrase!("Cordon {}", node.label()), node).map(drop)
 }
 
 pub(super) fn uncordon(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
     let mut node = builder.node(input.text("node"))?;
     put(&mut node, "spec.unschedulable", Value::Null);
-    builder.patch(format!("Uncordon {}", node.label()), node).map(drop)
+    builder.patch(phrase!("Uncordon {}", node.label()), node).map(drop)
 }
 
 pub(super) fn cordon_and_delete(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
@@ -61,14 +62,14 @@ pub(super) fn drain(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
                     builder.warn("Evicted pods lose the data of their emptyDir volumes.");
                 }
                 builder.add(
-                    format!("Evict Pod {name}"),
+                    phrase!("Evict Pod {}", name),
                     pod,
                     Request::Evict,
                     pods::replacement(pod),
                     false,
                 );
             }
-            None => builder.warn(format!("Pod {name} stays, because no controller would replace it.")),
+            None => builder.warn(phrase!("Pod {} stays, because no controller would replace it.", name)),
         }
     }
     if namespace.is_empty() {
@@ -77,8 +78,9 @@ pub(super) fn drain(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
             step.command = Some(command.clone());
         }
     } else {
-        builder.warn(format!(
-            "Only the pods of namespace {namespace} are evicted. A full drain needs an incident of the node."
+        builder.warn(phrase!(
+            "Only the pods of namespace {} are evicted. A full drain needs an incident of the node.",
+            namespace
         ));
     }
     Ok(())

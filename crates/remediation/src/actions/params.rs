@@ -2,6 +2,7 @@
 
 use super::{ActionSpec, ParamError};
 use crate::object::put;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::quantity;
 use opsdeck_resources::StringMap;
 use serde_json::Value;
@@ -247,13 +248,13 @@ impl<'a> Input<'a> {
     }
 
     /// Writes each value into the field of its parameter. Returns for example "partition to 2".
-    pub(super) fn write_fields(self, object: &mut Value) -> Vec<String> {
+    pub(super) fn write_fields(self, object: &mut Value) -> Vec<Phrase> {
         let written = self.spec.params.iter().filter_map(|param| {
             let (field, text) = (param.field?, self.get(param.name)?);
             let is_numeric = matches!(param.format, Format::Number { .. } | Format::NumberOrText);
             let number = self.number(param.name).filter(|_| is_numeric);
             put(object, field, number.map_or_else(|| text.into(), Value::from));
-            Some(format!("{} to {text}", param.name))
+            Some(phrase!("{} to {}", param.name, text))
         });
         written.collect()
     }

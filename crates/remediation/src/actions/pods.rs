@@ -7,6 +7,7 @@ use crate::{
     object::Object as _,
     reads::{Stop, if_readable, refuse},
 };
+use opsdeck_api::phrase;
 use serde_json::Value;
 
 const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
@@ -21,7 +22,7 @@ pub(super) fn select<'a>(pods: &[&'a Value], target: &Value, input: Input<'_>) -
     if let Some(pod) = candidates.max_by_key(|pod| ill_health(pod)) {
         return Ok(pod);
     }
-    let name = name.map(|name| format!(" {name}")).unwrap_or_default();
+    let name = name.map(|name| phrase!(" {}", name)).unwrap_or_default();
     let node = node.map(|node| format!(" on node {node}")).unwrap_or_default();
     refuse(format!("{} has no pod{name}{node}.", target.label()))
 }
@@ -70,10 +71,11 @@ fn delete_selected<'a>(builder: &mut Builder<'a>, input: Input<'_>, force: bool)
             target.label()
         ));
     }
-    builder.fix.availability = (target.kind() != "Pod").then(|| availability::without_pods(&pods, &[pod]));
+    builder.fix.availability =
+        (target.kind() != "Pod").then(|| builder.fix.phrases.add(availability::without_pods(&pods, &[pod])));
     if !force && budgets::protects(pod, builder.objects)? {
         builder.add(
-            format!("Evict {}", pod.label()),
+            phrase!("Evict {}", pod.label()),
             pod,
             Request::Evict,
             replacement(pod),
@@ -110,9 +112,10 @@ pub(super) fn force_delete(builder: &mut Builder<'_>, input: Input<'_>) -> Resul
         Err(stop) => if_readable(Err::<(), _>(stop)).map(|()| !node.name.is_empty())?,
     };
     if may_run {
-        builder.warn(format!(
-            "{node} may still run the pod. Two pods with the same identity can corrupt their volume. Shut the node \
-             down first."
+        builder.warn(phrase!(
+            "{} may still run the pod. Two pods with the same identity can corrupt their volume. Shut the node \
+             down first.",
+            node
         ));
     }
     Ok(())
@@ -151,13 +154,13 @@ pub(super) fn recreate_claim(builder: &mut Builder<'_>, input: Input<'_>) -> Res
     };
     let claim = builder.get("PersistentVolumeClaim", name)?;
     let pods = builder.objects.pods(&set)?;
-    builder.warn(format!("All data on {name} is lost. Take a VolumeSnapshot first."));
+    builder.warn(phrase!("All data on {} is lost. Take a VolumeSnapshot first.", name));
     builder.delete(&claim, false, Check::ClaimReplaced);
     if let Some(pod) = pods
         .iter()
         .find(|pod| pod.name() == format!("{}-{ordinal}", set.name()))
     {
-        builder.fix.availability = Some(availability::without_pods(&pods, &[pod]));
+        builder.fix.availability = Some(builder.fix.phrases.add(availability::without_pods(&pods, &[pod])));
         builder.delete(pod, false, replacement(pod));
     }
     Ok(())

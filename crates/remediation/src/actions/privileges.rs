@@ -12,6 +12,7 @@ use crate::{
     reads::{Stop, if_readable, refuse},
     revisions::Revisions,
 };
+use opsdeck_api::phrase;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 
@@ -121,7 +122,7 @@ pub(super) fn check_added(builder: &mut Builder<'_>, before: &Value, after: &Val
             if !added.iter().all(|name| name.starts_with("PersistentVolumeClaim ")) {
                 builder.raise(Risk::High, Rights::Workloads);
             }
-            builder.warn(format!(
+            builder.warn(phrase!(
                 "Check that {} may have these privileges: {}.",
                 after.label(),
                 added.join(", ")

@@ -7,6 +7,7 @@ use crate::{
     object::{Object as _, is_guard, put},
     reads::{Stop, refuse},
 };
+use opsdeck_api::phrase;
 use opsdeck_diagnosis::clean_manifest;
 use serde_json::Value;
 
@@ -34,7 +35,7 @@ pub(super) fn create(builder: &mut Builder<'_>, json: &str) -> Result<(), Stop> 
     }
     privileges::check_added(builder, &Value::Null, &manifest)?;
     builder.raise(Risk::Medium, Rights::All);
-    builder.create(format!("Create {object}"), manifest);
+    builder.create(phrase!("Create {}", object), manifest);
     Ok(())
 }
 
@@ -49,7 +50,7 @@ pub(super) fn delete(builder: &mut Builder<'_>) -> Result<(), Stop> {
         "metadata.ownerReferences",
         live.at("/metadata/ownerReferences").clone(),
     );
-    let (title, request) = (format!("Delete {}", live.label()), Request::Delete { force: false });
+    let (title, request) = (phrase!("Delete {}", live.label()), Request::Delete { force: false });
     builder.add(title, &live, request, Check::Gone, true).operation.deleted = Some(manifest);
     Ok(())
 }

@@ -10,6 +10,7 @@ use crate::{
     reads::{Stop, if_readable, refuse},
     revisions::Revisions,
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::quantity;
 use serde_json::{Value, json};
 
@@ -63,19 +64,17 @@ fn check_limit_ranges(builder: &Builder<'_>, input: Input<'_>) -> Result<(), Sto
     Ok(())
 }
 
-pub(super) fn scale(workload: &mut Value, input: Input<'_>) -> Result<String, Refusal> {
+pub(super) fn scale(workload: &mut Value, input: Input<'_>) -> Result<Phrase, Refusal> {
     input.write_fields(workload);
-    let noun = if workload.replicas() == 1 {
-        "replica"
-    } else {
-        "replicas"
-    };
-    Ok(format!("Scale {} to {} {noun}", workload.label(), workload.replicas()))
+    Ok(match workload.replicas() {
+        1 => phrase!("Scale {} to 1 replica", workload.label()),
+        count => phrase!("Scale {} to {} replicas", workload.label(), count),
+    })
 }
 
-pub(super) fn restart(workload: &mut Value, input: Input<'_>) -> Result<String, Refusal> {
+pub(super) fn restart(workload: &mut Value, input: Input<'_>) -> Result<Phrase, Refusal> {
     put_entry(workload, "spec.template.metadata.annotations", RESTARTED_AT, input.time);
-    Ok(format!("Restart {}", workload.label()))
+    Ok(phrase!("Restart {}", workload.label()))
 }
 
 /// Returns the position of the named container, or of the first one if the name is empty.
@@ -84,7 +83,7 @@ pub(super) fn container_index(pod_spec: &Value, name: &str) -> Option<usize> {
     containers.position(|container| name.is_empty() || container["name"] == name)
 }
 
-pub(super) fn set_resources(workload: &mut Value, input: Input<'_>) -> Result<String, Refusal> {
+pub(super) fn set_resources(workload: &mut Value, input: Input<'_>) -> Result<Phrase, Refusal> {
     let (name, pod) = (input.text("container"), &workload.template()["spec"]);
     let init_container = || {
         pod.items("/initContainers")
@@ -102,7 +101,11 @@ pub(super) fn set_resources(workload: &mut Value, input: Input<'_>) -> Result<St
     for (param, group, resource) in RESOURCE_PARAMS {
         if let Some(value) = input.get(param) {
             put(&mut container, &format!("resources.{group}.{resource}"), value);
-            values.push(format!("{} to {value}", param.replace('_', " ").replace("cpu", "CPU")));
+            values.push(phrase!(
+                "{} to {}",
+                Phrase::from(param.replace('_', " ").replace("cpu", "CPU")),
+                value
+            ));
         }
     }
     for resource in ["cpu", "memory"] {
@@ -122,23 +125,27 @@ pub(super) fn set_resources(workload: &mut Value, input: Input<'_>) -> Result<St
 }
 
 /// Returns for example "Set parallelism to 2 in Job import".
-pub(super) fn set_title(object: &Value, values: &[String]) -> String {
-    format!("Set {} in {}", values.join(" and "), object.label())
+pub(super) fn set_title(object: &Value, values: &[Phrase]) -> Phrase {
+    phrase!(
+        "Set {} in {}",
+        Phrase::join(values.iter().cloned(), " and "),
+        object.label()
+    )
 }
 
-pub(super) fn set_strategy(workload: &mut Value, input: Input<'_>) -> Result<String, Refusal> {
+pub(super) fn set_strategy(workload: &mut Value, input: Input<'_>) -> Result<Phrase, Refusal> {
     input.write_fields(workload);
     if input.text("type") == "OnDelete" {
         put(workload, "spec.updateStrategy", json!({"type": "OnDelete"}));
     }
-    Ok(format!(
+    Ok(phrase!(
         "Set the update strategy of {} to {}",
         workload.label(),
         input.text("type")
     ))
 }
 
-pub(super) fn set_partition(set: &mut Value, input: Input<'_>) -> Result<String, Refusal> {
+pub(super) fn set_partition(set: &mut Value, input: Input<'_>) -> Result<Phrase, Refusal> {
     if input.number("partition").map(i64::from) >= Some(set.replicas()) {
         return refuse(format!(
             "partition must be below the number of replicas, {}.",
@@ -151,9 +158,9 @@ pub(super) fn set_partition(set: &mut Value, input: Input<'_>) -> Result<String,
 }
 
 /// A DaemonSet has no field for a pause, and the API server refuses `maxUnavailable: 0`.
-pub(super) fn pause_rollout(set: &mut Value, _: Input<'_>) -> Result<String, Refusal> {
+pub(super) fn pause_rollout(set: &mut Value, _: Input<'_>) -> Result<Phrase, Refusal> {
     put(set, "spec.updateStrategy", json!({"type": "OnDelete"}));
-    Ok(format!("Pause the rollout of {}", set.label()))
+    Ok(phrase!("Pause the rollout of {}", set.label()))
 }
 
 pub(super) fn roll_back(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
@@ -166,7 +173,7 @@ pub(super) fn roll_back(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(
     let before = workload.clone();
     revision.restore(&mut workload);
     owner::warn_of_pruning(builder, &before, &workload)?;
-    let title = format!("Roll back {object} to revision {}", revision.number);
+    let title = phrase!("Roll back {} to revision {}", object, revision.number);
     if let Some(step) = builder.patch(title, workload)? {
         step.command = Some(commands::rollback(&object, revision.number));
         step.undo_command = revisions.current.map(|current| commands::rollback(&object, current));
@@ -195,7 +202,7 @@ pub(super) fn adjust_autoscaler(builder: &mut Builder<'_>, input: Input<'_>) -> 
             None => metrics.push(cpu),
         }
         put(&mut autoscaler, "spec.metrics", metrics);
-        values.push(format!("the CPU target to {percent} %"));
+        values.push(phrase!("the CPU target to {} %", percent));
     }
     let (min, max) = (
         autoscaler.number("/spec/minReplicas"),
@@ -226,7 +233,7 @@ pub(super) fn warn_of_autoscaler(builder: &mut Builder<'_>) -> Result<(), Stop> 
     let scaled: Vec<_> = scaled.map(|step| step.live.clone()).collect();
     for workload in scaled {
         if let Some(autoscaler) = if_readable(autoscaler_of(builder, &workload))? {
-            builder.warn(format!(
+            builder.warn(phrase!(
                 "{} controls the replicas of {} and will change them again. Use AdjustHPA instead.",
                 autoscaler.label(),
                 workload.label()

@@ -11,6 +11,7 @@ use crate::{
     revisions::{Revisions, is_pod_of},
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::ResourceRef;
 use serde_json::{Map, Value, json};
 
@@ -144,8 +145,8 @@ impl<'a> Builder<'a> {
         format!("{}{suffix}", base.trim_end_matches(['-', '.']))
     }
 
-    pub(crate) fn warn(&mut self, warning: impl Into<String>) {
-        push_new(&mut self.fix.warnings, warning.into());
+    pub(crate) fn warn(&mut self, warning: impl Into<Phrase>) {
+        push_new(&mut self.fix.warnings, self.fix.phrases.add(warning.into()));
     }
 
     pub(crate) fn require_person(&mut self, caution: Caution) {
@@ -159,7 +160,7 @@ impl<'a> Builder<'a> {
 
     /// Adds the patch that turns an object into `after`. Returns its step, unless nothing changes
     /// or the patch joins the previous one.
-    pub(crate) fn patch(&mut self, mut title: String, after: Value) -> Result<Option<&mut Step>, Stop> {
+    pub(crate) fn patch(&mut self, mut title: Phrase, after: Value) -> Result<Option<&mut Step>, Stop> {
         let object = ObjectRef::of(&after);
         let mut before = self.current(&object)?;
         if changes(&before, &after).is_empty() {
@@ -174,7 +175,7 @@ impl<'a> Builder<'a> {
         });
         let is_joined = previous.is_some();
         if let Some(previous) = previous {
-            title = join_titles([previous.operation.title, title]);
+            title = join_titles([self.fix.phrases.get(&previous.operation.title), title]);
             (self.wait, before) = (previous.operation.wait, previous.before);
         }
         let fields = changes(&before, &after);
@@ -193,7 +194,7 @@ impl<'a> Builder<'a> {
         Ok((!is_joined).then_some(step))
     }
 
-    pub(crate) fn create(&mut self, title: String, manifest: Value) {
+    pub(crate) fn create(&mut self, title: Phrase, manifest: Value) {
         let check = match manifest.kind() {
             "Job" => Check::JobComplete,
             _ if has_rollout(&manifest) => Check::Rollout,
@@ -207,8 +208,10 @@ impl<'a> Builder<'a> {
     }
 
     pub(crate) fn delete(&mut self, object: &Value, force: bool, check: Check) {
-        let verb = if force { "Force-delete" } else { "Delete" };
-        let title = format!("{verb} {}", object.label());
+        let title = match force {
+            true => phrase!("Force-delete {}", object.label()),
+            false => phrase!("Delete {}", object.label()),
+        };
         self.add(title, object, Request::Delete { force }, check, false);
     }
 
@@ -223,7 +226,7 @@ impl<'a> Builder<'a> {
             source: source.name().into(),
             source_fingerprint: fingerprint(source),
         };
-        let title = format!("Copy the values of {} into {}", source.label(), secret.label());
+        let title = phrase!("Copy the values of {} into {}", source.label(), secret.label());
         let step = self.add(title, secret, request, Check::Written, false);
         (step.before, step.after) = (json!({}), json!({}));
         for key in keys {
@@ -236,7 +239,7 @@ impl<'a> Builder<'a> {
 
     pub(crate) fn add(
         &mut self,
-        title: String,
+        title: Phrase,
         object: &Value,
         request: Request,
         check: Check,
@@ -249,7 +252,7 @@ impl<'a> Builder<'a> {
         };
         self.raise(Risk::Low, rights);
         let operation = Operation {
-            title,
+            title: self.fix.phrases.add(title),
             object: ObjectRef::of(object),
             uid: object.uid().into(),
             fingerprint: fingerprint(object),
@@ -338,10 +341,8 @@ fn check_of_patch(before: &Value, after: &Value) -> Check {
 }
 
 /// Joins titles that each start with a capital letter.
-pub(crate) fn join_titles(titles: impl IntoIterator<Item = String>) -> String {
-    let joined = titles.into_iter().reduce(|all, title| {
-        let (first, rest) = title.split_at_checked(1).unwrap_or_default();
-        format!("{all}, then {}{rest}", first.to_lowercase())
-    });
-    joined.unwrap_or_default()
+pub(crate) fn join_titles(titles: impl IntoIterator<Item = Phrase>) -> Phrase {
+    let mut titles = titles.into_iter();
+    let first = titles.next();
+    Phrase::join(first.into_iter().chain(titles.map(Phrase::into_clause)), ", then ")
 }

@@ -7,7 +7,7 @@ use crate::{
     precondition::managers,
     reads::{Objects, Stop, refuse},
 };
-use opsdeck_api::fix::UNDO_PREFIX;
+use opsdeck_api::{Phrase, fix::UNDO_PREFIX, phrase};
 
 /// The start of the refusal of an undo that would write nothing.
 pub const NOTHING_TO_UNDO: &str = "There is nothing to undo";
@@ -15,7 +15,8 @@ pub const NOTHING_TO_UNDO: &str = "There is nothing to undo";
 /// Returns the draft that reverts the first `applied` operations of a fix.
 pub fn undo(fix: &PreparedFix, applied: usize, context: FixContext<'_>, objects: &Objects) -> Result<Draft, Stop> {
     let mut builder = Builder::new(&fix.target, context, objects);
-    builder.fix.title = format!("{UNDO_PREFIX}{}", fix.title);
+    let title = Phrase::join([UNDO_PREFIX.into(), fix.phrases.get(&fix.title)], "");
+    builder.fix.title = builder.fix.phrases.add(title);
     builder.raise(fix.risk, fix.rights);
     let operations = fix.operations.iter().take(applied).rev();
     let mut operations: Vec<_> = operations.filter(|operation| operation.is_reversible).collect();
@@ -55,20 +56,21 @@ fn revert(builder: &mut Builder<'_>, operation: &Operation) -> Result<(), Stop> 
     let found = builder.find(object)?;
     if let Some(manifest) = &operation.deleted {
         match found {
-            Some(_) => builder.warn(format!("{object} exists again, and stays as it is.")),
-            None => builder.create(format!("Create {object} again"), manifest.clone()),
+            Some(_) => builder.warn(phrase!("{} exists again, and stays as it is.", object)),
+            None => builder.create(phrase!("Create {} again", object), manifest.clone()),
         }
         return Ok(());
     }
     let Some(mut reverted) = found.filter(|live| is_created || live["metadata"]["uid"] == *operation.uid) else {
-        builder.warn(format!("{object} was deleted since the fix."));
+        builder.warn(phrase!("{} was deleted since the fix.", object));
         return Ok(());
     };
     if is_created {
         match managers(&reverted).all(|name| name == FIELD_MANAGER) {
             true => builder.delete(&reverted, false, Check::Gone),
-            false => builder.warn(format!(
-                "{object} stays, because somebody has changed it since the fix."
+            false => builder.warn(phrase!(
+                "{} stays, because somebody has changed it since the fix.",
+                object
             )),
         }
         return Ok(());
@@ -78,11 +80,13 @@ fn revert(builder: &mut Builder<'_>, operation: &Operation) -> Result<(), Stop> 
             || (change.stands_in(&reverted) && fields::set(&mut reverted, &change.path, change.from.clone()));
         if !is_reverted {
             let field = fields::text(&change.path);
-            builder.warn(format!(
-                "{field} of {object} stays, because somebody has changed it since the fix."
+            builder.warn(phrase!(
+                "{} of {} stays, because somebody has changed it since the fix.",
+                field,
+                object
             ));
         }
     }
-    builder.patch(format!("Restore the old values of {object}"), reverted)?;
+    builder.patch(phrase!("Restore the old values of {}", object), reverted)?;
     Ok(())
 }

@@ -7,6 +7,7 @@ use super::{
     scope::{Scope, findings},
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Finding, ResourceRef, SIGNAL_WINDOW, Severity, Signal, callers};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -40,8 +41,8 @@ pub(super) struct Baseline {
 
 pub(super) enum Comparison {
     /// The text tells what was checked.
-    Passed(String),
-    Worse(String),
+    Passed(Phrase),
+    Worse(Phrase),
     /// `result` applies if the wait ends like this. `text` has no numbers, because each change of
     /// the text is a write.
     Pending {
@@ -127,9 +128,9 @@ impl Baseline {
         };
         let facts = reading.describe();
         let result = match flaw {
-            Flaw::Worse => return Comparison::Worse(format!("Errors have risen since the change. {facts}")),
-            Flaw::Failing => Verdict::Failed(format!("The service has not recovered. {facts}")),
-            Flaw::Unclear | Flaw::NoData => Verdict::Inconclusive(format!("{UNKNOWN} {facts}")),
+            Flaw::Worse => return Comparison::Worse(phrase!("Errors have risen since the change. {}", facts)),
+            Flaw::Failing => Verdict::Failed(phrase!("The service has not recovered. {}", facts)),
+            Flaw::Unclear | Flaw::NoData => Verdict::Inconclusive(phrase!("{} {}", Phrase::from(UNKNOWN), facts)),
         };
         let text = match flaw {
             Flaw::NoData => NO_DATA,
@@ -144,7 +145,8 @@ impl Baseline {
         let (resource, signal) = finding.signals.first().filter(|_| finding.cause.is_measured())?;
         let level = Level::new(resource, *signal, None, diagnosed);
         let reading = level.read(self.rollout_end.unwrap_or(diagnosed.time), diagnosed)?;
-        (reading.value.is_none()).then(|| Verdict::Inconclusive(format!("{UNKNOWN} {}", reading.describe())))
+        (reading.value.is_none())
+            .then(|| Verdict::Inconclusive(phrase!("{} {}", Phrase::from(UNKNOWN), reading.describe())))
     }
 
     /// Returns the objects that began to fail after `start` for another reason than the fix, and
@@ -171,26 +173,26 @@ impl Baseline {
 }
 
 /// Names each signal that has data, with the values of the object that matters most.
-fn summary(readings: &[Reading<'_>]) -> String {
+fn summary(readings: &[Reading<'_>]) -> Phrase {
     let describe = |signal: &Signal| {
         let of_signal = readings.iter().filter(|reading| reading.signal == *signal);
         let all = of_signal.filter_map(|reading| Some((reading.level, reading.value?)));
         let change = |(level, value): &(&Level, f64)| level.before.map_or(0.0, |before| (value - before).abs());
         let (level, value) =
             (all.clone()).min_by(|a, b| a.0.role.cmp(&b.0.role).then(change(b).total_cmp(&change(a))))?;
-        let (title, value) = (signal.title(), signal.unit().format(value));
+        let (title, value) = (Phrase::from(signal.title()), signal.unit().format(value));
         let before = level.before.map(|before| signal.unit().format(before));
         Some(match (before, all.count()) {
-            (_, 1) if *signal == Signal::LogErrors => "errors in the logs of 1 workload".to_owned(),
-            (_, count) if *signal == Signal::LogErrors => format!("errors in the logs of {count} workloads"),
+            (_, 1) if *signal == Signal::LogErrors => "errors in the logs of 1 workload".into(),
+            (_, count) if *signal == Signal::LogErrors => phrase!("errors in the logs of {} workloads", count),
             _ if *signal == Signal::RejectedRatio && level.role != Role::Deciding => return None,
-            (Some(before), _) if before != value => format!("{title} {before} -> {value}"),
-            _ => format!("{title} {value}"),
+            (Some(before), _) if before != value => phrase!("{} {} -> {}", title, before, value),
+            _ => phrase!("{} {}", title, value),
         })
     };
-    let parts: Vec<String> = Signal::ALL.iter().filter_map(describe).collect();
+    let parts: Vec<Phrase> = Signal::ALL.iter().filter_map(describe).collect();
     match parts.is_empty() {
         true => "Only readiness could be checked.".into(),
-        false => format!("Checked: readiness, {}.", parts.join(", ")),
+        false => phrase!("Checked: readiness, {}.", Phrase::join(parts, ", ")),
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{Diagnosed, after};
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{ResourceRef, Series, Signal, Unit};
 use serde::{Deserialize, Serialize};
 
@@ -179,15 +180,15 @@ impl Reading<'_> {
     }
 
     /// Starts with `Kind namespace/name:`, the form that is masked for limited callers.
-    pub(super) fn describe(&self) -> String {
-        let (resource, title) = (&self.level.resource, self.signal.title());
+    pub(super) fn describe(&self) -> Phrase {
+        let (resource, title) = (&self.level.resource, Phrase::from(self.signal.title()));
         let format = |value: f64| self.signal.unit().format(value);
         match (self.level.before.map(format), self.value.map(format)) {
-            (_, None) => format!("{resource}: no data on {title} since the change."),
+            (_, None) => phrase!("{}: no data on {} since the change.", resource, title),
             (Some(before), Some(value)) if before != value => {
-                format!("{resource}: {title} went from {before} to {value}.")
+                phrase!("{}: {} went from {} to {}.", resource, title, before, value)
             }
-            (_, Some(value)) => format!("{resource}: {title} stood at {value}."),
+            (_, Some(value)) => phrase!("{}: {} stood at {}.", resource, title, value),
         }
     }
 

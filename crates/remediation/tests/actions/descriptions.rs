@@ -63,7 +63,9 @@ fn serving(kind: &str, available: u32, spec: Value) -> String {
         workload(kind, "web"),
         json!({"spec": {"replicas": 9}, "status": status}),
     );
-    availability::describe(&before, &with(before.clone(), json!({"spec": spec}))).unwrap()
+    availability::describe(&before, &with(before.clone(), json!({"spec": spec})))
+        .unwrap()
+        .into()
 }
 
 #[test]

@@ -98,6 +98,15 @@ impl<'a> Context<'a> {
         plans.map(|row| &*row.object).collect()
     }
 
+    /// Returns the title of an incident that Opsdeck has opened, if it has the readers of `object`.
+    pub(super) fn issue_title<K: Indexed>(&self, object: &K, issue: &str) -> Option<String> {
+        let namespace = object.namespace();
+        let found = self.get::<Issue>(namespace, Some(issue).filter(|name| !name.is_empty())?)?;
+        opsdeck_domain::origin::cause(found)?;
+        let readers = self.visibility_of(K::KIND, namespace, object.name());
+        (readers == self.visibility_of(Kind::Issue, namespace, issue)).then(|| found.spec.description.clone())
+    }
+
     /// Returns the visibility of an object, or None if it is missing. Records no dependency.
     pub(super) fn visibility_of(&self, kind: Kind, namespace: &str, name: &str) -> Option<Visibility> {
         let context = Self::new(self.tables, self.now);

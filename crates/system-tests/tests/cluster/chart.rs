@@ -29,7 +29,7 @@ autoscaling: {enabled: true}
 clusterName: production
 alertmanager: {url: 'http://alertmanager.monitoring'}
 notifications: {slack: {secretName: slack}, allowedNetworks: [10.96.0.0/12, 'fd00::/8'],
-  slackApp: {secretName: app, channel: '#ops', users: [{id: U1, workspace: T1, name: mira, role: operator}]}}
+  slackApp: {secretName: app, channel: '#ops', users: [{id: U1, workspace: T1, name: mira, subject: m, role: operator}]}}
 prometheus:
   {url: 'http://prometheus.monitoring', token: {secretName: mimir}, tenant: ops, signals: false, monitoringNamespaces: [metrics],
    queries: [{signal: success_ratio, query: orders}]}

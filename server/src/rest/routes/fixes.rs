@@ -15,11 +15,17 @@ use opsdeck_domain::fixes::{Plan, Proposed};
 use opsdeck_resources::{Issue, RemediationPlan, Typed as _};
 
 /// List the fixes of an incident
-#[utoipa::path(get, path = "/incidents/{name}/fixes", responses((status = 200, body = Single<IncidentFixes>)))]
+#[utoipa::path(
+    get,
+    path = "/incidents/{name}/fixes",
+    params(("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences.")),
+    responses((status = 200, body = Single<IncidentFixes>)),
+)]
 pub(crate) async fn list_fixes(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
     let issue = request.find::<Issue>(&request.snapshot(), &name)?.object.clone();
-    let fixes = request.fixes().list(&issue).await;
+    let mut fixes = request.fixes().list(&issue).await;
+    request.translate_fixes(&mut fixes);
     json(&Single::<_, ()>::report("IncidentFixes", fixes))
 }
 
@@ -43,7 +49,12 @@ pub(crate) async fn propose_fix(
 /// Get the fix of a remediation plan
 ///
 /// Only the plans that Opsdeck runs have one.
-#[utoipa::path(get, path = "/remediations/{name}/fix", responses((status = 200, body = Single<Fix>)))]
+#[utoipa::path(
+    get,
+    path = "/remediations/{name}/fix",
+    params(("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences.")),
+    responses((status = 200, body = Single<Fix>)),
+)]
 pub(crate) async fn get_fix(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let plan = request.find_fix(&name).await?;
     request.fix_response(&plan)
@@ -70,6 +81,8 @@ impl ApiRequest {
     }
 
     pub(super) fn fix_response(&self, plan: &Plan) -> Result<Response, Error> {
-        json(&Single::<_, ()>::report("Fix", self.fixes().show(plan)))
+        let mut fix = self.fixes().show(plan);
+        self.translate_fix(&mut fix);
+        json(&Single::<_, ()>::report("Fix", fix))
     }
 }

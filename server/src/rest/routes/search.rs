@@ -3,12 +3,16 @@
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::response::Response;
 use bytes::Bytes;
-use opsdeck_api::{List, kinds::KindInfo, search::SearchResult};
-use opsdeck_domain::search::{SearchQuery, TopResults, headline};
-use opsdeck_resources::Kind;
-use opsdeck_store::source::SyncState;
+use opsdeck_api::{List, incident::INCIDENTS, kinds::KindInfo, search::SearchResult};
+use opsdeck_domain::search::{Rank, SearchQuery, TopResults, headline};
+use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Issue, Kind, PostMortem, RemediationPlan};
+use opsdeck_store::{
+    catalog::{Indexed, Snapshot},
+    source::SyncState,
+};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
+use std::collections::HashSet;
 
 const DEFAULT_LIMIT: usize = 20;
 const MAX_LIMIT: usize = 50;
@@ -22,13 +26,27 @@ struct Match {
     item: Bytes,
 }
 
+/// A search in progress.
+struct Search<'a> {
+    query: &'a SearchQuery,
+    snapshot: &'a Snapshot,
+    results: &'a mut TopResults<Match>,
+    /// The namespaces and names of the incidents that were added for one of their objects.
+    incidents: HashSet<(&'a str, &'a str)>,
+}
+
 /// Search objects of all kinds
 ///
-/// Returns the objects that contain all words of `q`. At most 50 results.
+/// Returns the objects that contain all words of `q`. At most 50 results. With `group=incident`,
+/// an incident stands for its fixes, approvals, analysis, post-mortem and audit events.
 #[utoipa::path(
     get,
     path = "/search",
-    params(("q" = Option<String>, Query), ("limit" = Option<u64>, Query, minimum = 1)),
+    params(
+        ("q" = Option<String>, Query),
+        ("limit" = Option<u64>, Query, minimum = 1),
+        ("group" = Option<String>, Query),
+    ),
     responses((status = 200, body = List<SearchResult>)),
 )]
 pub(crate) async fn search(request: ApiRequest) -> Result<Response, Error> {
@@ -46,15 +64,17 @@ fn find(request: &ApiRequest) -> Result<Response, Error> {
         let query = SearchQuery::parse(request.params.get("q").unwrap_or_default());
         let mut results = TopResults::new(limit);
         if let Some(query) = &query {
+            let mut search = Search {
+                query,
+                snapshot,
+                results: &mut results,
+                incidents: HashSet::new(),
+            };
             for &(kind, info) in &kinds {
-                snapshot.for_each_row(kind, &mut |text, item| {
-                    if let Some(rank) = query.rank(text) {
-                        results.add(rank, || Match {
-                            info,
-                            item: item.clone(),
-                        });
-                    }
-                });
+                match request.params.get("group") {
+                    Some("incident") => search.add_grouped(kind, info),
+                    _ => search.add_objects(kind, info),
+                }
             }
         }
         let total_count = results.total() as u64;
@@ -64,6 +84,54 @@ fn find(request: &ApiRequest) -> Result<Response, Error> {
         list.metadata.page_size = limit as u64;
         json(&list)
     })
+}
+
+// === impl Search ===
+
+impl Search<'_> {
+    fn add(&mut self, rank: Rank, info: &'static KindInfo, item: &Bytes) {
+        self.results.add(rank, || Match {
+            info,
+            item: item.clone(),
+        });
+    }
+
+    fn add_objects(&mut self, kind: Kind, info: &'static KindInfo) {
+        self.snapshot.for_each_row(kind, &mut |text, item| {
+            if let Some(rank) = self.query.rank(text) {
+                self.add(rank, info, item);
+            }
+        });
+    }
+
+    fn add_grouped(&mut self, kind: Kind, info: &'static KindInfo) {
+        match kind {
+            Kind::AIInsight => self.add_incidents::<AIInsight>(info, |it| &it.spec.issue_ref.name),
+            Kind::ApprovalRequest => self.add_incidents::<ApprovalRequest>(info, |it| &it.spec.issue_ref.name),
+            Kind::AuditEvent => self.add_incidents::<AuditEvent>(info, |it| &it.spec.correlation_id),
+            Kind::PostMortem => self.add_incidents::<PostMortem>(info, |it| &it.spec.issue_ref.name),
+            Kind::RemediationPlan => self.add_incidents::<RemediationPlan>(info, |it| &it.spec.issue_ref.name),
+            _ => self.add_objects(kind, info),
+        }
+    }
+
+    /// Adds the incidents of the matching objects. An object is added itself if the query is its
+    /// name, or if the caller sees no incident of it.
+    fn add_incidents<K: Indexed>(&mut self, info: &'static KindInfo, incident: fn(&K) -> &str) {
+        let (query, snapshot) = (self.query, self.snapshot);
+        for row in snapshot.table::<K>().iter() {
+            let Some(rank) = query.rank(row.text()) else { continue };
+            let (namespace, name) = (row.namespace(), incident(&row.object));
+            match snapshot.table::<Issue>().get(namespace, name) {
+                Some(issue) if rank != Rank::ExactName => {
+                    if self.incidents.insert((namespace, name)) && query.rank(issue.text()).is_none() {
+                        self.add(Rank::AllWords, &INCIDENTS, &issue.item);
+                    }
+                }
+                _ => self.add(rank, info, &row.item),
+            }
+        }
+    }
 }
 
 // === impl Match ===

@@ -178,6 +178,7 @@ impl World {
                     undoes: None,
                     revert: None,
                     suggested_by: None,
+                    phrases: Default::default(),
                 };
                 let address = Address {
                     kind: Kind::RemediationPlan,

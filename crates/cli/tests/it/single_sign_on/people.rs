@@ -215,6 +215,7 @@ async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) 
         undoes: None,
         revert: None,
         suggested_by,
+        phrases: Default::default(),
     };
     let address = Address {
         kind: Kind::RemediationPlan,

@@ -244,6 +244,7 @@ impl World {
                     undoes: None,
                     revert: None,
                     suggested_by: None,
+                    phrases: Default::default(),
                 },
             };
             let record = FixRecord::new(IncidentRef::of(&issue), proposed, incident.now);
@@ -402,6 +403,7 @@ impl World {
             templates: BTreeMap::new(),
             since: self.start,
             sent_about_deleted: Vec::new(),
+            has_buttons: false,
         }];
         let snapshot = self.snapshot();
         let plan_of = |request: &ApprovalRequest| {
@@ -455,6 +457,7 @@ impl World {
             issue,
             insight: insight.as_deref(),
             plans: of_incident(&snapshot, "shop", issue.name()).into_iter().rev().collect(),
+            events: Vec::new(),
             cluster: "prod",
             evidence: "",
         };

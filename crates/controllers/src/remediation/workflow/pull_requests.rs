@@ -98,7 +98,7 @@ impl Workflow<'_> {
         let obstacle = pull_request::refusal(plan)
             .map(str::to_owned)
             .or_else(|| self.why_off());
-        if let Some(obstacle) = obstacle.or_else(|| freeze_of(&freezes, plan.object.namespace())) {
+        if let Some(obstacle) = obstacle.or_else(|| freeze_of(&freezes, plan.object.namespace()).map(String::from)) {
             return Err(GitError::Refused(obstacle));
         }
         // The registration is in the namespace of Opsdeck, which only some callers may see.

@@ -17,7 +17,11 @@ use crate::{
     text::printable,
 };
 use jiff::Timestamp;
-use opsdeck_api::diagnosis::{IncidentDiagnosis, SuggestedFix};
+use opsdeck_api::{
+    Phrase,
+    diagnosis::{IncidentDiagnosis, SuggestedFix},
+    phrase,
+};
 use opsdeck_diagnosis::{Cluster, Inspection, ResourceRef, inspect};
 use opsdeck_remediation::propose::{self, Proposal};
 use opsdeck_resources::{AIInsight, Address, Change, Issue, Typed as _, Verb, moment};
@@ -169,13 +173,14 @@ fn started_at(issue: &Issue) -> Option<Timestamp> {
 fn rollback(workload: &ResourceRef, inspection: &Inspection, since: Timestamp) -> Option<Proposal> {
     let suspect = inspection.suspect.as_ref()?;
     let delay = match since.duration_since(suspect.time).as_mins() {
-        0 => "less than a minute".to_owned(),
-        minutes => format!("{minutes} min"),
+        0 => "less than a minute".into(),
+        minutes => phrase!("{} min", minutes),
     };
-    let reason = format!(
-        "The alert began {delay} after a rollout that changed the {}. That does not prove that the rollout is the \
+    let reason = phrase!(
+        "The alert began {} after a rollout that changed the {}. That does not prove that the rollout is the \
          cause.",
-        suspect.subject
+        delay,
+        Phrase::from(&suspect.subject)
     );
     propose::rollback(workload, suspect.earlier_revision, reason)
 }

@@ -55,7 +55,7 @@ pub fn diff<'a>(
     if diff.lines.iter().all(|line| line.change == LineChange::Unchanged) {
         diff.lines.clear();
     } else if let Some(deployment) = deployment {
-        diff.availability = availability::describe(&before, &after);
+        diff.availability = availability::describe(&before, &after).map(String::from);
         diff.undo = undo_commands(deployment, &old, &new);
     } else if before.is_null() {
         let reason = match has_started(plan) {

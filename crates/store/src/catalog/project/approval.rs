@@ -64,6 +64,7 @@ impl Project for ApprovalRequest {
             .plan
             .and_then(opsdeck_domain::fixes::outline)
             .map(|record| record.state);
+        item.issue_title = catalog.issue_title(self, &self.spec.issue_ref.name);
         let is_undecided = item.state == ApprovalState::Pending.as_str() && !item.expired;
         let is_running = item.state == ApprovalState::Approved.as_str()
             && matches!(

@@ -3,7 +3,7 @@
 use super::{Context, Project, Projection};
 use jiff::Timestamp;
 use opsdeck_api::audit::AuditEventItem;
-use opsdeck_domain::{audit::person_of, masking, principal::person_id, redaction, wire};
+use opsdeck_domain::{audit::person_of, fixes::reported, masking, principal::person_id, redaction, wire};
 use opsdeck_resources::{AuditEvent, Kind, Typed as _};
 
 pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
@@ -26,6 +26,7 @@ pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
         event_type: spec.event_type.clone(),
         severity: spec.severity.clone(),
         correlation_id: spec.correlation_id.clone(),
+        issue_title: None,
         actor_type: spec.actor.kind.clone(),
         actor_name: spec.actor.name.clone(),
         actor_issuer: person.issuer,
@@ -35,7 +36,7 @@ pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
         resource_name: spec.resource.name.clone(),
         resource_namespace: spec.resource.namespace.clone(),
         detail: pairs.join("; "),
-        note: note.cloned().unwrap_or_default(),
+        note: note.cloned().or_else(|| reported::describe(event)).unwrap_or_default(),
         timestamp: match &spec.timestamp {
             Some(text) if !text.as_str().is_empty() => text.as_str().to_owned(),
             _ => wire::created(meta),
@@ -64,8 +65,9 @@ impl Project for AuditEvent {
         (nanoseconds.unwrap_or_default() % 1_000_000_000) as u32
     }
 
-    fn project(&self, _context: &Context<'_>) -> Projection {
-        let item = audit_item(self);
+    fn project(&self, context: &Context<'_>) -> Projection {
+        let mut item = audit_item(self);
+        item.issue_title = context.issue_title(self, &item.correlation_id);
         // The filter finds events about an incident and events that are correlated with it.
         let about = (item.resource_kind == Kind::Issue.as_str()).then(|| item.resource_name.clone());
         let mut incidents: Vec<_> = about.into_iter().chain([item.correlation_id.clone()]).collect();
@@ -79,11 +81,13 @@ impl Project for AuditEvent {
             &format!("{}/{}", item.resource_kind, item.resource_name),
             &item.correlation_id,
             &item.detail,
+            item.issue_title.as_deref().unwrap_or_default(),
         ]);
         (incidents.into_iter())
             .fold(projection, |projection, incident| {
                 projection.filter_value("issue", incident)
             })
+            .filter_value("actor", item.actor_name)
             .filter_value("type", item.event_type)
             .filter_value("severity", item.severity)
             .filter_value("resource", item.resource_name)

@@ -21,6 +21,7 @@ pub fn remediation_item(plan: &RemediationPlan) -> RemediationItem {
         name: wire::name(meta),
         namespace: wire::namespace(meta),
         issue_ref: spec.issue_ref.name.clone(),
+        issue_title: None,
         attempt: spec.attempt,
         strategy: spec.strategy.clone(),
         state: status.state.to_string(),
@@ -95,8 +96,9 @@ impl Project for RemediationPlan {
         redaction::plan(self)
     }
 
-    fn project(&self, _context: &Context<'_>) -> Projection {
-        let item = remediation_item(self);
+    fn project(&self, context: &Context<'_>) -> Projection {
+        let mut item = remediation_item(self);
+        item.issue_title = context.issue_title(self, &item.issue_ref);
         let urgency = match self.status.as_ref().map(|status| &status.state) {
             Some(PlanState::WaitingApproval) => 0,
             Some(PlanState::Completed | PlanState::Failed | PlanState::RolledBack) => 2,
@@ -106,6 +108,7 @@ impl Project for RemediationPlan {
             .text([
                 &*item.issue_ref,
                 &item.strategy,
+                item.issue_title.as_deref().unwrap_or_default(),
                 item.title.as_deref().unwrap_or_default(),
             ])
             .urgency(urgency)

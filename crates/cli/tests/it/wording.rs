@@ -1,0 +1,85 @@
+//! The words and the language in which pages show the fixes of the preview.
+
+use crate::preview::{get, preview};
+use opsdeck_testkit::{process::ServerProcess, wait::wait_until};
+use serde_json::json;
+use std::{net::SocketAddr, process::Command};
+
+const TITLE: &str = "booking-api: out of memory";
+
+#[tokio::test]
+async fn fix_is_shown_in_readers_words() {
+    let mut command = Command::new(preview().get_program());
+    let server = ServerProcess::start(command.args(["preview", "--samples", "own"])).await;
+    let first = |list: &str| get(server.address, &format!("/api/v1/{list}q=booking")).body["items"][0].clone();
+    let lists = ["approvals?", "remediations?", "audit?type=remediation_proposed&"];
+    wait_until("the lists have the title", async || {
+        lists.iter().all(|list| first(list)["issueTitle"] == TITLE)
+    })
+    .await;
+    let approval = first("approvals?");
+    let [incident, approval] = [&approval["issue"], &approval].map(|it| it["name"].as_str().unwrap());
+
+    fix_is_translated(server.address, incident, approval);
+    search_has_one_row(server.address, approval);
+    audit_has_no_storage_names(server.address);
+}
+
+fn fix_is_translated(server: SocketAddr, incident: &str, approval: &str) {
+    let fix =
+        |query| get(server, &format!("/api/v1/incidents/{incident}/fixes{query}")).body["spec"]["items"][0].clone();
+    let (english, portuguese) = (fix(""), fix("?lang=pt-BR"));
+    assert_eq!(
+        portuguese["reason"],
+        "O problema começou após a alteração de limite de memória."
+    );
+    for text in [
+        "/message",
+        "/availability",
+        "/undo",
+        "/success/0",
+        "/success/1",
+        "/warnings/0",
+    ] {
+        assert_ne!(english.pointer(text), portuguese.pointer(text), "{text}");
+    }
+    for data in ["/approval", "/commands", "/operations/0/diff"] {
+        assert_eq!(english.pointer(data), portuguese.pointer(data), "{data}");
+    }
+    for path in [
+        format!("/incidents/travel/{incident}"),
+        format!("/approvals/travel/{approval}"),
+    ] {
+        let page = get(server, &format!("{path}?lang=pt-BR")).text;
+        assert!(
+            page.contains(">Reverter Deployment booking-api para a revisão 11<"),
+            "{path}"
+        );
+    }
+}
+
+fn search_has_one_row(server: SocketAddr, approval: &str) {
+    let search = |query: &str| get(server, &format!("/api/v1/search?q={query}")).body;
+    // Only the approval has the second word.
+    for words in ["booking", "booking+RollbackDeployment"] {
+        let found = search(&format!("{words}&group=incident"));
+        assert_eq!(
+            json!([found["metadata"]["totalCount"], found["items"][0]["title"]]),
+            json!([1, TITLE])
+        );
+    }
+    assert_eq!(
+        search(&format!("{approval}&group=incident"))["items"][0]["name"],
+        approval
+    );
+    assert_ne!(search("booking")["metadata"]["totalCount"], 1);
+}
+
+fn audit_has_no_storage_names(server: SocketAddr) {
+    let page = get(server, "/audit?actor=remediation-controller").text;
+    for text in ["<b>Fix proposed</b>", "Fix in travel", &format!(">{TITLE}</a>")] {
+        assert!(page.contains(text), "{text}");
+    }
+    assert!(!page.contains(">message="));
+    assert_eq!(get(server, "/api/v1/audit?actor=nobody").body["items"], json!([]));
+}
