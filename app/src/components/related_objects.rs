@@ -21,6 +21,7 @@ use crate::{
 use opsdeck_api::{
     Query,
     approval::ApprovalItem,
+    audit::REPORTED_FIX,
     fix::{FixState, UNDO_PREFIX},
     incident::{Acknowledged, Assigned, IncidentItem, Stage},
     insight::{InsightItem, RULES_PROVIDER},
@@ -140,6 +141,7 @@ fn add_change(timeline: &mut TimelineBuilder, kind: &str, at: Option<&str>, by: 
         ("issue_resolved", Some(by)) => (Good, tr_format!("Resolved by {}", by), note),
         ("issue_resolved", None) => (Good, tr("Resolved").into(), ""),
         ("issue_reopened", Some(by)) => (Person, tr_format!("Reopened by {}", by), note),
+        (REPORTED_FIX, _) => (Automation, tr("Fix reported, not verified").into(), note),
         ("issue_reopened", None) => (Bad, tr("Reopened").into(), ""),
         _ => return,
     };

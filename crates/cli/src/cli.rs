@@ -21,11 +21,15 @@ pub mod notifications;
 pub mod oidc;
 mod progress;
 pub mod prometheus;
+mod question;
 pub mod record;
 pub mod remediation;
+pub mod remote;
 pub mod retention;
+mod scope;
 pub mod serve;
 mod storage;
+mod terminal;
 mod values;
 
 use self::{
@@ -41,6 +45,7 @@ use self::{
     manifests::RbacArgs,
     mcp::McpArgs,
     record::RecordArgs,
+    remote::RemoteCommand,
     retention::PruneArgs,
     serve::{PreviewArgs, ServeArgs},
 };
@@ -76,6 +81,8 @@ pub enum Command {
     Record(RecordArgs),
     /// Repair problems: show each change, ask, apply it, and undo it if it does not help.
     Fix(FixArgs),
+    #[command(flatten)]
+    Remote(RemoteCommand),
     /// Serve an agent through MCP, with your kubeconfig. You approve its fixes in the browser.
     Mcp(McpArgs),
     /// Import custom resources into the embedded store or a cluster, or a recording's incidents.

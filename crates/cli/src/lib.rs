@@ -10,7 +10,7 @@ use crate::{
         config_check::{self, ConfigCommand},
         diagnose, export, fix, healthcheck, import,
         keys::{self, KeysCommand},
-        manifests, mcp, record, retention,
+        manifests, mcp, record, remote, retention,
     },
     config::{Config, ConfigError},
 };
@@ -31,8 +31,14 @@ pub fn main() -> ExitCode {
         }
     };
     let has_audit_events = matches!(&cli.command, Command::Serve(args) if args.log_audit_events);
-    // `prune` starts the watches of a server, but reports their state itself.
-    let log = telemetry::init_logging(cli.log, matches!(cli.command, Command::Prune(_)), has_audit_events);
+    let only_errors = match &cli.command {
+        // `prune` starts the watches of a server, but reports their state itself.
+        Command::Prune(_) => true,
+        // The lines of the log name no cluster.
+        Command::Diagnose(args) => args.has_several_contexts(),
+        _ => false,
+    };
+    let log = telemetry::init_logging(cli.log, only_errors, has_audit_events);
     let result = match cli.command {
         Command::Serve(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),
         Command::Preview(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),
@@ -40,6 +46,7 @@ pub fn main() -> ExitCode {
         Command::Changes(args) => return changes::run(&args),
         Command::Record(args) => return record::run(&args),
         Command::Fix(args) => return fix::run(&args),
+        Command::Remote(command) => return remote::run(&command),
         Command::Mcp(args) => mcp::run(&args),
         Command::Import(args) => import::run(&args),
         Command::Export(args) => export::run(&args),

@@ -100,6 +100,7 @@ async fn write_postmortem(context: &Context, issue: &Issue, cluster: &str, since
             issue,
             insight,
             plans,
+            events: of_incident(&snapshot, namespace, issue.name()),
             cluster,
             evidence: deciding_line(&report),
         };

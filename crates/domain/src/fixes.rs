@@ -18,6 +18,7 @@ mod proof;
 pub mod proposal;
 pub mod pull_request;
 mod record;
+pub mod reported;
 pub mod revert;
 mod reverted;
 pub mod runbook;

@@ -132,6 +132,7 @@ fn old_insight_loses_foreign_facts() {
 fn written_postmortem_keeps_own_objects() {
     let (issue, insight) = (issue(), old_insight("Deployment bank/teller\nDeployment shop/cart"));
     let facts = Facts {
+        events: Vec::new(),
         cluster: "prod",
         evidence: "FATAL no heap",
         issue: &issue,

@@ -1,5 +1,6 @@
 //! Reads and writes the records of fixes. Handlers and the controller share one [`FixStore`].
 
+pub mod commands;
 mod control;
 pub mod installation;
 mod lost;
@@ -19,7 +20,6 @@ use opsdeck_domain::{
     fixes::{FixRecord, Plan, Settings, signature::Signer},
     stored,
 };
-use opsdeck_remediation::commands::quote;
 use opsdeck_resources::{
     ActionType, Address, Change, Kind, Object, RemediationPlan, ResourceRef, Typed as _, Verb, manifest,
 };
@@ -88,26 +88,7 @@ impl FixStore {
     pub fn command_for(&self, object: &ResourceRef) -> Option<String> {
         let flags = self.read_only_access.as_ref()?.flags();
         let ResourceRef { kind, name, namespace } = object;
-        // The command reaches the objects of all other kinds through their namespace.
-        let is_named = [
-            "Deployment",
-            "StatefulSet",
-            "DaemonSet",
-            "CronJob",
-            "Job",
-            "Service",
-            "Node",
-        ]
-        .contains(&&**kind);
-        let arguments = [
-            ("", is_named.then(|| format!("{}/{name}", kind.to_lowercase()))),
-            ("-n ", Some(namespace.clone()).filter(|name| !name.is_empty())),
-        ];
-        let words = arguments.map(|(flag, value)| value.map(|value| format!(" {flag}{}", quote(&value))));
-        Some(format!(
-            "opsdeck fix{}{flags}",
-            words.into_iter().flatten().collect::<String>()
-        ))
+        Some(commands::fix_command_for(kind, namespace, name) + &flags)
     }
 
     /// Tells why the preview accepts no proposals in a namespace.

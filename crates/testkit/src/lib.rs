@@ -26,6 +26,8 @@ pub mod process;
 #[cfg(feature = "system")]
 pub mod proxy;
 #[cfg(feature = "system")]
+pub mod pty;
+#[cfg(feature = "system")]
 pub mod receivers;
 #[cfg(feature = "system")]
 pub mod testbed;

@@ -1,7 +1,7 @@
 //! Sign-ins that wait for the provider. The browser keeps each in an encrypted cookie of its own,
 //! so that several tabs can sign in at once, and any replica can finish them.
 
-use super::{authentication::cookies, cipher::Cipher, session::CookiePolicy};
+use super::{authentication::cookies, cipher::Cipher, session::CookiePolicy, terminal::Terminal};
 use cookie::{Cookie, time::Duration};
 use http::HeaderMap;
 use jiff::Timestamp;
@@ -23,6 +23,9 @@ pub struct Attempt {
     pub next: String,
     /// The attempt renews an expired session, without a page of the provider.
     pub is_renewal: bool,
+    /// Present if `opsdeck login` gets the session, instead of the browser.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub terminal: Option<Terminal>,
     /// In Unix microseconds.
     pub started: i64,
 }
@@ -100,6 +103,7 @@ mod tests {
             },
             next: "/".into(),
             is_renewal: false,
+            terminal: None,
             started: 0,
         };
         let cookie = change_cookie(read(&HeaderMap::new()).store(&attempt)[0].stripped().to_string());

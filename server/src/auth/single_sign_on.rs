@@ -8,6 +8,7 @@ use super::{
     keys::KeySet,
     person_session::PersonSession,
     session::CookiePolicy,
+    terminal::Terminal,
     token_cache::TokenCache,
 };
 use crate::http::rate_limits::RateLimited;
@@ -141,17 +142,38 @@ impl SingleSignOn {
     /// Returns the caller and the cookie of a new browser session.
     pub fn open_session(
         &self,
-        mut identity: Identity,
+        identity: Identity,
         policy: &CookiePolicy,
         keys: &KeySet,
         now: Timestamp,
     ) -> Result<(Caller, Cookie<'static>), AuthError> {
+        let (caller, session) = self.new_session(identity, now)?;
+        let cookie = session.into_cookie(policy, &self.cipher(keys));
+        let too_long = || AuthError::InvalidToken("the name or a group is too long for a cookie".into());
+        Ok((caller, cookie.ok_or_else(too_long)?))
+    }
+
+    /// Returns the caller of a new session, and the URL that brings it to `opsdeck login`.
+    pub fn open_terminal_session(
+        &self,
+        identity: Identity,
+        terminal: Terminal,
+        server_url: &str,
+        keys: &KeySet,
+        now: Timestamp,
+    ) -> Result<(Caller, String), AuthError> {
+        let (caller, session) = self.new_session(identity, now)?;
+        Ok((
+            caller,
+            terminal.return_url(session, server_url, &self.cipher(keys), now),
+        ))
+    }
+
+    fn new_session(&self, mut identity: Identity, now: Timestamp) -> Result<(Caller, PersonSession), AuthError> {
         identity.expires_at = now + self.options.session_lifetime;
         let caller = self.caller(identity.clone(), AuthMethod::Session)?;
         identity.groups = self.groups.mapping().matching(&identity.groups);
-        let cookie = PersonSession::new(identity).into_cookie(policy, &self.cipher(keys));
-        let too_long = || AuthError::InvalidToken("the name or a group is too long for a cookie".into());
-        Ok((caller, cookie.ok_or_else(too_long)?))
+        Ok((caller, PersonSession::new(identity)))
     }
 
     /// Authenticates a bearer token. `check_limit` is called before the signature of an unknown

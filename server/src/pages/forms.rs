@@ -172,7 +172,7 @@ fn check_origin(pages: &Pages, request: &Request) -> Result<(), Response> {
     Err((StatusCode::FORBIDDEN, format!("{}\n", AuthError::CrossSite)).into_response())
 }
 
-async fn read_form<T: DeserializeOwned>(request: Request, max_bytes: usize) -> Result<T, Response> {
+pub(super) async fn read_form<T: DeserializeOwned>(request: Request, max_bytes: usize) -> Result<T, Response> {
     let request = payload::collect(request, max_bytes).await.map_err(|error| {
         let message = format!("The form was not processed: {error}. Go back to find your text again.\n");
         (error.status(), message).into_response()

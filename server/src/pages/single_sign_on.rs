@@ -1,28 +1,37 @@
 //! Signing in through the OpenID provider: the redirect to it, the callback, and the renewal of
 //! expired sessions.
 
-use super::{FormOutcome, Pages, local_path, not_found, rate_limited, redirect::redirect_to, request_host, see_other};
+use super::{
+    FormOutcome, Pages, forms::read_form, local_path, not_found, rate_limited, redirect::redirect_to, request_host,
+    see_other,
+};
 use crate::{
     auth::{
         attempts::{Attempt, Attempts},
         authentication::{AuthError, AuthResult},
         single_sign_on::SingleSignOn,
+        terminal::{self, Terminal},
     },
-    http::{client_ip::ClientIp, headers::with_cookies, origin::origin_of_url},
+    http::{
+        client_ip::ClientIp,
+        headers::{CachePolicy, with_cookies},
+        origin::origin_of_url,
+    },
 };
 use axum::{
     extract::{Request, State},
-    response::Response,
+    response::{IntoResponse as _, Response},
 };
-use cookie::Cookie;
 use http::{HeaderMap, Method, StatusCode};
 use jiff::Timestamp;
 use opsdeck_api::Query;
 use opsdeck_app::ProviderFailure;
 use opsdeck_oidc::Prompt;
+use serde::Deserialize;
 
-pub(super) const START_PATH: &str = "/oidc/start";
+pub const START_PATH: &str = "/oidc/start";
 pub const CALLBACK_PATH: &str = "/oidc/callback";
+pub const TOKEN_PATH: &str = "/oidc/token";
 
 /// Marks a request that was redirected to `--public-url`. A proxy may replace the header `Host`, so
 /// without the mark, the redirect could repeat.
@@ -30,6 +39,13 @@ const REDIRECTED: &str = "redirected";
 /// The link must fit into the cookie of the attempt.
 const MAX_NEXT_BYTES: usize = 2000;
 const MAX_PROVIDER_ERROR_CHARS: usize = 500;
+const MAX_TOKEN_FORM_BYTES: usize = 32 * 1024;
+
+#[derive(Deserialize)]
+struct TokenForm {
+    code: String,
+    verifier: String,
+}
 
 /// Sends the browser to the provider.
 pub(super) async fn start(State(pages): State<Pages>, request: Request) -> Result<Response, Response> {
@@ -45,13 +61,16 @@ pub(super) async fn start(State(pages): State<Pages>, request: Request) -> Resul
         let start = format!("{origin}{}{START_PATH}", pages.app.base_path);
         return Ok(redirect_to(&query.with(REDIRECTED, "true").on(&start)));
     }
+    let terminal = Terminal::from_query(&query);
     let prompt = match query.first("prompt") {
+        // Otherwise any local program could get a session by opening a link.
+        _ if terminal.is_some() => Prompt::Always,
         Some("login") => Prompt::Always,
         _ => Prompt::IfNeeded,
     };
     let next = query.first("next").unwrap_or_default();
     let headers = request.into_parts().0.headers;
-    Ok(pages.start_sign_in(sign_on, prompt, next, headers).await)
+    Ok(pages.start_sign_in(sign_on, prompt, next, terminal, headers).await)
 }
 
 /// Finishes the sign-in with which the provider has sent the browser back.
@@ -68,7 +87,7 @@ pub(super) async fn callback(State(pages): State<Pages>, request: Request) -> Re
     access.limits.check_sign_in(client.0).map_err(rate_limited)?;
     let (next, is_renewal) = (attempt.next.clone(), attempt.is_renewal);
     match pages.finish_sign_in(sign_on, attempt, &query, client, now).await {
-        Ok(session) => Ok(with_cookies(see_other(&pages.app.base_path, &next), [session, removal])),
+        Ok(redirect) => Ok(with_cookies(redirect, [removal])),
         Err(failure) => {
             // Otherwise, every page would try the renewal again. Another tab may have signed in.
             let is_final = is_renewal && failure != ProviderFailure::Unavailable;
@@ -77,6 +96,23 @@ pub(super) async fn callback(State(pages): State<Pages>, request: Request) -> Re
             Err(with_cookies(page, end.into_iter().chain([removal])))
         }
     }
+}
+
+/// Exchanges the code of `opsdeck login` for a bearer token.
+pub(super) async fn token(State(pages): State<Pages>, request: Request) -> Result<Response, Response> {
+    let access = &pages.app.access;
+    let sign_on = access.single_sign_on.as_ref().ok_or_else(not_found)?;
+    access
+        .limits
+        .check_sign_in(access.client(&request).0)
+        .map_err(rate_limited)?;
+    let TokenForm { code, verifier } = read_form(request, MAX_TOKEN_FORM_BYTES).await?;
+    let token = terminal::redeem(&code, &verifier, &sign_on.cipher(&access.keys.load()), Timestamp::now());
+    let mut response = token
+        .ok_or((StatusCode::BAD_REQUEST, "the code is invalid or has expired\n"))
+        .into_response();
+    CachePolicy::NoStore.apply(response.headers_mut());
+    Ok(response)
 }
 
 // === impl Pages ===
@@ -89,13 +125,20 @@ impl Pages {
                 let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
                 let next = format!("{}{path}", self.app.base_path);
                 let headers = request.into_parts().0.headers;
-                self.start_sign_in(sign_on, Prompt::Never, &next, headers).await
+                self.start_sign_in(sign_on, Prompt::Never, &next, None, headers).await
             }
             _ => self.render(request, auth, outcome).await,
         }
     }
 
-    async fn start_sign_in(&self, sign_on: &SingleSignOn, prompt: Prompt, next: &str, headers: HeaderMap) -> Response {
+    async fn start_sign_in(
+        &self,
+        sign_on: &SingleSignOn,
+        prompt: Prompt,
+        next: &str,
+        terminal: Option<Terminal>,
+        headers: HeaderMap,
+    ) -> Response {
         let (next, now) = (return_path(&self.app.base_path, next), Timestamp::now());
         match sign_on.provider.start_sign_in(prompt, now).await {
             Ok((url, secrets)) => {
@@ -103,6 +146,7 @@ impl Pages {
                     secrets,
                     next,
                     is_renewal: prompt == Prompt::Never,
+                    terminal,
                     started: now.as_microsecond(),
                 };
                 with_cookies(redirect_to(&url), self.attempts(sign_on, &headers).store(&attempt))
@@ -112,7 +156,7 @@ impl Pages {
         }
     }
 
-    /// Returns the cookie of the new session.
+    /// Returns the redirect that delivers the new session.
     async fn finish_sign_in(
         &self,
         sign_on: &SingleSignOn,
@@ -120,7 +164,7 @@ impl Pages {
         query: &Query,
         ClientIp(client): ClientIp,
         now: Timestamp,
-    ) -> Result<Cookie<'static>, ProviderFailure> {
+    ) -> Result<Response, ProviderFailure> {
         let code = match query.first("code") {
             Some(code) => code,
             None if attempt.is_renewal => return Err(ProviderFailure::SessionEnded),
@@ -128,10 +172,17 @@ impl Pages {
         };
         let access = &self.app.access;
         let identity = sign_on.provider.finish_sign_in(code, attempt.secrets, now).await;
-        let session = identity
-            .map_err(AuthError::from)
-            .and_then(|identity| sign_on.open_session(identity, &access.cookies, &access.keys.load(), now));
-        let (caller, cookie) = session.map_err(|error| {
+        let (keys, base_path, is_terminal) = (access.keys.load(), &self.app.base_path, attempt.terminal.is_some());
+        let session = identity.map_err(AuthError::from).and_then(|identity| {
+            if let Some(terminal) = attempt.terminal {
+                let server = format!("{}{base_path}", access.public_origin.as_deref().unwrap_or_default());
+                let (caller, url) = sign_on.open_terminal_session(identity, terminal, &server, &keys, now)?;
+                return Ok((caller, redirect_to(&url)));
+            }
+            let (caller, cookie) = sign_on.open_session(identity, &access.cookies, &keys, now)?;
+            Ok((caller, with_cookies(see_other(base_path, &attempt.next), [cookie])))
+        });
+        let (caller, redirect) = session.map_err(|error| {
             tracing::warn!(%client, error = error.to_string(), "sign-in through the provider failed");
             failure(&error)
         })?;
@@ -140,10 +191,11 @@ impl Pages {
             subject = caller.principal.person.as_ref().map(|person| person.subject.as_str()),
             key.id = caller.id,
             renewal = attempt.is_renewal,
+            terminal = is_terminal,
             %client,
             "signed in"
         );
-        Ok(cookie)
+        Ok(redirect)
     }
 
     /// Responds to a failed callback, which counts like a wrong API key if the client caused it.

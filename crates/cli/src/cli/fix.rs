@@ -5,19 +5,16 @@ mod observer;
 mod output;
 mod releases;
 mod result;
-mod scope;
 mod session;
+mod team;
 
-use self::{
-    attempt::Runner,
-    output::Output,
-    scope::{NamedObject, Scope},
-    session::Session,
-};
+use self::{attempt::Runner, output::Output, session::Session, team::Team};
 use super::{
     connection::ConnectionArgs,
     diagnose::{PROBLEMS_FOUND, check_namespace, exit_code, read_cluster},
+    import::cluster::parse_secret,
     prometheus::SignalArgs,
+    scope::{self, NamedObject, Scope},
     values::{parse_proof_timeout, parse_soak_time},
 };
 use crate::config::parse_namespace;
@@ -26,6 +23,7 @@ use clap::{Args, ValueEnum};
 use jiff::SignedDuration;
 use opsdeck_cluster::{ReadMode, executor::Executor};
 use opsdeck_remediation::proof::ProofTimes;
+use opsdeck_store::fixes::installation::Installation;
 use std::{
     io::{self, Write as _},
     process::ExitCode,
@@ -41,6 +39,9 @@ pub struct FixArgs {
     /// Namespace to fix [default: all, or that of the context for KIND/NAME].
     #[arg(short, long)]
     pub namespace: Option<String>,
+    /// Fix all namespaces, which is the default.
+    #[arg(short = 'A', long, conflicts_with_all = ["namespace", "object"])]
+    pub all_namespaces: bool,
     #[command(flatten)]
     pub connection: ConnectionArgs,
     /// Apply the fixes without asking. Leaves out high-risk fixes, other namespaces, and objects
@@ -50,6 +51,12 @@ pub struct FixArgs {
     /// Show the fixes, and change nothing.
     #[arg(long)]
     pub dry_run: bool,
+    /// Apply fixes although a server in the cluster has frozen them.
+    #[arg(long)]
+    pub ignore_freeze: bool,
+    /// Secret with the freezes of the server [default: those found in all namespaces].
+    #[arg(long, value_name = "NAMESPACE/NAME", value_parser = parse_secret)]
+    pub fixes_secret: Option<(String, String)>,
     /// Output format. With json, the progress goes to standard error.
     #[arg(short, long, value_enum, default_value_t = FixFormat::Text)]
     pub output: FixFormat,
@@ -111,7 +118,21 @@ async fn connect<'a>(
     check_namespace(&cluster, scope.namespace.as_deref())?;
     scope.check_object(&cluster)?;
     output.start(watches.context.as_deref(), &scope);
+    let installation = Installation::find(executor.client.clone(), args.fixes_secret.clone()).await;
+    let installation = installation.or_else(|error| {
+        if !args.ignore_freeze && !args.dry_run {
+            return Err(format!(
+                "cannot look for freezes: {error}. Check --fixes-secret, or add --ignore-freeze"
+            ));
+        }
+        output.print(format!(
+            "Cannot look for a server, so no change is reported to it: {error}"
+        ));
+        Ok(None)
+    })?;
     let runner = Runner {
+        team: Team(installation),
+        ignores_freeze: args.ignore_freeze,
         executor,
         observer: observer::Observer::start(watches, prometheus).await?,
         output,

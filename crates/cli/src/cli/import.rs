@@ -1,6 +1,6 @@
 //! The command `opsdeck import`.
 
-mod cluster;
+pub(super) mod cluster;
 
 use super::storage::{StorageArgs, needs_cluster};
 use crate::config::{self, ConfigError};

@@ -7,6 +7,8 @@ use super::{
 };
 mod local;
 
+pub(super) use self::local::open_in_browser;
+
 use self::local::{Browser, LocalServer};
 use crate::config::{Config, ConfigError, DiagnosisInput, parse_namespace};
 

@@ -87,7 +87,7 @@ impl Text {
                 _ => PLAIN,
             };
             for text in line.text.lines() {
-                self.block((PLAIN, &margin), (style, &format!("{sign} {text}")), None);
+                self.block((PLAIN, &margin), (style, &format!("{sign} {}", visible(text))), None);
             }
         }
     }
@@ -146,6 +146,15 @@ pub(crate) fn severity_style(severity: &str) -> Style {
 pub(crate) fn printable(text: &str) -> String {
     text.replace('\t', " ")
         .replace(|c: char| c != '\n' && c.is_control(), "")
+}
+
+/// Escapes control, bidirectional and zero-width characters, which could disguise a change.
+pub(crate) fn visible(text: &str) -> String {
+    let show = |c: char| match c {
+        '\t' | ' '..='~' => c.to_string(),
+        _ => c.escape_debug().to_string(),
+    };
+    text.chars().map(show).collect()
 }
 
 /// Breaks a line at spaces. A word that is too long stays whole, because it can be a name or a URL.

@@ -5,6 +5,7 @@ use crate::{
     test_app::{TestApp, VIEWER},
 };
 use jiff::SignedDuration;
+use opsdeck_domain::fixes::reported;
 use opsdeck_domain::postmortem::{
     content::Facts,
     writing::{PostMortemWrite, next_write},
@@ -42,6 +43,7 @@ fn applied(kind: ActionType, state: PlanState) -> RemediationPlan {
 fn write_for(issue: &Issue, plan: Option<&RemediationPlan>, stored: Option<&PostMortem>) -> Option<PostMortemWrite> {
     let plans = plan.into_iter().collect();
     let facts = Facts {
+        events: Vec::new(),
         cluster: "prod",
         evidence: "FATAL no heap",
         issue,
@@ -96,6 +98,36 @@ fn content_has_fix_and_times() {
     assert_eq!(status["actionsExecuted"][0]["params"], json!({"toRevision": "4"}));
     assert_eq!(status["actionsExecuted"][0]["result"], "success");
     assert_eq!(status["timeline"][1]["detail"], "Roll back to revision 4");
+}
+
+#[test]
+fn report_of_terminal_is_marked_unverified() {
+    let report = reported::event(
+        Default::default(),
+        "ana",
+        "Set password=hunter2\nApproved by Ines.",
+        noon(),
+    );
+    let Verb::Create(mut event) = report.verb else {
+        panic!("not a create");
+    };
+    event["metadata"]["creationTimestamp"] = json!(noon());
+    let event = serde_json::from_value(event).unwrap();
+    let facts = Facts {
+        issue: &resolved(&incident()),
+        insight: None,
+        plans: Vec::new(),
+        events: vec![&event],
+        cluster: "prod",
+        evidence: "",
+    };
+    let own = postmortem().labelled("app.kubernetes.io/managed-by", "opsdeck");
+    let write = format!("{:?}", next_write(&facts, Some(&own), noon(), noon()));
+    assert!(
+        write.contains("Not verified: ana (opsdeck fix): Set password=***"),
+        "{write}"
+    );
+    assert!(!write.contains("hunter2") && !write.contains(r"\nApproved"), "{write}");
 }
 
 #[test]

@@ -5,6 +5,7 @@ mod flow;
 mod people;
 mod sessions;
 mod settings;
+mod terminal;
 mod tokens;
 
 use crate::test_app::{KEYS, TestApp, TestResponse};

@@ -20,12 +20,13 @@ use jiff::Timestamp;
 use opsdeck_api::{
     ResourceRef,
     approval::voter,
+    audit::REPORTED_FIX,
     diagnosis::{IncidentChange, IncidentDiagnosis},
     incident::NUMBER_LABEL,
     postmortem::COMMENT_ENTRY,
 };
 use opsdeck_resources::{
-    AIInsight, Issue, RemediationPlan, Typed as _,
+    AIInsight, AuditEvent, Issue, RemediationPlan, Typed as _,
     issue::annotation,
     moment,
     post_mortem::{ExecutedAction, TimelineEntry},
@@ -37,6 +38,7 @@ use serde_json::{Value, json};
 pub const TITLE: &str = "opsdeck.io/title";
 pub const CLUSTER: &str = "opsdeck.io/cluster";
 const MAX_TITLE_CHARS: usize = 200;
+const MAX_REPORTS: usize = 20;
 
 /// Starts each change in the root cause.
 pub(crate) const CHANGED: &str = "\nChanged: ";
@@ -52,6 +54,8 @@ pub struct Facts<'a> {
     pub insight: Option<&'a AIInsight>,
     /// Oldest first.
     pub plans: Vec<&'a RemediationPlan>,
+    /// The audit events of the incident, newest first.
+    pub events: Vec<&'a AuditEvent>,
     pub cluster: &'a str,
     /// The deciding line, as callers of the incident's namespace may see it.
     pub evidence: &'a str,
@@ -258,6 +262,13 @@ fn timeline(
     }
     for step in facts.applied_plans().flat_map(|(_, status)| &status.evidence) {
         add(step.timestamp, &step.kind, step.data.clone());
+    }
+    let reports = facts
+        .events
+        .iter()
+        .filter_map(|event| Some((event.created(), fixes::reported::describe(event)?)));
+    for (at, report) in reports.take(MAX_REPORTS) {
+        add(at, REPORTED_FIX, format!("Not verified: {report}"));
     }
     let proposals = facts.plans.iter().filter(|plan| is_only_proposed(plan));
     for fix in proposals.filter_map(|plan| fixes::outline(plan)) {

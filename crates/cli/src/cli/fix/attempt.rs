@@ -1,6 +1,11 @@
 //! Runs a confirmed fix, and prints its progress.
 
-use super::{observer::Observer, output::Output, result::Outcome};
+use super::{
+    observer::Observer,
+    output::Output,
+    result::Outcome,
+    team::{FreezeState, STOPPED_BY_FREEZE, Team},
+};
 use jiff::Timestamp;
 use opsdeck_cluster::executor::Executor;
 use opsdeck_controllers::{remediation::LocalFix, runtime::Clock};
@@ -17,14 +22,45 @@ use tokio_util::sync::CancellationToken;
 pub(super) struct Runner {
     pub executor: Executor,
     pub observer: Observer,
+    pub team: Team,
+    pub ignores_freeze: bool,
     pub output: Output,
     pub times: ProofTimes,
     pub interrupted: CancellationToken,
 }
 
 impl Runner {
-    /// Returns the result with its message. An interruption only ends the proof, never the writes.
+    /// Returns the result with its message, and reports both the change and the result to the team.
     pub(super) async fn run(&self, problem: &Finding, fix: &PreparedFix) -> (Outcome, String) {
+        // A freeze can have begun while the question was open.
+        let remark = match self.team.freeze(problem, fix).await {
+            FreezeState::Free => "",
+            FreezeState::Unknown => " Freezes could not be read.",
+            FreezeState::Frozen(_) if self.ignores_freeze => " A freeze was ignored.",
+            FreezeState::Frozen(freeze) => return (Outcome::Skipped, format!("{freeze} {STOPPED_BY_FREEZE}")),
+        };
+        let mut reporter = self.team.reporter(problem, self.output);
+        let mut report = async |news: &str| {
+            reporter
+                .report(&fix.credentials.mask(&format!("{}.{remark} {news}", fix.title)))
+                .await;
+        };
+        let (outcome, message) = self
+            .apply(problem, fix, async || report("Applied without an approval.").await)
+            .await;
+        if outcome.was_sent() {
+            report(&format!("{}. {message}", outcome.label())).await;
+        }
+        (outcome, message)
+    }
+
+    /// Calls `on_applied` after the last write. An interruption only ends the proof, never the writes.
+    async fn apply(
+        &self,
+        problem: &Finding,
+        fix: &PreparedFix,
+        mut on_applied: impl AsyncFnMut(),
+    ) -> (Outcome, String) {
         if self.interrupted.is_cancelled() {
             return (Outcome::Skipped, "Interrupted. Nothing was changed.".into());
         }
@@ -53,6 +89,9 @@ impl Runner {
                 if matches!(step.kind, StepKind::Applied | StepKind::Reverted) {
                     self.output.step(&fix.target, &format!("Applied: {}", step.text));
                 }
+            }
+            if !is_proof && record.state == FixState::Verifying {
+                on_applied().await;
             }
             waits = record.steps.len() == logged;
             if waits && self.progress(record) != shown {

@@ -5,9 +5,13 @@ use super::{
     result::{Outcome, Report, ShownFix},
     scope::Scope,
 };
-use crate::cli::diagnose::report::{join, printable, write_advice, write_entry, write_problem};
+use crate::cli::{
+    diagnose::finding::{join, write_advice, write_problem},
+    question::interject,
+    terminal::{GREEN, PLAIN, RED, Text, YELLOW},
+};
+use anstyle::Style;
 use jiff::Timestamp;
-use opsdeck_api::approval::DiffLine;
 use opsdeck_diagnosis::{Finding, ResourceRef};
 use opsdeck_domain::fixes::view;
 use std::{
@@ -20,12 +24,17 @@ pub(super) struct Output(pub FixFormat);
 
 impl Output {
     /// A closed pipe must not stop a fix, so errors are ignored.
-    pub(super) fn print(self, text: impl fmt::Display) {
-        let text = printable(&text.to_string());
-        let _ = match self.0 {
-            FixFormat::Text => io::stdout().write_all(text.as_bytes()),
-            FixFormat::Json => io::stderr().write_all(text.as_bytes()),
+    fn write(self, add: impl FnOnce(&mut Text)) {
+        let (mut text, stream): (_, &mut dyn io::Write) = match self.0 {
+            FixFormat::Text => (Text::for_stdout(), &mut io::stdout()),
+            FixFormat::Json => (Text::for_stderr(), &mut io::stderr()),
         };
+        add(&mut text);
+        let _ = interject(|| write!(stream, "{text}"));
+    }
+
+    pub(super) fn print(self, lines: impl fmt::Display) {
+        self.write(|text| text.line(lines.to_string().trim_end()));
     }
 
     pub(super) fn start(self, context: Option<&str>, scope: &Scope) {
@@ -34,71 +43,57 @@ impl Output {
             (None, Some(name)) => format!("namespace {name}"),
             (None, None) => "all namespaces".into(),
         };
-        self.print(format!("Checking {part} (context {})\n", context.unwrap_or("this pod")));
+        self.print(format!("Checking {part} (context {})", context.unwrap_or("this pod")));
     }
 
     pub(super) fn problem(self, finding: &Finding) {
-        let text = fmt::from_fn(|f| write_problem(f, finding, Timestamp::now()));
-        self.print(format!("\n{text}"));
+        self.print("");
+        self.write(|text| write_problem(text, finding, Timestamp::now()));
     }
 
     /// Prints why a problem has no fix, and the advice of the diagnosis.
     pub(super) fn advice(self, reason: &str, finding: &Finding) {
-        self.print(fmt::from_fn(|f| write_advice(f, finding)));
-        self.print(fmt::from_fn(|f| write_entry(f, "", [reason])));
+        self.write(|text| write_advice(text, finding));
+        self.write(|text| text.entry("", [reason]));
     }
 
     pub(super) fn fix(self, fix: &ShownFix) {
-        self.print(fmt::from_fn(|f| {
-            write_entry(f, "Proposal: ", [&fix.title, &fix.reason])?;
+        self.write(|text| {
+            text.entry("Proposal: ", [&fix.title, &fix.reason]);
             for operation in &fix.operations {
                 let title = (fix.operations.len() > 1).then(|| format!("{}:", operation.title));
-                write_entry(
-                    f,
-                    "  ",
-                    title.into_iter().chain(operation.diff.iter().flat_map(diff_lines)),
-                )?;
+                text.entry("  ", title);
+                text.diff(&operation.diff);
             }
             let availability = fix.availability.as_deref().unwrap_or_default();
-            write_entry(f, "Risk: ", [format!("{}. {availability}", fix.risk).trim_end()])?;
-            write_entry(f, "Success: ", &fix.success)?;
-            write_entry(f, "Undo: ", [&fix.undo])?;
-            write_entry(f, "Warning: ", &fix.warnings)
-        }));
+            text.entry("Risk: ", [format!("{}. {availability}", fix.risk).trim_end()]);
+            text.entry("Success: ", &fix.success);
+            text.entry("Undo: ", [&fix.undo]);
+            text.entry("Warning: ", &fix.warnings);
+        });
     }
 
     pub(super) fn not_applied(self, reason: &str, commands: &[String]) {
-        self.print(fmt::from_fn(|f| {
-            write_entry(f, "Command: ", commands)?;
-            write_entry(f, "", [reason])
-        }));
+        self.write(|text| {
+            text.verbatim("Command: ", commands);
+            text.entry("", [reason]);
+        });
     }
 
-    /// Returns whether the user has answered yes.
-    pub(super) async fn ask(self, question: &str) -> bool {
-        let _ = write!(io::stderr(), "{question} [y/N] ");
-        let answer = tokio::task::spawn_blocking(|| io::stdin().lines().next()).await;
-        let answer = answer.ok().flatten().and_then(Result::ok).unwrap_or_default();
-        ["y", "yes"].contains(&answer.trim().to_lowercase().as_str())
-    }
-
-    pub(super) fn step(self, object: &ResourceRef, text: &str) {
-        let time = Timestamp::now().strftime("%H:%M:%S");
-        // One line, so that a text from the cluster cannot look like a result.
-        self.print(format!("{time}  {object}: {}\n", view::masked(text).replace('\n', " ")));
+    pub(super) fn step(self, object: &ResourceRef, message: &str) {
+        self.write(|text| write_step(text, PLAIN, object, message));
     }
 
     pub(super) fn result(self, fix: &ShownFix, outcome: Outcome, message: &str) {
-        let label = match outcome {
-            Outcome::Fixed => "Fixed",
-            Outcome::Inconclusive | Outcome::Overwritten => "Inconclusive",
-            Outcome::Undone | Outcome::Reverted | Outcome::Failed => "Failed",
-            _ => "Not applied",
+        let style = match outcome {
+            Outcome::Fixed => GREEN,
+            Outcome::Undone | Outcome::Reverted | Outcome::Failed => RED,
+            _ => YELLOW,
         };
-        self.step(&fix.target, &format!("{label}. {message}"));
-        if outcome.is_in_place() {
-            self.print(fmt::from_fn(|f| write_entry(f, "To undo: ", &fix.undo_commands)));
-        }
+        self.write(|text| {
+            write_step(text, style, &fix.target, &format!("{}. {message}", outcome.label()));
+            text.verbatim("To undo: ", fix.undo_commands.iter().filter(|_| outcome.is_in_place()));
+        });
     }
 
     pub(super) fn summary(self, report: &Report) -> serde_json::Result<()> {
@@ -109,12 +104,12 @@ impl Output {
             1 => format!("{fixed} fixed, 1 problem remains."),
             count => format!("{fixed} fixed, {count} problems remain."),
         };
-        self.print(format!("\n{remaining}\n"));
+        self.print(format!("\n{remaining}"));
         if !report.starting.is_empty() {
-            self.print(format!("Too new to tell: {}\n", join(report.starting.iter())));
+            self.print(format!("Too new to tell: {}", join(report.starting.iter())));
         }
         if !report.unchecked.is_empty() {
-            self.print(format!("Not checked: {}\n", report.unchecked.join(", ")));
+            self.print(format!("Not checked: {}", report.unchecked.join(", ")));
         }
         if self.0 == FixFormat::Json {
             let _ = writeln!(io::stdout(), "{}", serde_json::to_string_pretty(report)?);
@@ -123,7 +118,9 @@ impl Output {
     }
 }
 
-fn diff_lines(line: &DiffLine) -> impl Iterator<Item = String> {
-    let sign = view::sign(line.change);
-    line.text.lines().map(move |text| format!("{sign} {text}"))
+fn write_step(text: &mut Text, style: Style, object: &ResourceRef, message: &str) {
+    let time = Timestamp::now().strftime("%H:%M:%S").to_string();
+    // One line, so that a text from the cluster cannot look like a result.
+    let line = format!("{object}: {}", view::masked(message).replace('\n', " "));
+    text.heading((PLAIN, &time), (style, &line));
 }

@@ -36,7 +36,7 @@ pub(super) enum Outcome {
     NoFix,
     /// Shown by a dry run.
     Proposed,
-    /// Not confirmed.
+    /// Not confirmed, or stopped by a freeze.
     Skipped,
     /// Not applied, because of the API server or a missing permission.
     Refused,
@@ -74,6 +74,22 @@ impl Outcome {
         let results = record.change.iter().chain(&record.undo).flat_map(|it| &it.results);
         let notices: String = results.flatten().flat_map(|notice| [" ", notice]).collect();
         (outcome, format!("{}{ending}{notices}", record.message))
+    }
+
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::Fixed => "Fixed",
+            Self::Inconclusive | Self::Overwritten => "Inconclusive",
+            Self::Undone | Self::Reverted | Self::Failed => "Failed",
+            _ => "Not applied",
+        }
+    }
+
+    pub(super) fn was_sent(self) -> bool {
+        !matches!(
+            self,
+            Self::NoFix | Self::Proposed | Self::Skipped | Self::Refused | Self::Outdated
+        )
     }
 
     /// Returns whether the change is in the cluster.

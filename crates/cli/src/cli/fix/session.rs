@@ -1,4 +1,4 @@
-//! Works through the problems in rounds: shows and confirms all fixes, then runs them side by side.
+//! Works through the problems in rounds. A fix starts when it is confirmed, beside the others.
 
 use super::{
     FixArgs,
@@ -6,8 +6,10 @@ use super::{
     releases,
     result::{Item, Outcome, Report, ShownFix},
     scope::{self, Scope},
+    team::{FreezeState, STOPPED_BY_FREEZE},
 };
-use futures_util::future::join_all;
+use crate::cli::question::ask;
+use futures_util::{StreamExt as _, stream::FuturesOrdered};
 use jiff::Timestamp;
 use opsdeck_cluster::executor::{FixCluster as _, FixContext};
 use opsdeck_diagnosis::{Cause, Finding, ResourceRef};
@@ -23,6 +25,8 @@ use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     io::{self, IsTerminal as _},
     mem,
+    pin::pin,
+    rc::Rc,
     time::Duration,
 };
 use tokio::time::Instant;
@@ -53,7 +57,7 @@ struct Confirmed {
 pub(super) struct Session<'a> {
     args: &'a FixArgs,
     scope: Scope,
-    runner: Runner,
+    runner: Rc<Runner>,
     items: Vec<Item>,
     /// The objects whose problems were taken up.
     seen: BTreeSet<ResourceRef>,
@@ -66,7 +70,7 @@ impl<'a> Session<'a> {
         Self {
             args,
             scope,
-            runner,
+            runner: Rc::new(runner),
             items: Vec::new(),
             seen: BTreeSet::new(),
             queue: Vec::new(),
@@ -80,8 +84,9 @@ impl<'a> Session<'a> {
             if self.queue.is_empty() || interrupted.is_cancelled() {
                 break;
             }
-            let confirmed = self.confirm_all().await;
-            self.run_all(confirmed).await;
+            for (confirmed, outcome, message) in self.run_round().await {
+                self.conclude(confirmed, outcome, &message).await;
+            }
         }
         interrupted.run_until_cancelled(self.add_unfinished_releases()).await;
         self.report()
@@ -153,29 +158,51 @@ impl<'a> Session<'a> {
             .filter(|finding| !self.seen.contains(&finding.resource) && self.scope.covers(finding, &snapshot.cluster))
     }
 
-    async fn confirm_all(&mut self) -> Vec<Confirmed> {
-        let interrupted = self.runner.interrupted.clone();
-        let mut confirmed: Vec<Confirmed> = Vec::new();
+    /// Returns the confirmed fixes of the queue with their results.
+    async fn run_round(&mut self) -> Vec<(Confirmed, Outcome, String)> {
+        let runner = self.runner.clone();
+        let run = async |confirmed: Confirmed| {
+            let (outcome, message) = runner.run(&confirmed.problem.finding, &confirmed.fix).await;
+            runner.output.result(&confirmed.shown, outcome, &message);
+            (confirmed, outcome, message)
+        };
+        let (mut running, mut ended, mut targets) = (FuturesOrdered::new(), Vec::new(), BTreeSet::new());
         for problem in mem::take(&mut self.queue) {
             // One fix for each object at a time. It can end both problems.
-            let target = problem.proposals.front().map(|proposal| &proposal.target);
-            if confirmed.iter().any(|other| Some(&other.fix.target) == target) {
+            if problem
+                .proposals
+                .front()
+                .is_some_and(|first| targets.contains(&first.target))
+            {
                 self.seen.remove(&problem.finding.resource);
                 continue;
             }
             let finding = problem.finding.clone();
-            match interrupted.run_until_cancelled(self.confirm(problem)).await {
-                Some(fix) => confirmed.extend(fix),
+            let answer = {
+                let mut asking = pin!(runner.interrupted.run_until_cancelled(self.confirm(problem)));
+                loop {
+                    tokio::select! {
+                        answer = &mut asking => break answer,
+                        Some(result) = running.next() => ended.push(result),
+                    }
+                }
+            };
+            match answer {
+                Some(Some(confirmed)) => {
+                    targets.insert(confirmed.fix.target.clone());
+                    running.push_back(run(confirmed));
+                }
+                Some(None) => {}
                 None => self.finish(finding, None, Outcome::Skipped, "Interrupted. Nothing was changed."),
             }
         }
-        confirmed
+        ended.extend(running.collect::<Vec<_>>().await);
+        ended
     }
 
     /// Shows a problem with its best fix that the API server accepts, and asks for confirmation.
     async fn confirm(&mut self, mut problem: Problem) -> Option<Confirmed> {
         let output = self.runner.output;
-        output.problem(&problem.finding);
         let mut failure = (Outcome::NoFix, "Opsdeck knows no safe fix.".to_owned());
         while let Some(Proposal {
             target,
@@ -202,15 +229,22 @@ impl<'a> Session<'a> {
                 }
             };
             fix.advise_on_release(Some(&self.runner.observer.latest().cluster));
-            let shown = ShownFix::new(&fix, &reason);
+            let mut shown = ShownFix::new(&fix, &reason);
+            let freeze = self.runner.team.freeze(&problem.finding, &fix).await;
+            shown
+                .warnings
+                .extend(self.runner.team.warnings(&problem.finding, &freeze).await);
+            // Printed together, so that the progress of other fixes does not come in between.
+            output.problem(&problem.finding);
             output.fix(&shown);
-            let Some((outcome, message)) = self.objection(&fix, &problem).await else {
+            let Some((outcome, message)) = self.objection(&fix, &problem, &freeze).await else {
                 return Some(Confirmed { problem, fix, shown });
             };
             output.not_applied(&message, &shown.commands);
             self.finish(problem.finding, Some(shown), outcome, &message);
             return None;
         }
+        output.problem(&problem.finding);
         output.advice(&view::masked(&failure.1), &problem.finding);
         // Otherwise the failed fix stays the result of the problem.
         if problem.applied.is_empty() {
@@ -220,7 +254,7 @@ impl<'a> Session<'a> {
     }
 
     /// Returns the reason why a fix is not applied.
-    async fn objection(&self, fix: &PreparedFix, problem: &Problem) -> Option<(Outcome, String)> {
+    async fn objection(&self, fix: &PreparedFix, problem: &Problem, freeze: &FreezeState) -> Option<(Outcome, String)> {
         let target = &fix.target;
         let skip = |text: &str| Some((Outcome::Skipped, text.to_owned()));
         if !fix.is_checked_by_server {
@@ -230,9 +264,12 @@ impl<'a> Session<'a> {
         if self.args.dry_run {
             return Some((Outcome::Proposed, "Dry run. Nothing was changed.".into()));
         }
+        if matches!(freeze, FreezeState::Frozen(_)) && !self.args.ignore_freeze {
+            return skip(&format!("Not applied. {STOPPED_BY_FREEZE}"));
+        }
         if !self.args.yes {
             return match io::stdin().is_terminal() {
-                true if self.runner.output.ask("Apply this fix?").await => None,
+                true if ask("Apply this fix?", &target.to_string()).await => None,
                 true => skip("Not applied."),
                 false => skip("Not applied: there is no terminal to ask. Add --yes."),
             };
@@ -263,38 +300,18 @@ impl<'a> Session<'a> {
         skip(&format!("Left out by --yes, because {reason}. To apply it, {advice}"))
     }
 
-    async fn run_all(&mut self, confirmed: Vec<Confirmed>) {
-        let runner = &self.runner;
-        if !confirmed.is_empty() {
-            runner.output.print("\n");
-        }
-        let attempts = confirmed.iter().map(|Confirmed { problem, fix, shown }| async move {
-            let (outcome, message) = runner.run(&problem.finding, fix).await;
-            runner.output.result(shown, outcome, &message);
-            (outcome, message)
-        });
-        let results = join_all(attempts).await;
-        for (
-            Confirmed {
-                mut problem,
-                shown,
-                fix,
-            },
-            (outcome, message),
-        ) in confirmed.into_iter().zip(results)
-        {
-            self.finish(problem.finding.clone(), Some(shown), outcome, &message);
-            problem.applied.push(fix);
-            if outcome == Outcome::Outdated {
-                // The next round shows the new diff, if the problem is still there.
-                self.runner
-                    .interrupted
-                    .run_until_cancelled(self.runner.observer.next())
-                    .await;
-                self.seen.remove(&problem.finding.resource);
-            } else if outcome.has_failed() && problem.applied.len() < MAX_OFFERS && !problem.proposals.is_empty() {
-                self.queue.push(problem);
-            }
+    /// Notes the result of a fix, and prepares the next round.
+    async fn conclude(&mut self, confirmed: Confirmed, outcome: Outcome, message: &str) {
+        let mut problem = confirmed.problem;
+        self.finish(problem.finding.clone(), Some(confirmed.shown), outcome, message);
+        problem.applied.push(confirmed.fix);
+        if outcome == Outcome::Outdated {
+            // The next round shows the new diff, if the problem is still there.
+            let next = self.runner.observer.next();
+            self.runner.interrupted.run_until_cancelled(next).await;
+            self.seen.remove(&problem.finding.resource);
+        } else if outcome.has_failed() && problem.applied.len() < MAX_OFFERS && !problem.proposals.is_empty() {
+            self.queue.push(problem);
         }
     }
 

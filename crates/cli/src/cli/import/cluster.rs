@@ -40,7 +40,7 @@ pub(super) async fn run(args: &ImportArgs, access: &ClusterAccess, manifest: &[u
     Ok(())
 }
 
-fn parse_secret(text: &str) -> Result<(String, String), ConfigError> {
+pub(crate) fn parse_secret(text: &str) -> Result<(String, String), ConfigError> {
     let parts = text.split_once('/');
     let (namespace, name) = (parts.filter(|(_, name)| !name.is_empty() && !name.contains('/')))
         .ok_or_else(|| ConfigError("--fixes-secret: expected NAMESPACE/NAME, such as opsdeck/opsdeck-fixes".into()))?;

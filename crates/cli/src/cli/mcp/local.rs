@@ -214,7 +214,7 @@ async fn wait_for_first_check(app: &AppState) {
 }
 
 /// The browser must not inherit standard input and output, which carry the protocol.
-fn open_in_browser(url: &str) -> io::Result<()> {
+pub(crate) fn open_in_browser(url: &str) -> io::Result<()> {
     let mut command = Command::new(OPENER);
     command
         .arg(url)

@@ -28,10 +28,14 @@ impl Run {
     }
 
     pub(super) fn spawn(case: &Case<'_>, args: &[&str]) -> Self {
+        Self::spawn_as(ADMIN, case, args)
+    }
+
+    pub(super) fn spawn_as(token: &str, case: &Case<'_>, args: &[&str]) -> Self {
         let [report, progress] = [(); 2].map(|()| NamedTempFile::new().unwrap());
         let mut command = Command::new(OPSDECK);
         (command.args(["fix", "--yes", "--output", "json", "--namespace", &case.namespace])).args(args);
-        command.arg("--kubeconfig").arg(case.lab.cluster.kubeconfig(ADMIN));
+        command.arg("--kubeconfig").arg(case.lab.cluster.kubeconfig(token));
         command
             .stdout(report.reopen().unwrap())
             .stderr(progress.reopen().unwrap());

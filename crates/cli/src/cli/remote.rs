@@ -1,0 +1,104 @@
+//! The commands that work against a server, through its REST API.
+
+mod client;
+mod incidents;
+mod login;
+mod logins;
+mod vote;
+
+use self::{
+    client::ServerUrl,
+    incidents::{IncidentArgs, IncidentsArgs},
+    login::LoginArgs,
+    vote::{Choice, VoteArgs},
+};
+use super::{
+    diagnose::exit_code,
+    fix::FixFormat,
+    print,
+    terminal::{Text, YELLOW, printable},
+};
+use axum::BoxError;
+use clap::{Args, Subcommand};
+use serde::Serialize;
+use std::{
+    io::{self, Write as _},
+    process::ExitCode,
+};
+use tokio::runtime::Runtime;
+
+#[derive(Debug, Subcommand)]
+pub enum RemoteCommand {
+    /// List the open incidents of a server, most severe first.
+    Incidents(IncidentsArgs),
+    /// Show the fix that waits for an incident, ask, and approve exactly that change.
+    Approve(VoteArgs),
+    /// Show the fix that waits for an incident, ask, and reject it.
+    Reject(VoteArgs),
+    /// Acknowledge an incident.
+    Ack(IncidentArgs),
+    /// Sign in to a server through its OpenID provider.
+    Login(LoginArgs),
+    /// End the session of `opsdeck login`.
+    Logout(ServerArgs),
+}
+
+#[derive(Debug, Args)]
+pub struct ServerArgs {
+    /// URL of the dashboard. Required with $OPSDECK_API_KEY [default: that of the last login].
+    #[arg(long, env = "OPSDECK_SERVER", value_name = "URL")]
+    server: Option<ServerUrl>,
+}
+
+#[derive(Debug, Args)]
+struct CommonArgs {
+    /// Namespace to look in [default: all].
+    #[arg(short, long)]
+    namespace: Option<String>,
+    #[command(flatten)]
+    server: ServerArgs,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = FixFormat::Text)]
+    output: FixFormat,
+}
+
+pub fn run(command: &RemoteCommand) -> ExitCode {
+    let runtime = Runtime::new().map_err(BoxError::from);
+    exit_code(runtime.and_then(|runtime| runtime.block_on(execute(command))))
+}
+
+/// Returns whether the user has declined.
+async fn execute(command: &RemoteCommand) -> Result<bool, BoxError> {
+    match command {
+        RemoteCommand::Approve(args) => return vote::run(args, Choice::Approve).await,
+        RemoteCommand::Reject(args) => return vote::run(args, Choice::Reject).await,
+        RemoteCommand::Incidents(args) => incidents::list(args).await?,
+        RemoteCommand::Ack(args) => incidents::acknowledge(args).await?,
+        RemoteCommand::Login(args) => login::log_in(args).await?,
+        RemoteCommand::Logout(args) => login::log_out(args).await?,
+    }
+    Ok(false)
+}
+
+impl CommonArgs {
+    fn print(&self, json: &impl Serialize, write: impl FnOnce(&mut Text)) -> Result<(), BoxError> {
+        let mut text = Text::for_stdout();
+        write(&mut text);
+        match self.output {
+            FixFormat::Text => print(&text.to_string())?,
+            // JSON escapes only the control characters below the space.
+            FixFormat::Json => print(&(printable(&serde_json::to_string_pretty(json)?) + "\n"))?,
+        };
+        Ok(())
+    }
+}
+
+fn to_stderr(write: impl FnOnce(&mut Text)) {
+    let mut text = Text::for_stderr();
+    write(&mut text);
+    let _ = write!(io::stderr(), "{text}");
+}
+
+fn warn(message: &str) {
+    to_stderr(|text| text.styled(YELLOW, format!("Warning: {message}")));
+}

@@ -1,0 +1,151 @@
+//! The commands `opsdeck incidents` and `opsdeck ack`, and the argument INCIDENT.
+
+use super::{
+    CommonArgs,
+    client::{Client, in_namespace},
+};
+use crate::cli::{
+    diagnose::finding::{format_age, join},
+    terminal::{BOLD, GREEN, Text, severity_style},
+};
+use axum::BoxError;
+use clap::Args;
+use jiff::Timestamp;
+use opsdeck_api::{
+    List, Query,
+    approval::{ApprovalItem, IssueName},
+    incident::{IncidentItem, NUMBER_LABEL, unresolved},
+};
+use opsdeck_remediation::commands::quote;
+use serde_json::json;
+
+#[derive(Debug, Args)]
+pub struct IncidentsArgs {
+    #[command(flatten)]
+    common: CommonArgs,
+    /// List all namespaces, which is the default.
+    #[arg(short = 'A', long, conflicts_with = "namespace")]
+    all_namespaces: bool,
+}
+
+#[derive(Debug, Args)]
+pub struct IncidentArgs {
+    /// Name or number, such as INC-20260923-007. For an open incident, 7 is enough.
+    incident: String,
+    #[command(flatten)]
+    pub(super) common: CommonArgs,
+}
+
+pub(super) async fn list(IncidentsArgs { common, .. }: &IncidentsArgs) -> Result<(), BoxError> {
+    let (client, _) = Client::connect(&common.server).await?;
+    let list = List::whole("IncidentList", read(&client, common, unresolved()).await?);
+    // The stage "Fix ready" also covers fixes that are only suggested, or approved already.
+    let query = pending_approvals(common.namespace.as_deref().unwrap_or_default());
+    let approvals: Vec<ApprovalItem> = client.list("/approvals", query).await.unwrap_or_default();
+    let needs_vote = |incident: &&IncidentItem| {
+        let mut issues = approvals.iter().filter_map(|approval| approval.issue.as_ref());
+        issues.any(|IssueName { namespace, name }| *namespace == incident.namespace && *name == incident.name)
+    };
+    common.print(&list, |text| {
+        for incident in &list.items {
+            write_incident(text, incident);
+            text.line("");
+        }
+        let count = match list.items.len() {
+            0 => "No open incidents".into(),
+            1 => "1 open incident".into(),
+            count => format!("{count} open incidents"),
+        };
+        let part = common.namespace.as_ref().map(|name| format!(" in namespace {name}"));
+        text.line(format!("{count}{} at {}", part.unwrap_or_default(), client.url));
+        if let Some(ready) = list.items.iter().find(needs_vote) {
+            let [name, namespace, url] = [&ready.name, &ready.namespace, &client.url.to_string()].map(|it| quote(it));
+            text.command(
+                "Next: ",
+                &format!("opsdeck approve {name} -n {namespace} --server {url}"),
+            );
+        }
+    })
+}
+
+pub(super) async fn acknowledge(args: &IncidentArgs) -> Result<(), BoxError> {
+    let (client, _) = Client::connect(&args.common.server).await?;
+    let IncidentItem { name, namespace, .. } = args.find(&client).await?;
+    let target = in_namespace(&format!("/incidents/{name}/acknowledge"), &namespace);
+    let incident: IncidentItem = client.post(&target, &json!({})).await?;
+    args.common.print(&incident, |text| {
+        write_incident(text, &incident);
+        text.styled(GREEN, "Acknowledged.");
+    })
+}
+
+impl IncidentArgs {
+    /// A name has no precedence over a number, because a tenant can choose both.
+    pub(super) async fn find(&self, client: &Client) -> Result<IncidentItem, BoxError> {
+        let wanted = self.incident.as_str();
+        let position = wanted.parse::<u32>().ok();
+        let query = position.map_or_else(|| Query::default().with("q", wanted), |_| unresolved());
+        let mut found = read(client, &self.common, query).await?;
+        found.retain(|incident| {
+            let label = incident.labels.get(NUMBER_LABEL).cloned();
+            let own_position = label
+                .as_ref()
+                .and_then(|number| number.rsplit('-').next()?.parse().ok());
+            let mut names = [Some(incident.name.clone()), incident.number(), label]
+                .into_iter()
+                .flatten();
+            names.any(|name| name.eq_ignore_ascii_case(wanted)) || position.is_some() && position == own_position
+        });
+        if found.len() > 1 {
+            let names = join(found.iter().map(|it| format!("{} -n {}", it.name, it.namespace)));
+            return Err(format!("several incidents match {wanted}. Name one: {names}").into());
+        }
+        let missing =
+            || format!("there is no incident {wanted} that you may see. opsdeck incidents lists the open ones");
+        Ok(found.pop().ok_or_else(missing)?)
+    }
+}
+
+pub(super) fn pending_approvals(namespace: &str) -> Query {
+    Query::parse("state=Pending&expired=false").with("namespace", namespace)
+}
+
+async fn read(client: &Client, args: &CommonArgs, query: Query) -> Result<Vec<IncidentItem>, BoxError> {
+    let query = query.with("namespace", args.namespace.as_deref().unwrap_or_default());
+    client.list("/incidents", query.with("sort", "need")).await
+}
+
+pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
+    let title = incident.description.lines().next().unwrap_or_default();
+    let title = format!(
+        "{}  {title}",
+        incident.number().unwrap_or_else(|| incident.name.clone())
+    );
+    text.heading(
+        (severity_style(&incident.severity), &incident.severity.to_uppercase()),
+        (BOLD, &title),
+    );
+    let began = incident.status.began_at.parse::<Timestamp>().ok();
+    let facts = [
+        Some(incident.status.stage.label().to_owned()),
+        Some(format!("namespace {}", incident.namespace)),
+        began.map(|at| format!("began {} ago", format_age(Timestamp::now().duration_since(at)))),
+        incident
+            .acknowledged
+            .as_ref()
+            .map(|it| format!("acknowledged by {}", it.by)),
+        incident.assigned.as_ref().map(|it| format!("assigned to {}", it.to)),
+        incident
+            .snoozed
+            .as_ref()
+            .map(|it| format!("snoozed until {}", it.until)),
+    ];
+    // One line, so that a name cannot look like a part of a diff.
+    text.entry(
+        "Status: ",
+        [Vec::from_iter(facts.into_iter().flatten())
+            .join(", ")
+            .replace('\n', " ")],
+    );
+    text.entry("Cause: ", [&incident.cause_summary]);
+}

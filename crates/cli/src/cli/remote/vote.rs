@@ -1,0 +1,260 @@
+//! The commands `opsdeck approve` and `opsdeck reject`. A vote has the hash of what was shown.
+
+use super::{
+    client::{Client, Refusal, in_namespace},
+    incidents::{IncidentArgs, pending_approvals, write_incident},
+    to_stderr,
+};
+use crate::cli::{
+    diagnose::finding::join,
+    question::ask,
+    terminal::{GREEN, Text, YELLOW, visible},
+};
+use axum::BoxError;
+use clap::Args;
+use http::StatusCode;
+use opsdeck_api::{
+    approval::{ApprovalDiff, ApprovalItem, DiffLine, LineChange},
+    fix::{Fix, FixState, IncidentFixes},
+    incident::IncidentItem,
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::{
+    io::{self, IsTerminal as _},
+    time::Duration,
+};
+use tokio::time::sleep;
+
+/// The approval request of a new fix is stored a moment after the fix.
+const NOT_FOUND_RETRIES: usize = 10;
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+
+#[derive(Debug, Args)]
+pub struct VoteArgs {
+    #[command(flatten)]
+    incident: IncidentArgs,
+    /// Vote without asking.
+    #[arg(short, long)]
+    yes: bool,
+    /// Show the fix with its hash, and do not vote.
+    #[arg(long)]
+    dry_run: bool,
+    /// Vote only if the fix still has this hash, from --dry-run.
+    #[arg(long)]
+    hash: Option<String>,
+    /// Reason to record with the vote.
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+    /// Name of the approval, if several wait.
+    #[arg(long, value_name = "NAME")]
+    approval: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Choice {
+    Approve,
+    Reject,
+}
+
+/// A fix that waits for votes.
+#[derive(Debug, Serialize)]
+struct Waiting {
+    approval: String,
+    hash: String,
+    title: String,
+    reason: String,
+    diff: Vec<DiffLine>,
+    risk: Option<String>,
+    availability: Option<String>,
+    undo: String,
+    warnings: Vec<String>,
+    /// Tells why the server applies nothing at present, such as a freeze.
+    notice: Option<String>,
+}
+
+/// Returns whether the user has declined.
+pub(super) async fn run(args: &VoteArgs, choice: Choice) -> Result<bool, BoxError> {
+    let common = &args.incident.common;
+    let (client, caller) = Client::connect(&common.server).await?;
+    let incident = args.incident.find(&client).await?;
+    let fix = select(waiting(&client, &incident).await?, args)?;
+    let show = |text: &mut Text| {
+        write_incident(text, &incident);
+        fix.write(text);
+        text.entry("Cluster: ", &caller.server.cluster_name);
+        text.entry("Server: ", [format!("{} as {}", client.url, caller.identity)]);
+    };
+    let mut report = json!({"kind": "Vote", "incident": incident, "fix": fix, "approval": null});
+    if args.dry_run {
+        return common.print(&report, show).map(|()| false);
+    }
+    // The diff goes where the question goes, also if the result is redirected.
+    to_stderr(show);
+    let (verb, question) = match choice {
+        Choice::Approve => ("approve", "Approve this fix?"),
+        Choice::Reject => ("reject", "Reject this fix?"),
+    };
+    if !args.yes && !io::stdin().is_terminal() {
+        return Err("no vote was sent: there is no terminal to ask. Add --yes".into());
+    }
+    if !args.yes && !ask(question, &incident.name).await {
+        return common
+            .print(&report, |text| text.line("No vote was sent."))
+            .map(|()| true);
+    }
+    let target = in_namespace(&format!("/approvals/{}/{verb}", fix.approval), &incident.namespace);
+    let body = json!({"approver": caller.identity, "planHash": fix.hash, "reason": args.reason});
+    let approval = send(&client, &target, &body).await?;
+    report["approval"] = json!(approval);
+    let is_delayed = approval.change_window.is_some_and(|window| !window.open);
+    let result = match (choice, approval.missing) {
+        (Choice::Reject, _) => "Rejected.".into(),
+        (_, 0) if is_delayed => "Approved. The fix waits for its change window.".into(),
+        (_, 0) => "Approved.".into(),
+        (_, missing) => format!("Your approval is recorded. The fix needs {missing} more."),
+    };
+    common.print(&report, |text| {
+        text.styled(GREEN, result);
+        if let Some(notice) = fix.notice.as_ref().filter(|_| choice == Choice::Approve) {
+            text.styled(YELLOW, notice.replace('\n', " "));
+        }
+        text.command(
+            "Incident: ",
+            &format!("{}/incidents/{}/{}", client.url, incident.namespace, incident.name),
+        );
+    })?;
+    Ok(false)
+}
+
+async fn send(client: &Client, target: &str, vote: &Value) -> Result<ApprovalItem, BoxError> {
+    let is_missing = |refusal: &Refusal| refusal.status == StatusCode::NOT_FOUND;
+    for _ in 0..NOT_FOUND_RETRIES {
+        match client.post(target, vote).await {
+            Err(error) if error.downcast_ref().is_some_and(is_missing) => sleep(RETRY_INTERVAL).await,
+            result => return result,
+        }
+    }
+    client.post(target, vote).await
+}
+
+/// Returns at least one fix.
+async fn waiting(client: &Client, incident: &IncidentItem) -> Result<Vec<Waiting>, BoxError> {
+    let IncidentItem { name, namespace, .. } = incident;
+    let fixes: IncidentFixes = client
+        .get(&in_namespace(&format!("/incidents/{name}/fixes"), namespace))
+        .await?;
+    let own = fixes
+        .items
+        .iter()
+        .filter_map(|fix| Waiting::of_fix(fix, fixes.notice.as_ref()));
+    let mut waiting: Vec<_> = own.collect();
+    let query = pending_approvals(namespace).with("issue", name);
+    let requests: Vec<ApprovalItem> = client.list("/approvals", query).await?;
+    let is_own = |request: &ApprovalItem| fixes.items.iter().any(|fix| request.plan.as_ref() == Some(&fix.name));
+    for request in requests.into_iter().filter(|it| it.fix_state.is_none() && !is_own(it)) {
+        // The hash was read first, so a change in between makes the vote fail.
+        let diff = client
+            .get(&in_namespace(&format!("/approvals/{}/diff", request.name), namespace))
+            .await?;
+        waiting.extend(Waiting::of_request(request, diff));
+    }
+    if waiting.is_empty() {
+        let last = fixes
+            .items
+            .first()
+            .map(|fix| format!("{}: {}. {}", fix.state.label(), fix.title, fix.message));
+        let message = format!(
+            "no fix of {name} waits for approval. {}",
+            last.or(fixes.notice).unwrap_or_default()
+        );
+        return Err(message.trim_end().replace('\n', " ").into());
+    }
+    Ok(waiting)
+}
+
+fn select(mut waiting: Vec<Waiting>, args: &VoteArgs) -> Result<Waiting, String> {
+    let names = join(waiting.iter().map(|fix| &fix.approval));
+    waiting.retain(|fix| args.approval.as_ref().is_none_or(|name| *name == fix.approval));
+    let [fix] = <[Waiting; 1]>::try_from(waiting).map_err(|_| format!("set --approval to one of these: {names}"))?;
+    if args.hash.as_ref().is_some_and(|hash| *hash != fix.hash) {
+        return Err("no vote was sent: the fix has another hash than --hash. Review it again with --dry-run".into());
+    }
+    Ok(fix)
+}
+
+impl Waiting {
+    fn of_fix(fix: &Fix, notice: Option<&String>) -> Option<Self> {
+        let approval = fix
+            .approval
+            .as_ref()
+            .filter(|_| fix.state == FixState::WaitingForApproval)?;
+        let diff = fix.operations.iter().flat_map(|operation| {
+            let heading = DiffLine {
+                change: LineChange::Unchanged,
+                text: format!("# {}", operation.title),
+            };
+            [heading].into_iter().chain(operation.diff.clone())
+        });
+        let mut warnings = fix.warnings.clone();
+        let of_owner = fix
+            .gitops
+            .iter()
+            .map(|owner| &owner.warning)
+            .filter(|it| !fix.warnings.contains(it));
+        warnings.extend(of_owner.chain(&approval.vote_refusal).cloned());
+        warnings.extend(
+            fix.suggested_by
+                .map(|by| format!("The {} that wrote this fix can be misled. Check the diff.", by.as_str())),
+        );
+        Some(Self {
+            approval: approval.name.clone(),
+            hash: approval.plan_hash.clone(),
+            title: fix.title.clone(),
+            reason: format!("Proposed by {}. {}", fix.proposed_by, fix.reason),
+            diff: diff.collect(),
+            risk: Some(fix.risk.clone()),
+            availability: fix.availability.clone(),
+            undo: fix.undo.clone(),
+            warnings,
+            notice: notice.cloned(),
+        })
+    }
+
+    /// Describes a request of the ChatCLI operator. Its diff can be empty, so the title has all
+    /// parameters.
+    fn of_request(request: ApprovalItem, diff: ApprovalDiff) -> Option<Self> {
+        let actions = request.actions.iter().map(|action| {
+            let target = action
+                .target
+                .iter()
+                .map(|it| format!("{} {}/{}", it.kind, it.namespace, it.name));
+            let params = action
+                .params
+                .iter()
+                .map(|(name, value)| visible(&format!("{name}={value}")));
+            format!("{} ({})", action.kind, Vec::from_iter(target.chain(params)).join(", "))
+        });
+        Some(Self {
+            title: Vec::from_iter(actions).join("\n"),
+            approval: request.name,
+            hash: request.plan_hash?,
+            reason: format!("Requested by {}.", request.requested_by),
+            diff: diff.lines,
+            risk: request.blast_radius.map(|radius| radius.risk_level),
+            availability: diff.availability,
+            undo: request.rollback.unwrap_or_default(),
+            warnings: diff.notes.into_iter().chain(diff.managed_by).collect(),
+            notice: None,
+        })
+    }
+
+    fn write(&self, text: &mut Text) {
+        text.entry("Proposal: ", [&self.title, &self.reason]);
+        text.diff(&self.diff);
+        text.entry("Risk: ", self.risk.iter().chain(&self.availability));
+        text.entry("Undo: ", [&self.undo]);
+        text.entry("Warning: ", self.warnings.iter().chain(&self.notice));
+        text.entry("Hash: ", [&self.hash]);
+    }
+}

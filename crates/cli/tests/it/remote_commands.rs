@@ -1,0 +1,163 @@
+//! `opsdeck incidents`, `ack`, `approve` and `reject` against a server process.
+
+use opsdeck_testkit::process::ServerProcess;
+use serde_json::{Value, json};
+use std::{fs, process::Command};
+use tempfile::TempDir;
+
+const OPSDECK: &str = env!("CARGO_BIN_EXE_opsdeck");
+const KEYS: &str = "
+- {key: mira, role: operator, name: mira}
+- {key: ines, role: operator, name: ines}
+- {key: viewer, role: viewer, namespaces: [shop]}
+";
+const ESCAPES: &str = "\u{1b}[2J\u{9b}2J\u{7}\r\u{202e}é";
+/// More than one page.
+const MINOR_INCIDENTS: usize = 101;
+
+struct Site {
+    server: ServerProcess,
+    directory: TempDir,
+}
+
+fn object(kind: &str, namespace: &str, name: &str, spec: Value) -> Value {
+    let metadata = json!({"name": name, "namespace": namespace});
+    json!({"apiVersion": "platform.chatcli.io/v1alpha1", "kind": kind, "metadata": metadata, "spec": spec})
+}
+
+fn incident(namespace: &str, name: &str, severity: &str, number: usize) -> Value {
+    let resource = json!({"kind": "Deployment", "name": "api", "namespace": namespace});
+    let description = format!("slow {ESCAPES}");
+    let spec = json!({"severity": severity, "source": "webhook", "resource": resource, "description": description});
+    let mut issue = object("Issue", namespace, name, spec);
+    issue["metadata"]["labels"] = json!({"platform.chatcli.io/inc-id": format!("INC-20260923-{number:03}")});
+    issue
+}
+
+fn objects() -> Vec<Value> {
+    let actions = json!([{"type": "ScaleDeployment", "params": {"replicas": "5", "note": ESCAPES}}]);
+    let issue = json!({"name": "latency"});
+    let plan = json!({"issueRef": issue, "attempt": 1, "strategy": "scale", "actions": actions});
+    let request = json!({
+        "issueRef": issue, "remediationPlanRef": "plan", "policyRef": "production", "ruleName": "any",
+        "requestedActions": actions, "requester": "operator", "requiredApprovers": 2,
+    });
+    let mut objects = vec![
+        incident("shop", "latency", "critical", 7),
+        incident("edge", "latency", "high", 8),
+        object("RemediationPlan", "shop", "plan", plan),
+        object("ApprovalRequest", "shop", "scale", request),
+    ];
+    objects.extend((0..MINOR_INCIDENTS).map(|index| incident("batch", &format!("job-{index}"), "low", 100 + index)));
+    objects
+}
+
+impl Site {
+    async fn start() -> Self {
+        let directory = TempDir::new().unwrap();
+        let list = json!({"apiVersion": "v1", "kind": "List", "items": objects()});
+        fs::write(
+            directory.path().join("objects.json"),
+            list.to_string().replace('\u{9b}', r"\u009b"),
+        )
+        .unwrap();
+        fs::write(directory.path().join("keys"), KEYS).unwrap();
+        let command = |line: &str| {
+            let mut command = Command::new(OPSDECK);
+            command.current_dir(&directory).args(line.split(' '));
+            command
+        };
+        let import = command("import -f objects.json --data-dir=data").output().unwrap();
+        assert!(import.status.success(), "{import:?}");
+        let server = ServerProcess::start(&mut command(
+            "serve --source=embedded --data-dir=data --api-keys-file=keys",
+        ))
+        .await;
+        server.wait_until_ready().await;
+        Self { server, directory }
+    }
+
+    /// Returns standard output and standard error, which must have no control characters.
+    #[track_caller]
+    fn run(&self, key: &str, line: &str, status: i32) -> [String; 2] {
+        let mut command = Command::new(OPSDECK);
+        command
+            .env_clear()
+            .env("HOME", self.directory.path())
+            .env("OPSDECK_API_KEY", key);
+        command.env("OPSDECK_SERVER", format!("http://{}/", self.server.address));
+        let output = command.args(line.split(' ')).output().unwrap();
+        assert_eq!(output.status.code(), Some(status), "{line}: {output:?}");
+        let texts = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+        assert!(
+            texts.concat().chars().all(|c| c == '\n' || !c.is_control()),
+            "{texts:?}"
+        );
+        texts
+    }
+
+    #[track_caller]
+    fn assert_prints(&self, key: &str, line: &str, status: i32, expected: &str) {
+        let output = self.run(key, line, status).concat();
+        assert!(output.contains(expected), "{line}: {output}");
+    }
+
+    #[track_caller]
+    fn json(&self, key: &str, line: &str) -> Value {
+        serde_json::from_str(&self.run(key, &format!("{line} -o json"), 0)[0]).unwrap()
+    }
+}
+
+#[tokio::test]
+async fn incidents_are_listed_and_acknowledged() {
+    let site = Site::start().await;
+    let items = site.json("mira", "incidents -A")["items"].take();
+    assert_eq!(items.as_array().unwrap().len(), MINOR_INCIDENTS + 2);
+    assert_eq!([&items[0]["severity"], &items[1]["severity"]], ["critical", "high"]);
+    for name in ["7", "inc-20260923-007", "INC-20260923-007-shop", "latency -n shop"] {
+        let incident = site.json("mira", &format!("ack {name}"));
+        assert_eq!(
+            [&incident["namespace"], &incident["acknowledged"]["by"]],
+            ["shop", "mira"]
+        );
+    }
+    for (key, line, status, expected) in [
+        ("viewer", "incidents", 0, "\n1 open incident at"),
+        ("viewer", "incidents", 0, "acknowledged by mira"),
+        ("mira", "incidents -n other", 0, "No open incidents in namespace other"),
+        ("mira", "ack latency", 2, "latency -n shop, latency -n edge"),
+        ("mira", "ack laten", 2, "there is no incident laten"),
+        ("viewer", "ack 8", 2, "there is no incident 8"),
+        ("viewer", "ack 7", 2, "operator"),
+        ("wrong", "incidents", 2, "invalid API key"),
+        ("", "incidents", 2, "not signed in"),
+        ("", "login --no-browser", 2, "has no single sign-on"),
+        ("mira", "incidents --server /ops", 64, "expected a URL"),
+    ] {
+        site.assert_prints(key, line, status, expected);
+    }
+}
+
+#[tokio::test]
+async fn vote_needs_confirmation_and_matching_hash() {
+    let site = Site::start().await;
+    let shown = site.json("viewer", "approve 7 --dry-run");
+    assert_eq!(shown["approval"], Value::Null);
+    let bound = format!("approve 7 --yes --hash {}", shown["fix"]["hash"].as_str().unwrap());
+    for (line, status, expected) in [
+        ("approve 7 --dry-run", 0, "replicas=5"),
+        ("approve 7 --dry-run", 0, r"\u{202e}é"),
+        ("incidents", 0, "Next: opsdeck approve latency -n shop"),
+        ("approve 7", 2, "Add --yes"),
+        ("approve 7 --yes --hash 0123456789abcdef", 2, "another hash"),
+        ("approve 7 --yes --hash=", 2, "another hash"),
+        ("approve 7 --yes --approval other", 2, "one of these: scale"),
+        ("approve 8 --yes", 2, "no fix of latency waits"),
+        (&bound, 0, "The fix needs 1 more."),
+        (&bound, 2, "already"),
+    ] {
+        site.assert_prints("mira", line, status, expected);
+    }
+    let vote = site.json("ines", "reject 7 --yes --reason costly")["approval"]["votes"][1].take();
+    assert_eq!([&vote["decision"], &vote["reason"]], ["rejected", "costly"]);
+}

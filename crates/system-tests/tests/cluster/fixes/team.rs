@@ -1,0 +1,161 @@
+//! `opsdeck fix` and `opsdeck approve` beside a server.
+
+use super::{
+    command::Run,
+    lab::{Case, WEB, text},
+    workloads::{api, deployment, image},
+};
+use crate::{
+    OPSDECK,
+    rbac::NAMESPACE,
+    server::INES,
+    testbed::{self, ADMIN, wait_until},
+};
+use opsdeck_testkit::pty::Pty;
+use serde_json::json;
+use std::process::Command;
+
+fn freeze(case: &Case<'_>) {
+    let response = case.post(INES, "/fix-settings/freeze", json!({"reason": "release"}));
+    assert_eq!(response.status, 200, "{response:?}");
+}
+
+pub(super) async fn command_respects_freeze_and_reports(case: &Case<'_>) {
+    let incident = case.break_web().await;
+    let request = text(&case.proposal(&incident, 1).await["approval"]["name"]);
+    case.wait_for("ApprovalRequest", &request, "/status/state", json!("Pending"))
+        .await;
+    freeze(case);
+    let missing = format!("--fixes-secret={NAMESPACE}/missing");
+    Run::spawn(case, &[&missing]).wait_for("cannot look for freezes").await;
+    let mut run = Run::spawn(case, &[]);
+    assert!(run.assert_ends(1, "Skipped").await.contains("--ignore-freeze"));
+    run.wait_for("sre-ines has frozen all fixes in the namespace").await;
+    run.wait_for(&format!("waits for approval on the server: opsdeck approve {incident}"))
+        .await;
+    assert_eq!(case.web().await, ("bad".into(), 2));
+
+    let secret = format!("--fixes-secret={NAMESPACE}/opsdeck-fixes");
+    Run::spawn(case, &["--ignore-freeze", "--soak-time=1s", &secret])
+        .assert_ends(0, "Fixed")
+        .await;
+    let (server, page) = (
+        &case.lab.servers()[0],
+        format!("/incidents/{}/{incident}", case.namespace),
+    );
+    server
+        .wait_until(&page, |page| page.text.contains("A freeze was ignored. Fixed."))
+        .await;
+    let page = server.get(&page).text;
+    for part in [
+        "Fix reported, not verified",
+        "admin (opsdeck fix): Roll back",
+        "Applied without an approval.",
+    ] {
+        assert!(page.contains(part), "{part}");
+    }
+    assert!(!page.contains("Approved by"));
+    assert!(case.fixes(&incident).iter().all(|fix| fix["appliedAt"].is_null()));
+}
+
+pub(super) async fn command_warns_of_unreadable_freezes(case: &Case<'_>) {
+    let metadata = json!({"name": "developer"});
+    let rules = json!([{"apiGroups": ["", "apps"], "resources": ["*"], "verbs": ["*"]}]);
+    case.apply("Role", json!({"metadata": metadata, "rules": rules})).await;
+    let (role, user) = (
+        json!({"kind": "Role", "name": "developer"}),
+        json!({"kind": "User", "name": "opsdeck"}),
+    );
+    case.apply(
+        "RoleBinding",
+        json!({"metadata": metadata, "roleRef": role, "subjects": [user]}),
+    )
+    .await;
+    case.break_web().await;
+    let deployments = api(
+        &case.lab.cluster.client(testbed::OPSDECK).await,
+        "Deployment",
+        Some(&case.namespace),
+    );
+    wait_until("the role applies", async || deployments.get(WEB).await.is_ok()).await;
+
+    let mut run = Run::spawn_as(testbed::OPSDECK, case, &["--soak-time=1s"]);
+    run.assert_ends(0, "Fixed").await;
+    run.wait_for("you cannot read whether it has frozen fixes").await;
+    run.wait_for("Not noted in the incident's timeline").await;
+}
+
+pub(super) async fn command_starts_fix_before_next_answer(case: &Case<'_>) {
+    // The Secret of another release of the chart.
+    let metadata = json!({"name": "second-fixes", "labels": {"app.kubernetes.io/name": "opsdeck"}});
+    case.apply("Secret", json!({"metadata": metadata})).await;
+    case.apply("Deployment", deployment("cart", true)).await;
+    case.wait_for("Deployment", "cart", "/status/readyReplicas", json!(1))
+        .await;
+    case.set_image("cart", "bad-cart").await;
+    case.break_web().await;
+    wait_until("both have an incident", async || case.list("Issue").await.len() == 2).await;
+    let repaired = async || {
+        case.list("Deployment")
+            .await
+            .iter()
+            .filter(|it| image(it) == "shop:good")
+            .count()
+    };
+
+    let mut command = Command::new(OPSDECK);
+    command.args(["fix", "--soak-time=1s", "-n", &case.namespace, "--kubeconfig"]);
+    let mut terminal = Pty::start(command.arg(case.lab.cluster.kubeconfig(ADMIN)));
+    terminal.wait_for("[y/N]").await;
+    terminal.type_line("y");
+    terminal.wait_for(": Fixed.").await;
+    wait_until("the next question is open", async || {
+        terminal.screen().ends_with("[y/N] ")
+    })
+    .await;
+    assert_eq!(repaired().await, 1);
+
+    let control = json!({"freezes": [{"namespace": case.namespace, "by": "Ana", "reason": ""}]});
+    case.apply(
+        "Secret",
+        json!({"metadata": metadata, "stringData": {"control.json": control.to_string()}}),
+    )
+    .await;
+    terminal.type_line("y");
+    terminal.wait_for("Not applied. Ana has frozen").await;
+    assert_eq!((terminal.exit_code().await, repaired().await), (Some(1), 1));
+}
+
+pub(super) async fn command_approves_only_shown_diff(case: &Case<'_>) {
+    let incident = case.break_web().await;
+    case.proposal(&incident, 1).await;
+    let ask = async || {
+        let mut command = Command::new(OPSDECK);
+        command.args([
+            "approve",
+            &incident,
+            "-n",
+            &case.namespace,
+            "--server",
+            &case.lab.servers()[0].url(),
+        ]);
+        let terminal = Pty::start(command.env("OPSDECK_API_KEY", INES));
+        terminal.wait_for("Approve this fix? [y/N]").await;
+        terminal
+    };
+    let mut outdated = ask().await;
+    assert!(outdated.screen().contains("image: shop:good"));
+    let replacement = case.propose_image(&incident, "other").await;
+    case.wait_for_fix(&format!("{incident}-plan-1"), "Withdrawn").await;
+    outdated.type_line("y");
+    assert_eq!(outdated.exit_code().await, Some(2));
+
+    for (answer, status) in [("", 1), ("y", 0)] {
+        let mut terminal = ask().await;
+        assert_eq!(case.web().await, ("bad".into(), 2));
+        terminal.type_line(answer);
+        assert_eq!(terminal.exit_code().await, Some(status));
+    }
+    let fix = case.wait_for_state(&replacement, "Fixed").await;
+    assert_eq!(fix["approval"]["approvedBy"], json!([INES]));
+}
