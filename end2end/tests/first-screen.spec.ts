@@ -32,6 +32,7 @@ test.describe("on a laptop", () => {
     const row = await openOverview(page, preview.url);
     await hydrated(page);
     await row.getByRole("link", { name: "booking-api" }).click();
+    await expect(page).toHaveTitle(/booking-api: out of memory · Opsdeck$/);
     const [cause, fix] = [region(page, "Cause"), region(page, "Fix")];
     const logs = page.getByRole("link", { name: "Logs", exact: true });
     for (const part of [cause, logs, fix.locator("ins").first(), approve(page), fix.getByText("Sample data")]) {

@@ -45,11 +45,11 @@ pub(crate) fn failure(status: &DiagnosisStatus) -> Option<&str> {
     }
 }
 
-/// Returns whether the diagnosis lacks objects that a default installation reads. The rights to
-/// Secrets, ConfigMaps and further custom resources (`plural.group`) are optional.
+/// Returns whether the diagnosis lacks objects that it should have read. The rights to
+/// Secrets, ConfigMaps and custom resources (`plural.group`) are optional.
 pub(crate) fn has_gaps(status: &DiagnosisStatus) -> bool {
     let is_optional = |kind: &str| matches!(kind, "secrets" | "configmaps") || kind.contains('.');
-    !status.unchecked.iter().all(|kind| is_optional(kind))
+    status.list_failed || !status.unchecked.iter().all(|kind| is_optional(kind))
 }
 
 /// Explains problems without an incident to a user who is limited to namespaces. The incident

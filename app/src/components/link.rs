@@ -24,11 +24,15 @@ pub(crate) fn workload_href(workload: &ResourceRef) -> String {
     Query::default().with("kind", &workload.kind).on(&page)
 }
 
+pub(crate) fn is_workload(resource: &ResourceRef) -> bool {
+    const WORKLOADS: [&str; 6] = ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "Rollout"];
+    WORKLOADS.contains(&resource.kind.as_str()) && !resource.namespace.is_empty()
+}
+
 /// Renders the name of an object of the cluster. That of a workload links to its page.
 pub(crate) fn resource_link(resource: &ResourceRef) -> AnyView {
-    const WORKLOADS: [&str; 6] = ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "Rollout"];
     let label = resource_label(resource);
-    match WORKLOADS.contains(&resource.kind.as_str()) && !resource.namespace.is_empty() {
+    match is_workload(resource) {
         true => view! { <a class="go" href=workload_href(resource) rel="external">{label}</a> },
         false => label.into_any(),
     }

@@ -73,7 +73,9 @@ struct IncidentDetails {
 #[component]
 pub(crate) fn Incident() -> impl IntoView {
     let object = use_object_name();
-    let name = move || object.with(|(_, name)| name.clone());
+    // Not an `RwSignal`: Leptos may not find one when it formats the title on the server.
+    let tab_title = ArcRwSignal::new(object.get_untracked().1);
+    let set_tab_title = RwSignal::from(tab_title.clone());
     let route = move |route: &'static str| {
         move || object.with(|(namespace, name)| object_path("/incidents", namespace, name, route))
     };
@@ -97,9 +99,11 @@ pub(crate) fn Incident() -> impl IntoView {
     });
     let diagnosis: ApiResource<Single<DiagnosisStatus>> = use_api(|| "/diagnosis".into());
     view! {
-        <Title text=name />
+        <Title text=move || tab_title.get() />
         {transition(move || async move {
-            let incident = match incident.get().await {
+            let incident = incident.get().await;
+            set_tab_title.set(incident.as_ref().map_or_else(|_| object.get_untracked().1, |response| headline(&response.spec)));
+            let incident = match incident {
                 Ok(response) => response.spec,
                 Err(error) => return object.with_untracked(|(namespace, name)| incident_error(namespace, name, error)),
             };

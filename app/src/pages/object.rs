@@ -98,7 +98,7 @@ fn item_view(kind: &'static KindView, item: &Value, notice: Option<AnyView>) -> 
             <p class="crumbs">
                 <a href=kind.list_href() rel=kind.list_rel()>{tr(kind.info.label)}</a>
                 " / "
-                <a href=namespace_href>{namespace.to_owned()}</a>
+                <a href=namespace_href rel=kind.list_rel()>{namespace.to_owned()}</a>
             </p>
             <div class="title">
                 <h1 class:mono=title.is_none()>{title.unwrap_or(text(item, "/name")).to_owned()}</h1>

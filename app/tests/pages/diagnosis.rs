@@ -57,7 +57,7 @@ async fn checked_cluster_is_named_and_calm() {
 async fn default_permissions_look_healthy() {
     let unchecked = json!({"unchecked": ["secrets", "configmaps", "*.example.com"]});
     let [overview, wallboard] = overview_and_wallboard(with_status(Origin::Cluster, unchecked)).await;
-    let line = r#"class="dim unchecked">Not checked: secrets, configmaps, *.example.com."#;
+    let line = r#"class="dim unchecked"><span>Not checked: secrets, configmaps, *.example.com."#;
     for text in ["all-clear", CALM[0], CALM[2], line] {
         overview.assert_contains(text);
     }
@@ -110,6 +110,10 @@ async fn unchecked_cluster_is_never_calm() {
             "The diagnosis has failed.",
         ),
         (cluster(json!({"unchecked": ["nodes"]})), "Not checked"),
+        (
+            cluster(json!({"unchecked": ["rollouts.argoproj.io"], "listFailed": true})),
+            "Not checked",
+        ),
         (api(Origin::Cluster).with_error("/diagnosis", 503, "not yet"), "not yet"),
     ] {
         for page in overview_and_wallboard(api).await {
@@ -207,6 +211,7 @@ async fn incident_parts_are_in_order() {
     let html = page.text();
     let mut rest = html.as_str();
     for text in [
+        "<title>prod · web: out of memory · Opsdeck",
         "0 of 1 replicas ready ",
         ">for 20 min</time>",
         "<h2>Cause</h2>",

@@ -34,6 +34,9 @@ pub struct DiagnosisStatus {
     /// Kinds that the server could not read, or that the recording lacks. Their problems are not
     /// found.
     pub unchecked: Vec<String>,
+    /// A kind of `unchecked` is missing because its list has failed, not for lack of a permission.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub list_failed: bool,
     /// The numbers of each namespace, for callers that are limited to some.
     #[serde(skip)]
     pub namespaces: BTreeMap<String, NamespaceCounts>,

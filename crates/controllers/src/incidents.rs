@@ -155,7 +155,8 @@ impl Detector {
         });
         let (cluster, alerts) = inspected.await?;
         self.diagnoser.took += started.elapsed();
-        let new = status(&cluster, &diagnosis, now, self.diagnoser.watches.unchecked());
+        let mut new = status(&cluster, &diagnosis, now, self.diagnoser.watches.unchecked());
+        new.list_failed = !self.diagnoser.watches.unavailable().is_empty();
         self.status.send_modify(|status| {
             let notice = mem::take(&mut status.notice);
             *status = DiagnosisStatus { notice, ..new };

@@ -8,13 +8,14 @@ use crate::{
         diagnosis::origin,
         field::{count, is_true, list, parse, text},
         format::{capitalize, format_percent, plural, resource_label},
-        link::{href, object_href, resource_link},
+        link::{href, is_workload, object_href, resource_link},
         time::{Ago, Clock, DateTime, format_age, parse_time, time_view},
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
+    Query, ResourceRef,
     diagnosis::Origin,
     incident::{ALERT_CAUSE, IncidentItem, SLO_CAUSE, Stage},
 };
@@ -180,8 +181,14 @@ fn fact(fact: &Value) -> AnyView {
     }
 }
 
+/// Links to the page of a workload, or to the incidents of another object.
 fn affected(resource: &Value) -> AnyView {
-    view! { <li>{resource_link(&parse(resource, ""))}</li> }
+    let resource: ResourceRef = parse(resource, "");
+    if is_workload(&resource) {
+        return view! { <li>{resource_link(&resource)}</li> };
+    }
+    let query = Query::default().with("q", &resource.name).with("snoozed", "all");
+    view! { <li><a class="go" href=href(&query.on("/incidents"))>{resource_label(&resource)}</a></li> }
 }
 
 pub(crate) fn pod(pod: &Value) -> AnyView {
