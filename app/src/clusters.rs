@@ -1,5 +1,7 @@
 //! The page with the incidents of all clusters. `app/js/live.js` keeps it current.
 
+mod contexts;
+
 use crate::{
     access::limit,
     client::{Api, ApiError},
@@ -87,6 +89,9 @@ fn page((status, incidents, registered, mut correlations): Data) -> AnyView {
             view! { <ul class="body related">{groups}</ul> },
         )
     });
+    if contexts::are_listed() {
+        return contexts::page(&status.clusters, groups, incidents);
+    }
     let members: Vec<_> = status.clusters.iter().filter(|cluster| !cluster.local).collect();
     let unwatched = (registered.iter().map(|item| item.name.as_str()))
         .filter(|name| members.iter().all(|member| member.name != *name));
@@ -155,7 +160,7 @@ fn incident_list(list: List<FleetIncident>) -> AnyView {
     let rows = view! {
         <table class="rows">
             <caption class="vh">{tr("Incidents")}</caption>
-            <thead><tr>{columns.into_iter().map(|label| view! { <th scope="col">{label}</th> }).collect_view()}</tr></thead>
+            <thead><tr>{columns.into_iter().map(|label| view! { <th scope="col" class:num={label == tr("Began")}>{label}</th> }).collect_view()}</tr></thead>
             <tbody>{list.items.into_iter().map(row).collect_view()}</tbody>
         </table>
     };
@@ -185,7 +190,7 @@ fn row(item: FleetIncident) -> AnyView {
     });
     let group = (item.group).map(|id| view! { " · " <a class="go" href=filtered("group", &id)>{tr("and others")}</a> });
     let stage = match item.stale_since {
-        Some(since) => view! { <span class="warn">{tr("stale since ")} <DateTime at=since /></span> },
+        Some(_) => view! { <span class="warn">{tr("Stale")}</span> },
         None => view! { <State label=StateLabel::incident(item.stage, "") /> },
     };
     let of_cluster = filtered("cluster", &item.cluster);
@@ -195,7 +200,7 @@ fn row(item: FleetIncident) -> AnyView {
             <td class="c-name">{title} <p class="dim">{resource_label(&item.resource)}</p> {elsewhere}</td>
             <td class="c-res"><a class="go" href=of_cluster>{item.cluster}</a> {group}</td>
             <td class="c-state">{stage}</td>
-            <td class="c-age dim"><Ago at=item.began_at /></td>
+            <td class="c-age num dim"><Ago at=item.began_at /></td>
         </tr>
     }
 }

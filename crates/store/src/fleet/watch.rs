@@ -26,7 +26,7 @@ use std::{
     time::Duration,
 };
 use tokio::{
-    task::coop::consume_budget,
+    task::yield_now,
     time::{Instant, sleep},
 };
 
@@ -109,7 +109,8 @@ impl MemberHandle {
                 }
                 Err(error) => return Err(Failure::new(Reason::Watch, &root_cause(&error))),
             }
-            consume_budget().await;
+            // At the start, all members are listed at once. Requests and the Lease must not wait.
+            yield_now().await;
         }
         Ok(())
     }
