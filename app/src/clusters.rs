@@ -9,6 +9,7 @@ use crate::{
         badge::{Severity, State, StateLabel},
         filter::{ChoiceFilter, TextFilter, filter_control},
         format::{plural, resource_label, signal_label},
+        incident_summary::translate_title,
         link::{href, object_href, use_query},
         notice::EmptyNotice,
         pager::Pager,
@@ -173,7 +174,7 @@ fn incident_list(list: List<FleetIncident>) -> AnyView {
 fn headline(item: &FleetIncident) -> String {
     match item.description.trim() {
         "" => item.name.clone(),
-        description => description.to_owned(),
+        description => translate_title(description),
     }
 }
 

@@ -11,6 +11,12 @@ pub(crate) fn cluster_name(server: &ServerInfo) -> Option<&str> {
     name.filter(|_| server.origin != Origin::Recording)
 }
 
+/// Returns whether a server with this source has no cluster, and only lists those of a kubeconfig.
+/// Only the server renders that page.
+pub fn lists_contexts(source: &str) -> bool {
+    cfg!(feature = "ssr") && source == "contexts"
+}
+
 /// Renders the name. Empty if the cluster has none.
 pub(crate) fn cluster_badge() -> Option<AnyView> {
     let name = expect_context::<RwSignal<Session>>().with_untracked(|session| {

@@ -11,11 +11,11 @@ pub(crate) use self::navigation::other_pages;
 use self::{
     account_menu::AccountMenu,
     live_status::{ClusterNotice, LiveStatus},
-    navigation::nav_items,
+    navigation::{clusters_only, nav_items},
 };
 use crate::{
     components::{
-        cluster_name::{cluster_badge, cluster_name},
+        cluster_name::{cluster_badge, cluster_name, lists_contexts},
         diagnosis::subject,
         form::{FormState, escape_html, focus},
         icon::Icon,
@@ -35,6 +35,7 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
     #[cfg(not(feature = "ssr"))]
     crate::live::connect(&user);
     focus_new_pages();
+    let has_pages = !lists_contexts(&user.server.source);
     let has_no_keys = user.via == "dev";
     // Not an `RwSignal`: Leptos may not find one when it formats the title on the server.
     let pending_approvals = ArcRwSignal::new(0);
@@ -54,7 +55,7 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
                     {Icon::Logo.view()}
                     "Opsdeck"
                 </a>
-                <nav aria-label=tr("Pages")>{nav_items(pending_approvals, &user.server.kinds_in_use)}</nav>
+                <nav aria-label=tr("Pages")>{if has_pages { nav_items(pending_approvals, &user.server.kinds_in_use) } else { clusters_only() }}</nav>
                 <div class="foot">
                     <p class="faint">{source_label(&user)}</p>
                     <p class="faint">{format!("Opsdeck {}", user.server.version)}</p>
@@ -67,7 +68,7 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
                         <span>"Opsdeck"</span>
                     </a>
                     {cluster_badge()}
-                    <Search id="search" />
+                    {has_pages.then(|| view! { <Search id="search" /> })}
                     <LiveStatus />
                     <AccountMenu user=user />
                 </header>
@@ -117,6 +118,9 @@ fn mark_tab_icon(pending_approvals: ArcRwSignal<u64>) {
 /// Returns the name of the cluster or recording that the data comes from.
 pub(crate) fn source_label(user: &WhoAmI) -> String {
     let server = &user.server;
+    if lists_contexts(&server.source) {
+        return "opsdeck diagnose".into();
+    }
     subject(server.origin, server.recording.as_deref().or(cluster_name(server)))
 }
 

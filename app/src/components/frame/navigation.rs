@@ -58,6 +58,10 @@ pub(super) fn nav_items(pending_approvals: ArcRwSignal<u64>, kinds_in_use: &[Str
     }
 }
 
+pub(super) fn clusters_only() -> AnyView {
+    view! { <ul class="now">{nav_item(kind_link(&CLUSTERS, Icon::Cubes), None, true)}</ul> }
+}
+
 fn kind_link(kind: &KindInfo, icon: Icon) -> PageLink {
     (kind.page, icon, tr(kind.label))
 }

@@ -10,11 +10,16 @@ use std::str::FromStr;
 struct Kind {
     name: &'static str,
     namespaces_with: fn(&Cluster, &str) -> Vec<String>,
+    is_known: fn(&Cluster) -> bool,
 }
 
 macro_rules! kinds {
     ($($name:literal, $list:ident;)*) => {
-        &[$(Kind { name: $name, namespaces_with: |cluster, name| namespaces_with(&cluster.$list, name) },)*]
+        &[$(Kind {
+            name: $name,
+            namespaces_with: |cluster, name| namespaces_with(&cluster.$list, name),
+            is_known: |cluster| cluster.$list.is_known(),
+        },)*]
     };
 }
 
@@ -65,6 +70,15 @@ pub(super) fn confirming_object<'a>(fix: &'a PreparedFix, problem: &'a ResourceR
 pub struct NamedObject {
     kind: &'static Kind,
     name: String,
+}
+
+impl NamedObject {
+    /// Returns whether the kind was read, and has no such object in `namespace` or in any.
+    pub(super) fn is_absent(&self, cluster: &Cluster, namespace: Option<&str>) -> bool {
+        let found = (self.kind.namespaces_with)(cluster, &self.name);
+        let is_selected = |it: &String| it.is_empty() || namespace.is_none_or(|name| name == it);
+        (self.kind.is_known)(cluster) && !found.iter().any(is_selected)
+    }
 }
 
 impl FromStr for NamedObject {

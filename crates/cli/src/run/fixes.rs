@@ -44,7 +44,7 @@ pub(super) async fn open(config: &Config, opened: &Opened, own_namespace: &str) 
             let mut store = FixStore::off(READ_ONLY);
             store.read_only_access = Some(match input {
                 DiagnosisInput::Cluster(access, _) => access.clone(),
-                DiagnosisInput::Recording(_) => ClusterAccess::default(),
+                DiagnosisInput::Recording(_) | DiagnosisInput::Contexts => ClusterAccess::default(),
             });
             return Ok(without_cluster(store));
         }

@@ -123,6 +123,7 @@ pub(super) async fn open(config: &Config, catalog: &Arc<Catalog>, metrics: &Metr
             import_recording(recording, catalog, &store).await?;
             Ok(Opened::embedded(store, "embedded", None))
         }
+        SourceConfig::Diagnosed(DiagnosisInput::Contexts) => Ok(Opened::embedded(temporary()?, "contexts", None)),
         SourceConfig::Sample { samples, generated } => {
             let store = temporary()?;
             let now = Timestamp::now();

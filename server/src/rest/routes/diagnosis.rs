@@ -1,9 +1,11 @@
 //! The state of the diagnosis, and its result for an incident.
 
 use super::fleet::with_members;
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::{
+    rest::{Error, request::ApiRequest, response::json},
+    state::DIAGNOSIS_STALE_AFTER,
+};
 use axum::{extract::Path, response::Response};
-use jiff::SignedDuration;
 use opsdeck_api::{
     Single,
     access::Scope,
@@ -15,10 +17,7 @@ use opsdeck_domain::{
     origin, redaction,
 };
 use opsdeck_resources::{AIInsight, AuditEvent, Issue, Typed as _, moment};
-use opsdeck_store::catalog::Selection;
-
-/// A cluster is checked every ten seconds, or less often if a check takes long.
-const STALE_AFTER: SignedDuration = SignedDuration::from_mins(2);
+use opsdeck_store::{catalog::Selection, fixes::commands::add_context};
 
 /// Get the state of the diagnosis
 ///
@@ -58,13 +57,19 @@ pub(crate) async fn get_diagnosis(request: ApiRequest) -> Result<Response, Error
 #[utoipa::path(
     get,
     path = "/incidents/{name}/diagnosis",
+    params(("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences.")),
     responses((status = 200, body = Single<IncidentDiagnosis>)),
 )]
 pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     with_members(&request, &[Issue::KIND, AIInsight::KIND], |snapshot, fleet| {
         let issue = request.find::<Issue>(snapshot, &name)?.stored();
         let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-        let mut report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
+        let insight = insight.map(|row| &**row.stored());
+        let mut report = redaction::report(issue, insight, &request.scope());
+        request.translate_report(&mut report, || report::phrases(issue, insight));
+        if let (Some(access), Some(fix)) = (&request.app.fixes.read_only_access, &mut report.fix) {
+            add_context(access, &mut fix.text, fix.command.as_mut(), fix.read_only);
+        }
         let same_object = Selection::default()
             .filter("namespace", [issue.namespace()])
             .filter("resource", [issue.spec.resource.name.as_str()]);
@@ -87,7 +92,7 @@ pub(super) fn current_status(request: &ApiRequest) -> DiagnosisStatus {
     } else if app.about.source == "kubernetes" || app.about.context.is_some() || has_started {
         status.origin = Origin::Cluster;
         status.name.clone_from(&app.about.context);
-        status.stale = checked_at.is_some_and(|checked_at| now.duration_since(checked_at) > STALE_AFTER);
+        status.stale = checked_at.is_some_and(|checked_at| now.duration_since(checked_at) > DIAGNOSIS_STALE_AFTER);
     } else if let Some(imported) = last_import(request) {
         status = imported;
     }

@@ -1,10 +1,14 @@
 //! The diagnosis of several contexts of a kubeconfig at once.
 
-use super::{DiagnoseArgs, DiagnoseFormat, document, live::LiveCluster, report::Report};
+use super::{
+    DiagnoseArgs, DiagnoseFormat, document,
+    live::{Absent, LiveCluster},
+    report::Report,
+};
 use crate::cli::{
     print,
     progress::show_progress,
-    terminal::{BOLD, RED, Text},
+    terminal::{BOLD, PLAIN, RED, Text},
 };
 use axum::BoxError;
 use clap::Args;
@@ -16,6 +20,7 @@ use tokio::time::timeout;
 
 /// A sign-in command can wait for a person forever, and JSON needs the results of all clusters.
 const READ_TIMEOUT: Duration = Duration::from_secs(120);
+const ABSENT: &str = "Not in this cluster";
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct ContextArgs {
@@ -33,8 +38,30 @@ pub(super) struct ContextArgs {
 
 pub(super) struct ContextResult {
     pub name: String,
-    /// The error tells why the cluster was not checked.
-    pub report: Result<Report, String>,
+    pub outcome: Outcome,
+}
+
+pub(super) enum Outcome {
+    Checked(Box<Report>),
+    /// The cluster lacks the selected namespace or object.
+    Absent,
+    Failed(String),
+}
+
+impl ContextResult {
+    pub(super) fn report(&self) -> Option<&Report> {
+        match &self.outcome {
+            Outcome::Checked(report) => Some(report),
+            _ => None,
+        }
+    }
+
+    pub(super) fn error(&self) -> Option<&str> {
+        match &self.outcome {
+            Outcome::Failed(error) => Some(error),
+            _ => None,
+        }
+    }
 }
 
 impl ContextArgs {
@@ -74,9 +101,12 @@ pub(super) async fn diagnose(args: &DiagnoseArgs) -> Result<bool, BoxError> {
     crate::run::raise_open_files_limit();
     let prometheus = signal_settings(args)?;
     let checks = args.contexts.names()?.into_iter().map(async |name| {
-        let report = check(args, &name, prometheus.clone()).await;
-        let report = report.map_err(|error| error.to_string());
-        let result = ContextResult { name, report };
+        let outcome = match check(args, &name, prometheus.clone()).await {
+            Ok(report) => Outcome::Checked(Box::new(report)),
+            Err(error) if error.is::<Absent>() => Outcome::Absent,
+            Err(error) => Outcome::Failed(error.to_string()),
+        };
+        let result = ContextResult { name, outcome };
         print_progress(&result, args.output).map(|_| result)
     });
     let results = try_join_all(checks).await?;
@@ -84,12 +114,13 @@ pub(super) async fn diagnose(args: &DiagnoseArgs) -> Result<bool, BoxError> {
         DiagnoseFormat::Text => summary(&results).to_string(),
         format => document::of_contexts(&results, format)?,
     })?;
-    let failed = results.iter().filter(|result| result.report.is_err());
+    let failed = results.iter().filter(|result| result.error().is_some());
     require_all_checked(&Vec::from_iter(failed.map(|result| result.name.as_str())))?;
-    Ok(results
-        .iter()
-        .flat_map(|result| &result.report)
-        .any(Report::has_problems))
+    let reports: Vec<_> = results.iter().filter_map(ContextResult::report).collect();
+    if reports.is_empty() {
+        return Err("no context has the selected object or namespace. Check the name and --namespace".into());
+    }
+    Ok(reports.into_iter().any(Report::has_problems))
 }
 
 pub(super) fn signal_settings(args: &DiagnoseArgs) -> Result<Option<SignalSettings>, BoxError> {
@@ -132,12 +163,13 @@ fn print_progress(result: &ContextResult, format: DiagnoseFormat) -> io::Result<
     }
     let mut text = Text::for_stdout();
     text.styled(BOLD, format!("== {} ==", result.name));
-    match &result.report {
-        Ok(report) => {
+    match &result.outcome {
+        Outcome::Checked(report) => {
             report.write(&mut text);
             text.entry("Warning: ", &report.warnings);
         }
-        Err(error) => text.styled(RED, format!("Not checked: {error}")),
+        Outcome::Absent => text.line(ABSENT),
+        Outcome::Failed(error) => text.styled(RED, format!("Not checked: {error}")),
     }
     print(&format!("{text}\n"))
 }
@@ -147,9 +179,13 @@ fn summary(results: &[ContextResult]) -> Text {
     let width = results.iter().map(|result| result.name.chars().count()).max();
     let width = width.unwrap_or_default();
     text.styled(BOLD, "== Summary ==");
-    for ContextResult { name, report } in results {
-        let (style, result) = report.as_ref().map_or((RED, "Not checked".into()), Report::result);
-        let is_partial = report.as_ref().is_ok_and(Report::is_partial);
+    for ContextResult { name, outcome } in results {
+        let (style, result) = match outcome {
+            Outcome::Checked(report) => report.result(),
+            Outcome::Absent => (PLAIN, ABSENT.into()),
+            Outcome::Failed(_) => (RED, "Not checked".into()),
+        };
+        let is_partial = matches!(outcome, Outcome::Checked(report) if report.is_partial());
         let note = if is_partial {
             " (not everything was checked)"
         } else {
@@ -157,7 +193,7 @@ fn summary(results: &[ContextResult]) -> Text {
         };
         text.styled(style, format!("{name:width$}  {result}{note}"));
     }
-    for report in results.iter().flat_map(|result| &result.report) {
+    for report in results.iter().filter_map(ContextResult::report) {
         report.write_fix_command(&mut text);
     }
     text

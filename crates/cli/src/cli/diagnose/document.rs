@@ -1,6 +1,10 @@
 //! The output of `opsdeck diagnose` as JSON or YAML.
 
-use super::{DiagnoseFormat, contexts::ContextResult, report::Report};
+use super::{
+    DiagnoseFormat,
+    contexts::{ContextResult, Outcome},
+    report::Report,
+};
 use axum::BoxError;
 use opsdeck_api::{diagnosis::Basis, graph::IncidentGraph};
 use opsdeck_diagnosis::{Finding, ResourceRef};
@@ -32,7 +36,10 @@ struct Item<'a> {
 struct ClusterItem<'a> {
     name: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
-    error: Option<&'a String>,
+    error: Option<&'a str>,
+    /// The cluster lacks the selected namespace or object.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    absent: bool,
     #[serde(flatten)]
     coverage: Option<Coverage<'a>>,
 }
@@ -60,12 +67,13 @@ pub(super) fn of_report(report: &Report, format: DiagnoseFormat) -> Result<Strin
 
 pub(super) fn of_contexts(results: &[ContextResult], format: DiagnoseFormat) -> Result<String, BoxError> {
     let mut list = DiagnosisList::default();
-    for ContextResult { name, report } in results {
-        list.items.extend(report.iter().flat_map(items));
+    for result in results {
+        list.items.extend(result.report().into_iter().flat_map(items));
         list.clusters.push(ClusterItem {
-            name,
-            error: report.as_ref().err(),
-            coverage: report.as_ref().ok().map(coverage),
+            name: &result.name,
+            error: result.error(),
+            absent: matches!(result.outcome, Outcome::Absent),
+            coverage: result.report().map(coverage),
         });
     }
     serialize(&list, format)

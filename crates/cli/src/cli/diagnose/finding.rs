@@ -5,6 +5,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::graph::IncidentGraph;
 use opsdeck_diagnosis::{Change, Finding};
 use opsdeck_domain::incidents::graph;
+use opsdeck_store::fixes::commands::split_advice;
 use std::fmt;
 
 /// Affected resources and skipped kinds that the text output lists.
@@ -36,7 +37,9 @@ pub(crate) fn write_problem(text: &mut Text, finding: &Finding, now: Timestamp) 
 
 pub(crate) fn write_advice(text: &mut Text, finding: &Finding) {
     let Some(fix) = &finding.fix else { return };
-    text.entry("Fix: ", [&fix.text]);
+    let (advice, commands) = split_advice(&fix.text);
+    text.entry("Fix: ", [advice]);
+    text.verbatim("     ", commands);
     text.verbatim(if fix.is_read_only { "Inspect: " } else { "     " }, &fix.command);
 }
 

@@ -13,6 +13,11 @@ use tokio::time::sleep;
 /// Delay before the next try to reach the cluster.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
+/// The cluster was read, and lacks the selected namespace or object.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(super) struct Absent(String);
+
 pub(super) struct LiveCluster<'a> {
     args: &'a DiagnoseArgs,
     access: ClusterAccess,
@@ -40,12 +45,19 @@ impl<'a> LiveCluster<'a> {
             _ => String::new(),
         };
         let cluster = watches.cluster();
-        check_namespace(&cluster, namespace.as_deref())?;
+        let missing = check_namespace(&cluster, namespace.as_deref());
+        let lacks_object = (args.object.iter()).any(|object| object.is_absent(&cluster, namespace.as_deref()));
+        // With a limit, the object can be in a namespace that the user may not read.
+        let is_absent = limit.is_empty() && (missing.is_err() || lacks_object);
         let preferred = (!args.all_namespaces).then(|| watches.context_namespace());
+        let scope = match missing.and_then(|()| Scope::find(namespace, args.object.as_ref(), preferred, &cluster)) {
+            Err(message) if is_absent => return Err(Absent(message).into()),
+            scope => scope?,
+        };
         Ok(Self {
             args,
             access,
-            scope: Scope::find(namespace, args.object.as_ref(), preferred, &cluster)?,
+            scope,
             origin: format!("context {}{limit}", watches.context.as_deref().unwrap_or("this pod")),
             diagnoser: Diagnoser::new(watches).with_prometheus(prometheus),
             started,
@@ -67,9 +79,7 @@ impl<'a> LiveCluster<'a> {
             warnings: self.diagnoser.prometheus_warning().into_iter().collect(),
             ..Report::new(&self.scope, self.args.all, diagnosis, &cluster)
         };
-        if self.args.contexts.are_several() {
-            report.add_context_to_commands();
-        }
+        report.add_context_to_commands(&self.access);
         Ok((report, cluster))
     }
 

@@ -16,7 +16,8 @@ use opsdeck_api::diagnosis::Basis;
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, ResourceRef};
 use opsdeck_domain::incidents::basis::basis;
-use opsdeck_remediation::{commands::quote, propose::proposals};
+use opsdeck_remediation::propose::proposals;
+use opsdeck_store::fixes::commands::{add_context, fix_command, fix_command_for};
 use std::{collections::BTreeMap, io, time::Duration};
 
 /// Kinds that the text output names, if a recording lacks many.
@@ -29,13 +30,12 @@ pub(super) struct Report {
     pub(super) context: Option<String>,
     /// None for a recording.
     pub(super) access: Option<ClusterAccess>,
-    pub(super) namespace: Option<String>,
     /// The object that the command line names.
     pub(super) object: Option<ResourceRef>,
     /// The number of problems of other objects in the namespace of `object`.
     pub(super) others: usize,
-    /// The number of problems for which `opsdeck fix` has a proposal.
-    pub(super) fixable: usize,
+    /// The `opsdeck fix` commands, with the number of problems for which each has a proposal.
+    pub(super) fixable: BTreeMap<String, usize>,
     /// The number of problems that are too new to be listed.
     pub(super) unsettled: usize,
     pub(super) healthy_workloads: usize,
@@ -70,13 +70,18 @@ impl Report {
         if shows_all || scope.object().is_some() {
             findings.append(&mut unsettled);
         }
-        let is_fixable = |finding: &&Finding| scope.covers(finding, cluster) && !proposals(finding, cluster).is_empty();
+        let mut fixable = BTreeMap::new();
+        for command in findings
+            .iter()
+            .filter_map(|finding| command_for(finding, scope, cluster))
+        {
+            *fixable.entry(command).or_default() += 1;
+        }
         let is_nearby = |it: &&Finding| it.is_relevant() && scope.namespace.as_ref() == Some(&it.resource.namespace);
         Self {
-            namespace: scope.namespace.clone(),
             object: scope.object().cloned(),
             others: others.iter().filter(is_nearby).count(),
-            fixable: findings.iter().filter(is_fixable).count(),
+            fixable,
             findings,
             unsettled: unsettled.len(),
             shows_all,
@@ -95,13 +100,11 @@ impl Report {
         !(self.unchecked.is_empty() && self.unavailable.is_empty() && self.warnings.is_empty())
     }
 
-    /// Keeps a copied command from running in the current context, which can be another cluster.
-    pub(super) fn add_context_to_commands(&mut self) {
-        let flags = self.access.as_ref().map(ClusterAccess::flags).unwrap_or_default();
+    pub(super) fn add_context_to_commands(&mut self, access: &ClusterAccess) {
         for fix in self.findings.iter_mut().filter_map(|finding| finding.fix.as_mut()) {
-            let Some(command) = &mut fix.command else { continue };
-            let pipe = command.find(" | ").filter(|_| fix.is_read_only);
-            command.insert_str(pipe.unwrap_or(command.len()), &flags);
+            let mut text = fix.text.to_string();
+            add_context(access, &mut text, fix.command.as_mut(), fix.is_read_only);
+            fix.text = text.into();
         }
     }
 
@@ -131,22 +134,17 @@ impl Report {
     }
 
     pub(super) fn write_fix_command(&self, text: &mut Text) {
-        if self.fixable == 0 {
-            return;
-        }
-        let mut command = "opsdeck fix".to_owned();
-        if let Some(ResourceRef { kind, name, .. }) = &self.object {
-            command += &format!(" {}/{}", kind.to_lowercase(), quote(name));
-        }
-        command.extend(self.namespace.iter().map(|name| format!(" -n {}", quote(name))));
-        command.extend(self.access.iter().map(ClusterAccess::flags));
-        let place = if self.access.is_some() {
-            ""
-        } else {
-            " in the live cluster"
+        let (place, flags) = match &self.access {
+            Some(access) => ("", access.flags()),
+            None => (" in the live cluster", String::new()),
         };
-        text.line("");
-        text.command(&format!("To fix {}{place}: ", count_problems(self.fixable)), &command);
+        for (command, count) in &self.fixable {
+            text.line("");
+            text.command(
+                &format!("To fix {}{place}: ", count_problems(*count)),
+                &format!("{command}{flags}"),
+            );
+        }
     }
 
     /// Returns for example `1 problem, 3 workloads healthy`.
@@ -216,7 +214,23 @@ impl Report {
     }
 }
 
-pub(super) fn count_problems(count: usize) -> String {
+/// Returns the `opsdeck fix` command that has a proposal for a printed finding.
+fn command_for(finding: &Finding, scope: &Scope, cluster: &Cluster) -> Option<String> {
+    if proposals(finding, cluster).is_empty() {
+        return None;
+    }
+    if scope.covers(finding, cluster) {
+        let object = scope.object().map(|object| (&*object.kind, &*object.name));
+        return Some(fix_command(object, scope.namespace.as_deref().unwrap_or_default()));
+    }
+    // A named pod shows the problem of its workload.
+    let ResourceRef {
+        kind, namespace, name, ..
+    } = &finding.resource;
+    finding.is_relevant().then(|| fix_command_for(kind, namespace, name))
+}
+
+fn count_problems(count: usize) -> String {
     match count {
         0 => "No problems".to_owned(),
         1 => "1 problem".to_owned(),

@@ -1,6 +1,8 @@
-//! `opsdeck diagnose --web`: one dashboard for each cluster.
+//! `opsdeck diagnose --web`: one dashboard for each cluster, and one list for several.
 
-use super::{DiagnoseArgs, contexts, read_recording, report::count_problems};
+mod member;
+
+use super::{DiagnoseArgs, contexts, read_recording};
 use crate::{
     cli::{
         explanations::ExplanationConfig,
@@ -12,13 +14,17 @@ use crate::{
     run,
 };
 use axum::BoxError;
-use futures_util::{StreamExt as _, stream::FuturesUnordered};
-use opsdeck_server::state::{AppState, SignInLink};
-use std::{net::SocketAddr, sync::PoisonError, time::Duration};
-use tokio::{runtime::Runtime, time::timeout};
+use futures_util::future::try_join_all;
+use jiff::Timestamp;
+use opsdeck_cluster::Unreachable;
+use opsdeck_controllers::fleet::PUBLISH_INTERVAL;
+use opsdeck_server::state::SignInLink;
+use opsdeck_store::fleet::Fleet;
+use std::{cell::RefCell, collections::BTreeSet, future::pending, sync::Arc, time::Duration};
+use tokio::{runtime::Runtime, sync::oneshot, time::sleep};
 
-/// After this time, a link is printed without the number of problems.
-const FIRST_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
+/// Delay before the next try to reach a cluster that has never responded.
+const RETRY_DELAY: Duration = Duration::from_secs(30);
 
 /// Shows the problems in the dashboard until the process is stopped.
 pub(super) fn serve(args: &DiagnoseArgs) -> Result<(), BoxError> {
@@ -45,45 +51,84 @@ fn configure(args: &DiagnoseArgs, input: DiagnosisInput, key: &str) -> Result<Co
 }
 
 async fn serve_contexts(args: &DiagnoseArgs) -> Result<(), BoxError> {
-    // Browsers share cookies between ports. With several keys, each sign-in would end the last one.
+    // Browsers share cookies between ports, so one key gives one session for all servers.
     let key = &SignInLink::random_token()?;
     let names = args.contexts.names()?;
-    let mut servers = FuturesUnordered::new();
-    for name in &names {
-        let input = DiagnosisInput::Cluster(args.contexts.access(name), args.namespaces()?);
-        let mut config = configure(args, input, key)?;
-        config.prometheus_signals = contexts::signal_settings(args)?;
-        // The server would print its link without the name of the context.
-        config.sign_in_token = None;
-        let server = run::serve(config, move |app, address| {
-            tokio::spawn(print_link(name.clone(), app.clone(), address, key.clone()));
-        });
-        servers.push(async move { server.await.map_err(|error| (name, error)) });
+    let (namespaces, prometheus) = (args.namespaces()?, contexts::signal_settings(args)?);
+    let config_of = |name: &str| {
+        let input = DiagnosisInput::Cluster(args.contexts.access(name), namespaces.clone());
+        Ok(Config {
+            prometheus_signals: prometheus.clone(),
+            sign_in_token: None,
+            ..configure(args, input, key)?
+        })
+    };
+    let (started, fleet) = oneshot::channel();
+    let list = run::serve(
+        Config::for_diagnosis_with_key(DiagnosisInput::Contexts, key)?,
+        |app, _| {
+            // The first page must not be an empty list without warnings.
+            for name in &names {
+                member::add(&app.fleet, name, None);
+            }
+            tokio::spawn(publish(app.fleet.clone()));
+            let _ = started.send(app.fleet.clone());
+        },
+    );
+    let unread = RefCell::new(BTreeSet::from_iter(names.iter().map(String::as_str)));
+    let dashboards = async {
+        let fleet = fleet.await?;
+        try_join_all(
+            names
+                .iter()
+                .map(|name| serve_context(name, &config_of, &fleet, &unread)),
+        )
+        .await?;
+        pending::<Result<(), BoxError>>().await
+    };
+    // A signal ends the list. Servers that still connect would not notice it.
+    tokio::select! {
+        result = list => result?,
+        result = dashboards => result?,
     }
-    print("Each cluster has its own dashboard, and each link signs in once. Stop with Ctrl+C.\n")?;
-    let mut failed = Vec::new();
-    // Only a signal ends a server without an error. Servers that still connect do not notice it.
-    while let Some(Err((name, error))) = servers.next().await {
-        let mut text = Text::for_stdout();
-        text.styled(RED, format!("{name}: Not checked: {error}"));
-        show_progress("");
-        let _ = print(&text.to_string());
-        failed.push(name.as_str());
-    }
-    contexts::require_all_checked(&failed)
+    contexts::require_all_checked(&Vec::from_iter(unread.take()))
 }
 
-async fn print_link(name: String, app: AppState, address: SocketAddr, key: String) {
-    let url = format!("http://{address}/sign-in/{key}");
-    *app.sign_in_link.lock().unwrap_or_else(PoisonError::into_inner) = Some(SignInLink::with_key(key));
-    let mut latest = app.latest.clone();
-    let _ = timeout(FIRST_CHECK_TIMEOUT, latest.wait_for(Option::is_some)).await;
-    let result = latest.borrow().as_ref().map_or("Still checking".into(), |observed| {
-        let findings = observed.diagnosis.findings.iter();
-        count_problems(findings.filter(|finding| finding.is_relevant()).count())
-    });
-    let mut text = Text::for_stdout();
-    text.command(&format!("{name}: {result}. Open "), &url);
-    show_progress("");
-    let _ = print(&text.to_string());
+/// Removes `name` from `unread` when its dashboard starts. Fails only for invalid arguments.
+async fn serve_context(
+    name: &str,
+    config_of: &impl Fn(&str) -> Result<Config, BoxError>,
+    fleet: &Fleet,
+    unread: &RefCell<BTreeSet<&str>>,
+) -> Result<(), BoxError> {
+    for attempt in 0_u64.. {
+        let server = run::serve(config_of(name)?, |app, address| {
+            unread.borrow_mut().remove(name);
+            tokio::spawn(member::follow(member::add(fleet, name, Some(address)), app.clone()));
+        });
+        let Err(error) = server.await else { break };
+        let message = format!("Not checked: {error}");
+        if attempt == 0 {
+            let mut text = Text::for_stdout();
+            text.styled(RED, format!("{name}: {message}"));
+            show_progress("");
+            let _ = print(&text.to_string());
+        }
+        if let Some(handle) = fleet.member(name) {
+            member::set_stale(&handle, message);
+        }
+        // A failed sign-in command could open a window at each try.
+        if !error.is::<Unreachable>() {
+            break;
+        }
+        sleep(RETRY_DELAY).await;
+    }
+    Ok(())
+}
+
+async fn publish(fleet: Arc<Fleet>) {
+    loop {
+        fleet.publish(Timestamp::now());
+        sleep(PUBLISH_INTERVAL).await;
+    }
 }

@@ -2,19 +2,22 @@
 
 use super::*;
 use opsdeck_testkit::{client, process::Process};
-use std::net::TcpListener;
+use std::net::{SocketAddr, TcpListener};
 
 /// Writes a kubeconfig whose contexts `eu` and `us` reach the cluster. The server of `down` is
-/// silent, and the user of `denied` has no rights.
-fn kubeconfig(cluster: &TestCluster, silent: &TcpListener) -> NamedTempFile {
+/// silent, the user of `denied` has no rights, and `lab` is the other cluster.
+fn kubeconfig(cluster: &TestCluster, other: &TestCluster, silent: &TcpListener) -> NamedTempFile {
     let mut config = json!(kube::config::Kubeconfig::read_from(cluster.kubeconfig(ADMIN)).unwrap());
     let down = json!({"name": "down", "cluster": {"server": format!("http://{}", silent.local_addr().unwrap())}});
-    config["clusters"].as_array_mut().unwrap().push(down);
+    let other = json!(kube::config::Kubeconfig::read_from(other.kubeconfig(ADMIN)).unwrap());
+    let lab = json!({"name": "lab", "cluster": other["clusters"][0]["cluster"]});
+    config["clusters"].as_array_mut().unwrap().extend([down, lab]);
     config["users"] = json!([ADMIN, OPSDECK].map(|token| json!({"name": token, "user": {"token": token}})));
     let contexts = [
         ("down", "down", ADMIN),
         ("eu", "test", ADMIN),
         ("us", "test", ADMIN),
+        ("lab", "lab", ADMIN),
         ("denied", "test", OPSDECK),
     ];
     let contexts =
@@ -44,11 +47,14 @@ fn run(kubeconfig: &Path, args: &str, code: i32) -> String {
 #[ignore = "needs kube-apiserver"]
 async fn several_contexts_are_diagnosed_together() {
     let (cluster, client) = start_cluster().await;
+    let (lab, lab_client) = start_cluster().await;
     create_checkout(&client).await;
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
-    let kubeconfig = kubeconfig(&cluster, &silent);
+    let kubeconfig = kubeconfig(&cluster, &lab, &silent);
     json_names_each_cluster(kubeconfig.path());
-    dashboards_share_one_session(kubeconfig.path()).await;
+    absent_object_is_no_failure(kubeconfig.path());
+    silent_cluster_delays_no_other(kubeconfig.path()).await;
+    one_list_follows_all_contexts(kubeconfig.path(), lab, &lab_client).await;
     create_earlier_revision(&client).await;
     commands_name_their_context(kubeconfig.path());
 }
@@ -69,34 +75,88 @@ fn json_names_each_cluster(kubeconfig: &Path) {
     assert_eq!(list["clusters"][2]["basis"]["pods"], 2);
 }
 
-async fn dashboards_share_one_session(kubeconfig: &Path) {
+fn absent_object_is_no_failure(kubeconfig: &Path) {
+    let text = run(kubeconfig, "deploy/checkout --context eu --context lab", 1);
+    assert!(text.contains("\nlab  Not in this cluster"), "{text}");
+    let text = run(kubeconfig, "-n typo --context eu --context lab -o json", 2);
+    let list: Value = serde_json::from_str(&text).unwrap();
+    assert_eq!(list["clusters"][0], json!({"name": "eu", "absent": true}));
+}
+
+/// Starts the command, and returns its output as soon as it has `expected`.
+async fn start_until(command: &mut Command, expected: &str) -> (Process, String) {
     let output = NamedTempFile::new().unwrap();
-    let mut process = Process::start(diagnose(kubeconfig, "--all-contexts --web").stdout(output.reopen().unwrap()));
-    let line = |name: &str| {
-        let text = fs::read_to_string(&output).unwrap();
-        text.lines().find(|line| line.starts_with(name)).map(str::to_owned)
+    let process = Process::start(command.stdout(output.reopen().unwrap()));
+    let text = || fs::read_to_string(&output).unwrap();
+    wait_until(expected, async || text().contains(expected)).await;
+    (process, text())
+}
+
+async fn silent_cluster_delays_no_other(kubeconfig: &Path) {
+    let (_process, text) = start_until(&mut diagnose(kubeconfig, "--context down --context eu"), "== eu ==").await;
+    assert!(text.starts_with("== eu =="), "{text}");
+}
+
+fn split_url(url: &str) -> (SocketAddr, String) {
+    let url: http::Uri = url.parse().unwrap();
+    (
+        url.authority().unwrap().as_str().parse().unwrap(),
+        url.path().to_owned(),
+    )
+}
+
+async fn one_list_follows_all_contexts(kubeconfig: &Path, lab: TestCluster, lab_client: &Client) {
+    let errors = NamedTempFile::new().unwrap();
+    let mut command = diagnose(kubeconfig, "--all-contexts --web");
+    let (mut process, text) = start_until(command.stderr(errors.reopen().unwrap()), "denied: Not checked").await;
+    let links: Vec<_> = text.lines().filter_map(|line| line.strip_prefix("Open ")).collect();
+    assert_eq!(links.len(), 1, "{text}");
+    let (list, sign_in) = split_url(links[0]);
+    let signed_in = client::get(list, &sign_in).unwrap();
+    let cookie = signed_in.header("set-cookie").unwrap().split(';').next().unwrap();
+    let get = |address, path: &str| client::send(address, "GET", path, &[("cookie", cookie)], "").unwrap();
+    let api =
+        |address, path: &str| -> Value { serde_json::from_str(&get(address, &format!("/api/v1{path}")).text).unwrap() };
+    let incident = |name: &str| api(list, &format!("/fleet/incidents?cluster={name}"))["items"][0].clone();
+    let stale = || {
+        let fleet = api(list, "/fleet");
+        let clusters = fleet["spec"]["clusters"].as_array().unwrap().iter();
+        Vec::from_iter(
+            clusters
+                .filter(|it| it["staleSince"].is_string())
+                .map(|it| it["name"].clone()),
+        )
     };
-    let starts = ["eu:", "us:", "denied: Not checked"];
-    wait_until("the links are printed", async || {
-        starts.iter().all(|start| line(start).is_some())
-    })
-    .await;
-    let [(eu, _), (us, cookie)] = ["eu:", "us:"].map(|name| {
-        let link: http::Uri = line(name).unwrap().rsplit(' ').next().unwrap().parse().unwrap();
-        let address = link.authority().unwrap().as_str().parse().unwrap();
-        let response = client::get(address, link.path()).unwrap();
-        let cookie = response.header("set-cookie").unwrap().split(';').next().unwrap();
-        (address, cookie.to_owned())
-    });
-    for address in [eu, us] {
-        wait_until("the incident is listed", async || {
-            let response = client::send(address, "GET", "/api/v1/incidents", &[("cookie", &cookie)], "");
-            response.unwrap().text.contains("checkout")
+    assert_eq!(get(list, "/").header("location"), Some("/clusters"));
+    wait_until("three contexts are current", async || stale() == ["denied", "down"]).await;
+
+    create_checkout(lab_client).await;
+    for name in ["eu", "us", "lab"] {
+        wait_until("the incident is listed", async || incident(name).is_object()).await;
+        let (incident, page) = (incident(name), get(list, "/clusters").text);
+        let url = incident["url"].as_str().unwrap();
+        assert!(
+            page.contains(url) && page.contains("you may not list the pods"),
+            "{page}"
+        );
+        let (dashboard, path) = split_url(url);
+        wait_until("its page has a command for the context", async || {
+            let page = get(dashboard, &path).text;
+            (page.split(['<', '>', '"']))
+                .any(|it| it.starts_with("kubectl ") && it.contains(&format!("--context {name}")))
         })
         .await;
     }
+
+    drop(lab);
+    wait_until("the incident is stale", async || {
+        incident("lab")["staleSince"].is_string()
+    })
+    .await;
     process.send_sigterm();
     assert_eq!(process.wait().code(), Some(2));
+    let errors = fs::read_to_string(&errors).unwrap();
+    assert!(errors.contains("not checked: denied, down\n"), "{errors}");
 }
 
 async fn create_earlier_revision(client: &Client) {
@@ -134,4 +194,7 @@ fn commands_name_their_context(kubeconfig: &Path) {
     );
     let last = format!("To fix 1 problem: opsdeck fix deployment/checkout -n shop {flags}\n");
     assert!(text.ends_with(&last), "{text}");
+    let of_pod = run(kubeconfig, "pod/checkout-1-b --context us", 1);
+    assert!(of_pod.ends_with(&last), "{of_pod}");
+    assert_eq!(of_pod.matches(&flags).count(), 2, "{of_pod}");
 }
