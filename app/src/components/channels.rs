@@ -131,6 +131,7 @@ fn event_label(event: &str) -> &str {
         "resolved" => tr("Incident resolved"),
         "approval_waiting" => tr("Approval needed"),
         "approval_expiring" => tr("Approval request expires soon"),
+        "approval_ended" => tr("Approval request closed"),
         "fix_succeeded" => tr("Fix succeeded"),
         "fix_failed" => tr("Fix failed"),
         "fix_undone" => tr("Fix undone"),

@@ -18,6 +18,7 @@ pub enum EventKind {
     Resolved,
     ApprovalWaiting,
     ApprovalExpiring,
+    ApprovalEnded,
     FixSucceeded,
     FixFailed,
     FixUndone,

@@ -111,6 +111,7 @@ fn action(event: EventKind, state: &IssueState) -> Result<Action, &'static str> 
         EventKind::Resolved => Ok(Action::Resolve),
         EventKind::ApprovalWaiting
         | EventKind::ApprovalExpiring
+        | EventKind::ApprovalEnded
         | EventKind::FixSucceeded
         | EventKind::FixUndone
         | EventKind::SlaWarning => Err("This event pages nobody"),

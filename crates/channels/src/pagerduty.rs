@@ -59,6 +59,9 @@ impl PagerDuty {
             let content = Content::new(page.message);
             event["client"] = json!("Opsdeck");
             event["payload"] = payload(page, &content);
+            if let Some(tag) = self.title_tag(&page.key) {
+                event["payload"]["summary"] = json!(format!("{} {tag}", content.title));
+            }
             if !content.links.is_empty() {
                 let links = content.links.iter();
                 event["links"] = links.map(|(label, url)| json!({"href": url, "text": label})).collect();

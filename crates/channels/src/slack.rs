@@ -119,6 +119,12 @@ impl Slack {
                 return outcome;
             }
         }
+        if matches!(message.subject, Subject::Incident(EventKind::ApprovalEnded, _)) {
+            return Outcome {
+                verdict: Verdict::Skipped,
+                answer: "There is no message to update".into(),
+            };
+        }
         let body = self.with_options(blocks::message(&content));
         self.call_api(client, POST, &body, now).await
     }
@@ -165,8 +171,8 @@ impl Slack {
 
 /// Returns whether somebody must notice an event. An update alone notifies nobody.
 fn needs_attention(event: EventKind) -> bool {
-    use EventKind::{Acknowledged, FixSucceeded, Opened, Resolved};
-    !matches!(event, Opened | Acknowledged | Resolved | FixSucceeded)
+    use EventKind::{Acknowledged, ApprovalEnded, FixSucceeded, Opened, Resolved};
+    !matches!(event, Opened | Acknowledged | ApprovalEnded | Resolved | FixSucceeded)
 }
 
 fn judge_api(response: &Response<Bytes>, endpoint: &Endpoint, now: Timestamp) -> Outcome {

@@ -14,6 +14,9 @@ pub struct Principal {
     /// The service and the account from which a request came, such as Slack. Only audit events
     /// store it.
     pub via: Option<String>,
+    /// The [`person_id`] whose vote this principal shares without being signed in. Only votes
+    /// store it.
+    pub linked_id: Option<String>,
 }
 
 /// The JSON of a principal. An API key is only its name, as in the records of earlier releases.
@@ -30,6 +33,7 @@ impl Principal {
             name: name.into(),
             person: None,
             via: None,
+            linked_id: None,
         }
     }
 
@@ -38,6 +42,7 @@ impl Principal {
             name: name.into(),
             person: Some(person),
             via: None,
+            linked_id: None,
         }
     }
 

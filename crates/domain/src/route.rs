@@ -30,6 +30,8 @@ pub struct Route {
     pub since: Timestamp,
     /// The recent messages about deleted incidents, which still count for `maxPerHour`.
     pub sent_about_deleted: Vec<SentMessage>,
+    /// The channel posts as the Slack app.
+    pub has_buttons: bool,
 }
 
 /// A message as far as a limit needs it. Hashes keep its size fixed.

@@ -4,12 +4,12 @@
 use super::{Api, is_loading};
 use crate::{
     auth::authentication::Caller,
-    http::payload,
+    http::{client_ip::ClientIp, payload},
     rest::{self, Error},
     state::AppState,
 };
 use axum::{
-    Router,
+    Extension, Router,
     body::Body,
     extract::{Path, State},
     routing::post,
@@ -42,6 +42,7 @@ pub(crate) fn router(app: &AppState, routes: Router) -> Router {
 async fn receive(
     State(api): State<Api>,
     Path(id): Path<String>,
+    Extension(ClientIp(client)): Extension<ClientIp>,
     headers: HeaderMap,
     body: Body,
 ) -> Result<StatusCode, Error> {
@@ -50,18 +51,23 @@ async fn receive(
         return Err(Error::unavailable("the incidents are still being loaded"));
     }
     let (directory, snapshot) = (&api.app.notifications, api.app.catalog.snapshot());
-    let channel = match directory.find(&snapshot, &id).await {
+    let channel = match directory.pagerduty(&snapshot, &id).await {
         Some(Ok(channel)) if channel.verifies(&headers, &body) => channel,
-        Some(Err(_)) => return Err(Error::unavailable("the channel is not ready: see Settings in Opsdeck")),
-        _ => return Err(Error::unauthorized(NOT_SIGNED)),
+        unverified => {
+            api.app.access.limits.check_host(client)?;
+            return Err(match unverified {
+                Some(Err(_)) => Error::unavailable("the channel is not ready: see Settings in Opsdeck"),
+                _ => Error::unauthorized(NOT_SIGNED),
+            });
+        }
     };
     let Some(event) = Acknowledgement::parse(&body) else {
         return Ok(StatusCode::ACCEPTED);
     };
     let caller = caller(&event, &id, directory.scope_of(&snapshot, &id)?);
-    let result = match directory.paged_incident(&snapshot, &id, &channel, &event.key) {
+    let result = match directory.paged_incident(&snapshot, &id, &channel, &event) {
         Some(issue) => api.acknowledge(&caller, &issue, event.at).await,
-        None => Ok(Some("The channel has paged no open incident with this incident_key.")),
+        None => Ok(Some("The channel has paged no open incident with this key or title.")),
     };
     let ignored = match result {
         Err(error) if error.status().is_server_error() || error.reason() == Reason::Conflict => {

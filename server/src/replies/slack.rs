@@ -6,10 +6,11 @@ use crate::{
     rest::{self, Error},
     state::AppState,
 };
+use jiff::Timestamp;
 use opsdeck_api::{Reason, Role};
 use opsdeck_channels::{Button, Click, SlackApp};
 use opsdeck_domain::{
-    notifications::replies::{ButtonTarget, ShownFix},
+    notifications::replies::{ButtonTarget, ShownFix, progress},
     object::uid,
     principal::Principal,
 };
@@ -17,38 +18,54 @@ use opsdeck_outgoing::Client;
 use opsdeck_resources::Issue;
 use serde_json::json;
 use std::time::Duration;
-use tokio::{sync::mpsc, time::sleep};
+use tokio::{sync::mpsc, task::JoinSet, time::sleep};
 
 const MAX_WAITING_CLICKS: usize = 64;
+const MAX_PARALLEL_ANSWERS: usize = 64;
 const SYNC_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 const UNKNOWN: &str = "Opsdeck does not find this incident or fix. It was deleted, concerns namespaces in which you \
                        have no role, or belongs to another cluster. Each cluster needs its own Slack app.";
 const OTHER_DIFF: &str = "This message does not show the fix that waits. Vote in Opsdeck.";
 const VOTED: &str = "You have voted on this fix already. Each person has one vote.";
-const INVALID_USERS: &str = "The list of Slack users is invalid. An admin finds the reason in the log of Opsdeck.";
+const INVALID_USERS: &str = "The list of Slack users is invalid. An admin finds the reason in Opsdeck's Settings.";
 
 /// Handles clicks until the shutdown, and then those that it has confirmed to Slack.
 pub async fn run(app: AppState) {
     let (Some(slack), Ok(client)) = (&app.notifications.slack_app, &app.notifications.client) else {
         return;
     };
+    if let Err(error) = SlackUsers::of(&app) {
+        tracing::error!(error, "invalid list of Slack users");
+    }
     let (sender, mut clicks) = mpsc::channel(MAX_WAITING_CLICKS);
     tokio::spawn(listen(app.clone(), slack.clone(), client.clone(), sender));
     let api = Api {
         app: app.clone(),
         routes: rest::router(app.clone()),
     };
+    // Clicks count in their order, and none waits for Slack to take an earlier answer.
+    let mut answers = JoinSet::new();
     while let Some(click) = clicks.recv().await {
-        let result = api.handle_click(slack, &click).await;
+        let result = api.handle_click(&click).await;
         let answer = result.as_ref().map_or_else(refusal, String::clone);
         tracing::info!(click.user, click.workspace, ?click.button, answer, "click in Slack");
-        slack.answer(client, &click, &answer).await;
-        // An acknowledgement updates the message, but a vote is no event of the incident.
-        if result.is_ok() && click.button != Button::Acknowledge {
-            slack.reply_in_thread(client, &click, &answer).await;
+        while answers.try_join_next().is_some() {}
+        if answers.len() >= MAX_PARALLEL_ANSWERS {
+            tracing::warn!("answer to a click dropped: too many requests to Slack are open");
+            continue;
         }
+        // An acknowledgement updates the message, but a single vote is no event of the incident.
+        let is_vote = result.is_ok() && click.button != Button::Acknowledge;
+        let (slack, client) = (slack.clone(), client.clone());
+        answers.spawn(async move {
+            slack.answer(&client, &click, &answer).await;
+            if is_vote {
+                slack.reply_in_thread(&client, &click, &answer).await;
+            }
+        });
     }
+    answers.join_all().await;
 }
 
 async fn listen(app: AppState, slack: SlackApp, client: Client, clicks: mpsc::Sender<Click>) {
@@ -64,8 +81,8 @@ async fn listen(app: AppState, slack: SlackApp, client: Client, clicks: mpsc::Se
 
 impl Api {
     /// Returns a sentence about the effect.
-    async fn handle_click(&self, slack: &SlackApp, click: &Click) -> Result<String, Error> {
-        let (caller, target) = (caller(slack, click)?, &click.target);
+    async fn handle_click(&self, click: &Click) -> Result<String, Error> {
+        let (caller, target) = (caller(&self.app, click)?, &click.target);
         // The API checks the roles, but hides a foreign namespace behind "not found".
         if caller.grants.role_in(&target.namespace) < Some(Role::Operator) {
             let message = format!("You need the role operator in the namespace {}.", target.namespace);
@@ -110,33 +127,24 @@ impl Api {
         let target = format!("approvals/{}/{route}?namespace={namespace}", fix.request);
         self.post(caller, &target, body).await?;
 
-        let mut answer = format!("{voter} has {verb} the fix.");
-        if let (Button::Approve, Some(votes)) = (click.button, find().and_then(|plan| plan.record.evaluation())) {
-            answer += &format!(" Approvals: {} of {}.", votes.given(), votes.required());
-            let (freezes, changed) = (
-                fixes.control().unwrap_or_default().freezes,
-                &plan.record.proposal.target,
-            );
-            let covers = |frozen: &String| frozen == namespace || *frozen == changed.namespace;
-            if freezes
-                .iter()
-                .any(|freeze| freeze.namespace.as_ref().is_none_or(covers))
-            {
-                answer += " Fixes are frozen, so it does not start yet.";
-            }
-        }
-        Ok(answer)
+        let answer = format!("{voter} has {verb} the fix.");
+        let (Button::Approve, Some(votes)) = (click.button, find().and_then(|plan| plan.record.evaluation())) else {
+            return Ok(answer);
+        };
+        let freeze = plan
+            .record
+            .freeze(&fixes.control().unwrap_or_default().freezes, namespace);
+        Ok(format!(
+            "{answer} {}",
+            progress(&votes, freeze.is_some(), Timestamp::now())
+        ))
     }
 }
 
 /// Reads the list for each click, so that a removed user loses access at once.
-fn caller(
-    slack: &SlackApp,
-    Click {
-        user: id, workspace, ..
-    }: &Click,
-) -> Result<Caller, Error> {
-    let users = SlackUsers::read(&slack.directory).map_err(|error| {
+fn caller(app: &AppState, click: &Click) -> Result<Caller, Error> {
+    let (id, workspace) = (&click.user, &click.workspace);
+    let users = SlackUsers::of(app).map_err(|error| {
         tracing::error!(error, "invalid list of Slack users");
         Error::forbidden(INVALID_USERS)
     })?;
@@ -148,6 +156,7 @@ fn caller(
     // Like a key, a click is no sign-in, even if a policy requires one only after the vote.
     let principal = Principal {
         via: Some(format!("Slack, user {id}, workspace {workspace}")),
+        linked_id: user.person_id.clone(),
         ..Principal::key(&user.name)
     };
     Ok(Caller::of_reply(principal, user.grants.clone()))

@@ -12,6 +12,7 @@ use crate::{
         cors,
         headers::{CachePolicy, Compressible},
     },
+    replies::pagerduty,
     state::AppState,
 };
 use axum::{
@@ -160,7 +161,12 @@ async fn check_rate_limit(
     {
         app.access.limits.check_reload(&caller.id)?;
     }
-    app.access.check_rate_limit(auth.caller(), client)?;
+    if request.uri().path().starts_with(pagerduty::PREFIX) {
+        // The route counts a request as anonymous if its signature is wrong.
+        app.access.limits.check_token(client)?;
+    } else {
+        app.access.check_rate_limit(auth.caller(), client)?;
+    }
     let permit = app.load_limits.open_response(&auth).await.map_err(Error::too_many)?;
     let mut response = next.run(request).await;
     // Exports and event streams have limits of their own.

@@ -135,6 +135,7 @@ fn own_vote(approval: &ApprovalItem) -> Option<&Vote> {
         .find(|vote| match (vote.voter().person_id, &person_id) {
             (Some(id), Some(own)) => id == own,
             (None, Some(_)) if vote.ignored => false,
+            (None, Some(own)) if vote.voter().linked_id == Some(own.as_str()) => true,
             _ => lowercase(vote.voter().name) == name,
         })
 }

@@ -2,6 +2,7 @@
 //!
 //! A vote names its author as `name (api-key: identity)`, and the ChatCLI operator counts each
 //! identity once. The identity of a person is `person:ID`, so it also counts a person once.
+//! A vote from Slack is that of a key, and its name can end with `(person:ID)`.
 
 /// Separates the name from the identity.
 pub const IDENTITY_MARKER: &str = "(api-key:";
@@ -14,6 +15,8 @@ pub struct Voter<'a> {
     pub name: &'a str,
     /// The id of a signed-in person.
     pub person_id: Option<&'a str>,
+    /// The id of the person to whom an admin has linked a voter. It is no sign-in.
+    pub linked_id: Option<&'a str>,
     /// The name that was sent with an API key, if it differs from the key's. It proves nothing.
     pub typed_name: Option<&'a str>,
 }
@@ -27,10 +30,12 @@ impl<'a> Voter<'a> {
                 None => (identity, None, (!name.eq_ignore_ascii_case(identity)).then_some(name)),
             },
         };
+        let link = typed_name.and_then(|name| name.strip_suffix(')')?.rsplit_once(" (person:"));
         Self {
             name,
             person_id,
-            typed_name,
+            linked_id: link.map(|(_, id)| id),
+            typed_name: link.map(|(name, _)| name).or(typed_name),
         }
     }
 }
@@ -57,6 +62,7 @@ mod tests {
             ("mira (api-key: sre-ops)", "sre-ops", None, Some("mira")),
             ("SRE-ops (api-key: sre-ops)", "sre-ops", None, None),
             ("x (api-key: a) (api-key: b)", "b", None, Some("x (api-key: a)")),
+            ("x (person:7f3a) (api-key: ana)", "ana", None, Some("x")),
             (" ana ", "ana", None, None),
             ("ana (api-key: )", "ana (api-key: )", None, None),
             ("Ana Lima (api-key: person:7f3a)", "Ana Lima", Some("7f3a"), None),

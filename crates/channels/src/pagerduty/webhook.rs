@@ -1,5 +1,6 @@
 //! The webhooks v3 of PagerDuty: <https://developer.pagerduty.com/docs/webhooks-overview>.
 
+use super::PagerDuty;
 use crate::{
     Channel, Vendor, pager,
     text::{cut, one_line},
@@ -15,12 +16,15 @@ const SIGNATURE: &str = "x-pagerduty-signature";
 /// Limits the secrets and the signatures of a request. A rotation needs two.
 const MAX_SIGNATURES: usize = 8;
 const MAX_NAME_CHARS: usize = 100;
+const TAG_BYTES: usize = 6;
 
 /// A person has acknowledged an incident in PagerDuty.
 #[derive(Debug)]
 pub struct Acknowledgement {
-    /// The key of the alert. Empty if PagerDuty names none.
-    pub key: String,
+    /// An incident with alerts, which the Events API v2 creates, need not have their key.
+    key: String,
+    /// The summary of the first alert, unless somebody has changed it.
+    title: String,
     pub user_id: String,
     pub user_name: String,
     pub at: Timestamp,
@@ -37,10 +41,23 @@ impl Acknowledgement {
         let name = |member: &str| Some(cut(&one_line(agent[member].as_str()?), MAX_NAME_CHARS, |_| 1));
         Some(Self {
             key: event["data"]["incident_key"].as_str().unwrap_or_default().to_owned(),
+            title: event["data"]["title"].as_str().unwrap_or_default().to_owned(),
             user_id: name("id")?,
             user_name: name("summary").or_else(|| name("id"))?,
             at: event["occurred_at"].as_str()?.parse().ok()?,
         })
+    }
+}
+
+impl PagerDuty {
+    /// Returns the end of the title by which a webhook names an alert. None without a webhook.
+    ///
+    /// It depends on the routing key, so that the author of another incident cannot compute it.
+    pub(super) fn title_tag(&self, key: &str) -> Option<String> {
+        self.webhook_secrets.split_whitespace().next()?;
+        let mac = Hmac::<Sha256>::new_from_slice(self.routing_key.as_bytes()).ok()?;
+        let digest = mac.chain_update(key).finalize().into_bytes();
+        Some(format!("[{}]", hex::encode(&digest[..TAG_BYTES])))
     }
 }
 
@@ -69,11 +86,12 @@ impl Channel {
             })
     }
 
-    /// Returns the key of the alert about an incident. None unless the receiver is PagerDuty.
-    pub fn alert_key(&self, namespace: &str, name: &str, page_key: &PageKey) -> Option<String> {
-        match &*self.0 {
-            Vendor::PagerDuty(pagerduty) => Some(pager::incident_key(&pagerduty.prefix, namespace, name, page_key)),
-            _ => None,
-        }
+    /// Returns whether an event names the alert of this channel about an incident.
+    pub fn is_alert_of(&self, event: &Acknowledgement, namespace: &str, name: &str, page_key: &PageKey) -> bool {
+        let Vendor::PagerDuty(pagerduty) = &*self.0 else {
+            return false;
+        };
+        let key = pager::incident_key(&pagerduty.prefix, namespace, name, page_key);
+        event.key == key || pagerduty.title_tag(&key).is_some_and(|tag| event.title.ends_with(&tag))
     }
 }

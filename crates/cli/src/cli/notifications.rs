@@ -5,7 +5,6 @@ use crate::config::{ConfigError, NotificationConfig};
 use clap::Args;
 use opsdeck_channels::{Channel, SlackApp};
 use opsdeck_resources::ChannelType;
-use opsdeck_server::auth::slack_users::SlackUsers;
 use secrecy::{ExposeSecret as _, SecretString};
 use std::{convert::Infallible, path::PathBuf};
 
@@ -78,9 +77,7 @@ fn parse_secret(text: &str) -> Result<String, &'static str> {
 }
 
 fn open_slack_app(directory: PathBuf) -> Result<SlackApp, ConfigError> {
-    let invalid = |error: String| ConfigError(format!("--slack-app-dir: {error}"));
-    SlackUsers::read(&directory).map_err(invalid)?;
-    SlackApp::open(directory).map_err(|error| invalid(error.0))
+    SlackApp::open(directory).map_err(|error| ConfigError(format!("--slack-app-dir: {}", error.0)))
 }
 
 impl TryFrom<NotificationArgs> for NotificationConfig {

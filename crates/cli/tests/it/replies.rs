@@ -1,20 +1,20 @@
 //! Acknowledgements from Slack and PagerDuty. The system tests cover the votes.
 
-use crate::test_app::{ADMIN, TestApp, directory};
+use crate::test_app::{ABOUT, ADMIN, KEYS, TestApp, access_control, directory};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use http::Method;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_channels::SlackApp;
 use opsdeck_controllers::{Name, notifications::Directory};
 use opsdeck_resources::{API_VERSION, Change, Verb, manifest};
-use opsdeck_server::{auth::slack_users::SlackUsers, replies};
+use opsdeck_server::{auth::slack_users::SlackUsers, http::rate_limits::RateLimits, replies, state::App};
 use opsdeck_testkit::{
-    receivers::{Receiver, Vendor},
+    receivers::{Mode, Receiver, Vendor},
     wait::wait_until,
 };
 use serde_json::{Value, json};
 use sha2::Sha256;
-use std::fs;
+use std::{fs, num::NonZeroU32};
 use tempfile::TempDir;
 
 const USERS: &str = "
@@ -95,19 +95,6 @@ async fn webhook(app: &TestApp, channel: &str, secrets: &[&str], event: &Value) 
     request.send_streaming().await.status().as_u16()
 }
 
-async fn acknowledged_event(pager: &Receiver) -> Value {
-    let key = pager.wait_for(1).await[0].json["dedup_key"].clone();
-    json!({
-        "id": "01EVENT",
-        "event_type": "incident.acknowledged",
-        "resource_type": "incident",
-        "occurred_at": format!("{:.3}", Timestamp::now()),
-        "agent": {"id": "PANA", "summary": "Ana Lima", "type": "user_reference"},
-        "client": null,
-        "data": {"id": "Q1", "type": "incident", "status": "acknowledged", "incident_key": key},
-    })
-}
-
 #[tokio::test]
 async fn only_mapped_operator_acknowledges_once() {
     let (slack, files) = slack();
@@ -182,7 +169,7 @@ fn mistakes_in_slack_users_are_named() {
         ("admin", "agent", "entry 3: the role"),
     ] {
         fs::write(files.path().join("users.yaml"), USERS.replace(right, wrong)).unwrap();
-        let error = SlackUsers::read(files.path()).unwrap_err();
+        let error = SlackUsers::read(files.path(), None).unwrap_err();
         assert!(error.contains(reason), "{error}");
     }
 }
@@ -199,7 +186,7 @@ async fn pagerduty_acknowledgement_stops_escalation_once() {
         None,
     )
     .await;
-    let event = acknowledged_event(&pager).await;
+    let event = pager.acknowledged_event().await;
     assert_eq!(webhook(&app, PAGER, &["unknown", "new-secret"], &event).await, 202);
     wait_until("the escalation has stopped", async || {
         get(&app, "/incidents/web/notifications").await["spec"]["escalation"]["stopped"] == true
@@ -222,9 +209,10 @@ async fn pagerduty_acknowledgement_stops_escalation_once() {
 async fn other_webhooks_acknowledge_nothing() {
     let pager = Receiver::start(Vendor::PagerDuty);
     let secrets = [("default", "of-admin"), ("bank", "of-bank"), ("shop", "")];
-    let policies = secrets.map(|(namespace, secret)| policy(namespace, &pager, "webhook_secret", secret));
+    let mut policies = secrets.map(|(namespace, secret)| policy(namespace, &pager, "webhook_secret", secret));
+    policies[2]["spec"]["rules"] = json!([]);
     let app = start(policies.into(), None).await;
-    let event = acknowledged_event(&pager).await;
+    let event = pager.acknowledged_event().await;
     for (channel, secrets, status) in [
         (PAGER, &[][..], 401),
         (PAGER, &["of-bank"], 401),
@@ -238,8 +226,12 @@ async fn other_webhooks_acknowledge_nothing() {
     for (pointer, value) in [
         ("/event_type", json!("pagey.ping")),
         ("/agent/type", json!("inbound_integration_reference")),
-        ("/data/incident_key", json!("staging-shop-web")),
-        ("/data/incident_key", Value::Null),
+        ("/data/title", json!("Incident opened: down")),
+        (
+            "/data/title",
+            json!(format!("{} [0123456789ab]", event["data"]["title"].as_str().unwrap())),
+        ),
+        ("/data", json!({"incident_key": "staging-shop-web"})),
         ("/occurred_at", in_minutes(-30)),
         ("/occurred_at", in_minutes(120)),
     ] {
@@ -248,6 +240,56 @@ async fn other_webhooks_acknowledge_nothing() {
         assert_eq!(webhook(&app, PAGER, &["of-admin"], &event).await, 202, "{pointer}");
     }
     assert!(acknowledgements(&app).is_empty());
-    webhook(&app, PAGER, &["of-admin"], &event).await;
+    let mut renamed = event;
+    renamed["data"] = json!({"incident_key": pager.alerts()[0].key, "title": "Renamed"});
+    webhook(&app, PAGER, &["of-admin"], &renamed).await;
     assert_eq!(acknowledgements(&app).len(), 1);
+}
+
+#[tokio::test]
+async fn only_unsigned_webhooks_count_as_anonymous() {
+    let pager = Receiver::start(Vendor::PagerDuty);
+    let mut broken = policy("bank", &pager, "webhook_url", "");
+    broken["spec"]["channels"][0]["type"] = json!("slack");
+    let first = start(vec![policy("default", &pager, "webhook_secret", "right"), broken], None).await;
+    let (state, mut access) = (&first.state, access_control(KEYS, ""));
+    access.limits = RateLimits::new(NonZeroU32::MIN, NonZeroU32::MAX);
+    let limited = App::new(
+        state.catalog.clone(),
+        state.source.clone(),
+        access,
+        Default::default(),
+        ABOUT,
+    );
+    let notifications = state.notifications.clone();
+    let app = TestApp::from_app(
+        App {
+            notifications,
+            ..limited
+        },
+        None,
+    );
+    for (channel, secret, status) in [
+        (PAGER, "right", 202),
+        ("bank/bank/team", "wrong", 401),
+        (PAGER, "wrong", 429),
+        (PAGER, "right", 202),
+    ] {
+        assert_eq!(webhook(&app, channel, &[secret], &json!({})).await, status);
+    }
+}
+
+#[tokio::test]
+async fn hanging_answers_delay_no_click() {
+    let (slack, files) = slack();
+    let app = start(Vec::new(), Some(&files)).await;
+    let message = slack.message_with(&[]).await;
+    let unknown = message.click("UNEW", "Acknowledge");
+    slack.deliver(&unknown).await;
+    slack.set_mode(Mode::Hang);
+    for _ in 0..20 {
+        slack.send_click(&unknown).await;
+    }
+    slack.send_click(&message.click("UANA", "Acknowledge")).await;
+    wait_until("the click counts", async || acknowledgements(&app).len() == 1).await;
 }

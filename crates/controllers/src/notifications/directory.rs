@@ -118,9 +118,10 @@ impl Directory {
         let state = self.store.reconcile(reconcile).await;
         let mut destinations = Vec::new();
         for definition in &definitions {
-            if let Some(route) = self.installation.route(*definition, &state) {
+            if let Some(mut route) = self.installation.route(*definition, &state) {
                 destinations.push(async move {
                     let channel = self.channel(*definition, FOR_CONTROLLER).await;
+                    route.has_buttons = self.has_buttons(&route, channel.as_ref().ok());
                     Destination { route, channel }
                 });
             }

@@ -76,6 +76,12 @@ struct Retry {
     yields_until: Timestamp,
 }
 
+impl Job {
+    fn is_edit(&self) -> bool {
+        self.entries.first().is_some_and(Entry::is_edit)
+    }
+}
+
 impl Lane {
     pub(super) fn new(destination: Destination) -> Self {
         Self {
@@ -140,7 +146,7 @@ impl Lane {
             false => Next::Message,
         };
         let load = match next {
-            Next::WaitUntil(at) => return Err(Some(at)),
+            Next::WaitUntil(at) => Load::Message(self.pop_edit().ok_or(Some(at))?),
             Next::Summary if self.waiting.len() > 1 => {
                 // Keeps the search of `pop` short.
                 (self.failed_rounds, self.retries) = Default::default();
@@ -179,6 +185,7 @@ impl Lane {
         }
         match load {
             _ if !is_read_by_people(&self.destination.route.kind) => {}
+            Load::Message(job) if job.is_edit() => {}
             Load::Message(job) => self.storm.sent_message(job.key.clone(), now),
             Load::Summary(jobs) => self.storm.sent_summary(jobs.len(), now),
         }
@@ -225,7 +232,17 @@ impl Lane {
             true => self.order.values().min_by_key(|key| attempts(key)),
             false => (self.order.values().find(|key| !yields(key))).or(self.order.values().next()),
         };
-        let (position, job) = self.waiting.remove(key?)?;
+        self.start(&key?.clone())
+    }
+
+    /// Takes an edit, which must not wait for a summary, because a summary removes no buttons.
+    fn pop_edit(&mut self) -> Option<Job> {
+        let (_, job) = self.waiting.values().find(|(_, job)| job.is_edit())?;
+        self.start(&job.key.clone())
+    }
+
+    fn start(&mut self, key: &IncidentKey) -> Option<Job> {
+        let (position, job) = self.waiting.remove(key)?;
         self.order.remove(&position);
         self.busy.insert(job.key.clone());
         Some(job)

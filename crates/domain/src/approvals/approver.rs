@@ -1,7 +1,7 @@
 //! The approver of a vote: its stored text, and the seat that it fills in a quorum.
 //!
 //! A person has one seat under any name. An API key has the seat of its name, which it shares with
-//! a person of that name.
+//! a person of that name. A user of Slack is like a key that also shares the seat of one person.
 
 use super::evaluate::AUTO_APPROVER;
 use crate::principal::{Principal, person_id};
@@ -30,7 +30,13 @@ pub fn of_vote(typed_name: &str, caller: &Principal) -> Result<String, &'static 
         name if is_automatic(name) => {
             Err("approver must not be auto-policy, which stands for automatic approvals: enter your name")
         }
-        name => Ok(join(name, &key_identity(&caller.name))),
+        name => {
+            let linked = caller
+                .linked_id
+                .as_ref()
+                .map(|id| format!("{name} ({PERSON_PREFIX}{id})"));
+            Ok(join(linked.as_deref().unwrap_or(name), &key_identity(&caller.name)))
+        }
     }
 }
 
@@ -50,13 +56,17 @@ pub fn is_person(approver: &str) -> bool {
     Voter::of(approver).person_id.is_some()
 }
 
+/// Returns the id of the person who is signed in, or to whom the approver is linked.
+pub(super) fn owner(approver: &str) -> Option<&str> {
+    let voter = Voter::of(approver);
+    voter.person_id.or(voter.linked_id)
+}
+
 /// Returns whether two approvers fill the same seat.
 pub fn is_same_seat(first: &str, second: &str) -> bool {
-    let (first, second) = (Voter::of(first), Voter::of(second));
-    match first.person_id.zip(second.person_id) {
-        Some((first, second)) => first == second,
-        None => plain(first.name) == plain(second.name),
-    }
+    let has_same_owner = owner(first).is_some() && owner(first) == owner(second);
+    let has_key = !is_person(first) || !is_person(second);
+    has_same_owner || (has_key && plain(voter(first)) == plain(voter(second)))
 }
 
 /// Returns one approver for each seat, in the given order. A person replaces a key of their name.

@@ -51,7 +51,7 @@ pub enum VoteError {
 }
 
 fn already_voted(approver: &str) -> String {
-    match approver::is_person(approver) {
+    match approver::owner(approver).is_some() {
         true => format!("{} has already voted; each person has one vote", voter(approver)),
         false => format!("{approver} has already voted with this API key"),
     }
@@ -111,7 +111,8 @@ impl NewVote {
             return Err(VoteError::SignInRequired);
         }
         if let Some(earlier) = earlier_vote(request, &evaluation, &self.approver) {
-            let is_same_kind = approver::is_person(&earlier.approver) == approver::is_person(&self.approver);
+            let is_same_kind =
+                approver::owner(&earlier.approver).is_some() == approver::owner(&self.approver).is_some();
             let (approver, at) = (earlier.approver.clone(), time(earlier));
             return Err(match is_same_kind {
                 true => VoteError::AlreadyVoted { approver, at },

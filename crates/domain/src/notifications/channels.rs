@@ -159,6 +159,7 @@ impl Installation {
         Some(Route {
             since,
             sent_about_deleted: sent.cloned().collect(),
+            has_buttons: false,
             id,
             name: channel.name().to_owned(),
             kind: channel.kind(),
@@ -233,7 +234,7 @@ impl<'a> Definition<'a> {
         }
     }
 
-    fn kind(self) -> ChannelType {
+    pub fn kind(self) -> ChannelType {
         match self {
             Self::Flag => ChannelType::Slack,
             Self::Policy(_, channel) => channel.kind.clone(),

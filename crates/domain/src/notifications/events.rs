@@ -103,7 +103,12 @@ struct Comparison<'a> {
 
 /// Brings `seen` up to date. Returns the new events, and the next time at which there can be one
 /// without a change of an object.
-pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, now: Timestamp) -> (Vec<Event>, Option<Timestamp>) {
+pub(super) fn advance(
+    seen: &mut Seen,
+    incident: &Incident<'_>,
+    has_buttons: bool,
+    now: Timestamp,
+) -> (Vec<Event>, Option<Timestamp>) {
     let issue = incident.issue;
     let snoozed_until = triage::snoozed_until(issue, now).filter(|_| is_open(issue));
     if snoozed_until.is_some() && seen.phase != Phase::Open {
@@ -123,6 +128,13 @@ pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, now: Timestamp) 
         current_keys: Vec::new(),
         next_at: snoozed_until,
     };
+    // First, so that any other event decides the title of the message.
+    if has_buttons {
+        incident
+            .plans
+            .iter()
+            .for_each(|plan| comparison.add_end_of_approval(plan));
+    }
     comparison.add_start(incident.was_closed);
     comparison.add_acknowledgement();
     for plan in &incident.plans {
@@ -206,6 +218,13 @@ impl Comparison<'_> {
         };
         for kind in kinds {
             self.add_once(*kind, plan.name(), at);
+        }
+    }
+
+    fn add_end_of_approval(&mut self, plan: &RemediationPlan) {
+        let record = signature::unverified(plan).filter(|record| record.state != FixState::WaitingForApproval);
+        if record.is_some_and(|record| record.approval.is_some()) {
+            self.add_once(EventKind::ApprovalEnded, plan.name(), None);
         }
     }
 

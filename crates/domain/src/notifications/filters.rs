@@ -102,7 +102,11 @@ fn imported(message: &Candidate<'_>) -> Option<Reason> {
 
 fn not_selected(message: &Candidate<'_>) -> Option<Reason> {
     let (route, event) = message.route.zip(message.event)?;
-    (!routing::selects(route, event, message.incident.issue, message.is_follower())).then_some(Reason::NotSelected)
+    let is_selected = match message.entry.is_edit() {
+        true => route.has_buttons && message.record.shows_open(&route.id),
+        false => routing::selects(route, event, message.incident.issue, message.is_follower()),
+    };
+    (!is_selected).then_some(Reason::NotSelected)
 }
 
 fn sent_by_operator(message: &Candidate<'_>) -> Option<Reason> {
@@ -152,6 +156,7 @@ fn snoozed(message: &Candidate<'_>) -> Option<Reason> {
     let (issue, kind) = (message.incident.issue, message.entry.event);
     triage::snoozed_until(issue, message.now)?;
     let passes = match message.event {
+        _ if message.entry.is_edit() => true,
         Some(_) => message.calms_pager() || (message.is_follower() && kind == EventKind::Resolved),
         None => !is_open(issue) || matches!(kind, EventKind::Acknowledged | EventKind::Resolved),
     };
@@ -176,7 +181,7 @@ fn decided(message: &Candidate<'_>) -> Option<Reason> {
 }
 
 fn throttled(message: &Candidate<'_>) -> Option<Reason> {
-    let (route, event) = message.route.zip(message.event)?;
+    let (route, event) = message.route.zip(message.event).filter(|_| !message.entry.is_edit())?;
     let (text, until) = routing::throttled(route, event, message.incident.issue, message.record, message.now)?;
     Some(Reason::Throttled { text, until })
 }

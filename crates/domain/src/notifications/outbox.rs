@@ -49,7 +49,8 @@ pub fn advance(
     }
     end_outdated(record, incident, &routes, now);
     resume_deferred(record, issue, &routes, now);
-    let (mut events, next_event) = events::advance(&mut record.seen, incident, now);
+    let has_buttons = routes.iter().any(|route| route.has_buttons);
+    let (mut events, next_event) = events::advance(&mut record.seen, incident, has_buttons, now);
     for event in &mut events {
         record.events = record.events.wrapping_add(1);
         // A misspelled channel must not end an escalation unnoticed.

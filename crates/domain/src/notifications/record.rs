@@ -105,6 +105,14 @@ impl DeliveryRecord {
         current.any(|entry| entry.is_start() && entry.is_sent_or_pending())
     }
 
+    /// Returns whether a channel has or gets a message that shows the incident as open.
+    pub(super) fn shows_open(&self, channel: &str) -> bool {
+        let last = (self.deliveries.iter()).rfind(|entry| entry.channel == channel && entry.is_sent_or_pending());
+        last.map_or(self.followers.contains(channel), |last| {
+            last.event != EventKind::Resolved
+        })
+    }
+
     pub fn apply(&mut self, attempted: &Attempted) {
         let is_attempted = |entry: &&mut Entry| entry.is_pending() && attempted.ids.contains(&entry.id);
         for entry in self.deliveries.iter_mut().filter(is_attempted) {
@@ -155,6 +163,11 @@ impl Entry {
 
     pub fn is_start(&self) -> bool {
         matches!(self.event, EventKind::Opened | EventKind::Reopened)
+    }
+
+    /// Returns whether the entry only edits an earlier message, so that no limit applies to it.
+    pub fn is_edit(&self) -> bool {
+        self.event == EventKind::ApprovalEnded
     }
 
     pub(super) fn is_held(&self) -> bool {

@@ -51,6 +51,7 @@ pub(super) fn headline(entry: &Entry) -> &'static str {
         EventKind::Resolved => "Incident resolved",
         EventKind::ApprovalWaiting => "Approval waiting",
         EventKind::ApprovalExpiring => "Approval about to expire",
+        EventKind::ApprovalEnded => "Approval request closed",
         EventKind::FixSucceeded => "Fix succeeded",
         EventKind::FixFailed => "Fix failed",
         EventKind::FixUndone => "Fix undone",
@@ -273,7 +274,7 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
             let resolution = issue.status.as_ref().map(|status| status.resolution.clone());
             sentences([by("Resolved", annotation::RESOLVED_BY), resolution])
         }
-        E::FixSucceeded | E::FixFailed | E::FixUndone => {
+        E::ApprovalEnded | E::FixSucceeded | E::FixFailed | E::FixUndone => {
             let plan = incident.plans.iter().find(|plan| plan.name() == entry.subject)?;
             let message = fixes::outline(plan).map(|record| record.message);
             message.or_else(|| Some(plan.status.as_ref()?.result.clone()))

@@ -2,6 +2,7 @@
 
 use super::{events::Incident, record::Entry, topic::Topic};
 use crate::{
+    approvals::evaluate::Evaluation,
     audit::AuditAction,
     fixes::{FixState, Plan, approval::plan_of, view},
     incidents::{status, triage},
@@ -138,6 +139,18 @@ impl ShownFix {
             notes,
         })
     }
+}
+
+/// Tells an approver the number of approvals, and what else keeps the fix from starting.
+pub fn progress(votes: &Evaluation, is_frozen: bool, now: Timestamp) -> String {
+    let mut text = format!("Approvals: {} of {}.", votes.given(), votes.required());
+    if is_frozen {
+        text += " Fixes are frozen, so it does not start yet.";
+    }
+    if !votes.is_window_open(now) {
+        text += " The fix waits for its change window.";
+    }
+    text
 }
 
 /// Tells why an acknowledgement that was made at `at` has no effect. Vendors repeat deliveries, so

@@ -46,7 +46,7 @@ pub(super) fn states_of(kind: EventKind, state: &IssueState) -> Vec<IssueState> 
         E::Opened | E::Reopened | E::SlaWarning => vec![S::Detected, S::Analyzing],
         E::MoreSevere => vec![S::Detected, S::Analyzing, state.clone()],
         E::SlaBreached => vec![S::Detected, S::Analyzing, S::Escalated],
-        E::Acknowledged => Vec::new(),
+        E::Acknowledged | E::ApprovalEnded => Vec::new(),
         E::ApprovalWaiting | E::ApprovalExpiring | E::FixSucceeded | E::FixUndone => vec![S::Remediating],
         E::FixFailed => vec![S::Remediating, S::Failed],
         E::Escalated if *state == S::Contained => vec![S::Contained],
@@ -118,7 +118,8 @@ pub(super) fn throttled(
     }
     let within = |time: SignedDuration| {
         let is_recent = move |entry: &&Entry| now.duration_since(entry.at) < time;
-        let is_counted = |entry: &&Entry| entry.channel == route.id && entry.state != DeliveryState::Skipped;
+        let is_counted =
+            |entry: &&Entry| entry.channel == route.id && entry.state != DeliveryState::Skipped && !entry.is_edit();
         record.deliveries.iter().filter(is_counted).filter(is_recent)
     };
     let window = duration::parse(&throttle.deduplication_window).unwrap_or(DEDUPLICATION_WINDOW);

@@ -37,6 +37,8 @@ impl<'a> Topic<'a> {
         let request = incident.requests.iter().find(|(request, _)| match entry.event {
             E::ApprovalWaiting | E::ApprovalExpiring => request.name() == entry.subject,
             E::FixFailed | E::FixUndone => false,
+            // A request is updated after its plan.
+            E::ApprovalEnded if request.spec.remediation_plan_ref == entry.subject => false,
             _ => {
                 let is_waiting = named(&request.spec.remediation_plan_ref).is_none_or(is_proposal);
                 !is_over && is_waiting && request.current_state() == ApprovalState::Pending
@@ -52,6 +54,8 @@ impl<'a> Topic<'a> {
             _ => !is_over && is_proposal(plan),
         };
         let plan = named(request.map_or(&entry.subject, |(request, _)| &request.spec.remediation_plan_ref));
+        // The fix of an edit can have ended without running.
+        let plan = plan.filter(|_| request.is_some() || !entry.is_edit());
         Self {
             plan: plan.or_else(|| plans().filter(is_current).max_by_key(|plan| plan.created())),
             changed_at: plans().filter_map(started_at).chain(outage.relapsed_at()).max(),

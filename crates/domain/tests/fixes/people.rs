@@ -12,7 +12,8 @@ use opsdeck_domain::{
         FixRecord, FixState, Origin, Plan, approval, incident::Incident, mirror, proposal, signature::Signer, view,
         waiting,
     },
-    principal::Principal,
+    notifications::replies::progress,
+    principal::{Principal, person_id},
     stored::keys::FIX,
 };
 use opsdeck_remediation::Risk;
@@ -64,6 +65,46 @@ fn two_people_complete_quorum() {
             _ => panic!("not a create"),
         });
         assert_eq!(people.collect::<Vec<_>>(), [None, None, first.person, namesake.person]);
+    });
+}
+
+#[test]
+fn slack_user_shares_seat_without_sign_in() {
+    let ana = person("ana@example.com", "1");
+    let in_slack = |name| Principal {
+        linked_id: ana.person.as_ref().map(person_id),
+        ..Principal::key(name)
+    };
+    let (click, other_account) = (in_slack("ana"), in_slack("lima"));
+    with_incident(&[&enabled_policy("two", 2)], |incident| {
+        for (first, second) in [(&ana, &click), (&click, &ana), (&click, &other_account)] {
+            let plan = approve(&proposed(mira(), &incident), first).unwrap();
+            assert!(matches!(approve(&plan, second), Err(VoteError::AlreadyVoted { .. })));
+            let plan = approve(&plan, &person("Bo", "2")).unwrap();
+            assert_eq!(waiting::next(&plan, &incident).state, FixState::Applying);
+        }
+        for proposer in [ana.clone(), Principal::key("ana")] {
+            assert_eq!(
+                approve(&proposed(proposer, &incident), &click).unwrap_err(),
+                VoteError::OwnProposal
+            );
+        }
+    });
+    let strict = enabled_policy("strict", 1).annotated(REQUIRE_SIGN_IN, "true");
+    with_incident(&[&strict], |incident| {
+        assert_eq!(
+            approve(&proposed(mira(), &incident), &click).unwrap_err(),
+            VoteError::SignInRequired
+        );
+    });
+}
+
+#[test]
+fn progress_names_closed_window() {
+    with_incident(&[&enabled_policy("night", 1).window(22, 23)], |incident| {
+        let plan = approve(&proposed(mira(), &incident), &person("Ana", "1")).unwrap();
+        let text = progress(&plan.record.evaluation().unwrap(), false, noon());
+        assert_eq!(text, "Approvals: 1 of 1. The fix waits for its change window.");
     });
 }
 

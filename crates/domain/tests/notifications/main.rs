@@ -54,6 +54,7 @@ fn route(kind: ChannelType) -> Route {
         templates: StringMap::new(),
         since: minutes(-180),
         sent_about_deleted: Vec::new(),
+        has_buttons: false,
     }
 }
 

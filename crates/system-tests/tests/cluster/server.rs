@@ -146,7 +146,13 @@ impl TestServer {
         self.server.log()
     }
 
-    fn send_with_headers(&self, headers: &[(&str, &str)], method: &str, target: &str, body: &str) -> TestResponse {
+    pub(crate) fn send_with_headers(
+        &self,
+        headers: &[(&str, &str)],
+        method: &str,
+        target: &str,
+        body: &str,
+    ) -> TestResponse {
         client::send(self.server.address, method, target, headers, body)
             .unwrap_or_else(|error| panic!("no response to {method} {target}: {error}"))
     }

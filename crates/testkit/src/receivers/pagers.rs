@@ -1,6 +1,7 @@
 //! The Events API v2 of PagerDuty and the Alert API of Opsgenie.
 
-use super::{Handled, Received, Reply, SECRET, Server, is_list, is_text, require};
+use super::{Handled, Received, Receiver, Reply, SECRET, Server, is_list, is_text, require};
+use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -48,6 +49,23 @@ pub(super) fn pagerduty(server: &mut Server, request: &Received) -> Handled {
     }
     let body = json!({"status": "success", "message": "Event processed", "dedup_key": key});
     Ok(Reply::new(202, body))
+}
+
+impl Receiver {
+    /// Returns the event of PagerDuty's webhook for an acknowledgement of the first alert. By the
+    /// reference of its REST API, an incident with alerts has no key of its own.
+    pub async fn acknowledged_event(&self) -> Value {
+        let title = self.wait_for(1).await[0].json["payload"]["summary"].clone();
+        json!({
+            "id": "01EVENT",
+            "event_type": "incident.acknowledged",
+            "resource_type": "incident",
+            "occurred_at": format!("{:.3}", Timestamp::now()),
+            "agent": {"id": "PANA", "summary": "Ana Lima", "type": "user_reference"},
+            "client": null,
+            "data": {"id": "Q1", "type": "incident", "status": "acknowledged", "incident_key": null, "title": title},
+        })
+    }
 }
 
 pub(super) fn opsgenie(server: &mut Server, request: &Received) -> Handled {

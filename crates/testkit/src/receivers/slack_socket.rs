@@ -117,7 +117,15 @@ impl Receiver {
             requests.retain(|it| it.path.ends_with("postEphemeral") && it.json["user"] == payload["user"]["id"]);
             requests
         };
-        let (earlier, mut id) = (answers().len(), Value::Null);
+        let earlier = answers().len();
+        self.send_click(payload).await;
+        wait_until("the user has an answer", async || answers().len() > earlier).await;
+        answers()[earlier].json["text"].as_str().unwrap().to_owned()
+    }
+
+    /// Sends a click to the next connection, and waits for its confirmation.
+    pub async fn send_click(&self, payload: &Value) {
+        let mut id = Value::Null;
         wait_until("the app is connected", async || {
             let sockets = &mut self.server().sockets;
             sockets.envelopes += 1;
@@ -132,8 +140,6 @@ impl Receiver {
             confirmed.lock().unwrap().contains(&id)
         })
         .await;
-        wait_until("the user has an answer", async || answers().len() > earlier).await;
-        answers()[earlier].json["text"].as_str().unwrap().to_owned()
     }
 }
 

@@ -1,9 +1,13 @@
 //! The notification channels, their test, and the enabling of imported policies.
 
-use crate::rest::{Error, freshness::Freshness, json::Json, request::ApiRequest, response::json};
+use crate::{
+    auth::slack_users::SlackUsers,
+    rest::{Error, freshness::Freshness, json::Json, request::ApiRequest, response::json},
+};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Single,
+    access::Scope,
     controller::ControllerState,
     notification::{Attempt, NotificationSettings, TestBody},
 };
@@ -112,10 +116,15 @@ impl ApiRequest {
 
     async fn channels_response(&self) -> Result<Response, Error> {
         let snapshot = self.snapshot();
-        let settings = NotificationSettings {
+        let mut settings = NotificationSettings {
             notice: self.why_no_notifications().unwrap_or_default(),
             ..self.app.notifications.settings(&snapshot).await
         };
+        if *snapshot.scope() == Scope::Cluster
+            && let Err(error) = SlackUsers::of(&self.app)
+        {
+            settings.warnings.push(format!("No click in Slack counts: {error}."));
+        }
         json(&Single::<_, ()>::report("NotificationSettings", settings))
     }
 

@@ -31,6 +31,7 @@ impl Pager {
             templates: Default::default(),
             since: noon(),
             sent_about_deleted: Vec::new(),
+            has_buttons: false,
         };
         let channel = Err(InvalidSettings("the test gives the verdicts".into()));
         let mut pager = Self {
@@ -149,4 +150,16 @@ fn always_failing_messages_block_no_others() {
         assert!(pager.elapsed().as_secs() <= max_seconds, "{:#}", pager.elapsed());
         pager.send(400 + broken, |_, _| ACCEPTED);
     }
+}
+
+#[test]
+fn edit_does_not_wait_for_summary() {
+    let Pager { mut lane, now, .. } = Pager::with_low(2);
+    lane.destination.route.kind = ChannelType::Slack;
+    lane.storm.sent_summary(100, now);
+    lane.waiting.values_mut().next_back().unwrap().1.entries[0].event = EventKind::ApprovalEnded;
+    let load = lane.take(now).unwrap();
+    assert!(matches!(&load, Load::Message(job) if job.key.1 == "low-1"));
+    lane.finish(&load, &ACCEPTED, now);
+    assert!(lane.take(now).unwrap_err() > Some(now));
 }

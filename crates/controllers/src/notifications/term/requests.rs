@@ -55,7 +55,7 @@ impl Term<'_> {
                 let mut message = sender.message(entry, &incident, snapshot.insight_of(&issue), route);
                 if let Subject::Incident(_, facts) = &mut message.subject {
                     facts.page_key = PageKey::of(&issue, snapshot.own_namespace());
-                    if self.directory.has_buttons(destination) {
+                    if route.has_buttons {
                         facts.buttons = Buttons::of(entry, &incident, &self.directory.fixes.plans(snapshot));
                     }
                 }
