@@ -15,12 +15,20 @@ for (const text of new Set(calls.map((call) => call[1]))) {
   process.exitCode = 1;
 }
 
-// The server translates the sentences of fixes. Their keys have a capital first letter.
+// The server translates the texts of diagnoses and fixes. Their keys have a capital first letter.
 const SERVER_FILE = "server/locales/pt-BR.json";
 const ofServer = { ...translations, ...JSON.parse(readFileSync(SERVER_FILE, "utf8")) };
+const PHRASES = /\b(?:phrase!|Evidence::new)\(\s*"((?:[^"\\]|\\.)*)"/gs;
+// The rules also have constant sentences. Only the terminal shows those about tables and bare logs.
+const SENTENCES = /"([A-Z](?:[^"\\\n]|\\.)* \S*\.)"/gs;
+const TERMINAL_ONLY = /^diagnosis\/.*\/(table|bare)\.rs$/;
 for (const name of readdirSync("crates", { recursive: true }).filter((name) => /\/src\/.*\.rs$/.test(name))) {
-  for (const [, literal] of readFileSync(`crates/${name}`, "utf8").matchAll(/\bphrase!\(\s*"([^"]*)"/g)) {
-    const text = literal.replace(/\\\n\s*/g, "").replace(/^./, (first) => first.toUpperCase());
+  if (TERMINAL_ONLY.test(name)) continue;
+  const [code] = readFileSync(`crates/${name}`, "utf8").replace(/^ *\/\/.*/gm, "").split("mod tests {");
+  const patterns = name.startsWith("diagnosis/") ? [PHRASES, SENTENCES] : [PHRASES];
+  for (const [, literal] of patterns.flatMap((pattern) => [...code.matchAll(pattern)])) {
+    const template = literal.replace(/\\\n\s*|\\(?=")/g, "").replace(/\{[^}]*\}/g, "{}");
+    const text = template.replace(/^./, (first) => first.toUpperCase());
     if (!/[a-z]/.test(text) || (text in ofServer && placeholders(text) === placeholders(ofServer[text]))) continue;
     console.error(`${SERVER_FILE}: add a translation of "${text}" with the same number of {}`);
     process.exitCode = 1;

@@ -100,11 +100,16 @@ export function openSearch(commands) {
   update();
 }
 
+/** @param {string} title A diagnosed incident has the title `NAME: TITLE OF THE CAUSE`. */
+function translateTitle(title) {
+  return title.replace(/: (.*)/, (_, cause) => `: ${tr(cause)}`);
+}
+
 async function describe({ kind, title, name, namespace, state, href }, pages) {
   const url = BASE + href.slice(1);
   const list = pages.find((page) => url.startsWith(`${page.href.split("?")[0]}/`))?.label;
   const detail = [kind !== "AuditEvent" && name, namespace, state && tr(state)].filter(Boolean).join(" · ");
-  const label = kind in CODE_TITLES && title !== name ? await labelOf(CODE_TITLES[kind], title) : title;
+  const label = kind in CODE_TITLES && title !== name ? await labelOf(CODE_TITLES[kind], title) : translateTitle(title);
   return { label: visible(label), kind: list, detail: visible(detail), href: url };
 }
 

@@ -11,6 +11,7 @@ use crate::{
         resource::{ApiResource, use_api},
         time::Ago,
     },
+    language::translated,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
@@ -25,7 +26,7 @@ const PERIODS: &[Choice] = &[("6h", "last 6 hours"), ("24h", "last 24 hours"), (
 
 pub(crate) fn changes() -> AnyView {
     let query = use_query().get_untracked();
-    let list: ApiResource<ChangeList> = use_api(move || query.on(PATH));
+    let list: ApiResource<ChangeList> = use_api(move || translated(query.on(PATH)));
     view! {
         <Title text=tr("Changes") />
         <div class="title"><h1>{tr("Changes")}</h1></div>
@@ -66,7 +67,7 @@ pub(crate) fn change_list(changes: Vec<ChangeItem>) -> AnyView {
     let rows = changes.into_iter().map(|change| {
         view! {
             <li>
-                <p>{resource_link(&change.resource)} ": " <b>{tr(&change.summary).to_owned()}</b></p>
+                <p>{resource_link(&change.resource)} ": " <b>{change.summary.to_string()}</b></p>
                 <p class="dim small">
                     <Ago at=change.time.unwrap_or_default() />
                     {change.manager.map(|manager| tr_format!(", by {}", manager))}

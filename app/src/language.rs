@@ -79,11 +79,12 @@ impl Language {
     }
 }
 
-/// Asks the API for its sentences in the language of the page. `path` must have a query.
+/// Asks the API for its sentences in the language of the page.
 pub(crate) fn translated(path: String) -> String {
     match Language::current() {
         Language::English => path,
-        language => path + "&lang=" + language.tag(),
+        language if path.contains('?') => path + "&lang=" + language.tag(),
+        language => path + "?lang=" + language.tag(),
     }
 }
 

@@ -33,7 +33,7 @@ pub(crate) fn title(item: &ApprovalItem) -> String {
     if item.actions.is_empty() && is_fix(item) {
         return tr_format!(
             "Undo the fix of {}",
-            item.issue_title.as_ref().unwrap_or(&item.resource)
+            super::incident_summary::translate_title(item.issue_title.as_ref().unwrap_or(&item.resource))
         );
     }
     let steps = item.actions.iter().map(|action| {

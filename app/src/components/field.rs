@@ -81,7 +81,8 @@ impl Field {
 /// Links to an incident by its title, or else by its name.
 pub(crate) fn incident_link(namespace: &str, name: &str, title: Option<&str>) -> AnyView {
     let class = if title.is_some() { "clip" } else { "mono clip" };
-    view! { <a class=class href=object_href("/incidents", namespace, name)>{title.unwrap_or(name).to_owned()}</a> }
+    let title = super::incident_summary::translate_title(title.unwrap_or(name));
+    view! { <a class=class href=object_href("/incidents", namespace, name)>{title}</a> }
 }
 
 /// Renders a number. Zero has a faint color.

@@ -32,6 +32,7 @@ use crate::{
         state_history::state_history,
         timeline::Timeline,
     },
+    language::translated,
     tr, view,
 };
 use leptos::prelude::*;
@@ -81,7 +82,7 @@ pub(crate) fn Incident() -> impl IntoView {
     };
     let incident: ApiResource<Single<IncidentItem>> = use_api(route(""));
     let history: ApiResource<List<StatePeriod>> = use_api(route("/history"));
-    let report: ApiResource<Value> = use_api(route("/diagnosis"));
+    let report: ApiResource<Value> = use_api(move || translated(route("/diagnosis")()));
     let notifications: ApiResource<Value> = use_api(route("/notifications"));
     let explanations: ApiResource<Value> = use_api(route("/explanations"));
     let of_resource: ApiResource<u64> = use_api_with(route(""), |api, path, _| count_of_resource(api, path));

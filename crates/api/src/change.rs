@@ -1,6 +1,6 @@
 //! The changes of the cluster's objects.
 
-use crate::{ListMeta, ResourceRef, approval::DiffLine};
+use crate::{ListMeta, Phrase, ResourceRef, approval::DiffLine};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -19,7 +19,8 @@ pub struct ChangeList {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct ChangeItem {
     /// For example `container app: memory limit 128Mi → 20Mi`.
-    pub summary: String,
+    #[schema(value_type = String)]
+    pub summary: Phrase,
     pub resource: ResourceRef,
     /// Path of the field. `metadata.creationTimestamp` and `metadata.deletionTimestamp` stand for
     /// the creation and the deletion of the object.

@@ -1,5 +1,7 @@
 //! English text that knows the places of its values, so that it can be translated later.
 
+#[doc(hidden)]
+pub use opsdeck_macros::split_template;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt, ops::Deref};
 
@@ -7,17 +9,20 @@ use std::{collections::BTreeMap, fmt, ops::Deref};
 const MAX_PHRASES: usize = 24;
 const MAX_PHRASE_BYTES: usize = 768;
 
-/// Like `format!` with only `{}`. An argument that is a [`Phrase`] is translated, too. All other
-/// arguments stay as they are.
+/// Like `format!`. An argument that is a [`Phrase`] is translated, too, and so is a constant text
+/// at `{name:tr}`. All other arguments stay as they are.
 #[macro_export]
 macro_rules! phrase {
-    ($template:literal $(, $value:expr)+ $(,)?) => {{
+    ($template:literal $(, $value:expr)* $(,)?) => {{
         use $crate::phrases::Verbatim as _;
-        $crate::Phrase::fill($template, vec![$($value.to_argument()),+])
+        let (template, arguments) = $crate::phrases::split_template!($template $(, $value)*);
+        $crate::Phrase::fill(template, arguments)
     }};
 }
 
-#[derive(Clone, Default, Eq)]
+/// A text with the places of its values. Its JSON is only the text.
+#[derive(Clone, Default, Deserialize, Eq, Serialize)]
+#[serde(from = "String", into = "String")]
 pub struct Phrase {
     text: String,
     slots: Vec<Slot>,
@@ -26,6 +31,10 @@ pub struct Phrase {
 /// The first byte and the end of a value, and its own slots if it is a phrase.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 struct Slot(usize, usize, Option<Vec<Self>>);
+
+/// The slots of a phrase, without its text.
+#[derive(Debug, Default, Deserialize, Serialize)]
+pub struct Slots(Vec<Slot>);
 
 /// The slots of the texts of a record, which stores the texts themselves as strings. A text that
 /// was masked or cut is not found, so its translation reveals nothing.
@@ -36,6 +45,10 @@ pub struct Phrases(BTreeMap<String, Vec<Slot>>);
 pub trait Verbatim: fmt::Display {
     fn to_argument(&self) -> Argument {
         Argument(self.to_string(), None)
+    }
+
+    fn to_translated_argument(&self) -> Argument {
+        Argument(self.to_string(), Some(Vec::new()))
     }
 }
 
@@ -59,6 +72,11 @@ impl Phrase {
         phrase
     }
 
+    /// Creates a phrase that is never translated, such as a name.
+    pub fn verbatim(value: impl fmt::Display) -> Self {
+        Self::fill("{}", vec![value.to_argument()])
+    }
+
     /// The separator is translated, too.
     pub fn join(phrases: impl IntoIterator<Item = Self>, separator: &str) -> Self {
         let parts = phrases.into_iter().flat_map(|phrase| [separator.into(), phrase]);
@@ -80,6 +98,20 @@ impl Phrase {
         &self.text
     }
 
+    pub fn slots(&self) -> Slots {
+        Slots(self.slots.clone())
+    }
+
+    pub fn has_values(&self) -> bool {
+        !self.slots.is_empty()
+    }
+
+    /// Removes the space before a last value that is empty. Its slot stays, to keep the template.
+    #[must_use]
+    pub fn trim_end(&self) -> Self {
+        self.slots().of(self.text.trim_end().to_owned())
+    }
+
     /// Returns the phrase with a capital letter and a full stop.
     #[must_use]
     pub fn into_sentence(mut self) -> Self {
@@ -97,24 +129,38 @@ impl Phrase {
         self
     }
 
-    /// Puts the values into the templates that `lookup` returns for the English ones.
+    /// Puts the values into the templates that `lookup` returns for the English ones. The whole
+    /// text stays English if a part has no translation.
     pub fn translate(&self, lookup: &dyn Fn(&str) -> Option<String>) -> String {
-        translate(&self.text, &self.slots, lookup).unwrap_or_else(|| self.text.clone())
+        self.try_translate(lookup).unwrap_or_else(|| self.text.clone())
+    }
+
+    pub fn try_translate(&self, lookup: &dyn Fn(&str) -> Option<String>) -> Option<String> {
+        translate(&self.text, &self.slots, lookup)
     }
 }
 
-/// Returns None if the slots do not fit the text or its translation.
+/// Returns None if a translation is missing, or if the slots do not fit.
 fn translate(text: &str, slots: &[Slot], lookup: &dyn Fn(&str) -> Option<String>) -> Option<String> {
+    if slots.last().is_some_and(|Slot(_, end, _)| *end == text.len() + 1) {
+        // The text was trimmed.
+        return Some(translate(&format!("{text} "), slots, lookup)?.trim_end().to_owned());
+    }
     let (mut template, mut values, mut position) = (String::new(), Vec::new(), 0);
     for Slot(start, end, inner) in slots {
         template.extend([text.get(position..*start)?, "{}"]);
         let value = text.get(*start..*end)?;
-        let translated = inner.as_ref().and_then(|inner| translate(value, inner, lookup));
-        values.push(Argument(translated.unwrap_or_else(|| value.to_owned()), None));
+        let translated = match inner {
+            Some(inner) => translate(value, inner, lookup)?,
+            None => value.to_owned(),
+        };
+        values.push(Argument(translated, None));
         position = *end;
     }
     template.push_str(text.get(position..)?);
-    let template = lookup(&template).unwrap_or(template);
+    // Punctuation and single names, such as those of fields, need no translation.
+    let is_prose = template.contains(' ') && template.contains(char::is_alphabetic);
+    let template = lookup(&template).or((!is_prose).then_some(template))?;
     (template.matches("{}").count() == values.len()).then(|| Phrase::fill(&template, values).text)
 }
 
@@ -134,6 +180,18 @@ impl PartialEq for Phrase {
 
 impl PartialEq<&str> for Phrase {
     fn eq(&self, other: &&str) -> bool {
+        self.text == *other
+    }
+}
+
+impl PartialEq<str> for Phrase {
+    fn eq(&self, other: &str) -> bool {
+        self.text == other
+    }
+}
+
+impl PartialEq<String> for Phrase {
+    fn eq(&self, other: &String) -> bool {
         self.text == *other
     }
 }
@@ -159,13 +217,34 @@ impl<T: AsRef<str>> From<T> for Phrase {
     }
 }
 
+impl From<&Self> for Phrase {
+    fn from(phrase: &Self) -> Self {
+        phrase.clone()
+    }
+}
+
 impl From<Phrase> for String {
     fn from(phrase: Phrase) -> Self {
         phrase.text
     }
 }
 
+// === impl Slots ===
+
+impl Slots {
+    pub fn of(self, text: String) -> Phrase {
+        Phrase { text, slots: self.0 }
+    }
+}
+
 // === impl Phrases ===
+
+/// Collects phrases without limits, so the result must not be stored.
+impl FromIterator<Phrase> for Phrases {
+    fn from_iter<T: IntoIterator<Item = Phrase>>(phrases: T) -> Self {
+        Self(phrases.into_iter().map(|it| (it.text, it.slots)).collect())
+    }
+}
 
 impl Phrases {
     /// Notes the slots of a phrase, and returns its text.

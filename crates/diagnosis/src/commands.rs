@@ -5,6 +5,8 @@
 mod creation;
 mod kubectl;
 
+use opsdeck_api::{Phrase, phrase};
+
 use crate::{
     Cause, Finding, Fix, Remedy, ResourceRef,
     changes::path::key_after,
@@ -157,7 +159,7 @@ fn replacement(index: &Index<'_>, finding: &Finding, dropped: Option<&Remedy>) -
     let command = Command::parse(fix.command.as_deref()?)?;
     let target = &command.target;
     let workload = index.workload(target);
-    let advise = |advice: &str| Fix::new(format!("{} {advice}", fix.text));
+    let advise = |advice: &Phrase| Fix::new(phrase!("{} {advice}", fix.text));
     let edit = |resource: &ResourceRef| format!("kubectl edit {}", resource.kubectl());
     let show = format!("kubectl get {} -o yaml", target.kubectl());
 
@@ -168,16 +170,17 @@ fn replacement(index: &Index<'_>, finding: &Finding, dropped: Option<&Remedy>) -
     // A rollback also restores the annotations that configure the container.
     let edited = workload.filter(|_| command.starts_with(&["edit"]));
     if let Some(container) = edited.and_then(|workload| injected_container(workload, dropped, finding)) {
-        let origin = format!("The container {container} is not in the pod template: a webhook injects it.");
+        let origin = phrase!("The container {container} is not in the pod template: a webhook injects it.");
         let known = INJECTED_CONTAINERS.iter().find(|(name, _)| container.starts_with(name));
         let is_resources = finding.cause == Cause::OutOfMemory
             || matches!(dropped, Some(Remedy::Correct { fields, .. }) if fields.iter().any(|(path, _)| path.contains(".resources.")));
         return Some(match known.filter(|_| is_resources && target.kind != "Job") {
             Some((_, annotations)) => {
-                let advice = format!("{origin} Annotations of the template set its resources, such as {annotations}.");
+                let advice =
+                    phrase!("{origin} Annotations of the template set its resources, such as {annotations:tr}.");
                 advise(&advice).command(edit(target))
             }
-            None => advise(&format!("{origin} Make the change in the settings of that webhook."))
+            None => advise(&phrase!("{origin} Make the change in the settings of that webhook."))
                 .inspect("kubectl get mutatingwebhookconfigurations"),
         });
     }
@@ -185,7 +188,7 @@ fn replacement(index: &Index<'_>, finding: &Finding, dropped: Option<&Remedy>) -
         return None;
     }
     if let Some(owner) = workload.and_then(operator_resource) {
-        let advice = format!(
+        let advice = phrase!(
             "Make the change in {owner}, whose controller manages the {}.",
             target.kind
         );
@@ -194,24 +197,24 @@ fn replacement(index: &Index<'_>, finding: &Finding, dropped: Option<&Remedy>) -
     match target.kind.as_str() {
         "Job" if finding.remedies.is_empty() => {
             let advice = "The pod template of a Job cannot be changed: delete the Job and create it again.";
-            Some(advise(advice).inspect(show))
+            Some(advise(&advice.into()).inspect(show))
         }
         "Pod" => match workload.and_then(static_pod_node) {
-            Some(node) => Some(advise(&format!(
+            Some(node) => Some(advise(&phrase!(
                 "This is a static pod: change its manifest on the node {node}, usually in /etc/kubernetes/manifests."
             ))),
             // The image is the only field of a pod that can change.
             None if matches!(finding.cause, Cause::ImageNotFound | Cause::InvalidImageName) => None,
             None => {
                 let advice = "These fields of a pod cannot be changed: delete the pod and create it again.";
-                Some(advise(advice).inspect(show))
+                Some(advise(&advice.into()).inspect(show))
             }
         },
         _ if command.starts_with(&["rollout"]) && !target.has_rollouts() => {
             Some(Fix::new(&fix.text).command(edit(target)))
         }
         "CronJob" if workload?.pods.iter().any(|pod| !is_finished(pod)) => Some(Fix {
-            text: format!("{} Then delete the active Job, which keeps the old template.", fix.text),
+            text: phrase!("{} Then delete the active Job, which keeps the old template.", fix.text),
             ..fix.clone()
         }),
         _ => None,

@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
+use opsdeck_api::phrase;
 
 use crate::Evidence;
 
@@ -44,7 +45,7 @@ pub(crate) fn event_message(event: &Event) -> &str {
 
 pub(crate) fn event_evidence(event: &Event) -> Evidence {
     let object = &event.involved_object;
-    let source = format!(
+    let source = phrase!(
         "event of {} {}",
         object.kind.as_deref().unwrap_or("object").to_lowercase(),
         object.name.as_deref().unwrap_or_default()

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use k8s_openapi::{Metadata, Resource, apimachinery::pkg::apis::meta::v1::ObjectMeta};
+use opsdeck_api::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -20,7 +21,7 @@ pub struct Finding {
     pub severity: Severity,
     /// Object and cause in one line: "Deployment shop/checkout: image not found".
     pub summary: String,
-    pub detail: String,
+    pub detail: Phrase,
     pub since: Option<Timestamp>,
     /// The current revision, if the resource is a Deployment.
     #[serde(skip)]
@@ -62,7 +63,7 @@ impl Finding {
     /// Findings with less confidence are only shown on request.
     pub const MIN_CONFIDENCE: f32 = 0.5;
 
-    pub(crate) fn new(cause: Cause, resource: ResourceRef, severity: Severity, detail: impl Into<String>) -> Self {
+    pub(crate) fn new(cause: Cause, resource: ResourceRef, severity: Severity, detail: impl Into<Phrase>) -> Self {
         Self {
             cause,
             severity,
@@ -237,14 +238,14 @@ impl Severity {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 pub struct Evidence {
     /// Place of the fact, for example "event of pod checkout-7d4b" or "log of container app".
-    pub source: String,
-    pub text: String,
+    pub source: Phrase,
+    pub text: Phrase,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time: Option<Timestamp>,
 }
 
 impl Evidence {
-    pub(crate) fn new(source: impl Into<String>, text: impl Into<String>, time: Option<Timestamp>) -> Self {
+    pub(crate) fn new(source: impl Into<Phrase>, text: impl Into<Phrase>, time: Option<Timestamp>) -> Self {
         Self {
             source: source.into(),
             text: text.into(),
@@ -256,7 +257,7 @@ impl Evidence {
 /// A suggestion to solve the problem.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Fix {
-    pub text: String,
+    pub text: Phrase,
     /// A command to copy.
     pub command: Option<String>,
     /// True if the command only shows something.
@@ -274,7 +275,7 @@ pub struct Fix {
 }
 
 impl Fix {
-    pub(crate) fn new(text: impl Into<String>) -> Self {
+    pub(crate) fn new(text: impl Into<Phrase>) -> Self {
         Self {
             text: text.into(),
             ..Self::default()

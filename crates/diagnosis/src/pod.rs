@@ -5,6 +5,7 @@ use k8s_openapi::{
     api::core::v1::{Container, ContainerStateTerminated, ContainerStateWaiting, ContainerStatus, Pod, PodCondition},
     apimachinery::pkg::apis::meta::v1::Time,
 };
+use opsdeck_api::phrase;
 
 use crate::{
     Evidence,
@@ -175,7 +176,7 @@ pub(crate) fn status_evidence(pod: &Pod) -> Option<Evidence> {
         .chain(&status.message)
         .map(String::as_str)
         .collect();
-    let source = format!("status of pod {}", name(&pod.metadata));
+    let source = phrase!("status of pod {}", name(&pod.metadata));
     (!parts.is_empty()).then(|| Evidence::new(source, parts.join(": "), None))
 }
 
@@ -188,7 +189,7 @@ pub(crate) fn gate_evidence(pod: &Pod) -> Option<Evidence> {
 /// Quotes a condition of a pod that is not true.
 pub(crate) fn unmet_condition(pod: &Pod, type_: &str) -> Option<Evidence> {
     let unmet = condition(pod, type_).filter(|condition| condition.status != "True")?;
-    let source = format!("condition {type_} of pod {}", name(&pod.metadata));
+    let source = phrase!("condition {type_} of pod {}", name(&pod.metadata));
     let text = unmet.message.as_deref().or(unmet.reason.as_deref())?;
     Some(Evidence::new(source, text, None))
 }

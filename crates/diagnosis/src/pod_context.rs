@@ -2,6 +2,7 @@
 
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::{Event, Pod};
+use opsdeck_api::Phrase;
 
 use crate::{
     Cause, Finding, Severity,
@@ -32,7 +33,7 @@ pub(crate) struct PodContext<'i, 'a> {
 impl<'a> PodContext<'_, 'a> {
     /// Creates a finding about the workload of the pod. A problem of a pod that serves is never
     /// severe, even if the workload misses other replicas.
-    pub(crate) fn finding(&self, cause: Cause, detail: impl Into<String>) -> Finding {
+    pub(crate) fn finding(&self, cause: Cause, detail: impl Into<Phrase>) -> Finding {
         let mut severity = self.workload.severity();
         if is_ready(self.pod) {
             severity = severity.min(Severity::Medium);

@@ -6,6 +6,7 @@ use std::{
 };
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use opsdeck_api::{Phrase, phrase};
 
 use crate::{
     Cause, Finding, ResourceRef,
@@ -190,7 +191,7 @@ fn fold(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
             // A cause that seems new must not hide an effect that has lasted.
             cause.is_overdue |= has_settled(index, &symptom);
             if cause.resource == symptom.resource {
-                let known: Vec<String> = cause.evidence.iter().map(|evidence| evidence.text.clone()).collect();
+                let known: Vec<Phrase> = cause.evidence.iter().map(|evidence| evidence.text.clone()).collect();
                 let others = symptom.evidence.into_iter();
                 cause
                     .evidence
@@ -198,7 +199,7 @@ fn fold(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
             }
             let is_webhook = symptom.cause == Cause::AdmissionWebhookUnavailable && cause.cause != symptom.cause;
             if is_webhook && !cause.detail.ends_with(BLOCKING_WEBHOOK) {
-                cause.detail += BLOCKING_WEBHOOK;
+                cause.detail = phrase!("{}{BLOCKING_WEBHOOK:tr}", cause.detail);
             }
             cause.affected.push(symptom.resource);
             cause.affected.extend(symptom.affected);

@@ -1,5 +1,6 @@
 //! Changes that can end a problem, with the exact values that they need.
 
+use opsdeck_api::Phrase;
 use serde_json::Value;
 
 use crate::ResourceRef;
@@ -24,20 +25,20 @@ pub enum Remedy {
     Rollback {
         workload: ResourceRef,
         revision: i64,
-        subject: String,
+        subject: Phrase,
     },
     /// Restores the template with which a Job of a CronJob has completed.
     RestoreJob {
         cron_job: ResourceRef,
         job: String,
-        subject: String,
+        subject: Phrase,
     },
     /// Restores the values from before a change.
     Revert {
         resource: ResourceRef,
         /// Paths as in [`crate::Change::field`]. Null stands for a field that was not set.
         fields: Vec<(String, Value)>,
-        subject: String,
+        subject: Phrase,
         /// The workloads whose pods have read the changed values at their start.
         restarts: Vec<ResourceRef>,
     },
@@ -56,7 +57,7 @@ pub enum Remedy {
         resource: ResourceRef,
         fields: Vec<(String, Value)>,
         /// Tells why the values fit, in one sentence.
-        reason: String,
+        reason: Phrase,
     },
     Scale {
         workload: ResourceRef,
@@ -74,7 +75,7 @@ impl Remedy {
     pub(crate) fn correct<P: Into<String>>(
         resource: &ResourceRef,
         fields: impl IntoIterator<Item = (P, Value)>,
-        reason: &str,
+        reason: impl Into<Phrase>,
     ) -> Option<Self> {
         let fields: Vec<_> = fields.into_iter().map(|(path, value)| (path.into(), value)).collect();
         (!fields.is_empty()).then(|| Self::Correct {

@@ -1,6 +1,7 @@
 //! Decides whether a problem has lasted long enough to be reported.
 
 use jiff::SignedDuration;
+use opsdeck_api::phrase;
 
 use crate::{Finding, Severity, index::Index};
 
@@ -23,7 +24,7 @@ pub(crate) fn reveal_undated(index: &Index<'_>, findings: &mut [Finding]) {
 pub(crate) fn mark_undated(finding: &mut Finding) {
     finding.is_overdue = true;
     finding.severity = finding.severity.min(Severity::Medium);
-    finding.detail = format!(
+    finding.detail = phrase!(
         "{} The recording does not tell how long this has lasted.",
         finding.detail.trim_end()
     );

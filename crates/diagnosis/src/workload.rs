@@ -10,6 +10,7 @@ use k8s_openapi::{
     },
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
+use opsdeck_api::{Phrase, phrase};
 
 use crate::{
     Cluster, ResourceRef, Severity,
@@ -71,11 +72,11 @@ impl<'a> Workload<'a> {
     }
 
     /// Describes how many replicas serve: "2 of 3 replicas serve."
-    pub(crate) fn replicas(&self) -> String {
+    pub(crate) fn replicas(&self) -> Phrase {
         match (self.ready, self.desired) {
-            _ if self.is_batch() => String::new(),
+            _ if self.is_batch() => Phrase::default(),
             (0, _) => "No replica serves.".into(),
-            (ready, desired) => format!("{ready} of {desired} replicas serve."),
+            (ready, desired) => phrase!("{ready} of {desired} replicas serve."),
         }
     }
 

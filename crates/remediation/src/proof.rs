@@ -292,7 +292,10 @@ impl Proof {
             }
             let has_settled = diagnosis.findings.iter().any(|settled| ptr::eq(settled, finding));
             let weight = if has_settled { Weight::Failure } else { Weight::Doubt };
-            return obstacle(weight, phrase!("{}: {}.", Phrase::from(start), finding.summary));
+            return obstacle(
+                weight,
+                phrase!("{start:tr}: {}: {:tr}.", finding.resource, finding.title()),
+            );
         }
         if self
             .soak

@@ -85,7 +85,7 @@ pub fn rollback(workload: &ResourceRef, revision: i64, reason: Phrase) -> Option
 }
 
 fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Proposal> {
-    let began = |subject: &str| phrase!("The problem began after the change of the {}", Phrase::from(subject));
+    let began = |subject: &Phrase| phrase!("The problem began after the change of the {subject}");
     Some(match remedy {
         Remedy::Rollback {
             workload,

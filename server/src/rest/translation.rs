@@ -1,8 +1,10 @@
-//! Translates the sentences of fixes. The server does that, so that browsers need not load them.
+//! Translates diagnoses and fixes. The server does that, so that browsers need not load the texts.
 
 use super::request::ApiRequest;
 use opsdeck_api::{
     Phrases, StringMap,
+    change::ChangeItem,
+    diagnosis::IncidentDiagnosis,
     fix::{Fix, IncidentFixes},
 };
 use opsdeck_app::Language;
@@ -14,6 +16,31 @@ static PORTUGUESE: LazyLock<StringMap> = LazyLock::new(|| {
 });
 
 impl ApiRequest {
+    /// Must follow the redaction. A redacted text has no phrase, and stays English.
+    pub(super) fn translate_report(&self, report: &mut IncidentDiagnosis, phrases: impl FnOnce() -> Phrases) {
+        if !self.wants_portuguese() {
+            return;
+        }
+        let phrases = phrases();
+        let mut texts = vec![&mut report.cause];
+        texts.extend(report.fix.iter_mut().map(|fix| &mut fix.text));
+        texts.extend(report.changes.iter_mut().map(|change| &mut change.summary));
+        for fact in &mut report.evidence {
+            texts.push(&mut fact.source);
+            // A fact without values is a quote from the cluster.
+            texts.extend(phrases.get(&fact.text).has_values().then_some(&mut fact.text));
+        }
+        self.translate(texts.into_iter(), &phrases);
+    }
+
+    pub(super) fn translate_changes(&self, changes: &mut [ChangeItem]) {
+        if self.wants_portuguese() {
+            for change in changes {
+                change.summary = change.summary.translate(&portuguese).into();
+            }
+        }
+    }
+
     pub(super) fn translate_fixes(&self, fixes: &mut IncidentFixes) {
         self.translate(fixes.notice.iter_mut(), &fixes.phrases);
         fixes.items.iter_mut().for_each(|fix| self.translate_fix(fix));
@@ -32,8 +59,12 @@ impl ApiRequest {
         self.translate(texts.into_iter(), &fix.phrases);
     }
 
+    fn wants_portuguese(&self) -> bool {
+        self.params.get("lang").and_then(Language::parse) == Some(Language::Portuguese)
+    }
+
     fn translate<'a>(&self, texts: impl Iterator<Item = &'a mut String>, phrases: &Phrases) {
-        if self.params.get("lang").and_then(Language::parse) == Some(Language::Portuguese) {
+        if self.wants_portuguese() {
             texts.for_each(|text| *text = phrases.get(text).translate(&portuguese));
         }
     }

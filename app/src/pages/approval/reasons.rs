@@ -6,6 +6,7 @@ use crate::{
         approval::change_window,
         figures::collapsed,
         format::{format_percent, plural},
+        incident_summary::translate_title,
         panel::panel,
     },
     tr, tr_format, view,
@@ -24,7 +25,7 @@ pub(super) fn reasons(details: &ApprovalDetails) -> AnyView {
     let note: Vec<_> = [confidence, model].into_iter().flatten().collect();
     let body = view! {
         <div class="body prose">
-            {incident.map(|incident| view! { <p class="dim">{incident.description.clone()}</p> })}
+            {incident.map(|incident| view! { <p class="dim">{translate_title(&incident.description)}</p> })}
             {analysis(details, &evidence)} {facts(approval, &evidence)} {strategy(details)}
         </div>
     };

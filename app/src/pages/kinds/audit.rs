@@ -5,6 +5,7 @@ use crate::{
     components::{
         field::{Field, Format, text},
         format::{event_label, field_label, signal_label},
+        incident_summary::translate_title,
         link::{href, object_href},
         panel::panel,
         time::DateTime,
@@ -54,7 +55,7 @@ fn object(item: &Value) -> Option<AnyView> {
     let link = match KindInfo::find(kind) {
         Some(info) => {
             let href = object_href(info.page, namespace, &name) + info.page_query;
-            view! { <a class="clip" href=href>{title.map_or(name, str::to_owned)}</a> }
+            view! { <a class="clip" href=href>{title.map_or(name, translate_title)}</a> }
         }
         None => view! { <span class="mono clip">{name}</span> },
     };

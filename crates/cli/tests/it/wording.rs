@@ -21,6 +21,7 @@ async fn fix_is_shown_in_readers_words() {
     let [incident, approval] = [&approval["issue"], &approval].map(|it| it["name"].as_str().unwrap());
 
     fix_is_translated(server.address, incident, approval);
+    diagnosis_is_translated(server.address, incident);
     search_has_one_row(server.address, approval);
     audit_has_no_storage_names(server.address);
 }
@@ -58,6 +59,22 @@ fn fix_is_translated(server: SocketAddr, incident: &str, approval: &str) {
     }
 }
 
+fn diagnosis_is_translated(server: SocketAddr, incident: &str) {
+    let report = |query| get(server, &format!("/api/v1/incidents/{incident}/diagnosis{query}")).body["spec"].take();
+    let (english, portuguese) = (report(""), report("?lang=pt-BR"));
+    for text in ["/cause", "/fix/text", "/changes/0/summary", "/evidence/0/source"] {
+        assert_ne!(english.pointer(text), portuguese.pointer(text), "{text}");
+    }
+    for data in ["/fix/command", "/evidence/1/text", "/events", "/log"] {
+        assert_eq!(english.pointer(data), portuguese.pointer(data), "{data}");
+    }
+    let page = get(server, &format!("/incidents/travel/{incident}?lang=pt-BR")).text;
+    assert!(page.contains("precisa de mais memória do que seu limite"));
+    for page in [page, get(server, "/incidents?lang=pt-BR").text] {
+        assert!(page.contains(">booking-api: falta de memória<"));
+    }
+}
+
 fn search_has_one_row(server: SocketAddr, approval: &str) {
     let search = |query: &str| get(server, &format!("/api/v1/search?q={query}")).body;
     // Only the approval has the second word.
@@ -77,7 +94,7 @@ fn search_has_one_row(server: SocketAddr, approval: &str) {
 
 fn audit_has_no_storage_names(server: SocketAddr) {
     let page = get(server, "/audit?actor=remediation-controller").text;
-    for text in ["<b>Fix proposed<", "Fix in travel", &format!(">{TITLE}<")] {
+    for text in ["<b>Fix proposed</b>", "Fix in travel", &format!(">{TITLE}</a>")] {
         assert!(page.contains(text), "{text}");
     }
     assert!(!page.contains(">message="));

@@ -1,6 +1,7 @@
 //! Describes a change in one line.
 
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 
 use super::{CREATED, Change, DELETED, path};
 
@@ -17,20 +18,22 @@ const PREFIXES: &[&str] = &[
     "spec.",
 ];
 const CONTAINER_LISTS: &[(&str, &str)] = &[("containers[", "container"), ("initContainers[", "init container")];
-/// Starts of paths that end with a key, and the words before and after the key in a label.
-const KEYED_LABELS: &[(&str, &str, &str)] = &[
-    ("resources.limits", "", " limit"),
-    ("resources.requests", "", " request"),
-    ("env", "variable ", ""),
-    ("metadata.labels", "label ", ""),
-    ("metadata.annotations", "annotation ", ""),
-    ("nodeSelector", "node selector ", ""),
-    ("selector", "selector ", ""),
-    ("data", "key ", ""),
-    ("hard", "quota ", ""),
-    ("taints", "taint ", ""),
-    ("volumes", "volume ", ""),
+/// Starts of paths that end with a key, and the label for a key.
+const KEYED_LABELS: &[(&str, Label)] = &[
+    ("resources.limits", |key| phrase!("{key:tr} limit")),
+    ("resources.requests", |key| phrase!("{key:tr} request")),
+    ("env", |key| phrase!("variable {key}")),
+    ("metadata.labels", |key| phrase!("label {key}")),
+    ("metadata.annotations", |key| phrase!("annotation {key}")),
+    ("nodeSelector", |key| phrase!("node selector {key}")),
+    ("selector", |key| phrase!("selector {key}")),
+    ("data", |key| phrase!("key {key}")),
+    ("hard", |key| phrase!("quota {key}")),
+    ("taints", |key| phrase!("taint {key}")),
+    ("volumes", |key| phrase!("volume {key}")),
 ];
+
+type Label = fn(&str) -> Phrase;
 
 impl Change {
     /// Describes the change without its object: "container app: memory limit 128Mi → 20Mi, 6 min
@@ -38,12 +41,15 @@ impl Change {
     pub fn describe(&self, now: Timestamp) -> String {
         let time = self.time.map(|time| age(time, now));
         let manager = self.manager.as_ref().map(|manager| format!("by {manager}"));
-        let parts: Vec<String> = [Some(self.summary()), time, manager].into_iter().flatten().collect();
+        let parts: Vec<String> = [Some(self.summary().into()), time, manager]
+            .into_iter()
+            .flatten()
+            .collect();
         parts.join(", ")
     }
 
     /// Describes the change without its object, time and manager.
-    pub fn summary(&self) -> String {
+    pub fn summary(&self) -> Phrase {
         match self.field.as_str() {
             CREATED => return "created".into(),
             DELETED => return "deleted".into(),
@@ -52,35 +58,35 @@ impl Change {
         }
         let label = match self.label() {
             (Some(container), label) if label.is_empty() => container,
-            (Some(container), label) => format!("{container}: {label}"),
+            (Some(container), label) => phrase!("{container}: {label}"),
             (None, label) => label,
         };
         match (self.from.as_deref().map(plain), self.to.as_deref().map(plain)) {
             // Masked values are equal.
             (Some(from), Some(to)) if from != to => {
                 let skipped = common_start(&from, &to);
-                format!("{label} {} → {}", shorten(&from, skipped), shorten(&to, skipped))
+                phrase!("{label} {} → {}", shorten(&from, skipped), shorten(&to, skipped))
             }
-            (None, Some(to)) => format!("{label} set to {}", shorten(&to, 0)),
-            (Some(from), None) => format!("{label} removed (was {})", shorten(&from, 0)),
-            _ => format!("{label} changed"),
+            (None, Some(to)) => phrase!("{label} set to {}", shorten(&to, 0)),
+            (Some(from), None) => phrase!("{label} removed (was {})", shorten(&from, 0)),
+            _ => phrase!("{label} changed"),
         }
     }
 
     /// Returns the container of the field, and a short name of the field.
-    fn label(&self) -> (Option<String>, String) {
+    fn label(&self) -> (Option<Phrase>, Phrase) {
         let rest = PREFIXES.iter().find_map(|prefix| self.field.strip_prefix(prefix));
         let rest = rest.unwrap_or(&self.field);
         let in_container = CONTAINER_LISTS.iter().find_map(|(list, noun)| {
             let (name, rest) = rest.strip_prefix(list)?.split_once(']')?;
-            Some((Some(format!("{noun} {name}")), rest.trim_start_matches('.')))
+            Some((Some(phrase!("{noun:tr} {name}")), rest.trim_start_matches('.')))
         });
         let (container, rest) = in_container.unwrap_or((None, rest));
         (container, keyed_label(rest).unwrap_or_else(|| rest.into()))
     }
 
     /// Returns a short name of the field for a sentence: "memory limit".
-    pub(super) fn subject(&self) -> String {
+    pub(super) fn subject(&self) -> Phrase {
         match self.label() {
             (Some(container), label) if label.is_empty() => container,
             (_, label) => label,
@@ -88,8 +94,8 @@ impl Change {
     }
 }
 
-fn keyed_label(field: &str) -> Option<String> {
-    KEYED_LABELS.iter().find_map(|(start, before, after)| {
+fn keyed_label(field: &str) -> Option<Phrase> {
+    KEYED_LABELS.iter().find_map(|(start, label)| {
         let rest = field.strip_prefix(start)?;
         let (key, rest) = match rest.strip_prefix('[') {
             Some(bracketed) => bracketed.split_once(']')?,
@@ -100,7 +106,7 @@ fn keyed_label(field: &str) -> Option<String> {
             None | Some("value") => String::new(),
             Some(_) => format!(" ({})", rest.trim_start_matches('.')),
         };
-        Some(format!("{before}{key}{after}{detail}"))
+        Some(phrase!("{}{detail}", label(key)))
     })
 }
 

@@ -3,6 +3,7 @@
 use std::{cmp::Reverse, collections::BTreeSet};
 
 use jiff::Timestamp;
+use opsdeck_api::Phrase;
 
 use super::{
     Change,
@@ -22,7 +23,7 @@ const MAX_CHANGES: usize = 5;
 pub struct SuspectRollout {
     pub time: Timestamp,
     /// A short name of a changed field, such as "image".
-    pub subject: String,
+    pub subject: Phrase,
     /// The number of the revision from before the rollout.
     pub earlier_revision: i64,
 }

@@ -1,6 +1,7 @@
 //! Adds to the fix of a finding how to undo the change that caused it.
 
 use k8s_openapi::api::core::v1::Pod;
+use opsdeck_api::{Phrase, phrase};
 
 use super::{
     Change,
@@ -39,31 +40,31 @@ pub(super) fn advise(
     let resource = &workload.resource;
     let subject = change.subject();
     let object = if *resource == finding.resource {
-        String::new()
+        Phrase::default()
     } else {
-        format!(" of {resource}")
+        phrase!(" of {resource}")
     };
     let changed_config = config.changes.first();
-    let warning = changed_config.map(|change| format!("{} has also changed, and stays as it is.", change.resource));
+    let warning = changed_config.map(|change| phrase!("{} has also changed, and stays as it is.", change.resource));
     let warning = warning.unwrap_or_default();
     let alternative = if own.text.is_empty() {
-        String::new()
+        Phrase::default()
     } else {
-        format!("Otherwise: {}", own.text)
+        phrase!("Otherwise: {}", own.text)
     };
     let Some(revision) = comparison.revision.filter(|_| can_roll_back(index, workload)) else {
         let text = join([
-            format!("Undo the change of the {subject}{object}."),
+            phrase!("Undo the change of the {subject}{object}."),
             warning,
             alternative,
         ]);
         return Some(Fix { text, ..own });
     };
-    let advice = format!("Return to revision {revision}{object}, from before the change of the {subject}.");
+    let advice = phrase!("Return to revision {revision}{object}, from before the change of the {subject}.");
     let stuck_pod = comparison.failing_pod.filter(|_| keeps_failing_pods(index, resource));
     let deletion = stuck_pod.map(|pod| {
         let pod = name(&pod.metadata);
-        format!(
+        phrase!(
             "Then delete the pod {pod}, because the {} does not replace it.",
             resource.kind
         )
@@ -92,8 +93,8 @@ pub(super) fn describe(finding: &Finding, remedy: Option<&Remedy>, advised: Opti
             restarts,
             ..
         }) => {
-            let object = (*resource != finding.resource).then(|| format!(" of {resource}"));
-            let advice = format!("Undo the change of the {subject}{}.", object.unwrap_or_default());
+            let object = (*resource != finding.resource).then(|| phrase!(" of {resource}"));
+            let advice = phrase!("Undo the change of the {subject}{}.", object.unwrap_or_default());
             let keeps_pod = resource.kind == "StatefulSet";
             let deletion =
                 keeps_pod.then(|| "Then delete pods that are not ready, which the StatefulSet keeps.".into());
@@ -101,17 +102,17 @@ pub(super) fn describe(finding: &Finding, remedy: Option<&Remedy>, advised: Opti
             (advice, restarts.as_slice())
         }
         Some(Remedy::Recreate { resource, restarts, .. }) => (
-            format!("Create {resource} again, which was deleted."),
+            phrase!("Create {resource} again, which was deleted."),
             restarts.as_slice(),
         ),
         Some(Remedy::Delete { resource }) => {
-            let advice = format!("Delete {resource}, unless it is intended. The problem began after its creation.");
+            let advice = phrase!("Delete {resource}, unless it is intended. The problem began after its creation.");
             (advice, &[][..])
         }
         _ => return advised,
     };
-    let restart = names(restarts.iter()).map(|names| format!("Then restart {names}."));
-    let alternative = finding.fix.as_ref().map(|own| format!("Otherwise: {}", own.text));
+    let restart = names(restarts.iter()).map(|names| phrase!("Then restart {names}."));
+    let alternative = finding.fix.as_ref().map(|own| phrase!("Otherwise: {}", own.text));
     let sentences = [advice, restart.unwrap_or_default(), alternative.unwrap_or_default()];
     Some(Fix::new(join(sentences)))
 }
@@ -149,14 +150,14 @@ pub(super) fn suspect<'c>(
     is_worth_undoing.then_some(change)
 }
 
-fn config_advice(config: &UsedConfig, is_restart: bool) -> Option<String> {
+fn config_advice(config: &UsedConfig, is_restart: bool) -> Option<Phrase> {
     let changed = names(config.changes.iter().map(|change| &change.resource));
     match (changed, is_restart) {
-        (Some(changed), true) => Some(format!(
+        (Some(changed), true) => Some(phrase!(
             "Undo the change of {changed}. The pods were only restarted, so a rollback does not help."
         )),
-        (Some(changed), false) => Some(format!("Check the last change of {changed}.")),
-        (None, true) => Some(format!(
+        (Some(changed), false) => Some(phrase!("Check the last change of {changed}.")),
+        (None, true) => Some(phrase!(
             "The pods were only restarted, so a rollback does not help. Check what they read at their start: {}.",
             names(config.unknown.iter())?
         )),
@@ -169,9 +170,8 @@ fn names<'r>(objects: impl Iterator<Item = &'r ResourceRef>) -> Option<String> {
     (!names.is_empty()).then(|| names.join(", "))
 }
 
-fn join<const N: usize>(sentences: [String; N]) -> String {
-    let sentences: Vec<String> = sentences.into_iter().filter(|sentence| !sentence.is_empty()).collect();
-    sentences.join(" ")
+fn join<const N: usize>(sentences: [Phrase; N]) -> Phrase {
+    Phrase::join(sentences.into_iter().filter(|sentence| !sentence.is_empty()), " ")
 }
 
 /// Returns whether `kubectl rollout undo` works and lasts. An operator would write its own template

@@ -1,5 +1,7 @@
 //! Keeps people from creating an object by hand that Helm or a controller will create.
 
+use opsdeck_api::phrase;
+
 use super::operator_resource;
 use crate::{
     Finding, Fix, ResourceRef,
@@ -16,7 +18,7 @@ pub(super) fn replacement(index: &Index<'_>, finding: &Finding) -> Option<Fix> {
     let (kind, object_name) = (object.kind.as_str(), object.name.as_str());
     if let Some(producer) = producer(index, &object) {
         let text =
-            format!("Do not create it by hand: the controller of {producer} writes it. Find out why it has not.");
+            phrase!("Do not create it by hand: the controller of {producer} writes it. Find out why it has not.");
         return Some(Fix::new(text).describe(&producer));
     }
     if matches!(
@@ -31,7 +33,7 @@ pub(super) fn replacement(index: &Index<'_>, finding: &Finding) -> Option<Fix> {
         _ => index.workload(&finding.resource)?,
     };
     if let Some(owner) = operator_resource(workload) {
-        let text = format!(
+        let text = phrase!(
             "Check the status of {owner} and the log of its operator. Create the {kind} {object_name} only if that \
              object names it as one that you provide."
         );
@@ -41,19 +43,19 @@ pub(super) fn replacement(index: &Index<'_>, finding: &Finding) -> Option<Fix> {
     let mut hooks = HOOK_ANNOTATIONS.iter().filter_map(|key| annotation(metadata, key));
     let is_of_helm = label(metadata, "app.kubernetes.io/managed-by").or(label(metadata, "heritage")) == Some("Helm");
     let text = if hooks.any(|phases| phases.to_lowercase().contains("pre")) {
-        format!(
+        phrase!(
             "The {} is a hook that runs before the other objects of its release are created. If the {kind} \
              {object_name} is one of them, make it an earlier hook: one made by hand would collide with it. \
              Otherwise create it, or correct its name.",
             workload.resource.kind
         )
     } else if is_of_helm && kind != "Secret" {
-        format!(
+        phrase!(
             "Enable the {kind} {object_name} in the values of the Helm release, or correct its name there. Create it \
              by hand only if the chart expects that: Helm refuses to take over such an object."
         )
     } else if is_of_helm && GENERATED_SECRETS.iter().any(|word| object_name.contains(word)) {
-        format!("A hook of the chart or cert-manager generates the Secret {object_name}. Find out why it has not.")
+        phrase!("A hook of the chart or cert-manager generates the Secret {object_name}. Find out why it has not.")
     } else {
         return None;
     };

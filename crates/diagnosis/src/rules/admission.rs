@@ -6,6 +6,7 @@ mod resources;
 use foldhash::HashMap;
 use jiff::Timestamp;
 use k8s_openapi::api::{batch::v1::Job, core::v1::Event};
+use opsdeck_api::{Phrase, phrase};
 
 use super::explanation::{between, look_up};
 use crate::{
@@ -126,14 +127,14 @@ struct CreationError {
 /// Returns the error in the status of a Deployment or ReplicaSet. Their controllers remove it after
 /// the next success.
 fn reported_error(index: &Index<'_>, workload: &Workload<'_>) -> Option<CreationError> {
-    let error = |source: String, message: &Option<String>, since: Option<Timestamp>| {
+    let error = |source: Phrase, message: &Option<String>, since: Option<Timestamp>| {
         let evidence = Evidence::new(source, message.clone()?, since);
         Some(CreationError { evidence, since })
     };
     let from_replica_sets = index.replica_sets(&workload.resource).iter().find_map(|replica_set| {
         let mut conditions = replica_set.status.as_ref()?.conditions.iter().flatten();
         let failure = conditions.find(|condition| condition.type_ == "ReplicaFailure" && condition.status == "True")?;
-        let source = format!("status of ReplicaSet {}", name(&replica_set.metadata));
+        let source = phrase!("status of ReplicaSet {}", name(&replica_set.metadata));
         error(
             source,
             &failure.message,
@@ -215,7 +216,7 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<
     let (detail, fix) = match cause {
         Cause::ServiceAccountMissing => accounts::explain(index, resource, message),
         Cause::PodSecurityViolation if message.contains("security context constraint") => (
-            format!(
+            phrase!(
                 "No security context constraint of the service account allows the pods{}.",
                 violations(reason)
             ),
@@ -226,27 +227,27 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<
             .edit(resource),
         ),
         Cause::PodSecurityViolation => (
-            format!("The namespace does not allow the security settings of the pods: {reason}."),
+            phrase!("The namespace does not allow the security settings of the pods: {reason}."),
             Fix::new("Correct the security context of the workload.").edit(resource),
         ),
         Cause::AdmissionDenied if message.contains("failed quota: ") => (
-            format!("A quota of the namespace allows only pods with requests or limits: {reason}."),
+            phrase!("A quota of the namespace allows only pods with requests or limits: {reason}."),
             Fix::new("Set these resources in each container, or give them defaults with a LimitRange.")
                 .edit(resource)
                 .remedies(resources::specify(index, workload, message)),
         ),
         Cause::LimitRangeViolation => (
-            format!("The limits of the namespace do not allow the pods: {reason}."),
+            phrase!("The limits of the namespace do not allow the pods: {reason}."),
             Fix::new("Correct the requests and limits of the containers.")
                 .edit(resource)
                 .remedies(resources::clamp(workload, message)),
         ),
         _ => (
-            format!("The API server refuses to create the pods: {reason}."),
+            phrase!("The API server refuses to create the pods: {reason}."),
             correct_refusal(resource, message),
         ),
     };
-    let detail = format!("{detail} {}", workload.replicas());
+    let detail = phrase!("{detail} {}", workload.replicas());
     Some(Finding::new(*cause, resource.clone(), workload.severity(), detail).fix(fix))
 }
 
@@ -257,11 +258,11 @@ fn correct_refusal(workload: &ResourceRef, message: &str) -> Fix {
             .describe(workload);
     }
     let text = if let Some(class) = between(message, "no PriorityClass with name ", " ") {
-        format!("Create the PriorityClass {class}, or correct priorityClassName in the workload.")
+        phrase!("Create the PriorityClass {class}, or correct priorityClassName in the workload.")
     } else if let Some(class) = between(message, "RuntimeClass \"", "\" not found") {
-        format!("Create the RuntimeClass {class}, or correct runtimeClassName in the workload.")
+        phrase!("Create the RuntimeClass {class}, or correct runtimeClassName in the workload.")
     } else if let Some(webhook) = between(message, "admission webhook \"", "\"") {
-        format!("Change the workload as the webhook {webhook} demands, or exempt it from that policy.")
+        phrase!("Change the workload as the webhook {webhook} demands, or exempt it from that policy.")
     } else if message.contains("resources.requests") && message.contains("must be less than or equal to") {
         "Set a limit that is at least the request. The lower one is usually the default of a LimitRange.".into()
     } else {
@@ -288,7 +289,7 @@ fn violations(reason: &str) -> String {
 /// Reports an error that no rule knows. Many of them, such as timeouts, end within the settle time.
 fn explain_unknown(workload: &Workload<'_>) -> Finding {
     let resource = workload.resource.clone();
-    let detail = format!("The pods cannot be created. {}", workload.replicas());
+    let detail = phrase!("The pods cannot be created. {}", workload.replicas());
     let fix = Fix::new("Check the API server and its admission webhooks for this error.").describe(&resource);
     Finding::new(Cause::UnknownCause, resource, workload.severity(), detail.trim_end()).fix(fix)
 }
@@ -298,7 +299,7 @@ fn explain_unknown(workload: &Workload<'_>) -> Finding {
 fn explain_scopes(workload: &Workload<'_>, scopes: &str) -> Finding {
     let resource = workload.resource.clone();
     let scopes = scopes.replace(['[', ']', '{', '}'], "");
-    let detail = format!(
+    let detail = phrase!(
         "The pods need a quota with the scope {scopes}, and the namespace has none. {}",
         workload.replicas()
     );
@@ -326,7 +327,7 @@ fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Fin
     let cause = QUOTAS.iter().find(|(text, _)| resource.contains(text));
     let (_, used) = part("used: ").unwrap_or_default();
     let (_, limit) = part("limited: ").unwrap_or_default();
-    let detail = format!(
+    let detail = phrase!(
         "The quota {quota_name} limits {resource} to {limit}, of which {used} are in use. {requested} more is \
          needed. {}",
         workload.replicas()
@@ -356,7 +357,7 @@ fn explain_webhook(index: &Index<'_>, workload: &Workload<'_>, message: &str) ->
         (error.cause, error.problem)
     });
     let fix = |general| Fix::new(known.map_or(general, |error| error.fix));
-    let detail = format!("The API server must ask the admission webhook {webhook} about new pods, but {problem}.");
+    let detail = phrase!("The API server must ask the admission webhook {webhook} about new pods, but {problem:tr}.");
     let list = "kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations";
     let host = message.split("https://").nth(1);
     let host = host.and_then(|url| url.split([':', '/']).next()).unwrap_or_default();

@@ -1,6 +1,7 @@
 //! Autoscalers and disruption budgets.
 
 use k8s_openapi::api::{autoscaling::v2::HorizontalPodAutoscaler, policy::v1::PodDisruptionBudget};
+use opsdeck_api::{Phrase, phrase};
 
 use crate::{
     Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
@@ -44,7 +45,7 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
     });
     let (cause, condition, detail, fix) = if let Some(condition) = find("AbleToScale", "False", "FailedGetScale") {
         let target = &spec.scale_target_ref;
-        let detail = format!("The autoscaler cannot read its target {} {}.", target.kind, target.name);
+        let detail = phrase!("The autoscaler cannot read its target {} {}.", target.kind, target.name);
         let fix = Fix::new("Correct scaleTargetRef in the autoscaler, or delete it.").edit(&resource);
         (Cause::AutoscalerMetricsUnavailable, condition, detail, fix)
     } else if let Some(condition) = find("ScalingActive", "False", "FailedGet") {
@@ -54,11 +55,11 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
         let message = condition.message.as_deref().unwrap_or_default();
         let (reason, fix, root_causes) = explain_missing_metrics(index, message, target);
         consequence_of = root_causes;
-        let detail = format!("The number of replicas stays the same, because {reason}.");
+        let detail = phrase!("The number of replicas stays the same, because {reason}.");
         (Cause::AutoscalerMetricsUnavailable, condition, detail, fix)
     } else if let Some(condition) = other_failure {
         let (reason, fix) = explain_inactivity(condition.reason.as_deref().unwrap_or_default(), &resource);
-        let detail = format!("The number of replicas stays the same, because {reason}.");
+        let detail = phrase!("The number of replicas stays the same, because {reason}.");
         (Cause::AutoscalerInactive, condition, detail, fix)
     } else {
         let condition = find("ScalingLimited", "True", "TooManyReplicas")?;
@@ -67,7 +68,7 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
         if spec.min_replicas.unwrap_or(1) >= maximum {
             return None;
         }
-        let detail = format!("The load needs more than the maximum of {maximum} replicas.");
+        let detail = phrase!("The load needs more than the maximum of {maximum} replicas.");
         let fix = Fix::new("Raise the maximum, if the nodes have room.").edit(&resource);
         (Cause::AutoscalerAtMaximum, condition, detail, fix)
     };
@@ -85,7 +86,7 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
 }
 
 /// Returns the reason of a condition as the end of a sentence, and a fix.
-fn explain_inactivity(reason: &str, autoscaler: &ResourceRef) -> (String, Fix) {
+fn explain_inactivity(reason: &str, autoscaler: &ResourceRef) -> (Phrase, Fix) {
     match reason {
         "AmbiguousSelector" => (
             "another autoscaler selects the same pods".into(),
@@ -99,7 +100,7 @@ fn explain_inactivity(reason: &str, autoscaler: &ResourceRef) -> (String, Fix) {
                 .describe(autoscaler),
         ),
         _ => (
-            format!("the autoscaler reports {reason}"),
+            phrase!("the autoscaler reports {reason}"),
             Fix::new("Correct what the condition of the autoscaler names.").describe(autoscaler),
         ),
     }
@@ -124,17 +125,17 @@ fn add_requests(index: &Index<'_>, target: &ResourceRef, named: Option<&str>, re
 }
 
 /// Returns the reason as the end of a sentence, a fix, and the objects that can be the root cause.
-fn explain_missing_metrics(index: &Index<'_>, message: &str, target: ResourceRef) -> (String, Fix, Vec<ResourceRef>) {
+fn explain_missing_metrics(index: &Index<'_>, message: &str, target: ResourceRef) -> (Phrase, Fix, Vec<ResourceRef>) {
     // "missing request for cpu in container app of Pod checkout-7d4b-x2x7p". Older versions of
     // Kubernetes name no container.
     if let Some((_, request)) = message.split_once("missing request for ") {
         let mut words = request.split(' ');
         let resource = words.next().unwrap_or_default();
         let named = words.nth(2);
-        let container = named.map_or("a container".into(), |name| format!("the container {name}"));
+        let container = named.map_or("a container".into(), |name| phrase!("the container {name}"));
         let fix = Fix::new("Set the request to the normal use of the container.").edit(&target);
         let fix = fix.remedies(add_requests(index, &target, named, resource));
-        return (format!("{container} has no {resource} request"), fix, Vec::new());
+        return (phrase!("{container} has no {resource:tr} request"), fix, Vec::new());
     }
     if message.contains("pods.metrics.k8s.io") {
         let server = index.service("kube-system", "metrics-server");
@@ -147,7 +148,7 @@ fn explain_missing_metrics(index: &Index<'_>, message: &str, target: ResourceRef
     }
     if message.contains("might be unready") || message.contains("no metrics returned") {
         let fix = Fix::new("Check that the pods are ready.").describe(&target);
-        return (format!("the pods of {target} have no metrics"), fix, vec![target]);
+        return (phrase!("the pods of {target} have no metrics"), fix, vec![target]);
     }
     let fix = Fix::new("Check the metric in the autoscaler, and the adapter that provides it.")
         .inspect("kubectl get apiservices | grep metrics");
@@ -165,17 +166,17 @@ fn check_budget(index: &Index<'_>, budget: &PodDisruptionBudget) -> Option<Findi
     }
     let resource = ResourceRef::of(budget);
     let pods = match expected {
-        1 => "The only pod may not be evicted".to_owned(),
-        _ => format!("None of the {expected} pods may be evicted"),
+        1 => "The only pod may not be evicted".into(),
+        _ => phrase!("None of the {expected} pods may be evicted"),
     };
     let (severity, detail) = match drained_node(index, budget) {
         Some(node) => (
             Severity::Medium,
-            format!("{pods}, so the cordoned node {node} cannot be drained."),
+            phrase!("{pods}, so the cordoned node {node} cannot be drained."),
         ),
         // An operator moves the pods of its own budget, for example the primary of a database.
         None if controller(&budget.metadata).is_some() => return None,
-        None => (Severity::Low, format!("{pods}, so their nodes cannot be drained.")),
+        None => (Severity::Low, phrase!("{pods}, so their nodes cannot be drained.")),
     };
     let fix = Fix::new("Allow one unavailable pod, or add a replica.").edit(&resource);
     Some(Finding::new(Cause::DisruptionBudgetBlocksEviction, resource, severity, detail).fix(fix))

@@ -3,6 +3,7 @@
 use foldhash::HashSet;
 use jiff::SignedDuration;
 use k8s_openapi::api::networking::v1::Ingress;
+use opsdeck_api::phrase;
 
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Severity,
@@ -65,14 +66,14 @@ fn check_ingress(index: &Index<'_>, ingress: &Ingress, secrets: &Secrets<'_>, er
         };
         // Contour reads `namespace/name` as a Secret of another namespace.
         let is_absent = exists.is_some() && !is_new && !secret.contains('/');
-        let absence = || is_absent.then(|| Evidence::new("list of Secrets", format!("no Secret {secret_path}"), None));
+        let absence = || is_absent.then(|| Evidence::new("list of Secrets", phrase!("no Secret {secret_path}"), None));
         Some((
             secret,
             event.map(|event| event_evidence(event)).or_else(log).or_else(absence)?,
         ))
     })?;
-    let detail = format!("The Secret {secret} with the certificate does not exist. Browsers show a warning.");
-    let fix = Fix::new(format!(
+    let detail = phrase!("The Secret {secret} with the certificate does not exist. Browsers show a warning.");
+    let fix = Fix::new(phrase!(
         "Create the Secret {secret}, or correct its name in the Ingress."
     ))
     .inspect(format!(

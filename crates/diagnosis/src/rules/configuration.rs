@@ -2,6 +2,8 @@
 
 mod references;
 
+use opsdeck_api::{Phrase, phrase};
+
 use super::{
     explanation::{Explanation, between, edit_workload, inspect_pod, look_up},
     runtime::raise_memory_limit,
@@ -67,7 +69,7 @@ fn check_container(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> O
         "" => event_message(pod.event(&["Failed"])?),
         message => message,
     };
-    let evidence = Evidence::new(format!("status of container {}", container.status.name), message, None);
+    let evidence = Evidence::new(phrase!("status of container {}", container.status.name), message, None);
     // Older runtimes quote each other's messages.
     let message = message.replace('\\', "");
     let finding = references::check(pod, &message).or_else(|| {
@@ -113,66 +115,69 @@ fn check_events(pod: &PodContext<'_, '_>) -> Option<Finding> {
 fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, error: StartError, message: &str) -> Explanation {
     let name = &container.status.name;
     let node = node_name(pod.pod).unwrap_or_default();
-    let in_spec = |cause, detail: String, fix: &str| Explanation::new(cause, detail, edit_workload(pod, fix));
+    let in_spec = |cause, detail: Phrase, fix: &str| Explanation::new(cause, detail, edit_workload(pod, fix));
     match error {
         StartError::MemoryLimit => memory_limit(pod, container),
         StartError::Command => command(pod, container, message),
         StartError::RootUser => in_spec(
             Cause::InvalidSecurityContext,
-            format!("The container {name} has runAsNonRoot, but would run as root."),
+            phrase!("The container {name} has runAsNonRoot, but would run as root."),
             "Set runAsUser to an ID other than 0, or use an image that does not run as root.",
         ),
         StartError::NamedUser => {
-            let user = between(message, "non-numeric user (", ")").unwrap_or("of the image");
-            in_spec(
+            let user = between(message, "non-numeric user (", ")").map_or("of the image".into(), Phrase::verbatim);
+            Explanation::new(
                 Cause::InvalidSecurityContext,
-                format!("The container {name} has runAsNonRoot, and the kubelet cannot check a user name."),
-                &format!("Set runAsUser to the numeric ID of the user {user}."),
+                phrase!("The container {name} has runAsNonRoot, and the kubelet cannot check a user name."),
+                edit_workload(pod, phrase!("Set runAsUser to the numeric ID of the user {user}.")),
             )
         }
         StartError::UnknownUser => in_spec(
             Cause::InvalidSecurityContext,
-            format!("The user of the container {name} does not exist in its image."),
+            phrase!("The user of the container {name} does not exist in its image."),
             "Set runAsUser to a numeric ID, or add the user to the image.",
         ),
         StartError::SecurityProfile => in_spec(
             Cause::InvalidSecurityContext,
-            format!("The node {node} cannot apply the seccomp or AppArmor profile of the container {name}."),
+            phrase!("The node {node} cannot apply the seccomp or AppArmor profile of the container {name}."),
             "Install the profile on the nodes, or use the profile type RuntimeDefault.",
         ),
         StartError::WorkingDirectory => in_spec(
             Cause::InvalidSecurityContext,
-            format!("The container {name} cannot enter its working directory."),
+            phrase!("The container {name} cannot enter its working directory."),
             "Correct workingDir, or set runAsUser to a user who may enter the directory.",
         ),
         StartError::Mount => {
-            let path = between(message, " at \"", "\"").map_or_else(String::new, |path| format!(" at {path}"));
+            let path = between(message, " at \"", "\"").map_or_else(Phrase::default, |path| phrase!(" at {path}"));
             in_spec(
                 Cause::VolumeMountFailed,
-                format!("The container {name} cannot mount a volume{path}."),
+                phrase!("The container {name} cannot mount a volume{path}."),
                 "Check that subPath exists in the volume, and that mountPath is a file only if the source is one.",
             )
         }
         StartError::Platform => {
             let labels = pod.index.node(node).and_then(|node| node.metadata.labels.as_ref());
             let architecture = labels.and_then(|labels| labels.get("kubernetes.io/arch"));
-            let architecture = architecture.map_or("the processor", String::as_str);
-            in_spec(
+            let architecture = architecture.map_or("the processor".into(), Phrase::verbatim);
+            Explanation::new(
                 Cause::ImagePlatformMismatch,
-                format!("The program of the container {name} is not built for {architecture} of the node {node}."),
-                &format!("Build the image for {architecture}, or select other nodes with kubernetes.io/arch."),
+                phrase!("The program of the container {name} is not built for {architecture} of the node {node}."),
+                edit_workload(
+                    pod,
+                    phrase!("Build the image for {architecture}, or select other nodes with kubernetes.io/arch."),
+                ),
             )
         }
         StartError::WindowsVersion => in_spec(
             Cause::ImagePlatformMismatch,
-            format!(
+            phrase!(
                 "The image of the container {name} is built for another Windows version than the node {node} runs."
             ),
             "Build the image on the version of the node, or select other nodes with node.kubernetes.io/windows-build.",
         ),
         StartError::GpuDriver => Explanation::new(
             Cause::ContainerStartFailed,
-            format!("The NVIDIA runtime of the node {node} cannot give the container {name} its GPU."),
+            phrase!("The NVIDIA runtime of the node {node} cannot give the container {name} its GPU."),
             inspect_pod(
                 pod,
                 "Run nvidia-smi on the node. Its driver must be loaded and fit the CUDA version of the image. After \
@@ -181,7 +186,7 @@ fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, error: Start
         ),
         StartError::NoCommand => in_spec(
             Cause::CommandNotFound,
-            format!("The container {name} has no command, and neither has its image."),
+            phrase!("The container {name} has no command, and neither has its image."),
             "Set command in the container, or ENTRYPOINT in the image.",
         ),
     }
@@ -192,13 +197,13 @@ fn memory_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Expl
     let fix = match limit.and_then(|limit| limit.strip_suffix('m')) {
         Some(number) => edit_workload(
             pod,
-            format!("Write {number}Mi. The suffix m means thousandths of a byte."),
+            phrase!("Write {number}Mi. The suffix m means thousandths of a byte."),
         ),
         None if limit.is_none() => edit_workload(pod, "Raise the memory limit of the pod."),
         None => raise_memory_limit(pod, container),
     };
-    let limit = limit.map_or_else(String::new, |limit| format!(" of {limit}"));
-    let detail = format!("The memory limit{limit} is too low for the container to start.");
+    let limit = limit.map_or_else(Phrase::default, |limit| phrase!(" of {limit}"));
+    let detail = phrase!("The memory limit{limit} is too low for the container to start.");
     Explanation::new(Cause::OutOfMemory, detail, fix)
 }
 
@@ -208,29 +213,29 @@ fn command(pod: &PodContext<'_, '_>, view: &ContainerView<'_>, message: &str) ->
     let container = &view.status.name;
     let mut texts = ["exec: ", "executable file "].into_iter();
     let command = texts.find_map(|text| message.split_once(text)?.1.strip_prefix(QUOTES)?.split(QUOTES).next());
-    let correct = format!("Correct command of the container {container}, or use an image that has it.");
+    let correct = phrase!("Correct command of the container {container}, or use an image that has it.");
     let (detail, fix) = match command {
         None => (
-            format!("The image lacks the command of the container {container}."),
+            phrase!("The image lacks the command of the container {container}."),
             correct,
         ),
         Some(command) if message.contains("permission denied") || message.contains("is a directory") => (
-            format!("The file \"{command}\" is not executable."),
+            phrase!("The file \"{command}\" is not executable."),
             "Make the file executable in the image, or with defaultMode if it comes from a volume.".into(),
         ),
         Some(command) => {
             if let Some((fact, fix)) = super::logs::hidden_file(pod, view, command) {
-                let detail = format!("The container has no command \"{command}\". {fact}");
+                let detail = phrase!("The container has no command \"{command}\". {fact}");
                 return Explanation::new(Cause::CommandNotFound, detail, fix);
             }
             let fix = if command.starts_with('-') {
-                format!("Move \"{command}\" to args, and keep the program in command.")
+                phrase!("Move \"{command}\" to args, and keep the program in command.")
             } else if command.contains(' ') {
-                format!("Write each word of \"{command}\" as an item of its own in command.")
+                phrase!("Write each word of \"{command}\" as an item of its own in command.")
             } else {
                 correct
             };
-            (format!("The image has no command \"{command}\"."), fix)
+            (phrase!("The image has no command \"{command}\"."), fix)
         }
     };
     Explanation::new(Cause::CommandNotFound, detail, edit_workload(pod, fix))
@@ -240,7 +245,7 @@ fn unknown(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Explanati
     let node = node_name(pod.pod).unwrap_or_default();
     Explanation::new(
         Cause::ContainerStartFailed,
-        format!(
+        phrase!(
             "The container runtime of the node {node} cannot start the container {}.",
             container.status.name
         ),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::Service;
+use opsdeck_api::phrase;
 
 use super::{
     hosts, logs,
@@ -111,17 +112,17 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
         ConnectionProblem::Refused => {
             let targets = offered_ports(error.service).map(target_number);
             let port = match targets.collect::<Vec<_>>().as_slice() {
-                [Some(only)] => format!("port {only}"),
+                [Some(only)] => phrase!("port {only}"),
                 _ => "the port".into(),
             };
-            let detail = format!("The pods are ready, but refuse connections to {port}, to which the Service sends.");
+            let detail = phrase!("The pods are ready, but refuse connections to {port}, to which the Service sends.");
             let fix = Fix::new("Compare the port of the Service with the one on which the application listens.")
                 .edit(&resource);
             Finding::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail).fix(fix)
         }
         ConnectionProblem::NoAnswer if same_service().all(|other| other.client_node() == error.client_node()) => {
             let node = error.client_node()?;
-            let detail = format!("Pods on the node {node} cannot connect to {resource}, although its pods are ready.");
+            let detail = phrase!("Pods on the node {node} cannot connect to {resource}, although its pods are ready.");
             let fix = Fix::new("Check kube-proxy on the node. It can be a pod or a service of the machine.").inspect(
                 format!("kubectl -n kube-system get pods --field-selector spec.nodeName={node}"),
             );
@@ -147,7 +148,7 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
 
 /// Reports a node that runs all pods of several slow Services.
 fn unreliable_node(node: &str) -> Finding {
-    let detail = format!("Several Services answer too slowly or not at all. All of their pods run on the node {node}.");
+    let detail = phrase!("Several Services answer too slowly or not at all. All of their pods run on the node {node}.");
     let fix = Fix::new("Check the network and the load of the node, or move its pods to another one.")
         .inspect(format!("kubectl describe node {node}"));
     let node = ResourceRef::new("Node", "", node);
@@ -156,7 +157,7 @@ fn unreliable_node(node: &str) -> Finding {
 
 fn slow_service(index: &Index<'_>, resource: &ResourceRef, service: &Service) -> Option<Finding> {
     let workload = &index.selected_by(service).next()?.resource;
-    let detail = format!("Clients of {resource} get no answer in time, although its pods are ready.");
+    let detail = phrase!("Clients of {resource} get no answer in time, although its pods are ready.");
     let fix = Fix::new("Check the load of the pods, and the network between them and their clients.")
         .inspect(format!("kubectl top pods -n {}", workload.namespace));
     Some(Finding::new(Cause::NetworkLatency, workload.clone(), Severity::Medium, detail).fix(fix))

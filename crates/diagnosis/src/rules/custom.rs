@@ -7,6 +7,7 @@ mod runs;
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::phrase;
 
 use self::objects::{Object, Objects};
 use super::{helm, logs::names_cause};
@@ -101,7 +102,7 @@ fn evidence(index: &Index<'_>, objects: &Objects<'_>, object: &Object<'_>, probl
 
 fn quotes(object: &Object<'_>, problem: &Problem) -> Vec<Evidence> {
     let (kind, _, name) = object.key();
-    let source = format!("status of {} {name}", kind.to_lowercase());
+    let source = phrase!("status of {} {name}", kind.to_lowercase());
     let quotes = problem.quotes.iter();
     quotes
         .map(|quote| Evidence::new(&source, &quote.text, quote.time))
@@ -116,8 +117,8 @@ fn check_renewal(index: &Index<'_>, object: &Object<'_>) -> Option<Finding> {
         return None;
     }
     let (cause, severity, validity) = advice::validity(index, expires);
-    let detail = format!("cert-manager has not started to renew the certificate. {validity}");
-    let evidence = Evidence::new("status of the certificate", format!("renewalTime is {renews}"), None);
+    let detail = phrase!("cert-manager has not started to renew the certificate. {validity}");
+    let evidence = Evidence::new("status of the certificate", phrase!("renewalTime is {renews}"), None);
     let fix =
         Fix::new("Check that cert-manager runs.").inspect("kubectl get pods -A -l app.kubernetes.io/name=cert-manager");
     let finding = Finding::new(cause, object.resource(), severity, detail).since(Some(renews));
@@ -134,7 +135,7 @@ fn link_common_failures(findings: &mut [Finding]) {
             .first()
             .filter(|quote| quote.text.matches(": ").count() > 1)
         {
-            let key = (finding.resource.kind.clone(), quote.text.clone());
+            let key = (finding.resource.kind.clone(), quote.text.to_string());
             groups.entry(key).or_default().push(finding);
         }
     }

@@ -7,6 +7,7 @@ use k8s_openapi::{
     api::core::v1::{Namespace, Pod},
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
+use opsdeck_api::{Phrase, phrase};
 
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Severity,
@@ -122,7 +123,7 @@ fn check_group(index: &Index<'_>, group: &[StuckObject<'_>]) -> Option<Finding> 
         finalizer,
         since,
     } = first;
-    let detail = format!(
+    let detail = phrase!(
         "The {} should be deleted, but its finalizer {finalizer} remains.",
         resource.kind
     );
@@ -137,7 +138,7 @@ fn check_group(index: &Index<'_>, group: &[StuckObject<'_>]) -> Option<Finding> 
 fn finalizer_fix(resource: &ResourceRef, finalizer: &str) -> Fix {
     match FINALIZERS.iter().find(|(known, _)| *known == finalizer) {
         Some((_, advice)) => Fix::new(*advice).describe(resource),
-        None => Fix::new(format!(
+        None => Fix::new(phrase!(
             "Repair the controller that handles {finalizer}. If it is gone for good, remove the finalizer. That skips \
              its cleanup."
         ))
@@ -158,21 +159,21 @@ fn check_namespace(index: &Index<'_>, namespace: &Namespace, content: &[StuckObj
     let (reason, fix) = if let Some(api_service) = api_services.first() {
         let fix = Fix::new("Repair the server behind the APIService. If it was removed, delete the APIService.");
         let command = format!("kubectl get {}", api_service.kubectl());
-        (format!("the {api_service} does not respond"), fix.inspect(command))
+        (phrase!("the {api_service} does not respond"), fix.inspect(command))
     } else if let Some(StuckObject {
         resource, finalizer, ..
     }) = content.first()
     {
-        let reason = format!("{resource} has the finalizer {finalizer}");
+        let reason = phrase!("{resource} has the finalizer {finalizer}");
         (reason, finalizer_fix(resource, finalizer))
     } else if let Some(finalizer) = first_finalizer(&namespace.metadata).filter(|_| problems.is_empty()) {
-        let reason = format!("its finalizer {finalizer} remains");
+        let reason = phrase!("its finalizer {finalizer} remains");
         (reason, finalizer_fix(&resource, finalizer))
     } else {
         let fix = Fix::new("Find the remaining objects, and start the controller that should remove their finalizers.");
         ("some of its objects remain".into(), fix.describe(&resource))
     };
-    let detail = format!("The namespace cannot be deleted, because {reason}.");
+    let detail = phrase!("The namespace cannot be deleted, because {reason}.");
     let finding = stuck(resource, Severity::Medium, detail, since)
         .evidence(messages().map(|message| Evidence::new("status of the namespace", message, None)))
         .affects(content.iter().map(|object| object.resource.clone()))
@@ -203,19 +204,19 @@ fn check_pod(index: &Index<'_>, workload: &Workload<'_>, pod: &Pod) -> Option<Fi
     let resource = ResourceRef::of(pod);
     let (reason, fix) = match first_finalizer(&pod.metadata) {
         Some(finalizer) => (
-            format!("no controller removes its finalizer {finalizer}"),
+            phrase!("no controller removes its finalizer {finalizer}"),
             finalizer_fix(&resource, finalizer),
         ),
         None => (
-            format!("the node {} does not stop it", node?),
+            phrase!("the node {} does not stop it", node?),
             Fix::new("Find out why the pod does not end. Its volumes can still be in use.").describe(&resource),
         ),
     };
-    let detail = format!("The pod {} should be deleted, but {reason}.", resource.name);
+    let detail = phrase!("The pod {} should be deleted, but {reason}.", resource.name);
     // Without the workload, only a pod with a fixed name is known to block its replacement.
     let is_replaced = workload.template.is_some() || workload.resource.kind == "StatefulSet";
     let (severity, detail) = if is_replaced && !workload.is_batch() && !index.is_being_deleted(workload) {
-        (workload.severity(), format!("{detail} {}", workload.replicas()))
+        (workload.severity(), phrase!("{detail} {}", workload.replicas()))
     } else {
         (Severity::Medium, detail)
     };
@@ -225,6 +226,6 @@ fn check_pod(index: &Index<'_>, workload: &Workload<'_>, pod: &Pod) -> Option<Fi
     Some(finding.evidence(event.map(|event| event_evidence(event))).fix(fix))
 }
 
-fn stuck(resource: ResourceRef, severity: Severity, detail: String, since: Timestamp) -> Finding {
+fn stuck(resource: ResourceRef, severity: Severity, detail: Phrase, since: Timestamp) -> Finding {
     Finding::new(Cause::DeletionStuck, resource, severity, detail).since(Some(since))
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::{api::core::v1::Service, apimachinery::pkg::util::intstr::IntOrString};
+use opsdeck_api::phrase;
 
 use super::{
     explanation::contains_any,
@@ -97,7 +98,7 @@ pub(crate) fn merge(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
             ResourceRef::of,
         ),
     };
-    let detail = format!(
+    let detail = phrase!(
         "{} workloads get no answer from the DNS of the cluster.",
         affected.len()
     );

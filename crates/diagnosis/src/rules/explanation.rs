@@ -2,6 +2,8 @@
 
 use std::fmt::Display;
 
+use opsdeck_api::{Phrase, phrase};
+
 use crate::{Cause, Finding, Fix, Remedy, ResourceRef, pod_context::PodContext};
 
 /// The most names that a sentence lists.
@@ -11,12 +13,12 @@ const MAX_LISTED: usize = 5;
 #[derive(Debug)]
 pub(super) struct Explanation {
     pub cause: Cause,
-    pub detail: String,
+    pub detail: Phrase,
     pub fix: Fix,
 }
 
 impl Explanation {
-    pub(super) fn new(cause: Cause, detail: impl Into<String>, fix: Fix) -> Self {
+    pub(super) fn new(cause: Cause, detail: impl Into<Phrase>, fix: Fix) -> Self {
         let detail = detail.into();
         Self { cause, detail, fix }
     }
@@ -28,18 +30,18 @@ impl Explanation {
 
     /// Creates the finding about the workload of a pod.
     pub(super) fn report(self, pod: &PodContext<'_, '_>) -> Finding {
-        let detail = format!("{} {}", self.detail, pod.workload.replicas());
+        let detail = phrase!("{} {}", self.detail, pod.workload.replicas());
         pod.finding(self.cause, detail.trim_end()).fix(self.fix)
     }
 }
 
 /// Returns a fix that needs an edit of the pod's workload.
-pub(super) fn edit_workload(pod: &PodContext<'_, '_>, text: impl Into<String>) -> Fix {
+pub(super) fn edit_workload(pod: &PodContext<'_, '_>, text: impl Into<Phrase>) -> Fix {
     Fix::new(text).edit(&pod.workload.resource)
 }
 
 /// Returns a fix that kubectl cannot apply. Its command shows the events of the pod.
-pub(super) fn inspect_pod(pod: &PodContext<'_, '_>, text: impl Into<String>) -> Fix {
+pub(super) fn inspect_pod(pod: &PodContext<'_, '_>, text: impl Into<Phrase>) -> Fix {
     Fix::new(text).describe(&ResourceRef::of(pod.pod))
 }
 
@@ -59,11 +61,11 @@ pub(super) fn between<'m>(message: &'m str, start: &str, end: &str) -> Option<&'
 }
 
 /// Joins the first items with commas.
-pub(super) fn list<T: Display>(items: impl IntoIterator<Item = T>) -> String {
+pub(super) fn list<T: Display>(items: impl IntoIterator<Item = T>) -> Phrase {
     let mut items = items.into_iter();
     let listed: Vec<String> = items.by_ref().take(MAX_LISTED).map(|item| item.to_string()).collect();
     match items.count() {
-        0 => listed.join(", "),
-        more => format!("{} and {more} more", listed.join(", ")),
+        0 => Phrase::verbatim(listed.join(", ")),
+        more => phrase!("{} and {more} more", listed.join(", ")),
     }
 }

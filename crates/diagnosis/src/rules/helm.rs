@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use opsdeck_api::phrase;
 
 use crate::{
     Cause, Cluster, Evidence, Finding, Fix, ResourceRef, Severity,
@@ -156,7 +157,7 @@ impl Release<'_> {
         } = *latest;
         let resource = latest.resource();
         let finding = if latest.is_pending() {
-            let detail = format!(
+            let detail = phrase!(
                 "Revision {number} of the Helm release {release} stays in {status}. Helm refuses to upgrade it, \
                  because another operation is in progress."
             );
@@ -164,11 +165,11 @@ impl Release<'_> {
         } else {
             let is_old = latest.since().is_some_and(|since| index.age(since) > MAX_FAILURE_AGE);
             let severity = if is_old { Severity::Low } else { Severity::Medium };
-            let detail = format!("Revision {number} of the Helm release {release} failed. Parts of it can be applied.");
+            let detail = phrase!("Revision {number} of the Helm release {release} failed. Parts of it can be applied.");
             let members = workloads(index, &resource.namespace, release);
             Finding::new(Cause::HelmReleaseFailed, resource, severity, detail).consequence_of(members)
         };
-        let source = format!("labels of {} {}", latest.kind.to_lowercase(), name(latest.metadata));
+        let source = phrase!("labels of {} {}", latest.kind.to_lowercase(), name(latest.metadata));
         let evidence = Evidence::new(source, format!("status={status}, version={number}"), latest.since());
         finding.since(latest.since()).evidence([evidence]).fix(self.fix())
     }
@@ -189,11 +190,11 @@ impl Release<'_> {
         };
         match (latest.status, self.last_good) {
             ("uninstalling", _) => Fix::new("Uninstall the release again.").command(helm("uninstall")),
-            ("failed", Some(good)) => Fix::new(format!(
+            ("failed", Some(good)) => Fix::new(phrase!(
                 "Correct the error that `helm history` shows, or roll back to revision {good}."
             ))
             .command(format!("{} {good}", helm("rollback"))),
-            (_, Some(good)) => Fix::new(format!("If no Helm command still runs, roll back to revision {good}."))
+            (_, Some(good)) => Fix::new(phrase!("If no Helm command still runs, roll back to revision {good}."))
                 .command(format!("{} {good}", helm("rollback"))),
             ("pending-install", None) => {
                 Fix::new("If no Helm command still runs, uninstall the release and install it again.")

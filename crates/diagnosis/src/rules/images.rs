@@ -4,6 +4,7 @@ mod error;
 mod reference;
 
 use k8s_openapi::api::core::v1::Pod;
+use opsdeck_api::{Phrase, phrase};
 
 use self::{error::PullError, reference::Image};
 use super::explanation::{Explanation, between, edit_workload, inspect_pod, list};
@@ -91,7 +92,7 @@ fn status_evidence(container: &ContainerView<'_>) -> Evidence {
         "" => container.waiting_reason(),
         message => message,
     };
-    Evidence::new(format!("status of container {}", container.status.name), text, None)
+    Evidence::new(phrase!("status of container {}", container.status.name), text, None)
 }
 
 /// An attempt of a node to pull an image.
@@ -121,113 +122,114 @@ impl Pull<'_, '_, '_> {
     fn explain(&self, error: PullError) -> Explanation {
         let Self { pod, image, node } = *self;
         let registry = image.registry();
-        let on_node = |cause, detail: String, fix: &str| Explanation::new(cause, detail, inspect_pod(pod, fix));
-        let in_spec = |cause, detail: String, fix: &str| Explanation::new(cause, detail, edit_workload(pod, fix));
+        let on_node = |cause, detail: Phrase, fix: Phrase| Explanation::new(cause, detail, inspect_pod(pod, fix));
+        let in_spec = |cause, detail: Phrase, fix: Phrase| Explanation::new(cause, detail, edit_workload(pod, fix));
         match error {
             PullError::InvalidName => in_spec(
                 Cause::InvalidImageName,
-                format!("\"{image}\" is not a valid image name."),
+                phrase!("\"{image}\" is not a valid image name."),
                 if image.0.contains(['$', '{', '<']) {
                     "Replace the placeholder before the manifest is applied. Kubernetes expands none in an image."
+                        .into()
                 } else {
-                    "Correct the image. Its form is registry/repository:tag, with the repository in lower case."
+                    "Correct the image. Its form is registry/repository:tag, with the repository in lower case.".into()
                 },
             ),
             PullError::ShortName => in_spec(
                 Cause::InvalidImageName,
-                format!("The image {image} has a short name, and the node {node} does not guess the registry."),
-                &format!(
+                phrase!("The image {image} has a short name, and the node {node} does not guess the registry."),
+                phrase!(
                     "Name the image with its registry, for example {}.",
                     image.on_docker_hub()
                 ),
             ),
             PullError::PolicyNever => in_spec(
                 Cause::ImageNotFound,
-                format!("The image {image} is not on the node {node}, and the pull policy forbids pulling it."),
-                "Load the image onto the node, or set imagePullPolicy to IfNotPresent.",
+                phrase!("The image {image} is not on the node {node}, and the pull policy forbids pulling it."),
+                "Load the image onto the node, or set imagePullPolicy to IfNotPresent.".into(),
             ),
             PullError::NotFound => self.missing(
-                format!("The image {image} does not exist."),
-                &format!("Correct the name or the tag, or push {image}."),
+                phrase!("The image {image} does not exist."),
+                phrase!("Correct the name or the tag, or push {image}."),
             ),
             PullError::Platform => self.platform(),
             PullError::OldFormat => in_spec(
                 Cause::ImagePullFailed,
-                format!("The image {image} has a format that the container runtime does not support."),
-                "Use a newer image, or build and push this one again.",
+                phrase!("The image {image} has a format that the container runtime does not support."),
+                "Use a newer image, or build and push this one again.".into(),
             ),
             PullError::Signature => on_node(
                 Cause::ImageSignatureRejected,
-                format!("The signature policy of the node {node} rejects the image {image}."),
-                &format!("Sign the image with a trusted key, or allow {registry} in the signature policy."),
+                phrase!("The signature policy of the node {node} rejects the image {image}."),
+                phrase!("Sign the image with a trusted key, or allow {registry} in the signature policy."),
             ),
             PullError::LoginRejected | PullError::Denied | PullError::DeniedOrMissing => self.refusal(error),
             PullError::RateLimit => self.rate_limit(),
             PullError::KubeletRateLimit => on_node(
                 Cause::ImagePullRateLimited,
-                format!("The kubelet of the node {node} limits its pulls per second, and has not pulled {image}."),
-                "Start fewer pods at once, or raise registryPullQPS and registryBurst of the kubelet.",
+                phrase!("The kubelet of the node {node} limits its pulls per second, and has not pulled {image}."),
+                "Start fewer pods at once, or raise registryPullQPS and registryBurst of the kubelet.".into(),
             ),
             PullError::NoSpace => on_node(
                 Cause::DiskFull,
-                format!("The disk of the node {node} has no room for the image {image}."),
-                &format!("Remove unused images from the node {node}, or enlarge its disk."),
+                phrase!("The disk of the node {node} has no room for the image {image}."),
+                phrase!("Remove unused images from the node {node}, or enlarge its disk."),
             ),
             PullError::DamagedStore => on_node(
                 Cause::ImagePullFailed,
-                format!("The node {node} misses a part of {image} in its own image store."),
-                "Remove the image from the node with crictl rmi, or replace the node.",
+                phrase!("The node {node} misses a part of {image} in its own image store."),
+                "Remove the image from the node with crictl rmi, or replace the node.".into(),
             ),
             PullError::WebPage => on_node(
                 Cause::ImagePullFailed,
-                format!("The node {node} gets a web page instead of the image {image}."),
-                &format!("Check the proxy and the mirrors for {registry}. Then remove the image from the node."),
+                phrase!("The node {node} gets a web page instead of the image {image}."),
+                phrase!("Check the proxy and the mirrors for {registry}. Then remove the image from the node."),
             ),
             PullError::Certificate => on_node(
                 Cause::RegistryUnreachable,
-                format!("The node {node} does not trust the certificate of {registry}, so it cannot pull {image}."),
-                &format!("Give {registry} a valid certificate, or add its CA to the container runtime of the nodes."),
+                phrase!("The node {node} does not trust the certificate of {registry}, so it cannot pull {image}."),
+                phrase!("Give {registry} a valid certificate, or add its CA to the container runtime of the nodes."),
             ),
             PullError::PlainHttp => on_node(
                 Cause::RegistryUnreachable,
-                format!("The registry {registry} speaks HTTP, but the node {node} pulls {image} with HTTPS."),
-                &format!("Serve {registry} with TLS, or allow HTTP for it in the container runtime of the nodes."),
+                phrase!("The registry {registry} speaks HTTP, but the node {node} pulls {image} with HTTPS."),
+                phrase!("Serve {registry} with TLS, or allow HTTP for it in the container runtime of the nodes."),
             ),
             PullError::UnknownHost => in_spec(
                 Cause::RegistryUnreachable,
-                format!("The node {node} cannot resolve the name of the registry of {image}."),
-                &format!("Check the spelling of {registry}. If it is right, check the DNS servers of the node."),
+                phrase!("The node {node} cannot resolve the name of the registry of {image}."),
+                phrase!("Check the spelling of {registry}. If it is right, check the DNS servers of the node."),
             ),
             PullError::ServerError => on_node(
                 Cause::RegistryUnreachable,
-                format!("The registry {registry} answers with a server error for {image}."),
-                &format!("Check the status of {registry}, or pull from a mirror."),
+                phrase!("The registry {registry} answers with a server error for {image}."),
+                phrase!("Check the status of {registry}, or pull from a mirror."),
             ),
             PullError::Network => on_node(
                 Cause::RegistryUnreachable,
-                format!("The node {node} cannot reach the registry of {image}."),
-                &format!("Check that {registry} runs, and that the route, firewall and proxy of the node admit it."),
+                phrase!("The node {node} cannot reach the registry of {image}."),
+                phrase!("Check that {registry} runs, and that the route, firewall and proxy of the node admit it."),
             ),
             PullError::Unknown => on_node(
                 Cause::ImagePullFailed,
-                format!("The node {node} cannot pull the image {image}."),
-                &format!("Run crictl pull {image} on the node, and read the log of the container runtime."),
+                phrase!("The node {node} cannot pull the image {image}."),
+                phrase!("Run crictl pull {image} on the node, and read the log of the container runtime."),
             ),
             PullError::Unreported => on_node(
                 Cause::ImagePullFailed,
-                format!("The node {node} cannot pull the image {image}. The status does not say why."),
-                "Check the name, the tag and the pull secret. The next attempt writes the error to the events.",
+                phrase!("The node {node} cannot pull the image {image}. The status does not say why."),
+                "Check the name, the tag and the pull secret. The next attempt writes the error to the events.".into(),
             ),
         }
     }
 
     /// Explains an image that the registry lacks. `detail` and `fix` apply if no other node has it.
-    fn missing(&self, detail: String, fix: &str) -> Explanation {
+    fn missing(&self, detail: Phrase, fix: Phrase) -> Explanation {
         let Self { pod, image, node } = *self;
         let path = image.0.trim_start_matches("docker.io/");
         let moved = MOVED.iter().find(|(start, _)| path.starts_with(*start));
-        let moved = moved.map_or_else(String::new, |(_, place)| {
-            format!(" The publisher has moved its images to {place}.")
+        let moved = moved.map_or_else(Phrase::default, |(_, place)| {
+            phrase!(" The publisher has moved its images to {place:tr}.")
         });
         let runs_image = |container: ContainerView<'_>| container.is_running() && image_of(&container) == image.0;
         let mut replicas = pod.workload.pods.iter().copied();
@@ -236,15 +238,15 @@ impl Pull<'_, '_, '_> {
             return Explanation::new(
                 Cause::ImageNotFound,
                 detail,
-                edit_workload(pod, format!("{fix}{moved}")),
+                edit_workload(pod, phrase!("{fix}{moved}")),
             );
         };
         let running = name(&running.metadata);
-        let detail = format!(
+        let detail = phrase!(
             "{detail} The pod {running} still runs it from the cache of its node, so the name is right. The image was \
              removed from the registry, or never pushed."
         );
-        let text = format!(
+        let text = phrase!(
             "Push the image again, or use a copy in another repository.{moved} Until then, keep the pod {running} and \
              its node, because a replacement may not start."
         );
@@ -259,15 +261,15 @@ impl Pull<'_, '_, '_> {
         let Self { pod, image, node } = *self;
         let label = |key: &str| label(&pod.index.node(node)?.metadata, key);
         let platform = match (label("kubernetes.io/os"), label("kubernetes.io/arch")) {
-            (os, Some(architecture)) => format!("{}/{architecture}", os.unwrap_or("linux")),
+            (os, Some(architecture)) => phrase!("{}/{architecture}", os.unwrap_or("linux")),
             (_, None) => "the processor".into(),
         };
         let selectors = match label("kubernetes.io/os") {
             Some("windows") => "kubernetes.io/os or node.kubernetes.io/windows-build",
             _ => "kubernetes.io/arch or kubernetes.io/os",
         };
-        let fix = format!("Build the image for {platform} too, or select other nodes with {selectors}.");
-        let detail = format!("The image {image} has no variant for {platform} of the node {node}.");
+        let fix = phrase!("Build the image for {platform} too, or select other nodes with {selectors:tr}.");
+        let detail = phrase!("The image {image} has no variant for {platform} of the node {node}.");
         Explanation::new(Cause::ImagePlatformMismatch, detail, edit_workload(pod, fix))
     }
 
@@ -284,34 +286,34 @@ impl Pull<'_, '_, '_> {
             _ => false,
         };
         if is_missing {
-            let detail = format!("The registry has no public image {image}.");
-            return self.missing(detail, "Correct the image. If it is private, add a pull secret.");
+            let detail = phrase!("The registry has no public image {image}.");
+            return self.missing(detail, "Correct the image. If it is private, add a pull secret.".into());
         }
         let (problem, fix) = if let Some(secret) = self.missing_secret() {
             (
-                format!("The pull secret {} does not exist.", secret.name),
+                phrase!("The pull secret {} does not exist.", secret.name),
                 create_pull_secret(&secret, registry),
             )
         } else if secrets.is_empty() {
             let text = match image.node_permission() {
-                Some(permission) => format!("Give {permission}, or add a pull secret. Also check the image name."),
-                None => format!("Add a pull secret for {registry} to imagePullSecrets, or correct the image name."),
+                Some(permission) => phrase!("Give {permission:tr}, or add a pull secret. Also check the image name."),
+                None => phrase!("Add a pull secret for {registry} to imagePullSecrets, or correct the image name."),
             };
             ("The pod has no pull secret.".into(), edit_workload(pod, text))
         } else if registry.contains(".dkr.ecr.") {
-            let text = format!("Renew {secrets}, or use the kubelet's credential provider. ECR tokens last 12 hours.");
-            (format!("The pull secret {secrets} gives no access."), Fix::new(text))
+            let text = phrase!("Renew {secrets}, or use the kubelet's credential provider. ECR tokens last 12 hours.");
+            (phrase!("The pull secret {secrets} gives no access."), Fix::new(text))
         } else if error == PullError::LoginRejected {
-            let text = format!("Replace the wrong or expired credentials for {registry} in the pull secret {secrets}.");
+            let text = phrase!("Replace the wrong or expired credentials for {registry} in the pull secret {secrets}.");
             (
-                format!("It rejects the login of the pull secret {secrets}."),
+                phrase!("It rejects the login of the pull secret {secrets}."),
                 Fix::new(text),
             )
         } else {
-            let text = format!("Check that {secrets} has valid credentials for {registry} that may read the image.");
-            (format!("The pull secret {secrets} gives no access."), Fix::new(text))
+            let text = phrase!("Check that {secrets} has valid credentials for {registry} that may read the image.");
+            (phrase!("The pull secret {secrets} gives no access."), Fix::new(text))
         };
-        let detail = format!("The registry refuses to serve {image}. {problem}");
+        let detail = phrase!("The registry refuses to serve {image}. {problem}");
         Explanation::new(Cause::ImagePullUnauthorized, detail, fix)
     }
 
@@ -323,14 +325,14 @@ impl Pull<'_, '_, '_> {
             Some(secret) => create_pull_secret(&secret, registry),
             None if secrets.is_empty() => edit_workload(
                 pod,
-                format!("Log in to {registry} with a pull secret to get a higher limit, or pull from a mirror."),
+                phrase!("Log in to {registry} with a pull secret to get a higher limit, or pull from a mirror."),
             ),
             None => edit_workload(
                 pod,
-                format!("Pull from a mirror, or put an account with a higher limit into the pull secret {secrets}."),
+                phrase!("Pull from a mirror, or put an account with a higher limit into the pull secret {secrets}."),
             ),
         };
-        let detail = format!("The node {node} has reached the rate limit of {registry}, and cannot pull {image}.");
+        let detail = phrase!("The node {node} has reached the rate limit of {registry}, and cannot pull {image}.");
         Explanation::new(Cause::ImagePullRateLimited, detail, fix)
     }
 
@@ -360,7 +362,7 @@ impl Pull<'_, '_, '_> {
 
 fn create_pull_secret(secret: &ResourceRef, registry: &str) -> Fix {
     let ResourceRef { namespace, name, .. } = secret;
-    Fix::new(format!(
+    Fix::new(phrase!(
         "Create the pull secret {name} from a Docker config.json with a login for {registry}."
     ))
     .command(format!(

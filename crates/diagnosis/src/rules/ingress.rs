@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::networking::v1::{Ingress, IngressBackend};
+use opsdeck_api::{Phrase, phrase};
 use serde_json::{Value, json};
 
 use super::services::{check_sync, meant_service, offered_ports, similar_service};
@@ -51,7 +52,7 @@ fn check_class(index: &Index<'_>, ingress: &Ingress, controller_works: bool) -> 
             } else {
                 Severity::High
             };
-            let detail = format!("The ingress class {class} does not exist, so no controller serves the Ingress.");
+            let detail = phrase!("The ingress class {class} does not exist, so no controller serves the Ingress.");
             (severity, detail)
         }
         None => {
@@ -62,7 +63,7 @@ fn check_class(index: &Index<'_>, ingress: &Ingress, controller_works: bool) -> 
             }
             (
                 Severity::Medium,
-                "The Ingress has no class, so no controller serves it.".to_owned(),
+                "The Ingress has no class, so no controller serves it.".into(),
             )
         }
     };
@@ -70,12 +71,12 @@ fn check_class(index: &Index<'_>, ingress: &Ingress, controller_works: bool) -> 
     let names: Vec<_> = classes.iter().map(|class| name(&class.metadata)).collect();
     let fix = match names.as_slice() {
         [] => Fix::new("Install an Ingress controller. The cluster has no ingress class."),
-        [only] => Fix::new(format!("Set the ingressClassName of the Ingress to {only}.")).remedies(Remedy::correct(
+        [only] => Fix::new(phrase!("Set the ingressClassName of the Ingress to {only}.")).remedies(Remedy::correct(
             &resource,
             [("spec.ingressClassName", json!(only))],
             "The cluster has no other class.",
         )),
-        _ => Fix::new(format!(
+        _ => Fix::new(phrase!(
             "Set the ingressClassName of the Ingress to one of {}.",
             names.join(", ")
         ))
@@ -142,7 +143,7 @@ fn correct_backend(index: &Index<'_>, place: &str, path: &str, backend: &Ingress
 }
 
 /// Returns the problem of a backend and the advice.
-fn backend_problem(index: &Index<'_>, ingress_namespace: &str, backend: &IngressBackend) -> Option<(String, String)> {
+fn backend_problem(index: &Index<'_>, ingress_namespace: &str, backend: &IngressBackend) -> Option<(Phrase, Phrase)> {
     let backend = backend.service.as_ref()?;
     let port = backend.port.as_ref();
     // Such a backend is no Service, but an action of the AWS load balancer, such as a redirect.
@@ -151,13 +152,13 @@ fn backend_problem(index: &Index<'_>, ingress_namespace: &str, backend: &Ingress
     }
     let Some(service) = index.service(ingress_namespace, &backend.name) else {
         let advice = match similar_service(index, (ingress_namespace, &backend.name)) {
-            Some(similar) => format!("Correct the backend of the Ingress. The Service {similar} has a similar name."),
-            None => format!(
+            Some(similar) => phrase!("Correct the backend of the Ingress. The Service {similar} has a similar name."),
+            None => phrase!(
                 "Create the Service {}, or correct the backend of the Ingress.",
                 backend.name
             ),
         };
-        return Some((format!("The Service {} does not exist.", backend.name), advice));
+        return Some((phrase!("The Service {} does not exist.", backend.name), advice));
     };
     let port = port?;
     // Controllers pass any port on to the host of an ExternalName.
@@ -173,11 +174,11 @@ fn backend_problem(index: &Index<'_>, ingress_namespace: &str, backend: &Ingress
         .or_else(|| port.name.clone())?;
     let offered: Vec<_> = offered.iter().map(|port| port.port.to_string()).collect();
     let offered = offered.join(", ");
-    let problem = format!("The Service {} has port {offered}, not {wanted}.", backend.name);
+    let problem = phrase!("The Service {} has port {offered}, not {wanted}.", backend.name);
     (!exists).then(|| {
         (
             problem,
-            format!("Replace the port {wanted} in the Ingress by {offered}."),
+            phrase!("Replace the port {wanted} in the Ingress by {offered}."),
         )
     })
 }
@@ -208,8 +209,8 @@ fn check_access_logs(index: &Index<'_>) -> Vec<Finding> {
             namespace(&service.metadata) == log_namespace
                 && letters(name(&service.metadata)).ends_with(&segment_letters)
         })?;
-        let detail = format!("The gateway answers 404 to all requests for {segment}.");
-        let requests = format!("{} requests with status 404", stats.not_found);
+        let detail = phrase!("The gateway answers 404 to all requests for {segment}.");
+        let requests = phrase!("{} requests with status 404", stats.not_found);
         let finding = Finding::new(
             Cause::GatewayMisrouted,
             ResourceRef::of(&**service),

@@ -11,6 +11,7 @@ use k8s_openapi::api::{
     batch::v1::{CronJob, Job},
     core::v1::Pod,
 };
+use opsdeck_api::{Phrase, phrase};
 
 pub use self::schedule::next_run;
 use super::logs;
@@ -35,7 +36,7 @@ const MAX_RETRIES: i32 = 6;
 /// The failure of a Job, as its status tells it.
 struct Failure<'a> {
     job: &'a Job,
-    problem: String,
+    problem: Phrase,
     message: Option<&'a str>,
     time: Option<Timestamp>,
 }
@@ -96,7 +97,7 @@ fn failure<'a>(index: &Index<'_>, job: &'a Job) -> Option<Failure<'a>> {
     if let Some(tries) = failed_tries(job) {
         return Some(Failure {
             job,
-            problem: format!("The Job {job_name} has failed {tries} times."),
+            problem: phrase!("The Job {job_name} has failed {tries} times."),
             message: None,
             time: job.status.as_ref()?.start_time.as_ref().map(|time| time.0),
         });
@@ -104,8 +105,8 @@ fn failure<'a>(index: &Index<'_>, job: &'a Job) -> Option<Failure<'a>> {
     let failed = condition(job, "Failed")?;
     let time = failed.last_transition_time.as_ref().map(|time| time.0);
     let problem = match failed.reason.as_deref() {
-        Some("DeadlineExceeded") => format!("The Job {job_name} failed. It did not end within its time limit."),
-        _ => format!("The Job {job_name} failed."),
+        Some("DeadlineExceeded") => phrase!("The Job {job_name} failed. It did not end within its time limit."),
+        _ => phrase!("The Job {job_name} failed."),
     };
     time.is_none_or(|time| index.age(time) <= FAILED_JOB_TTL)
         .then_some(Failure {
@@ -147,7 +148,7 @@ fn explain(index: &Index<'_>, failure: &Failure<'_>) -> Finding {
         _ => {
             let deadline = job.spec.as_ref().and_then(|spec| spec.active_deadline_seconds);
             let advice = match deadline.filter(|_| is_late) {
-                Some(seconds) => format!(
+                Some(seconds) => phrase!(
                     "Find out why the Job takes longer than {seconds} s, or raise activeDeadlineSeconds. Then start \
                      it again."
                 ),
@@ -168,22 +169,27 @@ fn explain(index: &Index<'_>, failure: &Failure<'_>) -> Finding {
 }
 
 /// Explains a failed container. `cause` applies if neither status nor log tell a better one.
-fn explain_container(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, problem: &str, cause: Cause) -> Finding {
+fn explain_container(
+    pod: &PodContext<'_, '_>,
+    container: &ContainerView<'_>,
+    problem: &Phrase,
+    cause: Cause,
+) -> Finding {
     let name = &container.status.name;
     let resource = pod.workload.resource.clone();
     let log = logs::deciding_line(pod.index, container);
     if container.is_out_of_memory() {
         let limit = container.limit("memory");
-        let limit = limit.map_or_else(String::new, |limit| format!(" at its limit of {limit}"));
-        let detail = format!("{problem} Its container {name} ran out of memory{limit}.");
-        let fix = Fix::new(format!("Raise the memory limit of {name}."));
+        let limit = limit.map_or_else(Phrase::default, |limit| phrase!(" at its limit of {limit}"));
+        let detail = phrase!("{problem} Its container {name} ran out of memory{limit}.");
+        let fix = Fix::new(phrase!("Raise the memory limit of {name}."));
         return Finding::new(Cause::OutOfMemory, resource.clone(), Severity::Medium, detail)
-            .evidence([Evidence::new(format!("status of container {name}"), "OOMKilled", None)])
+            .evidence([Evidence::new(phrase!("status of container {name}"), "OOMKilled", None)])
             .evidence(log)
             .fix(fix.edit(&resource));
     }
     let exit_code = container.terminated().map_or(0, |ended| ended.exit_code);
-    let detail = format!("{problem} Its container {name} ended with exit code {exit_code}.");
+    let detail = phrase!("{problem} Its container {name} ended with exit code {exit_code}.");
     logs::explain(pod, container, &detail).unwrap_or_else(|| {
         let advice = match log {
             Some(_) => "Correct the error in the log, then run it again.",
@@ -245,7 +251,7 @@ fn check_deleted_job(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
     {
         return None;
     }
-    let detail = format!("The Job {job_name} failed. Its pods cannot be checked.");
+    let detail = phrase!("The Job {job_name} failed. Its pods cannot be checked.");
     let fix =
         Fix::new("Keep failed Jobs long enough to check them: see failedJobsHistoryLimit and ttlSecondsAfterFinished.")
             .describe(&resource);
@@ -273,7 +279,7 @@ fn failed_single_pod<'a>(index: &Index<'_>, workload: &Workload<'a>) -> Option<(
 fn check_single_pod<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Finding> {
     let (pod, container) = failed_single_pod(index, workload)?;
     let context = PodContext { index, workload, pod };
-    let mut finding = explain_container(&context, &container, "The pod failed.", Cause::PodFailed);
+    let mut finding = explain_container(&context, &container, &"The pod failed.".into(), Cause::PodFailed);
     finding.severity = Severity::Medium;
     Some(finding.since(not_ready_since(pod)))
 }

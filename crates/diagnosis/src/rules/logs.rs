@@ -20,6 +20,8 @@ mod sidecars;
 mod state;
 mod variables;
 
+use opsdeck_api::{Phrase, phrase};
+
 pub(crate) use self::{
     advice::template,
     databases::{is_database, is_error_of_database},
@@ -117,7 +119,7 @@ pub(crate) fn deciding_quote(index: &Index<'_>, container: &ContainerView<'_>, r
     let from_log = from_log.map(|found| (found.weight, quote(container, found.line, &found.text)));
     let message = termination_message(container, run);
     let from_status = deciding::find(&message).map(|found| {
-        let source = format!("termination message of container {}", container.status.name);
+        let source = phrase!("termination message of container {}", container.status.name);
         // A single line is not the end of a log, so the application has written it as its reason.
         let weight = if message.len() == 1 {
             Weight::Fatal
@@ -169,7 +171,7 @@ pub(crate) fn names_cause(error: &str) -> bool {
 
 /// Explains a problem of a container by the last known error of its latest run. `problem` is a
 /// sentence.
-pub(crate) fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, problem: &str) -> Option<Finding> {
+pub(crate) fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, problem: &Phrase) -> Option<Finding> {
     explain_run(pod, container, Run::latest(container), problem)
 }
 
@@ -178,7 +180,7 @@ pub(crate) fn explain_run(
     pod: &PodContext<'_, '_>,
     container: &ContainerView<'_>,
     run: Run,
-    problem: &str,
+    problem: &Phrase,
 ) -> Option<Finding> {
     let paths = volume_paths(pod.workload, container);
     let sources = [log(pod.index, container, run), termination_message(container, run)];
@@ -194,7 +196,7 @@ pub(crate) fn explain_line(
     pod: &PodContext<'_, '_>,
     container: &ContainerView<'_>,
     line: &str,
-    problem: &str,
+    problem: &Phrase,
 ) -> Option<Finding> {
     let cause = cause_of(line, &volume_paths(pod.workload, container))?;
     Some(explain_cause(pod, container, cause, line, "", problem))
@@ -207,7 +209,7 @@ fn explain_cause(
     cause: Cause,
     line: &str,
     context: &str,
-    problem: &str,
+    problem: &Phrase,
 ) -> Finding {
     let paths = volume_paths(pod.workload, container);
     // Only the address is taken from other lines. They can mention any other error.
@@ -220,7 +222,7 @@ fn explain_cause(
     let advice = advice::advise(pod, container, cause, error);
     let mut finding = pod.finding(
         cause,
-        format!("{problem} {} {}", advice.detail, pod.workload.replicas()),
+        phrase!("{problem} {} {}", advice.detail, pod.workload.replicas()),
     );
     if is_fault_of_database(cause, line)
         && let Some(database) = databases::find(pod, line)
@@ -228,7 +230,7 @@ fn explain_cause(
         // A replica refuses writes on purpose.
         && !(database.desired > 1 && line.contains("read only replica"))
     {
-        let detail = format!("{} {} reports it in its log.", advice.detail, finding.resource);
+        let detail = phrase!("{} {} reports it in its log.", advice.detail, finding.resource);
         finding = Finding::new(cause, database.resource.clone(), finding.severity, detail)
             .since(finding.since)
             .affects([finding.resource]);
@@ -333,7 +335,7 @@ pub(crate) fn command(container: &ContainerView<'_>) -> String {
 
 /// Returns `text` as evidence, with the time of its line.
 fn quote(container: &ContainerView<'_>, line: &str, text: &str) -> Evidence {
-    let source = format!("log of container {}", container.status.name);
+    let source = phrase!("log of container {}", container.status.name);
     Evidence::new(source, shorten(text), split_time(line).0)
 }
 

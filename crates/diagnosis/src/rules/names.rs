@@ -1,5 +1,6 @@
 //! Remedies for misspelled names of claims, ConfigMaps, Secrets and their keys.
 
+use opsdeck_api::phrase;
 use serde_json::{Value, json};
 
 use super::patch;
@@ -129,7 +130,7 @@ fn replace<'n>(
         patch::pod(
             pod.workload,
             fields,
-            &format!("{wrong} does not exist, and {right} has nearly the same name."),
+            phrase!("{wrong} does not exist, and {right} has nearly the same name."),
         )
     });
     remedies.collect()

@@ -6,6 +6,7 @@ mod plugin;
 mod sandbox;
 
 use k8s_openapi::api::core::v1::{Node, NodeCondition, Pod};
+use opsdeck_api::phrase;
 
 pub(super) use self::{
     common::join_common_faults, cordon::blame_cordoned_node, plugin::blame_network_plugin,
@@ -148,7 +149,7 @@ fn check_agents(node: &Node) -> Option<Finding> {
     AGENT_PROBLEMS.iter().find_map(|(type_, status, cause)| {
         let condition = condition(node, type_).filter(|condition| condition.status == *status)?;
         let message = condition.message.as_deref().unwrap_or_default();
-        let detail = format!("An agent on the node reports the condition {type_}={status}.");
+        let detail = phrase!("An agent on the node reports the condition {type_}={status}.");
         let resource = ResourceRef::of(node);
         let fix = Fix::new("Drain the node, then restart or replace it.").describe(&resource);
         let finding = Finding::new(*cause, resource, Severity::Medium, detail)
@@ -201,7 +202,7 @@ fn belongs_to_node(workload: &ResourceRef) -> bool {
 fn evidence(condition: &NodeCondition) -> Evidence {
     let reason = condition.reason.as_deref().unwrap_or_default();
     let message = condition.message.as_deref().unwrap_or_default();
-    let source = format!("condition {} of the node", condition.type_);
+    let source = phrase!("condition {} of the node", condition.type_);
     Evidence::new(source, format!("{reason}: {message}"), None)
 }
 

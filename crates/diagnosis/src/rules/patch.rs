@@ -1,6 +1,7 @@
 //! Remedies that set fields of a pod template.
 
 use k8s_openapi::api::core::v1::{Container, PodSpec};
+use opsdeck_api::{Phrase, phrase};
 use serde_json::Value;
 
 use crate::{Remedy, changes::earlier_specs, index::Index, workload::Workload};
@@ -9,7 +10,11 @@ use crate::{Remedy, changes::earlier_specs, index::Index, workload::Workload};
 pub(super) type Field = (String, Value);
 
 /// Returns the remedy that sets fields of the pods of a workload. None without fields.
-pub(super) fn pod(workload: &Workload<'_>, fields: impl IntoIterator<Item = Field>, reason: &str) -> Option<Remedy> {
+pub(super) fn pod(
+    workload: &Workload<'_>,
+    fields: impl IntoIterator<Item = Field>,
+    reason: impl Into<Phrase>,
+) -> Option<Remedy> {
     let spec = match workload.resource.kind.as_str() {
         "CronJob" => "spec.jobTemplate.spec.template.spec",
         _ => "spec.template.spec",
@@ -20,7 +25,7 @@ pub(super) fn pod(workload: &Workload<'_>, fields: impl IntoIterator<Item = Fiel
     Remedy::correct(&workload.resource, fields, reason)
 }
 
-pub(super) fn remove(workload: &Workload<'_>, path: &str, reason: &str) -> Option<Remedy> {
+pub(super) fn remove(workload: &Workload<'_>, path: &str, reason: impl Into<Phrase>) -> Option<Remedy> {
     pod(workload, [(path.into(), Value::Null)], reason)
 }
 
@@ -43,7 +48,7 @@ pub(super) fn limit(workload: &Workload<'_>, container: &str, resource: &str, am
     pod(
         workload,
         [limit],
-        &format!("The container {container} needs more {resource} than its limit."),
+        phrase!("The container {container} needs more {resource:tr} than its limit."),
     )
 }
 

@@ -3,6 +3,7 @@
 use std::{cmp::Reverse, collections::BTreeSet};
 
 use k8s_openapi::api::core::v1::Pod;
+use opsdeck_api::phrase;
 
 use super::{configuration, explanation::list, images, jobs, logs, nodes, probes, runtime, scheduling, storage};
 use crate::{
@@ -57,7 +58,7 @@ fn name_nodes(workload: &Workload<'_>, unhealthy: &[&Pod], mut finding: Finding)
     let unready = unhealthy.iter().filter(|pod| !is_ready(pod) && !is_finished(pod));
     let nodes: BTreeSet<&str> = unready.filter_map(|pod| node_name(pod)).collect();
     if nodes.iter().any(|node| !finding.detail.contains(*node)) {
-        finding.detail = format!("{} It fails only on {}.", finding.detail, list(nodes));
+        finding.detail = phrase!("{} It fails only on {}.", finding.detail, list(nodes));
     }
     finding
 }

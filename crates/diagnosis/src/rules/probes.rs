@@ -7,6 +7,7 @@ pub(super) mod spec;
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Event, Probe};
+use opsdeck_api::{Phrase, phrase};
 
 use self::{
     failure::{Failure, correct_application},
@@ -148,7 +149,7 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
     if !is_permanent && has_time_to_start(pod, &container, age) {
         return None;
     }
-    let describe = |impact: &str| match &failure {
+    let describe = |impact: &Phrase| match &failure {
         Some(failure) => failure.finding(impact),
         None => not_ready(pod, &container, age, impact),
     };
@@ -170,7 +171,7 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
     if may_start && is_uncertain && pod.workload.ready >= pod.workload.desired {
         return None;
     }
-    let problem = format!("The container {} runs but is not ready.", container.status.name);
+    let problem = phrase!("The container {} runs but is not ready.", container.status.name);
     if is_uncertain && let Some(by_log) = logs::explain(pod, &container, &problem) {
         return Some(by_log);
     }
@@ -180,7 +181,7 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
     }
     if may_start && (is_uncertain || age < MIN_UNCERTAIN_TIME) {
         let severity = finding.severity.min(Severity::Medium);
-        let finding = describe("It may still be starting.");
+        let finding = describe(&"It may still be starting.".into());
         return Some(Finding { severity, ..finding });
     }
     Some(finding)
@@ -238,7 +239,7 @@ fn check_readiness_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
     }
     let message = ready.message.as_deref().unwrap_or_default();
     let gate = message.split('"').nth(1).unwrap_or_default();
-    let detail = format!(
+    let detail = phrase!(
         "The containers are ready, but the readiness gate {gate} of the pod is not. {}",
         pod.workload.replicas()
     );
@@ -248,7 +249,7 @@ fn check_readiness_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
         name(&pod.pod.metadata)
     );
     let finding = pod.finding(Cause::ProbeFailed, detail);
-    let source = format!("status of pod {}", name(&pod.pod.metadata));
+    let source = phrase!("status of pod {}", name(&pod.pod.metadata));
     let fix = Fix::new("Check the controller that sets this condition, for example that of the load balancer.");
     Some(
         finding
@@ -279,12 +280,12 @@ fn last_failure<'a>(
 }
 
 /// Explains why a container is not ready although no probe has failed yet.
-fn not_ready(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, age: SignedDuration, impact: &str) -> Finding {
+fn not_ready(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, age: SignedDuration, impact: &Phrase) -> Finding {
     let name = &container.status.name;
     let delay = probe(container, ProbeKind::Readiness).map_or(SignedDuration::ZERO, delay);
     if age < delay {
         let seconds = delay.as_secs();
-        let detail = format!("The readiness probe of the container {name} starts after {seconds} s. {impact}");
+        let detail = phrase!("The readiness probe of the container {name} starts after {seconds} s. {impact}");
         let field = patch::field(pod.workload, name, "readinessProbe.initialDelaySeconds", ());
         let fix = Fix::new("Remove the initial delay. The probe itself finds out when the container is ready.")
             .remedies(patch::pod(
@@ -298,17 +299,17 @@ fn not_ready(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, age: Signe
     }
     let is_sidecar = container.spec.is_some_and(|spec| spec.restart_policy.is_some());
     let (cause, problem) = if container.is_init && !is_sidecar {
-        let problem = format!("The init container {name} has not finished. The other containers wait for it.");
+        let problem = phrase!("The init container {name} has not finished. The other containers wait for it.");
         (Cause::InitContainerFailed, problem)
     } else {
         (
             Cause::ProbeFailed,
-            format!("The container {name} runs but is not ready."),
+            phrase!("The container {name} runs but is not ready."),
         )
     };
     let quote = logs::deciding_quote(pod.index, container, Run::Current);
     let has_error = quote.as_ref().is_some_and(|quote| quote.is_error);
-    pod.finding(cause, format!("{problem} {impact}"))
+    pod.finding(cause, phrase!("{problem} {impact}"))
         .confidence(UNCERTAIN)
         .evidence(quote.map(|quote| quote.evidence))
         .fix(correct_application(pod, container, Run::Current, has_error))

@@ -2,6 +2,8 @@
 //!
 //! <https://kubernetes.io/docs/reference/using-api/deprecation-guide/>
 
+use opsdeck_api::{Phrase, phrase};
+
 use super::explanation::{between, contains_any};
 
 /// The API version, the release that removed it, and its kinds. Specific rows come first.
@@ -62,7 +64,7 @@ const UNKNOWN_API_ERRORS: &[&str] = &[
 ];
 
 /// Returns the advice for an error about a built-in API that the server does not have.
-pub(super) fn advise(error: &str) -> Option<String> {
+pub(super) fn advise(error: &str) -> Option<Phrase> {
     if !contains_any(error, UNKNOWN_API_ERRORS) {
         return None;
     }
@@ -81,14 +83,14 @@ pub(super) fn advise(error: &str) -> Option<String> {
         })
     });
     if let Some((api, release, _)) = removed {
-        return Some(format!(
+        return Some(phrase!(
             "Kubernetes {release} removed {api} for this kind. Upgrade the application or chart to a version that no \
              longer uses it."
         ));
     }
     // The group of a custom resource must contain a dot.
     let api = between(&error, "in version \"", "\"").filter(|api| !api.contains('.'))?;
-    Some(format!(
+    Some(phrase!(
         "This release of Kubernetes does not serve the kind in {api}. Correct the apiVersion, or use a version of the \
          application that fits the cluster."
     ))

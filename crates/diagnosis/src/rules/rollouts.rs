@@ -4,6 +4,7 @@ mod dependents;
 mod unobserved;
 
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Event};
+use opsdeck_api::phrase;
 
 use self::dependents::Dependents;
 pub(crate) use self::dependents::ingress_backends;
@@ -56,7 +57,7 @@ fn check_progress(index: &Index<'_>, deployment: &Deployment) -> Option<Finding>
         Some("ReplicaSetCreateError") => "No ReplicaSet can be created for the new pods.",
         _ => "The new pods did not become ready in time.",
     };
-    let detail = format!("{detail} {}", workload.replicas());
+    let detail = phrase!("{detail:tr} {}", workload.replicas());
     let message = progress.message.as_deref().unwrap_or_default();
     let fix = Fix::new("Find out why the new pods are not ready.").describe(&resource);
     Some(
@@ -91,10 +92,10 @@ fn check_scale<'i, 'a>(
         .filter(|service| index.selected_by(service).all(has_no_pods))
         .collect();
     let mut uses = empty.iter().filter_map(|service| match name(&service.metadata) {
-        "kube-dns" => Some((service, Severity::Critical, "All pods need the cluster DNS.".to_owned())),
+        "kube-dns" => Some((service, Severity::Critical, "All pods need the cluster DNS.".into())),
         _ => Some((service, Severity::Medium, dependents.describe(workload, service)?)),
     });
-    let unused = || Some((empty.first()?, Severity::Low, "Nothing is known to use it.".to_owned()));
+    let unused = || Some((empty.first()?, Severity::Low, "Nothing is known to use it.".into()));
     let (service, severity, usage) = uses.next().or_else(unused)?;
     let resource = workload.resource.clone();
     let event = scale_event(index, &resource, "Scaled down");
@@ -102,7 +103,7 @@ fn check_scale<'i, 'a>(
         .and_then(previous_replicas)
         .or_else(|| stopped_ordinals(index, &resource));
     let replicas = previous.and_then(|count| i32::try_from(count).ok()).unwrap_or(1);
-    let detail = format!(
+    let detail = phrase!(
         "{} has no pods, because the replicas were set to 0. {usage}",
         ResourceRef::of(**service)
     );

@@ -6,6 +6,7 @@ mod replacements;
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Container, ContainerStateTerminated};
+use opsdeck_api::{Phrase, phrase};
 
 pub(crate) use self::{
     evictions::{check_eviction, check_repeated_evictions},
@@ -153,7 +154,7 @@ fn crash(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Finding {
 fn explain_exit(
     pod: &PodContext<'_, '_>,
     container: &ContainerView<'_>,
-    problem: String,
+    problem: Phrase,
     shared_port: Option<(&str, i32)>,
 ) -> Finding {
     let quote = logs::deciding_quote(pod.index, container, Run::Ended);
@@ -161,7 +162,7 @@ fn explain_exit(
     let hook = pod.event(&["FailedPostStartHook"]);
     let hook = hook.filter(|event| pod.index.is_recent(event));
     let hook_status = (container.waiting_reason() == HOOK_ERROR).then(|| {
-        let source = format!("status of container {}", container.status.name);
+        let source = phrase!("status of container {}", container.status.name);
         Evidence::new(source, container.waiting_message(), None)
     });
     let edit = |text: &str| Fix::new(text).edit(&pod.workload.resource);
@@ -176,8 +177,8 @@ fn explain_exit(
     let (cause, reason, fix) = match (shared_port, exit_code) {
         (Some((other, port)), _) => (
             Cause::PortConflict,
-            format!("The container {other} also uses port {port}. Containers of a pod share their ports."),
-            edit(&format!("Give one of the two containers another port than {port}.")),
+            phrase!("The container {other} also uses port {port}. Containers of a pod share their ports."),
+            Fix::new(phrase!("Give one of the two containers another port than {port}.")).edit(&pod.workload.resource),
         ),
         _ if hook.is_some() || hook_status.is_some() => {
             title = Some("postStart hook fails");
@@ -222,12 +223,12 @@ fn explain_exit(
             "The other containers wait for it.".into(),
             correct_error(pod, container, has_error),
         ),
-        _ => (general, String::new(), correct_error(pod, container, has_error)),
+        _ => (general, Phrase::default(), correct_error(pod, container, has_error)),
     };
     let sentences = [problem, reason, pod.workload.replicas()];
     let sentences: Vec<_> = sentences.into_iter().filter(|sentence| !sentence.is_empty()).collect();
     let mut finding = pod
-        .finding(cause, sentences.join(" "))
+        .finding(cause, Phrase::join(sentences, " "))
         .evidence(hook.map(event_evidence).or(hook_status))
         .evidence(quote.map(|quote| quote.evidence))
         .fix(fix);
@@ -251,9 +252,9 @@ fn correct_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, has_er
         inspect("Read the log of the last run.")
     };
     let text = match config_maps(pod, &container.status.name).as_slice() {
-        [name] if !fix.rules_out_rollback => format!("{} It uses the ConfigMap {name}.", fix.text),
+        [name] if !fix.rules_out_rollback => phrase!("{} It uses the ConfigMap {name}.", fix.text),
         names @ [_, ..] if !fix.rules_out_rollback => {
-            format!("{} It uses the ConfigMaps {}.", fix.text, names.join(", "))
+            phrase!("{} It uses the ConfigMaps {}.", fix.text, names.join(", "))
         }
         _ => return fix,
     };
@@ -284,26 +285,26 @@ fn end_evidence(container: &ContainerView<'_>) -> Option<Evidence> {
     let ended = container.terminated()?;
     let reason = ended.reason.as_deref().unwrap_or("Terminated");
     Some(Evidence::new(
-        format!("status of container {}", container.status.name),
-        format!("{reason}, exit code {}", ended.exit_code),
+        phrase!("status of container {}", container.status.name),
+        phrase!("{reason}, exit code {}", ended.exit_code),
         finished_at(ended),
     ))
 }
 
 /// Describes how often a container has ended, and how.
-fn describe_end(container: &ContainerView<'_>) -> String {
+fn describe_end(container: &ContainerView<'_>) -> Phrase {
     let name = &container.status.name;
     let end = match container.terminated().map(|ended| ended.exit_code) {
         Some(0) => "ends by itself, without an error".into(),
         Some(137) => "was killed (exit code 137)".into(),
         Some(139) => "ends with a segmentation fault (exit code 139)".into(),
-        Some(code) => format!("ends with exit code {code}"),
-        None => "does not keep running".to_owned(),
+        Some(code) => phrase!("ends with exit code {code}"),
+        None => "does not keep running".into(),
     };
     match container.status.restart_count {
-        0 => format!("The container {name} {end}."),
-        1 => format!("The container {name} {end}. It was restarted once."),
-        count => format!("The container {name} {end}. It was restarted {count} times."),
+        0 => phrase!("The container {name} {end}."),
+        1 => phrase!("The container {name} {end}. It was restarted once."),
+        count => phrase!("The container {name} {end}. It was restarted {count} times."),
     }
 }
 

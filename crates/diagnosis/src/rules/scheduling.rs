@@ -15,6 +15,7 @@ mod unreported;
 use std::cmp::Reverse;
 
 use k8s_openapi::api::core::v1::Node;
+use opsdeck_api::phrase;
 
 pub(crate) use self::refusal::check_refusal;
 use self::{
@@ -54,7 +55,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
 /// Returns the latest answer of the scheduler about a pod.
 fn scheduler_message(pod: &PodContext<'_, '_>) -> Option<Evidence> {
     let in_status = condition(pod.pod, "PodScheduled").and_then(|condition| condition.message.as_deref());
-    let source = || format!("status of pod {}", name(&pod.pod.metadata));
+    let source = || phrase!("status of pod {}", name(&pod.pod.metadata));
     let in_status = in_status.map(|message| Evidence::new(source(), message, None));
     in_status.or_else(|| {
         let mut events = pod.events();
@@ -202,14 +203,14 @@ fn is_shortage(cause: Cause) -> bool {
 fn devices(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Explanation {
     let (detail, fix) = match between(reason.text, "device class ", " does not exist") {
         Some(class) => (
-            format!("The pod requests the device class {class}, which does not exist."),
-            Fix::new(format!(
+            phrase!("The pod requests the device class {class}, which does not exist."),
+            Fix::new(phrase!(
                 "Install the driver that provides {class}, or correct deviceClassName in the resource claim."
             ))
             .inspect("kubectl get deviceclasses"),
         ),
         None => (
-            format!("The resource claims of the pod get no devices: {}.", reason.text),
+            phrase!("The resource claims of the pod get no devices: {}.", reason.text),
             Fix::new("Free a matching device, check that its driver runs, or correct the resource claim.").inspect(
                 format!(
                     "kubectl -n {} get resourceclaims,resourceslices",
@@ -225,10 +226,10 @@ fn unknown(pod: &PodContext<'_, '_>, reason: &str) -> Explanation {
     let scheduler = scheduler_name(pod.pod);
     Explanation::new(
         Cause::Unschedulable,
-        format!("The scheduler {scheduler} finds no node for the pod. Its reason is \"{reason}\"."),
+        phrase!("The scheduler {scheduler} finds no node for the pod. Its reason is \"{reason}\"."),
         inspect_pod(
             pod,
-            format!("Look up this reason in the documentation of {scheduler} and its plugins."),
+            phrase!("Look up this reason in the documentation of {scheduler} and its plugins."),
         ),
     )
 }

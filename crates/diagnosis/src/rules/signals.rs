@@ -12,6 +12,7 @@ mod symptoms;
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
+use opsdeck_api::phrase;
 
 use self::{
     origins::{Origin, Trace},
@@ -123,8 +124,8 @@ fn unreliable_node(trace: &Trace<'_, '_>, origins: &mut Vec<Origin<'_, '_>>) -> 
     let resource = ResourceRef::new("Node", "", node);
     let on_node: Vec<_> = origins.extract_if(.., |origin| is_on(origin, node)).collect();
     let detail = match lossy {
-        Some(_) => format!("The node {node} loses packets, and the requests to its pods are slow or fail."),
-        None => format!("Several workloads became slow at once. All of their pods run on the node {node}."),
+        Some(_) => phrase!("The node {node} loses packets, and the requests to its pods are slow or fail."),
+        None => phrase!("Several workloads became slow at once. All of their pods run on the node {node}."),
     };
     let fix = Fix::new("Check the network and the load of the node, or move its pods to another one.");
     // A tenant's log must not open a critical incident of a node.
@@ -160,7 +161,7 @@ fn full_volumes<'i>(index: &'i Index<'_>) -> impl Iterator<Item = Finding> + 'i 
             true => Severity::Low,
             false => Severity::Medium,
         };
-        let evidence = Evidence::new(format!("signals of {claim}"), format!("volume usage: {usage}"), None);
+        let evidence = Evidence::new(phrase!("signals of {claim}"), phrase!("volume usage: {usage}"), None);
         let mut finding = Finding::new(Cause::DiskFull, claim.clone(), severity, "The volume is full.")
             .since(Some(since))
             .evidence([evidence])

@@ -1,6 +1,7 @@
 //! Replicas that are not ready on purpose, because they wait to become the leader.
 
 use k8s_openapi::api::core::v1::Pod;
+use opsdeck_api::phrase;
 
 use super::{
     explanation::contains_any,
@@ -44,7 +45,7 @@ pub(crate) fn lower(index: &Index<'_>, findings: &mut [Finding]) {
         let workload = index.workload(&finding.resource).filter(|_| names_no_cause);
         if let Some(workload) = workload.filter(|workload| has_only_standbys(index, workload)) {
             finding.severity = Severity::Low;
-            finding.detail = format!("{} The others wait to become the leader.", workload.replicas());
+            finding.detail = phrase!("{} The others wait to become the leader.", workload.replicas());
             finding.fix = Some(Fix::new("Nothing, if only the leader is meant to be ready."));
         }
     }

@@ -8,6 +8,7 @@ mod resizing;
 use std::collections::HashSet;
 
 use k8s_openapi::api::core::v1::{Event, NodeSelectorTerm, PersistentVolume, PersistentVolumeClaim, Pod};
+use opsdeck_api::{Phrase, phrase};
 
 pub(crate) use self::{mounts::check_mounts, resizing::check_sizes};
 use super::explanation::{Explanation, contains_any, list};
@@ -72,21 +73,21 @@ pub(super) fn check_claims(pod: &PodContext<'_, '_>, message: &str) -> Option<Fi
 
 fn missing_claim(pod: &PodContext<'_, '_>, claim: &ResourceRef) -> Finding {
     let ResourceRef { namespace, name, .. } = claim;
-    let detail = format!("The claim {name} does not exist.");
+    let detail = phrase!("The claim {name} does not exist.");
     let renames = super::names::of_object(pod, claim);
     let mut resources = [("persistentvolumeclaims", 1), ("requests.storage", ASSUMED_CLAIM_BYTES)].into_iter();
     if let Some(quota) = resources.find_map(|(resource, needed)| pod.index.exhausted_quota(namespace, resource, needed))
         && renames.is_empty()
     {
-        let detail = format!("{detail} The quota {quota} allows no more storage.");
+        let detail = phrase!("{detail} The quota {quota} allows no more storage.");
         let resource = ResourceRef::new("Namespace", "", namespace);
-        let fix = Fix::new(format!("Raise the quota {quota}, and create the claim {name}."))
+        let fix = Fix::new(phrase!("Raise the quota {quota}, and create the claim {name}."))
             .command(format!("kubectl edit -n {namespace} resourcequota/{quota}"));
         return Finding::new(Cause::StorageQuotaExceeded, resource, pod.workload.severity(), detail)
             .affects([pod.workload.resource.clone()])
             .fix(fix);
     }
-    let fix = Fix::new(format!(
+    let fix = Fix::new(phrase!(
         "Create the claim {name}, or correct claimName in the workload."
     ))
     .inspect(format!("kubectl -n {namespace} get persistentvolumeclaims"))
@@ -97,7 +98,7 @@ fn missing_claim(pod: &PodContext<'_, '_>, claim: &ResourceRef) -> Finding {
 fn deleted_claim(claim: &ResourceRef) -> Explanation {
     Explanation::new(
         Cause::VolumeMountFailed,
-        format!("The claim {} is being deleted, so no new pod can use it.", claim.name),
+        phrase!("The claim {} is being deleted, so no new pod can use it.", claim.name),
         Fix::new("Save the data if you need it. Then stop the pods that still use the claim, and create it again.")
             .describe(claim),
     )
@@ -113,7 +114,7 @@ pub(super) fn explain_unbound(pod: &PodContext<'_, '_>) -> Explanation {
     let text = "Read the events of the claim, and check its storage class and its volume.";
     let (detail, fix) = match unbound.as_slice() {
         [claim] => (
-            format!("The pod waits for a volume for the claim {}.", claim.name),
+            phrase!("The pod waits for a volume for the claim {}.", claim.name),
             Fix::new(text).describe(claim),
         ),
         _ => (
@@ -140,36 +141,36 @@ pub(super) fn locations<'a>(pod: &PodContext<'_, 'a>) -> Vec<(&'a PersistentVolu
 
 /// Explains why no node that can run the pod can use its volumes.
 pub(super) fn explain_location(pod: &PodContext<'_, '_>) -> Explanation {
-    let rules: Vec<(&str, &str, String)> = locations(pod)
+    let rules: Vec<(&str, &str, Phrase)> = locations(pod)
         .into_iter()
         .filter_map(|(volume, terms)| {
             let rules = terms.iter().flat_map(|term| term.match_expressions.iter().flatten());
             // A zone or a node says more than the region around it.
             let rule = rules.min_by_key(|rule| rule.key.ends_with("/region"))?;
-            let values = rule.values.as_deref().unwrap_or_default().join(" or ");
+            let values = Phrase::join(rule.values.iter().flatten().map(Phrase::verbatim), " or ");
             Some((name(&volume.metadata), rule.key.as_str(), values))
         })
         .collect();
-    let explanation = |detail: String, fix| Explanation::new(Cause::VolumeNodeAffinityConflict, detail, fix);
+    let explanation = |detail: Phrase, fix| Explanation::new(Cause::VolumeNodeAffinityConflict, detail, fix);
     let Some((volume, key, values)) = rules.first() else {
         let claims = list(claims(pod).map(|claim| claim.name));
-        let subject = if claims.is_empty() { "the pod" } else { &claims };
+        let subject = if claims.is_empty() { "the pod".into() } else { claims };
         return explanation(
-            format!("The volume of {subject} is tied to a zone or node where no node can run the pod."),
+            phrase!("The volume of {subject} is tied to a zone or node where no node can run the pod."),
             Fix::new("Provide a node in the zone of the volume, or restore the data to a new volume.")
                 .inspect("kubectl describe persistentvolumes"),
         );
     };
     if let Some((other, _, elsewhere)) = rules.iter().find(|other| other.1 == *key && other.2 != *values) {
         return explanation(
-            format!("The volume {volume} needs {key}={values}, but the volume {other} needs {elsewhere}."),
+            phrase!("The volume {volume} needs {key}={values}, but the volume {other} needs {elsewhere}."),
             Fix::new("Move the data of one volume to a new volume next to the other one.")
                 .inspect(format!("kubectl describe persistentvolumes {volume} {other}")),
         );
     }
     explanation(
-        format!("Only nodes with {key}={values} can use the volume {volume}, and none of them can run the pod."),
-        Fix::new(format!(
+        phrase!("Only nodes with {key}={values} can use the volume {volume}, and none of them can run the pod."),
+        Fix::new(phrase!(
             "Provide a node with {key}={values} that the pod may use, or restore the data to a new volume."
         ))
         .inspect(format!("kubectl get nodes -L {key}")),
@@ -194,19 +195,19 @@ pub(super) fn explain_exclusive(pod: &PodContext<'_, '_>) -> Explanation {
     let holder = claim.as_ref().and_then(|claim| holder(pod, claim));
     let user = holder.map_or_else(
         || "Another pod".into(),
-        |(_, other)| format!("The pod {}", name(&other.metadata)),
+        |(_, other)| phrase!("The pod {}", name(&other.metadata)),
     );
     let text = "Stop the other pod, or give each pod a claim of its own.";
     let (volume, fix) = match &claim {
         Some(claim) => (
-            format!("the ReadWriteOncePod claim {}", claim.name),
+            phrase!("the ReadWriteOncePod claim {}", claim.name),
             Fix::new(text).describe(claim),
         ),
         None => ("a volume of the pod".into(), Fix::new(text)),
     };
     let own = holder.filter(|(workload, _)| workload.resource == pod.workload.resource);
     let fix = own.and_then(|_| mounts::stop_sharing(pod)).unwrap_or(fix);
-    let detail = format!("{user} uses {volume}, and only one pod may do so.");
+    let detail = phrase!("{user} uses {volume}, and only one pod may do so.");
     Explanation::new(Cause::VolumeAlreadyBound, detail, fix)
 }
 
@@ -269,11 +270,11 @@ fn claim_problem(index: &Index<'_>, claim: &PersistentVolumeClaim, is_needed: bo
     match phase(claim) {
         "Lost" => Some(Explanation::new(
             Cause::VolumeMountFailed,
-            format!(
+            phrase!(
                 "The volume {volume} of the claim {} no longer exists.",
                 name(&claim.metadata)
             ),
-            Fix::new(format!(
+            Fix::new(phrase!(
                 "Create the PersistentVolume {volume} again if its disk exists, or recreate the claim."
             ))
             .describe(&ResourceRef::of(claim)),

@@ -43,6 +43,7 @@ mod scheduling;
 mod services;
 mod signals;
 mod storage;
+mod translation;
 mod trends;
 mod trim;
 

@@ -16,6 +16,7 @@ pub(crate) fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     assert_eq!(complete.findings, trimmed.findings, "a rule reads a trimmed field");
     for finding in &complete.findings {
         crate::agreement::check(finding, cluster);
+        crate::translation::check(finding);
     }
     complete
 }

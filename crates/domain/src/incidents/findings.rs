@@ -4,7 +4,10 @@ use super::basis;
 use crate::masking::{self, Credentials};
 use crate::text::{clean, printable};
 use jiff::Timestamp;
-use opsdeck_api::diagnosis::{Basis, DiagnosisStatus, NamespaceCounts};
+use opsdeck_api::{
+    Phrase,
+    diagnosis::{Basis, DiagnosisStatus, NamespaceCounts},
+};
 use opsdeck_diagnosis::{Change, Cluster, Diagnosis, Finding, ResourceRef, diagnose};
 use opsdeck_resources::moment;
 use regex::Regex;
@@ -29,10 +32,17 @@ pub fn find_problems(cluster: &Cluster, now: Timestamp) -> Diagnosis {
 
 fn sanitize(finding: &mut Finding, cluster: &Cluster) {
     let credentials = mask_changes(&mut finding.changes, &finding.resource, cluster);
-    let mask = |text: &mut String| *text = credentials.mask(&printable(text));
+    let mask = |text: &mut Phrase| {
+        let masked = credentials.mask(&printable(text));
+        // A text that masking changes loses its slots, and stays English.
+        if *text != masked {
+            *text = masked.into();
+        }
+    };
     let evidence = finding.evidence.iter_mut().map(|evidence| &mut evidence.text);
     let events = finding.situation.events.iter_mut().map(|event| &mut event.message);
-    evidence.chain(events).chain([&mut finding.detail]).for_each(mask);
+    events.for_each(|message| *message = credentials.mask(&printable(message)));
+    evidence.chain([&mut finding.detail]).for_each(mask);
     if let Some(fix) = &mut finding.fix {
         mask(&mut fix.text);
         // With a masked value, the command would do harm.

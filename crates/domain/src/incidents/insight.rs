@@ -19,7 +19,7 @@ pub(super) fn status(finding: &Finding, now: Timestamp) -> Value {
         .partition(|evidence| evidence.source.starts_with("log"));
     let texts = |evidence: Vec<&opsdeck_diagnosis::Evidence>| {
         let facts = evidence.into_iter().map(|evidence| QuotedEvidence {
-            source: evidence.source.clone(),
+            source: evidence.source.to_string(),
             time: evidence.time.map(moment::format),
             text: masking::text(&evidence.text).into_owned(),
         });
@@ -29,7 +29,7 @@ pub(super) fn status(finding: &Finding, now: Timestamp) -> Value {
     let fixes = finding.fix.iter();
     let recommendations = fixes.clone().map(|fix| match &fix.command {
         Some(command) => format!("{}\n{command}", fix.text),
-        None => fix.text.clone(),
+        None => fix.text.to_string(),
     });
     let actions = fixes.filter_map(|fix| {
         let action = fix.action.as_deref()?;

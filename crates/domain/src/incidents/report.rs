@@ -5,8 +5,10 @@
 
 mod legacy;
 mod log;
+mod phrases;
 
-pub(crate) use self::legacy::parse_resource;
+pub use self::phrases::phrases;
+pub(crate) use self::{legacy::parse_resource, phrases::encode_slots};
 use super::{changes, commits, graph, recovery};
 use crate::{
     alerts::stored,
@@ -101,7 +103,10 @@ pub(super) fn annotations(
         graph: next_graph(earlier.as_ref()).or(earlier),
         ..report(finding, cluster, now)
     };
-    to_annotations(insight, &report, &digest(finding), now)
+    let mut annotations = to_annotations(insight, &report, &digest(finding), now)?;
+    let advice = finding.fix.as_ref().map(|fix| &fix.text);
+    annotations[keys::REPORT_SLOTS] = encode_slots(&finding.detail, advice, facts(finding)).into();
+    Some(annotations)
 }
 
 /// Returns the annotation with the graph that `next_graph` returns for the stored one. The time of
@@ -186,8 +191,12 @@ pub(crate) fn of_situation(situation: &Situation, now: Timestamp) -> IncidentDia
     }
 }
 
-fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagnosis {
+fn facts(finding: &Finding) -> impl Iterator<Item = &Evidence> {
     let facts = finding.evidence.iter().filter(|fact| !fact.text.trim().is_empty());
+    facts.take(MAX_EVIDENCE)
+}
+
+fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagnosis {
     IncidentDiagnosis {
         cause: shorten(finding.detail.trim(), MAX_TEXT_CHARS),
         confidence: ((f64::from(finding.confidence) * 100.0).round() / 100.0).into(),
@@ -198,7 +207,7 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
             command: fix.command.clone().filter(|command| command.len() <= MAX_TEXT_CHARS),
             read_only: fix.is_read_only,
         }),
-        evidence: facts.take(MAX_EVIDENCE).map(evidence).collect(),
+        evidence: facts(finding).map(evidence).collect(),
         affected: finding.affected.iter().take(MAX_AFFECTED).map(resource).collect(),
         affected_count: finding.affected.len(),
         log: log::excerpt(finding, cluster),
@@ -208,7 +217,7 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
 
 fn change(change: &Change) -> IncidentChange {
     IncidentChange {
-        summary: change.summary(),
+        summary: change.summary().into(),
         resource: resource(&change.resource),
         field: change.field.clone(),
         from: change.from.clone(),

@@ -6,6 +6,8 @@ use super::MAX_ANNOTATIONS_BYTES;
 pub const CHANGES: &str = "opsdeck.io/changes";
 /// Annotation of an AIInsight with the report.
 pub const REPORT: &str = "opsdeck.io/report";
+/// Annotation of an AIInsight with the places of the values in the texts of its report.
+pub const REPORT_SLOTS: &str = "opsdeck.io/report-slots";
 /// Annotation of an AIInsight with the commits of its incident.
 pub const COMMITS: &str = "opsdeck.io/commits";
 /// Annotation of an Issue with its deliveries.
@@ -49,7 +51,7 @@ pub fn is_of_explanations(key: &str) -> bool {
 
 /// Returns whether responses leave an annotation out, because other routes serve its content.
 pub(crate) fn is_internal(key: &str) -> bool {
-    [REPORT, COMMITS, APPROVED_DIFF, IMPORTED_AT, SIGNATURE].contains(&key)
+    [REPORT, REPORT_SLOTS, COMMITS, APPROVED_DIFF, IMPORTED_AT, SIGNATURE].contains(&key)
         || FIXED_SHARES.iter().any(|(other, _)| key == *other)
         || is_of_explanations(key)
         || key.starts_with(FIX)

@@ -25,7 +25,10 @@ const INVALID_SINCE: &str = "since must be a duration such as 30m or 2d, or a ti
 #[utoipa::path(
     get,
     path = "/changes",
-    params(("since" = Option<String>, Query, description = "A duration such as `30m` or `2d`, or a time in RFC 3339. The default is `1h`.")),
+    params(
+        ("since" = Option<String>, Query, description = "A duration such as `30m` or `2d`, or a time in RFC 3339. The default is `1h`."),
+        ("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences."),
+    ),
     responses((status = 200, body = ChangeList)),
 )]
 pub(crate) async fn list_changes(request: ApiRequest) -> Result<Response, Error> {
@@ -76,10 +79,12 @@ impl ApiRequest {
         let objects: BTreeSet<_> = shown.iter().map(|change| &change.resource).collect();
         let history = self.journal_entries(|change| objects.contains(&change.resource));
         let history: Vec<_> = history.iter().map(|entry| entry.change.clone()).collect();
-        match self.app.observed() {
+        let mut items = match self.app.observed() {
             Some(observed) => items_with_history(&shown, &history, &observed.cluster),
             None => items_with_history(&shown, &history, &Default::default()),
-        }
+        };
+        self.translate_changes(&mut items);
+        items
     }
 
     pub(super) fn change_coverage(&self) -> ChangeCoverage {

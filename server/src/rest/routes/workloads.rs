@@ -37,7 +37,10 @@ pub(crate) async fn list_workloads(request: ApiRequest) -> Result<Response, Erro
 #[utoipa::path(
     get,
     path = "/workloads/{name}",
-    params(("kind" = Option<String>, Query, description = "Required if workloads of several kinds have the name.")),
+    params(
+        ("kind" = Option<String>, Query, description = "Required if workloads of several kinds have the name."),
+        ("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences."),
+    ),
     responses((status = 200, body = Single<WorkloadDetail>)),
 )]
 pub(crate) async fn get_workload(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {

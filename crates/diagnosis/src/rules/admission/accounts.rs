@@ -1,5 +1,7 @@
 //! Service accounts that do not exist. An account has rights, so these fixes are only printed.
 
+use opsdeck_api::{Phrase, phrase};
+
 use crate::{
     Fix, ResourceRef,
     address::is_similar,
@@ -8,11 +10,11 @@ use crate::{
 };
 
 /// Returns the detail and the fix for the error of a workload.
-pub(super) fn explain(index: &Index<'_>, resource: &ResourceRef, message: &str) -> (String, Fix) {
+pub(super) fn explain(index: &Index<'_>, resource: &ResourceRef, message: &str) -> (Phrase, Fix) {
     let account = message.split("service account ").nth(1).unwrap_or_default();
     let account = account.split(':').next().unwrap_or_default();
     let account = account.rsplit('/').next().unwrap_or_default();
-    let detail = format!("The pods use the service account {account}, which does not exist.");
+    let detail = phrase!("The pods use the service account {account}, which does not exist.");
     let mut accounts = index.cluster.service_accounts.iter().map(|account| &account.metadata);
     let similar = accounts
         .find(|other| namespace(other) == resource.namespace && is_similar(name(other), account))
@@ -20,7 +22,7 @@ pub(super) fn explain(index: &Index<'_>, resource: &ResourceRef, message: &str) 
     let create = format!("kubectl -n {} create serviceaccount {account}", resource.namespace);
     match similar {
         Some(similar) => (
-            format!("{detail} {similar} has a similar name."),
+            phrase!("{detail} {similar} has a similar name."),
             Fix::new("Correct serviceAccountName in the workload.")
                 .command(format!("kubectl set serviceaccount {} {similar}", resource.kubectl())),
         ),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::{EnvVarSource, PodSpec, Volume};
+use opsdeck_api::phrase;
 
 use crate::{
     Cause, Finding, Fix, ResourceRef,
@@ -79,7 +80,7 @@ fn missing_object(pod: &PodContext<'_, '_>, message: &str) -> Option<(Explanatio
         .map(|config| name(config))
         .filter(|other| *other == object || is_similar(other, object))
         .min_by_key(|other| (distance(other), *other));
-    let missing = format!("The {kind_name} {object} does not exist.");
+    let missing = phrase!("The {kind_name} {object} does not exist.");
     let renames = if closest == Some(object) {
         Vec::new()
     } else {
@@ -87,18 +88,18 @@ fn missing_object(pod: &PodContext<'_, '_>, message: &str) -> Option<(Explanatio
     };
     let (detail, fix) = match closest {
         Some(same) if same == object => (
-            format!("The {kind_name} {object} did not exist at the last attempt of the kubelet. It exists now."),
+            phrase!("The {kind_name} {object} did not exist at the last attempt of the kubelet. It exists now."),
             Fix::new("Wait up to two minutes for the next attempt."),
         ),
         Some(similar) if distance(&similar) <= MAX_TYPOS || !renames.is_empty() => (
-            format!("{missing} A similar name exists: {similar}."),
+            phrase!("{missing} A similar name exists: {similar}."),
             edit_workload(
                 pod,
-                format!("Use {similar} in the workload, or create the {kind_name} {object}."),
+                phrase!("Use {similar} in the workload, or create the {kind_name} {object}."),
             ),
         ),
         Some(similar) => (
-            format!("{missing} A similar name exists: {similar}."),
+            phrase!("{missing} A similar name exists: {similar}."),
             create(pod, kind, &resource, message),
         ),
         None => (missing, create(pod, kind, &resource, message)),
@@ -115,17 +116,17 @@ fn create(pod: &PodContext<'_, '_>, kind: Kind, object: &ResourceRef, message: &
     let keys = used_keys(pod, kind, name, is_volume);
     let (source, options) = match keys.len() {
         0 if is_volume => (
-            format!("from the files in the folder {name}"),
+            phrase!("from the files in the folder {name}"),
             format!("--from-file={name}/"),
         ),
         0 => (
-            format!("from the variables in the file {name}.env"),
+            phrase!("from the variables in the file {name}.env"),
             format!("--from-env-file={name}.env"),
         ),
         _ => {
             let options: Vec<String> = keys.iter().map(|key| format!("--from-file={key}")).collect();
             (
-                format!("with one file for each key ({})", list(&keys)),
+                phrase!("with one file for each key ({})", list(&keys)),
                 options.join(" "),
             )
         }
@@ -134,7 +135,7 @@ fn create(pod: &PodContext<'_, '_>, kind: Kind, object: &ResourceRef, message: &
         Kind::Secret => "secret generic",
         Kind::ConfigMap => "configmap",
     };
-    Fix::new(format!(
+    Fix::new(phrase!(
         "Create the {} {name} {source}, or correct its name in the workload.",
         kind.name()
     ))
@@ -183,19 +184,20 @@ fn missing_key(pod: &PodContext<'_, '_>, message: &str) -> Option<(Explanation, 
     };
     let (detail, fix) = match &object {
         Some(object) => (
-            format!("The {object} has no key {key}."),
-            Fix::new(format!(
+            phrase!("The {object} has no key {key}."),
+            Fix::new(phrase!(
                 "Add the key {key} to the {} {}, or correct the key in the workload.",
-                object.kind, object.name
+                object.kind,
+                object.name
             ))
             .edit(object)
             .remedies(names::of_key(pod, object, key)),
         ),
         None => (
-            format!("A volume of the pod needs the key {key}, which does not exist."),
+            phrase!("A volume of the pod needs the key {key}, which does not exist."),
             edit_workload(
                 pod,
-                format!("Add the key {key} to the source of the volume, or correct its items."),
+                phrase!("Add the key {key} to the source of the volume, or correct its items."),
             ),
         ),
     };

@@ -1,6 +1,7 @@
 //! The cause, effect and fix for the problem of a custom resource.
 
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 
 use super::{default_severity, objects::Object};
 use crate::{
@@ -307,13 +308,13 @@ pub(super) fn finding(
         None => command(product, &resource, problem).unwrap_or_else(|| Fix::new(text).describe(&resource)),
     };
 
-    let (mut cause, mut severity, mut detail) = (advice.cause, severity(product, problem), advice.effect.to_owned());
+    let (mut cause, mut severity, mut detail) = (advice.cause, severity(product, problem), Phrase::from(advice.effect));
     if let Some(expires) = object.links().and_then(|links| links.expires) {
         let (expiry, expiry_severity, sentence) = validity(index, expires);
         if expiry == Cause::CertificateExpired {
             (cause, severity) = (expiry, expiry_severity);
         }
-        detail = format!("{detail} {sentence}");
+        detail = phrase!("{detail} {sentence}");
     }
     // Without a time, a change cannot be told from one that was made a moment ago.
     let is_uncertain = problem.level == Level::Unobserved && problem.since.is_none();
@@ -324,12 +325,12 @@ pub(super) fn finding(
 }
 
 /// Returns the advice for a controller that cannot resolve the short name of a Service.
-fn qualify_host(index: &Index<'_>, resource: &ResourceRef, error: &str) -> Option<String> {
+fn qualify_host(index: &Index<'_>, resource: &ResourceRef, error: &str) -> Option<Phrase> {
     let host =
         hosts::unresolved_name(error).filter(|_| error.contains("no such host") && !dns::is_unanswered(error))?;
     let namespace = &resource.namespace;
     index.service(namespace, &host)?;
-    Some(format!(
+    Some(phrase!(
         "The controller looks for {host} in its own namespace. Use the fully qualified name {host}.{namespace}.svc."
     ))
 }
@@ -344,19 +345,19 @@ fn severity(product: Option<Product>, problem: &Problem) -> Severity {
 }
 
 /// Returns the cause, severity and sentence for a certificate that is not renewed.
-pub(super) fn validity(index: &Index<'_>, expires: Timestamp) -> (Cause, Severity, String) {
+pub(super) fn validity(index: &Index<'_>, expires: Timestamp) -> (Cause, Severity, Phrase) {
     let time = expires.strftime("%Y-%m-%d %H:%M UTC");
     if expires <= index.now {
         (
             Cause::CertificateExpired,
             Severity::High,
-            format!("It expired at {time}."),
+            phrase!("It expired at {time}."),
         )
     } else {
         (
             Cause::CertificateExpiring,
             Severity::Medium,
-            format!("It expires at {time}."),
+            phrase!("It expires at {time}."),
         )
     }
 }

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use jiff::SignedDuration;
+use opsdeck_api::phrase;
 
 use super::{
     default_severity, evidence,
@@ -104,7 +105,7 @@ fn check_run(index: &Index<'_>, objects: &Objects<'_>, run: &Object<'_>) -> Opti
     } else {
         (Cause::RunFailed, "has failed", "Correct the error, and run it again.")
     };
-    let detail = format!("The {kind} {name} {state}, and no later one has succeeded.");
+    let detail = phrase!("The {kind} {name} {state:tr}, and no later one has succeeded.");
     let fix = Fix::new(fix).describe(&run.resource());
     let mut finding = Finding::new(cause, resource, severity, detail)
         .since(since(index, run, problem))

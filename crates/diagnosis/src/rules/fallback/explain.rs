@@ -1,6 +1,7 @@
 //! Describes a shortfall, and quotes what Kubernetes says about it.
 
 use k8s_openapi::api::core::v1::{Event, Pod};
+use opsdeck_api::{Phrase, phrase};
 
 use super::shortfall::{Shortfall, Subject, controller_events};
 use crate::{
@@ -37,43 +38,43 @@ pub(super) fn finding<'a>(index: &Index<'a>, workload: &Workload<'a>, shortfall:
         Subject::JobWithoutPods(job) => ResourceRef::of(job),
         Subject::RecreatedPod(_) | Subject::MissingPods => workload.resource.clone(),
     };
-    let detail = format!("{} {}", describe(index, shortfall.subject), workload.replicas());
+    let detail = phrase!("{} {}", describe(index, shortfall.subject), workload.replicas());
     Finding::new(cause, workload.resource.clone(), workload.severity(), detail.trim_end())
         .since(shortfall.since)
         .evidence(evidence)
         .fix(Fix::new(advice).describe(&object))
 }
 
-fn describe(index: &Index<'_>, subject: Subject<'_>) -> String {
+fn describe(index: &Index<'_>, subject: Subject<'_>) -> Phrase {
     match subject {
         Subject::UnreadyPod(pod) => describe_pod(pod),
         Subject::RecreatedPod(_) => "The pods are replaced again and again before they become ready.".into(),
-        Subject::RejectedPod(pod) => format!(
+        Subject::RejectedPod(pod) => phrase!(
             "The node {} refuses to run the pod {}.",
             node_name(pod).unwrap_or_default(),
             name(&pod.metadata)
         ),
-        Subject::TerminatingPod(pod) => format!("The pod {} is terminating.", name(&pod.metadata)),
+        Subject::TerminatingPod(pod) => phrase!("The pod {} is terminating.", name(&pod.metadata)),
         Subject::MissingPods if index.cluster.pods.is_known() => "There are fewer pods than desired.".into(),
         Subject::MissingPods => "Replicas are missing, and the pods were not checked.".into(),
-        Subject::JobWithoutPods(job) => format!("The Job {} has not started a pod.", name(&job.metadata)),
+        Subject::JobWithoutPods(job) => phrase!("The Job {} has not started a pod.", name(&job.metadata)),
     }
 }
 
 /// Tells how far the start of a pod has come.
-fn describe_pod(pod: &Pod) -> String {
+fn describe_pod(pod: &Pod) -> Phrase {
     let pod_name = name(&pod.metadata);
     let Some(node) = node_name(pod) else {
-        return format!("The pod {pod_name} is not assigned to a node.");
+        return phrase!("The pod {pod_name} is not assigned to a node.");
     };
     let unready = containers(pod).find(|container| !container.status.ready && !container.has_completed());
     match unready {
         Some(container) if container.is_running() => {
             let container = &container.status.name;
-            format!("The container {container} of the pod {pod_name} runs but is not ready.")
+            phrase!("The container {container} of the pod {pod_name} runs but is not ready.")
         }
-        Some(_) => format!("The containers of the pod {pod_name} do not start on the node {node}."),
-        None => format!("The pod {pod_name} on the node {node} is not ready."),
+        Some(_) => phrase!("The containers of the pod {pod_name} do not start on the node {node}."),
+        None => phrase!("The pod {pod_name} on the node {node} is not ready."),
     }
 }
 
@@ -93,7 +94,7 @@ pub(crate) fn evidence<'a>(index: &Index<'a>, workload: &Workload<'a>, shortfall
 
 fn pod_evidence(pod: &PodContext<'_, '_>) -> Vec<Evidence> {
     let waiting = pod.containers().find(waits_with_error).map(|container| {
-        let source = format!("status of container {}", container.status.name);
+        let source = phrase!("status of container {}", container.status.name);
         let text = format!("{}: {}", container.waiting_reason(), container.waiting_message());
         Evidence::new(source, text.trim_end_matches([':', ' ']), None)
     });

@@ -3,6 +3,7 @@
 use cronexpr::{Crontab, FallbackTimezoneOption, ParseOptions, parse_crontab_with};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::batch::v1::{CronJob, CronJobSpec};
+use opsdeck_api::phrase;
 
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Severity,
@@ -55,7 +56,7 @@ pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
         return None;
     }
     let resource = ResourceRef::of(cron_job);
-    let detail = format!(
+    let detail = phrase!(
         "No Job was started at {} and at {}.",
         due.strftime("%Y-%m-%d %H:%M UTC"),
         second.strftime("%Y-%m-%d %H:%M UTC")
@@ -65,7 +66,7 @@ pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
     let evidence = warning.map(|event| event_evidence(event));
     let active = status.and_then(|status| status.active.as_ref()?.first()?.name.as_deref());
     let fix = match active.filter(|_| is_blocked) {
-        Some(job) => Fix::new(format!(
+        Some(job) => Fix::new(phrase!(
             "The Job {job} does not end, and the policy Forbid allows no other. Delete it, or set \
              activeDeadlineSeconds."
         ))
@@ -102,8 +103,8 @@ fn check_invalid(index: &Index<'_>, cron_job: &CronJob, spec: &CronJobSpec) -> O
         None if unknown_zone.is_some() && last_start.is_none() => Evidence::new("timeZone of the CronJob", value, None),
         None => return None,
     };
-    let detail = format!("The controller starts no Job, because it cannot use the {field} \"{value}\".");
-    let fix = Fix::new(format!("Correct the {field}. Example: {example}.")).edit(&resource);
+    let detail = phrase!("The controller starts no Job, because it cannot use the {field} \"{value}\".");
+    let fix = Fix::new(phrase!("Correct the {field}. Example: {example}.")).edit(&resource);
     let finding = Finding::new(Cause::CronJobMissed, resource, Severity::Medium, detail);
     Some(finding.titled("invalid schedule").evidence([evidence]).fix(fix))
 }

@@ -1,6 +1,7 @@
 //! Jobs that never complete, because a sidecar keeps their pod running.
 
 use k8s_openapi::api::core::v1::Pod;
+use opsdeck_api::phrase;
 
 use crate::{
     Cause, Evidence, Finding, Fix, Severity,
@@ -49,11 +50,11 @@ fn check_pod(workload: &Workload<'_>, pod: &Pod) -> Option<Finding> {
     let ends = main.filter_map(|container| Some((&container.status.name, container.terminated()?)));
     let (main, ended) = ends.max_by_key(|(_, ended)| ended.finished_at.clone())?;
     let since = ended.finished_at.as_ref().map(|time| time.0);
-    let detail = format!(
+    let detail = phrase!(
         "The container {main} has ended, but the sidecar {sidecar} keeps running, so the Job {job} cannot end."
     );
-    let status = format!("{main} ended with exit code {}, {sidecar} is running", ended.exit_code);
-    let fix = Fix::new(format!(
+    let status = phrase!("{main} ended with exit code {}, {sidecar} is running", ended.exit_code);
+    let fix = Fix::new(phrase!(
         "Run {sidecar} as an init container with restartPolicy Always, which the kubelet stops, or leave it out of \
          Jobs. Then delete this Job."
     ));
@@ -66,7 +67,7 @@ fn check_pod(workload: &Workload<'_>, pod: &Pod) -> Option<Finding> {
     )
     .since(since)
     .evidence([Evidence::new(
-        format!("status of pod {}", name(&pod.metadata)),
+        phrase!("status of pod {}", name(&pod.metadata)),
         status,
         since,
     )]);

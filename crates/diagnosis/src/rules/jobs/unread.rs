@@ -48,7 +48,7 @@ fn check_job<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Finding> 
     }
     let context = PodContext { index, workload, pod };
     let problem = "Each pod of the Job has failed.";
-    let mut finding = explain_container(&context, &container, problem, Cause::JobFailed).since(Some(ended));
+    let mut finding = explain_container(&context, &container, &problem.into(), Cause::JobFailed).since(Some(ended));
     finding.severity = Severity::Medium;
     if may_retry {
         mark_undated(&mut finding);

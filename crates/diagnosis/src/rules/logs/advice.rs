@@ -1,6 +1,7 @@
 //! The explanation and the fix for each cause that a log can name.
 
 use k8s_openapi::api::core::v1::{Container, Node};
+use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use super::{
@@ -14,7 +15,7 @@ use crate::{
     pod_context::PodContext,
     rules::{
         dns,
-        explanation::{Explanation, contains_any, inspect_pod},
+        explanation::{Explanation, contains_any, edit_workload, inspect_pod},
         patch, runtime, services,
     },
 };
@@ -40,7 +41,7 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ca
     let edit = |text: &str| Fix::new(text).edit(&pod.workload.resource);
     // The general fix applies only if the objects tell nothing about the case.
     let fitted = |reason: &str, specific: Option<network::Advice>, general| match specific {
-        Some((fact, fix)) => advice(&format!("{reason} {fact}"), fix),
+        Some((fact, fix)) => Explanation::new(cause, phrase!("{reason:tr} {fact}"), fix),
         None => advice(reason, general),
     };
     let lower = line.to_lowercase();
@@ -128,7 +129,7 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ca
         Cause::APIAccessDenied => rights::grant_access(pod, line),
         Cause::OutOfMemory if lower.contains("heap") => advice(
             "The heap of its runtime is full.",
-            edit(&runtime::enlarge_heap(container)),
+            edit_workload(pod, runtime::enlarge_heap(container)),
         ),
         Cause::OutOfMemory => advice(
             "It needs more memory than it may use.",
@@ -154,10 +155,14 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ca
             )
         }
         Cause::ConfigKeyMissing => {
-            let variable = missing_variable(line).map_or("a variable".into(), |name| format!("the variable {name}"));
-            advice(
-                &format!("Its environment lacks {variable}."),
-                edit(&format!("Add {variable} to the container {}.", container.status.name)),
+            let variable = missing_variable(line).map_or("a variable".into(), |name| phrase!("the variable {name}"));
+            Explanation::new(
+                cause,
+                phrase!("Its environment lacks {variable}."),
+                edit_workload(
+                    pod,
+                    phrase!("Add {variable} to the container {}.", container.status.name),
+                ),
             )
         }
         _ if contains_any(line, &["/proc/sys/", "/sys/fs/", "sysctl"]) => advice(
@@ -179,8 +184,9 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ca
             )
         }
         _ => match quoted_path(line) {
-            Some(path) => advice(
-                &format!("Its user has no permission for {path}."),
+            Some(path) => Explanation::new(
+                cause,
+                phrase!("Its user has no permission for {path}."),
                 edit(
                     "Correct runAsUser, or the permissions in the image. For temporary files, mount an emptyDir volume.",
                 ),
@@ -234,11 +240,11 @@ fn old_password(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &
     let secret = password_source(template(pod, container)?)?.1?;
     let database = databases::find(pod, line)?;
     let claim = databases::claim_before_secret(pod.index, database, secret)?;
-    let fact = format!(
+    let fact = phrase!(
         "{} reads the same Secret, but its claim {claim} is older and keeps the password of the first start.",
         database.resource
     );
-    let fix = Fix::new(format!(
+    let fix = Fix::new(phrase!(
         "Put the earlier password into the Secret {secret}, or change the password inside the database."
     ));
     Some((fact, fix.inspect(command(container)).without_rollback()))
@@ -250,14 +256,14 @@ fn correct_login(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix
         return Fix::new("Correct the user or password in the configuration.").inspect(command(container));
     };
     match secret {
-        Some(secret) => Fix::new(format!("Correct the login in {place}, then restart the pods."))
+        Some(secret) => Fix::new(phrase!("Correct the login in {place}, then restart the pods."))
             .command(format!("kubectl edit -n {} secret/{secret}", resource.namespace)),
-        None => Fix::new(format!("Correct the login in {place}.")).edit(resource),
+        None => Fix::new(phrase!("Correct the login in {place}.")).edit(resource),
     }
 }
 
 /// Describes from where a container gets the password of its database, and returns the Secret.
-fn password_source(container: &Container) -> Option<(String, Option<&str>)> {
+fn password_source(container: &Container) -> Option<(Phrase, Option<&str>)> {
     let has_word = |name: &str, words: &[&str]| words.iter().any(|word| name.to_lowercase().contains(word));
     let variables = container.env.iter().flatten().filter_map(|variable| {
         let secret = variable
@@ -268,8 +274,8 @@ fn password_source(container: &Container) -> Option<(String, Option<&str>)> {
         let is_password = has_word(&variable.name, &["pass", "pwd"]);
         let is_url = secret.is_some() && is_database && has_word(&variable.name, &["url", "uri", "dsn"]);
         let place = match secret {
-            Some(secret) => format!("the Secret {} (key {})", secret.name, secret.key),
-            None => format!("the variable {}", variable.name),
+            Some(secret) => phrase!("the Secret {} (key {})", secret.name, secret.key),
+            None => phrase!("the variable {}", variable.name),
         };
         let secret = secret.map(|secret| secret.name.as_str());
         (is_password || is_url).then_some(((is_database, true, is_password), place, secret))
@@ -277,7 +283,7 @@ fn password_source(container: &Container) -> Option<(String, Option<&str>)> {
     let secrets = container.env_from.iter().flatten().filter_map(|from| {
         let name = from.secret_ref.as_ref()?.name.as_str();
         let rank = (has_word(name, DATABASE_WORDS), false, false);
-        Some((rank, format!("the Secret {name}"), Some(name)))
+        Some((rank, phrase!("the Secret {name}"), Some(name)))
     });
     let (_, place, secret) = variables.chain(secrets).max_by_key(|(rank, ..)| *rank)?;
     Some((place, secret))
@@ -305,9 +311,9 @@ fn make_writable(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: 
         volume => volume.and_then(|volume| volume.persistent_volume_claim.as_ref()),
     };
     if mount.read_only == Some(true) || claim.is_some_and(|claim| claim.read_only == Some(true)) {
-        return edit(&format!("Remove readOnly from the volume {name} and its mount."));
+        return edit_workload(pod, phrase!("Remove readOnly from the volume {name} and its mount."));
     }
-    let text = format!(
+    let text = phrase!(
         "The pod mounts the volume {name} for writing, so the storage or the node has made it read-only, often after \
          I/O errors. Check the storage, then delete the pod to mount the volume again."
     );
@@ -328,11 +334,14 @@ fn free_disk(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix {
     let mounts = mounts.unwrap_or_default().iter();
     let mounts = mounts.filter(|mount| mount.read_only != Some(true));
     let volumes: Vec<_> = mounts
-        .map(|mount| format!("{} at {}", mount.name, mount.mount_path))
+        .map(|mount| phrase!("{} at {}", mount.name, mount.mount_path))
         .collect();
     let text = match volumes.as_slice() {
         [] => "Free disk space on the node, or give the container a volume.".into(),
-        _ => format!("Free disk space, or enlarge the volume ({}).", volumes.join(", ")),
+        _ => phrase!(
+            "Free disk space, or enlarge the volume ({}).",
+            Phrase::join(volumes, ", ")
+        ),
     };
     Fix::new(text).inspect(format!(
         "kubectl -n {} describe pod {}",
@@ -348,12 +357,12 @@ fn wrong_architecture(pod: &PodContext<'_, '_>) -> Explanation {
         .filter_map(|other| of_pod(other))
         .find(|other| Some(*other) != own);
     let reason = match own.zip(node_name(pod.pod)) {
-        Some((own, node)) => format!("Its program is not built for {own}, the architecture of the node {node}."),
+        Some((own, node)) => phrase!("Its program is not built for {own}, the architecture of the node {node}."),
         None => "Its program is not built for the architecture of its node.".into(),
     };
-    let own = own.unwrap_or("the architecture of the node");
+    let own = own.map_or("the architecture of the node".into(), Phrase::verbatim);
     let fix = match working {
-        Some(working) => Fix::new(format!(
+        Some(working) => Fix::new(phrase!(
             "Use an image that is also built for {own}, or keep the pods on {working} nodes, where they run."
         ))
         .remedies(patch::pod(
@@ -361,7 +370,7 @@ fn wrong_architecture(pod: &PodContext<'_, '_>) -> Explanation {
             [(format!("nodeSelector[{ARCHITECTURE_LABEL}]"), json!(working))],
             &reason,
         )),
-        None => Fix::new(format!(
+        None => Fix::new(phrase!(
             "Use an image that is built for {own}. If the command is a script, begin it with a #! line."
         ))
         .edit(&pod.workload.resource),

@@ -1,6 +1,7 @@
 //! Applies the rules for logs to a log without its pod.
 
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use super::{
@@ -46,9 +47,9 @@ pub fn diagnose_log(resource: ResourceRef, lines: &[String]) -> Option<Finding> 
     let container = containers(pod).next()?;
     let pod = PodContext { index, workload, pod };
 
-    let (finding, quote, advice) = match explain(&pod, &container, "") {
+    let (finding, quote, advice) = match explain(&pod, &container, &Phrase::default()) {
         Some(known) => {
-            let detail = known.detail.replace(&workload.replicas(), "");
+            let detail = known.detail.replace(workload.replicas().as_str(), "");
             let finding = Finding::new(known.cause, resource, Severity::Medium, detail.trim());
             (finding, known.evidence.into_iter().next()?, known.fix?.text)
         }
@@ -70,7 +71,7 @@ fn failed_requests(resource: ResourceRef, lines: &[String]) -> Option<Finding> {
     let last = &lines[lines.len().saturating_sub(LAST_LINES)..];
     let failed: Vec<_> = last.iter().filter(|line| is_failed_request(line)).collect();
     let example = failed.last().filter(|_| failed.len() * 5 >= last.len())?;
-    let detail = format!("{} of the last {} lines are failed requests.", failed.len(), last.len());
+    let detail = phrase!("{} of the last {} lines are failed requests.", failed.len(), last.len());
     let finding = Finding::new(Cause::RequestsFail, resource, Severity::Medium, detail);
     let fix = Fix::new("Read the error log of this program, and the logs of the services that it calls.");
     Some(

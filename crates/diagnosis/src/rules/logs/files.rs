@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use k8s_openapi::api::core::v1::{Container, VolumeMount};
+use opsdeck_api::phrase;
 
 use super::{advice::template, network::Advice};
 use crate::{
@@ -36,7 +37,7 @@ pub(super) fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, e
         } else {
             is_missing.then_some("Correct the path, or provide the file in the image or with a volume.")?
         };
-        return Some((format!("No volume is mounted at {path}."), edit_workload(pod, text)));
+        return Some((phrase!("No volume is mounted at {path}."), edit_workload(pod, text)));
     };
     let flaw = lower.contains("is a directory").then_some(Flaw::IsDirectory);
     explain_mount(pod, mount, flaw.or(is_missing.then_some(Flaw::Missing))?)
@@ -60,24 +61,24 @@ fn mount_of<'c>(container: &'c Container, path: &str) -> Option<&'c VolumeMount>
 fn explain_mount(pod: &PodContext<'_, '_>, mount: &VolumeMount, flaw: Flaw) -> Option<Advice> {
     let mut volumes = pod.workload.spec()?.volumes.iter().flatten();
     let source = volumes.find(|volume| volume.name == mount.name).and_then(|volume| {
-        let secret = || Some(format!("the Secret {}", volume.secret.as_ref()?.secret_name.as_ref()?));
+        let secret = || Some(phrase!("the Secret {}", volume.secret.as_ref()?.secret_name.as_ref()?));
         let config_map = volume.config_map.as_ref();
         config_map
-            .map(|it| format!("the ConfigMap {}", it.name))
+            .map(|it| phrase!("the ConfigMap {}", it.name))
             .or_else(secret)
     });
     let text = match source {
         Some(source) if mount.sub_path.is_some() && flaw == Flaw::IsDirectory => {
-            format!("Set subPath to a key of {source}. For any other name, the kubelet mounts a directory.")
+            phrase!("Set subPath to a key of {source}. For any other name, the kubelet mounts a directory.")
         }
         _ if flaw != Flaw::Missing => return None,
-        Some(source) => format!(
+        Some(source) => phrase!(
             "It has only the keys of {source}, and hides the files of the image. Add the key, correct the path, or \
              mount single files with subPath."
         ),
         None => "It hides the files of the image. Put the file on the volume, or correct one of the paths.".into(),
     };
-    let fact = format!("The volume {} is mounted at {}.", mount.name, mount.mount_path);
+    let fact = phrase!("The volume {} is mounted at {}.", mount.name, mount.mount_path);
     Some((fact, edit_workload(pod, text)))
 }
 

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use k8s_openapi::api::core::v1::Service;
+use opsdeck_api::{Phrase, phrase};
 
 use super::{advice::template, command, databases};
 use crate::{
@@ -30,7 +31,7 @@ const MESHES: &[(&str, &str)] = &[
 ];
 
 /// A sentence about the objects, and the fix that follows from it.
-pub(super) type Advice = (String, Fix);
+pub(super) type Advice = (Phrase, Fix);
 
 /// Explains a connection that is refused or gets no answer.
 pub(super) fn connection(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &str) -> Option<Advice> {
@@ -61,13 +62,13 @@ pub(super) fn connection(pod: &PodContext<'_, '_>, container: &ContainerView<'_>
         Host::Loopback => loopback(pod, container, port?)?,
         Host::Unassigned(address) => unassigned(pod, container, &address.to_string()),
         Host::Node(node) => (
-            format!("The address belongs to {}.", ResourceRef::of(node)),
+            phrase!("The address belongs to {}.", ResourceRef::of(node)),
             Fix::new("Check that a process listens on this port of the node, and that its firewall admits pods.")
                 .describe(&ResourceRef::of(node)),
         ),
         Host::Pod(server) if std::ptr::eq(server, pod.pod) => return None,
         Host::Pod(server) => (
-            format!("The address belongs to {}.", ResourceRef::of(server)),
+            phrase!("The address belongs to {}.", ResourceRef::of(server)),
             Fix::new("Check that this pod listens on the port, and that network policies admit the client.")
                 .inspect(command(container)),
         ),
@@ -76,12 +77,12 @@ pub(super) fn connection(pod: &PodContext<'_, '_>, container: &ContainerView<'_>
 
 fn unassigned(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, address: &str) -> Advice {
     let source = source(pod, container, |_, value| value.contains(address));
-    let fact = format!("No pod has the address {address}. It is in the pod range, and a replaced pod gets a new one.");
+    let fact = phrase!("No pod has the address {address}. It is in the pod range, and a replaced pod gets a new one.");
     let fix = Fix::new("Connect by the name of a Service, and replace the old address in settings and stored data.")
         .inspect(format!("kubectl -n {} get services", pod.workload.resource.namespace));
     // An earlier template can only help if the address is in the template.
     let fix = if source.is_empty() { fix.without_rollback() } else { fix };
-    (fact + &source, fix)
+    (phrase!("{fact}{source}"), fix)
 }
 
 /// Explains a failed lookup of a Service by the DNS settings of the pod.
@@ -102,7 +103,7 @@ pub(super) fn other_resolver(pod: &PodContext<'_, '_>, line: &str) -> Option<Adv
         &pod.workload.resource.namespace,
         &before().or_else(|| hosts::unresolved_name(line))?,
     )?;
-    let fact = format!(
+    let fact = phrase!(
         "{} exists, but the pod does not ask the DNS of the cluster.",
         ResourceRef::of(service)
     );
@@ -128,19 +129,19 @@ pub(super) fn outside_name(pod: &PodContext<'_, '_>, line: &str) -> Option<Advic
 fn name_policy(pod: &PodContext<'_, '_>, finding: Finding) -> Advice {
     let fix = finding.fix.unwrap_or_default();
     let is_own = finding.resource.namespace == pod.workload.resource.namespace;
-    let fact = format!("{} blocks the connection. {}", finding.resource, finding.detail);
+    let fact = phrase!("{} blocks the connection. {}", finding.resource, finding.detail);
     (fact, if is_own { fix } else { Fix::new(fix.text) })
 }
 
 /// Returns a sentence that names the variable with an address, or an empty text.
-fn source(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, has_address: impl Fn(&str, &str) -> bool) -> String {
+fn source(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, has_address: impl Fn(&str, &str) -> bool) -> Phrase {
     let mut variables = template(pod, container)
         .into_iter()
         .flat_map(|spec| spec.env.iter().flatten());
     let variable =
         variables.find(|variable| has_address(&variable.name, variable.value.as_deref().unwrap_or_default()));
     variable
-        .map(|variable| format!(" The variable {} has this address.", variable.name))
+        .map(|variable| phrase!(" The variable {} has this address.", variable.name))
         .unwrap_or_default()
 }
 
@@ -150,7 +151,7 @@ fn broken_service(pod: &PodContext<'_, '_>, service: &Service, port: Option<i32>
     let ports: Vec<i32> = offered_ports(service).map(|port| port.port).collect();
     if let Some(port) = port.filter(|port| !is_headless(service) && !ports.is_empty() && !ports.contains(port)) {
         let fix = edit_workload(pod, "Correct the port in the configuration of the client.");
-        return Some((format!("{resource} has port {}, not {port}.", list(ports)), fix));
+        return Some((phrase!("{resource} has port {}, not {port}.", list(ports)), fix));
     }
     let mut servers = pod.index.selected_by(service).peekable();
     // The members of a cluster connect to each other before they are ready.
@@ -158,10 +159,10 @@ fn broken_service(pod: &PodContext<'_, '_>, service: &Service, port: Option<i32>
         .peek()
         .filter(|server| server.resource != pod.workload.resource)?
         .resource;
-    let fix = Fix::new(format!("Start or repair {server}."))
+    let fix = Fix::new(phrase!("Start or repair {server}."))
         .inspect(format!("kubectl -n {} get pods", pod.workload.resource.namespace));
     let is_down = servers.all(|server| server.ready == 0);
-    is_down.then(|| (format!("{resource} has no ready pod."), fix))
+    is_down.then(|| (phrase!("{resource} has no ready pod."), fix))
 }
 
 fn ready_service(
@@ -190,7 +191,7 @@ fn ready_service(
     } else {
         inspect("Check the load and the log of the server, and that both sides agree on TLS.")
     };
-    Some((format!("{} has ready pods.", ResourceRef::of(service)), fix))
+    Some((phrase!("{} has ready pods.", ResourceRef::of(service)), fix))
 }
 
 /// Explains an init container whose traffic goes to a proxy that starts after it.
@@ -204,7 +205,7 @@ fn missing_proxy(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Opt
         .iter()
         .filter(|_| container.is_init && !container.is_native_sidecar());
     let (proxy, _) = meshes.find(|(proxy, init)| later.contains(proxy) && !later.contains(init))?;
-    let fact = format!("The mesh redirects the traffic of this init container to {proxy}, which starts after it.");
+    let fact = phrase!("The mesh redirects the traffic of this init container to {proxy}, which starts after it.");
     let fix = "Let the mesh inject its proxy as a native sidecar, or exclude the port from the redirection. Istio has \
                the annotation traffic.sidecar.istio.io/excludeOutboundPorts for that.";
     Some((fact, edit_workload(pod, fix)))
@@ -217,7 +218,7 @@ fn loopback(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, port: i32) 
         let is_host = name.ends_with("HOST") && !value.contains(':');
         contains_any(value, &["localhost", "127.0.0.1"]) && (is_host || has_number(value, port))
     });
-    let fact = format!("The address is that of its own pod, where nothing listens on port {port}.{source}");
+    let fact = phrase!("The address is that of its own pod, where nothing listens on port {port}.{source}");
     let has_neighbors = spec.containers.len() > 1;
     let services = pod.index.cluster.services.iter().filter(|service| {
         namespace(&service.metadata) == pod.workload.resource.namespace
@@ -227,7 +228,7 @@ fn loopback(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, port: i32) 
     let is_own_port = declared.any(|declared| declared.container_port == port);
     let text = match service.map(|service| name(&service.metadata)) {
         _ if is_own_port && !has_neighbors => return None,
-        Some(service) if !is_own_port => format!("Set the host to {service}, the Service with this port."),
+        Some(service) if !is_own_port => phrase!("Set the host to {service}, the Service with this port."),
         _ if has_neighbors && container.is_init => {
             "Init containers run before the others. Make the server a sidecar: an earlier init container with \
              restartPolicy Always."
@@ -244,7 +245,7 @@ pub(super) fn ready_database(pod: &PodContext<'_, '_>, container: &ContainerView
     let database = databases::find(pod, line).filter(|database| database.ready > 0)?;
     let fix = Fix::new("Compare host, port and TLS settings of the client with those of the database.");
     Some((
-        format!("{} is ready.", database.resource),
+        phrase!("{} is ready.", database.resource),
         fix.inspect(command(container)),
     ))
 }
@@ -267,20 +268,20 @@ pub(super) fn unknown_name(pod: &PodContext<'_, '_>, line: &str) -> Option<Advic
     if !index.cluster.services.is_known_in(wanted_namespace) {
         return None;
     }
-    let missing = format!("There is no Service {wanted} in that namespace.");
+    let missing = phrase!("There is no Service {wanted} in that namespace.");
     if let Some(actual) = dns::service(index).filter(|_| dns::is_service_name(wanted)) {
-        let fact = format!("{missing} The DNS of this cluster is {}.", ResourceRef::of(actual));
+        let fact = phrase!("{missing} The DNS of this cluster is {}.", ResourceRef::of(actual));
         return Some((fact, edit("Use the name of this Service in the configuration.")));
     }
     if let Some(similar) = similar_service(index, (wanted_namespace, wanted)) {
         let similar = ResourceRef::new("Service", wanted_namespace, similar);
-        let fact = format!("{missing} {similar} has a similar name.");
+        let fact = phrase!("{missing} {similar} has a similar name.");
         return Some((fact, edit("Correct the host name.")));
     }
     let mut services = index.cluster.services.iter();
     Some(match services.find(|service| name(&service.metadata) == wanted) {
         Some(other) => (
-            format!("{missing} {} is in another namespace.", ResourceRef::of(&**other)),
+            phrase!("{missing} {} is in another namespace.", ResourceRef::of(&**other)),
             edit("If that one is meant, use its fully qualified name: SERVICE.NAMESPACE.svc."),
         ),
         None => (
@@ -313,7 +314,7 @@ fn existing_name(pod: &PodContext<'_, '_>, service: &Service) -> Advice {
         )
     };
     let fix = Fix::new(text).inspect(format!("kubectl -n {} get services", pod.workload.resource.namespace));
-    (format!("{resource} {fact}."), fix)
+    (phrase!("{resource} {fact:tr}."), fix)
 }
 
 /// Explains an application that cannot parse a value such as `tcp://10.96.0.7:80`. The kubelet sets
@@ -330,7 +331,7 @@ pub(super) fn service_link(pod: &PodContext<'_, '_>, line: &str) -> Option<Advic
         None if !pod.index.cluster.services.is_known() => "SERVICENAME".into(),
         _ => return None,
     };
-    let fact = format!("Kubernetes sets {variable}_PORT to this value, and the application reads it as a setting.");
-    let fix = format!("Set enableServiceLinks: false in the pod template, or set {variable}_PORT yourself.");
+    let fact = phrase!("Kubernetes sets {variable}_PORT to this value, and the application reads it as a setting.");
+    let fix = phrase!("Set enableServiceLinks: false in the pod template, or set {variable}_PORT yourself.");
     is_enabled.then(|| (fact, edit_workload(pod, fix)))
 }

@@ -1,5 +1,7 @@
 //! Members of a StatefulSet that wait for a pod which starts only after them.
 
+use opsdeck_api::phrase;
+
 use super::{Run, deciding_quote};
 use crate::{
     Finding, Fix,
@@ -20,7 +22,7 @@ pub(crate) fn explain_missing_peer(pod: &PodContext<'_, '_>, finding: Finding) -
     if is_explained || waits_for_peer(pod) != Some(true) {
         return finding;
     }
-    let detail = format!(
+    let detail = phrase!(
         "{} It waits for other members, which podManagementPolicy OrderedReady creates only after it is ready.",
         finding.detail.trim_end()
     );

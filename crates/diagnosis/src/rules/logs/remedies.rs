@@ -2,6 +2,8 @@
 
 use std::net::IpAddr;
 
+use opsdeck_api::phrase;
+
 use super::{
     advice::template,
     causes::is_connection_error,
@@ -47,7 +49,7 @@ pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'
     // The objects can tell what blocks the way to the API server.
     let is_blocked =
         |remedy: &&str| *remedy == REACH_API_SERVER && network::connection(pod, container, error).is_some();
-    let known = || Some(fit(pod, container, remedy(error).filter(|remedy| !is_blocked(remedy))?).to_owned());
+    let known = || Some(fit(pod, container, remedy(error).filter(|remedy| !is_blocked(remedy))?).into());
     if let Some(text) = removed_apis::advise(error).or_else(known) {
         return Some(Fix::new(text).inspect(command(container)));
     }
@@ -60,7 +62,7 @@ pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'
     let Some((fact, fix)) = advice.or_else(|| variables::explain(pod, container, error, general)) else {
         return Some(Fix::new(general?).inspect(command(container)));
     };
-    let text = format!("{fact} {}", fix.text);
+    let text = phrase!("{fact} {}", fix.text);
     Some(Fix { text, ..fix })
 }
 

@@ -2,6 +2,7 @@
 
 use foldhash::HashSet;
 use jiff::{SignedDuration, civil::DateTime, tz::Offset};
+use opsdeck_api::phrase;
 
 use super::{
     MAX_LATER_LINES,
@@ -48,7 +49,7 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
     ready_pods(index)
         .filter_map(|pod| {
             let finding = containers(pod.pod).find_map(|container| {
-                let problem = format!("The container {} repeats an error in its log.", container.status.name);
+                let problem = phrase!("The container {} repeats an error in its log.", container.status.name);
                 if repeats_error(&pod, &container) {
                     return explain(&pod, &container, &problem);
                 }
@@ -100,7 +101,7 @@ fn check_proxy(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Optio
     if count < MIN_FAILED_REQUESTS {
         return None;
     }
-    let detail = format!(
+    let detail = phrase!(
         "The proxy in the container {} fails {count} of its last requests with the same error.",
         container.status.name
     );

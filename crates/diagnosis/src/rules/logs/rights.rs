@@ -1,5 +1,7 @@
 //! Requests that the API server refuses. Opsdeck grants no rights, and only prints commands.
 
+use opsdeck_api::{Phrase, phrase};
+
 use crate::{Cause, Fix, pod_context::PodContext, rules::explanation::Explanation};
 
 /// Reads `User "system:serviceaccount:shop:web" cannot list resource "pods" in API group ""`.
@@ -31,20 +33,20 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Explanation 
     );
     let commands = commands.filter(|_| is_own).unwrap_or_default();
     let resource = match group {
-        None | Some("") => resource.to_owned(),
-        Some(group) => format!("{resource} of {group}"),
+        None | Some("") => Phrase::verbatim(resource),
+        Some(group) => phrase!("{resource} of {group}"),
     };
     let (role, scope) = match target {
-        Some(target) => (format!("a Role in the namespace {target}"), target),
-        None => ("a ClusterRole".to_owned(), namespace),
+        Some(target) => (phrase!("a Role in the namespace {target}"), target),
+        None => ("a ClusterRole".into(), namespace),
     };
-    let fix = Fix::new(format!(
+    let fix = Fix::new(phrase!(
         "Allow {verb} on {resource} in {role}, and bind it to the service account {namespace}/{account}. \
          If a binding exists, its subject must have exactly this name and namespace.{commands}"
     ));
     Explanation::new(
         Cause::APIAccessDenied,
-        format!("Its service account {account} may not {verb} {resource}."),
+        phrase!("Its service account {account} may not {verb} {resource}."),
         fix.inspect(format!(
             "kubectl auth can-i --list -n {scope} --as=system:serviceaccount:{namespace}:{account}"
         )),
@@ -52,7 +54,7 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Explanation 
 }
 
 /// Returns the commands that allow one request in the namespace `target`, or in all.
-fn commands((namespace, account): (&str, &str), request: [&str; 3], target: Option<&str>) -> Option<String> {
+fn commands((namespace, account): (&str, &str), request: [&str; 3], target: Option<&str>) -> Option<Phrase> {
     let mut characters = request.into_iter().chain(target).flat_map(str::chars);
     if !characters.all(|c| c.is_ascii_alphanumeric() || "./-".contains(c)) {
         return None;
@@ -62,9 +64,10 @@ fn commands((namespace, account): (&str, &str), request: [&str; 3], target: Opti
     let (plural, subresource) = resource.split_at(resource.find('/').unwrap_or(resource.len()));
     let dot = if group.is_empty() { "" } else { "." };
     let (role, scope) = target.map_or(("clusterrole", String::new()), |it| ("role", format!(" -n {it}")));
-    Some(format!(
-        " If it should have this right: kubectl create {role} {name}{scope} --verb={verb} \
+    let commands = format!(
+        "kubectl create {role} {name}{scope} --verb={verb} \
          --resource={plural}{dot}{group}{subresource} && kubectl create {role}binding {name}{scope} --{role}={name} \
          --serviceaccount={namespace}:{account}"
-    ))
+    );
+    Some(phrase!(" If it should have this right: {commands}"))
 }

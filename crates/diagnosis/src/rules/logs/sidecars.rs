@@ -1,6 +1,7 @@
 //! Remedies for a sidecar that listens on the port of the main container.
 
 use k8s_openapi::api::core::v1::Container;
+use opsdeck_api::phrase;
 use serde_json::json;
 
 use crate::{
@@ -42,9 +43,10 @@ pub(super) fn free_port(pod: &PodContext<'_, '_>, failing: &str, error: &str) ->
         is_involved && (is_twin || has_failed || claims(other, port))
     });
     let sidecar = rivals.next().filter(|_| rivals.next().is_none())?;
-    let reason = format!(
+    let reason = phrase!(
         "The container {} claims port {port}, on which {} serves.",
-        sidecar.name, main.name
+        sidecar.name,
+        main.name
     );
     let free = (port..=i32::from(u16::MAX))
         .skip(1)

@@ -1,6 +1,8 @@
 //! Errors whose reason is in stored state: migrations, locks and data files. Another pod template
 //! finds the same state, so a rollback does not help, and older code can damage newer data.
 
+use opsdeck_api::{Phrase, phrase};
+
 use super::{advice::template, command};
 use crate::{Fix, changes::earlier_specs, pod::ContainerView, pod_context::PodContext, rules::explanation::look_up};
 
@@ -139,7 +141,8 @@ pub(super) fn find(lower: &str) -> Option<State> {
 pub(super) fn fix(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, state: State) -> Fix {
     // Each pod of a StatefulSet has its own volumes.
     let has_rival = pod.workload.resource.kind == "Deployment" && pod.workload.ready > 0;
-    let text: &str = match state {
+    let advise = |text: Phrase| Fix::new(text).inspect(command(container)).without_rollback();
+    let text = match state {
         State::FailedMigration => {
             "A migration has stopped halfway, and a rollback does not undo it. Back up the database, fix the \
              schema by hand, then record its version with the migration tool."
@@ -153,10 +156,12 @@ pub(super) fn fix(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, state
              migration still runs, then release the lock with the migration tool."
         }
         State::NewerData => match newer_image(pod, container) {
-            Some(image) => &format!(
-                "The data or the schema is newer than this image. Run {image} again, as an earlier revision did, or \
+            Some(image) => {
+                return advise(phrase!(
+                    "The data or the schema is newer than this image. Run {image} again, as an earlier revision did, or \
                  restore a backup from before that version."
-            ),
+                ));
+            }
             None => {
                 "The data or the schema is from another version, usually a newer one. Run that version, or restore a \
                  backup that fits this one."
@@ -184,7 +189,7 @@ pub(super) fn fix(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, state
              the product's procedure to recover or replace a member."
         }
     };
-    Fix::new(text).inspect(command(container)).without_rollback()
+    advise(text.into())
 }
 
 /// Returns the image with the highest version that the container had before, if it was downgraded.

@@ -1,6 +1,7 @@
 //! Advice for errors that name a variable of the container, or quote its value.
 
 use k8s_openapi::api::core::v1::EnvVar;
+use opsdeck_api::phrase;
 
 use super::{advice::template, network::Advice};
 use crate::{pod::ContainerView, pod_context::PodContext, rules::explanation::edit_workload};
@@ -18,9 +19,9 @@ pub(super) fn explain(
         let secret = from
             .secret_key_ref
             .as_ref()
-            .map(|it| format!(" from the Secret {}", it.name));
+            .map(|it| phrase!(" from the Secret {}", it.name));
         secret.or_else(|| {
-            Some(format!(
+            Some(phrase!(
                 " from the ConfigMap {}",
                 from.config_map_key_ref.as_ref()?.name
             ))
@@ -32,7 +33,7 @@ pub(super) fn explain(
         }
         _ => remedy.unwrap_or("Check its value."),
     };
-    let fact = format!(
+    let fact = phrase!(
         "The error concerns the variable {}{}.",
         variable.name,
         source.unwrap_or_default()

@@ -5,6 +5,8 @@ use std::{
     mem,
 };
 
+use opsdeck_api::phrase;
+
 use crate::{Cause, Finding, ResourceRef, index::Index};
 
 const UNINITIALIZED: &str = "node.cloudprovider.kubernetes.io/uninitialized";
@@ -23,7 +25,7 @@ pub(crate) fn join_common_faults(index: &Index<'_>, findings: &mut [Finding]) {
             .filter(|_| finding.cause == Cause::TaintNotTolerated)
         {
             finding.summary = format!("{node}: {}", finding.title());
-            finding.detail = format!("All nodes have the taint {UNINITIALIZED}, so pods cannot be scheduled.");
+            finding.detail = phrase!("All nodes have the taint {UNINITIALIZED}, so pods cannot be scheduled.");
             finding.affected.push(mem::replace(&mut finding.resource, node.clone()));
         } else if let Some(error) = plugin_error(finding) {
             by_error.entry(error).or_default().push(finding);

@@ -1,5 +1,7 @@
 //! Cordoned nodes, which keep the pods of many workloads waiting at the same time.
 
+use opsdeck_api::phrase;
+
 use crate::{Cause, Finding, ResourceRef};
 
 /// Moves a finding about cordoned nodes from the workload to the node that its fix uncordons.
@@ -13,7 +15,7 @@ pub(crate) fn blame_cordoned_node(finding: Finding) -> Finding {
     let workload = finding.resource.clone();
     let moved = Finding {
         summary: format!("{resource}: {}", finding.cause.title()),
-        detail: format!("{workload} waits for a node. {}", finding.detail),
+        detail: phrase!("{workload} waits for a node. {}", finding.detail),
         resource,
         ..finding
     };

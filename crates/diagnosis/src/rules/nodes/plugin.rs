@@ -2,6 +2,7 @@
 
 use foldhash::{HashMap, HashSet};
 use k8s_openapi::api::core::v1::Pod;
+use opsdeck_api::phrase;
 
 use super::CHECK_NETWORK;
 use crate::{
@@ -53,7 +54,7 @@ pub(crate) fn blame_network_plugin(index: &Index<'_>, findings: &mut [Finding]) 
         }
         if let Some(fix) = finding.fix.as_mut().filter(|fix| fix.text == CHECK_NETWORK) {
             let (namespace, pod) = (namespace(&pod.metadata), name(&pod.metadata));
-            *fix = Fix::new(format!(
+            *fix = Fix::new(phrase!(
                 "Check {pod}, the pod of the network plugin on the node. A restart of it renews the plugin's \
                  configuration and credentials there."
             ))
@@ -83,7 +84,7 @@ fn explain_absence(index: &Index<'_>, findings: &mut [Finding]) {
     let advice = match index.workloads.iter().find(|workload| is_plugin(&workload.resource)) {
         Some(plugin) => {
             first.consequence_of.push(plugin.resource.clone());
-            format!("Find out why {} has no pods.", plugin.resource)
+            phrase!("Find out why {} has no pods.", plugin.resource)
         }
         None => "Install a network plugin, such as Calico, Cilium or Flannel.".into(),
     };

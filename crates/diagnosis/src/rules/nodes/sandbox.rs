@@ -1,5 +1,7 @@
 //! Pods for which the container runtime or the network plugin cannot create a sandbox.
 
+use opsdeck_api::{Phrase, phrase};
+
 use super::{CHECK_NETWORK, FREE_DISK, RESTART_RUNTIME};
 use crate::{
     Cause, Finding, Fix, ResourceRef,
@@ -52,7 +54,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let contains = |texts: &[&str]| texts.iter().any(|text| message.contains(text));
     let node = node_name(pod.pod)?;
     if contains(&["no runtime for", "runtime handler"]) {
-        let detail = format!("The node {node} does not have the container runtime that the RuntimeClass names.");
+        let detail = phrase!("The node {node} does not have the container runtime that the RuntimeClass names.");
         let finding = pod.finding(Cause::ContainerRuntimeUnavailable, detail);
         let fix = Fix::new("Correct runtimeClassName in the workload, or install the runtime on the node.")
             .inspect("kubectl get runtimeclasses");
@@ -60,7 +62,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     }
     let has_own_users = pod.pod.spec.as_ref().and_then(|spec| spec.host_users) == Some(false);
     if has_own_users && contains(&["idmap", "mapped mount", "user namespace"]) {
-        let detail = format!("The node {node} cannot create the user namespace that hostUsers: false asks for.");
+        let detail = phrase!("The node {node} cannot create the user namespace that hostUsers: false asks for.");
         let finding = pod.finding(Cause::InvalidSecurityContext, detail);
         let fix = "Remove hostUsers, or use nodes whose kernel, file systems and runtime support ID-mapped mounts.";
         return Some(finding.evidence([event_evidence(event)]).fix(edit_workload(pod, fix)));
@@ -69,29 +71,29 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     // sandbox". The kubelet gets the status Unavailable if nobody answers on the runtime's socket.
     let (cause, detail, fix) = if contains(NO_FREE_ADDRESS) {
         let subnet = subnet(pod.index, node, &message);
-        let detail = format!("New pods on the node {node} get no IP address, because none is free in {subnet}.");
+        let detail = phrase!("New pods on the node {node} get no IP address, because none is free in {subnet}.");
         let fix = "Enlarge the subnet or add another one, or run fewer pods there. If it has free addresses, check \
                    the network plugin on the node for leaked ones and for its limit per node.";
         (Cause::NodeNetworkUnavailable, detail, fix)
     } else if contains(&["sandbox image"]) {
-        let detail = format!("The node {node} cannot pull the pause image, which each pod needs.");
+        let detail = phrase!("The node {node} cannot pull the pause image, which each pod needs.");
         let fix = "Let the node reach the registry, or set the sandbox image of its runtime to a mirror.";
         (Cause::RegistryUnreachable, detail, fix)
     } else if contains(&["no space left on device"]) {
-        let detail = format!("The disk of the node {node} is full, so no pod can start there.");
+        let detail = phrase!("The disk of the node {node} is full, so no pod can start there.");
         (Cause::NodeDiskPressure, detail, FREE_DISK)
     } else if contains(&["name is reserved", "is reserved for"]) {
         // The kubelet has repeated a request on which the runtime still works.
         not_ready_since(pod.pod).filter(|since| pod.index.age(*since) >= START_TIME)?;
-        let detail = format!("The container runtime of the node {node} does not finish the creation of pods.");
+        let detail = phrase!("The container runtime of the node {node} does not finish the creation of pods.");
         let fix = "Check the load of the node and of its disk. Then restart its container runtime.";
         (Cause::ContainerRuntimeUnavailable, detail, fix)
     } else if contains(&["network"]) {
-        let detail = format!("New pods on the node {node} get no network.");
+        let detail = phrase!("New pods on the node {node} get no network.");
         let fix = look_up(PLUGIN_ERRORS, &message).unwrap_or(&CHECK_NETWORK);
         (Cause::NodeNetworkUnavailable, detail, *fix)
     } else if contains(&["code = unavailable"]) {
-        let detail = format!("The container runtime of the node {node} does not respond, so no pod can start there.");
+        let detail = phrase!("The container runtime of the node {node} does not respond, so no pod can start there.");
         (Cause::ContainerRuntimeUnavailable, detail, RESTART_RUNTIME)
     } else {
         return None;
@@ -108,9 +110,9 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
 }
 
 /// Names the subnet from which the pods of a node get their addresses.
-fn subnet(index: &Index<'_>, node: &str, message: &str) -> String {
+fn subnet(index: &Index<'_>, node: &str, message: &str) -> Phrase {
     if let Some((_, range)) = message.split_once("in range set: ") {
-        return format!("the subnet {}", range.split(' ').next().unwrap_or(range));
+        return phrase!("the subnet {}", range.split(' ').next().unwrap_or(range));
     }
     // The AWS VPC CNI uses the subnet of the node. Kubernetes knows only an address in it.
     let address = index
@@ -121,7 +123,7 @@ fn subnet(index: &Index<'_>, node: &str, message: &str) -> String {
             addresses.find(|address| address.type_ == "InternalIP")
         });
     match address {
-        Some(address) => format!("the subnet of the node ({})", address.address),
+        Some(address) => phrase!("the subnet of the node ({})", address.address),
         None => "the subnet for its pods".into(),
     }
 }

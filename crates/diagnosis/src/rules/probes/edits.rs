@@ -1,6 +1,7 @@
 //! Remedies that let a probe check what its container serves.
 
 use k8s_openapi::api::core::v1::Probe;
+use opsdeck_api::{Phrase, phrase};
 use serde_json::{Value, json};
 
 use super::{
@@ -34,7 +35,7 @@ impl Failure<'_, '_, '_> {
             Mistake::Port(..) if service_ports(self.pod, container).contains(&checked?) => return None,
             Mistake::Port(used, _) => used.iter().flat_map(|port| self.move_to(probe, *port)).collect(),
             Mistake::Protocol(Some(scheme)) if probe.grpc.is_none() => {
-                let reason = format!("The container answers with {scheme}.");
+                let reason = phrase!("The container answers with {scheme}.");
                 vec![self.set(probe, &[("httpGet.scheme", json!(scheme))], &reason)]
             }
             Mistake::Protocol(_) if probe.grpc.is_some() || !is_http => vec![self.connect_to(probe, checked?)],
@@ -60,7 +61,7 @@ impl Failure<'_, '_, '_> {
 
     /// A probe with a wrong port can also have a wrong protocol or path, which no error shows yet.
     fn move_to(&self, probe: &Probe, port: i32) -> Vec<Option<Remedy>> {
-        let reason = format!("The container uses port {port}.");
+        let reason = phrase!("The container uses port {port}.");
         let field = format!("{}.port", handler(probe));
         let moved = self.set(probe, &[(&field, json!(port))], &reason);
         if probe.http_get.is_none() || self.has_reported_failure() {
@@ -78,17 +79,17 @@ impl Failure<'_, '_, '_> {
     }
 
     fn connect_to(&self, probe: &Probe, port: i32) -> Option<Remedy> {
-        let reason = format!(
+        let reason = phrase!(
             "Nothing shows that port {port} speaks {}. A TCP probe works with any protocol.",
             spec::protocol(probe)
         );
         let fields = [(handler(probe), Value::Null), ("tcpSocket", json!({"port": port}))];
-        self.set(probe, &fields, &reason)
+        self.set(probe, &fields, reason)
             .filter(|_| !self.has_reported_failure())
     }
 
     /// Sets fields in all probes of the container that have the mistake of the failing one.
-    fn set(&self, failing: &Probe, fields: &[(&str, Value)], reason: &str) -> Option<Remedy> {
+    fn set(&self, failing: &Probe, fields: &[(&str, Value)], reason: impl Into<Phrase>) -> Option<Remedy> {
         let (workload, container) = (self.pod.workload, self.container.spec?);
         let is_of_path = matches!(self.mistake, Mistake::Status(_));
         let target = |probe: &Probe| (spec::protocol(probe), port_number(container, probe));

@@ -1,6 +1,7 @@
 //! Turns a failing probe into a finding with its fix.
 
 use k8s_openapi::api::core::v1::{Event, Probe};
+use opsdeck_api::{Phrase, phrase};
 use serde_json::{Value, json};
 
 use super::{
@@ -37,7 +38,7 @@ pub(super) struct Failure<'p, 'i, 'a> {
 
 impl Failure<'_, '_, '_> {
     /// Returns the finding. `impact` is the last sentence of its detail.
-    pub(super) fn finding(&self, impact: &str) -> Finding {
+    pub(super) fn finding(&self, impact: &Phrase) -> Finding {
         // Recordings can lack the probe.
         let default = Probe::default();
         let probe = self.probe().unwrap_or(&default);
@@ -55,7 +56,7 @@ impl Failure<'_, '_, '_> {
             _ => {}
         }
         self.pod
-            .finding(self.cause(), format!("{} {impact}", self.problem(probe)))
+            .finding(self.cause(), phrase!("{} {impact}", self.problem(probe)))
             .confidence(confidence)
             .evidence(evidence.into_iter().flatten())
             .fix(
@@ -83,62 +84,62 @@ impl Failure<'_, '_, '_> {
         }
     }
 
-    fn problem(&self, probe: &Probe) -> String {
+    fn problem(&self, probe: &Probe) -> Phrase {
         let (name, port, timeout) = (self.kind.name(), port_text(probe), timeout_seconds(probe));
         let is_known = self.probe().is_some();
         match &self.mistake {
             Mistake::UnknownPortName => {
-                format!("The {name} probe checks the port \"{port}\", but no port of the container has this name.")
+                phrase!("The {name} probe checks the port \"{port}\", but no port of the container has this name.")
             }
             Mistake::Port(used, _) => {
-                format!(
+                phrase!(
                     "The {name} probe checks port {port}, but the container uses port {}.",
                     list(used)
                 )
             }
-            Mistake::Loopback(_) => format!(
+            Mistake::Loopback(_) => phrase!(
                 "The application listens on port {port} only at the loopback address, which the {name} probe \
                  cannot reach."
             ),
-            Mistake::Protocol(_) if !is_known => format!("The {name} probe uses another protocol than the container."),
-            Mistake::Protocol(scheme) => format!(
+            Mistake::Protocol(_) if !is_known => phrase!("The {name} probe uses another protocol than the container."),
+            Mistake::Protocol(scheme) => phrase!(
                 "The {name} probe uses {}, but the container uses {} on port {port}.",
                 protocol(probe),
-                scheme.unwrap_or("another protocol")
+                Phrase::from(scheme.unwrap_or("another protocol"))
             ),
-            Mistake::MissingCommand => format!("The image does not contain the command of the {name} probe."),
-            Mistake::TooEarly => format!(
+            Mistake::MissingCommand => phrase!("The image does not contain the command of the {name} probe."),
+            Mistake::TooEarly => phrase!(
                 "The container does not answer on port {port}. The {name} probe stops it after {} s.",
                 budget(probe).as_secs()
             ),
-            Mistake::Timeout if !is_known => format!("The container does not answer the {name} probe in time."),
-            Mistake::Timeout => format!("The container does not answer the {name} probe within {timeout} s."),
+            Mistake::Timeout if !is_known => phrase!("The container does not answer the {name} probe in time."),
+            Mistake::Timeout => phrase!("The container does not answer the {name} probe within {timeout} s."),
             Mistake::Overload => {
                 let limit = self.container.limit("cpu");
-                let limit = limit.map(|limit| format!(" It may use {limit} CPU."));
-                format!(
+                let limit = limit.map(|limit| phrase!(" It may use {limit} CPU."));
+                phrase!(
                     "The container no longer answers the {name} probe within {timeout} s, so it is overloaded.{}",
                     limit.unwrap_or_default()
                 )
             }
             Mistake::Status(status) => {
-                let path = path(probe).map(|path| format!(" of {path}")).unwrap_or_default();
-                format!("The application answers the {name} probe{path} with status {status}.")
+                let path = path(probe).map(|path| phrase!(" of {path}")).unwrap_or_default();
+                phrase!("The application answers the {name} probe{path} with status {status}.")
             }
             Mistake::NotListening => {
-                format!("The container does not listen on port {port}, which the {name} probe checks.")
+                phrase!("The container does not listen on port {port}, which the {name} probe checks.")
             }
-            Mistake::Unrecorded => format!(
+            Mistake::Unrecorded => phrase!(
                 "The container is killed at the time when its {name} probe gives up: {} s after its start, plus the \
                  grace period. No events tell why the probe fails.",
                 budget(probe).as_secs()
             ),
-            Mistake::Unknown => format!("The {name} probe fails."),
+            Mistake::Unknown => phrase!("The {name} probe fails."),
         }
     }
 
     /// Returns a fix that gives the container more time.
-    fn allow_time(&self, text: String, path: &str, value: Value) -> Fix {
+    fn allow_time(&self, text: Phrase, path: &str, value: Value) -> Fix {
         if self.probe().is_none() {
             return self.edit(text);
         }
@@ -147,13 +148,13 @@ impl Failure<'_, '_, '_> {
         Fix::new(text).remedies(patch::pod(self.pod.workload, [field], reason))
     }
 
-    fn edit(&self, text: String) -> Fix {
+    fn edit(&self, text: Phrase) -> Fix {
         Fix::new(text).edit(&self.pod.workload.resource)
     }
 
     fn fix(&self, probe: &Probe, has_error: bool) -> Fix {
         let (name, port) = (self.kind.name(), port_text(probe));
-        let path = path(probe).unwrap_or("its path");
+        let path = path(probe).map_or("its path".into(), Phrase::verbatim);
         match &self.mistake {
             Mistake::UnknownPortName => {
                 let declared = self
@@ -164,23 +165,23 @@ impl Failure<'_, '_, '_> {
                 self.set_port(&declared.map(|port| port.container_port).collect::<Vec<_>>())
             }
             Mistake::Port(used, _) => self.set_port(used),
-            Mistake::Loopback(_) => self.edit(format!("Let the application listen on 0.0.0.0:{port}.")),
+            Mistake::Loopback(_) => self.edit(phrase!("Let the application listen on 0.0.0.0:{port}.")),
             Mistake::Protocol(Some(scheme)) if probe.grpc.is_none() => {
-                self.edit(format!("Set the scheme of the {name} probe to {scheme}."))
+                self.edit(phrase!("Set the scheme of the {name} probe to {scheme}."))
             }
-            Mistake::Protocol(_) => self.edit(format!(
+            Mistake::Protocol(_) => self.edit(phrase!(
                 "Let the {name} probe use the protocol of the container. A TCP probe works with any protocol."
             )),
-            Mistake::MissingCommand => self.edit(format!("Use a command of the image in the {name} probe.")),
-            Mistake::Status(401 | 403) => self.edit(format!(
+            Mistake::MissingCommand => self.edit(phrase!("Use a command of the image in the {name} probe.")),
+            Mistake::Status(401 | 403) => self.edit(phrase!(
                 "Let the {name} probe check a path that needs no login instead of {path}."
             )),
             // The kubelet sends the address of the pod as the host.
-            Mistake::Status(400) => self.edit(format!(
+            Mistake::Status(400) => self.edit(phrase!(
                 "Check that the scheme of the {name} probe fits port {port}. If the application accepts only certain \
                  host names, add a Host header to the probe."
             )),
-            Mistake::Status(402..429) => self.edit(format!(
+            Mistake::Status(402..429) => self.edit(phrase!(
                 "Let the {name} probe check a path that the application serves instead of {path}.{}",
                 self.other_ports(probe).unwrap_or_default()
             )),
@@ -188,7 +189,7 @@ impl Failure<'_, '_, '_> {
                 let timeout = timeout_seconds(probe);
                 let raised = timeout.saturating_mul(2).max(MIN_PROPOSED_TIMEOUT_SECONDS);
                 self.allow_time(
-                    format!(
+                    phrase!(
                         "Raise the timeout of the {name} probe from {timeout} s to {raised} s, or let the \
                          application answer faster."
                     ),
@@ -200,12 +201,12 @@ impl Failure<'_, '_, '_> {
             Mistake::TooEarly if !has_error => self.allow_slow_start(probe),
             Mistake::Unrecorded if !has_error => {
                 let fix = self.allow_slow_start(probe);
-                let text = format!("Check what the {name} probe requests. {}", fix.text);
+                let text = phrase!("Check what the {name} probe requests. {}", fix.text);
                 Fix { text, ..fix }
             }
             Mistake::Status(500..) if !has_error && self.is_stopped_at_start(probe) => {
                 let fix = self.allow_slow_start(probe);
-                let text = format!("{} Otherwise its log tells what it waits for.", fix.text);
+                let text = phrase!("{} Otherwise its log tells what it waits for.", fix.text);
                 Fix { text, ..fix }
             }
             _ => self
@@ -215,14 +216,14 @@ impl Failure<'_, '_, '_> {
     }
 
     /// Names the ports that the probe does not check. Health checks often have a port of their own.
-    fn other_ports(&self, probe: &Probe) -> Option<String> {
+    fn other_ports(&self, probe: &Probe) -> Option<Phrase> {
         let container = self.container.spec?;
         let mut ports = logs::logged_ports(self.pod.index, &self.container);
         ports.extend(container.ports.iter().flatten().map(|port| port.container_port));
         ports.retain(|port| Some(*port) != spec::port_number(container, probe));
         ports.sort_unstable();
         ports.dedup();
-        (!ports.is_empty()).then(|| format!(" The path can also be on another of its ports: {}.", list(&ports)))
+        (!ports.is_empty()).then(|| phrase!(" The path can also be on another of its ports: {}.", list(&ports)))
     }
 
     /// Returns whether the probe has ended a run in which the application can still have started.
@@ -247,9 +248,9 @@ impl Failure<'_, '_, '_> {
     fn set_port(&self, used: &[i32]) -> Fix {
         let name = self.kind.name();
         match used {
-            [] => self.edit(format!("Use the number of the port in the {name} probe.")),
-            [port] => self.edit(format!("Set the port of the {name} probe to {port}.")),
-            _ => self.edit(format!("Set the port of the {name} probe to one of {}.", list(used))),
+            [] => self.edit(phrase!("Use the number of the port in the {name} probe.")),
+            [port] => self.edit(phrase!("Set the port of the {name} probe to {port}.")),
+            _ => self.edit(phrase!("Set the port of the {name} probe to one of {}.", list(used))),
         }
     }
 
@@ -263,7 +264,7 @@ impl Failure<'_, '_, '_> {
         let attempts = i32::try_from(attempts).unwrap_or(i32::MAX);
         longer.failure_threshold = Some(attempts.max(failure_threshold(&longer).saturating_mul(2)));
         let seconds = budget(&longer).as_secs();
-        let text = format!("If the application only starts slowly, give it {seconds} s with a startup probe.");
+        let text = phrase!("If the application only starts slowly, give it {seconds} s with a startup probe.");
         self.allow_time(text, "startupProbe", json!(longer))
     }
 
@@ -279,7 +280,7 @@ impl Failure<'_, '_, '_> {
             ));
         };
         let raised = format!("{}m", millicores.saturating_mul(2));
-        Fix::new(format!(
+        Fix::new(phrase!(
             "Raise the CPU limit from {limit} to {raised}, or add replicas."
         ))
         .remedies(patch::limit(workload, &self.container.status.name, "cpu", &raised))

@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 
 use foldhash::{HashMap, HashMapExt as _};
 use k8s_openapi::api::{core::v1::Service, networking::v1::Ingress};
+use opsdeck_api::{Phrase, phrase};
 
 use crate::{
     Finding, ResourceRef,
@@ -45,10 +46,10 @@ impl<'i, 'a> Dependents<'i, 'a> {
     }
 
     /// Returns a sentence about the use of a workload and its Service, or None if there is none.
-    pub(super) fn describe(&self, workload: &'i Workload<'a>, service: &Service) -> Option<String> {
+    pub(super) fn describe(&self, workload: &'i Workload<'a>, service: &Service) -> Option<Phrase> {
         let users = self.users();
         if let Some(user) = users.get(&ResourceRef::of(service)).or(users.get(&workload.resource)) {
-            return Some(format!("{user} uses it."));
+            return Some(phrase!("{user} uses it."));
         }
         let type_ = service.spec.as_ref().and_then(|spec| spec.type_.as_deref());
         if matches!(type_, Some("LoadBalancer" | "NodePort")) {
@@ -60,7 +61,7 @@ impl<'i, 'a> Dependents<'i, 'a> {
         // The values of ConfigMaps are not read, so the address can be among them.
         config_maps(workload).find_map(|key| {
             let reader = self.readers().get(&key)?;
-            Some(format!("{reader} shares the ConfigMap {} and may need it.", key.1))
+            Some(phrase!("{reader} shares the ConfigMap {} and may need it.", key.1))
         })
     }
 

@@ -1,6 +1,7 @@
 //! Workloads whose last change their controller has not read.
 
 use jiff::Timestamp;
+use opsdeck_api::phrase;
 
 use crate::{
     BuiltInKind, Cause, Evidence, Finding, Fix, ResourceRef, changes::last_write, index::Index, settle::mark_undated,
@@ -42,11 +43,11 @@ fn check_object<K: BuiltInKind>(index: &Index<'_>, object: &K, observed: i64) ->
     if since.is_none() && !is_undated {
         return None;
     }
-    let detail = format!(
+    let detail = phrase!(
         "The controller has not read the last change, so the pods stay as they are. {}",
         workload.replicas()
     );
-    let source = format!("status of the {}", K::KIND);
+    let source = phrase!("status of the {}", K::KIND);
     let text = format!("generation {generation}, observedGeneration {observed}");
     let fix = Fix::new("Check the kube-controller-manager, and the admission webhooks that can refuse its writes.")
         .inspect("kubectl -n kube-system get lease kube-controller-manager -o yaml");

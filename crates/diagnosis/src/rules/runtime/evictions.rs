@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Event, Pod};
+use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use super::memory::doubled;
@@ -96,7 +97,7 @@ impl<'a> Eviction<'a> {
     fn of_pod(pod: &'a Pod) -> Option<Self> {
         let status = pod.status.as_ref().filter(|_| failure_reason(pod) == Some("Evicted"))?;
         let message = status.message.as_deref().unwrap_or_default();
-        let source = format!("status of pod {}", name(&pod.metadata));
+        let source = phrase!("status of pod {}", name(&pod.metadata));
         // An evicted pod can lack its conditions.
         let ends = containers(pod).filter_map(|container| finished_at(container.terminated()?));
         let time = ends.chain(not_ready_since(pod)).max();
@@ -114,10 +115,10 @@ impl<'a> Eviction<'a> {
     }
 
     /// Returns the finding about the workload. `count` is a sentence, or empty.
-    fn finding(&self, workload: &Workload<'_>, count: &str) -> Finding {
+    fn finding(&self, workload: &Workload<'_>, count: &Phrase) -> Finding {
         let node = self.pod.and_then(node_name);
         let (problem, fix) = describe(self.reason, workload, node);
-        let detail = format!("{problem} {count}{}", workload.replicas());
+        let detail = phrase!("{problem} {count}{}", workload.replicas());
         let finding = Finding::new(Cause::Evicted, workload.resource.clone(), workload.severity(), detail);
         let node = node.filter(|_| !self.reason.is_own_limit());
         let finding = finding.consequence_of(node.map(|node| ResourceRef::new("Node", "", node)));
@@ -125,22 +126,22 @@ impl<'a> Eviction<'a> {
     }
 }
 
-fn describe(reason: Reason<'_>, workload: &Workload<'_>, node: Option<&str>) -> (String, Fix) {
-    let the_node = node.map_or("The node".into(), |node| format!("The node {node}"));
+fn describe(reason: Reason<'_>, workload: &Workload<'_>, node: Option<&str>) -> (Phrase, Fix) {
+    let the_node = node.map_or("The node".into(), |node| phrase!("The node {node}"));
     let describe_node = format!(
         "kubectl describe {}",
         node.map_or("nodes".into(), |node| format!("node {node}"))
     );
     let double = |container: &str, limit| patch::limit(workload, container, "ephemeral-storage", &doubled(limit));
     let raise = |what: &str, limit: &str| {
-        Fix::new(format!(
-            "Raise {what} from {limit} to {}, or let the application write less.",
+        Fix::new(phrase!(
+            "Raise {what:tr} from {limit} to {}, or let the application write less.",
             doubled(limit)
         ))
     };
     match reason {
         Reason::ContainerLimit { container, limit } => (
-            format!("The container {container} wrote more than its ephemeral-storage limit of {limit}."),
+            phrase!("The container {container} wrote more than its ephemeral-storage limit of {limit}."),
             raise("the limit", limit).remedies(double(container, limit)),
         ),
         Reason::PodLimit { limit } => {
@@ -149,12 +150,12 @@ fn describe(reason: Reason<'_>, workload: &Workload<'_>, node: Option<&str>) -> 
                 _ => None,
             };
             (
-                format!("A pod wrote more than the ephemeral-storage limit of its containers, {limit}."),
+                phrase!("A pod wrote more than the ephemeral-storage limit of its containers, {limit}."),
                 raise("the limit", limit).edit(&workload.resource).remedies(remedy),
             )
         }
         Reason::VolumeLimit { volume, limit } => (
-            format!("The emptyDir volume {volume} grew beyond its sizeLimit of {limit}."),
+            phrase!("The emptyDir volume {volume} grew beyond its sizeLimit of {limit}."),
             raise("the sizeLimit", limit).remedies(patch::pod(
                 workload,
                 [(format!("volumes[{volume}].emptyDir.sizeLimit"), json!(doubled(limit)))],
@@ -162,19 +163,19 @@ fn describe(reason: Reason<'_>, workload: &Workload<'_>, node: Option<&str>) -> 
             )),
         ),
         Reason::Shortage { resource: "memory" } => (
-            format!("{the_node} stopped a pod because the node was low on memory."),
+            phrase!("{the_node} stopped a pod because the node was low on memory."),
             Fix::new("Set memory requests that match the real use of the containers.").edit(&workload.resource),
         ),
         Reason::Shortage { resource } => (
-            format!("{the_node} stopped a pod because the node was low on {resource}."),
+            phrase!("{the_node} stopped a pod because the node was low on {resource}."),
             Fix::new(relieve(resource)).inspect(describe_node),
         ),
         Reason::Pressure { conditions } => (
-            format!("{the_node} refused a new pod because the node has {conditions}."),
+            phrase!("{the_node} refused a new pod because the node has {conditions}."),
             Fix::new(relieve(conditions)).inspect(describe_node),
         ),
         Reason::Unknown => (
-            format!("{the_node} evicted a pod."),
+            phrase!("{the_node} evicted a pod."),
             Fix::new("Check the conditions and events of the node.").inspect(describe_node),
         ),
     }
@@ -192,7 +193,9 @@ fn relieve(shortage: &str) -> &'static str {
 /// Reports an evicted pod.
 pub(crate) fn check_eviction(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let eviction = Eviction::of_pod(pod.pod)?;
-    let mut finding = eviction.finding(pod.workload, "").since(eviction.time());
+    let mut finding = eviction
+        .finding(pod.workload, &Phrase::default())
+        .since(eviction.time());
     let is_old = eviction.time().is_some_and(|time| pod.index.age(time) > REPORT_TIME);
     let is_replaced = pod.workload.ready >= pod.workload.desired;
     finding.severity = match pod.workload.resource.kind.as_str() {
@@ -231,9 +234,9 @@ pub(crate) fn check_repeated_evictions(index: &Index<'_>) -> Vec<Finding> {
             return None;
         }
         let count = match count {
-            1 => String::new(),
-            count if index.age(first) > COUNT_TIME => format!("{count} pods were evicted over several hours. "),
-            count => format!("{count} pods were evicted in the last hour. "),
+            1 => Phrase::default(),
+            count if index.age(first) > COUNT_TIME => phrase!("{count} pods were evicted over several hours. "),
+            count => phrase!("{count} pods were evicted in the last hour. "),
         };
         // The higher confidence puts these texts before those about a single pod.
         Some(last.finding(workload, &count).since(Some(first)).confidence(0.95))

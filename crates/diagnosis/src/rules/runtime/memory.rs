@@ -1,5 +1,6 @@
 //! Containers that need more memory than they may use.
 
+use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use super::end_evidence;
@@ -34,15 +35,15 @@ fn limits<'a>(container: &ContainerView<'a>) -> (Option<&'a str>, Option<&'a str
 pub(super) fn out_of_memory(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Finding {
     let name = &container.status.name;
     let detail = match limits(container) {
-        (Some(own), None) => format!("The container {name} needs more memory than its limit of {own}."),
+        (Some(own), None) => phrase!("The container {name} needs more memory than its limit of {own}."),
         (Some(own), Some(shared)) => {
-            format!("The container {name} runs out of memory. Its limit is {own}, and that of its pod is {shared}.")
+            phrase!("The container {name} runs out of memory. Its limit is {own}, and that of its pod is {shared}.")
         }
-        (None, Some(shared)) => format!("The container {name} runs out of memory. The limit of its pod is {shared}."),
-        (None, None) => format!("The container {name} needs more memory than its node has left."),
+        (None, Some(shared)) => phrase!("The container {name} runs out of memory. The limit of its pod is {shared}."),
+        (None, None) => phrase!("The container {name} needs more memory than its node has left."),
     };
     let last_line = logs::deciding_quote(pod.index, container, Run::Ended);
-    pod.finding(Cause::OutOfMemory, format!("{detail} {}", pod.workload.replicas()))
+    pod.finding(Cause::OutOfMemory, phrase!("{detail} {}", pod.workload.replicas()))
         .evidence(end_evidence(container))
         .evidence(last_line.map(|quote| quote.evidence))
         .fix(raise_memory_limit(pod, container))
@@ -57,13 +58,13 @@ pub(crate) fn raise_memory_limit(pod: &PodContext<'_, '_>, container: &Container
         return fix;
     };
     let (size, proposed) = (heap >> 20, (limit >> 20) * 2 / 3);
-    let advice = format!("{option} allows a heap of {size}Mi, and the runtime needs memory beside it.");
-    let advice = format!("{advice} Lower the heap to about {proposed}Mi");
+    let advice = phrase!("{option} allows a heap of {size}Mi, and the runtime needs memory beside it.");
+    let advice = phrase!("{advice} Lower the heap to about {proposed}Mi");
     if fits(heap, limit.saturating_mul(2)) {
-        let text = format!("{advice}. Otherwise: {}", fix.text);
+        let text = phrase!("{advice}. Otherwise: {}", fix.text);
         return Fix { text, ..fix };
     }
-    Fix::new(format!("{advice}, or raise the memory limit well above it.")).edit(&pod.workload.resource)
+    Fix::new(phrase!("{advice}, or raise the memory limit well above it.")).edit(&pod.workload.resource)
 }
 
 /// Returns the option that sets the size of the heap, and the size in bytes.
@@ -84,8 +85,8 @@ fn heap(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<(&'st
 fn double_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix {
     let name = &container.status.name;
     let raise = |what: &str, from: &str, to: &str| {
-        Fix::new(format!(
-            "Raise {what} from {from} to {to}, or reduce the use of memory."
+        Fix::new(phrase!(
+            "Raise {what:tr} from {from} to {to}, or reduce the use of memory."
         ))
     };
     match limits(container) {
@@ -104,7 +105,7 @@ fn double_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix 
             raise("the memory limit of the pod", shared, &doubled(shared)).remedies(remedy)
         }
         // The status does not tell which of the two limits was reached.
-        (Some(own), Some(shared)) => Fix::new(format!(
+        (Some(own), Some(shared)) => Fix::new(phrase!(
             "Raise the memory limit of the container to {}, and that of the pod to {}.",
             doubled(own),
             doubled(shared)
@@ -147,11 +148,11 @@ fn affordable_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, lim
 }
 
 /// Returns the advice for a full heap. A higher limit alone does not enlarge a heap of fixed size.
-pub(crate) fn enlarge_heap(container: &ContainerView<'_>) -> String {
+pub(crate) fn enlarge_heap(container: &ContainerView<'_>) -> Phrase {
     const ADVICE: &str = "Enlarge the heap, for example with -Xmx or --max-old-space-size.";
     let (own, shared) = limits(container);
     match own.or(shared) {
-        Some(limit) => format!("{ADVICE} It must fit into the memory limit of {limit}."),
+        Some(limit) => phrase!("{ADVICE:tr} It must fit into the memory limit of {limit}."),
         None => ADVICE.into(),
     }
 }

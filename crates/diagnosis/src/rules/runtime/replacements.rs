@@ -3,6 +3,7 @@
 //! The Eviction API leaves neither a pod nor an event, so only the creations tell of it.
 
 use jiff::SignedDuration;
+use opsdeck_api::phrase;
 
 use crate::{
     Cause, Finding, Fix, Severity,
@@ -53,7 +54,7 @@ fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding> {
     let is_loop = count > MAX_CREATIONS_PER_REPLICA * i64::from(workload.desired.max(1))
         && event_time(last)?.duration_since(first) > MIN_DURATION;
     is_loop.then(|| {
-        let detail = format!(
+        let detail = phrase!(
             "Something evicts or deletes the pods: {count} were created. {}",
             workload.replicas()
         );

@@ -1,6 +1,7 @@
 //! Reads what Karpenter and the cluster autoscaler say about a pod without a node.
 
 use k8s_openapi::api::core::v1::Event;
+use opsdeck_api::{Phrase, phrase};
 
 use super::fit::node_selector;
 use crate::{
@@ -64,7 +65,7 @@ pub(super) fn report(pod: &PodContext<'_, '_>, explanation: Explanation, message
     };
     let (cause, addition, fix) = match decision {
         Decision::NoPoolFits => {
-            let detail = format!("{} No node pool of the autoscaler fits the pod.", explanation.detail);
+            let detail = phrase!("{} No node pool of the autoscaler fits the pod.", explanation.detail);
             let finding = Explanation { detail, ..explanation }.report(pod);
             return finding.evidence([message, event_evidence(event)]);
         }
@@ -97,7 +98,7 @@ pub(super) fn report(pod: &PodContext<'_, '_>, explanation: Explanation, message
                 .inspect("kubectl describe nodepools.karpenter.sh"),
         ),
     };
-    let finding = Explanation::new(cause, format!("{} {addition}", explanation.detail), fix).report(pod);
+    let finding = Explanation::new(cause, phrase!("{} {addition}", explanation.detail), fix).report(pod);
     finding.evidence([event_evidence(event), message])
 }
 
@@ -135,12 +136,12 @@ fn full_pools(message: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-fn limit(pod: &PodContext<'_, '_>, message: &str) -> (String, Fix) {
+fn limit(pod: &PodContext<'_, '_>, message: &str) -> (Phrase, Fix) {
     let named = full_pools(message).next();
     match named.map(|first| selected_pool(pod).unwrap_or(first)) {
         Some(pool) => (
-            format!("The node pool {pool} has reached its limits, so Karpenter adds no node."),
-            Fix::new(format!("Raise spec.limits of the node pool {pool}."))
+            phrase!("The node pool {pool} has reached its limits, so Karpenter adds no node."),
+            Fix::new(phrase!("Raise spec.limits of the node pool {pool}."))
                 .command(format!("kubectl edit nodepools.karpenter.sh/{pool}")),
         ),
         None => (

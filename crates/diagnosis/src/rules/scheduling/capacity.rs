@@ -1,6 +1,7 @@
 //! Nodes that have too little room for a pod.
 
 use k8s_openapi::api::core::v1::Node;
+use opsdeck_api::{Phrase, phrase};
 
 use super::{
     edits,
@@ -59,38 +60,42 @@ fn shortage(pod: &PodContext<'_, '_>, nodes: &[&Node], resource: &str) -> Explan
     let is_device = !matches!(resource, "cpu" | "memory" | "ephemeral-storage");
     if is_device && largest == 0 && !nodes.is_empty() {
         let fix = if resource.starts_with("hugepages-") {
-            format!("Reserve {resource} on a node and restart its kubelet, or remove the request.")
+            phrase!("Reserve {resource} on a node and restart its kubelet, or remove the request.")
         } else {
-            format!("Add a node with {resource}. If a node has the device, check the pods of its device plugin.")
+            phrase!("Add a node with {resource}. If a node has the device, check the pods of its device plugin.")
         };
-        let detail = format!("No node that the pod can use offers {resource}.");
+        let detail = phrase!("No node that the pod can use offers {resource}.");
         return Explanation::new(cause, detail, Fix::new(fix).inspect("kubectl describe nodes"));
     }
     let amount = format_amount(requested, resource);
-    let request = format!("The pod requests {amount} {unit}{}", shares(pod, resource));
+    let request = phrase!("The pod requests {amount} {unit:tr}{}", shares(pod, resource));
     let lower = edits::requests(pod, resource, largest).filter(|_| !is_device && largest > 0);
     if (1..requested).contains(&largest) {
         let largest = format_amount(largest, resource);
-        let fix = format!("Lower the {unit} request from {amount} to less than {largest}, or add a larger node.");
-        let detail = format!("{request}, but the largest node has {largest}.");
+        let fix = phrase!("Lower the {unit:tr} request from {amount} to less than {largest}, or add a larger node.");
+        let detail = phrase!("{request}, but the largest node has {largest}.");
         return Explanation::new(cause, detail, edit_workload(pod, fix)).remedies(lower);
     }
     if requested == 0 {
-        let detail = format!("No node that the pod can use has enough {unit} left.");
-        return Explanation::new(cause, detail, make_room(pod, nodes, &format!("lower {unit} requests")));
+        let detail = phrase!("No node that the pod can use has enough {unit:tr} left.");
+        return Explanation::new(
+            cause,
+            detail,
+            make_room(pod, nodes, &phrase!("lower {unit:tr} requests")),
+        );
     }
-    let detail = format!("{request}. No node that it can use has that much left.");
-    let alternative = format!("lower the {unit} request of {amount} or that of other pods");
+    let detail = phrase!("{request}. No node that it can use has that much left.");
+    let alternative = phrase!("lower the {unit:tr} request of {amount} or that of other pods");
     // Every node runs some pods of the system, so none ever has all of its room left.
     let takes_whole_node = requested > largest / 10 * 9 && pod.workload.ready == 0 && !pod.workload.is_batch();
     Explanation::new(cause, detail, make_room(pod, nodes, &alternative)).remedies(lower.filter(|_| takes_whole_node))
 }
 
 /// Lists the containers that add up to the request, if there are several: " (app 3, proxy 2)".
-fn shares(pod: &PodContext<'_, '_>, resource: &str) -> String {
+fn shares(pod: &PodContext<'_, '_>, resource: &str) -> Phrase {
     let spec = pod.pod.spec.as_ref();
     let Some(spec) = spec.filter(|spec| pod_level_request(spec, resource).is_none()) else {
-        return String::new();
+        return Phrase::default();
     };
     let sidecars = spec.init_containers.iter().flatten().filter(|init| is_sidecar(init));
     let shares: Vec<(&str, i64)> = (spec.containers.iter().chain(sidecars))
@@ -99,35 +104,35 @@ fn shares(pod: &PodContext<'_, '_>, resource: &str) -> String {
         .collect();
     let total = shares.iter().map(|(_, amount)| *amount).fold(0, i64::saturating_add);
     if shares.len() < 2 || total != requested(pod.pod, resource) {
-        return String::new();
+        return Phrase::default();
     }
     let shares = shares.into_iter();
     let shares = shares.map(|(container, amount)| format!("{container} {}", format_amount(amount, resource)));
-    format!(" ({})", list(shares))
+    phrase!(" ({})", list(shares))
 }
 
 fn pod_limit(pod: &PodContext<'_, '_>, nodes: &[&Node]) -> Explanation {
     let detail = match largest(nodes, "pods") {
         0 => "The nodes run their maximum number of pods.".into(),
-        limit => format!("The nodes run their maximum number of pods, which is at most {limit}."),
+        limit => phrase!("The nodes run their maximum number of pods, which is at most {limit}."),
     };
-    let fix = make_room(pod, nodes, "raise maxPods of the kubelets");
+    let fix = make_room(pod, nodes, &"raise maxPods of the kubelets".into());
     Explanation::new(Cause::TooManyPods, detail, fix)
 }
 
-fn make_room(pod: &PodContext<'_, '_>, nodes: &[&Node], alternative: &str) -> Fix {
+fn make_room(pod: &PodContext<'_, '_>, nodes: &[&Node], alternative: &Phrase) -> Fix {
     // The pod of a DaemonSet is tied to its node, so a new node does not help it.
     if pod.workload.resource.kind != "DaemonSet" {
-        return Fix::new(format!("Add a node, or {alternative}.")).inspect("kubectl describe nodes");
+        return Fix::new(phrase!("Add a node, or {alternative}.")).inspect("kubectl describe nodes");
     }
     let (node, command) = match nodes {
         [node] => {
             let node = name(&node.metadata);
-            (format!("the node {node}"), format!("kubectl describe node {node}"))
+            (phrase!("the node {node}"), format!("kubectl describe node {node}"))
         }
         _ => ("its node".into(), "kubectl describe nodes".into()),
     };
-    let text = format!("Move other pods away from {node}, give the DaemonSet a higher priority, or {alternative}.");
+    let text = phrase!("Move other pods away from {node}, give the DaemonSet a higher priority, or {alternative}.");
     Fix::new(text).inspect(command)
 }
 

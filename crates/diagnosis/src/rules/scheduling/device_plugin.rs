@@ -1,5 +1,7 @@
 //! The device plugin that should offer a resource which no node has.
 
+use opsdeck_api::phrase;
+
 use crate::{
     Finding, Fix,
     pod::containers,
@@ -32,8 +34,8 @@ pub(super) fn explain(pod: &PodContext<'_, '_>, resource: &str, finding: &mut Fi
              Container Toolkit as the default runtime, or as the runtimeClassName of the plugin.",
         ),
     };
-    finding.detail = format!(
-        "{} The device plugin {} {state}.",
+    finding.detail = phrase!(
+        "{} The device plugin {} {state:tr}.",
         finding.detail.trim_end(),
         plugin.resource
     );

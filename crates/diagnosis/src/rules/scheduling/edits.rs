@@ -1,6 +1,7 @@
 //! Remedies that relax the demands of a pod that no node can meet.
 
 use k8s_openapi::api::core::v1::PodAffinityTerm;
+use opsdeck_api::phrase;
 use serde_json::{Value, json};
 
 use super::fit::{container_request, label, matches_requirement, node_selector, required_terms};
@@ -57,7 +58,7 @@ pub(super) fn prefer(pod: &PodContext<'_, '_>, kind: &str) -> Option<Remedy> {
     patch::pod(
         pod.workload,
         fields,
-        &format!("No node meets the {kind}, so it becomes a preference."),
+        phrase!("No node meets the {kind}, so it becomes a preference."),
     )
 }
 
@@ -114,6 +115,7 @@ pub(super) fn requests(pod: &PodContext<'_, '_>, resource: &str, largest: i64) -
     let (path, amount) = (child("resources.requests", resource), patch::small_request(resource));
     let large = containers(spec).filter(|container| container_request(container, resource) > share);
     let fields = large.map(|container| patch::field(pod.workload, &container.name, &path, amount));
-    let reason = format!("No node can meet the {resource} request. Adjust {amount} to the real use when the pods run.");
+    let reason =
+        phrase!("No node can meet the {resource:tr} request. Adjust {amount} to the real use when the pods run.");
     patch::pod(pod.workload, fields, &reason)
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::NodeSelectorRequirement;
+use opsdeck_api::{Phrase, phrase};
 
 use super::fit::{label, matches_requirement, matches_selector, node_selector, required_terms, selected_nodes};
 use crate::{
@@ -22,12 +23,12 @@ pub(super) fn explain_nodes(pod: &PodContext<'_, '_>) -> Option<Explanation> {
         let is_missing = |(key, value): &(&str, &str)| !nodes.iter().any(|node| label(node, key) == Some(*value));
         let (labels, detail) = match node_selector(pod.pod).find(is_missing) {
             Some((key, value)) => {
-                let detail = format!("No node has the label {key}={value}.{}", existing_values(pod, key));
-                (format!("{key}={value}"), detail)
+                let detail = phrase!("No node has the label {key}={value}.{}", existing_values(pod, key));
+                (phrase!("{key}={value}"), detail)
             }
             None => (
                 selector(pod),
-                format!("No node has all of the labels {}.", selector(pod)),
+                phrase!("No node has all of the labels {}.", selector(pod)),
             ),
         };
         return Some(selector_mismatch(pod, detail, &labels).remedies(super::edits::selector(pod)));
@@ -38,12 +39,12 @@ pub(super) fn explain_nodes(pod: &PodContext<'_, '_>) -> Option<Explanation> {
             .any(|node| matches_requirement(rule, label(node, &rule.key)))
     };
     let detail = match affinity_rules(pod).find(is_unmet) {
-        Some(rule) => format!(
+        Some(rule) => phrase!(
             "No node matches the required node affinity {}.{}",
             describe(rule),
             existing_values(pod, &rule.key)
         ),
-        None => format!("No node matches the required node affinity{}.", affinity(pod)),
+        None => phrase!("No node matches the required node affinity{}.", affinity(pod)),
     };
     Some(affinity_mismatch(pod, detail).remedies(super::edits::node_affinity(pod)))
 }
@@ -52,24 +53,24 @@ pub(super) fn explain_nodes(pod: &PodContext<'_, '_>) -> Option<Explanation> {
 pub(super) fn explain_pod(pod: &PodContext<'_, '_>) -> Explanation {
     let labels = selector(pod);
     if !labels.is_empty() && pod.index.cluster.nodes.is_empty() {
-        let detail = format!("No node that the pod can use has the labels {labels}.");
+        let detail = phrase!("No node that the pod can use has the labels {labels}.");
         return selector_mismatch(pod, detail, &labels);
     }
-    let detail = format!("No free node matches the required node affinity{}.", affinity(pod));
+    let detail = phrase!("No free node matches the required node affinity{}.", affinity(pod));
     affinity_mismatch(pod, detail)
 }
 
-fn selector_mismatch(pod: &PodContext<'_, '_>, detail: String, labels: &str) -> Explanation {
-    let fix = format!("Correct the node selector of the workload, or provide a node with {labels}.");
+fn selector_mismatch(pod: &PodContext<'_, '_>, detail: Phrase, labels: &Phrase) -> Explanation {
+    let fix = phrase!("Correct the node selector of the workload, or provide a node with {labels}.");
     Explanation::new(Cause::NodeSelectorMismatch, detail, edit_workload(pod, fix))
 }
 
-fn affinity_mismatch(pod: &PodContext<'_, '_>, detail: String) -> Explanation {
+fn affinity_mismatch(pod: &PodContext<'_, '_>, detail: Phrase) -> Explanation {
     let fix = "Correct the node affinity of the workload, or provide a node with these labels.";
     Explanation::new(Cause::NodeAffinityMismatch, detail, edit_workload(pod, fix))
 }
 
-fn selector(pod: &PodContext<'_, '_>) -> String {
+fn selector(pod: &PodContext<'_, '_>) -> Phrase {
     list(node_selector(pod.pod).map(|(key, value)| format!("{key}={value}")))
 }
 
@@ -79,10 +80,10 @@ fn affinity_rules<'a>(pod: &PodContext<'_, 'a>) -> impl Iterator<Item = &'a Node
 }
 
 /// Returns the rules of the affinity for the end of a sentence.
-fn affinity(pod: &PodContext<'_, '_>) -> String {
+fn affinity(pod: &PodContext<'_, '_>) -> Phrase {
     match list(affinity_rules(pod).map(describe)) {
         rules if rules.is_empty() => " of the pod".into(),
-        rules => format!(" {rules}"),
+        rules => phrase!(" {rules}"),
     }
 }
 
@@ -95,11 +96,11 @@ fn describe(rule: &NodeSelectorRequirement) -> String {
 }
 
 /// Returns a sentence with the values that the nodes have for a label, or an empty string.
-fn existing_values(pod: &PodContext<'_, '_>, key: &str) -> String {
+fn existing_values(pod: &PodContext<'_, '_>, key: &str) -> Phrase {
     let nodes = pod.index.cluster.nodes.iter();
     let values: BTreeSet<&str> = nodes.filter_map(|node| label(node, key)).collect();
     if values.is_empty() {
-        return String::new();
+        return Phrase::default();
     }
-    format!(" Existing values: {}.", list(values))
+    phrase!(" Existing values: {}.", list(values))
 }

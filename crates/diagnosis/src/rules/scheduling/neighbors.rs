@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use k8s_openapi::api::core::v1::{Affinity, Pod, PodAffinityTerm};
+use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use super::{edits, fit::matching_nodes, message::Reason};
@@ -37,35 +38,35 @@ pub(super) fn host_ports(pod: &PodContext<'_, '_>) -> Explanation {
     let removal = edits::host_ports(pod, |port| numbers.contains(&port));
     let ports = match numbers.len() {
         0 => "the host port".into(),
-        1 => format!("the host port {}", list(numbers)),
-        _ => format!("the host ports {}", list(numbers)),
+        1 => phrase!("the host port {}", list(numbers)),
+        _ => phrase!("the host ports {}", list(numbers)),
     };
-    let explanation = |detail: String, fix| Explanation::new(Cause::HostPortConflict, detail, fix).remedies(removal);
+    let explanation = |detail: Phrase, fix| Explanation::new(Cause::HostPortConflict, detail, fix).remedies(removal);
     let Some((workload, other)) = holder else {
-        let detail = format!("Another pod uses {ports} on each node that the pod can use.");
-        return explanation(detail, change_ports(pod, &ports, "stop the other pod"));
+        let detail = phrase!("Another pod uses {ports} on each node that the pod can use.");
+        return explanation(detail, change_ports(pod, &ports, &"stop the other pod".into()));
     };
     if workload.resource == pod.workload.resource {
-        let detail = format!("Other pods of the workload use {ports} on each node that the pod can use.");
+        let detail = phrase!("Other pods of the workload use {ports} on each node that the pod can use.");
         let fix = replace_old_pods_first(pod)
             .unwrap_or_else(|| edit_workload(pod, "Run at most one replica per node, or remove the host port."));
         return explanation(detail, fix);
     }
     let holder = load_balancer(other).unwrap_or_else(|| workload.resource.clone());
     let node = node_name(other).unwrap_or_default();
-    let detail = format!("{holder} already uses {ports} on the node {node}.");
+    let detail = phrase!("{holder} already uses {ports} on the node {node}.");
     explanation(
         detail,
-        change_ports(pod, &ports, &format!("move {holder} to other ports")),
+        change_ports(pod, &ports, &phrase!("move {holder} to other ports")),
     )
 }
 
 /// Returns the fix that changes the ports where they are set. k3s would undo an edit of its
 /// DaemonSet.
-fn change_ports(pod: &PodContext<'_, '_>, ports: &str, alternative: &str) -> Fix {
+fn change_ports(pod: &PodContext<'_, '_>, ports: &Phrase, alternative: &Phrase) -> Fix {
     match load_balancer(pod.pod) {
-        Some(service) => Fix::new(format!("Give {service} other ports, or {alternative}.")).edit(&service),
-        None => edit_workload(pod, format!("Change {ports} in the workload, or {alternative}.")),
+        Some(service) => Fix::new(phrase!("Give {service} other ports, or {alternative}.")).edit(&service),
+        None => edit_workload(pod, phrase!("Change {ports} in the workload, or {alternative}.")),
     }
 }
 
@@ -94,7 +95,7 @@ fn affinity_of<'a>(pod: &PodContext<'_, 'a>) -> Option<&'a Affinity> {
 }
 
 /// Describes the pods that a term selects: "a pod with app=cache".
-fn selected_pod(term: &PodAffinityTerm) -> String {
+fn selected_pod(term: &PodAffinityTerm) -> Phrase {
     let selector = term.label_selector.iter();
     let pairs = selector
         .clone()
@@ -110,7 +111,7 @@ fn selected_pod(term: &PodAffinityTerm) -> String {
     });
     match list(pairs.map(|(key, value)| format!("{key}={value}")).chain(rules)) {
         labels if labels.is_empty() => "another pod".into(),
-        labels => format!("a pod with {labels}"),
+        labels => phrase!("a pod with {labels}"),
     }
 }
 
@@ -128,8 +129,8 @@ pub(super) fn affinity(pod: &PodContext<'_, '_>) -> Explanation {
     let terms = rules.and_then(|rules| rules.required_during_scheduling_ignored_during_execution.as_ref());
     let term = terms.and_then(|terms| terms.first());
     let detail = match term {
-        Some(term) => format!(
-            "The pod must share its {} with {}. No node that it can use meets this rule.",
+        Some(term) => phrase!(
+            "The pod must share its {:tr} with {}. No node that it can use meets this rule.",
             domain(&term.topology_key),
             selected_pod(term)
         ),
@@ -142,7 +143,7 @@ pub(super) fn affinity(pod: &PodContext<'_, '_>) -> Explanation {
 }
 
 pub(super) fn anti_affinity(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Explanation {
-    let explanation = |detail: String, fix| Explanation::new(Cause::PodAntiAffinityConflict, detail, fix);
+    let explanation = |detail: Phrase, fix| Explanation::new(Cause::PodAntiAffinityConflict, detail, fix);
     let relax = || {
         edit_workload(
             pod,
@@ -162,8 +163,8 @@ pub(super) fn anti_affinity(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Exp
         return explanation(detail.into(), relax());
     };
     let domain = domain(&term.topology_key);
-    let detail = format!(
-        "The pod must not share its {domain} with {}, and each {domain} that it can use has one.",
+    let detail = phrase!(
+        "The pod must not share its {domain:tr} with {}, and each {domain:tr} that it can use has one.",
         selected_pod(term)
     );
     let labels = term.label_selector.as_ref().zip(pod.pod.metadata.labels.as_ref());
@@ -178,16 +179,16 @@ pub(super) fn spread(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Explanatio
     let required = constraints.filter(|constraint| constraint.when_unsatisfiable == "DoNotSchedule");
     let keys = match list(required.map(|constraint| &constraint.topology_key)) {
         keys if keys.is_empty() => keys,
-        keys => format!(" ({keys})"),
+        keys => phrase!(" ({keys})"),
     };
     let (detail, fix) = if reason.text.contains("missing required label") {
         (
-            format!("The nodes lack a topology label of the spread constraints{keys}."),
+            phrase!("The nodes lack a topology label of the spread constraints{keys}."),
             "Correct topologyKey in the workload, or label the nodes.",
         )
     } else {
         (
-            format!("The topology spread constraints{keys} allow no free node."),
+            phrase!("The topology spread constraints{keys} allow no free node."),
             "Add a node where the fewest replicas run, raise maxSkew, or set whenUnsatisfiable to ScheduleAnyway.",
         )
     };

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 
 use crate::{
     Cause, Evidence, Finding, Fix,
@@ -53,7 +54,7 @@ pub(super) fn check_node_name(pod: &PodContext<'_, '_>, node: &str) -> Option<Fi
     if !is_new || pod.index.cluster.nodes.is_empty() || pod.index.node(node).is_some() {
         return None;
     }
-    let detail = format!("The pod is assigned to the node {node}, which does not exist.");
+    let detail = phrase!("The pod is assigned to the node {node}, which does not exist.");
     let fix = remove_node_name(pod);
     Some(Explanation::new(Cause::NodeSelectorMismatch, detail, fix).report(pod))
 }
@@ -68,23 +69,23 @@ pub(crate) fn check_refusal(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let node = node_name(pod.pod).unwrap_or_default();
     let message = pod.pod.status.as_ref().and_then(|status| status.message.as_deref());
     let message = message.unwrap_or(reason);
-    let inspect_node = |text: String| Fix::new(text).inspect(format!("kubectl describe node {node}"));
+    let inspect_node = |text: Phrase| Fix::new(text).inspect(format!("kubectl describe node {node}"));
     let (cause, because, fix) = if reason == "UnexpectedAdmissionError" && message.contains("Allocate failed") {
-        let fix = inspect_node(format!("Check the device plugin on the node {node}."));
+        let fix = inspect_node(phrase!("Check the device plugin on the node {node}."));
         (Cause::InsufficientResource, "it cannot allocate the devices", fix)
     } else {
         let (_, cause, because) = REFUSALS.iter().find(|(start, ..)| reason.starts_with(start))?;
         let template = pod.workload.template.and_then(|template| template.spec.as_ref());
         let fix = match template.and_then(|spec| spec.node_name.as_ref()) {
             Some(_) => remove_node_name(pod),
-            None => inspect_node(format!(
+            None => inspect_node(phrase!(
                 "Check what has changed on the node {node}. Cordon it if it keeps refusing pods."
             )),
         };
         (*cause, *because, fix)
     };
-    let detail = format!("The node {node} refuses to run the pod, because {because}.");
-    let evidence = Evidence::new(format!("status of pod {}", name(&pod.pod.metadata)), message, None);
+    let detail = phrase!("The node {node} refuses to run the pod, because {because:tr}.");
+    let evidence = Evidence::new(phrase!("status of pod {}", name(&pod.pod.metadata)), message, None);
     let finding = Explanation::new(cause, detail, fix).report(pod);
     Some(finding.since(first_refusal(pod, reason)).evidence([evidence]))
 }

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use k8s_openapi::api::core::v1::{Node, Taint};
+use opsdeck_api::phrase;
 
 use super::{
     fit::{is_control_plane, untolerated_taints},
@@ -55,8 +56,8 @@ pub(super) fn explain_nodes(pod: &PodContext<'_, '_>, nodes: &[&Node]) -> Option
     let names = list(cordoned.iter().map(|node| name(&node.metadata)));
     Some(Explanation::new(
         Cause::NodeCordoned,
-        format!("The nodes that the pod could use are cordoned: {names}."),
-        Fix::new(format!("Uncordon the node {first} when its maintenance is over."))
+        phrase!("The nodes that the pod could use are cordoned: {names}."),
+        Fix::new(phrase!("Uncordon the node {first} when its maintenance is over."))
             .command(format!("kubectl uncordon {first}"))
             .action("UncordonNode", [("node", first)]),
     ))
@@ -96,21 +97,21 @@ fn pair(key: &str, value: &str) -> String {
 }
 
 fn not_tolerated(pod: &PodContext<'_, '_>, taint: &str, node: Option<&str>) -> Explanation {
-    let place = node.map_or_else(|| "the nodes".into(), |node| format!("the node {node}"));
+    let place = node.map_or_else(|| "the nodes".into(), |node| phrase!("the node {node}"));
     let fix = if contains_any(taint, STATE_TAINTS) {
         let text = if taint.starts_with("node.cloudprovider.kubernetes.io/uninitialized") {
             "Install or repair the cloud-controller-manager, which removes this taint from new nodes.".into()
         } else {
-            format!("Repair or replace {place}. A controller sets this taint while a node cannot run pods.")
+            phrase!("Repair or replace {place}. A controller sets this taint while a node cannot run pods.")
         };
         Fix::new(text).inspect(node.map_or_else(|| SHOW_TAINTS.into(), |node| format!("kubectl describe node {node}")))
     } else if contains_any(taint, CONTROL_PLANE_TAINTS) {
-        let text = format!("Provide a worker node for the pod, or let the pod tolerate {taint}.");
+        let text = phrase!("Provide a worker node for the pod, or let the pod tolerate {taint}.");
         edit_workload(pod, text)
     } else {
-        let text = format!("Add a toleration for {taint} to the workload, or remove the taint from {place}.");
+        let text = phrase!("Add a toleration for {taint} to the workload, or remove the taint from {place}.");
         edit_workload(pod, text)
     };
-    let detail = format!("The pod does not tolerate the taint {taint} of {place}.");
+    let detail = phrase!("The pod does not tolerate the taint {taint} of {place}.");
     Explanation::new(Cause::TaintNotTolerated, detail, fix)
 }

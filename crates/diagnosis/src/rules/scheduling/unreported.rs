@@ -1,5 +1,7 @@
 //! Pods without a node about which the scheduler reports nothing.
 
+use opsdeck_api::phrase;
+
 use super::fit::is_control_plane;
 use crate::{
     Cause, Finding, Fix, ResourceRef, Severity,
@@ -20,7 +22,7 @@ pub(super) fn check_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let detail = match gates.unwrap_or_default() {
         [] if reason != Some("SchedulingGated") => return None,
         [] => "The pod waits for its scheduling gates.".into(),
-        gates => format!(
+        gates => phrase!(
             "The pod waits until a controller removes the scheduling gate {}.",
             list(gates.iter().map(|gate| &gate.name))
         ),
@@ -49,8 +51,8 @@ fn resource_claims(pod: &PodContext<'_, '_>) -> Option<Finding> {
         Some(template) => ("ResourceClaimTemplate", template),
         None => ("ResourceClaim", claim.resource_claim_name.as_ref()?),
     };
-    let detail = format!("The pod needs the {kind} {claim_name}. The scheduler skips it until its claims exist.");
-    let fix = Fix::new(format!(
+    let detail = phrase!("The pod needs the {kind} {claim_name}. The scheduler skips it until its claims exist.");
+    let fix = Fix::new(phrase!(
         "Create the {kind} {claim_name}, or correct its name in the workload."
     ))
     .inspect(format!(
@@ -69,7 +71,7 @@ fn unread_claims(pod: &PodContext<'_, '_>) -> Option<Finding> {
     if claims.is_empty() || pod.index.cluster.persistent_volume_claims.is_known() {
         return None;
     }
-    let detail = format!("The scheduler reports nothing about the pod. It may wait for a volume for {claims}.");
+    let detail = phrase!("The scheduler reports nothing about the pod. It may wait for a volume for {claims}.");
     let fix = Fix::new("Check the claims of the pod. If they are bound, check the scheduler.").inspect(format!(
         "kubectl -n {} get persistentvolumeclaims",
         namespace(&pod.pod.metadata)
@@ -90,9 +92,9 @@ fn scheduler_unavailable(pod: &PodContext<'_, '_>) -> Option<Finding> {
     if has_handled_newer || condition(pod.pod, "PodScheduled").is_some() {
         return None;
     }
-    let detail = format!("The scheduler {scheduler} does not handle new pods.");
+    let detail = phrase!("The scheduler {scheduler} does not handle new pods.");
     if scheduler != DEFAULT_SCHEDULER {
-        let fix = format!("Start the scheduler {scheduler}, or correct schedulerName in the workload.");
+        let fix = phrase!("Start the scheduler {scheduler}, or correct schedulerName in the workload.");
         // A scheduler that has placed pods exists, and must be repaired.
         let is_unknown = pod.index.last_scheduling(scheduler).is_none();
         let field = is_unknown.then(|| ("schedulerName".into(), DEFAULT_SCHEDULER.into()));

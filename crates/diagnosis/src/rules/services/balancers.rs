@@ -2,6 +2,7 @@
 
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::{Event, Service};
+use opsdeck_api::phrase;
 
 use super::labels;
 use crate::{
@@ -95,8 +96,8 @@ pub(super) fn check(index: &Index<'_>, service: &Service) -> Option<Finding> {
         ),
         None => {
             let reason = match &spec.load_balancer_class {
-                Some(class) => format!("No error of a controller for the class {class} is known."),
-                None => "No error of a controller is known.".to_owned(),
+                Some(class) => phrase!("No error of a controller for the class {class} is known."),
+                None => "No error of a controller is known.".into(),
             };
             let advice = "Check that the cluster has a controller for load balancers, such as that of the cloud \
                           provider or MetalLB. Without one, use the type NodePort.";
@@ -104,10 +105,10 @@ pub(super) fn check(index: &Index<'_>, service: &Service) -> Option<Finding> {
         }
     };
     let resource = ResourceRef::of(service);
-    let detail = format!("{NO_ADDRESS} {reason}");
+    let detail = phrase!("{NO_ADDRESS:tr} {reason}");
     let fix = Fix::new(advice).describe(&resource);
     let newest = || events.first().map(|event| event_evidence(event));
-    let pending = || Evidence::new("status of the Service", "loadBalancer.ingress is empty", None);
+    let pending = || Evidence::new("status of the Service", phrase!("loadBalancer.ingress is empty"), None);
     let finding = Finding::new(Cause::LoadBalancerPending, resource, severity, detail)
         .since(since)
         .evidence([error.or_else(newest).unwrap_or_else(pending)])
@@ -138,7 +139,7 @@ pub(crate) fn check_sync(index: &Index<'_>, resource: ResourceRef, has_address: 
     };
     let error = event_evidence(newest);
     let fix = Fix::new(advise(&error.text)).describe(&resource);
-    let detail = format!("{effect} Its controller reports an error.");
+    let detail = phrase!("{effect:tr} Its controller reports an error.");
     let finding = Finding::new(cause, resource, severity, detail);
     Some(finding.since(Some(since)).evidence([error]).fix(fix))
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{EnvVar, Service};
+use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use super::{containers, is_headless, offered_ports};
@@ -76,7 +77,7 @@ pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Finding
 fn refused_service(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding> {
     let namespace = &workload.resource.namespace;
     let quota = index.exhausted_quota(namespace, "services", 1)?;
-    let detail = format!(
+    let detail = phrase!(
         "{} has no Service, and the quota {quota} allows no more Services.",
         workload.resource
     );
@@ -159,9 +160,9 @@ fn check_ports(service: &Service, clients: &[Client<'_, '_>]) -> Vec<Finding> {
         .is_some_and(|start| last_write("Service", &service.metadata) > created(&service.metadata).max(Some(start)));
     if (has_several || is_changed) && clients.iter().all(|client| client.port == Some(*port)) {
         let resource = ResourceRef::of(service);
-        let detail = format!("All clients use port {port} of the Service, but it has port {ports}.");
+        let detail = phrase!("All clients use port {port} of the Service, but it has port {ports}.");
         let field = (numbers.len() == 1).then(|| ("spec.ports[0].port", json!(port)));
-        let fix = Fix::new(format!("Set the port of the Service to {port}."))
+        let fix = Fix::new(phrase!("Set the port of the Service to {port}."))
             .edit(&resource)
             .remedies(Remedy::correct(&resource, field, "All known clients use this port."));
         let finding = Finding::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail);
@@ -182,7 +183,7 @@ fn check_ports(service: &Service, clients: &[Client<'_, '_>]) -> Vec<Finding> {
         };
         wrong_address(
             client,
-            format!("The Service {name} has port {ports}, not {port}."),
+            phrase!("The Service {name} has port {ports}, not {port}."),
             corrected,
         )
         .confidence(0.8)
@@ -196,7 +197,7 @@ impl Client<'_, '_> {
     }
 
     pub(super) fn evidence(&self) -> Evidence {
-        let source = format!("environment of {}", self.workload.resource);
+        let source = phrase!("environment of {}", self.workload.resource);
         Evidence::new(source, format!("{}={}", self.variable.name, self.value()), None)
     }
 
@@ -209,7 +210,7 @@ impl Client<'_, '_> {
     }
 }
 
-fn wrong_address(client: &Client<'_, '_>, detail: String, corrected: Option<String>) -> Finding {
+fn wrong_address(client: &Client<'_, '_>, detail: Phrase, corrected: Option<String>) -> Finding {
     let resource = client.workload.resource.clone();
     let (name, container) = (&client.variable.name, client.container);
     let fix = match corrected {
@@ -220,13 +221,13 @@ fn wrong_address(client: &Client<'_, '_>, detail: String, corrected: Option<Stri
                 &format!("env[{name}].value"),
                 value.as_str(),
             );
-            Fix::new(format!("Set the variable {name} to {value}.")).remedies(patch::pod(
+            Fix::new(phrase!("Set the variable {name} to {value}.")).remedies(patch::pod(
                 client.workload,
                 [field],
                 &detail,
             ))
         }
-        None => Fix::new(format!("Correct the variable {name}.")).edit(&resource),
+        None => Fix::new(phrase!("Correct the variable {name}.")).edit(&resource),
     };
     Finding::new(Cause::ServiceAddressWrong, resource, Severity::Medium, detail)
         .evidence([client.evidence()])
@@ -251,7 +252,7 @@ fn missing_service(index: &Index<'_>, service: ServiceKey<'_>, clients: &[Client
         return findings.map(|finding| finding.confidence(confidence)).collect();
     };
     let finding = refused_service(index, target).unwrap_or_else(|| {
-        let detail = format!(
+        let detail = phrase!(
             "{} has no Service, but other workloads use its address.",
             target.resource
         );
@@ -320,8 +321,8 @@ pub(crate) fn meant_service<'a>(index: &Index<'a>, service: ServiceKey<'_>, port
 fn unknown_service(index: &Index<'_>, client: &Client<'_, '_>, service: ServiceKey<'_>) -> Finding {
     let (name, similar) = (service.1, similar_service(index, service));
     let meant = meant_service(index, service, client.port.map(i32::from));
-    let hint = similar.map(|similar| format!(" {similar} has a similar name."));
-    let detail = format!("There is no Service {name}.{}", hint.unwrap_or_default());
+    let hint = similar.map(|similar| phrase!(" {similar} has a similar name."));
+    let detail = phrase!("There is no Service {name}.{}", hint.unwrap_or_default());
     wrong_address(client, detail, meant.and_then(|meant| client.corrected(name, meant)))
 }
 

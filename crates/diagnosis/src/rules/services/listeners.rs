@@ -4,6 +4,7 @@
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Container, Probe, Service, ServicePort};
+use opsdeck_api::phrase;
 
 use super::{is_headless, labels, offered_ports, target_number};
 use crate::{
@@ -106,11 +107,11 @@ pub(super) fn find(
             || was_target(index, service, *number)
     });
     sources.extend(from_probe.map(|(number, _)| {
-        let source = format!("probe of container {}", container.name);
+        let source = phrase!("probe of container {}", container.name);
         (
             number,
             Source::Probe,
-            Evidence::new(source, format!("succeeds on port {number}"), None),
+            Evidence::new(source, phrase!("succeeds on port {number}"), None),
         )
     }));
     let actual = sources.first()?.0;
@@ -158,7 +159,7 @@ fn in_settings(container: &Container) -> Option<(i32, Evidence)> {
         .filter_map(|variable| Some(("environment", variable.name.as_str(), '=', variable.value.as_deref()?)));
     arguments.chain(variables).find_map(|(place, name, separator, value)| {
         let address = ListenAddress::parse(value).filter(|address| !address.is_loopback)?;
-        let source = format!("{place} of container {}", container.name);
+        let source = phrase!("{place:tr} of container {}", container.name);
         Some((
             address.port,
             Evidence::new(source, format!("{name}{separator}{value}"), None),

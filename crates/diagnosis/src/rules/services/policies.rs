@@ -7,6 +7,7 @@ use k8s_openapi::{
     },
     apimachinery::pkg::util::intstr::IntOrString,
 };
+use opsdeck_api::{Phrase, phrase};
 
 use super::{clients::Clients, containers, labels, offered_ports, target_number};
 use crate::{
@@ -73,11 +74,11 @@ pub(crate) fn blocking_policy(
         return blocked_ingress(index, client, server?, port);
     };
     let (policy, service) = (ResourceRef::of(*policy), ResourceRef::of(service));
-    let detail = format!(
+    let detail = phrase!(
         "The policy allows no connections from {} to {service}.",
         client.resource
     );
-    let advice = format!("Allow egress to port {port} of the endpoints of {service}.");
+    let advice = phrase!("Allow egress to port {port} of the endpoints of {service}.");
     Some(blocked(Cause::ServiceSelectorMismatch, policy, client, detail, advice))
 }
 
@@ -113,11 +114,11 @@ pub(crate) fn blocked_dns(index: &Index<'_>, client: &Workload<'_>, ports: &[i32
         return None;
     }
     let policy = ResourceRef::of(*policies.first()?);
-    let detail = format!(
+    let detail = phrase!(
         "The policy allows {} no DNS requests, so it finds no Service.",
         client.resource
     );
-    let advice = format!(
+    let advice = phrase!(
         "Allow egress to port {} of the cluster DNS, for UDP and TCP.",
         ports.first()?
     );
@@ -140,13 +141,13 @@ fn blocked_ingress(index: &Index<'_>, client: &Workload<'_>, server: &Workload<'
     };
     let client_name = &client.resource;
     let (cause, detail) = if from_client().next().is_none() {
-        let detail = format!(
+        let detail = phrase!(
             "The policy allows no connections from {client_name} to {}.",
             server.resource
         );
         (Cause::ServiceSelectorMismatch, detail)
     } else if !from_client().any(|rule| allows_port(rule.ports.as_deref(), port)) {
-        let detail = format!(
+        let detail = phrase!(
             "The policy allows no connections from {client_name} to port {port} of {}.",
             server.resource
         );
@@ -154,11 +155,11 @@ fn blocked_ingress(index: &Index<'_>, client: &Workload<'_>, server: &Workload<'
     } else {
         return None;
     };
-    let advice = format!("Allow ingress from the pods of {client_name} to port {port}.");
+    let advice = phrase!("Allow ingress from the pods of {client_name} to port {port}.");
     Some(blocked(cause, ResourceRef::of(*first), client, detail, advice))
 }
 
-fn blocked(cause: Cause, policy: ResourceRef, client: &Workload<'_>, detail: String, advice: String) -> Finding {
+fn blocked(cause: Cause, policy: ResourceRef, client: &Workload<'_>, detail: Phrase, advice: Phrase) -> Finding {
     let fix = Fix::new(advice).edit(&policy);
     Finding::new(cause, policy, Severity::Medium, detail)
         .titled("blocks connections")

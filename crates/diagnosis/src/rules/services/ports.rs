@@ -4,6 +4,7 @@ use k8s_openapi::{
     api::core::v1::{Container, ContainerPort, Service, ServicePort},
     apimachinery::pkg::util::intstr::IntOrString,
 };
+use opsdeck_api::{Phrase, phrase};
 use serde_json::Value;
 
 use super::{
@@ -75,7 +76,7 @@ pub(super) fn check<'a>(
 }
 
 impl<'a> Route<'_, 'a> {
-    fn finding(&self, cause: Cause, certainty: Certainty, detail: String) -> Finding {
+    fn finding(&self, cause: Cause, certainty: Certainty, detail: Phrase) -> Finding {
         let (severity, confidence) = match certainty {
             Certainty::Certain => (Severity::High, 0.9),
             Certainty::Likely => (Severity::Medium, 0.6),
@@ -88,19 +89,19 @@ impl<'a> Route<'_, 'a> {
     fn set(&self, field: &str, value: Value) -> Fix {
         let (resource, number) = (ResourceRef::of(self.service), self.port.port);
         let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        let fix = Fix::new(format!("Set the {field} of port {number} of the Service to {text}."));
+        let fix = Fix::new(phrase!("Set the {field} of port {number} of the Service to {text}."));
         // A patch finds a port by its number, which one port for TCP and one for UDP can share.
         if offered_ports(self.service).filter(|port| port.port == number).count() > 1 {
             return fix.edit(&resource);
         }
         if value.is_number() && !self.is_meant(&value) {
-            let text = format!(
+            let text = phrase!(
                 "Check that the pods run the right program with the right port. If so: {}",
                 fix.text
             );
             return Fix::new(text).edit(&resource);
         }
-        let reason = format!("The pod template has only this {field} for the Service.");
+        let reason = phrase!("The pod template has only this {field} for the Service.");
         fix.remedies(Remedy::correct(
             &resource,
             [(format!("spec.ports[port={number}].{field}"), value)],
@@ -134,8 +135,8 @@ impl<'a> Route<'_, 'a> {
             format!("{}/{}{name}", port.container_port, protocol(&port.protocol))
         });
         let text = match ports.collect::<Vec<_>>().as_slice() {
-            [] => "no ports declared".into(),
-            ports => ports.join(", "),
+            [] => phrase!("no ports declared"),
+            ports => ports.join(", ").into(),
         };
         Evidence::new("ports of the containers", text, None)
     }
@@ -180,7 +181,7 @@ impl<'a> Route<'_, 'a> {
             || names.any(|name| TCP_PORTS.iter().any(|word| name.contains(word)))
             || self.specs().any(|container| is_probed(container, number));
         let used = protocol(&self.port.protocol);
-        let detail = format!("The Service uses {used} for port {number}, but the container uses {actual}.");
+        let detail = phrase!("The Service uses {used} for port {number}, but the container uses {actual}.");
         let finding = self.finding(
             Cause::ServiceProtocolMismatch,
             Certainty::at_least_likely(is_certain),
@@ -197,10 +198,10 @@ impl<'a> Route<'_, 'a> {
         let Some(IntOrString::String(name)) = self.specs().next().and(self.port.target_port.as_ref()) else {
             return None;
         };
-        let detail = format!("The Service sends to a port named {name}, but the containers have no such port.");
+        let detail = phrase!("The Service sends to a port named {name}, but the containers have no such port.");
         let fix = match self.left_overs().next() {
             Some(declared) => self.set("targetPort", declared.container_port.into()),
-            None => Fix::new(format!(
+            None => Fix::new(phrase!(
                 "Replace {name} in the Service by the number of the port of the application."
             ))
             .edit(&ResourceRef::of(self.service)),
@@ -232,7 +233,7 @@ impl<'a> Route<'_, 'a> {
         let is_declared = declared_ports(self.workloads).any(|port| port.container_port == actual);
         let evidence = Evidence::new(
             "revisions of the pod template",
-            format!("port {number} became {actual}"),
+            phrase!("port {number} became {actual}"),
             None,
         );
         let finding = self.other_port(number, actual, Certainty::at_least_likely(is_declared));
@@ -263,7 +264,7 @@ impl<'a> Route<'_, 'a> {
     }
 
     fn other_port(&self, number: i32, actual: i32, certainty: Certainty) -> Finding {
-        let detail = format!("The Service sends to port {number}, but the container listens on port {actual}.");
+        let detail = phrase!("The Service sends to port {number}, but the container listens on port {actual}.");
         self.finding(Cause::ServicePortMismatch, certainty, detail)
             .fix(self.set("targetPort", actual.into()))
     }
@@ -297,12 +298,12 @@ impl<'a> Route<'_, 'a> {
     }
 
     fn loopback(&self, workload: &Workload<'_>, number: i32, line: Evidence) -> Finding {
-        let detail = format!(
+        let detail = phrase!(
             "The application listens on port {number} only at the loopback address, which {} cannot reach.",
             ResourceRef::of(self.service)
         );
         let resource = workload.resource.clone();
-        let fix = Fix::new(format!("Let the application listen on 0.0.0.0:{number}.")).edit(&resource);
+        let fix = Fix::new(phrase!("Let the application listen on 0.0.0.0:{number}.")).edit(&resource);
         Finding::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail)
             .titled("application listens only on the loopback address")
             .confidence(0.6)

@@ -1,5 +1,6 @@
 //! Pods whose DNS server does not know Services.
 
+use opsdeck_api::phrase;
 use serde_json::json;
 
 use super::clients::used_services;
@@ -35,7 +36,7 @@ pub(crate) fn use_cluster_dns(index: &Index<'_>, workload: &Workload<'_>) -> Opt
         .into_iter()
         .chain(servers.map(|_| ("dnsConfig".into(), json!(null))));
     let remedy = patch::pod(workload, fields, "Only the DNS of the cluster knows Services.");
-    Some(Fix::new(format!("Set the dnsPolicy of the pods to {policy}.")).remedies(remedy))
+    Some(Fix::new(phrase!("Set the dnsPolicy of the pods to {policy}.")).remedies(remedy))
 }
 
 /// Reports pods that use Services, but ask a DNS server that does not know them.
@@ -45,7 +46,7 @@ pub(super) fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Findin
     let fix = use_cluster_dns(index, workload)?;
     let (service, _) =
         used_services(index, workload).find(|((place, name), _)| index.service(place, name).is_some())?;
-    let detail = format!(
+    let detail = phrase!(
         "The pods use the Service {}, but their DNS server does not know Services.",
         service.1
     );

@@ -1,6 +1,7 @@
 //! Services whose selector matches no pod.
 
 use k8s_openapi::api::core::v1::Service;
+use opsdeck_api::phrase;
 use serde_json::json;
 
 use super::{is_headless, labels, offered_ports};
@@ -58,10 +59,10 @@ fn selector_mismatch(index: &Index<'_>, service: &Service, selector: &Labels) ->
         .max_by_key(|(has_name, severity, ..)| (*has_name, *severity));
     let &(has_name, severity, workload, key, value, actual) = best?;
     let pods = match actual {
-        Some(actual) => format!("have {key}={actual}"),
-        None => format!("have no label {key}"),
+        Some(actual) => phrase!("have {key}={actual}"),
+        None => phrase!("have no label {key}"),
     };
-    let detail = format!(
+    let detail = phrase!(
         "The Service selects {key}={value}, but the pods of {} {pods}.",
         workload.resource
     );
@@ -69,7 +70,7 @@ fn selector_mismatch(index: &Index<'_>, service: &Service, selector: &Labels) ->
     let fix = select(index, &resource, selector, workload, has_name || candidates.len() == 1)?;
     let evidence = [
         Evidence::new(
-            format!("pod labels of {}", workload.resource),
+            phrase!("pod labels of {}", workload.resource),
             text(labels(workload)?),
             None,
         ),
@@ -94,12 +95,12 @@ fn select(
         corrected.retain(|key, _| selector.contains_key(key));
     }
 
-    let fix = Fix::new(format!("Set the selector of the Service to {}.", text(&corrected)));
+    let fix = Fix::new(phrase!("Set the selector of the Service to {}.", text(&corrected)));
     let workloads = index.workloads_in(&service.namespace).filter_map(labels);
     let selected = workloads.filter(|labels| corrected.iter().all(|(key, value)| labels.get(key) == Some(value)));
     let is_certain = is_meant && workload.desired > 0 && selected.count() == 1;
     let field = is_certain.then(|| ("spec.selector", json!(corrected)));
-    let reason = format!("This selector fits only the pods of {}.", workload.resource);
+    let reason = phrase!("This selector fits only the pods of {}.", workload.resource);
     Some(fix.edit(service).remedies(Remedy::correct(service, field, &reason)))
 }
 
@@ -113,7 +114,7 @@ fn no_pods(index: &Index<'_>, service: &Service, selector: &Labels, has_clients:
         return None;
     }
     let selector = text(selector);
-    let detail = format!("The Service selects {selector}, but no pod has these labels.");
+    let detail = phrase!("The Service selects {selector}, but no pod has these labels.");
     let evidence = Evidence::new("selector of the Service", selector, None);
     let resource = ResourceRef::of(service);
     let fix = Fix::new("Correct the selector of the Service, or start the workload that it is for.")

@@ -1,5 +1,7 @@
 //! Writes the finding for the workload at which symptoms begin.
 
+use opsdeck_api::{Phrase, phrase};
+
 use super::{
     origins::{Origin, Trace},
     symptoms::{LoggedError, Symptoms, memory_shortage},
@@ -33,8 +35,8 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
     let is_slow = delays.clone().any(|delay| delay.amount() >= 1.0) || (delays.count() > 0 && !is_failing);
     let has_lower_limit = origin.change.as_ref().is_some_and(Change::is_of_cpu_limit);
     let inspect = |text: &str| Fix::new(text).inspect(format!("kubectl logs {} --since=5m", resource.kubectl()));
-    let general = |cause, reason: &str, fix| {
-        let detail = format!("{effect} {reason}");
+    let general = |cause, reason: Phrase, fix| {
+        let detail = phrase!("{effect} {reason}");
         Finding::new(cause, resource.clone(), origin.severity, detail.trim_end()).fix(fix)
     };
     let mut finding = if let Some(service) = &origin.edited_service {
@@ -51,23 +53,23 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
     } else if own.is_some_and(|own| own.cpu.is_some()) || (has_lower_limit && is_slow) {
         let fix = Fix::new("Raise the CPU limit, add replicas, or find out what uses the CPU.").edit(resource);
         let reason = "The pods need more CPU than their limit allows.";
-        general(Cause::CPUOverload, reason, fix)
+        general(Cause::CPUOverload, reason.into(), fix)
     } else if origin.change.is_some() && !origin.victims.is_empty() && is_cluster_dns(trace, origin.workload) {
         let reason = "Host names are not resolved since the cluster DNS was changed.";
         let fix = inspect("Check the zones and plugins of its configuration.");
-        general(Cause::DNSResolutionFailed, reason, fix)
+        general(Cause::DNSResolutionFailed, reason.into(), fix)
     } else if let Some(known) = logged
         .as_ref()
         .and_then(|(pod, container, line)| logs::explain_line(pod, container, line, &effect))
     {
         known
     } else if let Some(share) = memory_shortage(trace.index, origin.workload).filter(|_| is_slow) {
-        let reason = format!("The pods use {} of their memory limit.", Unit::Ratio.format(share));
+        let reason = phrase!("The pods use {} of their memory limit.", Unit::Ratio.format(share));
         let fix = Fix::new("Raise the memory limit, or find out what uses the memory.").edit(resource);
-        general(Cause::SlowResponses, &reason, fix)
+        general(Cause::SlowResponses, reason, fix)
     } else if is_slow {
         let fix = inspect("Look for locks, slow queries and slow calls, and check the network of its pods.");
-        general(Cause::SlowResponses, "", known_fix.unwrap_or(fix))
+        general(Cause::SlowResponses, Phrase::default(), known_fix.unwrap_or(fix))
     } else {
         let advice = match own_error {
             Some(_) => "Correct the error that the log reports.",
@@ -76,7 +78,11 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
             }
             None => "Look for the reason in its log.",
         };
-        let finding = general(Cause::RequestsFail, "", known_fix.unwrap_or_else(|| inspect(advice)));
+        let finding = general(
+            Cause::RequestsFail,
+            Phrase::default(),
+            known_fix.unwrap_or_else(|| inspect(advice)),
+        );
         if is_failing {
             finding
         } else {
@@ -98,8 +104,8 @@ pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, findin
     let mut errors = witnesses(trace, origin).filter_map(|(workload, symptoms)| {
         let error = symptoms.error.as_ref().filter(|error| !error.predates(origin.start))?;
         let source = match *workload == finding.resource {
-            true => format!("log of container {}", error.container),
-            false => format!("log of {workload}"),
+            true => phrase!("log of container {}", error.container),
+            false => phrase!("log of {workload}"),
         };
         Some(Evidence::new(source, &error.pattern.example, Some(error.pattern.time)))
     });
@@ -133,36 +139,36 @@ fn witnesses<'t, 'a>(
 }
 
 /// Returns a sentence about the worst effect on requests.
-fn effect(witnesses: &[(&ResourceRef, &Symptoms<'_>)], origin: &ResourceRef) -> String {
+fn effect(witnesses: &[(&ResourceRef, &Symptoms<'_>)], origin: &ResourceRef) -> Phrase {
     let to = |workload: &ResourceRef| match workload == origin {
-        true => "their requests".to_owned(),
-        false => format!("the requests to {workload}"),
+        true => "their requests".into(),
+        false => phrase!("the requests to {workload}"),
     };
     let failures = witnesses.iter().find_map(|(workload, symptoms)| {
         let share = Unit::Ratio.format(symptoms.failures?.now);
-        Some(format!("{share} of {} fail", to(workload)))
+        Some(phrase!("{share} of {} fail", to(workload)))
     });
     let rejections = witnesses.iter().find_map(|(workload, symptoms)| {
         let share = Unit::Ratio.format(symptoms.rejections?.now);
-        Some(format!("{share} of {} are rejected with a status 4xx", to(workload)))
+        Some(phrase!("{share} of {} are rejected with a status 4xx", to(workload)))
     });
     let delay = witnesses.iter().find_map(|(workload, symptoms)| {
         let shift = symptoms.latency?.shift?;
         let [now, before] = [shift.now, shift.before].map(|seconds| Unit::Seconds.format(seconds));
-        Some(format!("{} take {now} instead of {before}", to(workload)))
+        Some(phrase!("{} take {now} instead of {before}", to(workload)))
     });
     let error = witnesses.iter().find_map(|(workload, symptoms)| {
         let rate = symptoms.error.as_ref()?.level.now;
         let subject = if *workload == origin {
             "they log".into()
         } else {
-            format!("{workload} logs")
+            phrase!("{workload} logs")
         };
-        Some(format!("{subject} the same error {rate:.0} times a minute"))
+        Some(phrase!("{subject} the same error {rate:.0} times a minute"))
     });
-    let requests = Vec::from_iter(failures.or(rejections).into_iter().chain(delay)).join(", and ");
+    let requests = Phrase::join(failures.or(rejections).into_iter().chain(delay), ", and ");
     match Some(requests).filter(|text| !text.is_empty()).or(error) {
-        Some(effect) => format!("The pods are ready, but {effect}."),
+        Some(effect) => phrase!("The pods are ready, but {effect}."),
         None => "The pods are ready.".into(),
     }
 }

@@ -1,6 +1,7 @@
 //! The signals of one workload that differ from the time before.
 
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::phrase;
 
 use super::shift::{Rise, Shift};
 use crate::{
@@ -134,10 +135,10 @@ impl Level {
             Signal::SuccessRatio => self.signal.unit().format(1.0 - value),
             signal => signal.unit().format(value),
         };
-        let before = self.shift.map(|shift| format!(", before {}", format(shift.before)));
+        let before = self.shift.map(|shift| phrase!(", before {}", format(shift.before)));
         let (title, now) = (self.signal.title(), format(self.now));
-        let text = format!("{title}: {now}{}", before.unwrap_or_default());
-        Evidence::new(format!("signals of {source}"), text, self.shift.map(|s| s.start))
+        let text = phrase!("{title:tr}: {now}{}", before.unwrap_or_default());
+        Evidence::new(phrase!("signals of {source}"), text, self.shift.map(|s| s.start))
     }
 }
 

@@ -6,6 +6,7 @@ use k8s_openapi::{
     api::core::v1::{PersistentVolume, PersistentVolumeClaim},
     apimachinery::pkg::api::resource::Quantity,
 };
+use opsdeck_api::{Phrase, phrase};
 
 use super::claim_event;
 use crate::{
@@ -39,7 +40,7 @@ pub(super) fn explain_named(
     claim: &PersistentVolumeClaim,
     volume_name: &str,
 ) -> Option<Explanation> {
-    let request = format!("The claim {} asks for the volume {volume_name}", name(&claim.metadata));
+    let request = phrase!("The claim {} asks for the volume {volume_name}", name(&claim.metadata));
     // In recordings of `kubectl describe`, a pending claim has neither size nor access mode.
     let reported = || {
         let message = event_message(claim_event(index, &ResourceRef::of(claim))?);
@@ -47,21 +48,21 @@ pub(super) fn explain_named(
             .strip_prefix("Cannot bind to requested volume ")?
             .split_once(": ")?;
         let cause = *look_up(NAMED_VOLUME_ERRORS, reason)?;
-        let fix = show_volumes(format!("Recreate the claim so that it fits the volume {volume_name}."));
+        let fix = show_volumes(phrase!("Recreate the claim so that it fits the volume {volume_name}."));
         Some(Explanation::new(
             cause,
-            format!("{request}, but it does not fit: {reason}."),
+            phrase!("{request}, but it does not fit: {reason}."),
             fix,
         ))
     };
     match index.volume(volume_name) {
-        Some(volume) => taken(claim, volume, &format!("{request}, which"))
+        Some(volume) => taken(claim, volume, &phrase!("{request}, which"))
             .or_else(|| mismatches(claim, volume).into_iter().next())
             .or_else(reported),
         None if index.cluster.persistent_volumes.is_known() => Some(Explanation::new(
             Cause::VolumeSelectorMismatch,
-            format!("{request}, which does not exist."),
-            show_volumes(format!(
+            phrase!("{request}, which does not exist."),
+            show_volumes(phrase!(
                 "Create the volume {volume_name}, or recreate the claim with another volumeName."
             )),
         )),
@@ -88,7 +89,7 @@ pub(super) fn match_volumes(index: &Index<'_>, claim: &PersistentVolumeClaim, cl
         let reason = event.and_then(|event| event.reason.as_deref());
         // Recordings can lack the selector of a claim. Kubernetes compares nothing else.
         let selector_mismatch = matches!(reason, Some("FailedBinding" | "ProvisioningFailed")).then(|| {
-            let detail = format!(
+            let detail = phrase!(
                 "The volume {} has the right size and access mode, but the selector of the claim {claim_name} \
                  excludes it.",
                 name(&volume.metadata)
@@ -103,13 +104,13 @@ pub(super) fn match_volumes(index: &Index<'_>, claim: &PersistentVolumeClaim, cl
     owned.sort_by_key(|volume| !is_released(volume));
     let fitting = owned.into_iter().find(|volume| mismatches(claim, volume).is_empty());
     let explanation = fitting.and_then(|volume| {
-        let subject = format!("The volume {} fits the claim {claim_name}, but", name(&volume.metadata));
+        let subject = phrase!("The volume {} fits the claim {claim_name}, but", name(&volume.metadata));
         taken(claim, volume, &subject)
     });
     explanation.map(Box::new).map_or(Match::NoVolume, Match::Mismatch)
 }
 
-fn show_volumes(text: impl Into<String>) -> Fix {
+fn show_volumes(text: impl Into<Phrase>) -> Fix {
     Fix::new(text).inspect("kubectl get persistentvolumes --show-labels")
 }
 
@@ -132,12 +133,12 @@ fn other_owner<'v>(claim: &PersistentVolumeClaim, volume: &'v PersistentVolume) 
 }
 
 /// Explains a volume that belongs to another claim. `subject` starts the sentence.
-fn taken(claim: &PersistentVolumeClaim, volume: &PersistentVolume, subject: &str) -> Option<Explanation> {
+fn taken(claim: &PersistentVolumeClaim, volume: &PersistentVolume, subject: &Phrase) -> Option<Explanation> {
     const RELEASE: &str = r#"{"spec":{"claimRef":null}}"#;
     let (owner_namespace, owner) = other_owner(claim, volume)?;
     let volume_name = name(&volume.metadata);
     let (kind, fix) = if is_released(volume) {
-        let fix = Fix::new(format!(
+        let fix = Fix::new(phrase!(
             "Free the volume {volume_name}, if the new claim may have its data."
         ))
         .command(format!(
@@ -150,7 +151,7 @@ fn taken(claim: &PersistentVolumeClaim, volume: &PersistentVolume, subject: &str
             show_volumes("Create another volume for the claim. A volume serves only one claim."),
         )
     };
-    let detail = format!("{subject} belongs to the {kind} {owner_namespace}/{owner}.");
+    let detail = phrase!("{subject} belongs to the {kind:tr} {owner_namespace}/{owner}.");
     Some(Explanation::new(Cause::VolumeAlreadyBound, detail, fix))
 }
 
@@ -161,11 +162,11 @@ fn mismatches(claim: &PersistentVolumeClaim, volume: &PersistentVolume) -> Vec<E
     };
     let claim_name = name(&claim.metadata);
     let volume_name = name(&volume.metadata);
-    let differs = |cause, wanted: &str, offered: &str| {
+    let differs = |cause, wanted: Phrase, offered: Phrase| {
         Explanation::new(
             cause,
-            format!("The claim {claim_name} asks for {wanted}, but the volume {volume_name} has {offered}."),
-            show_volumes(format!(
+            phrase!("The claim {claim_name} asks for {wanted}, but the volume {volume_name} has {offered}."),
+            show_volumes(phrase!(
                 "Provide a volume with {wanted}, or recreate the claim with {offered}."
             )),
         )
@@ -174,12 +175,16 @@ fn mismatches(claim: &PersistentVolumeClaim, volume: &PersistentVolume) -> Vec<E
 
     let modes = offered.access_modes.as_deref().unwrap_or_default();
     if let Some(mode) = wanted.access_modes.iter().flatten().find(|mode| !modes.contains(mode)) {
-        mismatches.push(differs(Cause::VolumeAccessModeMismatch, mode, &modes.join(", ")));
+        mismatches.push(differs(
+            Cause::VolumeAccessModeMismatch,
+            mode.into(),
+            Phrase::verbatim(modes.join(", ")),
+        ));
     }
     let [wanted_mode, offered_mode] = [&wanted.volume_mode, &offered.volume_mode]
-        .map(|mode| format!("the volume mode {}", mode.as_deref().unwrap_or("Filesystem")));
+        .map(|mode| phrase!("the volume mode {}", mode.as_deref().unwrap_or("Filesystem")));
     if wanted_mode != offered_mode {
-        mismatches.push(differs(Cause::VolumeAccessModeMismatch, &wanted_mode, &offered_mode));
+        mismatches.push(differs(Cause::VolumeAccessModeMismatch, wanted_mode, offered_mode));
     }
     let mut selected = wanted
         .selector
@@ -190,7 +195,7 @@ fn mismatches(claim: &PersistentVolumeClaim, volume: &PersistentVolume) -> Vec<E
     {
         mismatches.push(Explanation::new(
             Cause::VolumeSelectorMismatch,
-            format!("The claim {claim_name} selects {key}={value}, but the volume {volume_name} has no such label."),
+            phrase!("The claim {claim_name} selects {key}={value}, but the volume {volume_name} has no such label."),
             Fix::new("Label the volume if it is meant for this claim, or recreate the claim with another selector.")
                 .command(format!(
                     "kubectl label persistentvolume/{volume_name} {key}={value} --overwrite"
@@ -205,7 +210,7 @@ fn mismatches(claim: &PersistentVolumeClaim, volume: &PersistentVolume) -> Vec<E
         (size(requests), size(offered.capacity.as_ref()))
         && offered < wanted
     {
-        mismatches.push(differs(Cause::VolumeTooSmall, wanted_text, offered_text));
+        mismatches.push(differs(Cause::VolumeTooSmall, wanted_text.into(), offered_text.into()));
     }
     mismatches
 }

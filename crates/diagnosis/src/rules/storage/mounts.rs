@@ -1,6 +1,7 @@
 //! Volumes that the node cannot attach or mount.
 
 use k8s_openapi::api::core::v1::{Event, Pod};
+use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use crate::{
@@ -159,7 +160,7 @@ pub(crate) fn check_mounts(pod: &PodContext<'_, '_>) -> Option<Finding> {
         return None;
     }
     let volume = between(message, "for volume \"", "\"").or_else(|| between(message, "unmounted volumes=[", "]"));
-    let volume = volume.map_or_else(|| "a volume of the pod".into(), |volume| format!("the volume {volume}"));
+    let volume = volume.map_or_else(|| "a volume of the pod".into(), |volume| phrase!("the volume {volume}"));
     let finding = if contains_any(message, IN_USE) {
         in_use(pod, &volume, message)
     } else {
@@ -168,10 +169,10 @@ pub(crate) fn check_mounts(pod: &PodContext<'_, '_>) -> Option<Finding> {
     Some(finding.evidence([event_evidence(event)]))
 }
 
-fn explain(pod: &PodContext<'_, '_>, volume: &str, message: &str) -> Explanation {
+fn explain(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Explanation {
     let node = node_name(pod.pod).unwrap_or_default();
-    let failure = format!("The node {node} cannot mount {volume}");
-    let explanation = |detail: String, fix| Explanation::new(Cause::VolumeMountFailed, detail, fix);
+    let failure = phrase!("The node {node} cannot mount {volume}");
+    let explanation = |detail: Phrase, fix| Explanation::new(Cause::VolumeMountFailed, detail, fix);
     let driver = between(
         message,
         "driver name ",
@@ -179,54 +180,56 @@ fn explain(pod: &PodContext<'_, '_>, volume: &str, message: &str) -> Explanation
     )
     .or_else(|| message.split_once("does not contain driver ")?.1.split(' ').next());
     if let Some(driver) = driver {
-        let fix = Fix::new(format!(
+        let fix = Fix::new(phrase!(
             "Install {driver}, or check why its DaemonSet has no ready pod on {node}."
         ))
         .inspect(format!(
             "kubectl get pods --all-namespaces --field-selector spec.nodeName={node}"
         ));
         return explanation(
-            format!("The storage driver {driver} does not run on the node {node}."),
+            phrase!("The storage driver {driver} does not run on the node {node}."),
             fix,
         );
     }
     if let Some((_, problem)) = message.split_once("hostPath type check failed: ") {
         let general = "Create the path on the node, or correct path and type of the hostPath volume.";
         let fix = logs::remedy(problem).unwrap_or(general);
-        return explanation(format!("{failure}, because {problem}."), edit_workload(pod, fix));
+        return explanation(phrase!("{failure}, because {problem}."), edit_workload(pod, fix));
     }
     if let Some(class) = between(message, "secrets-store.csi.x-k8s.io \"", "\" not found") {
-        let fix = Fix::new(format!(
+        let fix = Fix::new(phrase!(
             "Create the SecretProviderClass {class} in the namespace of the pod."
         ))
         .inspect("kubectl get secretproviderclasses --all-namespaces");
         return explanation(
-            format!("{failure}, because the SecretProviderClass {class} does not exist."),
+            phrase!("{failure}, because the SecretProviderClass {class} does not exist."),
             fix,
         );
     }
     if let Some(account) = between(message, "serviceaccounts \"", "\" not found") {
-        let fix = Fix::new(format!("Create the service account {account}.")).command(format!(
+        let fix = Fix::new(phrase!("Create the service account {account}.")).command(format!(
             "kubectl -n {} create serviceaccount {account}",
             namespace(&pod.pod.metadata)
         ));
-        let detail = format!("The pod gets no token, because the service account {account} does not exist.");
+        let detail = phrase!("The pod gets no token, because the service account {account} does not exist.");
         return Explanation::new(Cause::ServiceAccountMissing, detail, fix);
     }
     match look_up(ERRORS, &message.to_lowercase()) {
-        Some(MountError { cause, because, fix }) => {
-            Explanation::new(*cause, format!("{failure}, because {because}."), inspect_pod(pod, *fix))
-        }
+        Some(MountError { cause, because, fix }) => Explanation::new(
+            *cause,
+            phrase!("{failure}, because {because:tr}."),
+            inspect_pod(pod, *fix),
+        ),
         None => {
-            let fix = format!("Check {volume}, and the log of its storage driver on the node {node}.");
-            let fix = logs::remedy(message).unwrap_or(&fix);
-            explanation(format!("{failure}."), inspect_pod(pod, fix))
+            let fix = phrase!("Check {volume}, and the log of its storage driver on the node {node}.");
+            let fix = logs::remedy(message).map_or(fix, Phrase::from);
+            explanation(phrase!("{failure}."), inspect_pod(pod, fix))
         }
     }
 }
 
 /// Reports a volume that is still attached to another node.
-fn in_use(pod: &PodContext<'_, '_>, volume: &str, message: &str) -> Finding {
+fn in_use(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Finding {
     let node = node_name(pod.pod).unwrap_or_default();
     let user = message.split_once("used by pod(s) ");
     let user = user.and_then(|(_, pods)| pods.split([',', ' ']).next());
@@ -235,12 +238,12 @@ fn in_use(pod: &PodContext<'_, '_>, volume: &str, message: &str) -> Finding {
     let stays = sibling.filter(|sibling| sibling.metadata.deletion_timestamp.is_none());
     let fix = stays.and_then(|_| stop_sharing(pod)).unwrap_or_else(|| {
         let text = match user {
-            Some(user) => format!("Stop the pod {user} that uses the volume, or run both pods on one node."),
+            Some(user) => phrase!("Stop the pod {user} that uses the volume, or run both pods on one node."),
             None => "Check the other node. If it is shut down, delete it to release the volume.".into(),
         };
         Fix::new(text).inspect("kubectl get volumeattachments")
     });
-    let detail = format!("The node {node} cannot attach {volume}, because another node still uses it.");
+    let detail = phrase!("The node {node} cannot attach {volume}, because another node still uses it.");
     let finding = Explanation::new(Cause::VolumeMountFailed, detail, fix).report(pod);
     // A volume stays attached to a node that does not respond.
     let holder = sibling.and_then(node_name);

@@ -1,6 +1,7 @@
 //! Claims for which the storage class creates no volume.
 
 use k8s_openapi::api::{core::v1::PersistentVolumeClaim, storage::v1::StorageClass};
+use opsdeck_api::{Phrase, phrase};
 
 use super::{binding, claim_event};
 use crate::{
@@ -116,11 +117,11 @@ fn explain_dynamic(index: &Index<'_>, claim: &PersistentVolumeClaim, class: &Sto
     }
     Some(Explanation::new(
         Cause::VolumeCopySlow,
-        format!(
+        phrase!(
             "The data for the claim {} has not been copied to its volume yet.",
             resource.name
         ),
-        Fix::new(format!(
+        Fix::new(phrase!(
             "Check the data source, and the progress in the log of {provisioner}."
         ))
         .describe(&resource),
@@ -158,7 +159,7 @@ fn failed(claim: &ResourceRef, provisioner: Option<&str>, error: &str) -> Explan
     let fix = fix.unwrap_or("Check the parameters of the storage class, and the log of the provisioner.");
     Explanation::new(
         Cause::ProvisioningFailed,
-        format!(
+        phrase!(
             "The provisioner{provisioner} cannot create a volume for the claim {}.",
             claim.name
         ),
@@ -169,11 +170,11 @@ fn failed(claim: &ResourceRef, provisioner: Option<&str>, error: &str) -> Explan
 fn unanswered(claim: &ResourceRef, provisioner: &str) -> Explanation {
     Explanation::new(
         Cause::ProvisioningFailed,
-        format!(
+        phrase!(
             "The provisioner {provisioner} has not created a volume for the claim {}.",
             claim.name
         ),
-        Fix::new(format!(
+        Fix::new(phrase!(
             "Install the storage driver {provisioner}, or check that its controller runs."
         ))
         .inspect("kubectl get csidrivers"),
@@ -183,7 +184,7 @@ fn unanswered(claim: &ResourceRef, provisioner: &str) -> Explanation {
 fn no_free_volume(claim: &ResourceRef) -> Explanation {
     Explanation::new(
         Cause::ProvisioningFailed,
-        format!(
+        phrase!(
             "The claim {} has found no free volume, and its storage class creates none.",
             claim.name
         ),
@@ -197,25 +198,25 @@ fn missing_class(index: &Index<'_>, claim: &ResourceRef, class: Option<&str>) ->
     let names = list(classes.iter().map(|class| name(&class.metadata)));
     let existing = match classes.len() {
         0 if classes.is_known() => " The cluster has no storage class.".into(),
-        0 => String::new(),
-        _ => format!(" Existing classes: {names}."),
+        0 => Phrase::default(),
+        _ => phrase!(" Existing classes: {names}."),
     };
     let problem = match class.filter(|class| !class.is_empty()) {
-        Some(class) => format!("uses the storage class {class}, which does not exist"),
+        Some(class) => phrase!("uses the storage class {class}, which does not exist"),
         None => "names no storage class, and has found no free volume".into(),
     };
-    let show_classes = |text: String| Fix::new(text).inspect("kubectl get storageclass");
+    let show_classes = |text: Phrase| Fix::new(text).inspect("kubectl get storageclass");
     let fix = match (class, &**classes) {
         // Kubernetes gives a new default class to the claims that wait without a class.
-        (None, [_]) => Fix::new(format!("Make {names} the default storage class.")).command(format!(
+        (None, [_]) => Fix::new(phrase!("Make {names} the default storage class.")).command(format!(
             "kubectl annotate storageclass {names} storageclass.kubernetes.io/is-default-class=true --overwrite"
         )),
         (None, _) => show_classes("Provide a default storage class, or a volume that fits the claim.".into()),
         (Some(""), _) => show_classes("Create a volume that fits, or recreate the claim with a storage class.".into()),
-        (Some(class), _) => show_classes(format!(
+        (Some(class), _) => show_classes(phrase!(
             "Create the storage class {class}, or recreate the claim with an existing class."
         )),
     };
-    let detail = format!("The claim {} {problem}.{existing}", claim.name);
+    let detail = phrase!("The claim {} {problem}.{existing}", claim.name);
     Explanation::new(Cause::StorageClassMissing, detail, fix)
 }

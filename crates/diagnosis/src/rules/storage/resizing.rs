@@ -1,6 +1,7 @@
 //! Claims whose volume does not grow to the requested size.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use opsdeck_api::phrase;
 
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Severity,
@@ -39,7 +40,7 @@ fn check_claim(index: &Index<'_>, claim: &PersistentVolumeClaim) -> Option<Findi
             .is_recent(event)
             .then(|| (event_evidence(event), first_time(event)))
     })?;
-    let detail = format!("The claim requests {requested}, but its volume stays at {size}.");
+    let detail = phrase!("The claim requests {requested}, but its volume stays at {size}.");
     let fix = Fix::new("Correct the error that the storage driver reports. It then tries again by itself.")
         .describe(&resource);
     let finding = Finding::new(Cause::VolumeResizeFailed, resource, Severity::Medium, detail);

@@ -109,7 +109,12 @@ impl AlertedWorkload {
         report.graph = next.or(earlier);
         let facts = json!([report.cause, report.fix]);
         let digest = report::digest_of(&facts, &self.inspection.situation);
-        let annotations = |insight| report::to_annotations(insight, &report, &digest, self.time);
+        let annotations = |insight| {
+            let mut annotations = report::to_annotations(insight, &report, &digest, self.time)?;
+            annotations[keys::REPORT_SLOTS] =
+                report::encode_slots(&Phrase::default(), self.advice().as_ref(), []).into();
+            Some(annotations)
+        };
         let Some(insight) = insight else {
             return Some(create_insight(issue, &annotations(None).unwrap_or_default()));
         };
@@ -135,6 +140,12 @@ impl AlertedWorkload {
         Some(annotate(issue, record.with_ends(ids, SUPERSEDED, issue, self.time)?))
     }
 
+    fn advice(&self) -> Option<Phrase> {
+        let revision = self.inspection.suspect.as_ref()?.earlier_revision;
+        let reason = &self.rollback.as_ref()?.reason;
+        Some(phrase!("Consider a return to revision {revision}. {reason}"))
+    }
+
     fn report(&self, issue: &Issue) -> IncidentDiagnosis {
         let Inspection {
             situation,
@@ -145,7 +156,7 @@ impl AlertedWorkload {
         let fix = self.rollback.as_ref().zip(suspect.as_ref()).map(|(rollback, suspect)| {
             let (object, revision) = (rollback.target.kubectl(), suspect.earlier_revision);
             SuggestedFix {
-                text: format!("Consider a return to revision {revision}. {}", rollback.reason),
+                text: self.advice().unwrap_or_default().into(),
                 command: Some(format!("kubectl rollout undo {object} --to-revision={revision}")),
                 read_only: false,
             }
@@ -180,7 +191,7 @@ fn rollback(workload: &ResourceRef, inspection: &Inspection, since: Timestamp) -
         "The alert began {} after a rollout that changed the {}. That does not prove that the rollout is the \
          cause.",
         delay,
-        Phrase::from(&suspect.subject)
+        suspect.subject
     );
     propose::rollback(workload, suspect.earlier_revision, reason)
 }
