@@ -9,7 +9,7 @@
 source "$(dirname "$0")/env.sh"
 
 inputs() {
-  find crates/api app style public -type f -print0 | LC_ALL=C sort -z
+  find crates/api crates/macros app style public -type f -print0 | LC_ALL=C sort -z
   printf '%s\0' .cargo/config.toml Cargo.toml Cargo.lock rust-toolchain.toml scripts/{bundle.sh,compress.mjs,browser-translations.mjs}
 }
 

@@ -112,7 +112,7 @@ END
     --service-account-key-file $key --service-account-signing-key-file $key
   wait_for "the API server" kubectl get --raw /readyz
   start kube-controller-manager --kubeconfig $KUBECONFIG --leader-elect=false --secure-port 0 \
-    --root-ca-file $certificate --flex-volume-plugin-dir $STATE/plugins
+    --root-ca-file $certificate --service-account-private-key-file $key --flex-volume-plugin-dir $STATE/plugins
   start kube-scheduler --kubeconfig $KUBECONFIG --leader-elect=false --secure-port 0
   cat >$STATE/Corefile <<END
 cluster.local {

@@ -17,6 +17,7 @@ const INPUTS: [&str; 7] = [
     "Cargo.toml",
     "app",
     "crates/api",
+    "crates/macros",
     "public",
     "scripts",
     "style",

@@ -46,7 +46,7 @@ async function load() {
     const focused = content.querySelector(":focus");
     const summary = focused?.matches("summary") ? sameSection(focused, fresh)?.querySelector("summary") : null;
     content.replaceChildren(...fresh.childNodes);
-    const link = [...content.querySelectorAll("a")].find((link) => link.getAttribute("href") === focused?.getAttribute("href"));
+    const link = [...content.querySelectorAll("a")].find((other) => other.getAttribute("href") === focused?.getAttribute("href"));
     (link ?? summary ?? document.getElementById(focused?.id ?? ""))?.focus({ preventScroll: true });
   }
   updatedAt = new Date();

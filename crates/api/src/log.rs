@@ -7,8 +7,10 @@ use utoipa::ToSchema;
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct PodLog {
     pub pod: String,
-    /// Null for the only container of the pod.
     pub container: Option<String>,
+    /// All containers of the pod, the init containers last. Empty for stored lines.
+    #[serde(default)]
+    pub containers: Vec<String>,
     /// The log is that of the run before the last restart.
     pub previous: bool,
     /// Oldest first. At most 200 lines and 16 KiB.

@@ -11,8 +11,6 @@ use serde_json::Value;
 use std::{fmt, time::Duration};
 use tokio::time::timeout;
 
-/// More than a response shows, so that the start of a credential with several lines is included.
-const TAIL_LINES: usize = 400;
 const MAX_BYTES: usize = 1 << 20;
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -22,8 +20,11 @@ pub struct LogReader {
 }
 
 /// The end of a log, unmasked.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct RawLog {
+    pub container: Option<String>,
+    /// All containers of the pod.
+    pub containers: Vec<String>,
     pub text: String,
     /// The newest lines are missing, because the lines before them have used up the size limit.
     pub is_cut: bool,
@@ -46,19 +47,22 @@ impl LogReader {
         Ok(Self { client })
     }
 
-    /// `container` may be None for a pod with one container.
+    /// Reads the last `lines` lines. Without `container`, chooses the one that kubectl would.
     pub async fn read(
         &self,
         namespace: &str,
         pod: &str,
         container: Option<&str>,
         previous: bool,
+        lines: usize,
     ) -> Result<RawLog, LogError> {
         if ![namespace, pod, container.unwrap_or(pod)].into_iter().all(is_name) {
             return Err(LogError::Missing("the name of the pod or container is invalid".into()));
         }
-        let container = container.map(|name| format!("&container={name}")).unwrap_or_default();
-        let query = format!("previous={previous}&tailLines={TAIL_LINES}&limitBytes={MAX_BYTES}{container}");
+        let object = read_pod(&self.client, namespace, pod).await;
+        let container = container.or_else(|| default_container(object.as_ref()?));
+        let selection = container.map(|name| format!("&container={name}")).unwrap_or_default();
+        let query = format!("previous={previous}&tailLines={lines}&limitBytes={MAX_BYTES}{selection}");
         let response = request_log(&self.client, namespace, pod, &query);
         let (status, body) = (timeout(READ_TIMEOUT, response).await.ok().flatten())
             .ok_or_else(|| LogError::Unavailable("the API server or the node of the pod does not respond".into()))?;
@@ -67,20 +71,17 @@ impl LogReader {
             StatusCode::FORBIDDEN => Err(LogError::Unavailable(
                 "Opsdeck may not read logs. `opsdeck rbac` prints the permissions that it needs".into(),
             )),
-            _ if status.is_success() => Ok(RawLog {
-                credentials: self.credentials(namespace, pod).await?,
-                ..whole_lines(&body)
-            }),
+            _ if status.is_success() => {
+                let unread = || LogError::Unavailable("the pod cannot be read, so its log cannot be masked".into());
+                let object = object.as_ref().ok_or_else(unread)?;
+                Ok(RawLog {
+                    container: container.map(str::to_owned),
+                    containers: containers(object).map(str::to_owned).collect(),
+                    credentials: Credentials::of([object]),
+                    ..whole_lines(&body)
+                })
+            }
             _ => Err(LogError::Unavailable(message(status, &body))),
-        }
-    }
-
-    async fn credentials(&self, namespace: &str, pod: &str) -> Result<Credentials, LogError> {
-        match read_pod(&self.client, namespace, pod).await {
-            Some(pod) => Ok(Credentials::of([&pod])),
-            None => Err(LogError::Unavailable(
-                "the pod cannot be read, so its log cannot be masked".into(),
-            )),
         }
     }
 }
@@ -89,6 +90,16 @@ impl fmt::Debug for LogReader {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("LogReader").finish_non_exhaustive()
     }
+}
+
+fn containers(pod: &Value) -> impl Iterator<Item = &str> {
+    let lists = ["containers", "initContainers"].map(|list| pod["spec"][list].as_array());
+    (lists.into_iter().flatten().flatten()).filter_map(|container| container["name"].as_str())
+}
+
+fn default_container(pod: &Value) -> Option<&str> {
+    let wanted = &pod["metadata"]["annotations"]["kubectl.kubernetes.io/default-container"];
+    containers(pod).find(|name| wanted == name).or(containers(pod).next())
 }
 
 fn is_name(name: &str) -> bool {
@@ -111,7 +122,7 @@ fn whole_lines(log: &[u8]) -> RawLog {
     RawLog {
         text: String::from_utf8_lossy(&log[..end]).into_owned(),
         is_cut,
-        credentials: Credentials::default(),
+        ..RawLog::default()
     }
 }
 
@@ -124,6 +135,17 @@ mod tests {
         let log = whole_lines(format!("first\n{}", "x".repeat(MAX_BYTES)).as_bytes());
         assert_eq!((log.text.as_str(), log.is_cut), ("first", true));
         assert_eq!(whole_lines(b"first\nlast").text, "first\nlast");
+    }
+
+    #[test]
+    fn annotation_selects_only_existing_container() {
+        for (wanted, expected) in [("app", "app"), ("app&follow=true", "proxy")] {
+            let pod = serde_json::json!({
+                "metadata": {"annotations": {"kubectl.kubernetes.io/default-container": wanted}},
+                "spec": {"initContainers": [{"name": "init"}], "containers": [{"name": "proxy"}, {"name": "app"}]},
+            });
+            assert_eq!(default_container(&pod), Some(expected));
+        }
     }
 
     #[test]

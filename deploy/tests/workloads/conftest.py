@@ -15,6 +15,8 @@ VALUES = [
     "instances.aiops=ai/main",
     "instances.watchNamespaces.ai/main={watched}",
     "mcp.enabled=true",
+    "clusterName=hub",
+    "fleet.secrets={east}",
     # All scenarios poll with the same key.
     "env.OPSDECK_RATE_LIMIT_KEY=100000",
 ]

@@ -2,7 +2,7 @@
 
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
-use opsdeck_api::{Single, log::PodLog};
+use opsdeck_api::{Role, Single, log::PodLog};
 use opsdeck_cluster::log_reader::{LogError, RawLog};
 use opsdeck_domain::{
     incidents::{
@@ -14,15 +14,20 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{AIInsight, Issue, Typed as _};
 
-const NO_READER: &str = "only a server with a cluster and --mcp reads current logs";
+/// More than a response shows, so that the start of a credential with several lines is included.
+const TAIL_LINES: usize = 400;
+const FILTERED_LINES: usize = 2000;
+
+const NO_READER: &str = "Opsdeck reads no live cluster";
+const NO_ROLE: &str = "live logs need the role operator in this namespace";
 const RESOLVED: &str = "the incident is resolved";
 const CUT: &str = "The newest lines are missing, because the lines of this log are very long.";
 
 /// Get the log of a pod of an incident
 ///
-/// A server with `--mcp` reads the current log while the incident is open. Otherwise, and if that
-/// fails, the response has the part that the diagnosis has stored. The default is the log that the
-/// diagnosis quotes.
+/// While the incident is open, operators of its namespace get the current log; with `--mcp`, viewers
+/// do too. Otherwise, and if that fails, the response has the part that the diagnosis has stored.
+/// The default is the log that the diagnosis quotes.
 #[utoipa::path(
     get,
     path = "/incidents/{name}/logs",
@@ -30,6 +35,7 @@ const CUT: &str = "The newest lines are missing, because the lines of this log a
         ("pod" = Option<String>, Query, description = "One of the pods in the diagnosis of the incident."),
         ("container" = Option<String>, Query),
         ("previous" = Option<bool>, Query, description = "Selects the run before the last restart."),
+        ("filter" = Option<String>, Query, description = "Text to find in the last 2000 lines, in any case."),
         ("lines" = Option<u64>, Query, minimum = 1, description = "50 by default, and at most 200."),
     ),
     responses((status = 200, body = Single<PodLog>)),
@@ -47,10 +53,13 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
         previous: request.params.flag("previous"),
     };
     let lines = request.params.positive_integer("lines").unwrap_or(logs::DEFAULT_LINES);
+    let filter = request.params.get("filter").unwrap_or_default().to_owned();
+    let tail = if filter.is_empty() { TAIL_LINES } else { FILTERED_LINES };
     let mut log = logs::select(&report, issue.namespace(), choice).map_err(not_found)?;
-    let (text, credentials) = match read_current(&request, issue, &log).await {
+    let (text, credentials) = match read_current(&request, issue, &log, tail).await {
         Ok(current) => {
             log.notice = current.is_cut.then(|| CUT.to_owned());
+            (log.container, log.containers) = (current.container, current.containers);
             (current.text, current.credentials)
         }
         Err(error) => {
@@ -63,18 +72,28 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
         }
     };
     let respond = move |request: &ApiRequest| {
-        log.lines = logs::masked_end(&text, lines, &credentials);
+        log.lines = logs::masked_end(&text, &filter, lines, &credentials);
         Ok(request.with_warnings(json(&Single::<_, ()>::report("PodLog", log))?))
     };
     request.run_blocking(respond).await
 }
 
-async fn read_current(request: &ApiRequest, issue: &Issue, log: &PodLog) -> Result<RawLog, LogError> {
+async fn read_current(request: &ApiRequest, issue: &Issue, log: &PodLog, lines: usize) -> Result<RawLog, LogError> {
+    let (namespace, container) = (issue.namespace(), log.container.as_deref());
+    let may_read = request.app.mcp || request.caller.grants.role_in(namespace) >= Some(Role::Operator);
     match &request.app.logs {
         None => Err(LogError::Missing(NO_READER.into())),
         // The pods of a StatefulSet keep their names, so an old incident would give lasting access.
         Some(_) if !is_open(issue) => Err(LogError::Missing(RESOLVED.into())),
-        Some(reader) => (reader.read(issue.namespace(), &log.pod, log.container.as_deref(), log.previous)).await,
+        Some(_) if !may_read => Err(LogError::Missing(NO_ROLE.into())),
+        Some(reader) => {
+            let read = |lines| reader.read(namespace, &log.pod, container, log.previous, lines);
+            match read(lines).await? {
+                // The size limit cuts the newest lines, which matter more than a long search.
+                long if long.is_cut && lines > TAIL_LINES => read(TAIL_LINES).await,
+                whole => Ok(whole),
+            }
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! The tool `read_logs`, and its route.
+//! The tool `read_logs`, its route, and the page with live logs.
 
 use super::{assert_fails, call, problem_of, start, with_recording};
 use crate::test_app::{KEYS, OPERATOR, TestApp, VIEWER, access_control};
@@ -6,7 +6,7 @@ use axum::Router;
 use http::{StatusCode, Uri};
 use opsdeck_cluster::{ClusterAccess, log_reader::LogReader};
 use opsdeck_server::state::App;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 const POD: &str = "loyalty-b7f5c9d86-t4n8c";
@@ -24,7 +24,7 @@ async fn reader() -> LogReader {
         }
         false => (
             StatusCode::OK,
-            format!("old\n{uri}\n\x1b[31mDB_PASSWORD=hunter2 swordfish\n"),
+            format!("<b>Old</b>\n{uri}\n\x1b[31mDB_PASSWORD=hunter2 swordfish\n"),
         ),
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -99,5 +99,67 @@ async fn route_without_cluster_returns_stored_lines() {
         "{log}"
     );
     let other = app.get(&format!("{target}?container=proxy")).key(VIEWER).send().await;
-    assert!(other.assert_error(404, "not_found").contains("--mcp"));
+    assert!(other.assert_error(404, "not_found").contains("no live cluster"));
+}
+
+/// Returns a server without agents, and the name of the incident of `POD`.
+async fn without_agents() -> (TestApp, String) {
+    let app = App {
+        logs: Some(reader().await),
+        mcp: false,
+        ..with_recording(access_control(KEYS, "")).await
+    };
+    let app = TestApp::from_app(app, None);
+    let found = app
+        .get("/api/v1/incidents?resource=loyalty")
+        .key(VIEWER)
+        .expect_ok()
+        .await;
+    (app, found.json()["items"][0]["name"].as_str().unwrap().to_owned())
+}
+
+async fn read_log(app: &TestApp, incident: &str, key: &str, filter: &str) -> Value {
+    let target = format!("/api/v1/incidents/{incident}/logs?filter={filter}");
+    app.get(&target).key(key).expect_ok().await.json()["spec"].take()
+}
+
+#[tokio::test]
+async fn live_logs_need_the_operator_role() {
+    let (app, incident) = without_agents().await;
+    let live = read_log(&app, &incident, OPERATOR, "").await;
+    assert_eq!(
+        (&live["notice"], &live["containers"]),
+        (&Value::Null, &json!(["proxy"]))
+    );
+    let stored = read_log(&app, &incident, VIEWER, "").await.to_string();
+    assert!(
+        stored.contains("need the role operator") && !stored.contains("tailLines"),
+        "{stored}"
+    );
+}
+
+#[tokio::test]
+async fn filter_cannot_guess_credentials() {
+    let (app, incident) = without_agents().await;
+    for (filter, lines) in [
+        ("oLD", json!(["<b>Old</b>"])),
+        ("hunt", json!([])),
+        ("sword", json!([])),
+    ] {
+        assert_eq!(read_log(&app, &incident, OPERATOR, filter).await["lines"], lines);
+    }
+}
+
+#[tokio::test]
+async fn page_shows_log_as_text() {
+    let (app, incident) = without_agents().await;
+    let page = async |query: &str| {
+        let target = format!("/incidents/travel/{incident}/logs?{query}");
+        app.get(&target).key(OPERATOR).expect_ok().await.text
+    };
+    let live = page("").await;
+    assert!(live.contains("&lt;b&gt;Old") && live.contains("data-live") && !live.contains("hunter2"));
+    assert!(!page("follow=false").await.contains("data-live"));
+    let failed = page("container=missing").await;
+    assert!(failed.contains("container missing is not valid") && failed.contains(&format!("pod={POD}")));
 }

@@ -1,0 +1,52 @@
+// on-call.cjs WEB WORKER: answers the questions of an on-call engineer from these incident pages.
+const { expect, withPage } = require("./browser.cjs");
+
+const [web, worker] = process.argv.slice(2);
+
+async function answer(page) {
+  const region = (name) => page.getByRole("region", { name, exact: true });
+  const click = (name) => page.getByRole("link", { name, exact: true }).first().click();
+  const clickFrom = async (incident, name) => {
+    await page.goto(incident);
+    await click(name);
+  };
+
+  // Are users affected, and since when?
+  await expect(page.getByRole("main")).toContainText("0 of 1 replicas ready for");
+  await expect(region("Graph")).toContainText(/Ready replicas.*Change \d+:\d+/);
+
+  // Has this happened before, and what fixed it?
+  await expect(region("Earlier incidents")).toContainText(/Roll back|MODE/);
+
+  // What else has changed in the last hour?
+  await click("All changes");
+  await expect(page.getByRole("main")).toContainText("BANNER");
+
+  // What depends on this?
+  await clickFrom(web, "Deployment web in on-call");
+  await expect(region("Called by")).toContainText("Deployment front in on-call");
+
+  // And the other clusters? The member is this cluster, whose incidents are listed only once.
+  await clickFrom(web, "Clusters");
+  await expect(page.getByRole("row", { name: /^Healthy east/ })).toBeVisible();
+  await expect(page.getByRole("row", { name: "Deployment web in on-call" })).toContainText("hub");
+
+  // No fix is proposed: what now?
+  await page.goto(worker);
+  await expect(region("Fix")).toContainText(/Check the configuration.*kubectl.*Propose a fix/s);
+
+  // What do the logs say, now and before the restart?
+  const log = region("Log lines");
+  await click("Logs");
+  await expect(log).toContainText("signing in with ***");
+  await page.getByLabel("Lines with").fill("round");
+  await page.keyboard.press("Enter");
+  await expect(log).toHaveText(/^(round \d+\s*)+$/);
+  const last = Number((await log.innerText()).trim().split(" ").at(-1));
+  await expect(log).toContainText(`round ${last + 3}`);
+  await clickFrom(web, "Logs");
+  await click("Previous container");
+  await expect(log).toContainText("fatal: unknown mode trial");
+}
+
+void withPage(web, answer);
