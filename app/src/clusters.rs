@@ -102,7 +102,7 @@ fn page((status, incidents, registered, mut correlations): Data) -> AnyView {
         {unwatched.map(|names| view! { <p class="dim">{tr_format!("This server does not read the incidents of {}.", names)}</p> })}
         {groups}
         {incident_list(incidents)}
-        {registrations(registered, &members)}
+        {registrations(registered)}
     }
 }
 
@@ -206,14 +206,8 @@ fn row(item: FleetIncident) -> AnyView {
     }
 }
 
-fn registrations(registered: Vec<ClusterItem>, members: &[&FleetCluster]) -> AnyView {
-    let items = registered.into_iter().map(|mut item| {
-        // The stored status can be older than the knowledge of this replica.
-        item.connected &= !members
-            .iter()
-            .any(|member| member.name == item.name && member.stale_since.is_some());
-        json!(item)
-    });
+fn registrations(registered: Vec<ClusterItem>) -> AnyView {
+    let items = registered.into_iter().map(|item| json!(item));
     let body = match items.len() {
         0 => view! { <EmptyNotice why=tr("No other cluster is registered.")>{tr(VIEW.empty_hint)}</EmptyNotice> },
         _ => table(&VIEW, items.collect(), tr("Registered clusters"), false),

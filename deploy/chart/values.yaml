@@ -13,8 +13,10 @@ image:
   # Secrets with the credentials of the registry, such as [{name: registry}].
   pullSecrets: []
 
-# Name of the cluster in notifications [default: the host of publicUrl].
+# Name of the cluster on pages and in notifications. If it is set, an alert with another label `cluster` joins no workload: see clusterAliases [default: the host of publicUrl].
 clusterName: ""
+# Further values of the label `cluster` of alerts that mean this cluster, or `["*"]` for all.
+clusterAliases: []
 # URL of the dashboard in browsers and in notifications, such as https://ops.example.com/opsdeck.
 publicUrl: ""
 # Path of the dashboard in browsers [default: the path of publicUrl].

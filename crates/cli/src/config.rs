@@ -110,6 +110,7 @@ pub struct NotificationConfig {
     pub slack: Option<Channel>,
     pub slack_app: Option<SlackApp>,
     pub cluster_name: Option<String>,
+    pub cluster_aliases: Vec<String>,
     pub allowed_networks: Vec<IpNet>,
     /// Name of the Secret with the state of the channels.
     pub secret: String,

@@ -16,7 +16,7 @@ use opsdeck_resources::{Address, ClusterRegistration, Issue, Kind, Typed as _};
 use opsdeck_store::{
     catalog::{Selection, Snapshot},
     fleet::Fleet,
-    source::WriteError,
+    source::{SyncState, WriteError},
 };
 use std::{collections::HashMap, convert::Infallible, fmt, sync::Arc, time::Duration};
 use tokio::time::sleep;
@@ -70,6 +70,10 @@ impl Hub {
                 .map(start_or_keep)
                 .collect();
             self.fleet.retain(|name| tasks.contains_key(name));
+            self.fleet.set_own_stale_since(match context.sync_state(Kind::Issue) {
+                SyncState::AsOf(since) => Some(since),
+                _ => None,
+            });
             self.fleet.publish(context.now());
             sleep(PUBLISH_INTERVAL).await;
         }

@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+#[path = "alerts/clusters.rs"]
+mod clusters;
 #[path = "alerts/instance.rs"]
 mod instance;
 #[path = "alerts/recovery.rs"]

@@ -18,7 +18,7 @@ use opsdeck_domain::{
     fleet::{Member, Summary, View},
     object::uid,
 };
-use opsdeck_resources::{Address, ClusterRegistration, Issue, Kind, Typed as _};
+use opsdeck_resources::{Address, ClusterRegistration, Issue, Kind, Typed as _, moment};
 use std::{
     collections::{BTreeMap, HashMap},
     sync::{
@@ -35,6 +35,7 @@ const RECENT_INCIDENTS: usize = 200;
 pub struct Fleet {
     /// The name of the hub's own cluster.
     name: String,
+    own_stale_since: Mutex<Option<Timestamp>>,
     members: Mutex<BTreeMap<String, MemberHandle>>,
     has_changed: Arc<AtomicBool>,
     published_at: Sender<Option<Timestamp>>,
@@ -68,6 +69,7 @@ impl Fleet {
     pub fn new(name: &str) -> Self {
         Self {
             name: name.to_owned(),
+            own_stale_since: Mutex::default(),
             members: Mutex::default(),
             has_changed: Arc::default(),
             published_at: Sender::new(None),
@@ -96,6 +98,12 @@ impl Fleet {
         lock(&self.members).get(name).cloned()
     }
 
+    /// Sets the time at which the hub has lost its own API server.
+    pub fn set_own_stale_since(&self, since: Option<Timestamp>) {
+        let previous = std::mem::replace(&mut *lock(&self.own_stale_since), since);
+        self.has_changed.fetch_or(previous != since, Ordering::SeqCst);
+    }
+
     /// Shows readers the changes of the members. The caller's pace limits the cost of a storm.
     pub fn publish(&self, now: Timestamp) {
         if self.has_changed.swap(false, Ordering::SeqCst) {
@@ -103,7 +111,7 @@ impl Fleet {
         }
     }
 
-    /// Returns None if there has never been a member.
+    /// Returns None if there has never been a member, and the hub has never been stale.
     pub fn published_at(&self) -> Option<Timestamp> {
         *self.published_at.borrow()
     }
@@ -134,6 +142,7 @@ impl Fleet {
         let own = FleetCluster {
             name: self.name.clone(),
             local: true,
+            stale_since: lock(&self.own_stale_since).map(moment::format),
             ..FleetCluster::default()
         };
         let own = (own, local.values().map(|local| local.summary.clone()).collect());
@@ -142,7 +151,9 @@ impl Fleet {
             (snapshot.get::<Issue>(&item.namespace, &item.name)).is_some_and(|issue| uid(issue) == id)
         };
         let members = lock(&self.members).clone();
-        let members = members.iter().map(|(name, member)| {
+        // After an upgrade, the registrations of the operator lack the grant, and nothing is wrong.
+        let granted = members.iter().filter(|(_, member)| member.read(Member::is_granted));
+        let members = granted.map(|(name, member)| {
             let (cluster, mut summaries) = member.read(|member| (member.cluster(name), member.summaries()));
             summaries.retain(|(summary, _)| !is_own(summary));
             (cluster, summaries)

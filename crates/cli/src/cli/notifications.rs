@@ -25,10 +25,15 @@ pub struct NotificationArgs {
     /// messages have buttons. Takes the place of --slack-webhook-url.
     #[arg(long, env = "OPSDECK_SLACK_APP_DIR", value_name = "DIR")]
     pub slack_app_dir: Option<PathBuf>,
-    /// Name of the cluster in notifications [default: the context of the kubeconfig, or the host of
-    /// --public-url].
+    /// Name of the cluster on pages and in notifications. If it is set, an alert with another label
+    /// `cluster` joins no workload: see --cluster-aliases [default: the context of the kubeconfig,
+    /// or the host of --public-url].
     #[arg(long, env = "OPSDECK_CLUSTER_NAME", value_name = "NAME")]
     pub cluster_name: Option<String>,
+    /// Further values of the label `cluster` of alerts that mean this cluster, or `*` for all
+    /// [default: none].
+    #[arg(long, env = "OPSDECK_CLUSTER_ALIASES", value_name = "NAME,…", value_delimiter = ',')]
+    pub cluster_aliases: Vec<String>,
     /// Name of the cluster, for compatibility with the ChatCLI operator.
     #[arg(long, env = "CHATCLI_OPERATOR_CLUSTER_NAME", hide = true)]
     pub operator_cluster_name: Option<String>,
@@ -94,10 +99,12 @@ impl TryFrom<NotificationArgs> for NotificationConfig {
             )
         };
         let names = [args.cluster_name, args.operator_cluster_name].into_iter().flatten();
+        let aliases = args.cluster_aliases.iter().map(|name| name.trim().to_owned());
         Ok(Self {
             slack: slack.transpose().map_err(invalid)?,
             slack_app: args.slack_app_dir.map(open_slack_app).transpose()?,
             cluster_name: names.map(|name| name.trim().to_owned()).find(|name| !name.is_empty()),
+            cluster_aliases: aliases.filter(|name| !name.is_empty()).collect(),
             allowed_networks: args.allowed_networks.into_iter().flatten().collect(),
             channel_secrets: args.channel_secrets,
             secret: args.notifications_secret,

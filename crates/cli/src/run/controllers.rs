@@ -66,7 +66,8 @@ pub(super) async fn start(
     let (status, diagnosis) = watch::channel(opened.recorded.clone().unwrap_or_default());
     let (latest, diagnoses) = watch::channel(None);
     let alerts = Intake::new(catalog.clone(), opened.source.clone(), diagnoses.clone());
-    let alerts = alerts.in_cluster(config.notifications.cluster_name.clone());
+    let names = (config.notifications.cluster_name.iter()).chain(&config.notifications.cluster_aliases);
+    let alerts = alerts.in_cluster(names.cloned().collect());
     let fleet = Arc::new(Fleet::new(&directory.cluster));
     let instance_alerts = super::aiops::instance_alerts(config, catalog, opened, diagnoses.clone()).await?;
     let simulated = (config.controllers.contains(&Name::Simulator))

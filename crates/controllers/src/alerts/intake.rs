@@ -42,7 +42,7 @@ pub struct Intake {
     writer: Writer,
     /// Gets the incidents that cannot be stored beside their object.
     own_namespace: String,
-    cluster_name: Option<String>,
+    cluster_names: Vec<String>,
     latest: watch::Receiver<Latest>,
     /// The inventory of the diagnosis of this time.
     inventory: Mutex<(Option<Timestamp>, Arc<Inventory>)>,
@@ -82,7 +82,7 @@ impl Intake {
         let own_namespace = catalog.snapshot().own_namespace().to_owned();
         Self {
             own_namespace,
-            cluster_name: None,
+            cluster_names: Vec::new(),
             writer: Writer::new(source),
             latest,
             inventory: Mutex::default(),
@@ -93,9 +93,9 @@ impl Intake {
 
     /// Keeps the alerts of other clusters away from the workloads of this one.
     #[must_use]
-    pub fn in_cluster(self, cluster_name: Option<String>) -> Self {
-        lock(&self.inventory).1 = Arc::new(Inventory::default().named(cluster_name.clone()));
-        Self { cluster_name, ..self }
+    pub fn in_cluster(self, cluster_names: Vec<String>) -> Self {
+        lock(&self.inventory).1 = Arc::new(Inventory::default().named(cluster_names.clone()));
+        Self { cluster_names, ..self }
     }
 
     /// Returns the objects of the latest diagnosis. Blocks for a while after a new one.
@@ -106,7 +106,7 @@ impl Intake {
             let inventory = Inventory::new(&observed.cluster).with_causes(&observed.diagnosis);
             *cached = (
                 Some(observed.time),
-                Arc::new(inventory.named(self.cluster_name.clone())),
+                Arc::new(inventory.named(self.cluster_names.clone())),
             );
         }
         cached.1.clone()

@@ -29,6 +29,8 @@ const MAX_LABELS_BYTES: usize = 1200;
 const MAX_URL_BYTES: usize = 2000;
 /// Longer texts are cut before they are masked, far behind the part that is shown.
 const MAX_MASKED_CHARS: usize = 8192;
+const OTHER_CLUSTER_HINT: &str =
+    "(If the label cluster means this cluster, add its value to clusterAliases or --cluster-aliases.)";
 
 /// Common values of the labels `severity` and `priority`. Other values count as medium.
 const SEVERITIES: [(Severity, &str); 3] = [
@@ -174,7 +176,10 @@ impl Alert {
         let runbook = fields.annotations.get("runbook_url");
         IncidentAlert {
             name: fields.name(),
-            summary: fields.summary(),
+            summary: match self.is_local {
+                true => fields.summary(),
+                false => format!("{} {OTHER_CLUSTER_HINT}", fields.summary()).trim().to_owned(),
+            },
             labels: fields.shown_labels(),
             starts_at: moment::format(self.starts_at.unwrap_or(now)),
             ends_at: None,

@@ -24,8 +24,8 @@ pub struct Inventory {
     superseded_jobs: HashSet<ResourceRef>,
     /// The namespaces and names of custom resources, without their kinds.
     custom: HashSet<ResourceRef>,
-    /// None unless the admin has named the cluster.
-    cluster_name: Option<String>,
+    /// The name of the cluster and its aliases. Empty unless the admin has set them.
+    cluster_names: Vec<String>,
 }
 
 /// The workloads of each namespace, with the labels of their pods.
@@ -79,14 +79,16 @@ impl Inventory {
     }
 
     #[must_use]
-    pub fn named(self, cluster_name: Option<String>) -> Self {
-        Self { cluster_name, ..self }
+    pub fn named(self, cluster_names: Vec<String>) -> Self {
+        Self { cluster_names, ..self }
     }
 
     /// Returns whether the label `cluster` of an alert names another Kubernetes cluster. The
     /// exporters of databases use the label for their own objects.
     pub(super) fn is_other_cluster(&self, namespace: &str, name: &str) -> bool {
-        (self.cluster_name.as_ref()).is_some_and(|own| !own.eq_ignore_ascii_case(name))
+        let is_own = |own: &String| own == "*" || own.eq_ignore_ascii_case(name);
+        !self.cluster_names.is_empty()
+            && !self.cluster_names.iter().any(is_own)
             && !self.workloads.contains_key(&(name.to_owned(), namespace.to_owned()))
             && !self.custom.contains(&resource("", namespace, name))
     }

@@ -21,10 +21,15 @@ pub struct Member {
     /// The last time at which the incidents were known to be current.
     current_at: Timestamp,
     is_current: bool,
-    /// The time and the result of the last health check.
-    pub(super) check: Option<(Timestamp, Result<Health, Failure>)>,
-    /// The last failure since the incidents were current, and the number of these failures.
-    pub(super) failure: Option<(Failure, usize)>,
+    /// The watches have lasted until a health check. A list alone does not end an outage.
+    pub(super) is_stable: bool,
+    /// The time of the last health check or failure.
+    pub(super) checked_at: Timestamp,
+    pub(super) health: Health,
+    /// The last failure since the incidents were current.
+    pub(super) failure: Option<Failure>,
+    /// Number of failures since the member was stable.
+    pub(super) failures: usize,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -45,6 +50,8 @@ pub struct Failure {
 pub enum Reason {
     /// The admin has not given the hub the right to read the Secret.
     NotGranted,
+    /// The hub's own API server has failed, which says nothing about the member.
+    Hub,
     Kubeconfig,
     Nodes,
     Namespaces,
@@ -103,25 +110,40 @@ impl Member {
         self.incidents.is_incomplete || self.fixes.is_incomplete
     }
 
+    pub fn is_granted(&self) -> bool {
+        self.reason() != Some(Reason::NotGranted)
+    }
+
+    /// Returns whether the failure can be a single lost connection.
+    pub fn is_first_failure(&self) -> bool {
+        self.failures == 1 && self.reason().is_some_and(|reason| reason != Reason::Hub)
+    }
+
+    fn reason(&self) -> Option<Reason> {
+        self.failure.as_ref().map(|failure| failure.reason)
+    }
+
     pub fn set_current(&mut self, now: Timestamp) {
         (self.current_at, self.is_current, self.failure) = (now, true, None);
     }
 
     pub fn set_checked(&mut self, mut health: Health, now: Timestamp) {
         health.version = line(&health.version);
-        self.check = Some((now, Ok(health)));
+        (self.checked_at, self.health) = (now, health);
         if self.is_current {
-            self.current_at = now;
+            (self.current_at, self.is_stable, self.failures) = (now, true, 0);
         }
     }
 
     pub fn set_failed(&mut self, failure: Failure, now: Timestamp) {
-        // The operator calls a cluster without its custom resources connected.
-        if failure.reason != Reason::Watch {
-            self.check = Some((now, Err(failure.clone())));
+        match failure.reason {
+            Reason::NotGranted => self.failures = 0,
+            Reason::Hub if !self.is_granted() => return,
+            Reason::Hub => {}
+            _ => self.failures += 1,
         }
-        let earlier = self.failure.as_ref().map_or(0, |(_, count)| *count);
-        (self.is_current, self.failure) = (false, Some((failure, earlier + 1)));
+        (self.is_current, self.is_stable) = (false, false);
+        (self.checked_at, self.failure) = (now, Some(failure));
     }
 
     /// Returns the state without the counts, which [`super::View`] adds.
@@ -130,7 +152,7 @@ impl Member {
             name: name.to_owned(),
             url: self.url.clone(),
             stale_since: self.stale_since().map(moment::format),
-            problem: self.failure.as_ref().map(|(failure, _)| failure.message.clone()),
+            problem: self.failure.as_ref().map(|failure| failure.message.clone()),
             incomplete: self.is_incomplete(),
             ..FleetCluster::default()
         }
@@ -157,6 +179,7 @@ impl Failure {
     pub fn new(reason: Reason, detail: &str) -> Self {
         let what = match reason {
             Reason::NotGranted => "Opsdeck may not read the Secret. Add it to fleet.secrets of the chart",
+            Reason::Hub => "The Secret cannot be read",
             Reason::Kubeconfig => "The kubeconfig cannot be used",
             Reason::Nodes => "The nodes cannot be listed",
             Reason::Namespaces => "The namespaces cannot be listed",

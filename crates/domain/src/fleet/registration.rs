@@ -56,15 +56,20 @@ pub(super) fn disconnected_at(registration: &ClusterRegistration) -> Option<Time
 
 /// Returns the write that stores the last health check. After a failure, the last numbers stay.
 pub fn status_change(registration: &ClusterRegistration, member: &Member) -> Option<Change> {
-    let (checked_at, result) = member.check.as_ref()?;
+    let is_connected = member.is_stable || (member.stale_since().is_none() && disconnected_at(registration).is_none());
+    let result = match &member.failure {
+        Some(failure) if failure.reason != Reason::Hub && !member.is_first_failure() => Err(failure),
+        None if is_connected => Ok(&member.health),
+        _ => return None,
+    };
     let mut status = registration.status.clone().unwrap_or_default();
     status.connected = result.is_ok();
-    status.last_health_check = Some(moment::format(*checked_at).as_str().into());
-    if member.stale_since().is_none() {
+    status.last_health_check = Some(moment::format(member.checked_at).as_str().into());
+    if status.connected {
         status.active_issues = member.incidents.open.len() as i32;
         status.active_remediations = member.fixes.active() as i32;
     }
-    let mut conditions = Conditions::new(&mut status.conditions, registration, *checked_at);
+    let mut conditions = Conditions::new(&mut status.conditions, registration, member.checked_at);
     match result {
         Ok(health) => {
             status.kubernetes_version.clone_from(&health.version);
@@ -84,6 +89,7 @@ pub fn status_change(registration: &ClusterRegistration, member: &Member) -> Opt
             let reason = match failure.reason {
                 Reason::Nodes => "NodeListFailed",
                 Reason::Namespaces => "NamespaceListFailed",
+                Reason::Watch => "WatchFailed",
                 _ => "KubeconfigUnusable",
             };
             conditions.set(CONNECTED, false, reason, &failure.message);

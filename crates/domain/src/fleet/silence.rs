@@ -1,6 +1,6 @@
 //! The incident that a hub opens for a member that it cannot read.
 
-use super::{Member, Reason};
+use super::{Member, registration::disconnected_at};
 use crate::{
     incidents::{
         lifecycle::{create_insight, insight_address},
@@ -23,7 +23,7 @@ use opsdeck_resources::{
 use serde_json::json;
 
 /// A restart of an API server must not page anybody.
-const MIN_FAILURES: usize = 3;
+const MIN_FAILURES: usize = 4;
 const SIGNAL: &str = "cluster_unreachable";
 const ADVICE: &str = "Check the cluster's API server, the network between the clusters, and the kubeconfig.";
 
@@ -31,15 +31,18 @@ const ADVICE: &str = "Check the cluster's API server, the network between the cl
 ///
 /// The first call creates the Issue, which still needs its number. The second call completes it.
 pub fn open(registration: &ClusterRegistration, member: &Member, issues: &[&Issue], now: Timestamp) -> Vec<Change> {
-    let (Some(since), Some((failure, MIN_FAILURES..))) = (member.stale_since(), &member.failure) else {
+    let (Some(since), Some(failure), MIN_FAILURES..) = (member.stale_since(), &member.failure, member.failures) else {
+        return Vec::new();
+    };
+    // Only the stored time is the same for all replicas, and after a restart.
+    let Some(outage) = disconnected_at(registration) else {
         return Vec::new();
     };
     let readable = format!("cluster-{}-silent", registration.name());
-    let name = issue_name(&readable, &[uid(registration), &moment::format(since)]);
+    let name = issue_name(&readable, &[uid(registration), &moment::format(outage)]);
     // The name keeps an incident resolved that a person has resolved during this outage.
     match issues.iter().find(|issue| is_open(issue) || issue.name() == name) {
-        // After an upgrade, the registrations of the operator lack the grant, and nothing is wrong.
-        None if failure.reason != Reason::NotGranted => vec![create(registration, name)],
+        None => vec![create(registration, name)],
         Some(issue) if issue.status.is_none() => describe(issue, &failure.message, since, now),
         _ => Vec::new(),
     }
@@ -47,10 +50,10 @@ pub fn open(registration: &ClusterRegistration, member: &Member, issues: &[&Issu
 
 /// Returns the write that resolves the incident. `member` is None if its registration is deleted.
 pub fn resolve(issue: &Issue, member: Option<&Member>, now: Timestamp) -> Option<PlannedWrite> {
-    let resolution = match member.map(Member::stale_since) {
+    let resolution = match member.map(|member| member.is_stable) {
         None => "The registration was deleted".to_owned(),
-        Some(None) => format!("{RECOVERED_PREFIX}the cluster responds again"),
-        Some(Some(_)) => return None,
+        Some(true) => format!("{RECOVERED_PREFIX}the cluster responds again"),
+        Some(false) => return None,
     };
     if !is_open(issue) || issue.annotation(annotation::REOPENED_BY).is_some() {
         return None;

@@ -79,6 +79,10 @@ impl View {
         &self.clusters[row.cluster]
     }
 
+    pub fn is_member_stale(&self, name: &str) -> bool {
+        (self.clusters.iter()).any(|cluster| !cluster.local && cluster.name == name && cluster.stale_since.is_some())
+    }
+
     pub fn group(&self, row: &Row) -> Option<String> {
         let cause = row.summary.cause;
         (self.groups.contains_key(&cause)).then(|| format!("{GROUP_PREFIX}{}", hex::encode(cause)))

@@ -30,6 +30,7 @@ use tokio::{
     time::{Instant, sleep},
 };
 
+const MIN_RETRY_DELAY: Duration = Duration::from_secs(1);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(15);
 /// Only a new list brings back the objects that were left out.
 const INCOMPLETE_RELIST_INTERVAL: Duration = Duration::from_secs(300);
@@ -41,12 +42,14 @@ impl MemberHandle {
     /// Runs until it is dropped. `hub` reads the Secret of the registration.
     pub async fn follow(self, hub: Client, registration: Arc<ClusterRegistration>) {
         loop {
+            let mut delay = MIN_RETRY_DELAY;
             if let Err(failure) = self.session(&hub, &registration).await {
                 self.update(|member| member.set_failed(failure, Timestamp::now()));
-                sleep(check_interval(&registration).min(MAX_RETRY_DELAY)).await;
-            } else {
-                sleep(Duration::from_secs(1)).await;
+                if !self.read(Member::is_first_failure) {
+                    delay = check_interval(&registration).min(MAX_RETRY_DELAY);
+                }
             }
+            sleep(delay).await;
         }
     }
 
@@ -134,7 +137,8 @@ async fn connect(hub: &Client, registration: &ClusterRegistration) -> Result<Cli
     let unusable = |detail: &str| Failure::new(Reason::Kubeconfig, detail);
     let secret = match Api::<Secret>::namespaced(hub.clone(), namespace).get(name).await {
         Err(kube::Error::Api(status)) if status.code == 403 => return Err(Failure::new(Reason::NotGranted, name)),
-        result => result.map_err(|error| unusable(&root_cause(&error)))?,
+        Err(kube::Error::Api(status)) if status.code == 404 => return Err(unusable(&status.message)),
+        result => result.map_err(|error| Failure::new(Reason::Hub, &root_cause(&error)))?,
     };
     if !is_bound(registration, secret.annotations()) {
         let value = format!("{namespace}/{}", Typed::name(registration));

@@ -1,17 +1,18 @@
 //! A hub's view of its members, and the kubeconfigs that it accepts.
 
+use jiff::Timestamp;
 use opsdeck_api::{fleet::FleetIncident, incident::Stage};
 use opsdeck_cluster::client::member_client;
 use opsdeck_domain::{
-    fleet::{Failure, Member, Mirror as _, Reason, View, registration, silence},
+    fleet::{Failure, Health, Member, Mirror as _, Reason, View, registration, silence},
     stored::keys::CHANGES,
 };
-use opsdeck_resources::{Issue, PlanState, issue::CAUSE_LABEL};
+use opsdeck_resources::{ClusterRegistration, Issue, PlanState, Verb, issue::CAUSE_LABEL};
 use opsdeck_store::{
     catalog::Catalog,
     fleet::{Fleet, MemberHandle},
 };
-use opsdeck_testkit::fixtures::{Fixture, cluster, incident, noon, plan, texts};
+use opsdeck_testkit::fixtures::{Fixture, at, cluster, incident, noon, plan, texts};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -142,15 +143,127 @@ fn dashboard_url_must_be_plain_http() {
     }
 }
 
-#[test]
-fn third_failure_opens_incident_if_granted() {
-    for (reason, expected) in [(Reason::Nodes, [0, 0, 1]), (Reason::NotGranted, [0, 0, 0])] {
-        let mut member = Member::new(&cluster("east"), noon());
-        let writes = [(); 3].map(|()| {
-            member.set_failed(Failure::new(reason, "refused"), noon());
-            silence::open(&cluster("east"), &member, &[], noon()).len()
+/// A member with its registration, whose status is stored after each step as the leader does.
+struct Watched {
+    stored: ClusterRegistration,
+    member: Member,
+    now: Timestamp,
+}
+
+impl Watched {
+    fn new(stored: &ClusterRegistration, now: Timestamp) -> Self {
+        let (member, stored) = (Member::new(stored, now), stored.clone());
+        Self { stored, member, now }
+    }
+
+    fn store(&mut self) {
+        let change = registration::status_change(&self.stored, &self.member);
+        if let Some(Verb::PatchStatus(mut patch)) = change.map(|change| change.verb) {
+            (patch["status"].as_object_mut().unwrap()).retain(|_, value| !value.is_null());
+            self.stored.status = serde_json::from_value(patch["status"].take()).unwrap();
+        }
+    }
+
+    fn check(&mut self) {
+        self.member.set_checked(Health::default(), self.now);
+        self.store();
+    }
+
+    fn list(&mut self) {
+        self.check();
+        self.member.set_current(self.now);
+        self.store();
+    }
+
+    /// Returns the name of the incident that the failure opens.
+    fn fail(&mut self, reason: Reason) -> Option<String> {
+        self.member.set_failed(Failure::new(reason, "refused"), self.now);
+        self.store();
+        let change = silence::open(&self.stored, &self.member, &[], self.now).pop();
+        change.map(|change| change.address.name)
+    }
+
+    fn lose_four_watches(&mut self) -> Option<String> {
+        let [.., last] = [Reason::Watch; 4].map(|reason| {
+            self.list();
+            self.fail(reason)
         });
-        assert_eq!(writes, expected);
+        last
+    }
+
+    fn is_connected(&self) -> bool {
+        self.stored.status.as_ref().is_some_and(|status| status.connected)
+    }
+}
+
+#[test]
+fn fourth_failure_of_member_opens_incident() {
+    use Reason::{Hub, Kubeconfig, Nodes, NotGranted};
+    for (reasons, expected) in [
+        ([Nodes; 5], Some(3)),
+        ([NotGranted, NotGranted, NotGranted, NotGranted, Kubeconfig], None),
+        ([Nodes, Nodes, Nodes, NotGranted, Nodes], None),
+        ([Nodes, Nodes, Hub, Hub, Hub], None),
+    ] {
+        let mut east = Watched::new(&cluster("east"), noon());
+        let opened = reasons.iter().position(|reason| east.fail(*reason).is_some());
+        assert_eq!(opened, expected, "{reasons:?}");
+    }
+}
+
+#[test]
+fn list_without_watch_ends_no_outage() {
+    let mut east = Watched::new(&cluster("east"), noon());
+    let resolves = |east: &Watched| silence::resolve(&incident(), Some(&east.member), noon()).is_some();
+    assert!(east.lose_four_watches().is_some());
+    east.list();
+    assert_eq!((east.is_connected(), resolves(&east)), (false, false));
+    east.check();
+    assert_eq!((east.is_connected(), resolves(&east)), (true, true));
+    assert_eq!(east.fail(Reason::Watch), None);
+    assert!(east.member.is_first_failure() && east.is_connected());
+}
+
+#[test]
+fn outage_keeps_its_name_after_restart() {
+    let mut first = Watched::new(&cluster("east"), noon());
+    let name = first.lose_four_watches().unwrap();
+    let mut second = Watched::new(&first.stored, at("2026-09-23T13:00:00Z"));
+    assert_eq!(second.lose_four_watches().unwrap(), name);
+    second.list();
+    second.check();
+    assert_ne!(second.lose_four_watches().unwrap(), name);
+}
+
+#[test]
+fn member_without_grant_is_not_shown() {
+    let fleet = Fleet::new("hub");
+    for (name, first) in [("east", Reason::Watch), ("west", Reason::NotGranted)] {
+        add(&fleet, name, &[]).update(|member| {
+            member.set_failed(Failure::new(first, "refused"), noon());
+            member.set_failed(Failure::new(Reason::Hub, "timeout"), noon());
+        });
+    }
+    let view = view(&fleet, Vec::new());
+    assert_eq!(view.status().clusters.len(), 2);
+    assert_eq!(["east", "west"].map(|name| view.is_member_stale(name)), [true, false]);
+}
+
+#[test]
+fn own_incidents_can_be_stale() {
+    let fleet = Fleet::new("hub");
+    let stale_since = || items(&view(&fleet, vec![incident()])).remove(0).stale_since;
+    assert_eq!(stale_since(), None);
+    fleet.set_own_stale_since(Some(noon()));
+    fleet.publish(noon());
+    assert_eq!(stale_since().as_deref(), Some("2026-09-23T12:00:00Z"));
+}
+
+#[test]
+fn check_interval_is_at_most_30s() {
+    for (text, seconds) in [("", 30), ("10m", 30), ("5s", 5)] {
+        let east = cluster("east").with(|east| east.spec.health_check_interval = text.into());
+        assert_eq!(registration::check_interval(&east).as_secs(), seconds);
     }
 }
 

@@ -27,6 +27,7 @@ oidc:
 retention: {incidents: 90d, auditEvents: 400d}
 autoscaling: {enabled: true}
 clusterName: production
+clusterAliases: ['*', prod-eu-1]
 alertmanager: {url: 'http://alertmanager.monitoring'}
 notifications: {slack: {secretName: slack}, allowedNetworks: [10.96.0.0/12, 'fd00::/8'],
   slackApp: {secretName: app, channel: '#ops', users: [{id: U1, workspace: T1, name: mira, subject: m, role: operator}]}}
@@ -95,6 +96,7 @@ fn environment_variables_exist() {
         ("OPSDECK_LOG", "text"),
         ("OPSDECK_LOG_AUDIT_EVENTS", "true"),
         ("OPSDECK_CLUSTER_NAME", "production"),
+        ("OPSDECK_CLUSTER_ALIASES", "*,prod-eu-1"),
         ("OPSDECK_SLACK_WEBHOOK_URL", "slack"),
         ("OPSDECK_SLACK_APP_DIR", "/etc/opsdeck/slack-app"),
         ("OPSDECK_ALLOWED_NETWORKS", "10.96.0.0/12,fd00::/8"),
@@ -511,7 +513,7 @@ fn channel_secrets_are_granted_by_name() {
 fn values_of_earlier_releases_still_render() {
     let unset = "{openshift: null, remediation: null, gitops: null, oidc: null, retention: null, \
         monitoring: {key: null, tls: null, tlsConfig: null}, \
-        clusterName: null, notifications: null, prometheus: null, \
+        clusterName: null, clusterAliases: null, notifications: null, prometheus: null, \
         instances: null, model: null, mcp: null, admission: null, audit: null, permissions: {instances: null, \
         approvals: null, secretMetadata: null, allGroups: null, remediation: null, remediationNamespaces: null}}";
     assert_eq!(of_kind(&objects(unset), "Service"), of_kind(&objects("{}"), "Service"));

@@ -13,7 +13,7 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use opsdeck_cluster::{Permissions, fleet_manifests, hub_manifests, rbac_manifests};
 use opsdeck_resources::{Address, Kind};
-use opsdeck_testkit::wait::TIMEOUT;
+use opsdeck_testkit::wait::{TIMEOUT, wait_until};
 use serde_json::{Value, json};
 use std::fs;
 use tokio::{
@@ -46,7 +46,12 @@ async fn hub_follows_members_and_notices_silence() {
     open_incident(&west).await;
 
     let keys = format!("{KEYS}- {{key: {TENANT}, role: admin, namespaces: [shop, {NAMESPACE}]}}");
-    let args = ["--controllers=fleet", "--cluster-name=hub", "--rate-limit-key=100000"];
+    let args = [
+        "--controllers=fleet",
+        "--cluster-name=hub",
+        "--cluster-aliases=eu-1",
+        "--rate-limit-key=100000",
+    ];
     let leader = TestServer::start_with(&kubeconfig, &keys, &args).await;
     (leader.wait_until("/api/v1/clusters/west", |it| it.body["spec"]["activeIssues"] == 1)).await;
     let follower = TestServer::start_with(&kubeconfig, &keys, &args).await;
@@ -130,13 +135,24 @@ async fn stopped_member_is_stale(server: &TestServer) {
     let kept = server.get("/api/v1/fleet/incidents?cluster=west").body;
     assert_eq!(kept["items"][0]["staleSince"], west["staleSince"]);
     assert!(server.get("/clusters").text.contains("stale since"));
+    let listed = server.get("/api/v1/federation/clusters").body;
+    let listed = listed["items"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|it| it["name"] == "west");
+    assert_eq!(listed.unwrap()["connected"], false);
+    // The tenant's registration is never connected, and `hanging` can be stale already.
+    let status = server.get("/api/v1/federation/status").body["spec"].take();
+    assert_eq!(status["totalClusters"], 4);
+    assert!(status["disconnectedClusters"].as_u64() >= Some(2), "{status}");
     (server.wait_until("/api/v1/clusters/west", |it| it.body["spec"]["connected"] == false)).await;
     assert_eq!(server.get("/api/v1/clusters/west").body["spec"]["activeIssues"], 1);
     wait_for_incident(server, "west", "Detected").await;
 }
 
 fn foreign_alert_joins_no_workload(server: &TestServer) {
-    for (cluster, outcome, namespace) in [("west", "opened", NAMESPACE), ("hub", "joined", "shop")] {
+    for (cluster, outcome, namespace) in [("west", "opened", NAMESPACE), ("eu-1", "joined", "shop")] {
         let labels = json!({"alertname": "Slow", "namespace": "shop", "deployment": "cart", "cluster": cluster});
         let body = json!({"alerts": [{"labels": labels}]}).to_string();
         let receipt = server.post(MIRA, "/api/v1/alerts", &body).body["spec"].take();
@@ -230,14 +246,24 @@ async fn open_incident(cluster: &TestCluster) {
 
 async fn wait_for_member(server: &TestServer, position: usize, is_stale: bool) -> Value {
     let is_reached = |member: &Value| member.is_object() && member["staleSince"].is_string() == is_stale;
-    (server.wait_until(FLEET, |it| is_reached(&it.body["spec"]["clusters"][position]))).await;
-    server.get(FLEET).body["spec"]["clusters"][position].take()
+    wait_for(server, FLEET, &format!("/spec/clusters/{position}"), is_reached).await
 }
 
+/// A slow API server can have caused earlier incidents, which must be resolved.
 async fn wait_for_incident(server: &TestServer, member: &str, state: &str) {
     let path = format!("/api/v1/incidents?cause=ClusterUnreachable&resource={member}");
-    server
-        .wait_until(&path, |it| it.body["items"][0]["state"] == state)
-        .await;
-    assert_eq!(server.get(&path).body["metadata"]["totalCount"], 1);
+    let items = wait_for(server, &path, "/items", |items| items[0]["state"] == state).await;
+    let earlier = &items.as_array().unwrap()[1..];
+    assert!(earlier.iter().all(|item| item["state"] == "Resolved"), "{items}");
+}
+
+/// Returns the part of the response that has met the condition.
+async fn wait_for(server: &TestServer, path: &str, pointer: &str, condition: impl Fn(&Value) -> bool) -> Value {
+    let mut part = Value::Null;
+    wait_until(path, async || {
+        part = server.get(path).body.pointer(pointer).cloned().unwrap_or_default();
+        condition(&part)
+    })
+    .await;
+    part
 }

@@ -15,10 +15,15 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     federation::{self, Correlation},
+    fleet::View,
     incidents::status::CLOSED_STATES,
 };
 use opsdeck_resources::{ClusterRegistration, Issue, Kind, Typed as _};
-use opsdeck_store::catalog::{Page, Selection};
+use opsdeck_store::{
+    catalog::{Page, Row, Selection, Snapshot},
+    json::to_bytes,
+};
+use std::sync::Arc;
 
 /// Get the number of clusters and active incidents
 ///
@@ -31,9 +36,15 @@ pub(crate) async fn get_federation(request: ApiRequest) -> Result<Response, Erro
 /// Get the number of clusters and active incidents
 #[utoipa::path(get, path = "/federation/status", responses((status = 200, body = Single<FederationStatus>)))]
 pub(crate) async fn get_federation_status(request: ApiRequest) -> Result<Response, Error> {
-    request.conditional(&[Kind::ClusterRegistration, Kind::Issue], |snapshot| {
-        let clusters = snapshot.table::<ClusterRegistration>().iter();
-        let counts = federation::count_by_health(clusters.map(|row| &*row.object));
+    request.run_blocking(status).await
+}
+
+fn status(request: &ApiRequest) -> Result<Response, Error> {
+    with_members(request, &[Kind::ClusterRegistration, Kind::Issue], |snapshot, fleet| {
+        let clusters = snapshot.objects::<ClusterRegistration>();
+        let (stale, others): (Vec<_>, Vec<_>) = clusters.partition(|cluster| is_stale(cluster, snapshot, fleet));
+        let mut counts = federation::count_by_health(others);
+        counts.offline += stale.len() as u64;
         let issues = snapshot.table::<Issue>();
         let ended = CLOSED_STATES.iter().map(|state| state.as_str());
         let ended = issues.count(&Selection::default().filter("state", ended));
@@ -51,15 +62,33 @@ pub(crate) async fn get_federation_status(request: ApiRequest) -> Result<Respons
 /// List clusters on one page
 #[utoipa::path(get, path = "/federation/clusters", responses((status = 200, body = List<ClusterItem>)))]
 pub(crate) async fn list_federation_clusters(request: ApiRequest) -> Result<Response, Error> {
-    request.conditional(&[Kind::ClusterRegistration], |snapshot| {
+    request.run_blocking(clusters).await
+}
+
+fn clusters(request: &ApiRequest) -> Result<Response, Error> {
+    with_members(request, &[Kind::ClusterRegistration], |snapshot, fleet| {
         let selection = request.selection::<ClusterRegistration>().without("namespace");
-        let rows = snapshot.table::<ClusterRegistration>().all(&selection)?;
+        let mut rows = snapshot.table::<ClusterRegistration>().all(&selection)?;
+        for row in rows.iter_mut().filter(|row| is_stale(&row.object, snapshot, fleet)) {
+            show_disconnected(Arc::make_mut(row));
+        }
         if request.wants_csv {
-            return csv::response(&request, rows);
+            return csv::response(request, rows);
         }
         let total = rows.len();
         Ok(json_bytes(list_body(&Page { total, rows }, 1, total)))
     })
+}
+
+/// The stored status can be outdated, or come from the ChatCLI operator.
+fn is_stale(cluster: &ClusterRegistration, snapshot: &Snapshot, fleet: Option<&View>) -> bool {
+    cluster.namespace() == snapshot.own_namespace() && fleet.is_some_and(|fleet| fleet.is_member_stale(cluster.name()))
+}
+
+fn show_disconnected(row: &mut Row<ClusterRegistration>) {
+    let mut item: ClusterItem = serde_json::from_slice(&row.item).unwrap_or_default();
+    (item.connected, item.degraded) = (false, false);
+    row.item = to_bytes(&item).into();
 }
 
 /// List signals that several clusters report
