@@ -12,7 +12,7 @@ use std::{
 /// Set to `false` in `.cargo/config.toml`, which `cargo install --git` does not read.
 const EMBED: &str = "OPSDECK_EMBED_BUNDLE";
 /// Relative to the root of the workspace.
-const INPUTS: [&str; 7] = [
+const INPUTS: [&str; 8] = [
     "Cargo.lock",
     "Cargo.toml",
     "app",

@@ -14,7 +14,7 @@ use std::{
 };
 
 /// The environment variables that belong to no flag.
-pub(crate) const OTHER_VARIABLES: [(&str, &str); 11] = [
+pub(crate) const OTHER_VARIABLES: [(&str, &str); 16] = [
     (
         "CHATCLI_GRPC_TLS_CA",
         "PEM file with the CA of Instances whose TLS Secret has no `ca.crt`.",
@@ -23,6 +23,7 @@ pub(crate) const OTHER_VARIABLES: [(&str, &str); 11] = [
         "CHATCLI_OPERATOR_DEV_MODE",
         "`true`, `t` or `1` makes every caller an admin until there are API keys.",
     ),
+    ("CLICOLOR_FORCE", "Turns colour on in a pipe, unless it is `0`."),
     (
         "HOME",
         "Base of the default data directory and of the default kubeconfig.",
@@ -36,9 +37,11 @@ pub(crate) const OTHER_VARIABLES: [(&str, &str); 11] = [
         "KUBERNETES_SERVICE_HOST",
         "Set in a pod. Makes `--source auto` use the cluster, with the service account.",
     ),
+    ("NO_COLOR", "Turns colour off."),
+    ("OPSDECK_API_KEY", "Key for the commands with `--server`."),
     (
         "OPSDECK_EXTRA_CA_FILE",
-        "PEM file with additional CA certificates of the API server. Only used in a pod.",
+        "PEM file with additional CA certificates of `--server`, and in a pod of the API server.",
     ),
     (
         "OPSDECK_MODEL_KEY",
@@ -49,7 +52,9 @@ pub(crate) const OTHER_VARIABLES: [(&str, &str); 11] = [
         "Namespace of the API keys and the Lease. Default: that of the service account.",
     ),
     ("RUST_LOG", "Log filter, such as `warn,opsdeck=debug`."),
+    ("TERM", "`dumb` turns colour off."),
     ("XDG_DATA_HOME", "Base of the default data directory."),
+    ("XDG_STATE_HOME", "Base of the file of `opsdeck login`."),
 ];
 
 pub(crate) struct Command {
