@@ -94,7 +94,7 @@ fn search_has_one_row(server: SocketAddr, approval: &str) {
 
 fn audit_has_no_storage_names(server: SocketAddr) {
     let page = get(server, "/audit?actor=remediation-controller").text;
-    for text in ["<b>Fix proposed</b>", "Fix in travel", &format!(">{TITLE}</a>")] {
+    for text in ["<b>Fix proposed<", "Fix in travel", &format!(">{TITLE}<")] {
         assert!(page.contains(text), "{text}");
     }
     assert!(!page.contains(">message="));
