@@ -195,11 +195,15 @@ fn row(item: FleetIncident) -> AnyView {
         None => view! { <State label=StateLabel::incident(item.stage, "") /> },
     };
     let of_cluster = filtered("cluster", &item.cluster);
+    let cluster = match item.cluster.as_str() {
+        "Sample data" => tr("Sample data").to_owned(),
+        name => name.to_owned(),
+    };
     view! {
         <tr>
             <td class="c-sev"><Severity severity=item.severity /></td>
             <td class="c-name">{title} <p class="dim">{resource_label(&item.resource)}</p> {elsewhere}</td>
-            <td class="c-res"><a class="go" href=of_cluster>{item.cluster}</a> {group}</td>
+            <td class="c-res"><a class="go" href=of_cluster>{cluster}</a> {group}</td>
             <td class="c-state">{stage}</td>
             <td class="c-age num dim"><Ago at=item.began_at /></td>
         </tr>

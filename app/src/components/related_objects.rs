@@ -39,12 +39,14 @@ pub(crate) fn issue_query(namespace: &str, name: &str) -> Query {
 }
 
 /// Loads the plans of a list one by one, because lists have neither evidence nor agentic steps.
+/// They get the language with which the path of the list ends.
 pub(crate) async fn load_plans(api: Api, list: String) -> Result<Value, ApiError> {
     let mut plans = Vec::new();
-    let list: Value = api.get(&list).await?;
+    let (list, language) = list.split_at(list.find("&lang=").unwrap_or(list.len()));
+    let list: Value = api.get(list).await?;
     for plan in field::list(&list, "/items") {
         let path = object_path("/remediations", text(plan, "/namespace"), text(plan, "/name"), "");
-        plans.push(load_spec(&api, path).await?);
+        plans.push(load_spec(&api, path + language).await?);
     }
     Ok(plans.into())
 }
@@ -192,6 +194,7 @@ fn add_proposal(timeline: &mut TimelineBuilder, detail: &RemediationDetail) {
 
 fn add_step(timeline: &mut TimelineBuilder, plan: &RemediationDetail, step: &EvidenceItem) {
     let title = steps(plan).first().map_or("", |proposal| &proposal.data);
+    let is_undo = title.starts_with(UNDO_PREFIX) || title.starts_with(tr(UNDO_PREFIX));
     let (tone, event) = match (step.kind.as_str(), plan.item.fix_state) {
         ("pull_request_opened", _) => (Person, tr("Pull request opened")),
         ("pull_request_refused", _) => (Bad, tr("Pull request refused")),
@@ -201,7 +204,7 @@ fn add_step(timeline: &mut TimelineBuilder, plan: &RemediationDetail, step: &Evi
         ("remediation_completed", _) => (Good, tr("Fix completed")),
         ("remediation_failed", _) => (Bad, tr("Fix failed")),
         ("remediation_inconclusive", _) => (Automation, tr("Fix inconclusive")),
-        ("remediation_undone", _) if title.starts_with(UNDO_PREFIX) => (Automation, tr("Fix completed")),
+        ("remediation_undone", _) if is_undo => (Automation, tr("Fix completed")),
         ("remediation_undone", _) => (Automation, tr("Fix undone")),
         ("remediation_refused", _) => (Automation, tr("Fix refused")),
         ("remediation_withdrawn", Some(FixState::Rejected)) => (Automation, tr("Fix rejected")),

@@ -92,9 +92,10 @@ pub(crate) fn Incident() -> impl IntoView {
     let insights: ApiResource<List<InsightItem>> = use_api(related("/aiinsights"));
     let approvals: ApiResource<List<ApprovalItem>> = use_api(related("/approvals"));
     let post_mortems: ApiResource<List<PostMortemItem>> = use_api(related("/postmortems"));
-    let plans: ApiResource<Vec<RemediationDetail>> = use_api_with(related("/remediations"), |api, path, _| {
-        load_plans(api, path + "&sort=-attempt")
-    });
+    let plans: ApiResource<Vec<RemediationDetail>> = use_api_with(
+        move || translated(related("/remediations")() + "&sort=-attempt"),
+        |api, path, _| load_plans(api, path),
+    );
     let audit: ApiResource<Value> = use_api(move || {
         object.with(|(namespace, name)| issue_query(namespace, name).with("resource", name).on("/audit"))
     });

@@ -45,7 +45,18 @@ impl ApiRequest {
                 return csv::response(self, table.all(selection)?);
             }
             let (page, size) = (self.params.page(), self.params.page_size());
-            Ok(json_bytes(list_body(&table.page(selection, page, size)?, page, size)))
+            let rows = table.page(selection, page, size)?;
+            if !self.translates(K::KIND) {
+                return Ok(json_bytes(list_body(&rows, page, size)));
+            }
+            let items = rows.rows.iter().map(|row| {
+                let translated = self.translate_item(K::KIND, snapshot, &row.item);
+                translated.unwrap_or_else(|| row.item.to_vec())
+            });
+            let items: Vec<u8> = items.collect::<Vec<_>>().join(&b',');
+            Ok(json_bytes(
+                [page_start(&rows, page, size), items, b"]}\n".to_vec()].concat(),
+            ))
         })
     }
 
@@ -92,6 +103,7 @@ impl ApiRequest {
         self.conditional(&[K::KIND], |snapshot| {
             let row = self.find::<K>(snapshot, name)?;
             let (spec, status) = render(row)?;
+            let spec = self.translate_item(K::KIND, snapshot, &spec).unwrap_or(spec);
             let meta = resource_meta(row.object.meta());
             Ok(json_bytes(object_body::<K>(
                 &spec,
@@ -141,15 +153,19 @@ pub(super) fn not_found(info: &KindInfo, namespace: &str, name: &str) -> Error {
 
 /// Returns the body of a list response.
 pub(super) fn list_body<K: Indexed>(rows: &Page<K>, page: usize, page_size: usize) -> Vec<u8> {
+    let mut body = page_start(rows, page, page_size);
+    rows.join(&mut body);
+    body.extend(b"]}\n");
+    body
+}
+
+fn page_start<K: Indexed>(rows: &Page<K>, page: usize, page_size: usize) -> Vec<u8> {
     let meta = ListMeta {
         total_count: rows.total as u64,
         page: page as u64,
         page_size: page_size as u64,
     };
-    let mut body = list_start(K::info().api_kind, meta, rows.size());
-    rows.join(&mut body);
-    body.extend(b"]}\n");
-    body
+    list_start(K::info().api_kind, meta, rows.size())
 }
 
 /// Returns the body of a list response up to its first item, with room for `item_bytes`.

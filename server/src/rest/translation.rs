@@ -8,7 +8,18 @@ use opsdeck_api::{
     fix::{Fix, IncidentFixes},
 };
 use opsdeck_app::Language;
+use opsdeck_domain::{
+    fixes::{outline, view::masked},
+    incidents::report,
+    redaction,
+    text::shorten,
+};
+use opsdeck_resources::{AIInsight, Issue, Kind, RemediationPlan};
+use opsdeck_store::{catalog::Snapshot, json};
+use serde_json::Value;
 use std::sync::LazyLock;
+
+const MAX_SUMMARY_CHARS: usize = 140;
 
 /// The keys have a capital first letter, because a phrase can start a sentence or continue one.
 static PORTUGUESE: LazyLock<StringMap> = LazyLock::new(|| {
@@ -59,6 +70,42 @@ impl ApiRequest {
         self.translate(texts.into_iter(), &fix.phrases);
     }
 
+    /// Translates the masked JSON of an incident or a plan. None if it stays as it is.
+    pub(super) fn translate_item(&self, kind: Kind, snapshot: &Snapshot, item: &[u8]) -> Option<Vec<u8>> {
+        if !self.translates(kind) {
+            return None;
+        }
+        let mut item: Value = serde_json::from_slice(item).ok()?;
+        let (namespace, name) = (item["namespace"].as_str()?, item["name"].as_str()?);
+        if kind == Kind::Issue {
+            let cause = self.translated_cause(snapshot, namespace, name)?;
+            *item.get_mut("causeSummary")? = shorten(&cause, MAX_SUMMARY_CHARS).into();
+        } else {
+            let phrases = plan_phrases(snapshot.table::<RemediationPlan>().get(namespace, name)?.stored())?;
+            let steps = (0..item["evidence"].as_array().map_or(0, Vec::len)).map(|at| format!("/evidence/{at}/data"));
+            for pointer in steps.chain(["/title", "/strategy", "/result"].map(String::from)) {
+                if let Some(Value::String(text)) = item.pointer_mut(&pointer) {
+                    *text = phrases.get(text).translate(&portuguese);
+                }
+            }
+        }
+        Some(json::to_masked_bytes(&item))
+    }
+
+    pub(super) fn translates(&self, kind: Kind) -> bool {
+        matches!(kind, Kind::Issue | Kind::RemediationPlan) && self.wants_portuguese()
+    }
+
+    fn translated_cause(&self, snapshot: &Snapshot, namespace: &str, name: &str) -> Option<String> {
+        let issue = snapshot.table::<Issue>().get(namespace, name)?.stored();
+        let insight = snapshot
+            .table::<AIInsight>()
+            .get(namespace, &report::insight_name(issue))?;
+        let insight = Some(&**insight.stored());
+        let cause = masked(&redaction::report(issue, insight, &self.scope()).cause);
+        report::phrases(issue, insight).get(&cause).try_translate(&portuguese)
+    }
+
     fn wants_portuguese(&self) -> bool {
         self.params.get("lang").and_then(Language::parse) == Some(Language::Portuguese)
     }
@@ -68,6 +115,16 @@ impl ApiRequest {
             texts.for_each(|text| *text = phrases.get(text).translate(&portuguese));
         }
     }
+}
+
+fn plan_phrases(plan: &RemediationPlan) -> Option<Phrases> {
+    let record = outline(plan)?;
+    let mut phrases = record.proposal.phrases.clone();
+    phrases.merge(&record.phrases);
+    for execution in record.change.iter().chain(&record.undo) {
+        phrases.merge(&execution.fix.phrases);
+    }
+    Some(phrases)
 }
 
 fn portuguese(template: &str) -> Option<String> {

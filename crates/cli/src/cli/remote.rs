@@ -53,7 +53,7 @@ pub struct ServerArgs {
 #[derive(Debug, Args)]
 struct CommonArgs {
     /// Namespace to look in [default: all].
-    #[arg(short, long)]
+    #[arg(short, long, value_parser = namespace_name)]
     namespace: Option<String>,
     #[command(flatten)]
     server: ServerArgs,
@@ -91,6 +91,11 @@ impl CommonArgs {
         };
         Ok(())
     }
+}
+
+fn namespace_name(text: &str) -> Result<String, &'static str> {
+    let name = opsdeck_resources::is_dns_label(text).then(|| text.to_owned());
+    name.ok_or("expected the name of a namespace, such as shop")
 }
 
 fn to_stderr(write: impl FnOnce(&mut Text)) {

@@ -23,6 +23,8 @@ const EMBEDDED_NAMESPACES: [&str; 2] = ["default", "opsdeck"];
 /// Has the operator's API keys, also if Opsdeck uses others.
 const OPERATOR_SECRET: &str = "chatcli-operator-secrets";
 const UNNAMED_CLUSTER: &str = "Kubernetes";
+/// The name that the top bar of the preview shows.
+const SAMPLE_CLUSTER: &str = "Sample data";
 
 const PREVIEW: &str = "The preview sends no notifications. Start `opsdeck serve` with --slack-webhook-url.";
 const READ_ONLY: &str = "`opsdeck diagnose` sends no notifications. Start `opsdeck serve` with --slack-webhook-url.";
@@ -73,6 +75,7 @@ pub(super) async fn open(
     let names = [
         config.notifications.cluster_name.clone(),
         opened.about.context.clone(),
+        matches!(config.source, SourceConfig::Sample { .. }).then(|| SAMPLE_CLUSTER.to_owned()),
         host,
     ];
     Ok(Directory {

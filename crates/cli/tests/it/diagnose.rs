@@ -34,7 +34,11 @@ fn named_object_selects_its_problems() {
     fs::write(recording.path().join("web.json"), pods.to_string()).unwrap();
     for (args, code, expected) in [
         (&["po/cart", "-A"][..], 1, "1 problem with Pod shop/cart"),
-        (&["po/web", "-n", "shop"], 0, "Other problems in its namespace: 1."),
+        (
+            &["po/web", "-n", "shop"],
+            0,
+            "Other problems in its namespace:\n          Pod shop/cart: ",
+        ),
         (&["po/web"], 2, "Select one with --namespace"),
         (&["deploy/cart"], 2, "Deployment cart does not exist"),
         (&["po/cart", "-n", "bank"], 2, "Pod bank/cart does not exist"),

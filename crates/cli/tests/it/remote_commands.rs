@@ -122,7 +122,14 @@ async fn incidents_are_listed_and_acknowledged() {
         );
     }
     for (key, line, status, expected) in [
-        ("viewer", "incidents", 0, "\n1 open incident at"),
+        (
+            "viewer",
+            "incidents",
+            0,
+            "\n1 open incident in your namespaces (shop) at",
+        ),
+        ("viewer", "incidents -n edge", 2, "cannot see the namespace edge"),
+        ("mira", "incidents -n A/b", 64, "expected the name of a namespace"),
         ("viewer", "incidents", 0, "acknowledged by mira"),
         ("mira", "incidents -n other", 0, "No open incidents in namespace other"),
         ("mira", "ack latency", 2, "latency -n shop, latency -n edge"),

@@ -22,6 +22,11 @@ async fn fix_is_shown_in_readers_words() {
 
     fix_is_translated(server.address, incident, approval);
     diagnosis_is_translated(server.address, incident);
+    lists_are_translated(
+        server.address,
+        incident,
+        first("remediations?")["name"].as_str().unwrap(),
+    );
     search_has_one_row(server.address, approval);
     audit_has_no_storage_names(server.address);
 }
@@ -73,6 +78,22 @@ fn diagnosis_is_translated(server: SocketAddr, incident: &str) {
     for page in [page, get(server, "/incidents?lang=pt-BR").text] {
         assert!(page.contains(">booking-api: falta de memória<"));
     }
+}
+
+fn lists_are_translated(server: SocketAddr, incident: &str, plan: &str) {
+    let cause = "precisa de mais memória do que seu limite";
+    let title = "Reverter Deployment booking-api para a revisão 11";
+    for (path, text) in [
+        ("/", cause),
+        ("/incidents", cause),
+        ("/remediations", title),
+        (&format!("/remediations/travel/{plan}"), ">O problema começou após"),
+        (&format!("/incidents/travel/{incident}"), &format!(": {title}")),
+    ] {
+        assert!(get(server, &format!("{path}?lang=pt-BR")).text.contains(text), "{path}");
+    }
+    let fleet = get(server, "/api/v1/fleet/incidents").body;
+    assert_eq!(fleet["items"][0]["cluster"], "Sample data");
 }
 
 fn search_has_one_row(server: SocketAddr, approval: &str) {

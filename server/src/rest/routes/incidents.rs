@@ -29,7 +29,12 @@ use opsdeck_store::catalog::{Selection, Snapshot, project};
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 /// List incidents
-#[utoipa::path(get, path = "/incidents", responses((status = 200, body = List<IncidentItem>)))]
+#[utoipa::path(
+    get,
+    path = "/incidents",
+    params(("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences.")),
+    responses((status = 200, body = List<IncidentItem>)),
+)]
 pub(crate) async fn list_incidents(request: ApiRequest) -> Result<Response, Error> {
     request.list::<Issue>().await
 }

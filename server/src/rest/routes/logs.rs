@@ -66,7 +66,9 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
             log.notice = Some(format!("These lines were stored by the diagnosis, because {error}."));
             let stored = logs::stored(&report, &log).map(|text| (text, Default::default()));
             stored.ok_or_else(|| match error {
-                LogError::Missing(cause) => not_found(cause),
+                LogError::Missing(cause) => {
+                    not_found(format!("{cause}, and the diagnosis has not stored this log either"))
+                }
                 LogError::Unavailable(cause) => Error::unavailable(format!("the log cannot be read: {cause}")),
             })?
         }

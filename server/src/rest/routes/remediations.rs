@@ -14,7 +14,12 @@ use opsdeck_store::{
 use serde_json::Value;
 
 /// List remediation plans
-#[utoipa::path(get, path = "/remediations", responses((status = 200, body = List<RemediationItem>)))]
+#[utoipa::path(
+    get,
+    path = "/remediations",
+    params(("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences.")),
+    responses((status = 200, body = List<RemediationItem>)),
+)]
 pub(crate) async fn list_remediations(request: ApiRequest) -> Result<Response, Error> {
     // Like upstream, only this list ignores the case of `state`.
     let states = request.params.get_all("state").into_iter().map(canonical);
@@ -26,7 +31,12 @@ pub(crate) async fn list_remediations(request: ApiRequest) -> Result<Response, E
 /// Get a remediation plan
 ///
 /// `status` is the status of the custom resource.
-#[utoipa::path(get, path = "/remediations/{name}", responses((status = 200, body = Single<RemediationDetail, Value>)))]
+#[utoipa::path(
+    get,
+    path = "/remediations/{name}",
+    params(("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences.")),
+    responses((status = 200, body = Single<RemediationDetail, Value>)),
+)]
 pub(crate) async fn get_remediation(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.object_with::<RemediationPlan, _>(&name, |row| {
         Ok((

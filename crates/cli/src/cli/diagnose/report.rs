@@ -32,8 +32,8 @@ pub(super) struct Report {
     pub(super) access: Option<ClusterAccess>,
     /// The object that the command line names.
     pub(super) object: Option<ResourceRef>,
-    /// The number of problems of other objects in the namespace of `object`.
-    pub(super) others: usize,
+    /// The titles of the problems of other objects in the namespace of `object`.
+    pub(super) others: Vec<String>,
     /// The `opsdeck fix` commands, with the number of problems for which each has a proposal.
     pub(super) fixable: BTreeMap<String, usize>,
     /// The number of problems that are too new to be listed.
@@ -80,7 +80,7 @@ impl Report {
         let is_nearby = |it: &&Finding| it.is_relevant() && scope.namespace.as_ref() == Some(&it.resource.namespace);
         Self {
             object: scope.object().cloned(),
-            others: others.iter().filter(is_nearby).count(),
+            others: others.iter().filter(is_nearby).map(|it| it.summary.clone()).collect(),
             fixable,
             findings,
             unsettled: unsettled.len(),
@@ -173,8 +173,9 @@ impl Report {
             write_problem(text, finding, self.now);
             write_advice(text, finding);
         }
-        if self.others > 0 {
-            text.line(format!("\nOther problems in its namespace: {}.", self.others));
+        if !self.others.is_empty() {
+            text.line("\nOther problems in its namespace:");
+            text.entry("", &self.others);
         }
         if !self.starting.is_empty() {
             text.line(format!("\nStill starting: {}", join(self.starting.iter())));

@@ -12,7 +12,8 @@ use axum::BoxError;
 use clap::Args;
 use jiff::Timestamp;
 use opsdeck_api::{
-    List, Query,
+    List, Query, Role,
+    access::Scope,
     approval::{ApprovalItem, IssueName},
     incident::{IncidentItem, NUMBER_LABEL, unresolved},
 };
@@ -37,8 +38,9 @@ pub struct IncidentArgs {
 }
 
 pub(super) async fn list(IncidentsArgs { common, .. }: &IncidentsArgs) -> Result<(), BoxError> {
-    let (client, _) = Client::connect(&common.server).await?;
+    let (client, caller) = Client::connect(&common.server).await?;
     let list = List::whole("IncidentList", read(&client, common, unresolved()).await?);
+    let part = listed_part(common.namespace.as_deref(), &caller.grants.scope(Role::Viewer))?;
     // The stage "Fix ready" also covers fixes that are only suggested, or approved already.
     let query = pending_approvals(common.namespace.as_deref().unwrap_or_default());
     let approvals: Vec<ApprovalItem> = client.list("/approvals", query).await.unwrap_or_default();
@@ -56,8 +58,7 @@ pub(super) async fn list(IncidentsArgs { common, .. }: &IncidentsArgs) -> Result
             1 => "1 open incident".into(),
             count => format!("{count} open incidents"),
         };
-        let part = common.namespace.as_ref().map(|name| format!(" in namespace {name}"));
-        text.line(format!("{count}{} at {}", part.unwrap_or_default(), client.url));
+        text.line(format!("{count}{part} at {}", client.url));
         if let Some(ready) = list.items.iter().find(needs_vote) {
             let [name, namespace, url] = [&ready.name, &ready.namespace, &client.url.to_string()].map(|it| quote(it));
             text.command(
@@ -66,6 +67,19 @@ pub(super) async fn list(IncidentsArgs { common, .. }: &IncidentsArgs) -> Result
             );
         }
     })
+}
+
+/// Names the namespaces of a list. Fails for a hidden one, because its empty list would seem healthy.
+fn listed_part(namespace: Option<&str>, scope: &Scope) -> Result<String, String> {
+    match (namespace, scope) {
+        (Some(name), Scope::Namespaces(visible)) if !scope.contains(name) => Err(format!(
+            "your API key or login cannot see the namespace {name}. It is limited to: {}",
+            visible.join(", ")
+        )),
+        (Some(name), _) => Ok(format!(" in namespace {name}")),
+        (None, Scope::Namespaces(visible)) => Ok(format!(" in your namespaces ({})", visible.join(", "))),
+        (None, Scope::Cluster) => Ok(String::new()),
+    }
 }
 
 pub(super) async fn acknowledge(args: &IncidentArgs) -> Result<(), BoxError> {

@@ -99,7 +99,11 @@ async fn route_without_cluster_returns_stored_lines() {
         "{log}"
     );
     let other = app.get(&format!("{target}?container=proxy")).key(VIEWER).send().await;
-    assert!(other.assert_error(404, "not_found").contains("no live cluster"));
+    assert!(
+        other
+            .assert_error(404, "not_found")
+            .contains("no live cluster, and the diagnosis has not stored")
+    );
 }
 
 /// Returns a server without agents, and the name of the incident of `POD`.
