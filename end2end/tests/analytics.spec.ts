@@ -12,7 +12,7 @@ test("reports show the numbers of the API", async ({ page, api }) => {
   await open(page, "/analytics");
   await expect(fact(page, "Summary", "Incidents")).toHaveText(String(summary["totalIssues"]));
   const compliance = await api.get("analytics/compliance");
-  await expect(fact(page, "Compliance", "Approval requests")).toHaveText(String(compliance["ApprovalMetrics"]["TotalRequests"]));
+  await expect(fact(page, "Compliance", "Approvals")).toHaveText(String(compliance["ApprovalMetrics"]["TotalRequests"]));
   const resources = await api.list("analytics/top-resources");
   await expect(section(page, "Most affected resources").locator("tbody tr")).toHaveCount(resources.length);
   await fact(page, "Summary", "Contained").getByRole("link").click();

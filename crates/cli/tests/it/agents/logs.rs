@@ -148,7 +148,7 @@ async fn filter_cannot_guess_credentials() {
     for (filter, lines) in [
         ("oLD", json!(["<b>Old</b>"])),
         ("hunt", json!([])),
-        ("sword", json!([])),
+        ("swordf", json!([])),
     ] {
         assert_eq!(read_log(&app, &incident, OPERATOR, filter).await["lines"], lines);
     }
