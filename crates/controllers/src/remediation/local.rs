@@ -41,7 +41,7 @@ impl<'a> LocalFix<'a> {
             match cluster.check_unchanged(fix).await {
                 Ok(()) => record.set_state(FixState::Applying, "Applying the change."),
                 Err(ExecutorError::Changed(reason)) => record.object_changed(&reason, clock.now()),
-                Err(error) => record.fail(&error.to_string(), clock.now()),
+                Err(error) => record.fail(error.to_string(), clock.now()),
             }
         }
         Self {
