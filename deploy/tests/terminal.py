@@ -16,7 +16,7 @@ class Terminal:
         self.descriptor, other_end = pty.openpty()
         # Only the controlling terminal of a session turns Ctrl+C into a signal.
         streams = dict.fromkeys(["stdin", "stdout", "stderr"], other_end)
-        self.process = subprocess.Popen(["setsid", "--ctty", *command], **streams)
+        self.process = subprocess.Popen(["setsid", "--ctty", *command], env=os.environ | {"NO_COLOR": "1"}, **streams)
         os.close(other_end)
         self.output = b""
 
