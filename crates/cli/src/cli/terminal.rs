@@ -105,7 +105,7 @@ impl Text {
         self.block((BOLD, &format!("{:INDENT$}{label}", "")), (PLAIN, &lines), width);
     }
 
-    /// Aligns all lines behind the label, so that a text from the cluster cannot look like a heading.
+    /// Aligns all lines behind the label, so that cluster text cannot look like a heading.
     fn block(&mut self, (label_style, label): (Style, &str), (style, text): (Style, &str), width: Option<usize>) {
         let label = printable(label).replace('\n', " ");
         let room = width.map_or(usize::MAX, |width| {

@@ -25,7 +25,7 @@ const CUT: &str = "The newest lines are missing, because the lines of this log a
 
 /// Get the log of a pod of an incident
 ///
-/// While the incident is open, operators of its namespace get the current log; with `--mcp`, viewers
+/// For an open incident, operators of its namespace get the current log; with `--mcp`, viewers
 /// do too. Otherwise, and if that fails, the response has the part that the diagnosis has stored.
 /// The default is the log that the diagnosis quotes.
 #[utoipa::path(

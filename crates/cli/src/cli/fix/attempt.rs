@@ -54,7 +54,7 @@ impl Runner {
         (outcome, message)
     }
 
-    /// Calls `on_applied` after the last write. An interruption only ends the proof, never the writes.
+    /// Calls `on_applied` after the last write. An interruption ends the proof, never a write.
     async fn apply(
         &self,
         problem: &Finding,

@@ -69,7 +69,7 @@ pub(super) async fn list(IncidentsArgs { common, .. }: &IncidentsArgs) -> Result
     })
 }
 
-/// Names the namespaces of a list. Fails for a hidden one, because its empty list would seem healthy.
+/// Names the namespaces of a list. Fails for a hidden one, whose empty list would seem healthy.
 fn listed_part(namespace: Option<&str>, scope: &Scope) -> Result<String, String> {
     match (namespace, scope) {
         (Some(name), Scope::Namespaces(visible)) if !scope.contains(name) => Err(format!(
