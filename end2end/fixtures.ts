@@ -90,13 +90,15 @@ export async function open(page: Page, address: string) {
 }
 
 export async function hydrated(page: Page) {
-  await page.locator("html:is([data-hydrated], [data-server-only])").waitFor({ state: "attached" });
+  const html = page.locator("html:is([data-hydrated], [data-server-only])");
+  await expect(html, `${page.url()} hydrates`).toBeAttached({ timeout: 60_000 });
 }
 
 /** Returns all accessibility violations. */
 export async function findViolations(page: Page, within: string[] = ["html"]): Promise<string[]> {
   const axe = within.reduce((axe, part) => axe.include(part), new AxeBuilder({ page }));
-  const { violations } = await axe.analyze();
+  // By default, axe describes every node that passes, and opens another tab for the sake of frames.
+  const { violations } = await axe.options({ resultTypes: ["violations"] }).setLegacyMode().analyze();
   return violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
 }
 

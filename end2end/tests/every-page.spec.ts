@@ -1,8 +1,12 @@
 // Checks that apply to every page. `make test-system` runs them with the release bundle.
-import { findViolations, expect, open, pages, PHONE, test } from "../fixtures.ts";
+import { type Api, findViolations, expect, open, pages, PHONE, test } from "../fixtures.ts";
 
-// Each test opens 30 pages.
-test.describe.configure({ timeout: 480_000 });
+/** Returns all pages, and gives the test the usual time for each of them. */
+async function allPages(api: Api) {
+  const all = await pages(api);
+  test.setTimeout(test.info().timeout * all.length);
+  return all;
+}
 
 // The theme changes only colors and the language only texts, so two runs cover all combinations.
 for (const [colorScheme, locale] of [["light", "en-GB"], ["dark", "pt-BR"]] as const) {
@@ -10,7 +14,7 @@ for (const [colorScheme, locale] of [["light", "en-GB"], ["dark", "pt-BR"]] as c
     test.use({ colorScheme, locale });
 
     test("pages are accessible and fit every width", async ({ page, api }) => {
-      for (const { name, address } of await pages(api)) {
+      for (const { name, address } of await allPages(api)) {
         await open(page, address);
         await page.locator(".settings details").evaluateAll((all) => all.forEach((details) => details.setAttribute("open", "")));
         for (const width of [PHONE.width, 768, 820, 901, 1024, 1101, 1440]) {
@@ -26,7 +30,7 @@ for (const [colorScheme, locale] of [["light", "en-GB"], ["dark", "pt-BR"]] as c
 
 test("pages hydrate and have distinct titles", async ({ page, api }) => {
   const titles = new Set<string>();
-  const all = await pages(api);
+  const all = await allPages(api);
   for (const { address, texts } of all) {
     await open(page, address);
     await expect(page.getByRole("main")).toContainText(texts[0]!);
@@ -40,7 +44,7 @@ test.describe("without JavaScript", () => {
   test.use({ javaScriptEnabled: false });
 
   test("pages show their data", async ({ page, api }) => {
-    for (const { name, address, texts } of await pages(api)) {
+    for (const { name, address, texts } of await allPages(api)) {
       const response = await page.goto(address);
       expect.soft(response?.status(), name).toBe(200);
       for (const text of texts) await expect.soft(page.getByRole("main"), name).toContainText(text);
