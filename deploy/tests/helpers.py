@@ -32,6 +32,11 @@ def objects(arguments):
     return json.loads(run(f"kubectl get --output json {arguments}"))["items"]
 
 
+def node_address() -> str:
+    [node] = objects("nodes")
+    return next(entry["address"] for entry in node["status"]["addresses"] if entry["type"] == "InternalIP")
+
+
 def wait_for(read, expected, interval=POLL_INTERVAL):
     """Calls `read` until it returns `expected`."""
     deadline = time.monotonic() + TIMEOUT
@@ -167,8 +172,7 @@ class Receiver(TCPServer):
     """Accepts the messages of a Slack webhook, at an address of the node that pods can reach."""
 
     def __init__(self):
-        [node] = objects("nodes")
-        self.ip = next(entry["address"] for entry in node["status"]["addresses"] if entry["type"] == "InternalIP")
+        self.ip = node_address()
         super().__init__((self.ip, 0), ReceiverHandler)
         self.url = f"http://{self.ip}:{self.server_address[1]}/services/secret-path"
         self.messages = []

@@ -1,11 +1,14 @@
 """Installs the release of the scenarios, and starts what takes minutes."""
 
+from collections.abc import Iterator
 from multiprocessing.pool import ThreadPool
 
 import pytest
-from helpers import IMAGE, Release, create_namespace, reset_cluster
+from helpers import IMAGE, Release, create_namespace, reset_cluster, run
 
 from . import breaking, lifecycle
+from .scripted_model import ScriptedModel
+from .slack_app import SlackApp
 
 VALUES = [
     f"image.repository={IMAGE}",
@@ -17,18 +20,40 @@ VALUES = [
     "mcp.enabled=true",
     "clusterName=hub",
     "fleet.secrets={east}",
+    "notifications.secrets={slack-app}",
+    "notifications.slackApp.secretName=slack-app",
+    "notifications.slackApp.channel=incidents",
+    *(f"notifications.slackApp.users[0].{field}" for field in ["id=U1", "workspace=T1", "name=mira", "role=operator"]),
     # All scenarios poll with the same key.
     "env.OPSDECK_RATE_LIMIT_KEY=100000",
 ]
 
 
 @pytest.fixture(scope="package")
-def release():
+def slack_app() -> Iterator[SlackApp]:
+    with SlackApp() as app:
+        yield app
+        app.shutdown()
+
+
+@pytest.fixture(scope="package")
+def model() -> Iterator[ScriptedModel]:
+    with ScriptedModel() as server:
+        yield server
+        server.shutdown()
+
+
+@pytest.fixture(scope="package")
+def release(slack_app: SlackApp, model: ScriptedModel) -> Release:
     reset_cluster()
     # The chart grants rights in these namespaces.
-    for name in ["ai", "watched"]:
+    for name in ["opsdeck", "ai", "watched"]:
         create_namespace(name)
-    install = "helm install opsdeck deploy/chart --namespace opsdeck --create-namespace --wait"
+    entries = ["bot_token=xoxb-1", "app_token=xapp-1", f"base_url=http://{slack_app.address}"]
+    run(" --from-literal ".join(["kubectl --namespace opsdeck create secret generic slack-app", *entries]))
+    install = "helm install opsdeck deploy/chart --namespace opsdeck --wait"
+    install += f" --set 'notifications.allowedNetworks[0]={slack_app.ip}'"
+    install += f" --set model.url={model.url},model.name=scripted"
     return Release("opsdeck", f"{install} --set '{','.join(VALUES)}'")
 
 

@@ -5,9 +5,21 @@ import re
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from helpers import create_namespace, run, wait_for
+from helpers import Release, create_namespace, run, wait_for
+
+from .slack_app import SlackApp
 
 NAMESPACE = "on-call"
+# In the default channel, the incidents of other tests turn messages into summaries without buttons.
+TEAM_CHANNEL = """
+apiVersion: platform.chatcli.io/v1alpha1
+kind: NotificationPolicy
+metadata: {name: on-call}
+spec:
+  enabled: true
+  channels: [{name: team, type: slack, config: {channel: team}, secretRef: {name: slack-app}}]
+  rules: [{name: team, channels: [team], namespaces: [on-call]}]
+"""
 
 
 def kubectl(arguments):
@@ -20,7 +32,16 @@ def register_member():
     run('set -e; opsdeck() { "$OPSDECK_BIN" "$@"; }\n' + re.sub(r" --context \w+", "", "".join(blocks)))
 
 
-def test_next_questions_are_answered(release):
+def approve_in_slack(slack: SlackApp) -> None:
+    wait_for(lambda: len(slack.with_button("team", "Approve")), 1)
+    [message] = slack.with_button("team", "Approve")
+    [diff] = [block for block in message["blocks"] if block.get("block_id") == "diff"]
+    assert re.search(r"^ *-.*demo", diff["elements"][0]["elements"][0]["text"], re.MULTILINE)
+    assert slack.click(message, "Approve").startswith("mira has approved the fix.")
+    wait_for(lambda: slack.with_button("team", "Approve"), [])
+
+
+def test_next_questions_are_answered(release: Release, slack_app: SlackApp) -> None:
     def opsdeck(arguments):
         return run(f'OPSDECK_API_KEY={release.key} "$OPSDECK_BIN" {arguments} --server {release.url} -n {NAMESPACE}')
 
@@ -30,6 +51,7 @@ def test_next_questions_are_answered(release):
     def stage(workload):
         return incidents().get(workload, {}).get("status", {}).get("stage")
 
+    release.kubectl(f"apply --filename - <<END{TEAM_CHANNEL}END")
     create_namespace(NAMESPACE)
     kubectl("apply --filename deploy/tests/workloads/on-call.yaml")
     kubectl("apply --filename deploy/tests/shop.yaml --selector 'part in (config,recreate)'")
@@ -39,7 +61,7 @@ def test_next_questions_are_answered(release):
 
     wait_for(lambda: stage("web"), "FixReady")
     first = incidents()["web"]["name"]
-    assert re.search(r"^ *-.*demo", opsdeck(f"approve {first} --yes 2>&1"), re.MULTILINE)
+    approve_in_slack(slack_app)
     wait_for(lambda: stage("web"), None)
 
     # A problem that returns within ten minutes would reopen the incident.
@@ -51,3 +73,7 @@ def test_next_questions_are_answered(release):
 
     pages = " ".join(f"{release.url}/incidents/{NAMESPACE}/{incidents()[name]['name']}" for name in ["web", "worker"])
     run(f"KEY={release.key} NODE_PATH=end2end/node_modules node deploy/tests/workloads/on-call.cjs {pages}")
+
+    wait_for(lambda: stage("web"), "FixReady")
+    assert re.search(r"^ *-.*trial", opsdeck(f"approve {incidents()['web']['name']} --yes 2>&1"), re.MULTILINE)
+    wait_for(lambda: "trial" in kubectl("set env deployment/web --list"), False)
