@@ -7,7 +7,7 @@ const FILE = "app/locales/pt-BR.json";
 const translations = JSON.parse(readFileSync(FILE, "utf8"));
 const sources = readdirSync("app", { recursive: true }).filter((name) => /\.(rs|js)$/.test(name));
 const calls = sources.flatMap((name) => [...readFileSync(`app/${name}`, "utf8").matchAll(/\btr(?:_format!)?\(\s*"([^"]*)"/g)]);
-const placeholders = (text) => text.split("{}").length;
+const placeholders = (text) => text.split(/\{(?:tr|quote)?\}/).length;
 
 for (const text of new Set(calls.map((call) => call[1]))) {
   if (text in translations && placeholders(text) === placeholders(translations[text])) continue;

@@ -11,7 +11,6 @@ use crate::{
         resource::{ApiResource, use_api},
         time::Ago,
     },
-    language::translated,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
@@ -26,7 +25,7 @@ const PERIODS: &[Choice] = &[("6h", "last 6 hours"), ("24h", "last 24 hours"), (
 
 pub(crate) fn changes() -> AnyView {
     let query = use_query().get_untracked();
-    let list: ApiResource<ChangeList> = use_api(move || translated(query.on(PATH)));
+    let list: ApiResource<ChangeList> = use_api(move || query.on(PATH));
     view! {
         <Title text=tr("Changes") />
         <div class="title"><h1>{tr("Changes")}</h1></div>

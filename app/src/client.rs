@@ -1,6 +1,6 @@
 //! Client of the REST API: in process on the server, with `fetch` in the browser.
 
-use crate::{Session, shell::PageContext, tr, tr_format};
+use crate::{Language, Session, shell::PageContext, tr, tr_format};
 use gloo_net::http::{Request, Response};
 use leptos::prelude::*;
 use opsdeck_api::{List, json::from_value};
@@ -99,6 +99,11 @@ impl ApiError {
 
 #[cfg(feature = "ssr")]
 impl ServerApi {
+    #[must_use]
+    pub fn in_language(self, language: Language) -> Self {
+        Self(Arc::new(move |path| (self.0)(language.add_to(path))))
+    }
+
     pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, ApiError> {
         convert(&self.get_value(path).await?)
     }
@@ -225,7 +230,7 @@ impl Api {
     }
 
     fn url(&self, path: &str) -> String {
-        format!("{}{API_ROOT}{path}", self.base)
+        Language::current().add_to(format!("{}{API_ROOT}{path}", self.base))
     }
 }
 

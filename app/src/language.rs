@@ -67,6 +67,19 @@ impl Language {
         }
     }
 
+    pub fn portuguese_texts() -> &'static StringMap {
+        &PORTUGUESE
+    }
+
+    /// Makes a path of the API ask for its sentences in this language.
+    pub fn add_to(self, path: String) -> String {
+        match self {
+            Self::English => path,
+            Self::Portuguese if path.contains('?') => path + "&lang=" + self.tag(),
+            Self::Portuguese => path + "?lang=" + self.tag(),
+        }
+    }
+
     pub(crate) fn current() -> Self {
         if cfg!(feature = "ssr") {
             leptos::context::use_context().unwrap_or_default()
@@ -76,15 +89,6 @@ impl Language {
         } else {
             Self::Portuguese
         }
-    }
-}
-
-/// Asks the API for its sentences in the language of the page.
-pub(crate) fn translated(path: String) -> String {
-    match Language::current() {
-        Language::English => path,
-        language if path.contains('?') => path + "&lang=" + language.tag(),
-        language => path + "?lang=" + language.tag(),
     }
 }
 

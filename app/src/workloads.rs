@@ -14,7 +14,6 @@ use crate::{
         resource::{ApiResource, use_api, use_api_with},
         time::{Ago, DateTime},
     },
-    language::translated,
     pages::incident::{
         diagnosis::{items, panel, pod},
         graph::graph,
@@ -114,7 +113,7 @@ pub(crate) fn workload(namespace: &str, name: &str) -> AnyView {
 async fn load(api: Api, query: Query) -> Result<Value, ApiError> {
     let name = query.first("name").unwrap_or_default();
     let detail = match api
-        .get_value(&translated(query.on(&format!("{PATH}/{}", encode_segment(name)))))
+        .get_value(&query.on(&format!("{PATH}/{}", encode_segment(name))))
         .await
     {
         Err(error) if error.status == 404 => Value::Null,

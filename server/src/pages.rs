@@ -211,18 +211,18 @@ impl Pages {
             Ok(permit) => permit,
             Err(message) => return (StatusCode::TOO_MANY_REQUESTS, format!("{message}\n")).into_response(),
         };
-        let api = self.api_client(auth);
+        let language = language(&request);
+        let api = self.api_client(auth).in_language(language);
         let context = PageContext {
             base: self.app.base_path.clone(),
             now: Timestamp::now().as_second(),
             theme: theme(&request),
             session: session(&api).await,
-            sign_in_error: sign_in_error.map(|(_, message)| message),
+            sign_in_error: sign_in_error.map(|(_, message)| translate(language, message)),
             sign_in_hint: self.app.sign_in_hint.map(str::to_owned),
             provider: (self.app.access.single_sign_on.as_ref()).map(|sign_on| sign_on.options.name.clone()),
             submission: action,
         };
-        let language = language(&request);
         let assets = Assets(self.bundle_directory.clone());
         if request.uri().path() == "/wallboard" && context.session.is_ok() {
             let nonce = Nonce::new();
@@ -346,6 +346,13 @@ fn theme(request: &Request) -> Theme {
     parameter(request, "theme", Theme::parse)
         .or_else(|| cookie(request, Theme::COOKIE, Theme::parse))
         .unwrap_or_default()
+}
+
+fn translate(language: Language, message: String) -> String {
+    match language {
+        Language::English => message,
+        Language::Portuguese => crate::rest::to_portuguese(&message),
+    }
 }
 
 /// Returns the language of the query, else of the cookie, else of the browser.

@@ -26,6 +26,7 @@ pub use routes::{
     health::{health_routes, metrics_routes},
     openapi::document,
 };
+pub(crate) use translation::sentences as to_portuguese;
 
 use crate::state::AppState;
 use axum::Router;

@@ -21,7 +21,6 @@ use crate::{
         notice::{ErrorNotice, settings_notice},
         resource::{ApiResource, use_api},
     },
-    language::translated,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
@@ -30,7 +29,7 @@ use serde_json::Value;
 
 /// Loads the fixes of the incident with this namespace and name.
 pub(crate) fn use_fixes(incident: Memo<(String, String)>) -> ApiResource<Value> {
-    use_api(move || incident.with(|(namespace, name)| translated(fixes_path(namespace, name))))
+    use_api(move || incident.with(|(namespace, name)| fixes_path(namespace, name)))
 }
 
 pub(crate) fn fixes_path(namespace: &str, incident: &str) -> String {

@@ -68,6 +68,10 @@ pub(crate) fn summarize(
     }
 }
 
+fn is_superseded(resolution: &str) -> bool {
+    resolution.starts_with(SUPERSEDED_PREFIX) || resolution.starts_with(tr(SUPERSEDED_PREFIX))
+}
+
 pub(crate) fn status(incident: &IncidentItem) -> String {
     let what = resource_label(&incident.resource);
     match (incident.status.stage, incident.state.as_str()) {
@@ -81,7 +85,7 @@ pub(crate) fn status(incident: &IncidentItem) -> String {
                 Some(by) => tr_format!("Resolved by {}{}.", by, duration),
                 // An alert also ends if its rule is deleted, or if its sender falls silent.
                 None if incident.is_symptom() => tr_format!("Resolved{}.", duration),
-                None if incident.resolution.starts_with(SUPERSEDED_PREFIX) => {
+                None if is_superseded(&incident.resolution) => {
                     tr_format!("This problem ended{}, but {} had another one.", duration, what)
                 }
                 None => tr_format!("{} has recovered{}.", what, duration),

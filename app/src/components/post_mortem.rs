@@ -19,18 +19,12 @@ use opsdeck_api::{
 pub(crate) fn post_mortem_panel(post_mortem: PostMortemItem, reviewer: Option<&str>, notes: &str) -> AnyView {
     let state = StateLabel::post_mortem(&post_mortem.state, post_mortem.requires_human_action);
     let actions = post_mortem_actions(&post_mortem);
-    let resource = format!("{} {}", post_mortem.resource.kind, post_mortem.resource.name);
-    // Any other text can be that of a person.
-    let impact = if post_mortem.impact == format!("{resource} was affected.") {
-        tr_format!("{} was affected{}.{}", resource, "", "")
-    } else {
-        post_mortem.impact
-    };
+    let shown = |member: &str, english| post_mortem.translations.get(member).cloned().unwrap_or(english);
     let texts = [
-        (tr("Summary"), post_mortem.summary),
-        (tr("Root cause"), post_mortem.root_cause),
+        (tr("Summary"), shown("summary", post_mortem.summary)),
+        (tr("Root cause"), shown("rootCause", post_mortem.root_cause)),
         (tr("Evidence"), post_mortem.evidence),
-        (tr("Impact"), impact),
+        (tr("Impact"), shown("impact", post_mortem.impact)),
         (tr("Review notes"), notes.to_owned()),
     ];
     let texts = texts

@@ -39,14 +39,12 @@ pub(crate) fn issue_query(namespace: &str, name: &str) -> Query {
 }
 
 /// Loads the plans of a list one by one, because lists have neither evidence nor agentic steps.
-/// They get the language with which the path of the list ends.
 pub(crate) async fn load_plans(api: Api, list: String) -> Result<Value, ApiError> {
     let mut plans = Vec::new();
-    let (list, language) = list.split_at(list.find("&lang=").unwrap_or(list.len()));
-    let list: Value = api.get(list).await?;
+    let list: Value = api.get(&list).await?;
     for plan in field::list(&list, "/items") {
         let path = object_path("/remediations", text(plan, "/namespace"), text(plan, "/name"), "");
-        plans.push(load_spec(&api, path + language).await?);
+        plans.push(load_spec(&api, path).await?);
     }
     Ok(plans.into())
 }

@@ -61,7 +61,11 @@ struct ApprovalDetails {
 
 impl ApprovalDetails {
     fn will_never_run(&self) -> bool {
-        self.fix.is_none() && self.lacks_operator
+        self.fix.is_none() && self.lacks_operator && !self.is_own_drill()
+    }
+
+    fn is_own_drill(&self) -> bool {
+        self.approval.policy.as_deref() == Some(CHAOS_SAFETY) && self.approval.labels.contains_key(MANAGED_BY)
     }
 }
 
@@ -122,7 +126,7 @@ async fn load_details(api: Api, namespace: String, name: String) -> Result<Value
         let path = |route: &str| object_path("/remediations", &namespace, plan, route);
         details["plan"] = json!(load_spec(&api, path("")).await.ok());
         if approval["labels"][MANAGED_BY] == MANAGER {
-            details["fix"] = json!(load_spec(&api, crate::language::translated(path("/fix"))).await.ok());
+            details["fix"] = json!(load_spec(&api, path("/fix")).await.ok());
         }
     }
     Ok(details)
@@ -142,7 +146,7 @@ fn page(mut details: ApprovalDetails) -> AnyView {
     };
     view! {
         {head(&details)}
-        {details.fix.is_none().then(|| progress(&details))}
+        {(details.fix.is_none() && !details.is_own_drill()).then(|| progress(&details))}
         <div class="two review">
             <div class="stack">
                 {request}

@@ -8,6 +8,7 @@ mod elsewhere;
 mod explanation;
 mod facts;
 pub(crate) mod graph;
+pub(crate) mod investigation;
 
 use crate::{
     access::has_role,
@@ -32,7 +33,6 @@ use crate::{
         state_history::state_history,
         timeline::Timeline,
     },
-    language::translated,
     tr, view,
 };
 use leptos::prelude::*;
@@ -41,8 +41,10 @@ use opsdeck_api::{
     List, Query, Role, Single,
     approval::ApprovalItem,
     diagnosis::DiagnosisStatus,
+    explanation::COPY_SUFFIX,
     incident::{ALERT_CAUSE, IncidentItem, StatePeriod},
     insight::{InsightItem, RULES_PROVIDER},
+    investigation::RUN_PROVIDER,
     postmortem::PostMortemItem,
     remediation::RemediationDetail,
 };
@@ -57,6 +59,7 @@ struct IncidentDetails {
     notifications: Value,
     /// The `IncidentExplanations`.
     explanations: Value,
+    runs: Value,
     fixes: Result<Value, ApiError>,
     insights: Vec<InsightItem>,
     plans: Vec<RemediationDetail>,
@@ -82,9 +85,12 @@ pub(crate) fn Incident() -> impl IntoView {
     };
     let incident: ApiResource<Single<IncidentItem>> = use_api(route(""));
     let history: ApiResource<List<StatePeriod>> = use_api(route("/history"));
-    let report: ApiResource<Value> = use_api(move || translated(route("/diagnosis")()));
+    let report: ApiResource<Value> = use_api(route("/diagnosis"));
     let notifications: ApiResource<Value> = use_api(route("/notifications"));
     let explanations: ApiResource<Value> = use_api(route("/explanations"));
+    let runs: ApiResource<Value> = use_api_with(route(investigation::ROUTE), |api, path, _| {
+        investigation::load(api, path)
+    });
     let of_resource: ApiResource<u64> = use_api_with(route(""), |api, path, _| count_of_resource(api, path));
     let fixes = fix::use_fixes(object);
     let related =
@@ -93,7 +99,7 @@ pub(crate) fn Incident() -> impl IntoView {
     let approvals: ApiResource<List<ApprovalItem>> = use_api(related("/approvals"));
     let post_mortems: ApiResource<List<PostMortemItem>> = use_api(related("/postmortems"));
     let plans: ApiResource<Vec<RemediationDetail>> = use_api_with(
-        move || translated(related("/remediations")() + "&sort=-attempt"),
+        move || related("/remediations")() + "&sort=-attempt",
         |api, path, _| load_plans(api, path),
     );
     let audit: ApiResource<Value> = use_api(move || {
@@ -115,6 +121,7 @@ pub(crate) fn Incident() -> impl IntoView {
                 diagnosis: loaded(tr("the diagnosis"), report.get().await, &mut errors)["spec"].take(),
                 notifications: loaded(tr("the notifications"), notifications.get().await, &mut errors)["spec"].take(),
                 explanations: loaded(tr("the explanations"), explanations.get().await, &mut errors)["spec"].take(),
+                runs: runs.get().await.unwrap_or_default(),
                 fixes: fixes.get().await,
                 insights: loaded(tr("the AI insights"), insights.get().await.map(|list| list.items), &mut errors),
                 plans: loaded(tr("the fixes"), plans.get().await, &mut errors),
@@ -166,6 +173,7 @@ fn details_view(details: IncidentDetails) -> AnyView {
         diagnosis,
         notifications,
         explanations,
+        runs,
         fixes,
         mut insights,
         mut plans,
@@ -176,6 +184,7 @@ fn details_view(details: IncidentDetails) -> AnyView {
         of_resource,
         errors,
     } = details;
+    insights.retain(|insight| insight.provider != RUN_PROVIDER);
     let timeline = incident_timeline(
         &incident,
         list(&audit, "/items"),
@@ -188,8 +197,8 @@ fn details_view(details: IncidentDetails) -> AnyView {
     let untold = Some(text(&notifications, "/notice")).filter(|notice| !notice.is_empty());
     let untold = untold.map(|notice| settings_notice("dim", notice, channels::SECTION));
     let is_fix_applied = plans.iter().any(|plan| plan.item.state == "Verifying");
-    // The panels of the diagnosis and the card of the fix show these objects.
-    insights.retain(|insight| insight.provider != RULES_PROVIDER);
+    // The panels of the diagnosis and the explanation, and the card of the fix show these objects.
+    insights.retain(|insight| insight.provider != RULES_PROVIDER && !insight.name.ends_with(COPY_SUFFIX));
     plans.retain(|plan| !fix::is_on_card(&fixes, &plan.item.name));
     let is_diagnosed = !incident.cause.is_empty();
     // The panel of the alerts shows the text that stands for the cause of their incident.
@@ -230,6 +239,7 @@ fn details_view(details: IncidentDetails) -> AnyView {
                 {graph::graph(&diagnosis, fix::spec(&fixes), incident.is_open())}
                 {has_changes.then(|| diagnosis::changes_panel(&incident, &diagnosis))}
                 {explanation}
+                {investigation::investigation_panel(&incident, &runs)}
                 {insights.into_iter().map(insight_panel).collect_view()}
             </div>
             <div class="stack beside">

@@ -22,7 +22,6 @@ use crate::{
         resource::{ApiResource, transition, use_api, use_count},
         time::{Clock, DAY},
     },
-    language::translated,
     pages::{kinds::incidents, list},
     tr, tr_format, view,
 };
@@ -91,7 +90,7 @@ fn with_chaos(query: &Query) -> Query {
 
 fn unresolved_panel(diagnosis: ApiResource<Single<DiagnosisStatus>>, snoozed: ApiResource<Value>) -> AnyView {
     let incidents: ApiResource<Value> =
-        use_api(|| translated(active().with("sort", "need").with("pageSize", "10").on("/incidents")));
+        use_api(|| active().with("sort", "need").with("pageSize", "10").on("/incidents"));
     let table = transition(move || async move {
         let (response, snoozed, status) = (incidents.get().await, snoozed.get().await, diagnosis.get().await);
         let response = match response {

@@ -92,6 +92,9 @@ pub struct PostMortemItem {
     /// Changes with each text that people can edit. Send it with an edit.
     #[serde(default)]
     pub revision: String,
+    /// With `lang`: `summary`, `rootCause` and `impact`, unless a person has edited them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub translations: BTreeMap<String, String>,
     pub issue_ref: String,
     pub resource: ResourceRef,
     pub severity: String,

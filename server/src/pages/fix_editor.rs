@@ -22,7 +22,8 @@ pub(super) async fn show(State(pages): State<Pages>, incident: IncidentPath, req
         return rate_limited(limited);
     }
     let query = query(request.uri());
-    let editor = FixEditor::open(&pages.api_client(auth.clone()), incident.0, query.first("from")).await;
+    let api = pages.api_client(auth.clone()).in_language(super::language(&request));
+    let editor = FixEditor::open(&api, incident.0, query.first("from")).await;
     pages.show(request, auth, outcome(editor, None)).await
 }
 
@@ -32,7 +33,7 @@ pub(super) async fn submit(State(pages): State<Pages>, incident: IncidentPath, u
         return (StatusCode::PAYLOAD_TOO_LARGE, message).into_response();
     }
     let base_path = &pages.app.base_path;
-    let api = pages.api_client(form.auth.clone());
+    let api = pages.api_client(form.auth.clone()).in_language(form.language);
     let mut editor = FixEditor::open(&api, incident.0, query(&uri).first("from")).await;
     if let Some(proposal) = editor.apply_form(&form.fields) {
         let (status, body) = form.send(&pages, Method::POST, &editor.api_path(), &proposal).await;

@@ -1,7 +1,7 @@
 //! The forms of the dashboard, which work without JavaScript. An action on an object becomes a
 //! request to the REST API.
 
-use super::{FormOutcome, Pages, call_api, local_path, rate_limited, see_other};
+use super::{FormOutcome, Pages, call_api, language, local_path, rate_limited, see_other, translate};
 use crate::{
     auth::authentication::{AuthError, AuthResult, Caller},
     http::{client_ip::ClientIp, headers::with_cookies, payload},
@@ -21,7 +21,7 @@ use opsdeck_api::{
     notification::TEST_PATH,
     request,
 };
-use opsdeck_app::Submission;
+use opsdeck_app::{Language, Submission};
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -56,6 +56,7 @@ pub(super) struct PostedForm {
     pub(super) auth: AuthResult,
     pub(super) path: String,
     pub(super) headers: HeaderMap,
+    pub(super) language: Language,
     pub(super) fields: Vec<(String, String)>,
 }
 
@@ -193,11 +194,13 @@ impl FromRequest<Pages> for PostedForm {
         let (auth, ClientIp(client)) = access.identify(&request).await;
         access.check_rate_limit(auth.caller(), client).map_err(rate_limited)?;
         let (path, headers) = (request.uri().path().to_owned(), request.headers().clone());
+        let language = language(&request);
         let fields = read_form(request, MAX_ACTION_FORM_BYTES).await?;
         Ok(Self {
             auth,
             path,
             headers,
+            language,
             fields,
         })
     }
@@ -215,12 +218,13 @@ impl PostedForm {
         let page_caller = self.field("caller");
         let has_changed = |caller: &Caller| !page_caller.is_empty() && page_caller != caller.id;
         if self.auth.caller().is_ok_and(has_changed) {
-            let error = json!({ "message": AuthError::CallerChanged.to_string() });
+            let error = json!({ "message": translate(self.language, AuthError::CallerChanged.to_string()) });
             return (StatusCode::FORBIDDEN.as_u16(), error.to_string());
         }
         let mut request = Request::new(Body::from(body.to_string()));
         *request.method_mut() = method;
-        let (status, body) = call_api(pages.api.clone(), self.auth.clone(), request, format!("/api/v1{path}")).await;
+        let target = self.language.add_to(format!("/api/v1{path}"));
+        let (status, body) = call_api(pages.api.clone(), self.auth.clone(), request, target).await;
         (status, String::from_utf8_lossy(&body).into_owned())
     }
 }

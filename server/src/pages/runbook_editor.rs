@@ -35,7 +35,7 @@ pub(super) async fn show(State(pages): State<Pages>, object: RunbookPath, reques
     if let Err(limited) = access.check_rate_limit(auth.caller(), client.0) {
         return rate_limited(limited);
     }
-    let api = pages.api_client(auth.clone());
+    let api = pages.api_client(auth.clone()).in_language(super::language(&request));
     let editor = RunbookEditor::open(&api, object.map(|path| path.0), choices()).await;
     let outcome = FormOutcome {
         page: Some(ServerPage::RunbookEditor(editor.into())),
@@ -51,7 +51,7 @@ pub(super) async fn submit(State(pages): State<Pages>, object: RunbookPath, form
     }
     let base_path = &pages.app.base_path;
     let method = if object.is_some() { Method::PUT } else { Method::POST };
-    let api = pages.api_client(form.auth.clone());
+    let api = pages.api_client(form.auth.clone()).in_language(form.language);
     let mut editor = RunbookEditor::open(&api, object.map(|path| path.0), choices()).await;
     let should_save = editor.apply_form(&form.fields);
     let runbook = json!(editor.runbook());

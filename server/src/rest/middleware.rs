@@ -1,7 +1,7 @@
 //! The layers around the API routes. Each route checks its required role itself, and reads the
 //! request body after that (`route.rs`).
 
-use super::{Error, response::json};
+use super::{Error, response::json, translation::translate_response};
 use crate::{
     auth::{
         authentication::{AuthResult, sends_alerts},
@@ -57,6 +57,7 @@ pub fn with_public_layers(routes: Router, app: &AppState) -> Router {
             .layer(from_fn_with_state((app.clone(), refusal_log), log_request))
             // Before the rate limit, because preflight requests have no API key.
             .layer(option_layer(cors_layer))
+            .layer(from_fn(translate_response))
             .layer(from_fn(write_error_body))
             .layer(CatchPanicLayer::custom(panic_handler(app)))
             .layer(from_fn_with_state(app.clone(), check_rate_limit)),
@@ -69,6 +70,7 @@ pub fn with_internal_layers(routes: Router, app: &AppState) -> Router {
     routes.layer(
         ServiceBuilder::new()
             .layer(SetRequestIdLayer::x_request_id(MakeRequestUuid))
+            .layer(from_fn(translate_response))
             .layer(from_fn(write_error_body))
             .layer(CatchPanicLayer::custom(panic_handler(app))),
     )

@@ -1,8 +1,24 @@
-//! Translates diagnoses and fixes. The server does that, so that browsers need not load the texts.
+//! Translates the sentences of responses, so that browsers need not load the texts.
+//!
+//! Handlers translate the texts whose records know the places of the values. A layer recognizes the
+//! others in the finished response.
 
-use super::request::ApiRequest;
+mod catalog;
+mod fields;
+
+pub(crate) use self::catalog::sentences;
+
+use self::catalog::look_up;
+use super::{request::ApiRequest, route::PREFIX};
+use axum::{
+    body::{HttpBody as _, to_bytes},
+    extract::Request,
+    middleware::Next,
+    response::Response,
+};
+use http::header;
 use opsdeck_api::{
-    Phrases, StringMap,
+    Phrases, Query,
     change::ChangeItem,
     diagnosis::IncidentDiagnosis,
     fix::{Fix, IncidentFixes},
@@ -17,17 +33,38 @@ use opsdeck_domain::{
 use opsdeck_resources::{AIInsight, Issue, Kind, RemediationPlan};
 use opsdeck_store::{catalog::Snapshot, json};
 use serde_json::Value;
-use std::sync::LazyLock;
 
 const MAX_SUMMARY_CHARS: usize = 140;
 
-/// The keys have a capital first letter, because a phrase can start a sentence or continue one.
-static PORTUGUESE: LazyLock<StringMap> = LazyLock::new(|| {
-    serde_json::from_str(include_str!("../../locales/pt-BR.json")).expect("the translations are valid JSON")
-});
+/// Translates a JSON response if the query has `lang=pt-BR`. It is masked and redacted already.
+pub(super) async fn translate_response(request: Request, next: Next) -> Response {
+    let uri = request.uri().clone();
+    let response = next.run(request).await;
+    let query = uri.query().filter(|query| query.contains("lang="));
+    let language = query.and_then(|query| Language::parse(Query::parse(query).first("lang")?));
+    // Exports and event streams have no known size.
+    if language != Some(Language::Portuguese) || response.body().size_hint().exact().is_none() {
+        return response;
+    }
+    let (mut parts, body) = response.into_parts();
+    let english = to_bytes(body, usize::MAX).await.unwrap_or_default();
+    let (bytes, is_success) = (english.clone(), parts.status.is_success());
+    let translation = tokio::task::spawn_blocking(move || {
+        let mut body: Value = serde_json::from_slice(&bytes).ok()?;
+        let path = Vec::from_iter(uri.path().strip_prefix(PREFIX)?.split('/').skip(1));
+        match is_success {
+            true => fields::translate_response(&path, &mut body),
+            false => fields::translate_error(&mut body),
+        }
+        Some(json::to_bytes(&body))
+    });
+    parts.headers.remove(header::CONTENT_LENGTH);
+    let body = translation.await.ok().flatten().map_or(english, Into::into);
+    Response::from_parts(parts, body.into())
+}
 
 impl ApiRequest {
-    /// Must follow the redaction. A redacted text has no phrase, and stays English.
+    /// Must follow the redaction. A redacted text has no phrase, so it regains no values.
     pub(super) fn translate_report(&self, report: &mut IncidentDiagnosis, phrases: impl FnOnce() -> Phrases) {
         if !self.wants_portuguese() {
             return;
@@ -47,7 +84,7 @@ impl ApiRequest {
     pub(super) fn translate_changes(&self, changes: &mut [ChangeItem]) {
         if self.wants_portuguese() {
             for change in changes {
-                change.summary = change.summary.translate(&portuguese).into();
+                change.summary = change.summary.translate(&look_up).into();
             }
         }
     }
@@ -85,7 +122,7 @@ impl ApiRequest {
             let steps = (0..item["evidence"].as_array().map_or(0, Vec::len)).map(|at| format!("/evidence/{at}/data"));
             for pointer in steps.chain(["/title", "/strategy", "/result"].map(String::from)) {
                 if let Some(Value::String(text)) = item.pointer_mut(&pointer) {
-                    *text = phrases.get(text).translate(&portuguese);
+                    *text = translate(text, &phrases);
                 }
             }
         }
@@ -103,7 +140,8 @@ impl ApiRequest {
             .get(namespace, &report::insight_name(issue))?;
         let insight = Some(&**insight.stored());
         let cause = masked(&redaction::report(issue, insight, &self.scope()).cause);
-        report::phrases(issue, insight).get(&cause).try_translate(&portuguese)
+        let translation = report::phrases(issue, insight).get(&cause).try_translate(&look_up);
+        translation.or_else(|| Some(sentences(&cause)).filter(|text| *text != cause))
     }
 
     fn wants_portuguese(&self) -> bool {
@@ -112,9 +150,14 @@ impl ApiRequest {
 
     fn translate<'a>(&self, texts: impl Iterator<Item = &'a mut String>, phrases: &Phrases) {
         if self.wants_portuguese() {
-            texts.for_each(|text| *text = phrases.get(text).translate(&portuguese));
+            // The masking recognizes some credentials by the English words before them.
+            texts.for_each(|text| *text = translate(&masked(text), phrases));
         }
     }
+}
+
+fn translate(text: &str, phrases: &Phrases) -> String {
+    (phrases.get(text).try_translate(&look_up)).unwrap_or_else(|| sentences(text))
 }
 
 fn plan_phrases(plan: &RemediationPlan) -> Option<Phrases> {
@@ -125,18 +168,4 @@ fn plan_phrases(plan: &RemediationPlan) -> Option<Phrases> {
         phrases.merge(&execution.fix.phrases);
     }
     Some(phrases)
-}
-
-fn portuguese(template: &str) -> Option<String> {
-    let mut key = template.to_owned();
-    key.get_mut(..1)?.make_ascii_uppercase();
-    let translation = PORTUGUESE.get(&key).map(String::as_str);
-    let translation = translation.or_else(|| Language::Portuguese.translation(&key));
-    // The dashboard has the names of signals with a small letter.
-    let translation = translation.or_else(|| Language::Portuguese.translation(template))?;
-    if key == template {
-        return Some(translation.to_owned());
-    }
-    let mut letters = translation.chars();
-    Some(letters.next()?.to_lowercase().chain(letters).collect())
 }

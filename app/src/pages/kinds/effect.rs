@@ -12,7 +12,6 @@ use crate::{
         notice::settings_notice,
         resource::{ApiResource, use_api, use_api_with},
     },
-    language::translated,
     tr, tr_format,
 };
 use leptos::prelude::*;
@@ -27,7 +26,6 @@ pub(crate) fn use_objects(
     kind: &'static KindView,
     path: impl Fn() -> String + Send + Sync + 'static,
 ) -> ApiResource<Value> {
-    let path = move || translated(path());
     match kind.controller {
         Some(controller) => use_api_with(path, move |api, path, _| load(api, path, controller)),
         None => use_api(path),

@@ -21,6 +21,11 @@ use serde_json::Value;
 const STATE: Format =
     Format::State(|item| StateLabel::post_mortem(text(item, "/state"), is_true(item, "/requiresHumanAction")));
 
+const SUMMARY: Format = Format::Custom(|item| {
+    let summary = item["translations"]["summary"].as_str().or(item["summary"].as_str())?;
+    Some(summary.to_owned().into_any())
+});
+
 pub(super) static VIEW: KindView = KindView {
     columns: &[
         Column::new("Severity", "/severity", "c-sev", Format::Severity),
@@ -30,7 +35,7 @@ pub(super) static VIEW: KindView = KindView {
                 "/title",
                 Format::Custom(|item| Some(text(item, "/title").to_owned().into_any())),
             ),
-            ..Column::name("Post-mortem").with_detail("/summary", Format::Text)
+            ..Column::name("Post-mortem").with_detail("/summary", SUMMARY)
         },
         RESOURCE,
         Column::new("State", "/state", "c-state", STATE),

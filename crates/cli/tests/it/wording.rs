@@ -1,7 +1,7 @@
 //! The words and the language in which pages show the fixes of the preview.
 
 use crate::preview::{get, preview};
-use opsdeck_testkit::{process::ServerProcess, wait::wait_until};
+use opsdeck_testkit::{client, process::ServerProcess, wait::wait_until};
 use serde_json::json;
 use std::{net::SocketAddr, process::Command};
 
@@ -29,6 +29,72 @@ async fn fix_is_shown_in_readers_words() {
     );
     search_has_one_row(server.address, approval);
     audit_has_no_storage_names(server.address);
+    pages_have_no_english(server.address, incident, approval);
+    refusal_is_translated(server.address, incident);
+    persons_text_stays(server.address, incident).await;
+}
+
+/// Returns the text nodes of a Portuguese page, without the data for its scripts.
+fn shown(server: SocketAddr, path: &str) -> Vec<String> {
+    let page = get(server, &format!("{path}?lang=pt-BR"));
+    assert_eq!(page.status, 200, "{path}");
+    let nodes = page.text.split('<').filter(|node| !node.starts_with("script"));
+    nodes.filter_map(|node| Some(node.split_once('>')?.1.into())).collect()
+}
+
+fn pages_have_no_english(server: SocketAddr, incident: &str, approval: &str) {
+    let lists = ["/", "/incidents", "/approvals", "/remediations", "/insights", "/audit"];
+    let objects = [
+        format!("/incidents/travel/{incident}"),
+        format!("/approvals/travel/{approval}"),
+        format!("/insights/travel/{incident}-insight"),
+        format!("/remediations/travel/{incident}-plan-1"),
+    ];
+    for path in lists.into_iter().chain(objects.iter().map(String::as_str)) {
+        let mut english = shown(server, path);
+        english.retain(|text| {
+            ["The ", " the ", " is ", " of ", "Roll back"]
+                .iter()
+                .any(|word| text.contains(word))
+        });
+        assert!(english.is_empty(), "{path}: {english:?}");
+    }
+}
+
+fn refusal_is_translated(server: SocketAddr, incident: &str) {
+    let headers = [
+        ("x-api-key", "preview"),
+        ("accept-language", "pt-BR"),
+        ("sec-fetch-site", "same-origin"),
+        ("content-type", "application/x-www-form-urlencoded"),
+    ];
+    let form =
+        format!("act=/incidents/{incident}/snooze?namespace=travel&duration=soon&next=/incidents/travel/{incident}");
+    let page = client::send(server, "POST", "/act", &headers, &form).unwrap().text;
+    assert!(page.contains("Duração inválida: use um número"), "{page}");
+}
+
+async fn persons_text_stays(server: SocketAddr, incident: &str) {
+    // The catalog has this sentence.
+    let body = r#"{"resolution": "A disk is full."}"#;
+    let path = format!("/api/v1/incidents/{incident}/resolve");
+    client::send(server, "POST", &path, &[("x-api-key", "preview")], body).unwrap();
+    let item = || get(server, &format!("/api/v1/postmortems?issue={incident}&lang=pt-BR")).body["items"][0].take();
+    wait_until("the post-mortem is written", async || item()["generatedAt"].is_string()).await;
+    assert_eq!(item()["summary"], format!("{TITLE}. Resolution: A disk is full."));
+    let page = shown(
+        server,
+        &format!("/postmortems/travel/{}", item()["name"].as_str().unwrap()),
+    )
+    .concat();
+    for text in [
+        "booking-api: falta de memória. Resolução: A disk is full.",
+        "Alterado: Deployment booking-api, contêiner api: limite de memória",
+        "Deployment booking-api foi afetado.",
+    ] {
+        assert!(page.contains(text), "{text} in {page}");
+    }
+    assert!(!shown(server, "/audit").concat().contains("disco"));
 }
 
 fn fix_is_translated(server: SocketAddr, incident: &str, approval: &str) {

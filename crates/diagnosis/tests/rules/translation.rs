@@ -14,7 +14,8 @@ fn look_up(template: &str) -> Option<String> {
     let mut key = template.to_owned();
     key.get_mut(..1)?.make_ascii_uppercase();
     let [app, server] = &*CATALOGS;
-    server.get(&key).or(app.get(&key)).or(app.get(template)).cloned()
+    let translation = server.get(&key).or(app.get(&key)).or(app.get(template))?;
+    Some(translation.replace("{tr}", "{}").replace("{quote}", "{}"))
 }
 
 #[track_caller]

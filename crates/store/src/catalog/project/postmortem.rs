@@ -24,6 +24,7 @@ pub fn postmortem_item(postmortem: &PostMortem, issue: Option<&Issue>) -> PostMo
     let chaos_experiment = chaos_experiment(postmortem);
     let title = postmortem.annotation(content::TITLE).map(str::to_owned);
     PostMortemItem {
+        translations: opsdeck_api::StringMap::new(),
         name: wire::name(meta),
         namespace: wire::namespace(meta),
         title: title

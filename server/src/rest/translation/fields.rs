@@ -1,0 +1,231 @@
+//! Selects the texts of a response that Opsdeck has written. Those of people, models and clusters
+//! stay as they are. A text that its handler translates must not be selected again.
+
+use super::catalog::{look_up, sentences};
+use opsdeck_api::{incident::SUPERSEDED_PREFIX, insight::QuotedEvidence, postmortem::COMMENT_ENTRY};
+use opsdeck_domain::incidents::recovery::{FIXED_PREFIX, RECOVERED_PREFIX};
+use opsdeck_resources::issue::annotation::RESOLVED_BY;
+use serde_json::Value;
+
+const AUDIT_DETAILS: [&str; 4] = ["message", "reason", "resolution", "result"];
+
+pub(super) fn translate_error(body: &mut Value) {
+    replace(body, "message fields.message", sentences);
+}
+
+/// `path` has the segments after `/api/v1`.
+pub(super) fn translate_response(path: &[&str], body: &mut Value) {
+    let objects = ["items", "spec"].into_iter().find(|name| body.get(name).is_some());
+    visit(body, objects.unwrap_or_default(), &mut |item| {
+        translate_item(path, item)
+    });
+}
+
+/// Returns the members that have only sentences of Opsdeck.
+fn own_members(path: &[&str], item: &Value) -> &'static str {
+    match path {
+        ["actions"] => "refusal",
+        ["analytics", "capacity"] => "Forecast.Recommendation",
+        ["approvals", _, "diff"] => "availability managedBy notes",
+        ["approvals", ..] => "rollback",
+        ["controllers"] => "controllers.message",
+        ["drills"] => "message runs.message",
+        ["fleet"] => "clusters.problem",
+        ["incidents", _, "explanations"] => "items.failure items.answer.refusedActions",
+        ["incidents", _, "investigations", ..] => "message items.message",
+        ["incidents", _, "notifications"] => "deliveries.message reminders.text",
+        ["instances", ..] => "conditions.message checklist.message drivesAIOpsReason",
+        ["notifications", ..] => "message answer warnings channels.message channels.lastDelivery.answer",
+        ["policies", ..] => "status.conditions.message",
+        ["remediations", _] if item["fixState"].is_string() => "rollbackResult safetyConstraints",
+        ["incidents", "bulk"] | ["slos" | "warnings", ..] => "message",
+        _ => "",
+    }
+}
+
+fn translate_item(path: &[&str], item: &mut Value) {
+    let members = own_members(path, item);
+    replace(item, members, sentences);
+    if !matches!(path, ["incidents", _, "fixes"]) {
+        replace(item, "notice", sentences);
+    }
+    match path {
+        ["aiinsights", ..] if item["provider"] == "rules" => {
+            replace(item, "analysis logAnalysis", analysis);
+            replace(
+                item,
+                "recommendations suggestedActions.name suggestedActions.description",
+                sentences,
+            );
+        }
+        ["audit", ..] => audit_event(item),
+        ["incidents", _, "diagnosis"] => diagnosis(item),
+        ["incidents"] | ["incidents", _] if item["labels"]["app.kubernetes.io/managed-by"] == "opsdeck" => {
+            replace(item, "description", title);
+            if item["annotations"][RESOLVED_BY].is_null() {
+                replace(item, "resolution", sentences);
+            }
+        }
+        ["postmortems", ..] => post_mortem(item),
+        _ => {}
+    }
+}
+
+fn diagnosis(report: &mut Value) {
+    replace(report, "commitNotice", sentences);
+    replace(report, "earlier.resolution", resolution);
+    replace(report, "alerts.summary", alert_summary);
+    visit(report, "evidence", &mut |fact| {
+        // Other facts without a phrase are quotes.
+        if text(fact, "text").starts_with("Last ") && text(fact, "text").contains(", burn rate ") {
+            replace(fact, "text", sentences);
+        }
+    });
+}
+
+fn audit_event(event: &mut Value) {
+    let own = if event["actorType"] == "user" {
+        &[][..]
+    } else {
+        &AUDIT_DETAILS
+    };
+    let is_fix = event["resourceKind"] == "RemediationPlan";
+    replace(event, "detail", |detail| {
+        let parts = detail.split("; ").map(|part| match part.split_once('=') {
+            Some((key, text)) if own.contains(&key) || (is_fix && key == "message") => {
+                format!("{key}={}", sentences(text))
+            }
+            _ => part.to_owned(),
+        });
+        Vec::from_iter(parts).join("; ")
+    });
+}
+
+/// The editable texts stay beside their translations: the redaction needs their English form, so
+/// the editor must not store another one.
+fn post_mortem(item: &mut Value) {
+    let timeline = item["timeline"].as_array().cloned().unwrap_or_default();
+    let entry = |kind: &str| timeline.iter().find(|entry| entry["type"] == kind);
+    let impact = format!("{} was affected.", text(&item["resource"], "name"));
+    if !text(item, "impact").contains(&impact) && entry("impact_edited").is_none() {
+        // A model of the ChatCLI operator has written the post-mortem.
+        return;
+    }
+    let is_manual = entry("resolved").is_some_and(|entry| text(entry, "detail").starts_with("By "));
+    for (member, mark, translation) in [
+        ("summary", "summary_edited", summary(text(item, "summary"), is_manual)),
+        ("rootCause", "root_cause_edited", root_cause(text(item, "rootCause"))),
+        ("impact", "impact_edited", sentences(text(item, "impact"))),
+    ] {
+        if entry(mark).is_none() {
+            item["translations"][member] = translation.into();
+        }
+    }
+    replace(item, "title", title);
+    replace(item, "actionsExecuted.detail", sentences);
+    visit(item, "timeline", &mut |entry| match text(entry, "type") {
+        COMMENT_ENTRY => {}
+        "detected" => replace(entry, "detail", title),
+        "changed" => replace(entry, "detail", change),
+        _ => replace(entry, "detail", |detail| match detail.split_once(". ") {
+            Some((by, note)) if by.starts_with("By ") => format!("{}. {note}", sentences(by)),
+            _ => sentences(detail),
+        }),
+    });
+}
+
+fn summary(text: &str, is_manual: bool) -> String {
+    if let Some((start, end)) = text.split_once(" Resolution: ") {
+        let end = if is_manual { end.to_owned() } else { sentences(end) };
+        return format!("{} {}: {end}", summary(start, is_manual), sentences("Resolution"));
+    }
+    match text.find(". Fix: ").or_else(|| text.find(". Undone fix: ")) {
+        Some(end) => format!("{}. {}", title(&text[..end]), sentences(&text[end + 2..])),
+        None => format!("{}.", title(text.trim_end_matches('.'))),
+    }
+}
+
+fn root_cause(text: &str) -> String {
+    let text = sentences(text);
+    let lines = text.lines().map(|line| match line.strip_prefix("Changed: ") {
+        Some(rest) => format!("{}: {}", sentences("Changed"), change(rest)),
+        None if line.starts_with("Commit ") => sentences(line),
+        None => line.to_owned(),
+    });
+    Vec::from_iter(lines).join("\n")
+}
+
+/// Translates `OBJECT, SUMMARY (by MANAGER)`.
+fn change(text: &str) -> String {
+    let Some((object, rest)) = text.split_once(", ") else {
+        return text.to_owned();
+    };
+    let (summary, manager) = rest.split_at(rest.rfind(" (by ").unwrap_or(rest.len()));
+    format!("{object}, {}{}", sentences(summary), sentences(manager))
+}
+
+/// Translates `NAME: PROBLEM` and `NAME: PROBLEM (WINDOWS)`. An alert's name has no space.
+fn title(text: &str) -> String {
+    let translation = text.split_once(": ").and_then(|(name, rest)| {
+        let (problem, windows) = rest.split_at(rest.find(" (").unwrap_or(rest.len()));
+        look_up(problem).filter(|_| problem.contains(' ') || problem.starts_with(char::is_lowercase))?;
+        Some(format!("{name}: {}{windows}", sentences(problem)))
+    });
+    translation.unwrap_or_else(|| text.to_owned())
+}
+
+fn resolution(text: &str) -> String {
+    let prefixes = [RECOVERED_PREFIX, SUPERSEDED_PREFIX, FIXED_PREFIX];
+    match prefixes.iter().any(|prefix| text.starts_with(prefix)) {
+        true => sentences(text),
+        false => text.to_owned(),
+    }
+}
+
+/// Translates the lines that Opsdeck adds to the words of the sender.
+fn alert_summary(text: &str) -> String {
+    let lines = text.split('\n').map(|line| {
+        let is_own = ["Opsdeck ", "Alertmanager ", "("]
+            .iter()
+            .any(|start| line.starts_with(start));
+        look_up(line).filter(|_| is_own).unwrap_or_else(|| line.to_owned())
+    });
+    Vec::from_iter(lines).join("\n")
+}
+
+fn analysis(text: &str) -> String {
+    let (conclusion, facts) = QuotedEvidence::split(text);
+    let facts = facts.into_iter().map(|fact| {
+        let source = sentences(&fact.source);
+        QuotedEvidence { source, ..fact }.to_string()
+    });
+    let conclusion = Some(sentences(&conclusion)).filter(|text| !text.is_empty());
+    Vec::from_iter(conclusion.into_iter().chain(facts)).join("\n\n")
+}
+
+fn text<'a>(item: &'a Value, member: &str) -> &'a str {
+    item[member].as_str().unwrap_or_default()
+}
+
+fn replace(item: &mut Value, paths: &str, translate: impl Fn(&str) -> String) {
+    for path in paths.split_whitespace() {
+        visit(item, path, &mut |value| {
+            if let Value::String(text) = value {
+                *text = translate(text);
+            }
+        });
+    }
+}
+
+/// Visits the values at a path such as `evidence.data`, in each element of the lists on the way.
+fn visit(value: &mut Value, path: &str, change: &mut dyn FnMut(&mut Value)) {
+    let (first, rest) = path.split_once('.').unwrap_or((path, ""));
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(|item| visit(item, path, change)),
+        _ if path.is_empty() => change(value),
+        _ => value
+            .get_mut(first)
+            .into_iter()
+            .for_each(|member| visit(member, rest, change)),
+    }
+}
