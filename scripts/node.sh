@@ -184,7 +184,7 @@ import_images() {
   strip -o $files/opsdeck "$binary"
   version=$(awk '$1 == "appVersion:" { print $2 }' deploy/chart/Chart.yaml)
   import_image $files "$binary" "[\"localhost/opsdeck:$version\", \"localhost/opsdeck:previous\"]" \
-    '{"Entrypoint": ["/opsdeck"]}'
+    '{"Entrypoint": ["/opsdeck"], "User": "65532:65532"}'
 
   mkdir -p $files/bin
   strip -o $files/bin/chatcli "$stand_in"

@@ -25,10 +25,14 @@ mod clusters;
 mod codec;
 mod components;
 #[cfg(feature = "ssr")]
+mod drills;
+#[cfg(feature = "ssr")]
 mod editor_field;
 #[cfg(feature = "ssr")]
 mod fix_editor;
 mod hydration;
+#[cfg(feature = "ssr")]
+mod investigations;
 #[cfg(not(feature = "ssr"))]
 mod labels;
 mod language;

@@ -31,6 +31,8 @@ env: {}
 extraCaBundle: ""
 # Run on OpenShift: let it assign the user and group IDs, and allow its DNS port.
 openshift: false
+# Create the ClusterRoles chatcli-role-viewer, -operator, -admin and -superadmin for people. Only one release can own them, so uninstall the ChatCLI operator first.
+chatcliRoles: false
 
 apiKeys:
   # Secret with the list `api-keys` [default: a Secret of the release, with a generated admin key].
@@ -108,6 +110,8 @@ permissions:
   remediationGroups: []
   # Namespaces whose Argo CD Applications a fix may sync, such as argocd [default: none]. The right covers their specs. Needs `remediation`.
   argoSyncNamespaces: []
+  # Namespaces whose ChaosExperiments Opsdeck runs [default: none]. It may then evict, create and delete pods there. Needs `console` and `diagnosis`.
+  chaos: []
   # Namespaces whose Instances Opsdeck runs [default: none]. It may then read all Secrets and write Deployments there. Needs `console`.
   instances: []
 
@@ -120,6 +124,8 @@ remediation:
   proofTimeout: 5m
   # Fixes per hour that may run without a person's approval.
   maxAutomaticPerHour: 5
+  # Kubernetes groups that may read whether a namespace is frozen, so that a freeze stops their `opsdeck fix`.
+  freezeReaders: ["system:authenticated"]
 
 gitops:
   # Secrets with the `url` and the `token` of a Git server, in the namespace of the release. Opsdeck may read only these.
@@ -210,8 +216,12 @@ model:
   fromInstance: false
   # Ask without a request if the diagnosis does not know the cause of an incident.
   automatic: false
+  # Ask without a request about every diagnosed incident.
+  allIncidents: false
   # Tokens that the model may use on each day in UTC.
   dailyTokens: 200000
+  # Limits of one investigation. The defaults are {steps: 12, time: 1h, tokens: 100000}.
+  investigation: {}
   # US dollars per million tokens, for the cost in the analytics, such as {input: 0.15, output: 0.6}.
   prices: {}
   # Ports of the model's pods, or of a proxy. With `url`, the NetworkPolicy opens these and the port of the URL.

@@ -8,8 +8,9 @@ import os
 import re
 from pathlib import Path
 
+import drills
 import pytest
-from helpers import IMAGE, Release, load, objects, reset_cluster, run, wait_for
+from helpers import IMAGE, Receiver, Release, load, objects, reset_cluster, run, wait_for
 
 DOCUMENTED_IMAGE = "registry.example.com/opsdeck"
 
@@ -120,6 +121,17 @@ def test_proxy_needs_extra_ca_bundle(release):
 
     release.replace_pods(f"helm {upgrade} --set-file extraCaBundle={certificate}")
     release.sign_in().create_runbook("through-proxy")
+
+
+def test_drills_report_and_end(release: Release, slack: Receiver) -> None:
+    drills.create_workloads()
+    values = f"permissions.chaos[0]={drills.NAMESPACE},env.OPSDECK_RATE_LIMIT_KEY=100000"
+    values += f",notifications.slack.webhookUrl={slack.url},notifications.allowedNetworks[0]={slack.ip}"
+    release.configure(values)
+
+    drills.kill_reports_times(release)
+    drills.unlisted_drill_does_nothing()
+    drills.stress_ends_without_opsdeck(release)
 
 
 def test_release_survives_uninstall_of_another(release, slack):

@@ -4,8 +4,10 @@ pub mod aiops;
 pub mod changes;
 pub mod completions;
 pub mod config_check;
+pub mod config_convert;
 pub mod connection;
 pub mod diagnose;
+pub mod drills;
 pub mod explanations;
 pub mod export;
 pub mod fix;
@@ -13,6 +15,7 @@ pub mod healthcheck;
 pub mod import;
 pub mod instances;
 pub mod keys;
+pub mod lists;
 pub mod manifests;
 pub mod mcp;
 pub mod metrics;
@@ -29,6 +32,7 @@ pub mod retention;
 mod scope;
 pub mod serve;
 mod storage;
+pub mod stress;
 mod terminal;
 mod values;
 
@@ -48,6 +52,7 @@ use self::{
     remote::RemoteCommand,
     retention::PruneArgs,
     serve::{PreviewArgs, ServeArgs},
+    stress::StressArgs,
 };
 use clap::{
     Arg, ArgMatches, Command as ClapCommand, CommandFactory as _, FromArgMatches as _, Parser, Subcommand,
@@ -107,6 +112,9 @@ pub enum Command {
     Healthcheck(HealthcheckArgs),
     /// Print the completion script for a shell.
     Completions(CompletionsArgs),
+    /// Load this machine until a point in time. The stress pods of drills run this command.
+    #[command(hide = true)]
+    Stress(StressArgs),
 }
 
 // === impl Cli ===

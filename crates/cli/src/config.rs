@@ -20,7 +20,7 @@ use opsdeck_controllers::{
     prometheus::{Prometheus, SignalSettings},
     retention,
 };
-use opsdeck_domain::fixes::Settings;
+use opsdeck_domain::{drills, fixes::Settings};
 use opsdeck_instances::InstanceName;
 use opsdeck_remediation::proof::ProofTimes;
 use opsdeck_server::{
@@ -91,6 +91,7 @@ pub struct Config {
     /// None if no model is configured.
     pub explanations: Option<ExplanationConfig>,
     pub instances: instances::Settings,
+    pub drills: drills::Settings,
     pub aiops_instance: Option<InstanceName>,
     pub retention: retention::Settings,
 }
@@ -200,6 +201,7 @@ impl Config {
             key_file: None,
             sign_in_token: None,
             instances: instances::Settings::default(),
+            drills: drills::Settings::default(),
             mcp: false,
             installation: Installation::default(),
             aiops_instance: None,
@@ -276,6 +278,7 @@ impl TryFrom<ServeArgs> for Config {
         let aiops_instance = args.aiops.instance(has_cluster, !instances.namespaces.is_empty())?;
         let default_listen = SocketAddr::from((Ipv4Addr::UNSPECIFIED, args.port.unwrap_or(DEFAULT_PORT)));
         Ok(Self {
+            drills: args.drills.settings(&source)?,
             listen: args.listen.unwrap_or(default_listen),
             metrics_listen: Some(args.metrics_listen),
             metrics_access: args.metrics.access(args.access.tls_cert.is_some())?,
@@ -316,7 +319,7 @@ impl TryFrom<PreviewArgs> for Config {
         let keys = KeySet::parse(PREVIEW_KEYS, None).map_err(|error| ConfigError(error.to_string()))?;
         let mut controllers = BTreeSet::from([Name::PostMortems, Name::Approvals, Name::Alerts, Name::Explanations]);
         if !args.no_simulation {
-            controllers.extend([Name::Simulator, Name::Remediation]);
+            controllers.extend([Name::Simulator, Name::Remediation, Name::Investigations]);
         }
         let certificate = load_certificate(&args.access)?;
         let access = access_control(keys, &args.url, args.access)?;

@@ -8,9 +8,9 @@ use crate::{
     cli::{
         Cli, Command, changes, completions,
         config_check::{self, ConfigCommand},
-        diagnose, export, fix, healthcheck, import,
+        config_convert, diagnose, export, fix, healthcheck, import,
         keys::{self, KeysCommand},
-        manifests, mcp, record, remote, retention,
+        lists, manifests, mcp, record, remote, retention, stress,
     },
     config::{Config, ConfigError},
 };
@@ -34,11 +34,16 @@ pub fn main() -> ExitCode {
     let only_errors = match &cli.command {
         // `prune` starts the watches of a server, but reports their state itself.
         Command::Prune(_) => true,
+        Command::Fix(args) => args.investigate,
         // The lines of the log name no cluster.
         Command::Diagnose(args) => args.has_several_contexts(),
         _ => false,
     };
     let log = telemetry::init_logging(cli.log, only_errors, has_audit_events);
+    if let Err(error) = lists::install(&cli.command) {
+        eprintln!("opsdeck: {error}");
+        return EXIT_USAGE.into();
+    }
     let result = match cli.command {
         Command::Serve(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),
         Command::Preview(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),
@@ -55,10 +60,12 @@ pub fn main() -> ExitCode {
         Command::Keys(KeysCommand::Add(args)) => keys::add(&args),
         Command::Keys(KeysCommand::ResetAdmin(args)) => keys::reset_admin(&args),
         Command::Config(ConfigCommand::Check(args)) => config_check::run(args),
+        Command::Config(ConfigCommand::Convert(args)) => config_convert::run(&args),
         Command::Crds => manifests::print_crds(),
         Command::Openapi => manifests::print_openapi(),
         Command::Rbac(args) => manifests::print_rbac(&args),
         Command::Healthcheck(args) => healthcheck::run(&args),
+        Command::Stress(args) => stress::run(&args),
         Command::Completions(args) => completions::run(&args),
     };
     // Writes the queued lines before the error message.

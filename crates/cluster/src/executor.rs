@@ -1,6 +1,7 @@
 //! Prepares, applies and undoes fixes. `opsdeck_remediation` makes the decisions.
 
 mod exec;
+mod pods;
 mod requests;
 
 pub use opsdeck_remediation::FixContext;

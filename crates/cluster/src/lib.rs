@@ -2,6 +2,7 @@
 
 pub mod chatcli;
 pub mod client;
+pub mod events;
 pub mod executor;
 pub mod instances;
 pub mod journal;
@@ -18,7 +19,7 @@ pub mod signals;
 pub use client::{ClusterAccess, ClusterConfig, ClusterConfigError, runs_in_pod, serves_custom_resources};
 pub use objects::{ObjectWatches, ReadMode, Unreachable};
 pub use rbac::{
-    Permissions, argo_sync_manifests, fleet_manifests, group_manifests, hub_manifests, instance_manifests,
-    rbac_manifests, remediation_manifests,
+    Permissions, argo_sync_manifests, chaos_manifests, fleet_manifests, group_manifests, hub_manifests,
+    instance_manifests, rbac_manifests, remediation_manifests,
 };
 pub use services::ServiceProxy;

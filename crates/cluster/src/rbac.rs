@@ -18,6 +18,7 @@ const NODE_RULES: &str = include_str!("../../../deploy/chart/files/remediation-n
 const ADMISSION_RULES: &str = include_str!("../../../deploy/chart/files/remediation-admission-rules.yaml");
 const GROUP_RULES: &str = include_str!("../../../deploy/chart/files/remediation-groups-rules.yaml");
 const ARGO_SYNC_RULES: &str = include_str!("../../../deploy/chart/files/argo-sync-rules.yaml");
+const CHAOS_RULES: &str = include_str!("../../../deploy/chart/files/chaos-rules.yaml");
 const INSTANCE_RULES: &str = include_str!("../../../deploy/chart/files/instances-rules.yaml");
 const INSTANCE_CLUSTER_RULES: &str = include_str!("../../../deploy/chart/files/instances-cluster-rules.yaml");
 const INSTANCE_BINDING_RULES: &str = include_str!("../../../deploy/chart/files/instances-binding-rules.yaml");
@@ -54,6 +55,9 @@ const HUB_RULES: &str = r#"- apiGroups: [""]
   resources: [issues, remediationplans]
   verbs: [list, watch]
 "#;
+/// Tells a hub whether Opsdeck runs in the member.
+const HUB_LEASE_RULES: &str = "- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get]}\n";
+const ALL_USERS: &str = "{apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'system:authenticated'}";
 
 /// The permissions that a server can run without.
 #[derive(Clone, Copy, Debug, Default)]
@@ -78,6 +82,8 @@ pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissi
         "apiVersion: v1\nkind: ServiceAccount\nmetadata:\n  name: opsdeck\n  namespace: {namespace}\n"
     )];
     let mut own_rules = [KEY_RULES, LEADER_RULES].concat();
+    let freezes = format!("opsdeck-fixes.{namespace}.freezes");
+    own_rules.push_str(&config_map_rule(&freezes, "get, patch"));
     // The state of the notification channels; the journal of audited writes; the key that signs
     // fixes and records, and the freezes.
     let secrets = ["opsdeck-notifications", "opsdeck-audit", "opsdeck-fixes"].map(|name| vec![name.to_owned()]);
@@ -115,7 +121,21 @@ pub fn rbac_manifests(namespace: &str, watched: &[String], permissions: Permissi
         let scopes = if reads_values { watched } else { &with_own };
         documents.extend(grant(name, rules, scopes, namespace));
     }
+    // The copy of the freezes. `opsdeck fix` finds its name in the permissions of its user.
+    documents.push(format!(
+        "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {freezes}\n  namespace: {namespace}\n"
+    ));
+    documents.extend(grant_to(
+        ALL_USERS,
+        "opsdeck-freezes",
+        &config_map_rule(&freezes, "get"),
+        &with_own,
+    ));
     documents.join("---\n")
+}
+
+fn config_map_rule(name: &str, verbs: &str) -> String {
+    format!("- apiGroups: [\"\"]\n  resources: [configmaps]\n  resourceNames: [{name}]\n  verbs: [{verbs}]\n")
 }
 
 /// Returns further manifests, with the rights to apply fixes in the `allowed` namespaces or in all.
@@ -149,10 +169,19 @@ pub fn group_manifests(namespace: &str, allowed: &[String], groups: &[String]) -
 
 /// Returns further manifests, with the right to sync the Applications of the `allowed` namespaces.
 pub fn argo_sync_manifests(namespace: &str, allowed: &[String]) -> String {
+    grant_if_listed("opsdeck-argo-sync", ARGO_SYNC_RULES, allowed, namespace)
+}
+
+/// Returns further manifests, with the rights to run drills in the `allowed` namespaces.
+pub fn chaos_manifests(namespace: &str, allowed: &[String]) -> String {
+    grant_if_listed("opsdeck-chaos", CHAOS_RULES, allowed, namespace)
+}
+
+fn grant_if_listed(name: &str, rules: &str, allowed: &[String], namespace: &str) -> String {
     if allowed.is_empty() {
         return String::new();
     }
-    let documents = grant("opsdeck-argo-sync", ARGO_SYNC_RULES, allowed, namespace);
+    let documents = grant(name, rules, allowed, namespace);
     format!("---\n{}", documents.join("---\n"))
 }
 
@@ -208,14 +237,20 @@ pub fn hub_manifests(namespace: &str) -> String {
         "{}  annotations: {{kubernetes.io/service-account.name: {NAME}}}\ntype: kubernetes.io/service-account-token\n",
         object("Secret")
     );
-    let role = role("ClusterRole", NAME, None, HUB_RULES);
-    let binding = binding_to(NAME, "ClusterRole", NAME, None, namespace);
-    [object("ServiceAccount"), token, role, binding].join("---\n")
+    let (mut documents, hub) = (vec![object("ServiceAccount"), token], account(NAME, namespace));
+    documents.extend(grant_to(&hub, NAME, HUB_RULES, &[]));
+    documents.push(role("Role", NAME, Some(namespace), HUB_LEASE_RULES));
+    documents.push(binding_to(&hub, "Role", NAME, Some(namespace)));
+    documents.join("---\n")
 }
 
 /// Returns a ClusterRole with its bindings in `scopes`, or in the whole cluster if there are none.
 fn grant(name: &str, rules: &str, scopes: &[String], account_namespace: &str) -> Vec<String> {
-    let bind = |scope| binding("ClusterRole", name, scope, account_namespace);
+    grant_to(&account("opsdeck", account_namespace), name, rules, scopes)
+}
+
+fn grant_to(subject: &str, name: &str, rules: &str, scopes: &[String]) -> Vec<String> {
+    let bind = |scope| binding_to(subject, "ClusterRole", name, scope);
     let mut documents = vec![role("ClusterRole", name, None, rules)];
     documents.extend(scopes.is_empty().then(|| bind(None)));
     documents.extend(scopes.iter().map(|scope| bind(Some(scope.as_str()))));
@@ -228,10 +263,14 @@ fn role(kind: &str, name: &str, namespace: Option<&str>, rules: &str) -> String 
 
 /// Binds a role to the service account in `account_namespace`.
 fn binding(role: &str, name: &str, namespace: Option<&str>, account_namespace: &str) -> String {
-    binding_to("opsdeck", role, name, namespace, account_namespace)
+    binding_to(&account("opsdeck", account_namespace), role, name, namespace)
 }
 
-fn binding_to(account: &str, role: &str, name: &str, namespace: Option<&str>, account_namespace: &str) -> String {
+fn account(name: &str, namespace: &str) -> String {
+    format!("{{kind: ServiceAccount, name: {name}, namespace: {namespace}}}")
+}
+
+fn binding_to(subject: &str, role: &str, name: &str, namespace: Option<&str>) -> String {
     let kind = if namespace.is_some() {
         "RoleBinding"
     } else {
@@ -239,7 +278,7 @@ fn binding_to(account: &str, role: &str, name: &str, namespace: Option<&str>, ac
     };
     format!(
         "{}roleRef: {{apiGroup: rbac.authorization.k8s.io, kind: {role}, name: {name}}}\n\
-         subjects: [{{kind: ServiceAccount, name: {account}, namespace: {account_namespace}}}]\n",
+         subjects: [{subject}]\n",
         header(kind, name, namespace)
     )
 }
@@ -349,7 +388,7 @@ mod tests {
     fn watched_namespaces_get_role_bindings() {
         let documents = documents(&["edge".into(), "shop".into()]);
         let bindings: Vec<_> = (documents.iter())
-            .filter(|document| document["kind"].as_str().is_some_and(|kind| kind.ends_with("Binding")))
+            .filter(|document| document["subjects"][0]["kind"] == "ServiceAccount")
             .inspect(|binding| assert_eq!(binding["subjects"][0]["namespace"], "ops"))
             .map(|binding| {
                 (

@@ -3,12 +3,14 @@
 pub mod alerts;
 pub mod approvals;
 pub mod diagnoser;
+pub mod drills;
 mod escalations;
 pub mod explanations;
 pub mod fleet;
 pub mod incidents;
 pub mod instance_alerts;
 pub mod instances;
+pub mod investigations;
 pub mod metrics;
 pub mod notifications;
 mod postmortems;
@@ -19,6 +21,7 @@ pub mod runtime;
 mod simulator;
 pub mod slos;
 pub mod sources;
+pub mod takeover;
 #[cfg(test)]
 mod testing;
 
@@ -44,8 +47,11 @@ pub enum Name {
     Instances,
     InstanceAlerts,
     Explanations,
+    Investigations,
+    Drills,
     Retention,
     Fleet,
+    Takeover,
     Simulator,
 }
 
@@ -75,15 +81,23 @@ pub struct Setup {
     pub instance_alerts: Option<instance_alerts::InstanceAlerts>,
     /// None if no model is configured.
     pub explanations: Option<explanations::Explanations>,
+    /// None without a model, or without fixes.
+    pub investigations: Option<investigations::Investigations>,
+    /// None for an embedded store, and without fixes.
+    pub drills: Option<drills::Drills>,
     /// None if everything is kept for ever.
     pub retention: Option<retention::Retention>,
     /// None for an embedded store.
     pub hub: Option<fleet::Hub>,
+    /// None for an embedded store, whose objects of the ChatCLI operator are copies.
+    pub takeover: Option<takeover::Takeover>,
+    /// None for an embedded store.
+    pub events: Option<opsdeck_cluster::events::Events>,
     pub clock: Clock,
 }
 
 impl Name {
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 17] = [
         Self::Incidents,
         Self::Approvals,
         Self::Remediation,
@@ -95,8 +109,11 @@ impl Name {
         Self::Instances,
         Self::InstanceAlerts,
         Self::Explanations,
+        Self::Investigations,
+        Self::Drills,
         Self::Retention,
         Self::Fleet,
+        Self::Takeover,
         Self::Simulator,
     ];
 
@@ -113,8 +130,11 @@ impl Name {
             Self::Instances => "instances",
             Self::InstanceAlerts => "instance-alerts",
             Self::Explanations => "explanations",
+            Self::Investigations => "investigations",
+            Self::Drills => "drills",
             Self::Retention => "retention",
             Self::Fleet => "fleet",
+            Self::Takeover => "takeover",
             Self::Simulator => "simulator",
         }
     }
@@ -138,8 +158,11 @@ impl Name {
             Self::Instances => Some("Runs the servers of Instances. Needs --manage-instances"),
             Self::InstanceAlerts => Some("Reads the alerts of an Instance. Needs --aiops-instance and `alerts`"),
             Self::Explanations => Some("Asks a language model. Needs --model-url or --model-from-instance"),
+            Self::Investigations => Some("Lets that model investigate step by step. Needs `remediation`"),
+            Self::Drills => Some("Runs ChaosExperiments. Needs --chaos-namespaces and `remediation`"),
             Self::Retention => Some("Deletes old objects. Needs --keep-incidents or --keep-audit-events"),
             Self::Fleet => Some("Watches the clusters that are registered in the namespace of the server"),
+            Self::Takeover => Some("Takes Anomalies, hand-made Issues, and what the ChatCLI operator has left"),
             Self::Simulator => None,
         }
     }
@@ -177,8 +200,11 @@ impl Setup {
             Name::Instances => Box::new(self.instances.take()?),
             Name::InstanceAlerts => Box::new(self.instance_alerts.take()?),
             Name::Explanations => Box::new(self.explanations.take()?),
+            Name::Investigations => Box::new(self.investigations.take()?),
+            Name::Drills => Box::new(self.drills.take()?),
             Name::Retention => Box::new(self.retention.take()?),
             Name::Fleet => Box::new(self.hub.take()?),
+            Name::Takeover => Box::new(self.takeover.take()?),
             Name::Simulator => Box::new(simulator::Simulator::new(
                 self.embedded.clone()?,
                 self.simulated.take()?,

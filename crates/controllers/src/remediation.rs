@@ -9,6 +9,7 @@ mod execute;
 mod local;
 mod machine;
 mod merge;
+mod propose;
 mod reconcile;
 #[cfg(test)]
 mod tests;
@@ -26,7 +27,7 @@ use futures_util::{Stream, stream};
 use opsdeck_cluster::executor::FixCluster;
 use opsdeck_domain::{
     fixes::{Observed, Plan},
-    incidents::status::is_open,
+    incidents::{containment::is_contained, status::is_open},
     object::is_managed,
     origin::is_from_alert,
 };
@@ -43,6 +44,7 @@ use tokio::{sync::watch, time::sleep};
 /// Bounds the time until the leader acknowledges a freeze.
 const LEADER_CONTROL_INTERVAL: Duration = Duration::from_secs(1);
 const IDLE_CONTROL_INTERVAL: Duration = Duration::from_secs(5);
+const FREEZE_COPY_INTERVAL: Duration = Duration::from_secs(15);
 
 const NO_CONTROL: &str = "Opsdeck cannot use the Secret with the signing key and the freezes, so it proposes and \
                           applies no fixes. `opsdeck rbac` prints the Secret and the permissions.";
@@ -77,6 +79,7 @@ impl Controller for Remediation {
                 control_error: Mutex::default(),
             };
             Ok(tokio::select! {
+                never = copy_freezes(fixes.worker.store) => never,
                 never = follow_control(&fixes) => never,
                 never = reconcile_all(&fixes, context) => never,
             })
@@ -158,6 +161,14 @@ impl Reconciler for Fixes<'_> {
     }
 }
 
+/// Fills a new copy of the freezes, and repairs one whose write has failed.
+async fn copy_freezes(store: &FixStore) -> Infallible {
+    loop {
+        store.copy_freezes().await;
+        sleep(FREEZE_COPY_INTERVAL).await;
+    }
+}
+
 /// Keeps the control current, and acknowledges a freeze when no write is in progress any more.
 async fn follow_control(Fixes { worker, control_error }: &Fixes<'_>) -> Infallible {
     let (store, context) = (worker.store, worker.context);
@@ -169,14 +180,14 @@ async fn follow_control(Fixes { worker, control_error }: &Fixes<'_>) -> Infallib
             .ok()
             .filter(|control| control.acknowledged < control.serial);
         if let Some(serial) = unacknowledged.filter(|_| is_leader).map(|control| control.serial) {
-            drop(worker.writes_in_progress.write().await);
+            drop(store.writes_in_progress.write().await);
             control = store.change_control(|control| control.acknowledged = serial).await;
         }
         *lock(control_error) = control.err().map(|error| error.to_string());
         if let Err(error) = store.write_pending_events(&context.writer).await {
             tracing::warn!(%error, "the audit event of a freeze is not stored yet, retrying");
         }
-        let is_urgent = (is_leader && store.settings.applies_fixes()) || store.control().is_none();
+        let is_urgent = (is_leader && store.changes_workloads()) || store.control().is_none();
         sleep(if is_urgent {
             LEADER_CONTROL_INTERVAL
         } else {
@@ -188,12 +199,14 @@ async fn follow_control(Fixes { worker, control_error }: &Fixes<'_>) -> Infallib
 
 /// Returns the incidents that a new diagnosis can concern. There can be thousands of alerts.
 fn diagnosed(snapshot: &Snapshot, observed: Option<&Observed>) -> Vec<Address> {
-    let has_rollback = |issue: &Issue| {
+    let has_runbooks = snapshot.count(Kind::Runbook) > 0;
+    let has_proposal = |issue: &Issue| {
         let workload = observed.and_then(|observed| observed.alerts.of(issue));
-        workload.is_some_and(|workload| workload.rollback.is_some())
+        workload.is_some_and(|workload| has_runbooks || workload.rollback.is_some())
     };
     let issues = snapshot.objects::<Issue>();
-    let concerned = issues.filter(|issue| is_open(issue) && (!is_from_alert(issue) || has_rollback(issue)));
+    let concerned =
+        issues.filter(|issue| is_open(issue) && (!is_from_alert(issue) || is_contained(issue) || has_proposal(issue)));
     concerned.map(|issue| issue.address()).collect()
 }
 

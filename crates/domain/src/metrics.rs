@@ -2,6 +2,8 @@
 //! from the changes of objects, so it does not matter which replica or client has made a change.
 
 use crate::{
+    federation::HealthCounts,
+    fleet::View,
     incidents::status::outage,
     reminder::{ReminderRecord, escalation::EscalationState, sla::Promise},
     slo::{self, incidents::objective_of},
@@ -57,9 +59,12 @@ metrics! {
     ISSUES: "issues", Counter, ["severity", "state"], "Incidents that have entered a state";
     ISSUE_RESOLUTION: "issue_resolution_duration_seconds", Histogram(1.0, 15), [], "Length of an outage";
     ACTIVE_ISSUES: "active_issues", Highest, [], "Open incidents";
+    ANOMALIES: "anomalies_processed", Counter, ["result"], "Anomalies that were correlated or suppressed";
+    ANOMALY_ISSUES: "issues_created_by_correlation", Counter, [], "Incidents that an Anomaly has opened";
     REMEDIATIONS: "remediations", Counter, ["action_type", "result"], "Actions of the fixes that have run";
     REMEDIATION_TIME: "remediation_duration_seconds", Histogram(1.0, 12), [], "Time from the start of a fix to its end";
     APPROVALS: "approvals", Counter, ["mode", "result"], "Approval requests that have ended";
+    APPROVALS_PENDING: "approvals_pending", Highest, [], "Approval requests that wait for a decision";
     APPROVAL_TIME: "approval_duration_seconds", Histogram(1.0, 14), ["mode"], "Time from a request to its end";
     NOTIFICATIONS: "notifications_sent", Counter, ["channel_type", "severity", "result"], "Attempts to send a message";
     NOTIFICATIONS_FAILED: "notifications_failed", Counter, ["channel_type", "reason"], "Failed attempts to send";
@@ -73,6 +78,12 @@ metrics! {
     SLA_RESOLUTION: "sla_resolution_time_seconds", Histogram(30.0, 14), ["severity"], "Time until the resolution";
     SLA_COMPLIANCE: "sla_compliance_percentage", Lowest, ["severity"], "Compliance with the SLA, in percent";
     SLA_VIOLATIONS: "sla_violations", Counter, ["severity", "type"], "Breaches of an SLA";
+    CLUSTERS: "federation_clusters_total", Highest, ["status"], "Registered clusters";
+    SHARED_CAUSES: "federation_cross_cluster_issues_total", Highest, [], "Problems that are open in several clusters";
+    CASCADES: "federation_cascade_detected_total", Highest, [], "Open incidents whose change failed elsewhere first";
+    CHAOS_EXPERIMENTS: "chaos_experiments", Counter, ["type", "result"], "Runs of drills that have ended";
+    CHAOS_PODS: "chaos_pods_affected", Counter, ["type"], "Pods that drills have evicted or stressed";
+    CHAOS_RECOVERY: "chaos_recovery_time_seconds", Histogram(1.0, 12), ["type"], "Time from a fault to the recovery";
     RECONCILIATIONS: "reconciliations", Counter, ["result"], "Reconciliations of Instances";
     RECONCILIATION_TIME: "reconciliation_duration_seconds", Histogram(0.005, 12), [], "Time to reconcile an Instance";
     MANAGED_INSTANCES: "managed_instances", Highest, [], "Instances that Opsdeck runs";
@@ -217,6 +228,22 @@ pub fn of_objective(objective: &ServiceLevelObjective) -> Vec<Sample> {
 pub fn of_sla(sla: &IncidentSLA) -> Option<Sample> {
     let compliance = sla.status.as_ref()?.compliance_percentage;
     Some(SLA_COMPLIANCE.sample(&[severity_label(&sla.spec.severity)], compliance))
+}
+
+pub fn of_clusters(counts: HealthCounts) -> [Sample; 3] {
+    let by_status = [
+        ("connected", counts.healthy),
+        ("degraded", counts.degraded),
+        ("disconnected", counts.offline),
+    ];
+    by_status.map(|(status, count)| CLUSTERS.sample(&[status], count as f64))
+}
+
+pub fn of_fleet(view: &View) -> [Sample; 2] {
+    [
+        SHARED_CAUSES.sample(&[], view.group_count() as f64),
+        CASCADES.sample(&[], view.cascade_count() as f64),
+    ]
 }
 
 fn seconds(from: Option<Timestamp>, to: Option<Timestamp>) -> Option<f64> {

@@ -40,7 +40,7 @@ pub struct ChaosExperimentSpec {
     /// Parameters of the fault. The keys depend on its type.
     #[serde(skip_serializing_if = "is_default")]
     pub parameters: StringMap,
-    /// Reserved. Experiments with a schedule fail.
+    /// Repeats the experiment, in the format of CronJobs.
     #[serde(skip_serializing_if = "is_default")]
     pub schedule: String,
     /// Run without injecting the fault.

@@ -2,10 +2,12 @@
 
 pub mod commands;
 mod control;
+mod freeze_copy;
 pub mod installation;
 mod lost;
 
 pub use control::Control;
+pub use freeze_copy::FreezeCopy;
 
 use crate::{
     catalog::{Indexed, Selection, Snapshot},
@@ -17,6 +19,7 @@ use crate::{
 use opsdeck_api::access::Scope;
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_domain::{
+    drills,
     fixes::{FixRecord, Plan, Settings, signature::Signer},
     stored,
 };
@@ -29,7 +32,7 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
-use tokio::time::timeout;
+use tokio::{sync::RwLock, time::timeout};
 
 const CONTROL_TIMEOUT: Duration = Duration::from_secs(1);
 const ANNOTATIONS: &str = "metadata.annotations";
@@ -47,6 +50,12 @@ pub struct FixStore {
     pub simulated_namespace: Option<&'static str>,
     /// The namespaces that the server watches. Empty for all.
     pub watched: Vec<String>,
+    /// Drills share the signing key and the freezes.
+    pub drills: drills::Settings,
+    /// Held for reading from the check for a freeze until the end of the write.
+    pub writes_in_progress: RwLock<()>,
+    /// None unless the freezes are in a Secret.
+    pub freeze_copy: Option<FreezeCopy>,
     location: Location<Control>,
     /// The control as last read.
     control: Mutex<Option<Control>>,
@@ -70,6 +79,9 @@ impl FixStore {
             read_only_access: None,
             simulated_namespace: None,
             watched: Vec::new(),
+            drills: drills::Settings::default(),
+            writes_in_progress: RwLock::default(),
+            freeze_copy: None,
             location,
             control: Mutex::default(),
             verified: Mutex::default(),
@@ -97,6 +109,11 @@ impl FixStore {
         Some(format!(
             "The preview accepts proposals only in the namespace {simulated}."
         ))
+    }
+
+    /// Returns whether there can be writes that a freeze must stop.
+    pub fn changes_workloads(&self) -> bool {
+        self.settings.applies_fixes() || !self.drills.namespaces.is_empty()
     }
 
     /// Returns the control as last read. None until it has been read once.
@@ -127,6 +144,15 @@ impl FixStore {
         let control = Control::update(&self.location, change).await?;
         *lock(&self.control) = Some(control.clone());
         Ok(control)
+    }
+
+    /// Updates the copy of the freezes. Any replica can repeat this.
+    pub async fn copy_freezes(&self) {
+        if let Some(copy) = &self.freeze_copy
+            && let Err(error) = copy.write(self).await
+        {
+            tracing::warn!(%error, %copy, "the freezes are not copied for opsdeck fix, retrying");
+        }
     }
 
     /// Creates the audit events that wait in the control. Any replica can repeat this.

@@ -49,12 +49,17 @@
 - apiGroups: [platform.chatcli.io]
   resources: [aiinsights, aiinsights/status]
   verbs: [patch]
-# The results of health checks, notifications, escalations, SLAs and SLOs.
+# The results of drills, health checks, notifications, escalations, SLAs and SLOs.
 - apiGroups: [platform.chatcli.io]
   resources:
+    - chaosexperiments/status
     - clusterregistrations/status
     - escalationpolicies/status
     - incidentslas/status
     - notificationpolicies/status
     - servicelevelobjectives/status
+  verbs: [patch]
+# The incident of an Anomaly, and the end of a plan that the ChatCLI operator has left.
+- apiGroups: [platform.chatcli.io]
+  resources: [anomalies/status, remediationplans/status]
   verbs: [patch]

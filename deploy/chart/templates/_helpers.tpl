@@ -162,6 +162,7 @@ tlsConfig:
 
 {{- /* Refuses values that are valid one by one, but do not work together. */}}
 {{- define "opsdeck.checkValues" -}}
+{{- include "opsdeck.checkOperatorValues" . }}
 {{- if eq .Values.image.tag "latest" }}
 {{- fail "image.tag is latest: set a version, so that all pods run the same one." }}
 {{- end }}
@@ -224,6 +225,14 @@ tlsConfig:
 {{- with .Values.permissions }}
 {{- if and (ne (include "opsdeck.remediation" $) "none") (not (and .console .diagnosis)) }}
 {{- fail "permissions.remediation needs permissions.console and permissions.diagnosis: enable both, or set it to none." }}
+{{- end }}
+{{- if and .chaos (not (and .console .diagnosis)) }}
+{{- fail "permissions.chaos needs permissions.console and permissions.diagnosis: enable both, or remove its namespaces." }}
+{{- end }}
+{{- range .chaos }}
+{{- if and $.Values.watchNamespaces (not (has . $.Values.watchNamespaces)) }}
+{{- fail (printf "permissions.chaos contains %s, which Opsdeck does not watch: add it to watchNamespaces." .) }}
+{{- end }}
 {{- end }}
 {{- range .remediationNamespaces }}
 {{- if and $.Values.watchNamespaces (not (has . $.Values.watchNamespaces)) }}

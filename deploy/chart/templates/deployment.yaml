@@ -95,6 +95,8 @@ spec:
               "OPSDECK_REMEDIATION" (include "opsdeck.remediation" .)
               "OPSDECK_REMEDIATION_NAMESPACES" (join "," .Values.permissions.remediationNamespaces)
               "OPSDECK_REMEDIATION_MODE" (get $remediation "mode")
+              "OPSDECK_CHAOS_NAMESPACES" (join "," .Values.permissions.chaos)
+              "OPSDECK_CHAOS_IMAGE" (empty .Values.permissions.chaos | ternary "" (include "opsdeck.image" .))
               "OPSDECK_SOAK_TIME" (get $remediation "soakTime")
               "OPSDECK_PROOF_TIMEOUT" (get $remediation "proofTimeout")
               "OPSDECK_MAX_AUTOMATIC_FIXES" (get $remediation "maxAutomaticPerHour")

@@ -28,6 +28,11 @@ rules:
     resources: [leases]
     resourceNames: [chatcli-operator-lock]
     verbs: [get]
+  # The copy of the freezes for `opsdeck fix`.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ $name }}-fixes.{{ .Release.Namespace }}.freezes]
+    verbs: [get, patch]
   # The state of the notification channels.
   - apiGroups: [""]
     resources: [secrets]
@@ -83,7 +88,7 @@ subjects:
 {{- $withOwn = append . $.Release.Namespace | uniq }}
 {{- end }}
 {{- $needs := dict "approvals" "console" "configMaps" "diagnosis" "secretMetadata" "diagnosis" "allGroups" "diagnosis" }}
-{{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" "remediationGroups" "argoSyncNamespaces" "instances" }}
+{{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" "remediationGroups" "argoSyncNamespaces" "instances" "chaos" }}
 {{- if and $granted (get $.Values.permissions (get $needs $value | default $value)) }}
 {{- $_ := set $scopes (kebabcase $value) (has $value (list "configMaps" "secretMetadata" "allGroups") | ternary $.Values.watchNamespaces $withOwn) }}
 {{- end }}
@@ -107,6 +112,9 @@ subjects:
 {{- if .Values.permissions.remediationGroups }}
 {{- $_ := set $scopes "remediation-groups" $fixed }}
 {{- end }}
+{{- end }}
+{{- with .Values.permissions.chaos }}
+{{- $_ := set $scopes "chaos" (uniq .) }}
 {{- end }}
 {{- $watchers := include "opsdeck.watchers" . | fromJson }}
 {{- with .Values.permissions.instances }}

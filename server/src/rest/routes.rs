@@ -11,6 +11,7 @@ pub(super) mod changes;
 pub(super) mod clusters;
 pub(super) mod controllers;
 pub(super) mod diagnosis;
+pub(super) mod drills;
 pub(super) mod events;
 pub(super) mod explanations;
 pub(super) mod federation;
@@ -22,6 +23,7 @@ pub(super) mod health;
 pub(super) mod incidents;
 pub(super) mod insights;
 pub(super) mod instances;
+pub(super) mod investigations;
 pub(super) mod logs;
 pub(super) mod namespaces;
 pub(super) mod notifications;
@@ -75,9 +77,14 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(explanations::list_explanations)),
         (OPERATOR, routes!(explanations::request_explanation)),
         (VIEWER, routes!(explanations::get_model)),
+        (VIEWER, routes!(investigations::list_investigations)),
+        (OPERATOR, routes!(investigations::start_investigation)),
+        (OPERATOR, routes!(investigations::stop_investigation)),
+        (VIEWER, routes!(investigations::get_incident_objects)),
         (VIEWER, routes!(changes::list_changes)),
         (VIEWER, routes!(workloads::list_workloads)),
         (VIEWER, routes!(workloads::get_workload)),
+        (VIEWER, routes!(drills::list_drills)),
         (VIEWER, routes!(slos::list_slos)),
         (VIEWER, routes!(slos::get_slo)),
         (VIEWER, routes!(slos::get_slo_budget)),

@@ -84,7 +84,7 @@ impl ApiRequest {
         created.map_err(|error| write_failed::<K, _>(error, action, |never| match never {}))
     }
 
-    fn author(&self) -> Author {
+    pub(super) fn author(&self) -> Author {
         Author::User(self.caller.principal.clone())
     }
 

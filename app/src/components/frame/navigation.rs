@@ -25,7 +25,7 @@ use opsdeck_api::{
 type PageLink = (&'static str, Icon, &'static str);
 
 /// The router of the browser does not know these pages.
-const SERVER_PAGES: &[&str] = &["/analytics", "/changes", "/clusters", "/workloads", "/settings"];
+const SERVER_PAGES: &[&str] = &["/analytics", "/changes", "/clusters", "/drills", "/workloads", "/settings"];
 
 /// Renders the links to all pages. The most important ones show counts. Updates the number of
 /// pending approvals. `kinds_in_use` are the kinds whose pages have content.
@@ -38,8 +38,11 @@ pub(super) fn nav_items(pending_approvals: ArcRwSignal<u64>, kinds_in_use: &[Str
         pending_approvals.set(count);
         count_badge(count, tr("pending"), "needs")
     });
-    let kinds = kinds_in_use.iter().filter_map(|kind| KindInfo::find(kind));
-    let in_use: Vec<_> = kinds.map(|kind| kind.page).collect();
+    let page = |kind: &String| match kind.as_str() {
+        "ChaosExperiment" => Some("/drills"),
+        _ => KindInfo::find(kind).map(|kind| kind.page),
+    };
+    let in_use: Vec<_> = kinds_in_use.iter().filter_map(page).collect();
     view! {
         <ul class="now">
             {nav_item(("/", Icon::Home, tr("Overview")), None, true)}
@@ -67,7 +70,7 @@ fn kind_link(kind: &KindInfo, icon: Icon) -> PageLink {
 }
 
 /// Returns the pages that the navigation shows only if they have content.
-pub(crate) fn other_pages() -> [PageLink; 8] {
+pub(crate) fn other_pages() -> [PageLink; 9] {
     [
         kind_link(&POSTMORTEMS, Icon::Page),
         kind_link(&REMEDIATIONS, Icon::Tool),
@@ -76,6 +79,7 @@ pub(crate) fn other_pages() -> [PageLink; 8] {
         kind_link(&INSTANCES, Icon::Server),
         kind_link(&INSIGHTS, Icon::Spark),
         kind_link(&SLOS, Icon::Target),
+        ("/drills", Icon::Alert, tr("Drills")),
         kind_link(&CLUSTERS, Icon::Cubes),
     ]
 }

@@ -1,11 +1,11 @@
 //! The commands that print a manifest: `opsdeck crds`, `opsdeck openapi` and `opsdeck rbac`.
 
-use super::{instances::InstanceScopeArgs, print, remediation::RightsArgs};
+use super::{drills::DrillScopeArgs, instances::InstanceScopeArgs, print, remediation::RightsArgs};
 use crate::config;
 use axum::BoxError;
 use clap::{Args, builder::NonEmptyStringValueParser};
 use opsdeck_cluster::{
-    Permissions, argo_sync_manifests, fleet_manifests, group_manifests, hub_manifests, instance_manifests,
+    Permissions, argo_sync_manifests, chaos_manifests, fleet_manifests, group_manifests, hub_manifests, instance_manifests,
     rbac_manifests, remediation_manifests,
 };
 use opsdeck_remediation::Rights;
@@ -52,6 +52,8 @@ pub struct RbacArgs {
     pub argo_sync_namespaces: Vec<String>,
     #[command(flatten)]
     pub instances: InstanceScopeArgs,
+    #[command(flatten)]
+    pub drills: DrillScopeArgs,
 }
 
 pub fn print_crds() -> Result<(), BoxError> {
@@ -105,6 +107,7 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
         group_manifests(&namespace, fixed, &args.remediation_groups),
         fleet_manifests(&namespace, &args.fleet_secrets),
         argo_sync_manifests(&namespace, &synced),
+        chaos_manifests(&namespace, &Vec::from_iter(args.drills.namespaces(&watched)?)),
         instance_manifests(
             &namespace,
             &args.instances.namespaces(&watched)?,

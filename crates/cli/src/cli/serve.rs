@@ -2,6 +2,7 @@
 
 use super::{
     aiops::AiopsArgs,
+    drills::DrillArgs,
     explanations::ExplanationArgs,
     instances::InstanceArgs,
     metrics::MetricsArgs,
@@ -100,7 +101,11 @@ pub struct ServeArgs {
     #[command(flatten)]
     pub explanations: ExplanationArgs,
     #[command(flatten)]
+    pub lists: super::lists::ListArgs,
+    #[command(flatten)]
     pub instances: InstanceArgs,
+    #[command(flatten)]
+    pub drills: DrillArgs,
     #[command(flatten)]
     pub aiops: AiopsArgs,
     #[command(flatten)]

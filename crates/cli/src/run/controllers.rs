@@ -11,6 +11,7 @@ use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_cluster::executor::FixCluster;
 use opsdeck_cluster::{
     ObjectWatches, ReadMode,
+    events::Events,
     instances::InstanceCluster,
     journal::Journal,
     lease::{Candidate, LeaseRef},
@@ -21,14 +22,17 @@ use opsdeck_controllers::{
     Name, Setup, SimulatedCluster,
     alerts::Intake,
     diagnoser::Diagnoser,
+    drills::Drills,
     explanations::{Explainer, Explanations},
     fleet::Hub,
     incidents::{Detector, Relocation},
     instances::Instances,
+    investigations::{Api, Investigations},
     notifications::Directory,
     remediation::{Latest, Remediation},
     retention::Retention,
     runtime::{Clock, Environment, Runtime},
+    takeover::Takeover,
 };
 use opsdeck_domain::fixes::Observed;
 use opsdeck_server::telemetry::metrics::Metrics;
@@ -39,7 +43,7 @@ use opsdeck_store::{
     set_aside::SetAside,
     source::{kubernetes::operator_namespace, sample},
 };
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use tokio::sync::watch;
 
 const FAILURES_FILE: &str = "failures.json";
@@ -49,9 +53,11 @@ pub(super) struct Started {
     pub controllers: Runtime,
     pub diagnosis: watch::Receiver<DiagnosisStatus>,
     pub latest: watch::Receiver<Latest>,
-    pub alerts: Intake,
+    pub alerts: Arc<Intake>,
     pub journal: Journal,
     pub fleet: Arc<Fleet>,
+    /// Takes the server, whose API the tools of investigations call.
+    pub api: Arc<OnceLock<Arc<dyn Api>>>,
 }
 
 pub(super) async fn start(
@@ -67,7 +73,7 @@ pub(super) async fn start(
     let (latest, diagnoses) = watch::channel(None);
     let alerts = Intake::new(catalog.clone(), opened.source.clone(), diagnoses.clone());
     let names = (config.notifications.cluster_name.iter()).chain(&config.notifications.cluster_aliases);
-    let alerts = alerts.in_cluster(names.cloned().collect());
+    let alerts = Arc::new(alerts.in_cluster(names.cloned().collect()));
     let fleet = Arc::new(Fleet::new(&directory.cluster));
     let instance_alerts = super::aiops::instance_alerts(config, catalog, opened, diagnoses.clone()).await?;
     let simulated = (config.controllers.contains(&Name::Simulator))
@@ -82,10 +88,19 @@ pub(super) async fn start(
         latest: diagnoses.clone(),
     });
     let relocation = relocation(config, opened).await?;
+    let api = Arc::new(OnceLock::new());
+    let investigator = explainer.clone().filter(|_| fixes.store.off_reason.is_none());
+    let investigations = investigator.map(|explainer| Investigations {
+        explainer,
+        fixes: fixes.store.clone(),
+        metrics: metrics.model.clone(),
+        api: api.clone(),
+    });
+    let hub = hub(config, opened, fleet.clone()).await?;
     let setup = Setup {
         selected: config.controllers.clone(),
         catalog: catalog.clone(),
-        detector: detector(config, relocation.clone(), status, latest).await?,
+        detector: detector(config, opened, relocation.clone(), status, latest).await?,
         relocation,
         remediation,
         simulated,
@@ -96,8 +111,15 @@ pub(super) async fn start(
         instances: instances(config, opened).await?,
         instance_alerts,
         explanations: explainer.map(|explainer| Explanations::new(explainer, metrics.model.clone())),
+        investigations,
+        drills: drills(config, opened, fixes)?,
         retention: Retention::new(config.retention, metrics.retention.clone()),
-        hub: hub(config, opened, fleet.clone()).await?,
+        events: hub.as_ref().map(|hub| Events(hub.client.clone())),
+        hub,
+        takeover: opened.embedded.is_none().then(|| Takeover {
+            intake: alerts.clone(),
+            instance_namespaces: config.instances.namespaces.iter().cloned().collect(),
+        }),
         clock: Clock::system(),
     };
     let journal = match (&setup.detector, &config.source) {
@@ -127,6 +149,7 @@ pub(super) async fn start(
         alerts,
         journal,
         fleet,
+        api,
     })
 }
 
@@ -144,6 +167,7 @@ fn recorded(recording: &Recording) -> watch::Receiver<Latest> {
 /// Returns None if there is no cluster to diagnose.
 async fn detector(
     config: &Config,
+    opened: &Opened,
     relocation: Option<Arc<Relocation>>,
     status: watch::Sender<DiagnosisStatus>,
     latest: watch::Sender<Latest>,
@@ -170,6 +194,7 @@ async fn detector(
     Ok(Some(Detector {
         diagnoser: Diagnoser::with_pace(watches, pace).with_prometheus(config.prometheus_signals.clone()),
         beside_operator,
+        adopts: opened.embedded.is_none() && config.controllers.contains(&Name::Takeover),
         relocation,
         status,
         latest,
@@ -193,6 +218,20 @@ async fn hub(config: &Config, opened: &Opened, fleet: Arc<Fleet>) -> Result<Opti
     };
     let client = access.config().await?.client().await?;
     Ok(Some(Hub { fleet, client }))
+}
+
+/// Without a listed namespace, the controller only tells each experiment why it does not run.
+fn drills(config: &Config, opened: &Opened, fixes: &Fixes) -> Result<Option<Drills>, ConfigError> {
+    let can_run = opened.embedded.is_none() && config.controllers.contains(&Name::Drills);
+    let (executor, store) = (fixes.executor.clone().filter(|_| can_run), fixes.store.clone());
+    if executor.is_none() && !config.drills.namespaces.is_empty() {
+        return Err(ConfigError(
+            "--chaos-namespaces needs the custom resources of `opsdeck crds`, and the controllers drills, incidents \
+             and remediation"
+                .into(),
+        ));
+    }
+    Ok(executor.map(|executor| Drills { store, executor }))
 }
 
 /// Returns None if no namespace is managed.

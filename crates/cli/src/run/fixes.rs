@@ -9,7 +9,7 @@ use opsdeck_domain::fixes::Settings;
 use opsdeck_remediation::{Rights, proof::ProofTimes};
 use opsdeck_store::{
     document::Location,
-    fixes::FixStore,
+    fixes::{FixStore, FreezeCopy},
     source::{kubernetes::operator_namespace, sample},
 };
 use std::sync::Arc;
@@ -70,8 +70,11 @@ pub(super) async fn open(config: &Config, opened: &Opened, own_namespace: &str) 
         ..config.fixes.settings.clone()
     };
     let mut store = FixStore::new(settings, location);
+    store.drills = config.drills.clone();
     if let SourceConfig::Cluster { namespaces, .. } = &config.source {
         store.watched.clone_from(namespaces);
+        let copy = FreezeCopy::new(executor.client.clone(), &operator_namespace(), &config.fixes.secret);
+        store.freeze_copy = opened.file.is_none().then_some(copy);
     }
     Ok(Fixes {
         store: Arc::new(store),

@@ -37,10 +37,12 @@ const SERVER_ROUTES: &[&str] = &[
 /// Routes that read signed records, freezes, the model's budget or the state of channels. Other
 /// kinds only announce their changes.
 const STATE_ROUTES: &[&str] = &[
+    "/drills",
     "/fix-settings",
     "/incidents/{name}/explanations",
     "/incidents/{name}/fix-options",
     "/incidents/{name}/fixes",
+    "/incidents/{name}/investigations",
     "/incidents/{name}/notifications",
     "/model",
     "/notifications/channels",

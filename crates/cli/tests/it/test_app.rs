@@ -147,8 +147,12 @@ impl TestApp {
             instance_alerts: None,
             instances: None,
             explanations: None,
+            investigations: None,
+            drills: None,
             retention: None,
             hub: None,
+            events: None,
+            takeover: None,
             clock: Clock::system(),
         };
         let metrics = Metrics::default();

@@ -65,7 +65,7 @@ impl Rejection {
     }
 
     /// `request` continues "cannot", for example "read Deployment web".
-    fn describe(self, request: &str) -> ExecutorError {
+    pub(super) fn describe(self, request: &str) -> ExecutorError {
         let with = |start: String, message: &str| format!("{start}: {}", api_error(message, &Credentials::default()));
         match self {
             Self::NotAuthorized(message) => Refusal::new(with(format!("No permission to {request}"), &message)).into(),
@@ -209,7 +209,7 @@ pub(super) async fn send(
     }
 }
 
-async fn call(client: &Client, method: Method, url: &str, body: Option<&Value>) -> Result<Value, Rejection> {
+pub(super) async fn call(client: &Client, method: Method, url: &str, body: Option<&Value>) -> Result<Value, Rejection> {
     let content_type = match method {
         Method::PATCH => "application/merge-patch+json",
         _ => "application/json",

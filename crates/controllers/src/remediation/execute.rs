@@ -94,7 +94,7 @@ impl Worker<'_> {
     /// Sends the operation whose intent this round has just stored, and stores the result.
     async fn send(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
         let mut record = FixRecord::clone(&plan.record);
-        let in_progress = self.writes_in_progress.read().await;
+        let in_progress = self.store.writes_in_progress.read().await;
         let freeze = match self.store.refresh().await {
             Ok(control) => record.freeze(&control.freezes, plan.object.namespace()),
             Err(_) => Some(FREEZE_UNKNOWN.into()),

@@ -3,24 +3,19 @@
 use super::{Latest, Remediation, commits::Searches, machine::Machine};
 use crate::runtime::{Context, Panicked};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::phrase;
-use opsdeck_cluster::executor::{ExecutorError, FixCluster};
+use opsdeck_cluster::executor::FixCluster;
 use opsdeck_domain::{
     fixes::{
-        FixRecord, FixState, IncidentRef, Origin, Plan, Proposed,
-        incident::{self, Incident, OUT_OF_SCOPE},
-        mirror,
-        names::request_name,
-        revert, waiting,
+        FixRecord, FixState, IncidentRef, Plan,
+        incident::{self, Incident},
+        mirror, revert, waiting,
     },
     incidents::status::is_open,
-    object::uid,
 };
-use opsdeck_remediation::{PreparedFix, Refusal};
 use opsdeck_resources::{Address, ApprovalPolicy, ApprovalRequest, Change, Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{
     catalog::{Selection, Snapshot},
-    fixes::{Control, FixStore, of_incident},
+    fixes::{Control, FixStore},
     lock,
     source::{WriteError, kubernetes::operator_namespace},
 };
@@ -29,13 +24,12 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
-use tokio::sync::{RwLock, watch};
+use tokio::sync::watch;
 
 /// Time between two rounds for an incident with an open fix.
 const OPEN_INTERVAL: Duration = Duration::from_secs(1);
 /// Time until the next round if another incident was in the way.
 const CLAIM_INTERVAL: Duration = Duration::from_millis(50);
-const DRY_RUN_INTERVAL: SignedDuration = SignedDuration::from_secs(1);
 /// A diagnosis is due every ten seconds, but pauses for longer on a large cluster.
 const MAX_DIAGNOSIS_AGE: SignedDuration = SignedDuration::from_mins(2);
 
@@ -46,14 +40,12 @@ pub(super) struct Worker<'a> {
     pub latest: watch::Receiver<Latest>,
     pub context: &'a Context,
     pub searches: Searches,
-    /// Held for reading from the check for a freeze until the end of the write.
-    pub writes_in_progress: RwLock<()>,
     /// The namespace of the server, also if the incidents are in an embedded store.
     installed_in: String,
     /// Objects about which a round is deciding. The catalog does not show the result yet.
     claims: Mutex<BTreeSet<String>>,
     /// The time of the last request to the cluster for checks that need not run in every round.
-    last_checks: Mutex<BTreeMap<String, Timestamp>>,
+    pub last_checks: Mutex<BTreeMap<String, Timestamp>>,
 }
 
 /// The catalog and the diagnosis at one time.
@@ -87,7 +79,6 @@ impl<'a> Worker<'a> {
             latest: controller.latest.clone(),
             context,
             searches: Searches::new(controller.cluster.clone()),
-            writes_in_progress: RwLock::default(),
             installed_in: operator_namespace(),
             claims: Mutex::default(),
             last_checks: Mutex::default(),
@@ -104,7 +95,8 @@ impl<'a> Worker<'a> {
             .name_commits(key, &inputs.incident(key, self.store), &inputs.snapshot)
             .await;
         if result.is_ok() && !self.searches.holds_back(key, inputs.now) {
-            result = self.propose(&self.read(), key).await;
+            let inputs = self.read();
+            result = self.propose(inputs.incident(key, self.store), &inputs.snapshot).await;
         }
         let inputs = self.read();
         let is_open = (inputs.incident(key, self.store).plans()).any(|plan| !plan.record.has_ended());
@@ -213,76 +205,6 @@ impl<'a> Worker<'a> {
         result
     }
 
-    async fn prepare(&self, plan: &Plan, incident: &Incident<'_>, snapshot: &Snapshot) -> Result<(), Interruption> {
-        let proposal = &plan.record.proposal;
-        // Each dry run writes the plan, which starts the next round at once.
-        if !self.is_check_due(format!("dry run {}", uid(&*plan.object)), DRY_RUN_INTERVAL) {
-            return Ok(());
-        }
-        let plan = &self
-            .save(plan, waiting::before_dry_run(&plan.record, incident.now))
-            .await?;
-        if plan.record.has_ended() {
-            return Ok(());
-        }
-        let result = match self.dry_run(proposal, uid(&*plan.object), incident).await {
-            Ok(mut fix) => {
-                fix.advise_on_release(incident.observed.map(|observed| &observed.cluster));
-                Ok(fix)
-            }
-            Err(ExecutorError::Refused(refusal)) => Err(refusal),
-            Err(ExecutorError::Changed(reason) | ExecutorError::Unavailable(reason)) => {
-                let mut record = FixRecord::clone(&plan.record);
-                record.unfinished_dry_runs = 0;
-                record.set_message(phrase!("Opsdeck repeats the dry run. {}", reason));
-                if incident.now.duration_since(record.proposed_at) >= self.store.settings.times.timeout {
-                    // Unlike a refusal, this does not rule the fix out.
-                    waiting::withdraw_outdated(
-                        &mut record,
-                        phrase!("The dry run has failed: {}", reason),
-                        incident.now,
-                    );
-                }
-                return self.save_result(plan, record).await;
-            }
-        };
-        // A request that came with a hand-made plan becomes the real one.
-        let requests = of_incident::<ApprovalRequest>(snapshot, incident.namespace, incident.name);
-        let is_given = |request: &&ApprovalRequest| {
-            proposal.origin == Origin::Manifest && request.spec.remediation_plan_ref == plan.object.name()
-        };
-        let given = requests
-            .into_iter()
-            .find(is_given)
-            .map(|request| request.name().to_owned());
-        let mut names = given.into_iter().chain([request_name(plan.object.name())]);
-        let request = names.find(|name| !incident.has_request(name));
-        let request = request.unwrap_or_else(|| request_name(uid(&*plan.object)));
-        let record = waiting::prepared(&plan.record, result, request, incident);
-        self.save_result(plan, record).await
-    }
-
-    async fn dry_run(
-        &self,
-        proposal: &Proposed,
-        key: &str,
-        incident: &Incident<'_>,
-    ) -> Result<PreparedFix, ExecutorError> {
-        let context = self.machine(incident).fix_context(proposal, key);
-        let Some(name) = &proposal.undoes else {
-            if !incident.is_in_scope(proposal) {
-                return Err(Refusal::new(OUT_OF_SCOPE).into());
-            }
-            return self.cluster.prepare(&proposal.target, &proposal.actions, context).await;
-        };
-        let original = incident
-            .plans()
-            .find(|plan| plan.object.name() == name && plan.record.can_undo());
-        let change = original.and_then(|plan| plan.record.change.as_ref());
-        let change = change.ok_or_else(|| Refusal::new("The fix has been undone already, or its plan is deleted."))?;
-        self.cluster.prepare_undo(&change.fix, change.applied(), context).await
-    }
-
     /// Writes the objects that derive from the records.
     async fn mirror(&self, inputs: &Inputs, key: &Address) -> Result<(), Interruption> {
         let (snapshot, incident) = (&*inputs.snapshot, &inputs.incident(key, self.store));
@@ -307,70 +229,6 @@ impl<'a> Worker<'a> {
         }
         self.write_all(mirror::issue_writes(incident)).await?;
         self.write_all(last).await
-    }
-
-    /// Creates the next plan, and takes over the plans that have no valid record.
-    async fn propose(&self, inputs: &Inputs, key: &Address) -> Result<(), Interruption> {
-        let (snapshot, incident) = (&*inputs.snapshot, &inputs.incident(key, self.store));
-        let writer = &self.context.writer;
-        for plan in of_incident::<RemediationPlan>(snapshot, incident.namespace, incident.name) {
-            if self.store.plan(snapshot, incident.namespace, plan.name()).is_some()
-                || self.store.why_unreadable(plan).is_some()
-            {
-                continue;
-            }
-            if waiting::is_forged(plan) {
-                let mut requests = of_incident::<ApprovalRequest>(snapshot, incident.namespace, incident.name);
-                requests.retain(|request| request.spec.remediation_plan_ref == plan.name());
-                self.write_all(mirror::forgery_writes(plan, requests.into_iter()))
-                    .await?;
-            } else if let Some(record) = incident.adopt(plan) {
-                return Ok(self.store.store(writer, plan, record).await.map(drop)?);
-            }
-        }
-        if let Some(offer) = incident.pull_request_offer() {
-            let (address, attempt) = (next_plan(incident, snapshot), incident.attempts() + 1);
-            return Ok(self.store.create(writer, address, attempt, offer).await.map(drop)?);
-        }
-        let mut proposals = incident.next_proposals().into_iter();
-        while let Some(proposal) = proposals.next() {
-            let obstacle = self
-                .store
-                .why_incident_waits(snapshot, incident.namespace, incident.name);
-            let Some(issue) = incident.issue.filter(|_| obstacle.is_none()) else {
-                break;
-            };
-            if self.repeats_ruled_out_change(&proposal, incident).await {
-                continue;
-            }
-            let record = FixRecord::new(IncidentRef::of(issue), proposal, incident.now).with_alternatives(proposals);
-            let _claim = self.claim(incident::objects(&record), incident.all_plans)?;
-            let address = next_plan(incident, snapshot);
-            self.store
-                .create(writer, address, incident.attempts() + 1, record)
-                .await?;
-            break;
-        }
-        Ok(())
-    }
-
-    async fn repeats_ruled_out_change(&self, proposal: &Proposed, incident: &Incident<'_>) -> bool {
-        const RECHECK_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
-        if proposal.origin != Origin::Rules || !incident.has_ruled_out_changes() {
-            return false;
-        }
-        let check = format!("{}/{}/{proposal:?}", incident.namespace, incident.name);
-        if !self.is_check_due(check.clone(), RECHECK_INTERVAL) {
-            return true;
-        }
-        let is_repeated = match self.dry_run(proposal, "comparison", incident).await {
-            Ok(fix) => incident.is_change_ruled_out(&fix),
-            Err(error) => !matches!(error, ExecutorError::Refused(_)),
-        };
-        if !is_repeated {
-            lock(&self.last_checks).remove(&check);
-        }
-        is_repeated
     }
 
     pub(super) async fn write_all(&self, changes: impl IntoIterator<Item = Change>) -> Result<(), Interruption> {
@@ -399,6 +257,8 @@ impl Inputs {
             let is_seen = issue.is_none_or(|issue| observed.sees(&IncidentRef::of(issue)));
             now.duration_since(observed.time) < MAX_DIAGNOSIS_AGE && (is_seen || self.plans.iter().any(is_running))
         });
+        // The cluster of the preview lacks the objects of the other sample incidents.
+        let observed = observed.filter(|_| store.why_not_simulated(namespace).is_none());
         Incident {
             namespace,
             name,
@@ -408,6 +268,7 @@ impl Inputs {
                 .filter(|policy| namespaces.contains(&policy.namespace()))
                 .collect(),
             freezes: self.control.freezes.clone(),
+            aiops: snapshot.aiops(),
             automatic: &self.control.automatic,
             ..Incident::without_issue(&store.settings, observed, now)
         }

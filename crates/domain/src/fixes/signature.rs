@@ -11,7 +11,7 @@ use crate::{
     stored::{MAX_ANNOTATIONS_BYTES, RecordKind, Unreadable, WriteError, keys},
 };
 use hmac::{Hmac, KeyInit as _, Mac as _};
-use opsdeck_resources::{API_VERSION, Address, Change, RemediationPlan, Typed as _, Verb};
+use opsdeck_resources::{API_VERSION, Address, Change, RemediationPlan, Typed, Verb};
 use serde_json::{Value, json};
 use sha2::Sha256;
 use std::{fmt, sync::Arc};
@@ -143,6 +143,25 @@ impl Signer {
     /// Returns the cipher of the stored changes and healthy states, from which fixes are proposed.
     pub fn memory_cipher(&self) -> Cipher {
         Cipher::new(&self.0, "opsdeck memory", "shards")
+    }
+
+    /// Returns the cipher of the records of investigations.
+    pub fn run_cipher(&self) -> Cipher {
+        Cipher::new(&self.0, "opsdeck investigations", keys::RUN)
+    }
+
+    /// Signs a record for an object whose spec belongs to its author, and so without a generation.
+    pub(crate) fn sign_record(&self, object: &impl Typed, json: &str) -> Option<String> {
+        Some(hex::encode(self.record_mac(object, json)?.finalize().into_bytes()))
+    }
+
+    pub(crate) fn has_signed(&self, object: &impl Typed, json: &str, signature: &str) -> bool {
+        let both = self.record_mac(object, json).zip(hex::decode(signature).ok());
+        both.is_some_and(|(mac, signature)| mac.verify_slice(&signature).is_ok())
+    }
+
+    fn record_mac(&self, object: &impl Typed, json: &str) -> Option<Hmac<Sha256>> {
+        self.mac("record\n", &object.address(), object.meta().uid.as_deref(), 0, json)
     }
 
     fn cipher(&self) -> Cipher {

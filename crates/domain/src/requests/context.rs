@@ -27,6 +27,8 @@ pub struct ApprovalContext<'a> {
     pub plan: Option<&'a RemediationPlan>,
     pub insight: Option<&'a AIInsight>,
     pub experiment: Option<&'a ChaosExperiment>,
+    /// The votes in the record of that experiment, if Opsdeck runs it.
+    pub drill: Option<Evaluation>,
     /// The affected workload, if it is a Deployment.
     pub deployment: Option<&'a Deployment>,
 }
@@ -35,7 +37,7 @@ impl<'a> ApprovalContext<'a> {
     /// Evaluates a request. That of a fix only repeats its record, so the record is evaluated.
     pub fn evaluate(&self, request: &ApprovalRequest) -> Evaluation {
         let record = self.fix_record(request).filter(|_| crate::object::is_managed(request));
-        if let Some(evaluation) = record.and_then(|record| record.evaluation()) {
+        if let Some(evaluation) = record.and_then(|record| record.evaluation()).or_else(|| self.drill.clone()) {
             return evaluation;
         }
         let created = request.created().unwrap_or(Timestamp::UNIX_EPOCH);

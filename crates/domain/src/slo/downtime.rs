@@ -4,7 +4,7 @@ use super::{
     incidents::{SERVICE_LABEL, SIGNAL},
     plan::{Plan, Readings},
 };
-use crate::incidents::status::outage;
+use crate::incidents::{drilled::real_periods, status::outage};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::{Issue, ServiceLevelObjectiveSpec, Signal, Typed as _, vocabulary::IndicatorType};
 
@@ -17,7 +17,7 @@ pub fn readings<'a>(
 ) -> Readings {
     let relevant = issues.filter(|issue| counts_against(spec, issue));
     let mut outages = Vec::new();
-    relevant.for_each(|issue| outages.extend(outage(issue).periods(now)));
+    relevant.for_each(|issue| outages.extend(real_periods(issue, now)));
     outages.sort();
     let good = |window: SignedDuration| {
         let mut counted_until = now.checked_sub(window).unwrap_or(Timestamp::MIN);

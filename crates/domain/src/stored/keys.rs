@@ -16,8 +16,12 @@ pub const DELIVERIES: &str = "opsdeck.io/notifications";
 pub const ALERTS: &str = "opsdeck.io/alerts";
 /// Annotation of an Issue with the state of its escalations and SLAs.
 pub const REMINDERS: &str = "opsdeck.io/reminders";
+/// Annotation of an Issue with the periods that drills have caused.
+pub const DRILLED: &str = "opsdeck.io/drilled";
 /// Annotation of a RemediationPlan with its record.
 pub const FIX: &str = "opsdeck.io/fix";
+/// Annotation of an AIInsight with the encrypted record of an investigation.
+pub const RUN: &str = "opsdeck.io/run";
 /// Annotation with the time of the import. Exports and responses leave it out.
 pub const IMPORTED_AT: &str = "opsdeck.io/imported-at";
 /// Annotation with the serial, the signature and the keys of the records, separated by spaces.
@@ -54,5 +58,6 @@ pub(crate) fn is_internal(key: &str) -> bool {
     [REPORT, REPORT_SLOTS, COMMITS, APPROVED_DIFF, IMPORTED_AT, SIGNATURE].contains(&key)
         || FIXED_SHARES.iter().any(|(other, _)| key == *other)
         || is_of_explanations(key)
+        || [RUN, DRILLED].contains(&key)
         || key.starts_with(FIX)
 }

@@ -2,7 +2,9 @@
 
 use crate::catalog::Indexed;
 use opsdeck_domain::{approvals::vote, incidents::triage, planned_write::ChangedBy, postmortem};
-use opsdeck_resources::{ApprovalRequest, Instance, Issue, PostMortem, Runbook, Typed as _};
+use opsdeck_resources::{
+    AIInsight, ApprovalRequest, ChaosExperiment, Instance, Issue, PostMortem, Runbook, Typed as _,
+};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -60,6 +62,14 @@ impl Writable for PostMortem {
         Some(self.spec.issue_ref.name.as_str()).filter(|name| !name.is_empty())
     }
 }
+
+impl Writable for AIInsight {
+    fn incident(&self) -> Option<&str> {
+        Some(&self.spec.issue_ref.name)
+    }
+}
+
+impl Writable for ChaosExperiment {}
 
 impl Writable for Instance {}
 

@@ -4,6 +4,7 @@ mod access;
 mod admission;
 mod commands;
 mod instances;
+mod operator;
 
 use crate::helm::{render, template};
 use clap::CommandFactory as _;
@@ -284,6 +285,15 @@ fn sync_right_matches_rbac_command() {
     let printed = opsdeck_cluster::argo_sync_manifests(crate::rbac::NAMESPACE, &["argocd".into()]);
     let printed: Vec<Value> = serde_saphyr::from_multiple(&printed).unwrap();
     assert_eq!(&with("[argocd]") - &with("[]"), permissions(&printed));
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn chaos_rights_match_rbac_command() {
+    let with = |list| permissions(&objects(&format!("permissions: {{chaos: {list}}}")));
+    let printed = opsdeck_cluster::chaos_manifests(crate::rbac::NAMESPACE, &["shop".into()]);
+    let printed: Vec<Value> = serde_saphyr::from_multiple(&printed).unwrap();
+    assert_eq!(&with("[shop]") - &with("[]"), permissions(&printed));
 }
 
 #[test]

@@ -5,9 +5,12 @@ mod alerts;
 mod backup;
 mod command;
 mod credentials;
+mod drills;
 mod explanations;
 mod failover;
 mod forgery;
+mod inputs;
+mod investigations;
 mod lab;
 mod notifications;
 mod owners;
@@ -15,6 +18,7 @@ mod pages;
 mod races;
 mod slack;
 mod steering;
+mod takeover;
 mod team;
 pub(crate) mod workloads;
 
@@ -30,16 +34,20 @@ use alerts::{
     finding_continues_incident_of_alert,
 };
 use backup::restored_fixes_are_readable_and_ended;
+use drills::{drill_needs_real_vote_once, drill_respects_budget_and_freeze, unlisted_drill_does_nothing};
+use explanations::command_confirms_each_fix_of_model;
 use forgery::{forged_status_runs_nothing, hand_made_plan_needs_real_vote, old_record_is_not_replayed};
+use inputs::{annotated_vote_gets_one_event, page_proposes_containment, runbook_contains_incident_until_undo};
 use jiff::{SignedDuration, Timestamp, tz::TimeZone};
 use lab::{Case, Lab, WEB, text};
 use owners::{
     failed_release_remains, pending_release_remains, reverted_fix_fails_command, reverted_fix_offers_pull_request,
 };
 use serde_json::json;
+use takeover::{anomalies_open_one_incident, hand_made_issue_gets_proposal};
 use team::{
-    command_approves_only_shown_diff, command_respects_freeze_and_reports, command_starts_fix_before_next_answer,
-    command_warns_of_unreadable_freezes,
+    command_approves_only_shown_diff, command_of_tenant_respects_freeze, command_respects_freeze_and_reports,
+    command_starts_fix_before_next_answer,
 };
 use workloads::deployment;
 
@@ -47,7 +55,7 @@ const REQUESTED: [&str; 2] = ["remediation_proposed", "approval_requested"];
 const APPLIED: [&str; 4] = [REQUESTED[0], REQUESTED[1], "approval_voted", "remediation_applied"];
 
 scenarios! {
-    Lab = Lab::start(2, &[]), Lab::case;
+    Lab = Lab::start(2, &[drills::LISTED, "--chaos-image=opsdeck:1", ]), Lab::case;
     rollback_is_proven_and_undone_on_request,
     useless_fixes_are_undone_and_escalated,
     returning_problem_is_escalated,
@@ -60,6 +68,9 @@ scenarios! {
     freeze_holds_back_fix_and_undo,
     status_of_old_generation_proves_nothing,
     runbook_is_offered,
+    runbook_contains_incident_until_undo,
+    page_proposes_containment,
+    annotated_vote_gets_one_event,
     failed_release_remains,
     pending_release_remains,
     reverted_fix_fails_command,
@@ -67,6 +78,11 @@ scenarios! {
     forged_status_runs_nothing,
     hand_made_plan_needs_real_vote,
     old_record_is_not_replayed,
+    drill_needs_real_vote_once,
+    drill_respects_budget_and_freeze,
+    unlisted_drill_does_nothing,
+    anomalies_open_one_incident,
+    hand_made_issue_gets_proposal,
     restored_fixes_are_readable_and_ended,
     end_of_alert_proves_rollback,
     end_of_alert_proves_own_proposal,
@@ -74,9 +90,10 @@ scenarios! {
     finding_continues_incident_of_alert,
     person_approves_fix_of_local_agent,
     command_respects_freeze_and_reports,
-    command_warns_of_unreadable_freezes,
+    command_of_tenant_respects_freeze,
     command_starts_fix_before_next_answer,
     command_approves_only_shown_diff,
+    command_confirms_each_fix_of_model,
 }
 
 #[ignore = "needs etcd and kube-apiserver"]
@@ -89,6 +106,7 @@ async fn automatic_fixes_keep_their_limits() {
         "2",
         "--remediation-namespaces",
         "a,b,c,d",
+        drills::LISTED,
     ];
     let lab = Lab::start(1, &args).await;
     let (unlisted, by_person) = (lab.case("unlisted").await, lab.case("d").await);
@@ -192,6 +210,11 @@ async fn operator_pauses_fixes(case: &Case<'_>) {
     let fixes = || case.get("/incidents/slow/fixes").body["spec"].take();
     wait_until("the controller is paused", async || fixes()["notice"].is_string()).await;
     assert!(text(&fixes()["notice"]).contains("ChatCLI operator"));
+    let drills = case.lab.case("drills").await;
+    drills.prepare_drills().await;
+    drills.drill("kill", json!({})).await;
+    // Creation times have whole seconds, and the pause must last beyond this one.
+    tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     let body = json!({"actions": [{"type": "RestartDeployment"}]});
     case.post(INES, "/incidents/slow/fixes", body)
         .assert_error(409, "conflict");
@@ -208,6 +231,7 @@ async fn operator_pauses_fixes(case: &Case<'_>) {
     assert_eq!(case.list("PostMortem").await, Vec::<serde_json::Value>::new());
     operator_lease(&case.lab.cluster, SignedDuration::from_hours(1)).await;
     wait_until("the pause has ended", async || fixes()["notice"].is_null()).await;
+    drills.expect_drill("kill", "Aborted", "create it again", 2).await;
     resolve_critical("alone").await;
     case.wait_for("PostMortem", "pm-alone", "/status/state", json!("Open"))
         .await;

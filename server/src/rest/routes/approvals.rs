@@ -1,5 +1,6 @@
 //! Approval requests and votes.
 
+use super::drills;
 use crate::auth::authentication::AuthMethod;
 use crate::rest::{
     Error,
@@ -58,6 +59,7 @@ pub(crate) async fn get_approval_diff(Path(name): Path<String>, request: ApiRequ
         let approval = &request.find::<ApprovalRequest>(snapshot, &name)?.object;
         let diff = match request.fixes().of_request(approval) {
             Some(plan) => view::approval_diff(&plan.record).unwrap_or_default(),
+            None if drills::experiment_of(&request, approval).is_some() => ApprovalDiff::default(),
             None if object::is_managed(&**approval) => ApprovalDiff {
                 notes: vec![CHANGED_BY_OTHERS.into()],
                 ..ApprovalDiff::default()
@@ -123,7 +125,11 @@ async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoi
     request.require_role_for(&*shown)?;
     match request.fixes().of_request(&shown) {
         Some(plan) => return vote_on_fix(request, plan, &shown, &vote).await,
-        None if object::is_managed(&*shown) => return Err(Error::not_possible(CHANGED_BY_OTHERS)),
+        None if object::is_managed(&*shown) => {
+            let experiment = drills::experiment_of(request, &shown);
+            let experiment = experiment.ok_or_else(|| Error::not_possible(CHANGED_BY_OTHERS))?;
+            return drills::vote(request, experiment, shown, vote).await;
+        }
         None => {}
     }
     // The policy and the stored diff must not depend on the voter.

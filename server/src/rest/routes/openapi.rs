@@ -136,11 +136,11 @@ fn describe(path: &str, method: &str, operation: &mut Value, schemas: &Value) {
     }
     if path == "/fleet/incidents" {
         for (name, _) in super::fleet::FILTERS {
-            add_parameter(operation, name, "", filter_schema(&NAMESPACE));
+            add_parameter(operation, name, "", filter_schema(super::fleet::definition(name)));
         }
         add_paging(operation);
     }
-    if matches!(path, "/changes" | "/workloads") {
+    if matches!(path, "/changes" | "/drills" | "/workloads") {
         for name in ["namespace", "kind", "name"] {
             add_parameter(operation, name, "", filter_schema(&NAMESPACE));
         }

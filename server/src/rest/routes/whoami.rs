@@ -12,6 +12,7 @@ use opsdeck_api::{
     Single,
     diagnosis::Origin,
     insight::RULES_PROVIDER,
+    investigation::RUN_PROVIDER,
     whoami::{ServerInfo, WhoAmI},
 };
 use opsdeck_resources::{AIInsight, Kind, moment};
@@ -66,10 +67,12 @@ fn kinds_in_use(request: &ApiRequest) -> Vec<String> {
         // The page of an incident shows what the rules have found.
         Kind::AIInsight => {
             let mut newest = snapshot.table::<AIInsight>().iter().take(INSIGHTS_TO_CHECK);
-            newest.any(|row| row.object.spec.provider != RULES_PROVIDER)
+            newest.any(|row| ![RULES_PROVIDER, RUN_PROVIDER].contains(&&*row.object.spec.provider))
         }
         kind => snapshot.count(*kind) > 0,
     };
-    let listed = Kind::ALL.into_iter().filter(|kind| kind.info().is_some());
+    let listed = Kind::ALL
+        .into_iter()
+        .filter(|kind| kind.info().is_some() || *kind == Kind::ChaosExperiment);
     listed.filter(is_in_use).map(|kind| kind.to_string()).collect()
 }

@@ -62,9 +62,14 @@ fn translate_item(path: &[&str], item: &mut Value) {
         ["incidents", _, "diagnosis"] => diagnosis(item),
         ["incidents"] | ["incidents", _] if item["labels"]["app.kubernetes.io/managed-by"] == "opsdeck" => {
             replace(item, "description", title);
+            replace(item, "requiredAction", sentences);
             if item["annotations"][RESOLVED_BY].is_null() {
                 replace(item, "resolution", sentences);
             }
+        }
+        // Opsdeck ends the plans that the ChatCLI operator has left.
+        ["remediations", ..] if item["fixState"].is_null() && text(item, "result").contains("ChatCLI operator") => {
+            replace(item, "result", sentences);
         }
         ["postmortems", ..] => post_mortem(item),
         _ => {}

@@ -39,7 +39,7 @@ impl Workflow<'_> {
             return Err(Invalid::new("namespace", reason).into());
         }
         let serial = self.store_freeze(&freeze, true).await?.serial;
-        if self.store.settings.applies_fixes() && self.why_off().is_none() {
+        if self.store.changes_workloads() && self.why_off().is_none() {
             let acknowledged = async {
                 while !(self.store.refresh().await).is_ok_and(|control| control.acknowledged >= serial) {
                     sleep(ACKNOWLEDGEMENT_INTERVAL).await;
@@ -97,6 +97,7 @@ impl Workflow<'_> {
             .change_control(change)
             .await
             .map_err(WriteError::Unavailable)?;
+        self.store.copy_freezes().await;
         if let Err(error) = self.store.write_pending_events(self.writer).await {
             tracing::error!(%error, by = freeze.by, is_frozen, "freeze stored, but writing its audit event failed");
         }

@@ -3,6 +3,7 @@
 use super::incident::urgency;
 use crate::catalog::{Context, Indexed, Project, Projection};
 use opsdeck_domain::{
+    drills::{EXPERIMENT_LABEL, approval::unverified_evaluation},
     object, redaction,
     requests::{ApprovalContext, item::approval_item},
     tenancy,
@@ -10,13 +11,11 @@ use opsdeck_domain::{
 use opsdeck_resources::{ApprovalPolicy, ApprovalRequest, ApprovalState, Typed as _};
 use std::sync::Arc;
 
-const CHAOS_EXPERIMENT: &str = "platform.chatcli.io/chaos-experiment";
-
 /// Looks up the objects that an approval request refers to.
 pub fn approval_context<'a>(request: &ApprovalRequest, catalog: &Context<'a>) -> ApprovalContext<'a> {
     let (namespace, spec) = (request.namespace(), &request.spec);
     let issue = &spec.issue_ref.name;
-    let experiment = request.label(CHAOS_EXPERIMENT).unwrap_or_default();
+    let experiment = request.label(EXPERIMENT_LABEL).unwrap_or_default();
     let mut context = ApprovalContext {
         policy: get(catalog, namespace, &spec.policy_ref),
         floor: floor(request, catalog),
@@ -24,8 +23,11 @@ pub fn approval_context<'a>(request: &ApprovalRequest, catalog: &Context<'a>) ->
         plan: get(catalog, namespace, &spec.remediation_plan_ref),
         insight: get(catalog, namespace, &format!("{issue}-insight")),
         experiment: get(catalog, namespace, experiment),
+        drill: None,
         deployment: None,
     };
+    let drill = context.experiment.filter(|_| object::is_managed(request));
+    context.drill = drill.and_then(|experiment| unverified_evaluation(experiment, request));
     context.deployment = context
         .target()
         .filter(|target| target.kind == "Deployment" && tenancy::has_say(namespace, target, catalog.own_namespace()))

@@ -19,8 +19,14 @@ use tokio::time::timeout;
 #[ignore = "needs etcd and kube-apiserver"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_leader_repeats_no_action() {
-    let lab = Lab::start(2, &[]).await;
+    let lab = Lab::start(2, &[super::drills::LISTED]).await;
+    let drills = lab.case("drills").await;
+    drills.prepare_drills().await;
+    drills.drill("kill", json!({"duration": "1h"})).await;
+    drills.expect_drill("kill", "Running", "", 1).await;
     kill_at_each_step(&lab, 0).await;
+    drills.edit_drill("kill", json!({"enabled": false})).await;
+    drills.expect_drill("kill", "Aborted", "disabled", 1).await;
     freeze_stops_writes_in_progress(&lab).await;
 }
 

@@ -11,7 +11,7 @@ use kube::{
     Api, Client,
     api::{DeleteParams, ListParams, Patch, PatchParams},
 };
-use opsdeck_cluster::{Permissions, rbac_manifests, remediation_manifests};
+use opsdeck_cluster::{Permissions, chaos_manifests, rbac_manifests, remediation_manifests};
 use opsdeck_remediation::Rights;
 use opsdeck_testkit::proxy::Proxy;
 use serde_json::{Value, json};
@@ -67,6 +67,7 @@ impl Lab {
             false => (Rights::Workloads, &["--remediation=workloads"]),
         };
         let manifests = rbac_manifests(NAMESPACE, &[], permissions) + &remediation_manifests(NAMESPACE, &[], rights);
+        let manifests = manifests + &chaos_manifests(NAMESPACE, &[NAMESPACE.into()]);
         let kubeconfig = cluster.kubeconfig_via(&apply_manifests(&cluster, &manifests).await, port);
         let client = cluster.client(ADMIN).await;
         let node =

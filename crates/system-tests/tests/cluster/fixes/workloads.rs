@@ -17,7 +17,8 @@ fn resource(kind: &str) -> ApiResource {
         "Deployment" | "ReplicaSet" => ("apps", "v1"),
         "CronJob" | "Job" => ("batch", "v1"),
         "Lease" => ("coordination.k8s.io", "v1"),
-        "Pod" | "ConfigMap" | "Node" | "Secret" | "ServiceAccount" => ("", "v1"),
+        "Pod" | "ConfigMap" | "Event" | "Node" | "Secret" | "ServiceAccount" => ("", "v1"),
+        "PodDisruptionBudget" => ("policy", "v1"),
         "Role" | "RoleBinding" => ("rbac.authorization.k8s.io", "v1"),
         _ => (opsdeck_resources::GROUP, "v1alpha1"),
     };
@@ -95,6 +96,19 @@ async fn roll_out(client: &Client, deployment: &Value) -> kube::Result<()> {
     let (set_name, works) = (format!("{name}-{tag}"), !tag.starts_with("bad"));
     let own = ListParams::default().labels(&format!("app={name}"));
     let sets = api(client, "ReplicaSet", namespace).list(&own).await?.items;
+    if deployment["spec"]["replicas"] == 0 {
+        let mut status = json!({"replicas": 0, "readyReplicas": 0, "availableReplicas": 0});
+        for set in sets {
+            let stopped = json!({"metadata": {"name": set.metadata.name}, "spec": {"replicas": 0}, "status": status});
+            apply(client, "ReplicaSet", namespace, stopped).await?;
+        }
+        let now = DeleteParams::default().grace_period(0);
+        api(client, "Pod", namespace).delete_collection(&now, &own).await?;
+        (status["updatedReplicas"], status["unavailableReplicas"]) = (0.into(), 0.into());
+        status["observedGeneration"] = metadata["generation"].clone();
+        let stopped = json!({"metadata": {"name": name}, "status": status});
+        return apply(client, "Deployment", namespace, stopped).await.map(drop);
+    }
     let revision_of = |set: &DynamicObject| {
         set.metadata.annotations.as_ref().unwrap()[REVISION]
             .parse::<u32>()

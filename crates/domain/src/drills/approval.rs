@@ -1,0 +1,164 @@
+//! The approval of a run. Its votes are in the signed record, and its request repeats them.
+
+use super::{Ending, Run, Situation, record::RECORD, report::owned_metadata};
+use crate::{
+    approvals::{
+        evaluate::{Evaluation, Outcome},
+        part::{ANY_SEVERITY, Part},
+        terms::{Evidence, Terms},
+    },
+    duration,
+    object::{conditional, replace},
+};
+use opsdeck_api::phrase;
+use opsdeck_resources::{
+    ActionType, ApprovalRequest, ApprovalRequestSpec, ApprovalRequestStatus, ApprovalState, Change, ChaosExperiment,
+    StringMap, Typed as _, Verb,
+    approval_request::ApprovalDecision,
+    moment,
+    shared::{Action, IssueRef},
+};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+/// The names and the timeout of the ChatCLI operator.
+const POLICY: &str = "chaos-safety";
+const RULE: &str = "chaos-experiment-approval";
+const DEFAULT_TIMEOUT_MINUTES: i32 = 30;
+
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Approval {
+    pub terms: Terms,
+    pub votes: Vec<ApprovalDecision>,
+}
+
+impl Run {
+    pub fn evaluation(&self) -> Option<Evaluation> {
+        let approval = self.approval.as_ref()?;
+        Some(Evaluation::new(&approval.terms, &approval.votes, self.due_at))
+    }
+}
+
+/// Evaluates a request by the record of its experiment. For display only.
+pub fn unverified_evaluation(experiment: &ChaosExperiment, request: &ApprovalRequest) -> Option<Evaluation> {
+    let runs = RECORD.read_or_default(experiment).runs;
+    runs.iter()
+        .find(|run| run.object_name() == request.name())?
+        .evaluation()
+}
+
+/// Applies the present policies to a waiting run. Returns whether they let it start now.
+pub(super) fn decide(run: &mut Run, situation: &Situation<'_>) -> bool {
+    if let Some(terms) = terms(situation) {
+        run.approval.get_or_insert_default().terms = terms;
+    }
+    let now = situation.now;
+    match run.evaluation().map(|evaluation| evaluation.outcome(now)) {
+        None | Some(Outcome::Approved { .. }) => return true,
+        Some(Outcome::Pending) => run.message = phrase!("Waits for its approval.").into(),
+        Some(Outcome::WaitingForWindow) => run.message = phrase!("Waits for its change window.").into(),
+        Some(Outcome::Rejected) => run.end(Ending::Failed, phrase!("The drill was rejected."), now),
+        Some(Outcome::Expired) => run.end(Ending::Failed, phrase!("Nobody has approved the drill in time."), now),
+    }
+    false
+}
+
+/// The author of an experiment chooses `requireApproval`, so policies also apply without it.
+fn terms(situation: &Situation<'_>) -> Option<Terms> {
+    let (spec, namespace) = (&situation.experiment.spec, situation.experiment.namespace());
+    let is_required = spec.safety_checks.as_ref().is_some_and(|it| it.require_approval);
+    let evidence = Evidence {
+        severities: &ANY_SEVERITY,
+        confidence: 0.0,
+        success_rate: 0.0,
+    };
+    let mut all = Vec::new();
+    for policy in situation.policies.iter().filter(|policy| policy.spec.enabled) {
+        let is_floor = policy.namespace() == situation.own_namespace;
+        let is_named = policy.namespace() == namespace && policy.name() == POLICY;
+        let named = policy.spec.rules.iter().filter(|rule| is_named && rule.name == RULE);
+        let matching = evidence.severities.iter().filter(|_| is_floor).filter_map(|severity| {
+            let part = Part {
+                action: &ActionType::Custom,
+                kind: &spec.target.kind,
+                namespace,
+                severity,
+            };
+            part.rule(policy)
+        });
+        all.extend(named.chain(matching).map(|rule| Terms {
+            allows_automatic: !is_required && evidence.satisfies(rule),
+            ..Terms::of_rule(policy, rule, namespace)
+        }));
+    }
+    let default = Terms {
+        rule: RULE.into(),
+        required: 1,
+        timeout_minutes: DEFAULT_TIMEOUT_MINUTES,
+        ..Terms::default()
+    };
+    all.into_iter().reduce(Terms::and).or(is_required.then_some(default))
+}
+
+/// Returns the request of a run that needs an approval.
+pub fn request(experiment: &ChaosExperiment, run: &Run) -> Option<ApprovalRequest> {
+    let Approval { terms, votes } = run.approval.as_ref()?;
+    let mut status = ApprovalRequestStatus {
+        state: ApprovalState::Pending,
+        decisions: votes.clone(),
+        ..ApprovalRequestStatus::default()
+    };
+    // The request stays open until the start, so that it can still be rejected.
+    if let Some(at) = run.started.as_ref().map(|started| started.at).or(run.ended_at) {
+        let time = Some(moment::format(at).as_str().into());
+        match run.evaluation()?.outcome(at) {
+            Outcome::Approved { automatic } => {
+                (status.state, status.approved_at, status.auto_approved) = (ApprovalState::Approved, time, automatic);
+            }
+            Outcome::Rejected => (status.state, status.rejected_at) = (ApprovalState::Rejected, time),
+            _ => (status.state, status.expired_at) = (ApprovalState::Expired, time),
+        }
+    }
+    let action = Action {
+        action: ActionType::Custom,
+        params: parameters(run),
+    };
+    let name = experiment.name().to_owned();
+    Some(ApprovalRequest {
+        metadata: serde_json::from_value(owned_metadata(experiment, run)).ok()?,
+        spec: ApprovalRequestSpec {
+            issue_ref: IssueRef { name },
+            policy_ref: POLICY.into(),
+            rule_name: terms.rule.clone(),
+            requested_actions: vec![action],
+            requester: "chaos-controller".into(),
+            timeout_minutes: terms.timeout_minutes,
+            required_approvers: terms.required,
+            ..ApprovalRequestSpec::default()
+        },
+        status: Some(status),
+    })
+}
+
+/// Returns the next write that brings the stored request closer to the wanted one.
+pub fn request_write(wanted: &ApprovalRequest, stored: Option<&ApprovalRequest>) -> Option<Change> {
+    let Some(stored) = stored else {
+        let manifest = json!({"metadata": wanted.metadata, "spec": wanted.spec});
+        return Some(Change::unconditional(wanted.address(), Verb::Create(manifest)));
+    };
+    if stored.spec.requested_actions != wanted.spec.requested_actions {
+        return Some(conditional(stored, Verb::Patch(json!({ "spec": wanted.spec }))));
+    }
+    replace(stored, stored.status.as_ref(), wanted.status.as_ref()?)
+}
+
+pub(super) fn parameters(Run { plan, .. }: &Run) -> StringMap {
+    let of_fault = plan.fault.parameters().into_iter();
+    let all = of_fault.map(|(name, value)| (name, value.to_string())).chain([
+        ("experimentType", plan.kind.to_string()),
+        ("target", format!("{}/{}", plan.target.kind, plan.target.name)),
+        ("duration", duration::format(plan.duration)),
+    ]);
+    all.map(|(name, value)| (name.to_owned(), value)).collect()
+}

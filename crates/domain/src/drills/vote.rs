@@ -1,0 +1,50 @@
+//! Adds a vote to the record of an experiment.
+
+use super::{DrillRecord, approval};
+use crate::{
+    approvals::vote::{NewVote, VoteError},
+    fixes::signature::Signer,
+    planned_write::PlannedWrite,
+    requests::plan_hash::plan_hash,
+    stored::WriteError,
+    text::shorten,
+};
+use jiff::Timestamp;
+use opsdeck_resources::{ApprovalRequest, ChaosExperiment, Typed as _};
+
+/// The record has the votes of ten runs. The audit event has the whole reason.
+const MAX_REASON_CHARS: usize = 200;
+
+#[derive(Debug, thiserror::Error)]
+pub enum Refusal {
+    #[error(transparent)]
+    Vote(#[from] VoteError),
+    #[error("the experiment or its request has changed; see the list of approvals for its new request")]
+    Changed,
+    #[error(transparent)]
+    NotStorable(#[from] WriteError),
+}
+
+/// Returns the write of a vote on the request that the voter has read.
+pub fn record(
+    experiment: &ChaosExperiment,
+    shown: &ApprovalRequest,
+    vote: &NewVote,
+    signer: &Signer,
+    now: Timestamp,
+) -> Result<PlannedWrite, Refusal> {
+    let record = DrillRecord::verified(experiment, signer);
+    let mut record =
+        (record.filter(|it| Some(it.generation) == experiment.metadata.generation)).ok_or(Refusal::Changed)?;
+    let run = record.runs.iter_mut().find(|run| run.object_name() == shown.name());
+    let run = run.ok_or(Refusal::Changed)?;
+    let actions = &shown.spec.requested_actions;
+    let own = approval::request(experiment, run).filter(|own| own.spec.requested_actions == *actions);
+    let (own, evaluation) = own.zip(run.evaluation()).ok_or(Refusal::Changed)?;
+    let mut write = vote.record_with(&own, evaluation, plan_hash(actions, None::<&()>), now)?;
+    let mut decision = vote.decision(now);
+    decision.reason = shorten(&decision.reason, MAX_REASON_CHARS);
+    run.approval.get_or_insert_default().votes.push(decision);
+    write.verb = record.patch(experiment, signer)?;
+    Ok(write.with_audit_detail("request", shown.name()))
+}

@@ -1,0 +1,406 @@
+//! The decisions of drills.
+
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::drill::DrillItem;
+use opsdeck_domain::{
+    approvals::vote::NewVote,
+    drills::{DrillRecord, Run, Settings, Situation, approval, incident::unmark, report, stress, target::Target, vote},
+    fixes::signature::Signer,
+    incidents::drilled::real_periods,
+    origin::is_chaos,
+    records::signature::TrustedRecords,
+};
+use opsdeck_resources::{
+    ApprovalMode, ApprovalPolicy, ApprovalRequest, ChaosExperiment, Issue, Verb, issue::annotation,
+    vocabulary::VoteChoice,
+};
+use opsdeck_testkit::fixtures::{incident, noon, policy};
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+
+/// An experiment on a Deployment with two pods. Times are seconds after its creation.
+struct Drill {
+    experiment: ChaosExperiment,
+    record: DrillRecord,
+    target: Target,
+    stress_pod: Option<Value>,
+    policies: Vec<ApprovalPolicy>,
+    issues: Vec<Issue>,
+    others: Vec<Run>,
+    is_frozen: bool,
+}
+
+fn time(seconds: i64) -> Timestamp {
+    noon() + SignedDuration::from_secs(seconds)
+}
+
+fn merge<T: DeserializeOwned + Serialize>(object: &mut T, patch: &Value) {
+    let mut json = json!(object);
+    json_patch::merge(&mut json, patch);
+    *object = serde_json::from_value(json).unwrap();
+}
+
+fn apply<T: DeserializeOwned + Serialize>(object: &mut T, verb: &Verb) {
+    let (Verb::Patch(patch) | Verb::PatchStatus(patch)) = verb else {
+        panic!("{verb:?}")
+    };
+    merge(object, patch);
+}
+
+fn signer() -> Signer {
+    Signer::new(b"key")
+}
+
+impl Drill {
+    fn new(spec: Value) -> Self {
+        let target = json!({"kind": "Deployment", "name": "checkout", "namespace": "shop"});
+        let metadata = json!({"namespace": "shop", "uid": "1", "generation": 1, "creationTimestamp": noon()});
+        let defaults = json!({"experimentType": "pod_kill", "duration": "10s", "enabled": true, "target": target});
+        let mut experiment = ChaosExperiment::new("kill", serde_json::from_value(defaults).unwrap());
+        merge(&mut experiment, &json!({"metadata": metadata, "spec": spec}));
+        let pods = [("a", "checkout-1"), ("b", "checkout-1"), ("foreign", "cart-1")].map(|(name, owner)| {
+            let (owners, labels) = (
+                json!([{"kind": "ReplicaSet", "name": owner}]),
+                json!({"pod-template-hash": "1"}),
+            );
+            json!({
+                "metadata": {"name": name, "uid": name, "labels": labels, "ownerReferences": owners},
+                "status": {"conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": time(-60)}]},
+            })
+        });
+        let workload = json!({"kind": "Deployment", "metadata": {"name": "checkout"}, "spec": {"replicas": 2}});
+        Self {
+            experiment,
+            record: DrillRecord::default(),
+            target: Target::new(&workload, &pods),
+            stress_pod: None,
+            policies: Vec::new(),
+            issues: Vec::new(),
+            others: Vec::new(),
+            is_frozen: false,
+        }
+    }
+
+    /// Starts the drill, and replaces its pods by ones that are not ready.
+    fn killed(spec: Value) -> Self {
+        let mut drill = Self::new(spec);
+        assert_eq!(drill.at(0).state, "Running");
+        let chosen = drill.record.runs[0].started.clone().unwrap().pods;
+        for pod in drill.target.pods.iter_mut().filter(|pod| chosen.contains(pod)) {
+            (pod.uid, pod.ready_since) = ("new".into(), None);
+        }
+        drill.at(1);
+        drill
+    }
+
+    fn stressed() -> Self {
+        let checks = json!({"abortOnIssueDetected": true, "minHealthyPods": 1});
+        let mut drill = Self::new(json!({"experimentType": "cpu_stress", "safetyChecks": checks}));
+        drill.at(0);
+        drill.stress_pod = Some(json!({"status": {"containerStatuses": [{"state": {"running": {}}}]}}));
+        assert_eq!(drill.at(1).state, "Running");
+        drill
+    }
+
+    fn recover(&mut self, second: i64) {
+        for pod in &mut self.target.pods {
+            pod.ready_since.get_or_insert(time(second));
+        }
+    }
+
+    fn open_incident(&mut self, second: i64) {
+        self.issues
+            .push(Issue::clone(&incident().created(&time(second).to_string())));
+    }
+
+    fn edit(&mut self, spec: Value) {
+        let generation = self.experiment.metadata.generation.unwrap() + 1;
+        merge(
+            &mut self.experiment,
+            &json!({"metadata": {"generation": generation}, "spec": spec}),
+        );
+    }
+
+    /// Runs one round of the controller.
+    fn at(&mut self, second: i64) -> DrillItem {
+        let settings = Settings {
+            namespaces: ["shop".to_owned()].into(),
+            image: Some("opsdeck:1".into()),
+        };
+        let situation = Situation {
+            experiment: &self.experiment,
+            settings: &settings,
+            own_namespace: "opsdeck",
+            policies: self.policies.iter().collect(),
+            issues: self.issues.iter().collect(),
+            running: self.others.clone(),
+            is_frozen: self.is_frozen,
+            now: time(second),
+        };
+        self.record.schedule(&situation);
+        if let Some(run) = self.record.current_mut() {
+            run.note_response(&situation);
+            if run.started.is_some() {
+                run.observe(Some(&self.target), self.stress_pod.as_ref(), &situation);
+            } else if run.admit(&situation) {
+                run.start(Some(&self.target), &situation);
+            }
+        }
+        for mark in Vec::from_iter(self.record.runs.iter().flat_map(|run| run.marks(&situation))) {
+            apply(&mut self.issues[0], &mark.verb);
+        }
+        let status = report::status(&self.experiment, &self.record, time(second)).map(|change| change.verb);
+        for verb in status.into_iter().chain(self.record.patch(&self.experiment, &signer())) {
+            apply(&mut self.experiment, &verb);
+        }
+        report::item(&self.experiment, Some(&self.record), None)
+    }
+
+    #[track_caller]
+    fn expect(&mut self, second: i64, state: &str, words: &str) {
+        let item = self.at(second);
+        assert!(item.state == state && item.message.contains(words), "{words}: {item:?}");
+    }
+
+    fn request(&self) -> ApprovalRequest {
+        approval::request(&self.experiment, self.record.runs.last().unwrap()).unwrap()
+    }
+
+    fn vote(&mut self, shown: &ApprovalRequest, choice: VoteChoice) -> Result<(), vote::Refusal> {
+        let vote = NewVote {
+            choice,
+            approver: "mira".into(),
+            reason: String::new(),
+            plan_hash: None,
+        };
+        let write = vote::record(&self.experiment, shown, &vote, &signer(), time(5))?;
+        apply(&mut self.experiment, &write.verb);
+        self.record = DrillRecord::verified(&self.experiment, &signer()).unwrap();
+        Ok(())
+    }
+}
+
+#[test]
+fn unsafe_specs_fail_with_reason() {
+    for (spec, words) in [
+        (json!({"experimentType": "network_loss"}), "does not run the type"),
+        (json!({"target": {"namespace": "bank"}}), "namespace of the experiment"),
+        (json!({"target": {"kind": "Node"}}), "must be a Deployment"),
+        (json!({"safetyChecks": {"blockedNamespaces": ["shop"]}}), "exclude"),
+        (json!({"safetyChecks": {"allowedNamespaces": ["lab"]}}), "exclude"),
+        (json!({"safetyChecks": {"minHealthyPods": 2}}), "would remain: 1"),
+        (json!({"duration": "2h"}), "from 1s to 1h"),
+        (json!({"parameters": {"count": "-1"}}), "from 1 to 10"),
+        (json!({"parameters": {"cuont": "2"}}), "no parameter cuont"),
+        (json!({"schedule": "often"}), "schedule is invalid"),
+    ] {
+        Drill::new(spec).expect(0, "Failed", words);
+    }
+}
+
+#[test]
+fn guards_prevent_the_start() {
+    type Change = fn(&mut Drill);
+    let cases: [(Change, _, _); 6] = [
+        (|it| it.is_frozen = true, "Aborted", "freeze"),
+        (|it| it.open_incident(-5), "Failed", "has an incident"),
+        (|it| it.target.pods[0].ready_since = None, "Failed", "not all"),
+        (|it| it.others = Drill::stressed().record.runs, "Pending", "another"),
+        (|it| it.edit(json!({"enabled": false})), "Pending", "not enabled"),
+        (|it| it.edit(json!({"dryRun": true})), "Completed", "1 of 2 pods"),
+    ];
+    for (change, state, words) in cases {
+        let mut drill = Drill::new(json!({}));
+        change(&mut drill);
+        drill.expect(0, state, words);
+        assert!(drill.record.runs.iter().all(|run| run.started.is_none()));
+    }
+}
+
+#[test]
+fn guards_end_the_stress() {
+    type Change = fn(&mut Drill);
+    let cases: [(Change, _); 7] = [
+        (|it| it.is_frozen = true, "freeze"),
+        (|it| it.open_incident(2), "An incident"),
+        (|it| it.target.pods.clear(), "minHealthyPods"),
+        (|it| it.target.revision.clear(), "target was changed"),
+        (|it| it.stress_pod = None, "is gone"),
+        (|it| it.edit(json!({"enabled": false})), "disabled"),
+        (
+            |it| merge(&mut it.experiment, &json!({"status": {"state": "Aborted"}})),
+            "Somebody",
+        ),
+    ];
+    for (change, words) in cases {
+        let mut drill = Drill::stressed();
+        change(&mut drill);
+        assert!(drill.at(3).message.contains(words), "{words}");
+        assert!(!drill.record.runs[0].has_fault(time(3)));
+    }
+}
+
+#[test]
+fn only_new_experiments_are_adopted() {
+    let mut drill = Drill::new(json!({"enabled": false}));
+    let adopts = |it: &ChaosExperiment, since, now| DrillRecord::adopt(it, time(since), time(now)).is_some();
+    let mut of_operator = drill.experiment.clone();
+    assert_eq!(
+        [(0, 1), (1, 2), (0, 301)].map(|(since, now)| adopts(&of_operator, since, now)),
+        [true, false, false]
+    );
+    merge(
+        &mut of_operator,
+        &json!({"status": {"state": "Running", "startedAt": noon()}}),
+    );
+    assert!(!adopts(&of_operator, 0, 1) && drill.record.is_behind(&of_operator));
+
+    drill.at(0);
+    drill.experiment.metadata.uid = Some("restored".into());
+    assert_eq!(DrillRecord::verified(&drill.experiment, &signer()), None);
+    assert!(!adopts(&drill.experiment, 0, 1));
+}
+
+#[test]
+fn interrupted_start_is_not_repeated() {
+    let mut drill = Drill::new(json!({}));
+    drill.at(0);
+    drill.expect(20, "Aborted", "interrupted");
+    drill.edit(json!({"duration": "5s"}));
+    assert_eq!(drill.at(21).runs.len(), 1);
+}
+
+#[test]
+fn schedule_skips_missed_times() {
+    let mut drill = Drill::new(json!({"schedule": "0 * * * *", "dryRun": true}));
+    assert_eq!(drill.at(0).next_run_at.unwrap(), "2026-09-23T13:00:00Z");
+    assert_eq!(
+        [3599, 3600, 3600, 7600].map(|second| drill.at(second).runs.len()),
+        [0, 1, 1, 1]
+    );
+    assert_eq!((3..20).map(|hour| drill.at(hour * 3600).runs.len()).max(), Some(10));
+}
+
+#[test]
+fn approval_is_bound_to_spec() {
+    let mut drill = Drill::new(json!({"safetyChecks": {"requireApproval": true}}));
+    drill.expect(0, "Pending", "approval");
+    let first = drill.request();
+    drill.vote(&first, VoteChoice::Approved).unwrap();
+    drill.edit(json!({"parameters": {"count": "2"}}));
+    drill.expect(5, "Aborted", "changed");
+    drill.expect(5, "Pending", "approval");
+    let mut disguised = drill.request();
+    disguised.spec = first.spec.clone();
+    for shown in [first, disguised] {
+        drill.vote(&shown, VoteChoice::Approved).unwrap_err();
+    }
+    drill.vote(&drill.request(), VoteChoice::Approved).unwrap();
+    drill.expect(6, "Running", "");
+}
+
+#[test]
+fn policy_of_admin_demands_timely_approval() {
+    for (choice, state, words) in [
+        (None, "Failed", "Nobody has approved"),
+        (Some(VoteChoice::Rejected), "Failed", "rejected"),
+        (Some(VoteChoice::Approved), "Aborted", "could not start in time"),
+    ] {
+        let mut floor = ApprovalPolicy::clone(&policy(ApprovalMode::Manual).in_namespace("opsdeck"));
+        (floor.spec.enabled, floor.spec.rules[0].timeout_minutes) = (true, 30);
+        let mut drill = Drill::new(json!({}));
+        drill.policies.push(floor);
+        drill.expect(0, "Pending", "approval");
+        if let Some(choice) = choice {
+            drill.vote(&drill.request(), choice).unwrap();
+        }
+        drill.expect(7200, state, words);
+    }
+}
+
+#[test]
+fn kill_reports_times_and_marks_incident() {
+    let mut drill = Drill::killed(json!({}));
+    drill.open_incident(12);
+    let sent = json!({"id": "1", "event": "opened", "at": time(12), "channel": "chat", "type": "slack",
+                      "state": "sent", "attemptedAt": time(14)});
+    let annotations = json!({
+        "opsdeck.io/notifications": json!({"deliveries": [sent]}).to_string(),
+        annotation::ACKNOWLEDGED_AT: time(30), annotation::RECOVERED_AT: time(50),
+    });
+    merge(&mut drill.issues[0], &json!({"metadata": {"annotations": annotations}}));
+    drill.recover(45);
+    let run = drill.at(55).runs.remove(0);
+    assert_eq!((&*run.state, run.kept_serving), ("Completed", Some(true)));
+    let times = [
+        run.detection_seconds,
+        run.first_message_seconds,
+        run.acknowledgement_seconds,
+        run.recovery_seconds,
+    ];
+    assert_eq!(times, [12, 14, 30, 45].map(Some));
+    assert!(is_chaos(&drill.issues[0]) && unmark(&drill.issues[0], time(900)).is_none());
+    assert_eq!(real_periods(&drill.issues[0], time(900)), []);
+}
+
+#[test]
+fn ready_pod_with_errors_is_not_serving() {
+    let mut drill = Drill::killed(json!({}));
+    drill.open_incident(2);
+    drill.issues[0].spec.signal_type = "error_rate".into();
+    assert_eq!(drill.at(3).runs[0].kept_serving, Some(false));
+}
+
+#[test]
+fn outage_beyond_the_drill_is_real() {
+    let after = json!({"verifyRecovery": true, "recoveryTimeout": "20s"});
+    let mut drill = Drill::killed(json!({"parameters": {"count": "2"}, "postExperiment": after}));
+    drill.open_incident(5);
+    assert_eq!(drill.at(6).runs[0].kept_serving, Some(false));
+    drill.expect(30, "Failed", "did not recover");
+    let mut issue = drill.issues.remove(0);
+    assert_eq!(real_periods(&issue, time(100)), [(time(30), time(100))]);
+    let change = unmark(&issue, time(100)).unwrap();
+    apply(&mut issue, &change.verb);
+    assert!(!is_chaos(&issue));
+}
+
+#[test]
+fn failure_after_recovery_is_not_marked() {
+    let mut drill = Drill::killed(json!({"duration": "1h"}));
+    drill.recover(5);
+    drill.at(6);
+    drill.open_incident(100);
+    assert_eq!(drill.at(101).runs[0].incident, None);
+    assert!(!is_chaos(&drill.issues[0]));
+}
+
+#[test]
+fn forged_marks_hide_no_downtime() {
+    let periods = json!([[time(-1), time(900)]]).to_string();
+    let mut issue = Issue::clone(
+        &incident()
+            .raised_by_experiment("kill")
+            .annotated("opsdeck.io/drilled", &periods),
+    );
+    assert_eq!(real_periods(&issue, time(60)), []);
+    TrustedRecords::default().admit(&mut issue.metadata, None, true);
+    assert_eq!(real_periods(&issue, time(60)), [(time(0), time(60))]);
+}
+
+#[test]
+fn stress_pod_has_limits_and_deadline() {
+    let drill = Drill::stressed();
+    let spec =
+        stress::pod(&drill.experiment, &drill.record.runs[0], &drill.target, "opsdeck:1").unwrap()["spec"].take();
+    let args = [
+        "stress",
+        "--until=2026-09-23T12:00:10Z",
+        "cpu",
+        "--cores=1",
+        "--percent=80",
+    ];
+    assert_eq!(spec["containers"][0]["args"], json!(args));
+    assert_eq!(spec["containers"][0]["resources"]["limits"]["cpu"], "800m");
+    assert_eq!(spec["activeDeadlineSeconds"], 15);
+}
