@@ -75,6 +75,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         alerts,
         journal,
         fleet,
+        api,
     } = controllers::start(
         &config,
         &catalog,
@@ -103,7 +104,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         notifications,
         diagnosis,
         latest,
-        alerts: (!matches!(config.source, SourceConfig::Diagnosed(_))).then(|| Arc::new(alerts)),
+        alerts: (!matches!(config.source, SourceConfig::Diagnosed(_))).then_some(alerts),
         sign_in_link: Mutex::new(config.sign_in_token.map(SignInLink::with_key)),
         mcp: config.mcp,
         installation: Installation {
@@ -124,6 +125,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         )
     });
 
+    api.get_or_init(|| app.clone());
     tokio::spawn(update_catalog_by_time(catalog, Timestamp::now));
     tokio::spawn(clean_up_rate_limits(app.clone()));
     if let Some(single_sign_on) = app.access.single_sign_on.clone() {

@@ -14,11 +14,15 @@ use crate::{
 };
 use alertmanager::ListingError;
 use opsdeck_api::incident::NUMBER_LABEL;
-use opsdeck_domain::{audit::Author, incidents::alerts::lifecycle, object::conditional};
+use opsdeck_domain::{
+    audit::Author,
+    incidents::{alerts::lifecycle, limits::needs_manual_resolution},
+    object::conditional,
+};
 use opsdeck_resources::{Address, Issue, Kind, Verb};
 use opsdeck_store::catalog::Snapshot;
 use serde_json::json;
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 /// The embedded store commits parallel writes together.
 const PARALLEL_WRITES: usize = 16;
@@ -58,20 +62,16 @@ impl Reconciler for Alerts {
             let Some(issue) = snapshot.believed_issue(address) else {
                 break;
             };
-            match lifecycle::next(issue, now) {
-                None => break,
-                Some(lifecycle::Next::WaitUntil(at)) => return Ok(Some(at)),
-                Some(lifecycle::Next::Number) => {
-                    let labels = json!({NUMBER_LABEL: context.catalog.next_incident_number(now)});
-                    let patch = Verb::Patch(json!({"metadata": {"labels": labels}}));
-                    context.writer.write(conditional(&**issue, patch)).await?
-                }
-                Some(lifecycle::Next::Update(verb)) => context.writer.write(conditional(&**issue, verb)).await?,
-                Some(lifecycle::Next::Transition(action, plan)) => {
-                    let by = Author::Controller(Name::Alerts.as_str());
-                    context.writer.apply(issue.clone(), by, action, plan, now).await?
-                }
+            let Some(step) = lifecycle::next(issue, now) else {
+                break;
             };
+            if matches!(step, lifecycle::Next::Transition(..)) && needs_manual_resolution(issue, snapshot.aiops()) {
+                // A change of the Instance queues no incident.
+                return Ok(Some(context.after(Duration::from_secs(60))));
+            }
+            if let Some(at) = take_step(context, issue, step, Name::Alerts).await? {
+                return Ok(Some(at));
+            }
         }
         Ok(None)
     }
@@ -94,4 +94,23 @@ impl Reconciler for Alerts {
             _ => context.unless_forbidden(NOT_WRITTEN, failures),
         }
     }
+}
+
+/// Writes a step of an incident, or returns the time for which it waits.
+pub(crate) async fn take_step(context: &Context, issue: &Arc<Issue>, step: lifecycle::Next, by: Name) -> Next {
+    let now = context.now();
+    match step {
+        lifecycle::Next::WaitUntil(at) => return Ok(Some(at)),
+        lifecycle::Next::Number => {
+            let labels = json!({NUMBER_LABEL: context.catalog.next_incident_number(now)});
+            let patch = Verb::Patch(json!({"metadata": {"labels": labels}}));
+            context.writer.write(conditional(&**issue, patch)).await?
+        }
+        lifecycle::Next::Update(verb) => context.writer.write(conditional(&**issue, verb)).await?,
+        lifecycle::Next::Transition(action, plan) => {
+            let by = Author::Controller(by.as_str());
+            context.writer.apply(issue.clone(), by, action, plan, now).await?
+        }
+    };
+    Ok(None)
 }

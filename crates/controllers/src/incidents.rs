@@ -47,6 +47,8 @@ pub struct Detector {
     pub diagnoser: Diagnoser,
     /// Open incidents although the ChatCLI operator opens its own.
     pub beside_operator: bool,
+    /// Continue the Issues of others while the ChatCLI operator does not run.
+    pub adopts: bool,
     /// None for an embedded store.
     pub relocation: Option<Arc<Relocation>>,
     pub status: watch::Sender<DiagnosisStatus>,
@@ -108,6 +110,9 @@ impl Detector {
             unread_kinds: &unread_kinds,
             time: now,
         };
+        if let Some(tracker) = tracker {
+            tracker.adopts = self.adopts && !context.is_operator_active();
+        }
         let mut next = |snapshot: &Snapshot| match tracker {
             Some(tracker) => writes::next_isolated_writes(tracker, observation, snapshot, &context.isolation),
             None => Vec::new(),
@@ -124,7 +129,7 @@ impl Detector {
                 .err()
                 .map(|error| Problem::new(NOT_WRITTEN, error));
             // The Issues of the ChatCLI operator stay as they are.
-            if !self.beside_operator {
+            if !context.is_operator_active() {
                 writes::explain_ignored(now, &context.catalog, &context.writer).await;
             }
         } else {

@@ -4,7 +4,7 @@
 use crate::{
     federation::HealthCounts,
     fleet::View,
-    incidents::status::outage,
+    incidents::{alerts::anomaly::Correlation, status::outage},
     reminder::{ReminderRecord, escalation::EscalationState, sla::Promise},
     slo::{self, incidents::objective_of},
 };
@@ -114,6 +114,15 @@ impl Sample {
 
 pub fn severity_label(severity: &Severity) -> &str {
     if severity.is_known() { severity.as_str() } else { OTHER }
+}
+
+pub fn of_anomaly(correlation: &Correlation) -> Vec<Sample> {
+    let processed = |result| ANOMALIES.sample(&[result], 1.0);
+    match correlation {
+        Correlation::Opened(_) => vec![processed("new_issue_created"), ANOMALY_ISSUES.sample(&[], 1.0)],
+        Correlation::Joined(_) => vec![processed("correlated_existing")],
+        Correlation::Suppressed(_) => vec![processed("suppressed_noise")],
+    }
 }
 
 /// Returns the samples for a change of an incident. `before` is None for a new one.

@@ -8,6 +8,8 @@ pub use opsdeck_api::incident::{ALERT_CAUSE, SILENT_CLUSTER_CAUSE, SLO_CAUSE};
 
 /// Annotation of a moved Issue with its former namespace.
 pub(crate) const MOVED_FROM: &str = "opsdeck.io/moved-from";
+/// Annotation of an Issue that others have created and Opsdeck continues, with its first signal.
+pub(crate) const ADOPTED_SIGNAL: &str = "opsdeck.io/adopted-signal";
 
 /// Returns the cause of an incident that Opsdeck has opened.
 pub fn cause(issue: &Issue) -> Option<&str> {
@@ -29,13 +31,28 @@ pub fn is_chaos(issue: &Issue) -> bool {
     issue.label("platform.chatcli.io/source") == Some("chaos-experiment")
 }
 
+/// Returns whether the ChatCLI operator has opened the incident for an Anomaly.
+pub(crate) fn is_from_operator(issue: &Issue) -> bool {
+    issue.label("platform.chatcli.io/resource").is_some()
+}
+
+/// Returns whether Opsdeck continues an Issue that others have created.
+pub(crate) fn is_adopted(issue: &Issue) -> bool {
+    issue.annotation(ADOPTED_SIGNAL).is_some()
+}
+
+/// Returns whether an adopted incident rests on the word of its author alone.
+pub(crate) fn is_reported(issue: &Issue) -> bool {
+    is_adopted(issue) && cause(issue).is_none()
+}
+
 /// Returns the former namespace of a moved incident.
 pub fn moved_from<'a>(issue: &'a impl Typed, own_namespace: &str) -> Option<&'a str> {
     (issue.annotation(MOVED_FROM)).filter(|_| issue.namespace() == own_namespace)
 }
 
 /// Returns the object of an incident as the diagnosis names it. An Issue has no API group.
-pub(crate) fn problem(issue: &Issue) -> ResourceRef {
+pub fn problem(issue: &Issue) -> ResourceRef {
     let resource = &issue.spec.resource;
     ResourceRef::new(&resource.kind, &resource.namespace, &resource.name)
 }

@@ -14,7 +14,7 @@ pub use events::run_event;
 pub use incident::{is_open_plan, is_open_request};
 pub use needs::Reason;
 
-use crate::{duration, object::conditional, reminder::Policies};
+use crate::{duration, object::conditional, reminder::Policies, takeover::ISSUE_FINALIZER};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::{
     AIInsight, Address, Anomaly, ApprovalRequest, AuditEvent, Change, Issue, Kind, PostMortem, RemediationPlan,
@@ -38,9 +38,6 @@ pub const KINDS: [Kind; 6] = [
     Kind::Anomaly,
     Kind::AuditEvent,
 ];
-
-/// The ChatCLI operator sets this finalizer on Issues, and cleans up nothing for it.
-const OPERATOR_FINALIZER: &str = "platform.chatcli.io/issue-finalizer";
 
 /// The time for which objects are kept. None keeps them for ever.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -152,7 +149,7 @@ pub fn decide(periods: Periods, objects: &Objects<'_>, now: Timestamp) -> Decisi
 pub fn release(address: &Address, deleted: &Value) -> Option<Change> {
     let metadata = &deleted["metadata"];
     let finalizers = metadata["finalizers"].as_array()?;
-    let others: Vec<_> = finalizers.iter().filter(|name| *name != OPERATOR_FINALIZER).collect();
+    let others: Vec<_> = finalizers.iter().filter(|name| *name != ISSUE_FINALIZER).collect();
     (metadata["deletionTimestamp"].is_string() && others.len() < finalizers.len()).then(|| Change {
         address: address.clone(),
         precondition: metadata["resourceVersion"].as_str().map(str::to_owned),
@@ -173,6 +170,6 @@ pub fn format_period(period: SignedDuration) -> String {
 fn deletion(object: &impl Typed) -> Option<Change> {
     let metadata = object.meta();
     let mut finalizers = metadata.finalizers.iter().flatten();
-    let can_proceed = metadata.deletion_timestamp.is_none() || finalizers.any(|name| name == OPERATOR_FINALIZER);
+    let can_proceed = metadata.deletion_timestamp.is_none() || finalizers.any(|name| name == ISSUE_FINALIZER);
     can_proceed.then(|| conditional(object, Verb::Delete))
 }

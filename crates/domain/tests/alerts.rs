@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+#[path = "alerts/anomalies.rs"]
+mod anomalies;
 #[path = "alerts/clusters.rs"]
 mod clusters;
 #[path = "alerts/instance.rs"]
@@ -197,11 +199,13 @@ fn inventory() -> Inventory {
         let owner = json!({"apiVersion": "v1", "kind": kind, "name": owner, "uid": "1", "controller": true});
         json!({"metadata": {"name": name, "namespace": "shop", "ownerReferences": [owner]}})
     };
+    let nightly = json!({"schedule": "0 2 * * *", "jobTemplate": {}});
     let scaler = json!({"maxReplicas": 3, "scaleTargetRef": {"kind": "Deployment", "name": "checkout"}});
     let mut cluster = Cluster::default();
     for (kind, objects) in [
         ("Deployment", vec![workload("checkout"), workload("kube-state-metrics")]),
         ("StatefulSet", vec![workload("db")]),
+        ("CronJob", vec![object("nightly-etl", nightly)]),
         ("ReplicaSet", vec![owned("canary-1", "Rollout", "canary")]),
         ("Job", vec![owned("by-hand", "CronJob", "backup")]),
         (

@@ -73,6 +73,9 @@ pub(super) fn cause_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyView
     if incident.cause == SLO_CAUSE {
         return panel(tr("Error budget"), ().into_any(), body);
     }
+    if incident.cause.is_empty() {
+        return panel(tr("Cause"), ().into_any(), body);
+    }
     let confidence = format_percent(diagnosis["confidence"].as_f64().unwrap_or_default());
     panel(
         tr("Cause"),

@@ -81,8 +81,8 @@ pub(super) fn facts(incident: &IncidentItem) -> AnyView {
         incident.remediation_attempts,
         incident.max_remediation_attempts
     );
-    // The diagnosis does not rate the risk.
-    let is_rated = !is_diagnosed || (incident.risk_score > 0 && !incident.is_symptom());
+    // The risk of Opsdeck's own incidents only repeats their severity.
+    let is_rated = !is_diagnosed;
     let facts = vec![
         (tr("Resource"), Some(resource_link(&incident.resource))),
         (tr("Signal"), signal),

@@ -17,7 +17,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     diagnosis::Origin,
-    incident::{ALERT_CAUSE, INCIDENTS, IncidentItem, SLO_CAUSE, Stage, UNRESOLVED},
+    incident::{INCIDENTS, IncidentItem, Stage, UNRESOLVED},
 };
 use serde_json::Value;
 
@@ -99,13 +99,9 @@ fn above() -> AnyView {
     }
 }
 
-/// Only the ChatCLI operator rates the risk and counts attempts.
+/// The risk of Opsdeck's own incidents only repeats their severity.
 fn is_rated(item: &Value) -> bool {
-    match text(item, "/cause") {
-        "" => true,
-        ALERT_CAUSE | SLO_CAUSE => false,
-        _ => count(item, "/riskScore") > 0,
-    }
+    text(item, "/cause").is_empty()
 }
 
 pub(crate) fn title(item: &Value) -> Option<AnyView> {

@@ -1,7 +1,9 @@
 //! The life cycle of incidents that the diagnosis finds.
 
+mod adoption;
 mod alerts;
 mod earlier;
+mod held;
 mod outages;
 mod reports;
 mod tenants;
@@ -40,7 +42,11 @@ struct Test {
 
 impl Test {
     fn new() -> Self {
-        let catalog = Arc::new(Catalog::new(1));
+        Self::with_catalog(Catalog::new(1))
+    }
+
+    fn with_catalog(catalog: Catalog) -> Self {
+        let catalog = Arc::new(catalog);
         catalog.set_own_namespace("opsdeck");
         Self {
             store: Arc::new(Embedded::temporary(catalog.clone()).unwrap()),

@@ -81,7 +81,11 @@ impl Permission {
 
     /// Returns whether the ChatCLI operator does the work of this controller.
     pub(super) fn is_paused(&self) -> bool {
-        self.authority.borrow().is_operator_active && !self.acts_beside_operator
+        self.is_operator_active() && !self.acts_beside_operator
+    }
+
+    pub(super) fn is_operator_active(&self) -> bool {
+        self.authority.borrow().is_operator_active
     }
 
     pub(super) async fn changed(&mut self) {

@@ -139,6 +139,10 @@ impl Context {
         self.health.permission.is_paused()
     }
 
+    pub(crate) fn is_operator_active(&self) -> bool {
+        self.health.permission.is_operator_active()
+    }
+
     /// Resolves when the leader changes, or when the operator starts or stops acting.
     pub async fn permission_changed(&mut self) {
         self.health.permission.changed().await;

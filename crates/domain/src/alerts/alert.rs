@@ -12,13 +12,18 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::alert::IncidentAlert;
-use opsdeck_resources::{ResourceRef, Severity, StringMap, moment};
+use opsdeck_resources::{Anomaly, ResourceRef, Severity, Signal, SignalSource, StringMap, Typed as _, moment};
 use serde::{Deserialize, Deserializer};
 use serde_json::{
     json,
     value::{RawValue, to_raw_value},
 };
 use std::collections::BTreeMap;
+
+/// Label with the source of the Anomaly that an alert stands for.
+pub(crate) const ANOMALY_LABEL: &str = "anomaly_source";
+/// Label with the Instance that has sent an alert.
+pub(crate) const INSTANCE_LABEL: &str = "chatcli_instance";
 
 const MAX_ALERT_BYTES: usize = 2 << 20;
 const MAX_NAME_CHARS: usize = 100;
@@ -55,6 +60,8 @@ pub struct Alert {
     pub(crate) is_local: bool,
     /// The sender is a ChatCLI Instance, which reports no ends.
     pub(crate) is_from_instance: bool,
+    /// The source and the signal of an Anomaly, which reports no end either.
+    pub(crate) anomaly: Option<(SignalSource, Signal)>,
     /// The diagnosis has a rule for this alert of an Instance, and finds the object healthy.
     pub(crate) is_contradicted: bool,
     /// The rule reads only the state of objects, so the diagnosis can outweigh the alert.
@@ -125,6 +132,7 @@ impl Alert {
             ends_at: time(&fields.ends_at).map(|at| at.min(now)),
             is_local,
             is_from_instance: false,
+            anomaly: None,
             is_contradicted: false,
             is_about_state,
             destination,
@@ -149,6 +157,38 @@ impl Alert {
         })
     }
 
+    /// Returns the alert that all Anomalies of one workload with this source and signal repeat.
+    pub(crate) fn from_anomaly(
+        anomaly: &Anomaly,
+        object: ResourceRef,
+        inventory: &Inventory,
+        now: Timestamp,
+    ) -> Option<Self> {
+        let (spec, mut related) = (&anomaly.spec, inventory.with_owners(object));
+        let resource = related.pop()?;
+        // The ChatCLI operator gives a single Anomaly these severities.
+        let severity = match spec.signal_type {
+            Signal::OomKill => Severity::Critical,
+            Signal::ErrorRate => Severity::Medium,
+            _ => Severity::Low,
+        };
+        let labels = json!({
+            "alertname": spec.signal_type, "severity": severity, ANOMALY_LABEL: spec.source,
+            "namespace": resource.namespace, "object": format!("{}/{}", resource.kind, resource.name),
+        });
+        let summary = format!(
+            "{} (value={}, threshold={})",
+            spec.description, spec.value, spec.threshold
+        );
+        let json = json!({"labels": labels, "annotations": {"summary": summary}, "startsAt": anomaly.created()});
+        let json = to_raw_value(&json).ok()?;
+        Some(Self {
+            subject: Subject { resource, related },
+            anomaly: Some((spec.source.clone(), spec.signal_type.clone())),
+            ..Self::new(&json, &Fields::parse(&json).ok()?, false, inventory, now)
+        })
+    }
+
     /// Returns the end of a stored alert of an Instance.
     pub(crate) fn end_of(id: AlertId, resource: ResourceRef, ends_at: Timestamp) -> Self {
         Self {
@@ -163,6 +203,7 @@ impl Alert {
             ends_at: Some(ends_at),
             is_local: true,
             is_from_instance: true,
+            anomaly: None,
             is_contradicted: false,
             is_about_state: false,
             destination: None,

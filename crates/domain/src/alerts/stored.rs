@@ -65,6 +65,12 @@ pub(crate) struct AlertRecord {
     /// The firing alerts of a ChatCLI Instance, which Opsdeck must end itself.
     #[serde(with = "joined", skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) from_instance: BTreeSet<AlertId>,
+    /// The firing alerts of Anomalies, which end together.
+    #[serde(with = "joined", skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) from_anomalies: BTreeSet<AlertId>,
+    /// The time at which the last Anomaly has arrived.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) anomaly_at: Option<Timestamp>,
     /// The firing alerts that the diagnosis can outweigh.
     #[serde(with = "joined", skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) about_state: BTreeSet<AlertId>,
@@ -162,7 +168,12 @@ impl AlertRecord {
         at.filter(|_| !self.firing.is_empty())
     }
 
-    pub(crate) fn needs_refresh(&self, now: Timestamp) -> bool {
+    /// Notes the repeat of a firing alert, and returns whether the record must be written.
+    pub(crate) fn refresh(&mut self, alert: &Alert, now: Timestamp) -> bool {
+        if alert.anomaly.is_some() && alert.starts_at > self.anomaly_at {
+            self.anomaly_at = Some(now);
+            return true;
+        }
         now.duration_since(self.received_at) >= REFRESH_INTERVAL
     }
 
@@ -201,6 +212,10 @@ impl AlertRecord {
         }
         self.firing.insert(alert.id);
         self.from_instance.extend(alert.is_from_instance.then_some(alert.id));
+        if alert.anomaly.is_some() {
+            self.from_anomalies.insert(alert.id);
+            self.anomaly_at = Some(now);
+        }
         if alert.is_about_state && self.about_state.len() < MAX_ABOUT_STATE {
             self.about_state.insert(alert.id);
         }
@@ -217,6 +232,7 @@ impl AlertRecord {
         self.end_received_at = Some(now);
         self.firing.remove(&id);
         self.from_instance.remove(&id);
+        self.from_anomalies.remove(&id);
         self.about_state.remove(&id);
         self.ended.push_back(id);
         if alert.id != id {
@@ -259,6 +275,7 @@ impl AlertRecord {
     pub(crate) fn expire(&mut self, now: Timestamp) {
         self.firing.clear();
         self.from_instance.clear();
+        self.from_anomalies.clear();
         self.about_state.clear();
         self.last_end = Some(now);
         self.expired = true;

@@ -25,7 +25,7 @@ pub fn mttr<'a>(issues: impl IntoIterator<Item = &'a Issue>, scope: &Scope) -> V
 /// and sets `detectedAt` later.
 pub(super) fn time_to_detect(issue: &Issue) -> i128 {
     let (began_at, created) = (outage(issue).began_at, issue.created_or_zero());
-    match issue.label(CAUSE_LABEL) {
+    match issue.label(CAUSE_LABEL).filter(|_| !crate::origin::is_adopted(issue)) {
         Some(_) => elapsed(began_at, created),
         None => elapsed(created, began_at),
     }

@@ -1,29 +1,28 @@
 //! The fixes of one incident as a whole: what to propose next, and when to stop.
 
+mod history;
+
 use super::{
     AutomaticFixes, FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings, names::plan_name,
-    view,
 };
 use crate::{
     alerts::stored::is_firing,
-    incidents::{alerts::evidence::AlertedWorkload, status::is_open},
+    incidents::{
+        alerts::evidence::AlertedWorkload, containment::is_contained, recovery::recovered_at, status::is_open,
+    },
     object::uid,
     origin, tenancy,
     text::printable,
     visibility::changes_node,
 };
-use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrase, fix::Freeze, phrase};
+use jiff::Timestamp;
+use opsdeck_api::{fix::Freeze, phrase};
 use opsdeck_diagnosis::{Finding, ResourceRef};
-use opsdeck_remediation::{PreparedFix, propose::Proposal};
-use opsdeck_resources::{ApprovalPolicy, Issue, IssueState, PlanState, RemediationPlan, Typed as _};
+use opsdeck_remediation::propose::Proposal;
+use opsdeck_resources::{
+    ApprovalPolicy, Issue, PlanState, RemediationPlan, Runbook, Typed as _, instance_pipeline::Aiops,
+};
 
-/// The incident is escalated after this many fixes without lasting effect.
-pub const MAX_ATTEMPTS: usize = 2;
-/// A problem that returns within this time continues the count of its earlier incident.
-const RELAPSE_TIME: SignedDuration = SignedDuration::from_hours(1);
-/// After this many expired requests, only a person proposes the same fix again.
-const MAX_EXPIRED: usize = 3;
 /// Bounds the plans of an incident whose object changes all the time.
 const MAX_PLANS: usize = 500;
 
@@ -42,6 +41,10 @@ pub struct Incident<'a> {
     pub policies: Vec<&'a ApprovalPolicy>,
     /// The open incidents of the same namespaces. Only the terms of a fix depend on them.
     pub open_issues: &'a [&'a Issue],
+    /// The runbooks of any namespace. Only the next proposals depend on them.
+    pub runbooks: &'a [&'a Runbook],
+    /// The limits of the Instance that an admin has named.
+    pub aiops: Option<&'a Aiops>,
     pub automatic: &'a AutomaticFixes,
     /// None while the cluster cannot be read.
     pub observed: Option<&'a Observed>,
@@ -73,6 +76,8 @@ impl<'a> Incident<'a> {
             all_plans: &[],
             policies: Vec::new(),
             open_issues: &[],
+            runbooks: &[],
+            aiops: None,
             automatic: AutomaticFixes::NONE,
             observed,
             freezes: Vec::new(),
@@ -92,26 +97,6 @@ impl<'a> Incident<'a> {
         self.finding_with_proposals().map(|(finding, _)| finding)
     }
 
-    /// Returns the number of fixes that have changed the cluster.
-    pub fn attempts(&self) -> usize {
-        self.plans().filter(|plan| plan.record.is_attempt()).count()
-    }
-
-    pub fn is_escalated(&self) -> bool {
-        let state = self.issue.and_then(|issue| Some(&issue.status.as_ref()?.state));
-        let is_present_after = |ended_at| {
-            let is_found = self.finding().is_some() && self.observed.is_some_and(|observed| observed.time > ended_at);
-            is_found || state == Some(&IssueState::Escalated) || self.rests_on_firing_alert()
-        };
-        let without_effect = self.earlier().filter(|record| match record.state {
-            _ if !record.is_attempt() => false,
-            FixState::Failed => true,
-            FixState::Fixed | FixState::Inconclusive => record.ended_at().is_some_and(is_present_after),
-            _ => false,
-        });
-        without_effect.count() >= MAX_ATTEMPTS
-    }
-
     /// Returns what to propose now, best first.
     pub fn next_proposals(&self) -> Vec<Proposed> {
         let records = || {
@@ -119,11 +104,11 @@ impl<'a> Incident<'a> {
             all.filter(|record| !(record.is_revert() && record.is_waiting()))
         };
         let latest = records().next_back();
-        let is_busy = records().any(|record| !record.has_ended());
+        let is_busy = records().any(|record| !record.has_ended() && !record.yields_to_rules());
         if is_busy || self.plans().count() >= MAX_PLANS {
             return Vec::new();
         }
-        if let Some(record) = latest.filter(|record| record.is_outdated && record.proposal.origin != Origin::Rules)
+        if let Some(record) = latest.filter(|record| record.is_outdated && !record.proposal.is_by_opsdeck())
             && (self.is_open(record) || record.proposal.undoes.is_some())
         {
             return vec![record.proposal.clone()];
@@ -133,29 +118,19 @@ impl<'a> Incident<'a> {
         let is_current = self.observed.is_some_and(|observed| Some(observed.time) > last_end);
         let is_detected = |issue: &Issue| issue.status.as_ref().is_some_and(|status| status.detected_at.is_some());
         let is_ready = (self.issue).is_some_and(|issue| is_detected(issue) && is_open(issue));
-        if !is_current || !is_ready {
+        if !is_current || !is_ready || self.containment().is_some() {
             return Vec::new();
         }
         let found = self.finding_with_proposals().into_iter();
         let found = found.filter(|_| self.issue.is_some_and(origin::is_diagnosed));
         let rollback = self.alerted_workload().and_then(|workload| workload.rollback.as_ref());
-        let rollback = rollback.filter(|_| self.rests_on_firing_alert());
+        let rollback = rollback.filter(|_| self.rests_on_firing_alert() || self.issue.is_some_and(origin::is_reported));
         let new = found.flat_map(|(_, proposals)| proposals).chain(rollback);
         let new = new.filter(|_| !self.is_escalated()).map(from_rules);
         let all = self.alternatives().iter().cloned().chain(new);
         all.filter(|proposal| self.is_in_scope(proposal) && !self.is_ruled_out(proposal))
+            .chain(self.runbook_proposals())
             .collect()
-    }
-
-    /// Returns whether an earlier fix rules out others with the same effect.
-    pub fn has_ruled_out_changes(&self) -> bool {
-        self.earlier().any(is_turned_down)
-    }
-
-    /// Returns whether the same change was rejected or has not helped.
-    pub fn is_change_ruled_out(&self, fix: &PreparedFix) -> bool {
-        let mut earlier = self.earlier().filter(|record| is_turned_down(record));
-        earlier.any(|record| record.fix().is_some_and(|other| other.is_same_change(fix)))
     }
 
     /// Returns whether the target is in the namespace of the incident, is its node, or is the
@@ -241,7 +216,7 @@ impl<'a> Incident<'a> {
     }
 
     /// Returns false for an Issue that is about an object outside its namespace.
-    fn has_say(&self) -> bool {
+    pub(super) fn has_say(&self) -> bool {
         (self.issue).is_none_or(|issue| tenancy::is_believed(issue, &self.settings.own_namespace))
     }
 
@@ -254,16 +229,24 @@ impl<'a> Incident<'a> {
         (self.issue).filter(|issue| issue.metadata.uid.as_ref() == Some(&record.incident.uid))
     }
 
-    /// Returns whether only alerts have shown the problem, and all of them have ended.
+    /// Returns whether only alerts have shown the problem, and all of them have ended. The alerts
+    /// of a stopped workload end without a repair.
     pub(super) fn have_alerts_ended(&self) -> bool {
-        (self.issue).is_some_and(|issue| origin::is_from_alert(issue) && !is_firing(issue))
+        (self.issue).is_some_and(|issue| origin::is_from_alert(issue) && !is_firing(issue) && !is_contained(issue))
     }
 
     pub(super) fn presence(&self, record: &FixRecord) -> Presence {
+        if record.proposal.runbook.is_some() && self.issue.and_then(recovered_at).is_some() {
+            return Presence::Absent;
+        }
         let is_remedy = record.proposal.origin == Origin::Rules && !record.is_revert() && !record.repeats_reverted;
         let Some(observed) = self.observed.filter(|_| is_remedy) else {
             return Presence::Unknown;
         };
+        // Only the word of its author speaks for the fix, so it is never approved automatically.
+        if self.issue.is_some_and(origin::is_reported) {
+            return Presence::Unknown;
+        }
         if self.issue.is_some_and(origin::is_from_alert) {
             let is_same = |rollback: &Proposal| from_rules(rollback).is_same(&record.proposal);
             return match self.alerted_workload() {
@@ -321,46 +304,11 @@ impl<'a> Incident<'a> {
             || automatic.any(|started| self.all_plans.iter().all(|other| uid(&*other.object) != started))
     }
 
-    /// Returns the share of the fixes with the same types of actions that helped in this namespace.
-    pub(super) fn success_rate(&self, proposal: &Proposed) -> f64 {
-        let in_namespace = |plan: &&Plan| plan.object.namespace() == self.namespace;
-        let similar = self.attempts_like(proposal).filter(in_namespace);
-        let states: Vec<_> = similar.map(|plan| plan.record.state).collect();
-        let fixed = states.iter().filter(|state| **state == FixState::Fixed).count();
-        fixed as f64 / states.len().max(1) as f64
-    }
-
-    /// Tells how fixes of the same object with the same types of actions have ended.
-    pub(super) fn history(&self, proposal: &Proposed) -> Option<Phrase> {
-        let same = self.attempts_like(proposal).map(|plan| &*plan.record);
-        let same: Vec<_> = same
-            .filter(|record| record.proposal.target == proposal.target)
-            .collect();
-        let last = same.last()?;
-        let helped = same.iter().filter(|record| record.state == FixState::Fixed).count();
-        Some(phrase!(
-            "This fix has helped {} of {} times on this object. Last time, on {}: {}",
-            helped,
-            same.len(),
-            last.ended_at()?.strftime("%Y-%m-%d"),
-            last.phrases.get(&view::masked(&last.message))
-        ))
-    }
-
-    fn attempts_like(&self, proposal: &Proposed) -> impl Iterator<Item = &'a Plan> {
-        let types =
-            |proposal: &Proposed| -> Vec<_> { proposal.actions.iter().map(|item| item.action.clone()).collect() };
-        let own = types(proposal);
-        let ended = (self.all_plans.iter()).filter(|plan| plan.record.is_attempt() && plan.record.has_ended());
-        let is_undo = proposal.undoes.is_some();
-        ended.filter(move |plan| !is_undo && types(&plan.record.proposal) == own)
-    }
-
-    fn rests_on_firing_alert(&self) -> bool {
+    pub(super) fn rests_on_firing_alert(&self) -> bool {
         (self.issue).is_some_and(|issue| origin::is_from_alert(issue) && is_firing(issue))
     }
 
-    fn alerted_workload(&self) -> Option<&'a AlertedWorkload> {
+    pub(super) fn alerted_workload(&self) -> Option<&'a AlertedWorkload> {
         self.observed?.alerts.of(self.issue?)
     }
 
@@ -370,35 +318,6 @@ impl<'a> Incident<'a> {
         let findings = self.observed?.about(incident);
         findings.min_by_key(|(finding, _)| Some(finding.cause.name()) != cause.as_deref())
     }
-
-    /// Returns the records of this incident, and the recent ones of the same problem.
-    fn earlier(&self) -> impl Iterator<Item = &'a FixRecord> {
-        let (own, now) = (self.issue.map(IncidentRef::of), self.now);
-        let records = self.all_plans.iter().map(|plan| &*plan.record);
-        records.filter(move |record| {
-            let Some(own) = &own else { return false };
-            let is_recent = || {
-                record
-                    .ended_at()
-                    .is_some_and(|at| now.duration_since(at) < RELAPSE_TIME)
-            };
-            let other = &record.incident;
-            other.uid == own.uid || (other.problem == own.problem && other.cause == own.cause && is_recent())
-        })
-    }
-
-    pub(super) fn is_ruled_out(&self, proposal: &Proposed) -> bool {
-        let same = || self.earlier().filter(|record| record.proposal.is_same(proposal));
-        let mut open = self.all_plans.iter().filter(|plan| !plan.record.has_ended());
-        same().any(is_turned_down)
-            || same().filter(|record| record.state == FixState::Expired).count() >= MAX_EXPIRED
-            || open.any(|plan| plan.record.proposal.is_same(proposal))
-    }
-}
-
-fn is_turned_down(record: &FixRecord) -> bool {
-    use FixState::{Failed, Inconclusive, Refused, Rejected, Undone};
-    matches!(record.state, Rejected | Refused | Failed | Inconclusive | Undone) && record.proposal.undoes.is_none()
 }
 
 fn from_rules(proposal: &Proposal) -> Proposed {

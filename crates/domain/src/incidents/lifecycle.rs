@@ -5,16 +5,20 @@
 //! are up to date.
 
 use super::{
-    changes, graph, insight, manifest,
+    adoption::{self, Foreign},
+    changes,
+    containment::is_contained,
+    graph, insight, manifest,
     recovery::{self, State, recovered_at},
     report,
+    signals::risk_score,
     status::{self, is_open},
 };
 use crate::{
     alerts::stored::is_firing,
     audit::AuditAction,
     incidents::triage,
-    object::{MANAGED_BY_LABEL, MANAGER, annotate, conditional},
+    object::{MANAGED_BY_LABEL, MANAGER, annotate, conditional, is_managed},
     origin,
     planned_write::{PlannedWrite, annotations_patch},
     stored::keys,
@@ -22,7 +26,7 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::insight::RULES_PROVIDER;
-use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, Trend, inspect};
+use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding, Trend, inspect};
 use opsdeck_resources::{
     AIInsight, Address, Change, Issue, Kind, ResourceRef, Severity, Typed as _, Verb,
     issue::{CAUSE_LABEL, annotation},
@@ -85,6 +89,8 @@ pub enum IncidentWrite {
 /// Compares findings with the stored incidents.
 #[derive(Clone, Debug, Default)]
 pub struct IncidentTracker {
+    /// Also continue the Issues of the ChatCLI operator and of people.
+    pub adopts: bool,
     watched: BTreeMap<Address, Watch>,
 }
 
@@ -120,11 +126,13 @@ impl IncidentTracker {
         let latest = latest_incidents(&believed);
         let mut present = BTreeSet::new();
         let mut findings: Vec<_> = observation.diagnosis.findings.iter().collect();
+        findings.retain(|finding| !is_containment(finding, &believed));
         // Kinds of two API groups can have the same name, and an Issue has no group.
         findings.retain(|finding| finding.is_relevant() && present.insert(problem_of_finding(finding)));
         let mut absent = latest.clone();
         absent.retain(|problem, issue| !present.contains(problem) && !is_unverifiable(issue, observation));
         let mut alerted = open_alert_incidents(&believed);
+        let mut foreign = Foreign::new(if self.adopts { &believed } else { &[] }, observation.cluster);
         let earlier = mem::take(&mut self.watched);
         let mut writes = Vec::new();
         for finding in findings {
@@ -132,6 +140,7 @@ impl IncidentTracker {
             if let Some(issue) = previous.filter(|issue| is_open(issue)) {
                 self.watched.entry(issue.address()).or_default().serving_since = finding.serving_since;
                 writes.extend(update(issue, finding, stored, observation).map(IncidentWrite::Update));
+                writes.extend(foreign.merge_into(issue, finding, now));
                 continue;
             }
             let ended_at = previous.map(problem_ended_at);
@@ -140,7 +149,8 @@ impl IncidentTracker {
                 continue;
             }
             let open = take_open_incident(&mut absent, finding);
-            if let Some(issue) = open.or_else(|| alerted.remove(&problem_of_finding(finding).0)) {
+            let open = open.or_else(|| alerted.remove(&problem_of_finding(finding).0));
+            if let Some(issue) = open.or_else(|| foreign.take(finding)) {
                 let relapse = relapse(issue, finding.since, now).map(IncidentWrite::Update);
                 writes.extend(relapse.or_else(|| change_cause(issue, finding, now)));
                 continue;
@@ -159,7 +169,7 @@ impl IncidentTracker {
             reports.extend(insight.and_then(update));
         }
         writes.extend(reports.into_iter().map(IncidentWrite::Update));
-        for issue in absent.into_values() {
+        for issue in absent.into_values().chain(foreign.into_verifiable()) {
             let watch = earlier.get(&issue.address()).copied().unwrap_or_default();
             writes.extend(self.recover(issue, watch, observation));
         }
@@ -236,6 +246,12 @@ fn relapse(issue: &Issue, since: Option<Timestamp>, now: Timestamp) -> Option<Ch
     has_ended.then(|| annotate(issue, recovery::relapse(issue, since, now)))
 }
 
+/// Returns whether a finding only says that the object of a contained incident has no replicas.
+fn is_containment(finding: &Finding, issues: &[&Issue]) -> bool {
+    let is_its_incident = |issue: &&Issue| is_contained(issue) && origin::problem(issue) == finding.resource;
+    finding.cause == Cause::ScaledToZero && finding.is_relevant() && issues.iter().any(is_its_incident)
+}
+
 /// Returns the latest incident of each problem that the diagnosis has found.
 fn latest_incidents<'a>(issues: &[&'a Issue]) -> Incidents<'a> {
     let mut latest = Incidents::new();
@@ -299,8 +315,9 @@ fn update(
     }
     // Before the annotations, which a full Issue refuses.
     if is_more_severe(finding, issue) {
-        let severity = finding.severity.name();
-        return Some(conditional(issue, Verb::Patch(json!({"spec": {"severity": severity}}))));
+        let severity = Severity::from(finding.severity.name());
+        let spec = json!({"severity": severity, "riskScore": risk_score(&severity)});
+        return Some(conditional(issue, Verb::Patch(json!({ "spec": spec }))));
     }
     if let Some(changes) = changes::updated(issue, &finding.changes) {
         return Some(annotate(issue, json!({ keys::CHANGES: changes })));
@@ -327,7 +344,9 @@ fn update_insight(
     let Some(current) = (stored.insight_at)(&insight_address(issue)) else {
         return Some(create_insight(issue, &annotations(None).unwrap_or_default()));
     };
-    if insight::is_outdated(current.status.as_ref(), finding, cause_changed_at(issue), now) {
+    // The analysis of the operator's model stays beside the report.
+    let is_own = is_managed(current) || !origin::is_adopted(issue);
+    if is_own && insight::is_outdated(current.status.as_ref(), finding, cause_changed_at(issue), now) {
         let patch = json!({"status": insight::status(finding, now)});
         return Some(Change::unconditional(insight_address(issue), Verb::PatchStatus(patch)));
     }
@@ -393,6 +412,7 @@ fn change_cause(issue: &Issue, finding: &Finding, now: Timestamp) -> Option<Inci
         return None;
     }
     let mut patch = manifest::cause_fields(finding);
+    adoption::complete(&mut patch, issue, finding);
     let annotations = &mut patch["metadata"]["annotations"];
     // A snooze or acknowledgement must not hide a worse problem than the person has seen.
     if is_more_severe(finding, issue) {

@@ -3,6 +3,7 @@
 use super::{
     lifecycle::{StoredIncidents, problem_of_finding},
     recovery,
+    signals::risk_score,
 };
 use crate::object::{MANAGED_BY_LABEL, MANAGER};
 use opsdeck_diagnosis::{Cluster, Finding};
@@ -40,6 +41,7 @@ pub(super) fn create(
         manifest["metadata"]["annotations"] = json!({ recovery::BROKEN_REVISION: revision });
     }
     manifest["spec"]["severity"] = finding.severity.name().into();
+    manifest["spec"]["riskScore"] = risk_score(&finding.severity.name().into()).into();
     manifest["spec"]["source"] = "watcher".into();
     manifest["spec"]["resource"] = json!(resource);
     let namespace = namespace_of(finding, cluster).unwrap_or(stored.own_namespace);

@@ -1,6 +1,7 @@
 //! Tells whether, when and how the outage of an incident has ended.
 
 use super::{
+    containment::is_contained,
     earlier,
     lifecycle::Observation,
     report,
@@ -32,7 +33,7 @@ const MAX_SERVED_PERIODS: usize = 20;
 
 #[derive(Debug, Eq, PartialEq)]
 pub(super) enum State {
-    /// The object or a workload that it has affected is still starting, or has a new problem.
+    /// The object or a workload that it has affected is stopped, is starting, or has a new problem.
     Failing,
     /// Another finding covers the object. Contains the resolution.
     Superseded(String),
@@ -100,7 +101,10 @@ pub(super) fn state(issue: &Issue, observation: Observation<'_>) -> State {
     // An imported recording can be older than the incident.
     let is_outdated = issue.status.as_ref().and_then(|status| status.detected_at) > Some(time);
     let mut unsettled = diagnosis.unsettled.iter();
-    if is_outdated || unsettled.any(|finding| finding.is_relevant() && is_object(&finding.resource)) {
+    if is_outdated
+        || is_contained(issue)
+        || unsettled.any(|finding| finding.is_relevant() && is_object(&finding.resource))
+    {
         return State::Failing;
     }
     let mut findings = diagnosis.findings.iter().filter(|finding| finding.is_relevant());
@@ -154,7 +158,7 @@ fn annotation_of<'a>(cluster: &'a Cluster, resource: &ResourceRef, key: &str) ->
 }
 
 /// Returns false if the objects of the kind could not be read.
-fn is_deleted(cluster: &Cluster, resource: &ResourceRef) -> bool {
+pub(super) fn is_deleted(cluster: &Cluster, resource: &ResourceRef) -> bool {
     let is_known = (cluster.metadata()).any(|list| list.kind == resource.kind && list.is_known);
     is_known && find(cluster, resource).is_none()
 }

@@ -351,6 +351,7 @@ fn results_of_plan(plan: &RemediationPlan) -> (&'static [EventKind], Option<Time
     };
     let kinds: &[_] = match status.state {
         PlanState::Completed => &[EventKind::FixSucceeded],
+        PlanState::Failed if status.result == crate::takeover::WITHDRAWN => &[],
         PlanState::Failed if !status.rollback_performed => &[EventKind::FixFailed],
         PlanState::Failed | PlanState::RolledBack => &[EventKind::FixFailed, EventKind::FixUndone],
         _ => &[],

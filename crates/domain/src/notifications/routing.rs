@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     duration::{self, later},
-    incidents::status::CLOSED_STATES,
+    incidents::{signals, status::CLOSED_STATES},
     reminder::Audience,
     route::{Route, object_hash},
 };
@@ -31,7 +31,7 @@ pub(super) fn has_rule(route: &Route, issue: &Issue, states: &[IssueState]) -> b
     let spec = &issue.spec;
     route.rules.iter().any(|rule: &NotificationRule| {
         allows(&rule.severities, &spec.severity)
-            && allows(&rule.signal_types, &spec.signal_type)
+            && (rule.signal_types.is_empty() || rule.signal_types.iter().any(|it| signals::matches(issue, it)))
             && allows(&rule.namespaces, &spec.resource.namespace)
             && allows(&rule.resource_kinds, &spec.resource.kind)
             && (rule.states.is_empty() || states.iter().any(|state| rule.states.contains(state)))

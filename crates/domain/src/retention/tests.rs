@@ -244,7 +244,7 @@ fn run_event_is_recognized_later() {
 fn only_the_operators_finalizer_is_removed() {
     let deleted = |finalizers| json!({"metadata": {"deletionTimestamp": noon(), "finalizers": finalizers}});
     let address = incident().address();
-    let change = release(&address, &deleted(json!([OPERATOR_FINALIZER, "backup"]))).unwrap();
+    let change = release(&address, &deleted(json!([ISSUE_FINALIZER, "backup"]))).unwrap();
     assert!(matches!(change.verb, Verb::Patch(patch) if patch["metadata"]["finalizers"] == json!(["backup"])));
     assert!(release(&address, &deleted(json!(["backup"]))).is_none());
 
@@ -254,6 +254,6 @@ fn only_the_operators_finalizer_is_removed() {
             issue.metadata.finalizers = Some(vec![finalizer.into()]);
         })
     };
-    assert_eq!(due(&with_issue(&terminating(OPERATOR_FINALIZER)), 99).len(), 1);
+    assert_eq!(due(&with_issue(&terminating(ISSUE_FINALIZER)), 99).len(), 1);
     assert_eq!(due(&with_issue(&terminating("backup")), 99).len(), 0);
 }

@@ -133,8 +133,22 @@ fn alert_needs_grant_of_admin() {
 }
 
 #[test]
+fn contradicted_alert_opens_nothing() {
+    let missed = Reported {
+        object: "CronJob/nightly-etl".into(),
+        ..reported("CronJobMissed")
+    };
+    let (mut feed, list) = (Feed::new(), [missed, reported("PodNotReady")]);
+    assert!(feed.read(3, &list, Checkout::Healthy).is_empty());
+    assert_eq!(feed.read(1, &list, Checkout::Troubled), ["Detected"]);
+    let selects = |signal| opsdeck_domain::incidents::signals::matches(&feed.store.issues[0], signal);
+    assert_eq!(["pod_not_ready", "cronjob_missed"].map(selects), [true, false]);
+}
+
+#[test]
 fn old_fact_opens_only_one_incident() {
     let (mut feed, mut list) = (Feed::new(), [reported("HighRestartCount")]);
+    feed.read(1, &list, Checkout::Troubled);
     assert_eq!(feed.read(4, &list, Checkout::Healthy), ["Resolved"]);
     let writes = feed.store.writes;
     for minutes in [1, 120] {

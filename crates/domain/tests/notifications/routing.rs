@@ -35,6 +35,19 @@ fn rule_needs_all_of_its_lists() {
 }
 
 #[test]
+fn signals_of_operator_select_crash() {
+    for (signal, is_selected) in [("pod_not_ready", true), ("deploy_failing", true), ("oom_kill", false)] {
+        let mut case = Case::new(&[Webhook]);
+        let labels =
+            json!({"app.kubernetes.io/managed-by": "opsdeck", "platform.chatcli.io/cause": "ApplicationCrash"});
+        case.issue.metadata.labels = serde_json::from_value(labels).unwrap();
+        case.issue.spec.signal_type = "crashloop_backoff".into();
+        case.routes[0].rules[0].signal_types = vec![signal.into()];
+        assert_eq!(case.send() == [Opened], is_selected, "{signal}");
+    }
+}
+
+#[test]
 fn namespaced_channel_gets_only_its_own() {
     for (stored_in, kind, about, is_selected) in [
         ("shop", "Deployment", "shop", true),

@@ -4,7 +4,7 @@ use crate::{
     catalog::{address, issue},
     objects::{objects, put},
     rbac::{NAMESPACE, apply_rbac_with},
-    server::{MIRA, TestServer},
+    server::{KEYS, MIRA, TestServer, without_takeover},
     testbed::{ADMIN, TestCluster, wait_until},
 };
 use k8s_openapi::api::{admissionregistration::v1::ValidatingWebhookConfiguration, core::v1::Secret};
@@ -134,7 +134,7 @@ async fn stored_changes_are_audited_after_kill() {
     let kubeconfig = cluster.kubeconfig(&apply_rbac_with(&cluster, permissions).await);
     let client = cluster.client(ADMIN).await;
     create_objects(&client).await;
-    let server = TestServer::start(&kubeconfig).await;
+    let server = TestServer::start_with(&kubeconfig, KEYS, &[&without_takeover()]).await;
     server.wait_until_ready().await;
     let gate = Gate::close(&client).await;
 

@@ -80,6 +80,7 @@ impl DetectingReplica {
                 Pace::Server { requests_per_second: 4 },
             ),
             beside_operator: false,
+            adopts: false,
             relocation: None,
             status: status_sender,
             latest: watch::channel(None).0,

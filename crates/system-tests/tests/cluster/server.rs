@@ -3,6 +3,7 @@
 pub(crate) use opsdeck_testkit::client::TestResponse;
 
 use crate::OPSDECK;
+use opsdeck_controllers::Name;
 use opsdeck_testkit::{client, process::ServerProcess, wait::wait_until};
 use std::{fs, path::Path, process::Command};
 use tempfile::TempDir;
@@ -22,6 +23,14 @@ pub(crate) struct TestServer {
     _directory: TempDir,
 }
 
+/// Returns the flag with which a server leaves the Issues of a test as they are.
+pub(crate) fn without_takeover() -> String {
+    let names = Name::ALL
+        .into_iter()
+        .filter(|name| name.help().is_some() && *name != Name::Takeover);
+    format!("--controllers={}", Vec::from_iter(names.map(Name::as_str)).join(","))
+}
+
 // === impl TestServer ===
 
 impl TestServer {
@@ -36,7 +45,7 @@ impl TestServer {
 
     /// Starts a server that stores votes but leaves the requests pending, as beside the operator.
     pub(crate) async fn start_without_approvals(kubeconfig: &Path) -> Self {
-        Self::start_with(kubeconfig, KEYS, &["--no-approval-controller"]).await
+        Self::start_with(kubeconfig, KEYS, &["--no-approval-controller", &without_takeover()]).await
     }
 
     pub(crate) async fn start_with(kubeconfig: &Path, keys: &str, args: &[&str]) -> Self {
@@ -140,6 +149,10 @@ impl TestServer {
 
     pub(crate) fn url(&self) -> String {
         format!("http://{}", self.server.address)
+    }
+
+    pub(crate) fn peak_memory(&self) -> String {
+        crate::measure::peak_memory(&self.server)
     }
 
     pub(crate) fn log(&self) -> String {

@@ -1,9 +1,10 @@
-//! The facts that the cluster adds to the incidents that alerts have opened: the state of the
-//! workload, its recent changes, and the rollback of a rollout that came before the alert.
+//! The facts that the cluster adds to the incidents that alerts or people have opened: the state of
+//! the workload, its recent changes, and the rollback of a rollout that came before.
 
 use crate::{
     alerts::{self, stale::superseded_jobs, stored::AlertRecord},
     incidents::{
+        adoption::follows_diagnosis,
         changes,
         findings::mask_changes,
         graph,
@@ -22,7 +23,7 @@ use opsdeck_api::{
     diagnosis::{IncidentDiagnosis, SuggestedFix},
     phrase,
 };
-use opsdeck_diagnosis::{Cluster, Inspection, ResourceRef, inspect};
+use opsdeck_diagnosis::{Cluster, Inspection, inspect};
 use opsdeck_remediation::propose::{self, Proposal};
 use opsdeck_resources::{AIInsight, Address, Change, Issue, Typed as _, Verb, moment};
 use serde_json::json;
@@ -46,6 +47,8 @@ pub struct AlertedWorkload {
     inspection: Inspection,
     /// The rollback of a rollout that came shortly before the first alert.
     pub rollback: Option<Proposal>,
+    /// The open incident in which the diagnosis reports a problem of the same workload.
+    diagnosed_in: Option<String>,
     superseded_jobs: Arc<HashSet<opsdeck_resources::ResourceRef>>,
     time: Timestamp,
 }
@@ -59,8 +62,14 @@ impl AlertEvidence {
             let problem = (origin::problem(issue), started_at(issue)?);
             Some((issue, problem))
         };
-        let issues = issues.filter(|issue| is_wanted(issue));
-        let (issues, problems): (Vec<_>, Vec<_>) = issues.filter_map(with_problem).unzip();
+        let (mut issues, others): (Vec<_>, Vec<_>) = issues.filter(|it| is_open(it)).partition(|it| is_wanted(it));
+        let diagnosed = others.into_iter().filter(|issue| origin::is_diagnosed(issue));
+        let diagnosed: BTreeMap<_, _> = diagnosed.map(|issue| (&issue.spec.resource, issue.name())).collect();
+        // Tenants can create any number of Issues, which must not displace the incidents of alerts.
+        issues.sort_by_key(|issue| origin::is_reported(issue));
+        let mut seen = HashSet::new();
+        issues.retain(|&issue| seen.insert(&issue.spec.resource));
+        let (issues, problems): (Vec<_>, Vec<_>) = issues.into_iter().filter_map(with_problem).unzip();
         let mut inspections = inspect(cluster, &problems, MAX_WORKLOADS, now);
         let superseded_jobs = Arc::new(superseded_jobs(cluster));
         let workloads = issues.into_iter().zip(problems).filter_map(|(issue, (object, since))| {
@@ -70,8 +79,11 @@ impl AlertEvidence {
                 event.message = credentials.mask(&printable(&event.message));
             }
             inspection.situation.trends = graph::trends_of_alert(&object, cluster);
+            let diagnosed_in = diagnosed.get(&issue.spec.resource).map(|name| (*name).to_owned());
+            let is_left_to_rules = origin::is_reported(issue) && (diagnosed_in.is_some() || follows_diagnosis(issue));
             let workload = AlertedWorkload {
-                rollback: rollback(&object, &inspection, since),
+                rollback: rollback(issue, &inspection, since).filter(|_| !is_left_to_rules),
+                diagnosed_in,
                 inspection,
                 superseded_jobs: superseded_jobs.clone(),
                 time: now,
@@ -112,7 +124,7 @@ impl AlertedWorkload {
         let annotations = |insight| {
             let mut annotations = report::to_annotations(insight, &report, &digest, self.time)?;
             annotations[keys::REPORT_SLOTS] =
-                report::encode_slots(&Phrase::default(), self.advice().as_ref(), []).into();
+                report::encode_slots(&self.cause(issue), self.advice().as_ref(), []).into();
             Some(annotations)
         };
         let Some(insight) = insight else {
@@ -140,6 +152,17 @@ impl AlertedWorkload {
         Some(annotate(issue, record.with_ends(ids, SUPERSEDED, issue, self.time)?))
     }
 
+    fn cause(&self, issue: &Issue) -> Phrase {
+        match &self.diagnosed_in {
+            _ if origin::is_from_alert(issue) => alerts::stored::text(issue).into(),
+            Some(name) => phrase!(
+                "The incident {} has the cause and the fixes of a problem of this workload.",
+                name
+            ),
+            None => "The diagnosis finds no cause in this workload.".into(),
+        }
+    }
+
     fn advice(&self) -> Option<Phrase> {
         let revision = self.inspection.suspect.as_ref()?.earlier_revision;
         let reason = &self.rollback.as_ref()?.reason;
@@ -162,7 +185,7 @@ impl AlertedWorkload {
             }
         });
         IncidentDiagnosis {
-            cause: alerts::stored::text(issue),
+            cause: self.cause(issue).into(),
             revision: *revision,
             fix,
             ..report::of_situation(situation, self.time)
@@ -173,7 +196,10 @@ impl AlertedWorkload {
 /// Returns whether the cluster can add facts to an incident.
 pub fn is_wanted(issue: &Issue) -> bool {
     let has_namespace = !issue.spec.resource.namespace.is_empty();
-    origin::is_from_alert(issue) && is_open(issue) && has_namespace && started_at(issue).is_some()
+    (origin::is_from_alert(issue) || origin::is_reported(issue))
+        && is_open(issue)
+        && has_namespace
+        && started_at(issue).is_some()
 }
 
 /// Returns the start of the first alert. The status has it without parsing the stored alerts.
@@ -181,17 +207,25 @@ fn started_at(issue: &Issue) -> Option<Timestamp> {
     issue.status.as_ref()?.detected_at
 }
 
-fn rollback(workload: &ResourceRef, inspection: &Inspection, since: Timestamp) -> Option<Proposal> {
+fn rollback(issue: &Issue, inspection: &Inspection, since: Timestamp) -> Option<Proposal> {
     let suspect = inspection.suspect.as_ref()?;
     let delay = match since.duration_since(suspect.time).as_mins() {
         0 => "less than a minute".into(),
         minutes => phrase!("{} min", minutes),
     };
-    let reason = phrase!(
-        "The alert began {} after a rollout that changed the {}. That does not prove that the rollout is the \
-         cause.",
-        delay,
-        suspect.subject
-    );
-    propose::rollback(workload, suspect.earlier_revision, reason)
+    let reason = match origin::is_from_alert(issue) {
+        true => phrase!(
+            "The alert began {} after a rollout that changed the {}. That does not prove that the rollout is the \
+             cause.",
+            delay,
+            suspect.subject
+        ),
+        false => phrase!(
+            "The incident was reported {} after a rollout that changed the {}. That does not prove that the rollout \
+             is the cause.",
+            delay,
+            suspect.subject
+        ),
+    };
+    propose::rollback(&origin::problem(issue), suspect.earlier_revision, reason)
 }

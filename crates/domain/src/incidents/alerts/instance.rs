@@ -6,7 +6,7 @@
 
 use crate::{
     alerts::{
-        alert::Alert,
+        alert::{Alert, INSTANCE_LABEL},
         id::{AlertId, Fingerprint},
         inventory::Inventory,
         stored::AlertRecord,
@@ -119,7 +119,7 @@ impl Reporter {
         let mut labels = vec![
             ("alertname", reported.name.as_str()),
             ("severity", &severity),
-            ("chatcli_instance", &instance),
+            (INSTANCE_LABEL, &instance),
         ];
         let namespace = ("namespace", reported.namespace.as_str());
         match (reported.node(), reported.object.split_once('/')) {

@@ -11,7 +11,10 @@ use crate::{
         stored::{AlertRecord, has_room, is_as_severe, may_have},
         subject::NO_OBJECT,
     },
-    incidents::{lifecycle::REOPEN_TIME, manifest::issue_name, status::is_open, triage::SILENCING_ANNOTATIONS},
+    incidents::{
+        lifecycle::REOPEN_TIME, manifest::issue_name, signals::risk_score, status::is_open,
+        triage::SILENCING_ANNOTATIONS,
+    },
     object::{MANAGED_BY_LABEL, MANAGER},
     origin::{self, ALERT_CAUSE},
     planned_write::annotations_patch,
@@ -155,7 +158,7 @@ impl<'a, I: Incidents> Planner<'a, I> {
                 continue;
             };
             if draft.has(alert) {
-                draft.is_changed |= draft.issue.is_some_and(is_open) && draft.record.needs_refresh(now);
+                draft.is_changed |= draft.issue.is_some_and(is_open) && draft.record.refresh(alert, now);
                 draft.outcomes.push((position, Outcome::Repeated));
                 return true;
             }
@@ -164,7 +167,8 @@ impl<'a, I: Incidents> Planner<'a, I> {
     }
 
     fn fire(&mut self, position: usize, alert: &'a Alert) -> bool {
-        if self.index.has_ended(alert, self.now) || self.is_listed_after_end(alert) {
+        let is_refuted = alert.is_contradicted && !self.incidents_of(alert).any(is_open);
+        if is_refuted || self.index.has_ended(alert, self.now) || self.is_listed_after_end(alert) {
             return false;
         }
         let repaired = self.repaired_incident(alert);
@@ -349,18 +353,19 @@ impl<'a> Draft<'a> {
 }
 
 fn manifest(annotations: &Value, worst: &Alert, now: Timestamp) -> Value {
-    let source = if worst.is_from_instance {
-        "watcher"
-    } else {
-        "prometheus"
+    let (source, signal) = match &worst.anomaly {
+        Some((source, signal)) => (source.as_str(), signal.as_str()),
+        None if worst.is_from_instance => ("watcher", SIGNAL),
+        None => ("prometheus", SIGNAL),
     };
     json!({
         "metadata": {
-            "labels": {MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: ALERT_CAUSE, "platform.chatcli.io/signal": SIGNAL},
+            "labels": {MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: ALERT_CAUSE, "platform.chatcli.io/signal": signal},
             "annotations": annotations,
         },
         "spec": {
-            "severity": worst.severity, "source": source, "signalType": SIGNAL,
+            "severity": worst.severity, "riskScore": risk_score(&worst.severity),
+            "source": source, "signalType": signal,
             "resource": worst.subject.resource, "description": description(&worst.subject.resource, worst, now),
         },
     })
@@ -371,6 +376,7 @@ fn patch(issue: &Issue, annotations: Value, worst: Option<&Alert>, now: Timestam
     // Severities are ordered from critical to low.
     if let Some(worst) = worst.filter(|worst| worst.severity < issue.spec.severity) {
         patch["spec"]["severity"] = json!(worst.severity);
+        patch["spec"]["riskScore"] = risk_score(&worst.severity).into();
         if origin::is_from_alert(issue) {
             patch["spec"]["description"] = description(&issue.spec.resource, worst, now).into();
         }

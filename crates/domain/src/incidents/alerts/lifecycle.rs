@@ -5,6 +5,7 @@ use crate::{
     audit::AuditAction,
     imported,
     incidents::{
+        containment::{self, is_contained},
         lifecycle::REOPEN_TIME,
         recovery::{self, RECOVERED_PREFIX, recovered_at},
         status::{self, is_open},
@@ -21,7 +22,10 @@ use serde_json::json;
 const MAX_WAIT_FOR_MINOR_ALERTS: SignedDuration = SignedDuration::from_mins(30);
 /// A recovery outweighs alerts when it has lasted this long, and no alert has arrived meanwhile.
 const OUTWEIGH_TIME: SignedDuration = SignedDuration::from_mins(2);
+/// The window in which the ChatCLI operator groups Anomalies.
+const ANOMALY_WINDOW: SignedDuration = SignedDuration::from_mins(10);
 
+const NO_ANOMALY: &str = "Opsdeck has ended this alert, because no further Anomaly has arrived.";
 const OUTWEIGHED: &str = "Opsdeck has ended this alert, because the object has recovered.";
 
 /// The next thing to do for an incident.
@@ -38,7 +42,29 @@ pub enum Next {
 
 /// Returns None for an incident that is up to date, and in which nothing can expire.
 pub fn next(issue: &Issue, now: Timestamp) -> Option<Next> {
-    let mut record = AlertRecord::of(issue)?;
+    let record = AlertRecord::of(issue)?;
+    let due = anomalies_end_at(issue, &record);
+    if due.is_some_and(|due| due <= now) {
+        let ids = record.from_anomalies.iter().copied().collect();
+        let annotations = record.with_ends(ids, NO_ANOMALY, issue, now)?;
+        return Some(Next::Update(Verb::Patch(annotations_patch(annotations))));
+    }
+    match next_status(issue, record, now) {
+        Some(Next::WaitUntil(at)) => Some(Next::WaitUntil(due.map_or(at, |due| due.min(at)))),
+        next => next.or(due.map(Next::WaitUntil)),
+    }
+}
+
+/// An Anomaly from before a repair ends at once, because it would reopen the incident.
+fn anomalies_end_at(issue: &Issue, record: &AlertRecord) -> Option<Timestamp> {
+    let last = record.anomaly_at.filter(|_| !record.from_anomalies.is_empty())?;
+    match is_open(issue) {
+        true => last.checked_add(ANOMALY_WINDOW).ok(),
+        false => repaired_at(issue),
+    }
+}
+
+fn next_status(issue: &Issue, mut record: AlertRecord, now: Timestamp) -> Option<Next> {
     let is_own = origin::is_from_alert(issue);
     // The diagnosis can take over an incident before it has a number.
     if origin::cause(issue).is_some() && issue.label(NUMBER_LABEL).is_none() {
@@ -77,6 +103,8 @@ pub fn next(issue: &Issue, now: Timestamp) -> Option<Next> {
         let annotations = record.with_ends(ids, OUTWEIGHED, issue, now)?;
         return Some(Next::Update(Verb::Patch(annotations_patch(annotations))));
     }
+    let ended_at = ended_at.filter(|_| !is_contained(issue));
+    let ended_at = ended_at.and(ended_at.max(containment::ended_at(issue)));
     // After a person has reopened the incident, only a person tells that it is over.
     let is_reopened = issue.annotation(annotation::REOPENED_BY).is_some();
     let end = ended_at.filter(|_| !record.expired && !is_reopened).map(moment::format);

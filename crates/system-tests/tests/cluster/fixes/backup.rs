@@ -2,7 +2,7 @@
 
 use super::{
     lab::{Case, text},
-    workloads::api,
+    workloads::{api, deployment},
 };
 use crate::{
     backup::{export, import},
@@ -20,7 +20,9 @@ pub(super) async fn restored_fixes_are_readable_and_ended(case: &Case<'_>) {
     let applied = case.wait_for_state(&applied, "Fixed").await;
     let (plan, state) = (text(&applied["name"]), "/status/state");
     case.wait_for("RemediationPlan", &plan, state, json!("Completed")).await;
-    case.report("slow", "Deployment", "web").await;
+    // The recent rollout of `web` would get a proposal of its own.
+    case.apply("Deployment", deployment("cart", false)).await;
+    case.report("slow", "Deployment", "cart").await;
     let waiting = case.propose_image("slow", "next").await;
     let plan = text(&waiting["name"]);
     (case.wait_for("RemediationPlan", &plan, state, json!("WaitingApproval"))).await;
@@ -54,4 +56,5 @@ pub(super) async fn restored_fixes_are_readable_and_ended(case: &Case<'_>) {
     case.assert_audited(&waiting, &steps).await;
     assert_eq!(case.vote(MIRA, &waiting, "approve").await.status, 409);
     assert_eq!(case.web().await, web);
+    assert_eq!(case.object("Deployment", "cart").await["metadata"]["generation"], 1);
 }
