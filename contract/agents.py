@@ -8,7 +8,8 @@ import httpx2
 from mcp import Client, StdioServerParameters
 from mcp.client.streamable_http import streamable_http_client
 
-TOOLS = ["list_problems", "get_problem", "read_logs", "list_changes", "propose_fix", "wait_for_fix"]
+READING_TOOLS = ["list_problems", "get_problem", "read_logs", "list_changes", "get_objects", "get_workload"]
+TOOLS = [*READING_TOOLS, "propose_fix", "wait_for_fix"]
 # "auto" selects the stateless protocol of 2026-07-28, and "legacy" the one with `initialize`.
 MODES = ["auto", "legacy"]
 
@@ -28,6 +29,8 @@ async def investigate(client: Client) -> dict[str, str]:
     problem = {"problem": found["problem"], "namespace": "travel"}
     assert "password authentication failed" in (await call(client, "get_problem", **problem))["evidence"][0]
     assert len((await call(client, "read_logs", **problem, lines=2))["lines"]) == 2
+    assert "spec" in (await call(client, "get_objects", **problem, kind="Deployment", name="loyalty"))["manifest"]
+    assert (await call(client, "get_workload", namespace="travel", name="loyalty"))["pods"]
     assert (await client.call_tool("get_problem", {**problem, "problem": "missing"})).is_error
     return problem
 

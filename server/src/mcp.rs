@@ -7,12 +7,19 @@ pub use endpoint::{PATH, is_mcp, router};
 use crate::{
     auth::authentication::{AuthResult, Caller},
     http::load_limits::MAX_WAITS_PER_KEY,
-    state::AppState,
+    rest,
+    state::{App, AppState},
 };
 use axum::{Router, body::Body};
 use bytes::Bytes;
 use http::{Request, Response};
 use http_body_util::BodyExt as _;
+use opsdeck_api::{
+    Role,
+    access::{Grant, Grants},
+};
+use opsdeck_controllers::{investigations, runtime::Statuses};
+use opsdeck_domain::principal::Principal;
 use opsdeck_mcp::{Backend, BoxFuture};
 use std::sync::Arc;
 use tower::ServiceExt as _;
@@ -35,6 +42,28 @@ impl Agent {
             caller: Arc::new(caller.into_agent()),
             origin,
         }
+    }
+
+    /// Returns the API for the reading tools of an investigation. Live logs need the role operator,
+    /// which the person who starts a run has.
+    pub fn of_run(app: AppState, namespace: &str) -> Self {
+        let grant = Grant {
+            role: Role::Operator,
+            namespaces: Some(vec![namespace.to_owned()]),
+        };
+        let caller = Caller::of_reply(Principal::key("investigation"), Grants(vec![grant]));
+        let api = rest::with_internal_layers(rest::router(app.clone()), &app);
+        Self::new(app, api, caller, String::new())
+    }
+}
+
+impl investigations::Api for App {
+    fn confined_to(self: Arc<Self>, namespace: &str) -> Box<dyn Backend> {
+        Box::new(Agent::of_run(self, namespace))
+    }
+
+    fn controllers(&self) -> &Statuses {
+        &self.controllers
     }
 }
 

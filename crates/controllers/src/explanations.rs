@@ -9,7 +9,7 @@ pub use metrics::ModelMetrics;
 
 use crate::{Name, runtime::Statuses};
 use jiff::Timestamp;
-use opsdeck_api::{controller::ControllerState, fix::Fix};
+use opsdeck_api::{controller::ControllerState, fix::Fix, investigation::RunLimits};
 use opsdeck_domain::{
     explanations::{self, budget, spending::Prices},
     fixes::{Plan, signature, view},
@@ -29,14 +29,17 @@ pub const DEFAULT_DAILY_TOKENS: u64 = 200_000;
 
 const CONTROLLER_OFF: &str = "Opsdeck asks no model, because its controller explanations is off. Add it to \
                               --controllers.";
-const RESOLVED: &str = "The model is only asked about open incidents.";
+pub(crate) const RESOLVED: &str = "The model is only asked about open incidents.";
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Settings {
     /// Findings without a known cause are explained without a request.
     pub is_automatic: bool,
+    /// The automatic questions also cover findings with a known cause.
+    pub explains_all: bool,
     pub daily_tokens: u64,
     pub prices: Option<Prices>,
+    pub run_limits: RunLimits,
 }
 
 /// The model of an installation, which the handlers and the controller share.
@@ -51,8 +54,10 @@ impl Default for Settings {
     fn default() -> Self {
         Self {
             is_automatic: false,
+            explains_all: false,
             daily_tokens: DEFAULT_DAILY_TOKENS,
             prices: None,
+            run_limits: RunLimits::DEFAULT,
         }
     }
 }
@@ -61,9 +66,13 @@ impl Explainer {
     /// Returns the present question about an incident. It has only what every viewer of the
     /// incident may see, so the stored question and its answer need no redaction.
     pub fn question(&self, issue: &Issue, catalog: &Catalog) -> Question {
-        let snapshot = catalog.snapshot();
-        let report = redaction::report(issue, snapshot.insight_of(issue), &explanations::audience(issue));
-        (self.model).question(&Facts::of_issue(issue, report, fixes(issue, catalog)))
+        self.model.question(&facts(issue, catalog))
+    }
+
+    pub(crate) async fn correct_budget(&self, reservation: budget::Reservation, spent: u64) {
+        if let Err(error) = self.budget.correct(reservation, spent).await {
+            tracing::warn!(%error, "failed to correct the budget of the model: the reserved tokens stay counted");
+        }
     }
 
     /// Tells why a new question would not be sent.
@@ -86,6 +95,13 @@ impl Explainer {
         let (tokens, usage) = (self.question(issue, catalog).max_tokens(), self.budget.read().await);
         (!usage.allows(tokens, self.settings.daily_tokens, now)).then(|| budget::used_up(tokens))
     }
+}
+
+/// Returns the facts that every viewer of an incident may see.
+pub fn facts(issue: &Issue, catalog: &Catalog) -> Facts {
+    let snapshot = catalog.snapshot();
+    let report = redaction::report(issue, snapshot.insight_of(issue), &explanations::audience(issue));
+    Facts::of_issue(issue, report, fixes(issue, catalog))
 }
 
 /// Returns the id of the present question about an incident.

@@ -47,6 +47,9 @@ pub enum AuditAction {
     NotificationPolicyEnabled,
     NotificationPolicyDisabled,
     ExplanationRequested,
+    InvestigationStarted,
+    InvestigationStopped,
+    InvestigationEnded,
 }
 
 /// The author of a change.
@@ -111,6 +114,9 @@ impl AuditAction {
             Self::NotificationPolicyEnabled => ("notification_policy_enabled", "enable the policy"),
             Self::NotificationPolicyDisabled => ("notification_policy_disabled", "disable the policy"),
             Self::ExplanationRequested => ("explanation_requested", "request an explanation"),
+            Self::InvestigationStarted => ("investigation_started", "start the investigation"),
+            Self::InvestigationStopped => ("investigation_stopped", "stop the investigation"),
+            Self::InvestigationEnded => ("investigation_ended", "end the investigation"),
         }
     }
 

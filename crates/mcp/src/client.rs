@@ -92,6 +92,14 @@ impl<'a> Object<'a> {
         })
     }
 
+    pub(crate) fn workload(namespace: &'a str, name: &'a str) -> Result<Self> {
+        Ok(Self {
+            list: "/workloads",
+            namespace: checked_name("namespace", namespace)?,
+            name: checked_name("name", name)?,
+        })
+    }
+
     /// Returns path and query of the object, or of a part such as `/fixes`.
     pub(crate) fn target(self, part: &str) -> String {
         self.target_with(part, Query::default())

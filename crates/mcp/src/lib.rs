@@ -6,6 +6,7 @@
 mod backend;
 mod client;
 mod coverage;
+pub mod run;
 mod server;
 mod text;
 mod tools;

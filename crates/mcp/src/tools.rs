@@ -1,7 +1,9 @@
 //! The list of tools. Each is the type of its arguments, in a file of its own.
 
 mod fix;
+mod get_objects;
 mod get_problem;
+mod get_workload;
 mod list_changes;
 mod list_problems;
 mod propose_fix;
@@ -22,14 +24,21 @@ use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-pub(crate) static TOOLS: [Entry; 6] = [
+pub(crate) static TOOLS: [Entry; 8] = [
     Entry::of::<list_problems::ListProblems>(),
     Entry::of::<get_problem::GetProblem>(),
     Entry::of::<read_logs::ReadLogs>(),
     Entry::of::<list_changes::ListChanges>(),
+    Entry::of::<get_objects::GetObjects>(),
+    Entry::of::<get_workload::GetWorkload>(),
     Entry::of::<propose_fix::ProposeFix>(),
     Entry::of::<wait_for_fix::WaitForFix>(),
 ];
+
+/// Returns the tools that only read, and respond at once.
+pub(crate) fn reading() -> impl Iterator<Item = &'static Entry> {
+    (TOOLS.iter()).filter(|tool| tool.is_read_only && tool.name != wait_for_fix::WaitForFix::NAME)
+}
 
 /// The doc comments of the arguments and of the answer are the descriptions in their schemas.
 trait Tool: DeserializeOwned + JsonSchema + Send + 'static {
@@ -46,6 +55,7 @@ trait Tool: DeserializeOwned + JsonSchema + Send + 'static {
 /// A [`Tool`] without its types.
 pub(crate) struct Entry {
     pub name: &'static str,
+    is_read_only: bool,
     pub describe: fn() -> model::Tool,
     pub call: for<'a> fn(Client<'a>, JsonObject) -> BoxFuture<'a, Result<CallToolResult>>,
 }
@@ -54,6 +64,7 @@ impl Entry {
     const fn of<T: Tool>() -> Self {
         Self {
             name: T::NAME,
+            is_read_only: T::IS_READ_ONLY,
             describe: describe::<T>,
             call: call::<T>,
         }

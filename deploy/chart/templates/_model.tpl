@@ -6,7 +6,13 @@ OPSDECK_MODEL: {{ .name | default "" | quote }}
 OPSDECK_MODEL_KEY_FILE: {{ (.key).secretName | empty | ternary "" "/etc/opsdeck/model/key" | quote }}
 OPSDECK_MODEL_FROM_INSTANCE: {{ .fromInstance | default "" | quote }}
 OPSDECK_MODEL_AUTOMATIC: {{ .automatic | default "" | quote }}
+OPSDECK_MODEL_ALL_INCIDENTS: {{ .allIncidents | default "" | quote }}
 OPSDECK_MODEL_DAILY_TOKENS: {{ int64 .dailyTokens | default "" | quote }}
+{{- with .investigation }}
+OPSDECK_INVESTIGATION_STEPS: {{ int64 .steps | default "" | quote }}
+OPSDECK_INVESTIGATION_TIME: {{ .time | default "" | quote }}
+OPSDECK_INVESTIGATION_TOKENS: {{ int64 .tokens | default "" | quote }}
+{{- end }}
 {{- with .prices }}
 OPSDECK_MODEL_PRICES: {{ printf "%v,%v" .input .output | quote }}
 {{- end }}
@@ -27,6 +33,9 @@ OPSDECK_MODEL_PRICES: {{ printf "%v,%v" .input .output | quote }}
 {{- end }}
 {{- if and .automatic (not (or .url .fromInstance)) }}
 {{- fail "model.automatic needs a model: set model.url and model.name, or model.fromInstance." }}
+{{- end }}
+{{- if and .allIncidents (not (or .url .fromInstance)) }}
+{{- fail "model.allIncidents needs a model: set model.url and model.name, or model.fromInstance." }}
 {{- end }}
 {{- if and (or .url .fromInstance) (not $.Values.permissions.console) }}
 {{- fail "Explanations are stored in the incidents: enable permissions.console, or remove the model." }}

@@ -40,7 +40,8 @@ pub enum AuthMethod {
     /// The cookie of an API key or of a person.
     Session,
     Dev,
-    /// A click in Slack, or a signed webhook of PagerDuty. The caller lasts for one request.
+    /// A click in Slack, a signed webhook of PagerDuty, or a tool of an investigation. The caller
+    /// lasts for one request.
     Reply,
 }
 

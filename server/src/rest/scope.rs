@@ -26,6 +26,11 @@ impl ApiRequest {
         self.caller.grants.scope(Role::Viewer)
     }
 
+    /// Returns whether the caller may read live logs and objects in a namespace that it sees.
+    pub(super) fn may_read_logs(&self, namespace: &str) -> bool {
+        self.app.mcp || self.caller.grants.role_in(namespace) >= Some(Role::Operator)
+    }
+
     /// Returns the current objects that the caller may see.
     pub(super) fn snapshot(&self) -> Arc<Snapshot> {
         self.app.catalog.snapshot_of(self.scope())

@@ -1,10 +1,16 @@
 //! The flags that let a language model explain incidents.
 
-use super::model::EndpointArgs;
+use super::{model::EndpointArgs, values::parse_proof_timeout};
 use crate::config::ConfigError;
-use clap::{Args, builder::BoolishValueParser, value_parser};
+use clap::{
+    Args,
+    builder::{BoolishValueParser, RangedU64ValueParser},
+    value_parser,
+};
+use jiff::SignedDuration;
+use opsdeck_api::investigation::RunLimits;
 use opsdeck_controllers::explanations::{DEFAULT_DAILY_TOKENS, Settings};
-use opsdeck_domain::explanations::spending::Prices;
+use opsdeck_domain::{explanations::spending::Prices, investigations::MAX_STEPS};
 use opsdeck_model::{DEFAULT_ANSWER_TOKENS, Model};
 
 #[derive(Debug, Args)]
@@ -17,6 +23,9 @@ pub struct ExplanationArgs {
     /// Ask the model without a request if the diagnosis does not know the cause of an incident.
     #[arg(long, env = "OPSDECK_MODEL_AUTOMATIC", value_parser = BoolishValueParser::new())]
     pub model_automatic: bool,
+    /// Ask the model without a request about every diagnosed incident.
+    #[arg(long, env = "OPSDECK_MODEL_ALL_INCIDENTS", value_parser = BoolishValueParser::new())]
+    pub model_all_incidents: bool,
     /// Tokens that the model may use on each day in UTC, for all replicas together.
     #[arg(
         long,
@@ -29,6 +38,39 @@ pub struct ExplanationArgs {
     /// US dollars per million input and output tokens, for the cost in the analytics.
     #[arg(long, env = "OPSDECK_MODEL_PRICES", value_name = "IN,OUT", value_parser = parse_prices)]
     pub model_prices: Option<Prices>,
+    #[command(flatten)]
+    pub run: RunArgs,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct RunArgs {
+    /// Replies of the model after which an investigation ends, at most 40.
+    #[arg(
+        long = "investigation-steps",
+        env = "OPSDECK_INVESTIGATION_STEPS",
+        value_name = "N",
+        default_value_t = RunLimits::DEFAULT.steps,
+        value_parser = RangedU64ValueParser::<usize>::new().range(1..=MAX_STEPS as u64)
+    )]
+    steps: usize,
+    /// Time after which an investigation ends, including the waits for approvals.
+    #[arg(
+        long = "investigation-time",
+        env = "OPSDECK_INVESTIGATION_TIME",
+        value_name = "DURATION",
+        default_value = "1h",
+        value_parser = parse_proof_timeout
+    )]
+    time: SignedDuration,
+    /// Tokens that one investigation may use.
+    #[arg(
+        long = "investigation-tokens",
+        env = "OPSDECK_INVESTIGATION_TOKENS",
+        value_name = "N",
+        default_value_t = RunLimits::DEFAULT.tokens,
+        value_parser = value_parser!(u64).range(1..)
+    )]
+    tokens: u64,
 }
 
 #[derive(Debug)]
@@ -55,14 +97,29 @@ impl ExplanationArgs {
             (None, false) if self.model_automatic => {
                 return error("--model-automatic requires --model-url or --model-from-instance");
             }
+            (None, false) if self.model_all_incidents => {
+                return error("--model-all-incidents requires --model-url or --model-from-instance");
+            }
             (None, false) => return Ok(None),
         };
         let settings = Settings {
-            is_automatic: self.model_automatic,
+            is_automatic: self.model_automatic || self.model_all_incidents,
+            explains_all: self.model_all_incidents,
             daily_tokens: self.model_daily_tokens,
             prices: self.model_prices,
+            run_limits: self.run.limits(),
         };
         Ok(Some(ExplanationConfig { backend, settings }))
+    }
+}
+
+impl RunArgs {
+    pub fn limits(&self) -> RunLimits {
+        RunLimits {
+            steps: self.steps,
+            seconds: self.time.as_secs(),
+            tokens: self.tokens,
+        }
     }
 }
 
@@ -84,8 +141,14 @@ impl ExplanationConfig {
                 model_key_file: None,
                 model_max_tokens: DEFAULT_ANSWER_TOKENS,
             },
+            run: RunArgs {
+                steps: RunLimits::DEFAULT.steps,
+                time: SignedDuration::from_secs(RunLimits::DEFAULT.seconds),
+                tokens: RunLimits::DEFAULT.tokens,
+            },
             model_from_instance: false,
             model_automatic: false,
+            model_all_incidents: false,
             model_daily_tokens: DEFAULT_DAILY_TOKENS,
             model_prices: Some(Prices {
                 input: 1.0,

@@ -3,6 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod addresses;
 mod agents;
 mod alerts;
 mod analytics;
@@ -16,6 +17,7 @@ mod chatcli;
 mod clusters;
 mod command_line;
 mod compatibility;
+mod config_convert;
 mod contract;
 mod crash_consistency;
 mod database;
@@ -30,6 +32,7 @@ mod fault_injection;
 mod generated_docs;
 mod incident_writes;
 mod instance_writes;
+mod investigations;
 mod journal;
 mod kinds;
 mod limits;

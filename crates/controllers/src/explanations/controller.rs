@@ -8,15 +8,11 @@ use crate::runtime::{Changed, Context, Failure, Keys, Next, Problem, Reconciler}
 use jiff::Timestamp;
 use opsdeck_api::explanation::{ModelAnswer, TokenUsage};
 use opsdeck_domain::{
-    explanations::{
-        self, ExplanationRecord,
-        budget::{self, Reservation},
-        pending,
-    },
+    explanations::{self, ExplanationRecord, budget, pending},
+    incidents::explanation,
     object::conditional,
     redaction,
 };
-use opsdeck_model::Error;
 use opsdeck_resources::{Address, Issue, Kind, Typed as _};
 use opsdeck_store::{catalog::Snapshot, lock, source::BoxError};
 use std::{
@@ -32,7 +28,6 @@ const OUTAGE_PAUSE: Duration = Duration::from_mins(5);
 
 const NOT_STORED: &str = "Explanations or their budget cannot be stored. `opsdeck rbac` prints the permissions that \
                           Opsdeck needs, and the log of the server has the reason.";
-const INSTANCE_FAILED: &str = "The Instance has not answered. The log of the Opsdeck server has the reason.";
 const INTERRUPTED: &str = "The server was stopped or replaced while it waited for the model. Ask again.";
 
 /// The controller `explanations`.
@@ -116,7 +111,14 @@ impl Explanations {
             (None, None) => return self.ask(context, &issue, record).await,
         };
         lock(&self.unstored).insert(address.clone(), finished.clone());
-        store(context, &issue, &finished).await
+        store(context, &issue, &finished).await?;
+        let snapshot = context.catalog.snapshot();
+        let insight = snapshot.insight_of(&issue);
+        let copy = (finished.answer).map(|answer| explanation::copy(&issue, insight, &answer, context.now()));
+        if let Err(error) = context.write_new_incident(copy.unwrap_or_default()).await {
+            tracing::warn!(incident = %address, %error, "failed to copy an explanation into an AIInsight");
+        }
+        Ok(None)
     }
 
     /// Sends the question, and keeps its result for the next step.
@@ -144,22 +146,21 @@ impl Explanations {
             ..asked
         };
         if let Err(failure) = store(context, issue, &record).await {
-            self.correct_budget(reservation, 0).await;
+            self.explainer.correct_budget(reservation, 0).await;
             return Err(failure);
         }
         // The model charges for the reply even if this replica no longer leads.
         let (incident, reply) = (issue.address(), model.ask(&question).await);
         self.metrics.count(&reply);
         let spent = (reply.usage.as_ref()).map_or(0, |usage| usage.input_tokens.saturating_add(usage.output_tokens));
-        self.correct_budget(reservation, spent).await;
+        self.explainer.correct_budget(reservation, spent).await;
         *lock(&self.paused_until) = (spent == 0).then(|| context.after(OUTAGE_PAUSE));
         let result = reply.answer.map_err(|error| {
             tracing::warn!(%incident, %error, "the model has not explained an incident");
             let (origin, audience) = (model.origin(), explanations::audience(issue));
-            match error {
-                // The cause can name the Instance and its Secrets.
-                Error::Instance(_) if redaction::text(origin, &audience) != origin => INSTANCE_FAILED.to_owned(),
-                _ => error.to_string(),
+            match redaction::text(origin, &audience) == origin {
+                true => error.to_string(),
+                false => error.public(),
             }
         });
         let finished = self.finish(record, result, reply.usage, context.now());
@@ -179,12 +180,6 @@ impl Explanations {
             ..usage
         };
         record.finished(result, usage.map(with_cost), now)
-    }
-
-    async fn correct_budget(&self, reservation: Reservation, spent: u64) {
-        if let Err(error) = self.explainer.budget.correct(reservation, spent).await {
-            tracing::warn!(%error, "failed to correct the budget of the model: the reserved tokens stay counted");
-        }
     }
 }
 

@@ -23,7 +23,7 @@ impl ModelMetrics {
         registry.register("model_tokens", "Tokens of the language model", self.tokens.clone());
     }
 
-    pub(super) fn count(&self, reply: &Reply) {
+    pub(crate) fn count<T>(&self, reply: &Reply<T>) {
         self.add_requests(reply.answer.is_ok().into(), reply.answer.is_err().into());
         if let Some(usage) = &reply.usage {
             self.add_tokens(usage.input_tokens, usage.output_tokens);

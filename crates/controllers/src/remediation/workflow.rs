@@ -20,8 +20,11 @@ use opsdeck_domain::{
     approvals::vote::{NewVote, VoteError},
     explanations,
     fixes::{FixRecord, FixState, IncidentRef, Plan, Proposed, approval, incident::Incident, mirror, proposal, view},
+    investigations::Run,
     principal::Principal,
     redaction,
+    visibility::changes_node,
+    wire,
 };
 use opsdeck_resources::{ApprovalRequest, Invalid, Issue, RemediationPlan, Runbook, Typed as _};
 use opsdeck_store::{
@@ -86,7 +89,10 @@ impl Workflow<'_> {
         let plans = self.store.plans(&snapshot);
         let incident = self.incident(issue, &plans);
         let obstacle = self.obstacle(&incident);
-        let runbooks = snapshot.objects::<Runbook>();
+        // A matching runbook of Opsdeck's namespace is also for callers who cannot read it.
+        let unrestricted = self.catalog.snapshot();
+        let runbooks = &Vec::from_iter(unrestricted.objects::<Runbook>());
+        let incident = Incident { runbooks, ..incident };
         let mut ordered: Vec<_> = incident.plans().rev().collect();
         ordered.sort_by_key(|Plan { record, .. }| {
             let leads = record.is_revert() && (!record.has_ended() || record.state == FixState::Fixed);
@@ -99,7 +105,9 @@ impl Workflow<'_> {
             notice: obstacle.or_else(|| Some(phrases.add(proposal::notice(&incident)?))),
             phrases,
             command: self.store.command_for(&issue.spec.resource),
-            runbooks: proposal::matching_runbooks(issue, runbooks),
+            runbooks: (incident.matching_runbooks().iter())
+                .map(|runbook| incident.runbook_name(runbook))
+                .collect(),
         }
     }
 
@@ -136,16 +144,44 @@ impl Workflow<'_> {
     ) -> Result<Plan, E> {
         self.add_explained_actions(&mut body, issue)?;
         self.store.try_refresh().await;
-        let propose = |snapshot: &Snapshot, incident: &Incident<'_>| -> Result<Proposed, E> {
+        let propose = |incident: &Incident<'_>| -> Result<Proposed, E> {
             refuse(
                 self.obstacle(incident)
                     .or_else(|| proposal::refusal(incident, is_agent)),
             )?;
-            let runbook = |name: &str| Some(&*snapshot.table::<Runbook>().get(issue.namespace(), name)?.object);
+            let readable = self.snapshot();
+            let runbook = |name: &str| incident.find_runbook(name, readable.objects());
             let mut proposal = proposal::by_person(&body, self.caller, incident, runbook).map_err(FixError::from)?;
             authorize(&proposal)?;
             proposal.suggested_by = is_agent.then_some(Suggester::Agent).or(proposal.suggested_by);
             Ok(proposal)
+        };
+        self.create_plan(issue, propose).await
+    }
+
+    /// Stores the proposal of a run's last step. Like an agent, a run replaces no proposal that a
+    /// person backs. The model's reason stays in the run, because it can quote logs.
+    pub(crate) async fn propose_for_run(
+        &self,
+        issue: &Issue,
+        run: &Run,
+        actions: Vec<Action>,
+    ) -> Result<Plan, FixError> {
+        let body = ProposalBody {
+            actions,
+            target: Some(wire::resource(&issue.spec.resource)),
+            reason: Some(format!("Suggested by the model {}.", run.model)),
+            ..ProposalBody::default()
+        };
+        let propose = |incident: &Incident<'_>| {
+            refuse(self.obstacle(incident).or_else(|| proposal::refusal(incident, true)))?;
+            let proposal = proposal::by_person(&body, self.caller, incident, |_| None)?;
+            refuse(changes_node(&proposal.actions).then(|| "a run changes no node".into()))?;
+            Ok(Proposed {
+                suggested_by: Some(Suggester::Model),
+                run: Some(run.step_id()),
+                ..proposal
+            })
         };
         self.create_plan(issue, propose).await
     }
@@ -156,9 +192,8 @@ impl Workflow<'_> {
         let issue = (snapshot.table::<Issue>()).get(plan.object.namespace(), &plan.record.incident.name);
         let issue = issue.ok_or_else(|| FixError::NotFound("the incident of this fix is deleted".into()))?;
         refuse(self.why_off())?;
-        let propose = |_: &Snapshot, incident: &Incident<'_>| {
-            proposal::undo(plan, self.caller, incident).map_err(FixError::NothingToUndo)
-        };
+        let propose =
+            |incident: &Incident<'_>| proposal::undo(plan, self.caller, incident).map_err(FixError::NothingToUndo);
         self.create_plan(&issue.object, propose).await
     }
 
@@ -183,7 +218,7 @@ impl Workflow<'_> {
     }
 
     /// Tells why Opsdeck handles no fixes at all.
-    fn why_off(&self) -> Option<String> {
+    pub(crate) fn why_off(&self) -> Option<String> {
         let status = Name::Remediation.status(self.controllers);
         let reason = status.and_then(|status| match status.state {
             ControllerState::Paused => Some(OPERATOR_RUNS.to_owned()),
@@ -231,15 +266,19 @@ impl Workflow<'_> {
     async fn create_plan<E: From<FixError>>(
         &self,
         issue: &Issue,
-        propose: impl Fn(&Snapshot, &Incident<'_>) -> Result<Proposed, E>,
+        propose: impl Fn(&Incident<'_>) -> Result<Proposed, E>,
     ) -> Result<Plan, E> {
         let started = Instant::now();
         let created = loop {
             // The name of the plan must differ from those that the caller cannot see.
             let snapshot = self.catalog.snapshot();
             let plans = self.store.plans(&snapshot);
-            let incident = self.incident(issue, &plans);
-            let record = FixRecord::new(IncidentRef::of(issue), propose(&snapshot, &incident)?, incident.now);
+            let runbooks = &Vec::from_iter(snapshot.objects::<Runbook>());
+            let incident = Incident {
+                runbooks,
+                ..self.incident(issue, &plans)
+            };
+            let record = FixRecord::new(IncidentRef::of(issue), propose(&incident)?, incident.now);
             let (address, attempt) = (next_plan(&incident, &snapshot), incident.attempts() + 1);
             match self.store.create(self.writer, address.clone(), attempt, record).await {
                 Err(WriteError::Exists(_)) if started.elapsed() < CONFLICT_RETRY_TIMEOUT => {

@@ -1,12 +1,15 @@
 //! The cost of an incident's questions. It has an annotation of its own, because later records
 //! replace earlier ones.
 
-use crate::stored::RecordKind;
-use crate::stored::keys;
+use crate::{
+    object::annotate,
+    stored::{RecordKind, keys},
+};
 use jiff::Timestamp;
 use opsdeck_api::{Number, analytics::ModelCost, explanation::TokenUsage};
-use opsdeck_resources::Issue;
+use opsdeck_resources::{Change, Issue};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 pub(crate) const RECORD: RecordKind<Vec<Spending>> = RecordKind::new(keys::MODEL_USAGE, 1, keys::MODEL_USAGE_BYTES);
 const MAX_ENTRIES: usize = 30;
@@ -27,6 +30,11 @@ pub struct Spending {
 /// Returns the entries of an incident, oldest first.
 pub fn stored(issue: &Issue) -> Vec<Spending> {
     RECORD.read_or_default(issue)
+}
+
+/// Returns the write that adds an entry to this version of the incident.
+pub fn write(issue: &Issue, usage: &TokenUsage, at: Timestamp) -> Option<Change> {
+    Some(annotate(issue, json!({keys::MODEL_USAGE: added(issue, usage, at)?})))
 }
 
 /// Returns the annotation with one more entry. A full list keeps its sums: its oldest entries

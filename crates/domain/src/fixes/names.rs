@@ -10,6 +10,11 @@ pub fn plan_name(incident: &str, number: usize) -> String {
     format!("{}-plan-{number}", shortened(incident))
 }
 
+/// Returns the name of the investigation with this number, from 1.
+pub(crate) fn run_name(incident: &str, number: usize) -> String {
+    format!("{}-run-{number}", shortened(incident))
+}
+
 /// Returns the name of the ApprovalRequest of a plan.
 pub fn request_name(plan: &str) -> String {
     match plan.len() {

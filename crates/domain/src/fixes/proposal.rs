@@ -1,6 +1,8 @@
 //! Proposals by people: actions of their own, a runbook, or an undo.
 
-use super::{FixState, IncidentRef, Origin, Plan, Proposed, freeze_of, incident::Incident, storable::actions_fit};
+use super::{
+    FixState, IncidentRef, Origin, Plan, Proposed, freeze_of, incident::Incident, matching, storable::actions_fit,
+};
 use crate::{incidents::status::is_open, masking::MASK, principal::Principal};
 use opsdeck_api::{
     Phrase,
@@ -9,29 +11,14 @@ use opsdeck_api::{
 };
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::actions::{self, MAX_ACTIONS};
-use opsdeck_resources::{Action, Invalid, Issue, IssueState, Runbook, StringMap, Typed as _};
+use opsdeck_resources::{Action, Invalid, IssueState, Runbook, StringMap, Typed as _};
 
 /// The actions are stored in the record and in the spec of the plan.
 pub(super) const MAX_PARAM_BYTES: usize = 32 * 1024;
 /// Each proposal is stored and tells the approvers, and an agent can get into a loop.
 const MAX_AGENT_PROPOSALS: usize = 20;
 
-const ESCALATED: &str = "Two fixes had no lasting effect, so Opsdeck proposes no more. A person can propose one.";
-
-/// Returns the names of the runbooks for an incident, those with its severity first.
-pub fn matching_runbooks<'a>(issue: &Issue, runbooks: impl Iterator<Item = &'a Runbook>) -> Vec<String> {
-    let is_match = |runbook: &&Runbook| {
-        let (trigger, kind) = (&runbook.spec.trigger, &issue.spec.resource.kind);
-        runbook.namespace() == issue.namespace()
-            && trigger.signal_type.as_str() == issue.spec.signal_type
-            && (trigger.resource_kind.is_empty() || trigger.resource_kind.eq_ignore_ascii_case(kind))
-    };
-    let mut matching: Vec<_> = runbooks.filter(is_match).collect();
-    matching.sort_by_key(|runbook| (runbook.spec.trigger.severity != issue.spec.severity, runbook.name()));
-    matching.into_iter().map(|runbook| runbook.name().to_owned()).collect()
-}
-
-/// Checks a proposal without the cluster. `find_runbook` looks in the namespace of the incident.
+/// Checks a proposal without the cluster.
 pub fn by_person<'a>(
     body: &ProposalBody,
     person: &Principal,
@@ -48,8 +35,7 @@ pub fn by_person<'a>(
         Some(name) => {
             let missing = format!("there is no runbook {name} in {}", incident.namespace);
             let runbook = find_runbook(name).ok_or_else(|| Invalid::new("runbook", missing))?;
-            let actions = runbook.spec.steps.iter().map(|step| action(&step.action, &step.params));
-            (actions.collect(), phrase!("Steps of the runbook {}.", name))
+            matching::steps(runbook)
         }
         None => {
             let actions = body.actions.iter().map(|given| action(&given.kind, &given.params));
@@ -81,7 +67,11 @@ pub fn notice(incident: &Incident<'_>) -> Option<Phrase> {
     let is_escalated = (issue.status.as_ref()).is_some_and(|status| status.state == IssueState::Escalated);
     let is_escalated = is_escalated && incident.plans().all(|plan| plan.record.has_ended());
     freeze_of(&incident.freezes, incident.namespace)
-        .or_else(|| is_escalated.then(|| ESCALATED.into()))
+        .or_else(|| {
+            is_escalated.then(|| {
+                phrase!("Earlier fixes had no lasting effect, so Opsdeck proposes no more. A person can propose one.")
+            })
+        })
         .or_else(|| incident.settings.obstacle(&IncidentRef::of(issue).problem))
 }
 
@@ -101,10 +91,13 @@ pub fn refusal(incident: &Incident<'_>, is_agent: bool) -> Option<String> {
 
 /// A proposal replaces the one that waits, which would be a vote against what people have decided.
 fn agent_refusal(incident: &Incident<'_>) -> Option<String> {
-    let is_by_agent = |plan: &&Plan| plan.record.proposal.suggested_by == Some(Suggester::Agent);
+    let is_by_agent = |plan: &&Plan| {
+        let proposal = &plan.record.proposal;
+        proposal.suggested_by == Some(Suggester::Agent) || proposal.run.is_some()
+    };
     let is_backed_by_person = |plan: &&Plan| {
         let record = &plan.record;
-        let is_by_person = record.proposal.origin != Origin::Rules && !is_by_agent(plan);
+        let is_by_person = !record.proposal.is_by_opsdeck() && !is_by_agent(plan);
         let has_votes = (record.approval.as_ref()).is_some_and(|approval| !approval.votes.is_empty());
         let can_run = !record.has_ended() && record.state != FixState::Suggested;
         can_run && (is_by_person || has_votes || record.state == FixState::WaitingForMerge)
@@ -161,7 +154,7 @@ fn target(body: &ProposalBody, actions: &[Action], incident: &Incident<'_>) -> O
     (original.map(|original| original.target.clone())).or_else(|| Some(IncidentRef::of(incident.issue?).problem))
 }
 
-fn check_actions(actions: &[Action]) -> Result<(), Invalid> {
+pub(super) fn check_actions(actions: &[Action]) -> Result<(), Invalid> {
     if actions.is_empty() || actions.len() > MAX_ACTIONS {
         let message = format!("a fix needs from 1 to {MAX_ACTIONS} actions");
         return Err(Invalid::new("actions", message));

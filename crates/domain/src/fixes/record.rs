@@ -1,22 +1,20 @@
 //! The record of a fix, which is stored as JSON in its RemediationPlan.
 
-use super::{FixState, Overwrite, pull_request::PullRequest, revert::Revert};
-use crate::{
-    approvals::terms::Terms,
-    origin::{self, ALERT_CAUSE, SLO_CAUSE, cause},
-    principal::Principal,
-    visibility::Visibility,
-};
+mod proposed;
+
+pub use proposed::{IncidentRef, Origin, Proposed};
+
+use super::{FixState, Overwrite, pull_request::PullRequest};
+use crate::{approvals::terms::Terms, principal::Principal, visibility::Visibility};
 use jiff::Timestamp;
-use opsdeck_api::{Phrase, Phrases, fix::Suggester};
-use opsdeck_diagnosis::{Finding, ResourceRef};
+use opsdeck_api::{Phrase, Phrases};
+use opsdeck_diagnosis::Finding;
 use opsdeck_remediation::{
     Check, PreparedFix, Request, Rights,
     proof::{Proof, Sightings},
 };
 use opsdeck_resources::{
-    Action, ApprovalState, Issue, RemediationPlan, StringMap, Typed as _, approval_request::ApprovalDecision,
-    shared::is_default,
+    ApprovalState, RemediationPlan, StringMap, approval_request::ApprovalDecision, shared::is_default,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -70,6 +68,9 @@ pub struct FixRecord {
     /// The fix offers the change of a reverted one as a pull request, and never runs directly.
     #[serde(default, skip_serializing_if = "is_default")]
     pub repeats_reverted: bool,
+    /// The fix has scaled its workload to zero, and nobody has reverted that during the proof.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub has_contained: bool,
     /// The reason for the automatic undo.
     pub failure: Option<String>,
     /// The automatic undo.
@@ -90,45 +91,6 @@ pub struct FixRecord {
     /// An earlier release has stored the record with values or errors in clear.
     #[serde(skip)]
     pub needs_rewrite: bool,
-}
-
-/// The incident as it was at the time of the proposal.
-#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
-pub struct IncidentRef {
-    pub name: String,
-    pub uid: String,
-    /// The object that has the problem.
-    pub problem: ResourceRef,
-    /// None unless the diagnosis or an alert has opened the incident.
-    pub cause: Option<String>,
-}
-
-#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
-pub struct Proposed {
-    pub origin: Origin,
-    pub target: ResourceRef,
-    pub actions: Vec<Action>,
-    pub reason: String,
-    #[serde(default, skip_serializing_if = "Phrases::is_empty")]
-    pub phrases: Phrases,
-    /// Name of the plan that this one undoes.
-    pub undoes: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub suggested_by: Option<Suggester>,
-    /// Present instead of actions.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub revert: Option<Revert>,
-}
-
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub enum Origin {
-    /// The rules, for a finding or an alert. Only the former can be approved automatically.
-    Rules,
-    /// A caller of the API.
-    Person(Principal),
-    /// A RemediationPlan that somebody has created in the cluster.
-    Manifest,
 }
 
 /// A prepared fix, and how far it has been applied.
@@ -232,6 +194,7 @@ impl FixRecord {
             proof: None,
             overwrite: None,
             repeats_reverted: false,
+            has_contained: false,
             failure: None,
             undo: None,
             command: None,
@@ -347,78 +310,6 @@ impl FixRecord {
     pub fn end(&mut self, state: FixState, message: impl Into<Phrase>, now: Timestamp) {
         self.set_state(state, message);
         self.log(StepKind::Ended(state), self.message.clone(), now);
-    }
-}
-
-// === impl IncidentRef ===
-
-impl IncidentRef {
-    pub fn of(issue: &Issue) -> Self {
-        Self {
-            name: issue.name().to_owned(),
-            uid: issue.metadata.uid.clone().unwrap_or_default(),
-            problem: origin::problem(issue),
-            cause: cause(issue).filter(|cause| *cause != SLO_CAUSE).map(str::to_owned),
-        }
-    }
-
-    /// Returns whether only alerts show the problem.
-    pub fn is_from_alert(&self) -> bool {
-        self.cause.as_deref() == Some(ALERT_CAUSE)
-    }
-
-    /// Returns whether the incident is about this object. An Issue has no API group.
-    pub fn is_about(&self, object: &ResourceRef) -> bool {
-        let problem = &self.problem;
-        (&problem.kind, &problem.namespace, &problem.name) == (&object.kind, &object.namespace, &object.name)
-    }
-}
-
-// === impl Proposed ===
-
-impl Proposed {
-    pub fn new(origin: Origin, target: ResourceRef, actions: Vec<Action>, reason: String) -> Self {
-        Self {
-            origin,
-            target,
-            actions,
-            reason,
-            phrases: Phrases::default(),
-            undoes: None,
-            revert: None,
-            suggested_by: None,
-        }
-    }
-
-    #[must_use]
-    pub fn with_reason(mut self, reason: Phrase) -> Self {
-        self.reason = self.phrases.add(reason);
-        self
-    }
-
-    /// Returns whether both proposals have the same actions for the same object.
-    pub fn is_same(&self, other: &Self) -> bool {
-        (&self.target, &self.actions, &self.undoes) == (&other.target, &other.actions, &other.undoes)
-            && self.revert == other.revert
-    }
-}
-
-// === impl Origin ===
-
-impl Origin {
-    pub fn name(&self) -> &str {
-        match self {
-            Self::Rules => "opsdeck",
-            Self::Person(principal) => &principal.name,
-            Self::Manifest => "manifest",
-        }
-    }
-
-    pub fn person(&self) -> Option<&Principal> {
-        match self {
-            Self::Person(principal) => Some(principal),
-            Self::Rules | Self::Manifest => None,
-        }
     }
 }
 

@@ -4,7 +4,10 @@
 
 mod alerts;
 mod commits;
+mod containment;
+mod investigations;
 mod limits;
+mod matching;
 mod merges;
 mod people;
 mod runbooks;
@@ -48,7 +51,9 @@ fn record(origin: Origin) -> FixRecord {
         reason: "It hangs.".into(),
         undoes: None,
         revert: None,
+        runbook: None,
         suggested_by: None,
+        run: None,
         phrases: Default::default(),
     };
     FixRecord::new(incident, proposal, noon())
@@ -86,6 +91,8 @@ fn waited(first: &Settings, then: &Settings, later: Timestamp) -> [FixRecord; 2]
         issue: Some(&issue),
         all_plans: &[],
         open_issues: &[],
+        runbooks: &[],
+        aiops: None,
         automatic: AutomaticFixes::NONE,
         policies: Vec::new(),
         observed: Some(&observed),
@@ -260,6 +267,8 @@ fn wait_for_merge_always_ends() {
             issue: is_open.then_some(&*issue),
             all_plans: &[],
             open_issues: &[],
+            runbooks: &[],
+            aiops: None,
             automatic: AutomaticFixes::NONE,
             policies: Vec::new(),
             observed: None,
@@ -358,6 +367,8 @@ fn with_incident<T>(policies: &[&ApprovalPolicy], check: impl Fn(Incident<'_>) -
         issue: Some(&issue),
         all_plans: &[],
         open_issues: &[],
+        runbooks: &[],
+        aiops: None,
         automatic: AutomaticFixes::NONE,
         policies: policies.to_vec(),
         observed: Some(&observed),
@@ -376,6 +387,15 @@ fn approved(fix: PreparedFix, incident: &Incident<'_>) -> Plan {
             ..ApprovalDecision::default()
         })
         .into();
+    stored(record, 1)
+}
+
+/// Returns a fix that was applied, and has ended some minutes before noon.
+fn applied(mut record: FixRecord, state: FixState, minutes_ago: i64) -> Plan {
+    let at = noon() - SignedDuration::from_mins(minutes_ago);
+    record.change = Some(opsdeck_domain::fixes::Execution::new(fix(Risk::Low)));
+    record.finish_operation(None, at);
+    record.end(state, "", at);
     stored(record, 1)
 }
 

@@ -134,7 +134,9 @@ fn only_applied_fix_has_results() {
             reason: String::new(),
             undoes,
             revert: None,
+            runbook: None,
             suggested_by: None,
+            run: None,
             phrases: Default::default(),
         };
         let mut record = FixRecord::new(incident, proposal, noon());

@@ -55,7 +55,9 @@ fn proposal(origin: Origin, at: Timestamp) -> String {
         reason: String::new(),
         undoes: None,
         revert: None,
+        runbook: None,
         suggested_by: None,
+        run: None,
         phrases: Default::default(),
     };
     json!(FixRecord::new(incident, proposal, at)).to_string()

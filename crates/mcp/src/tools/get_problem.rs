@@ -13,6 +13,7 @@ use opsdeck_api::{
     graph::{IncidentGraph, SeriesView},
     incident::IncidentItem,
 };
+use opsdeck_masking::for_model;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -138,8 +139,8 @@ impl From<&IncidentDiagnosis> for Facts {
         let signals = diagnosis.graph.iter().flat_map(IncidentGraph::views);
         Self {
             // The report limits these two texts, and their end matters.
-            explanation: Some(diagnosis.cause.clone()).filter(|cause| !cause.is_empty()),
-            advice: diagnosis.fix.as_ref().map(|fix| fix.text.clone()),
+            explanation: Some(for_model(&diagnosis.cause)).filter(|cause| !cause.is_empty()),
+            advice: diagnosis.fix.as_ref().map(|fix| for_model(&fix.text)),
             replicas: (diagnosis.replicas).map(|count| format!("{} of {} ready", count.ready, count.desired)),
             signals: first_lines(signals.map(SeriesView::summary), MAX_ITEMS),
             evidence: first_lines(evidence, MAX_ITEMS),
@@ -160,7 +161,7 @@ impl From<&Fix> for FixSummary {
             let params = action.params.iter().take(MAX_ITEMS);
             ActionSummary {
                 kind: text::short(&action.kind),
-                params: (params.map(|(name, value)| (text::short(name), text::short(value)))).collect(),
+                params: (params.map(|(name, value)| (text::short(name), text::start(value)))).collect(),
             }
         });
         Self {
@@ -182,7 +183,7 @@ fn change(change: &IncidentChange) -> String {
     format!("{}{time}{manager}: {}", text::object(&change.resource), change.summary)
 }
 
-fn pod(pod: &IncidentPod) -> String {
+pub(super) fn pod(pod: &IncidentPod) -> String {
     let readiness = if pod.ready { "ready" } else { "not ready" };
     format!("{}: {}, {readiness}, {} restarts", pod.name, pod.status, pod.restarts)
 }

@@ -32,9 +32,11 @@ const REQUEST_BODIES: &[(&str, &str, &str)] = &[
 
 /// Ends of the routes that need a broken workload or a model. `fixes.rs` and `pull_requests.rs`
 /// call them, also with the permissions of `opsdeck rbac`. Only `it/agents` calls `/logs`.
-const FIX_ROUTES: [&str; 11] = [
+const FIX_ROUTES: [&str; 13] = [
     "/workloads/{name}",
     "/explanations",
+    "/investigations",
+    "/investigations/stop",
     "/logs",
     "/fixes",
     "/fix",

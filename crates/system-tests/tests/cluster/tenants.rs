@@ -132,7 +132,10 @@ fn call_all_tools(url: &str, key: &str, objects: &[Address]) {
         for Address { kind, namespace, name } in objects {
             let arguments = match (tool, kind) {
                 ("list_problems" | "list_changes", Kind::Issue) => json!({"namespace": namespace}),
-                ("get_problem" | "read_logs", Kind::Issue) => json!({"namespace": namespace, "problem": name}),
+                ("get_workload", Kind::Issue) => json!({"namespace": namespace, "name": "web"}),
+                ("get_problem" | "read_logs" | "get_objects", Kind::Issue) => {
+                    json!({"namespace": namespace, "problem": name})
+                }
                 ("propose_fix", Kind::Issue) => json!({
                     "namespace": namespace, "problem": name, "reason": "A test.",
                     "actions": [{"type": "RestartDeployment"}],

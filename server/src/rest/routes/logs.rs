@@ -2,7 +2,7 @@
 
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
-use opsdeck_api::{Role, Single, log::PodLog};
+use opsdeck_api::{Single, log::PodLog};
 use opsdeck_cluster::log_reader::{LogError, RawLog};
 use opsdeck_domain::{
     incidents::{
@@ -82,12 +82,11 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
 
 async fn read_current(request: &ApiRequest, issue: &Issue, log: &PodLog, lines: usize) -> Result<RawLog, LogError> {
     let (namespace, container) = (issue.namespace(), log.container.as_deref());
-    let may_read = request.app.mcp || request.caller.grants.role_in(namespace) >= Some(Role::Operator);
     match &request.app.logs {
         None => Err(LogError::Missing(NO_READER.into())),
         // The pods of a StatefulSet keep their names, so an old incident would give lasting access.
         Some(_) if !is_open(issue) => Err(LogError::Missing(RESOLVED.into())),
-        Some(_) if !may_read => Err(LogError::Missing(NO_ROLE.into())),
+        Some(_) if !request.may_read_logs(namespace) => Err(LogError::Missing(NO_ROLE.into())),
         Some(reader) => {
             let read = |lines| reader.read(namespace, &log.pod, container, log.previous, lines);
             match read(lines).await? {

@@ -177,7 +177,9 @@ impl World {
                     reason: format!("{namespace} needs {name}."),
                     undoes: None,
                     revert: None,
+                    runbook: None,
                     suggested_by: None,
+                    run: None,
                     phrases: Default::default(),
                 };
                 let address = Address {
@@ -233,6 +235,8 @@ fn prepared(plan: &Plan) -> FixRecord {
         all_plans: &[],
         policies: Vec::new(),
         open_issues: &[],
+        runbooks: &[],
+        aiops: None,
         automatic: &Default::default(),
         observed: None,
         freezes: Vec::new(),

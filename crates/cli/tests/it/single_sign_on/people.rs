@@ -214,6 +214,8 @@ async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) 
         reason: "It hangs.".into(),
         undoes: None,
         revert: None,
+        run: None,
+        runbook: None,
         suggested_by,
         phrases: Default::default(),
     };

@@ -243,7 +243,9 @@ impl World {
                     reason: "It hangs.".into(),
                     undoes: None,
                     revert: None,
+                    runbook: None,
                     suggested_by: None,
+                    run: None,
                     phrases: Default::default(),
                 },
             };
@@ -270,6 +272,8 @@ impl World {
             all_plans: &self.app.state.fixes.plans(&self.snapshot()),
             policies: Vec::new(),
             open_issues: &[],
+            runbooks: &[],
+            aiops: None,
             automatic: AutomaticFixes::NONE,
             observed: Some(&observed),
             freezes: Vec::new(),

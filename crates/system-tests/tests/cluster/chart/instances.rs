@@ -158,8 +158,12 @@ fn named_instance_gets_secrets_and_port() {
 #[ignore = "needs helm"]
 fn model_gets_key_budget_and_port() {
     let values = "model: {url: 'http://llm.ai:8000/v1', name: small, key: {secretName: llm}, automatic: true, \
-        dailyTokens: 5000000, prices: {input: '0.15', output: 0}, ports: null}";
+        dailyTokens: 5000000, prices: {input: '0.15', output: 0}, ports: null, \
+        investigation: {steps: 20, time: 2h, tokens: 1000000}}";
     let expected = [
+        "OPSDECK_INVESTIGATION_STEPS=20",
+        "OPSDECK_INVESTIGATION_TIME=2h",
+        "OPSDECK_INVESTIGATION_TOKENS=1000000",
         "OPSDECK_MODEL=small",
         "OPSDECK_MODEL_AUTOMATIC=true",
         "OPSDECK_MODEL_DAILY_TOKENS=5000000",

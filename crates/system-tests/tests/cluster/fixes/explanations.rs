@@ -1,10 +1,12 @@
 //! A model beside the rules: it delays nothing, and changes nothing without a person.
 
 use super::{
+    investigations,
     lab::{Case, Lab, WEB},
     workloads::{api, deployment},
 };
 use crate::{
+    OPSDECK,
     backup::{export, import},
     chatcli,
     rbac::NAMESPACE,
@@ -16,10 +18,11 @@ use kube::api::DeleteParams;
 use opsdeck_chatcli_stand_in::{Config, StandIn, Tls};
 use opsdeck_testkit::{
     authority::Authority,
-    model::{KEY, Mode, ModelStandIn, NAME},
+    model::{KEY, Mode, ModelStandIn, NAME, Scripted},
+    pty::Pty,
 };
 use serde_json::{Value, json};
-use std::fs;
+use std::{fs, process::Command};
 use tempfile::NamedTempFile;
 
 #[ignore = "needs etcd and kube-apiserver"]
@@ -39,6 +42,13 @@ async fn model_delays_and_changes_nothing() {
     orders_in_log_need_a_person(&case, &model).await;
     restore_keeps_the_answer(&case, &model).await;
     model_is_told_of_failed_fix(&lab.case("tried").await, &model).await;
+
+    let case = lab.case("runs").await;
+    case.apply("Deployment", deployment(WEB, true)).await;
+    case.report("slow", "Deployment", WEB).await;
+    investigations::run_outlasts_its_leader(&case, &model).await;
+    investigations::restore_keeps_the_run(&case).await;
+    investigations::planted_order_needs_a_person(&case, &model).await;
 }
 
 fn ask(case: &Case<'_>, incident: &str) -> Value {
@@ -192,6 +202,13 @@ async fn named_instance_explains_incident() {
     assert_eq!(failed["state"], "Failed");
     assert!(!failed.to_string().contains("ai/main"), "{failed}");
 
+    let spec = json!({"issueRef": {"name": "slow"}, "provider": "rules", "model": "opsdeck"});
+    case.apply("AIInsight", json!({"metadata": {"name": "slow-insight"}, "spec": spec}))
+        .await;
+    wait_until("the incident has a report", async || {
+        case.get("/aiinsights/slow-insight").status == 200
+    })
+    .await;
     let server = json!({"tls": {"enabled": true, "secretName": "login"}, "token": {"name": "login", "key": "token"}});
     let instance = json!({"metadata": {"name": "main"}, "spec": {"provider": "OPENAI", "server": server}});
     ai.apply("Instance", instance).await;
@@ -207,9 +224,60 @@ async fn named_instance_explains_incident() {
     let answered = result(&case, "slow").await;
     assert_eq!(answered["answer"]["analysis"], "A lock is held.");
     assert_eq!(stand_in.analysis_requests().len(), 1);
+    case.wait_for(
+        "AIInsight",
+        "slow-explanation",
+        "/status/analysis",
+        json!("A lock is held."),
+    )
+    .await;
+    let copy = case.object("AIInsight", "slow-explanation").await;
+    assert_eq!(
+        [&copy["spec"]["provider"], &copy["spec"]["model"]],
+        ["OPENAI", "test-model"]
+    );
     let model = case.get("/model").body["spec"].take();
     assert_eq!(
         (&model["endpoint"], &model["usedTokens"]),
         (&json!("Instance ai/main"), &json!(905))
     );
+}
+
+pub(super) async fn command_confirms_each_fix_of_model(case: &Case<'_>) {
+    let propose = |action| Scripted::call("", "propose_fix", json!({"reason": "It helps.", "actions": [action]}));
+    let model = ModelStandIn::start();
+    model.set_mode(Mode::Script(vec![
+        Scripted::call("I read first.", "get_problem", json!({})),
+        propose(json!({"type": "DeletePod", "params": {"pod": "database-0"}})),
+        propose(json!({"type": "RestartDeployment"})),
+        propose(json!({"type": "RollbackDeployment"})),
+        Scripted::conclude("The image was missing."),
+    ]));
+    case.break_web().await;
+    let mut command = Command::new(OPSDECK);
+    command.args(["fix", "--investigate", "--soak-time=1s", "-n", &case.namespace]);
+    command.args(["--model-url", &model.url(), "--model", NAME, "--kubeconfig"]);
+    command.arg(case.lab.cluster.kubeconfig(ADMIN));
+    let mut terminal = Pty::start(command.env("OPSDECK_MODEL_KEY", KEY));
+    for (number, answer) in [(1, "n"), (2, "y")] {
+        wait_until("the question is open", async || {
+            terminal.screen().matches("[y/N]").count() == number
+        })
+        .await;
+        assert_eq!(case.web().await, ("bad".into(), 2));
+        terminal.type_line(answer);
+    }
+    terminal.wait_for("A fix of this run is proven.").await;
+    assert_eq!(
+        (terminal.exit_code().await, case.web().await.0),
+        (Some(0), "good".into())
+    );
+    assert!(terminal.screen().contains("The image was missing."));
+    let messages = model.requests()[4]["messages"].take();
+    for (index, part) in [(3, "shop:bad"), (5, "not part of"), (7, "rejected"), (9, "proven")] {
+        assert!(
+            messages[index]["content"].to_string().contains(part),
+            "{part}: {messages}"
+        );
+    }
 }

@@ -1,0 +1,260 @@
+//! A run in which a model investigates an incident: its state, its next step and its ending.
+
+pub mod objects;
+mod outcome;
+pub mod record;
+mod view;
+
+use crate::{duration::later, explanations::audience, principal::Principal};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{
+    access::Scope,
+    explanation::TokenUsage,
+    investigation::{RunEnding, RunLimits},
+    phrase,
+};
+use opsdeck_resources::{Issue, Typed as _};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+pub const PROPOSE_FIX: &str = "propose_fix";
+/// The highest limit of steps. A record has room for the start of that many.
+pub const MAX_STEPS: usize = 40;
+pub const NOT_CONFINED: &str = "A run reads only one namespace, and this incident is about an object outside of it.";
+
+const MAX_RESULT_BYTES: usize = 5000;
+/// A second read can show a change. A third one is a loop.
+const MAX_SAME_READS: usize = 2;
+const MAX_FAILURES: u8 = 3;
+const RETRY_DELAY: SignedDuration = SignedDuration::from_secs(5);
+
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Run {
+    pub incident: String,
+    pub model: String,
+    pub started_by: Principal,
+    pub started_at: Timestamp,
+    pub limits: RunLimits,
+    pub steps: Vec<Step>,
+    pub usage: TokenUsage,
+    /// The most that the question in progress can cost.
+    pub reserved_tokens: Option<u64>,
+    pub end: Option<End>,
+    is_proven: bool,
+    /// A fix has scaled the workload to zero, and a person must go on.
+    is_contained: bool,
+    /// The questions without a reply since the last step.
+    failures: u8,
+    retry_at: Option<Timestamp>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
+#[serde(default)]
+pub struct Step {
+    pub at: Timestamp,
+    pub said: String,
+    /// None if the model concludes.
+    pub call: Option<Call>,
+    pub result: Option<String>,
+    /// Name of the proposed plan.
+    pub fix: Option<String>,
+}
+
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+pub struct Call {
+    pub tool: String,
+    pub arguments: Value,
+}
+
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+pub struct End {
+    pub ending: RunEnding,
+    pub at: Timestamp,
+    /// Replaces the usual sentence of the ending.
+    pub message: Option<String>,
+}
+
+/// The state of the incident.
+#[derive(Clone, Copy, Debug)]
+pub struct Situation {
+    pub is_open: bool,
+    /// Any fix of the incident is being applied, proven or undone.
+    pub is_fix_running: bool,
+    pub now: Timestamp,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Next {
+    Ask,
+    Read(Call),
+    Propose(Call),
+    /// Wait until this time, or until the incident or a fix changes.
+    Wait(Timestamp),
+    End(RunEnding),
+    Done,
+}
+
+/// Returns whether an incident is only about its own namespace.
+pub fn is_confined(issue: &Issue) -> bool {
+    matches!(audience(issue), Scope::Namespaces(all) if all.iter().all(|name| name == issue.namespace()))
+}
+
+impl Run {
+    pub fn new(incident: &str, model: &str, by: Principal, limits: RunLimits, now: Timestamp) -> Self {
+        Self {
+            incident: incident.to_owned(),
+            model: model.to_owned(),
+            started_by: by,
+            started_at: now,
+            limits,
+            ..Self::default()
+        }
+    }
+
+    pub fn next(&self, situation: Situation) -> Next {
+        if self.end.is_some() {
+            return Next::Done;
+        }
+        if let Some(ending) = self.ending(situation) {
+            return Next::End(ending);
+        }
+        let pending = self.pending();
+        if situation.is_fix_running || pending.is_some_and(|step| step.fix.is_some()) {
+            return Next::Wait(self.deadline());
+        }
+        match (pending.and_then(|step| step.call.clone()), self.retry_at) {
+            (Some(call), _) if call.tool == PROPOSE_FIX => Next::Propose(call),
+            (Some(call), _) => Next::Read(call),
+            (None, Some(at)) if at > situation.now => Next::Wait(at.min(self.deadline())),
+            (None, _) => Next::Ask,
+        }
+    }
+
+    /// Returns whether the limit of the run has room for a question.
+    pub fn allows(&self, tokens: u64) -> bool {
+        let used = self.usage.input_tokens.saturating_add(self.usage.output_tokens);
+        used.saturating_add(tokens) <= self.limits.tokens
+    }
+
+    /// Replaces the reserved tokens by the spent ones.
+    pub fn add_usage(&mut self, spent: &TokenUsage) {
+        let costs = [self.usage.cost, spent.cost].into_iter().flatten();
+        self.reserved_tokens = None;
+        self.usage = TokenUsage {
+            input_tokens: self.usage.input_tokens.saturating_add(spent.input_tokens),
+            output_tokens: self.usage.output_tokens.saturating_add(spent.output_tokens),
+            estimated: self.usage.estimated || spent.estimated,
+            cost: costs.reduce(|one, other| (one.0 + other.0).into()),
+        };
+    }
+
+    /// Counts a question whose reply is lost, because the model may have charged for it.
+    pub fn count_lost_question(&mut self) {
+        if let Some(input_tokens) = self.reserved_tokens {
+            self.add_usage(&TokenUsage {
+                input_tokens,
+                estimated: true,
+                ..TokenUsage::default()
+            });
+        }
+    }
+
+    /// Adds a reply of the model. After a proven fix, the model can only conclude.
+    pub fn add_step(&mut self, said: String, call: Option<Call>, at: Timestamp) {
+        if self.end.is_none() {
+            (self.failures, self.retry_at) = (0, None);
+            self.steps.push(Step {
+                at,
+                said,
+                call: call.filter(|_| !self.is_proven),
+                ..Step::default()
+            });
+        }
+    }
+
+    /// Notes that the model has not replied. The question is repeated a few times.
+    pub fn add_failure(&mut self, message: String, now: Timestamp) {
+        self.failures = self.failures.saturating_add(1);
+        self.retry_at = Some(later(now, RETRY_DELAY));
+        if self.failures >= MAX_FAILURES {
+            self.end_with(RunEnding::Failed, Some(message), now);
+        }
+    }
+
+    /// Completes the last step.
+    pub fn set_result(&mut self, result: &str) {
+        if let Some(step) = self.steps.last_mut() {
+            step.result = Some(without_middle(result, MAX_RESULT_BYTES));
+        }
+    }
+
+    pub fn stop(&mut self, by: &str, now: Timestamp) {
+        self.end_with(RunEnding::Stopped, Some(phrase!("Stopped by {}.", by).to_string()), now);
+    }
+
+    pub fn end(&mut self, ending: RunEnding, now: Timestamp) {
+        self.end_with(ending, None, now);
+    }
+
+    /// The first ending stays. A run with a proven fix always ends as fixed.
+    pub fn end_with(&mut self, ending: RunEnding, message: Option<String>, at: Timestamp) {
+        let (ending, message) = match self.is_proven {
+            true => (RunEnding::Fixed, None),
+            false => (ending, message),
+        };
+        self.end.get_or_insert(End { ending, at, message });
+    }
+
+    fn ending(&self, situation: Situation) -> Option<RunEnding> {
+        // An incident can end before the proof of its fix.
+        let is_resolved = !situation.is_open && !situation.is_fix_running && !self.is_proven;
+        let has_concluded = self.steps.last().is_some_and(|step| step.call.is_none());
+        let is_full = self.steps.len() >= self.limits.steps && self.pending().is_none();
+        let endings = [
+            (is_resolved, RunEnding::Resolved),
+            (has_concluded || self.is_contained, RunEnding::Concluded),
+            (situation.now >= self.deadline(), RunEnding::TimeLimit),
+            (self.repeats_itself(), RunEnding::Repeated),
+            (is_full, RunEnding::StepLimit),
+        ];
+        (endings.into_iter()).find_map(|(applies, ending)| applies.then_some(ending))
+    }
+
+    fn repeats_itself(&self) -> bool {
+        let Some(last) = self.pending().and_then(|step| step.call.as_ref()) else {
+            return false;
+        };
+        let earlier = self.steps.iter().rev().skip(1);
+        if last.tool == PROPOSE_FIX {
+            let mut calls = earlier.filter_map(|step| step.call.as_ref());
+            return calls.any(|call| call.tool == last.tool && call.arguments["actions"] == last.arguments["actions"]);
+        }
+        // A fix changes the answers of the tools.
+        let since_fix = earlier.take_while(|step| step.fix.is_none());
+        since_fix.filter(|step| step.call.as_ref() == Some(last)).count() >= MAX_SAME_READS
+    }
+
+    /// Returns the last step if its call has no result yet.
+    fn pending(&self) -> Option<&Step> {
+        (self.steps.last()).filter(|step| step.call.is_some() && step.result.is_none())
+    }
+
+    fn deadline(&self) -> Timestamp {
+        later(self.started_at, SignedDuration::from_secs(self.limits.seconds))
+    }
+}
+
+/// Keeps both ends, because an answer starts with its summary and a log ends with the crash.
+fn without_middle(text: &str, max_bytes: usize) -> String {
+    const GAP: &str = " […] ";
+    if text.len() <= max_bytes {
+        return text.to_owned();
+    }
+    let half = max_bytes.saturating_sub(GAP.len()) / 2;
+    let (end, start) = (
+        text.floor_char_boundary(half),
+        text.ceil_char_boundary(text.len() - half),
+    );
+    format!("{}{GAP}{}", &text[..end], &text[start..])
+}

@@ -1,0 +1,65 @@
+//! The reading tools, as the model of an investigation gets them: bound to one incident.
+
+use crate::{Backend, client::Client, tools::reading};
+use serde_json::{Value, json};
+
+/// The run supplies these arguments.
+const BOUND: [&str; 2] = ["namespace", "problem"];
+/// The prompt of a run lists the actions that a model may use, and a model opens no page.
+const ONLY_FOR_AGENTS: [&str; 2] = ["availableActions", "url"];
+
+#[derive(Debug)]
+pub struct Definition {
+    pub name: String,
+    pub description: String,
+    /// A JSON schema.
+    pub parameters: Value,
+}
+
+pub fn definitions() -> impl Iterator<Item = Definition> {
+    reading().map(|entry| {
+        let tool = (entry.describe)();
+        let schema = json!(*tool.input_schema);
+        let mut properties = schema["properties"].as_object().cloned().unwrap_or_default();
+        properties.remove("namespace");
+        if let Some(problem) = properties.get_mut("problem") {
+            problem["description"] = "Leave it out for the problem that you investigate.".into();
+        }
+        let mut required = schema["required"].as_array().cloned().unwrap_or_default();
+        required.retain(|name| BOUND.iter().all(|bound| name != bound));
+        Definition {
+            name: entry.name.into(),
+            description: tool.description.unwrap_or_default().into(),
+            parameters: json!({"type": "object", "properties": properties, "required": required}),
+        }
+    })
+}
+
+/// Returns the answer of a tool as JSON text. `backend` must be limited to the namespace.
+pub async fn call(
+    backend: &dyn Backend,
+    [namespace, incident]: [&str; 2],
+    tool: &str,
+    arguments: &Value,
+) -> Result<String, String> {
+    let entry = reading().find(|entry| entry.name == tool);
+    let entry = entry.ok_or("There is no such tool.")?;
+    let schema = json!(*(entry.describe)().input_schema);
+    let mut arguments = arguments.as_object().cloned().unwrap_or_default();
+    arguments.retain(|_, value| !value.is_null() && *value != "");
+    // The API would respond with an empty list, which looks like a healthy namespace.
+    if arguments.get("namespace").is_some_and(|given| given != namespace) {
+        return Err(format!("This run reads only the namespace {namespace}."));
+    }
+    for (name, value) in BOUND.into_iter().zip([namespace, incident]) {
+        if schema["properties"].get(name).is_some() {
+            arguments.entry(name).or_insert_with(|| value.into());
+        }
+    }
+    let result = (entry.call)(Client { backend }, arguments).await?;
+    let mut answer = result.structured_content.unwrap_or_default();
+    if let Some(members) = answer.as_object_mut() {
+        members.retain(|name, _| !ONLY_FOR_AGENTS.contains(&name.as_str()));
+    }
+    Ok(answer.to_string())
+}
