@@ -89,9 +89,9 @@ measure-diagnosis: ## Measure the diagnosis of 10 000 pods and of large recordin
 	@scripts/tools.sh cluster
 	@source scripts/env.sh && scripts/measure-diagnosis.py $${OPSDECK_BIN:?must be the path of a release build}
 
-measure-repairs: ## Print how many faults are repaired on a real node; MODE=terminal or server selects one mode; needs root
+measure-repairs: ## Print how many faults are repaired on a real node; MODE=terminal or server, or MODEL_URL=… MODEL=…; needs root
 	@OPSDECK_FAULTS=$${OPSDECK_FAULTS:-all} ARGS='-k test_fixes_do_no_harm$(if $(MODE),[$(MODE)]) --maxfail 2 --capture no' \
-		scripts/test.sh embed shops
+		$(if $(MODEL_URL),python3 deploy/tests/shops/repairs/model_relay.py) scripts/test.sh embed shops
 
 measure-requests: ## Run all shops of deploy/tests/shops on a real node, and print how many are diagnosed; needs root
 	@OPSDECK_FAULTS=all ARGS='-k test_requests --capture no' scripts/test.sh embed shops

@@ -68,7 +68,7 @@ async function refresh() {
 function follow() {
   if (document.hidden) return stream?.close();
   if (!stream || stream.readyState === EventSource.CLOSED) {
-    stream = new EventSource(`${BASE}api/v1/events?kinds=Issue&journal=true&fleet=${content.hasAttribute("data-fleet")}`);
+    stream = new EventSource(`${BASE}api/v1/events?kinds=${content.getAttribute("data-kinds") ?? "Issue"}&journal=true&fleet=${content.hasAttribute("data-fleet")}`);
     stream.addEventListener("fleet", refresh);
     stream.addEventListener(content.getAttribute("data-event") ?? "journal", refresh);
     stream.addEventListener("error", () => showStatus(false));

@@ -1,4 +1,4 @@
-// "Explain with a model". Each test has its own preview, which asks a stand-in for the endpoint.
+// "Explain with a model" and "Investigate". Each test has its own preview, which asks a stand-in.
 import type { Page } from "@playwright/test";
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
@@ -33,10 +33,10 @@ async function openIncident(page: Page) {
     endpoint.close();
   };
   /** Responds to the next question, and returns its messages. */
-  const respond = async (status: number) => {
+  const respond = async (status: number, message: object = { content: JSON.stringify(ANSWER) }) => {
     await expect.poll(() => questions.length).toBe(1);
     const { messages, response } = questions.pop()!;
-    const choice = { message: { role: "assistant", content: JSON.stringify(ANSWER) }, finish_reason: "stop" };
+    const choice = { message: { role: "assistant", ...message }, finish_reason: "stop" };
     const body = status === 200 ? { choices: [choice], usage: { prompt_tokens: 1000, completion_tokens: 200 } } : {};
     response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
     return messages.map(({ content }) => content);
@@ -86,6 +86,35 @@ test("hostile answer arrives live, and stays text", async ({ page }) => {
   await expect(fix(page)).toContainText("A model suggested this fix");
   await expect(page.getByText("Proposed. Review it under Fix.")).toHaveCount(1);
   await expect(panel(page).getByRole("button")).toHaveCount(0);
+});
+
+test("investigation shows steps live, and stops", async ({ page }) => {
+  await using preview = await openIncident(page);
+  const call = (name: string, values: object) =>
+    preview.respond(200, { content: HOSTILE, tool_calls: [{ id: "1", type: "function", function: { name, arguments: JSON.stringify(values) } }] });
+  const region = (name: string) => page.getByRole("region", { name, exact: true });
+  await hydrated(page);
+  await page.getByRole("button", { name: "Investigate" }).click();
+  await expect(region("Status")).toContainText(/0 of \d+ steps/);
+
+  await call("get_problem", {});
+  await region("Step 1").getByText("Result for the model").click();
+  await expect(region("Step 1").getByRole("blockquote")).toContainText(HOSTILE);
+  await expect(region("Step 1").locator("a, img, script")).toHaveCount(0);
+  await call("propose_fix", { reason: "It may be stuck.", actions: [{ type: "RestartDeployment" }] });
+  await expect(region("Step 2").getByRole("link", { name: "Review the fix" })).toBeVisible();
+  await expect(region("Step 1").locator("details[open]")).toContainText("fare-search:5.41.0");
+  await page.setViewportSize(PHONE);
+  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(PHONE.width);
+  expect(await findViolations(page, ["main"])).toEqual([]);
+
+  await page.getByRole("link", { name: "Review the fix" }).click();
+  await hydrated(page);
+  await expect(fix(page)).toContainText("A model suggested this fix");
+  await page.getByRole("link", { name: "Show the steps" }).click();
+  await page.getByRole("button", { name: "Stop" }).click();
+  await expect(region("Status")).toContainText(/stopped/i);
+  await expect(page.getByRole("button", { name: "Stop" })).toHaveCount(0);
 });
 
 test.describe("without JavaScript", () => {

@@ -30,6 +30,7 @@ fn first_step() -> AnyView {
 
 fn facts(model: String, settings: ModelSettings) -> AnyView {
     let asked = match settings.automatic {
+        true if settings.all_incidents => tr("On request, and automatically for every diagnosed incident"),
         true => tr("On request, and automatically for findings without a known cause"),
         false => tr("Only on request"),
     };

@@ -4,6 +4,9 @@ use crate::{Number, insight::SuggestedAction};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// Ends the name of the AIInsight that has a copy of the newest answer of an Instance.
+pub const COPY_SUFFIX: &str = "-explanation";
+
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct IncidentExplanations {
@@ -66,6 +69,18 @@ pub struct ModelAnswer {
     pub actions: Vec<SuggestedAction>,
     /// One sentence for each suggested action that was dropped, with the reason.
     pub refused_actions: Vec<String>,
+    /// Only an Instance reports it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub source: Option<AnswerSource>,
+}
+
+/// The model that an Instance has asked.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct AnswerSource {
+    pub provider: String,
+    pub model: String,
+    /// From 0 to 1, as the model claims it.
+    pub confidence: Number,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
@@ -89,6 +104,9 @@ pub struct ModelSettings {
     pub endpoint: Option<String>,
     /// Findings without a known cause are explained without a request.
     pub automatic: bool,
+    /// So are findings with a known cause.
+    #[serde(default)]
+    pub all_incidents: bool,
     /// For each day in UTC.
     pub daily_tokens: u64,
     pub used_tokens: u64,

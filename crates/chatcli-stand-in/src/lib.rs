@@ -5,7 +5,7 @@ mod login;
 mod service;
 mod wire;
 
-pub use wire::AnalysisRequest;
+pub use wire::{AnalysisRequest, HistoryEntry, StepRequest};
 
 use hyper::{server::conn::http2, service::service_fn};
 use hyper_util::rt::{TokioExecutor, TokioIo};
@@ -49,7 +49,8 @@ pub struct Config {
     pub heartbeat: Duration,
     /// A list of `WatcherAlert`, with the field names of the protocol.
     pub alerts: Value,
-    /// The response of `AnalyzeIssue`, without model and provider.
+    /// The response of `AnalyzeIssue`, without model and provider. `AgenticStep` returns its actions
+    /// one by one.
     pub analysis: Value,
 }
 
@@ -140,6 +141,15 @@ impl StandIn {
 
     pub fn analysis_requests(&self) -> Vec<AnalysisRequest> {
         self.service.state().analysis_requests.clone()
+    }
+
+    pub fn step_requests(&self) -> Vec<StepRequest> {
+        self.service.state().step_requests.clone()
+    }
+
+    /// Lets the calls that need a model fail with this message.
+    pub fn fail_provider(&self, message: &str) {
+        self.service.state().provider_error = Some(message.to_owned());
     }
 
     /// Returns when the port is free again.

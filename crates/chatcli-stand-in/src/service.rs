@@ -1,8 +1,8 @@
-//! The five calls of `chatcli.v1.ChatCLIService`.
+//! The calls of `chatcli.v1.ChatCLIService`.
 
 use crate::{
     Config, VERSION, login,
-    wire::{Alert, AlertEvent, AlertFilter, Alerts, Analysis, AnalysisRequest, Health, Info},
+    wire::{Alert, AlertEvent, AlertFilter, Alerts, Analysis, AnalysisRequest, Health, Info, Step, StepRequest},
 };
 use futures_util::{Stream, StreamExt as _, stream};
 use hyper::body::Incoming;
@@ -31,6 +31,8 @@ pub(crate) struct State {
     alerts: Vec<Alert>,
     pub(crate) calls: Vec<String>,
     pub(crate) analysis_requests: Vec<AnalysisRequest>,
+    pub(crate) step_requests: Vec<StepRequest>,
+    pub(crate) provider_error: Option<String>,
 }
 
 impl Service {
@@ -74,6 +76,7 @@ impl Service {
             "GetServerInfo" => unary(request, |()| Ok(self.info())).await,
             "GetAlerts" => unary(request, |filter| Ok(self.alerts(&filter))).await,
             "AnalyzeIssue" => unary(request, |request| self.analyze(request)).await,
+            "AgenticStep" => unary(request, |request| self.step(request)).await,
             "StreamAlerts" if self.config.has_stream => self.stream(request).await,
             _ => Status::unimplemented("unknown method").into_http(),
         };
@@ -113,7 +116,23 @@ impl Service {
             return Err(Status::invalid_argument(format!("{field} is too long")));
         }
         self.state().analysis_requests.push(request);
-        Ok(self.analysis.clone())
+        self.ask_provider().cloned()
+    }
+
+    fn step(&self, request: StepRequest) -> Result<Step, Status> {
+        if request.issue_name.is_empty() || !(0..=100).contains(&request.risk_score) {
+            return Err(Status::invalid_argument("issue_name or risk_score is invalid"));
+        }
+        let index = request.history.len();
+        self.state().step_requests.push(request);
+        Ok(self.ask_provider()?.step(index))
+    }
+
+    fn ask_provider(&self) -> Result<&Analysis, Status> {
+        match &self.state().provider_error {
+            Some(message) => Err(Status::internal(message)),
+            None => Ok(&self.analysis),
+        }
     }
 
     async fn stream(&self, request: http::Request<Incoming>) -> http::Response<Body> {

@@ -141,6 +141,77 @@ struct Usage {
     completion: i32,
 }
 
+/// The request of `AgenticStep`.
+#[derive(Clone, Message, PartialEq)]
+pub struct StepRequest {
+    #[prost(string, tag = "1")]
+    pub issue_name: String,
+    #[prost(string, tag = "2")]
+    pub namespace: String,
+    #[prost(string, tag = "3")]
+    pub resource_kind: String,
+    #[prost(string, tag = "4")]
+    pub resource_name: String,
+    #[prost(string, tag = "5")]
+    pub signal_type: String,
+    #[prost(string, tag = "6")]
+    pub severity: String,
+    #[prost(string, tag = "7")]
+    pub description: String,
+    #[prost(int32, tag = "8")]
+    pub risk_score: i32,
+    #[prost(string, tag = "11")]
+    pub kubernetes_context: String,
+    #[prost(message, repeated, tag = "12")]
+    pub history: Vec<HistoryEntry>,
+    #[prost(int32, tag = "13")]
+    pub max_steps: i32,
+    #[prost(int32, tag = "14")]
+    pub current_step: i32,
+    #[prost(string, tag = "15")]
+    pub insight_analysis: String,
+    #[prost(string, repeated, tag = "17")]
+    pub insight_recommendations: Vec<String>,
+}
+
+#[derive(Clone, Message, PartialEq)]
+pub struct HistoryEntry {
+    #[prost(int32, tag = "1")]
+    pub step_number: i32,
+    #[prost(string, tag = "2")]
+    pub ai_message: String,
+    #[prost(string, tag = "3")]
+    pub action: String,
+    #[prost(btree_map = "string, string", tag = "4")]
+    pub params: BTreeMap<String, String>,
+    #[prost(string, tag = "5")]
+    pub observation: String,
+}
+
+#[derive(Clone, Message)]
+pub(crate) struct Step {
+    #[prost(string, tag = "1")]
+    reasoning: String,
+    #[prost(bool, tag = "2")]
+    resolved: bool,
+    #[prost(message, optional, tag = "3")]
+    next_action: Option<Action>,
+    #[prost(message, optional, tag = "11")]
+    usage: Option<Usage>,
+}
+
+impl Analysis {
+    /// Returns the suggested action at this position as a step. After the last one, it is resolved.
+    pub(crate) fn step(&self, index: usize) -> Step {
+        Step {
+            reasoning: self.analysis.clone(),
+            resolved: index >= self.suggested_actions.len(),
+            next_action: self.suggested_actions.get(index).cloned(),
+            usage: self.usage.clone(),
+        }
+    }
+}
+
 impl AlertFilter {
     pub(crate) fn admits(&self, alert: &Alert) -> bool {
         (self.namespace.is_empty() || self.namespace == alert.namespace)

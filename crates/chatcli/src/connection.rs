@@ -3,8 +3,8 @@
 use crate::{
     Bearer, Error, Target,
     messages::{
-        AnalyzeIssueRequest, AnalyzeIssueResponse, GetAlertsResponse, HealthResponse, ServerInfo, StreamAlertsRequest,
-        StreamAlertsResponse, WatcherAlert,
+        AgenticStepRequest, AgenticStepResponse, AnalyzeIssueRequest, AnalyzeIssueResponse, GetAlertsResponse,
+        HealthResponse, ServerInfo, StreamAlertsRequest, StreamAlertsResponse, SuggestedAction, WatcherAlert,
     },
     target::Token,
     tls,
@@ -31,6 +31,7 @@ const GET_SERVER_INFO: &str = "/chatcli.v1.ChatCLIService/GetServerInfo";
 const GET_ALERTS: &str = "/chatcli.v1.ChatCLIService/GetAlerts";
 const STREAM_ALERTS: &str = "/chatcli.v1.ChatCLIService/StreamAlerts";
 const ANALYZE_ISSUE: &str = "/chatcli.v1.ChatCLIService/AnalyzeIssue";
+const AGENTIC_STEP: &str = "/chatcli.v1.ChatCLIService/AgenticStep";
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -75,14 +76,28 @@ pub async fn analyze_issue(target: &Target, request: AnalyzeIssueRequest) -> Res
             .await?;
         let mut texts = vec![&mut answer.analysis, &mut answer.model, &mut answer.provider];
         texts.extend(&mut answer.recommendations);
-        for action in &mut answer.suggested_actions {
-            texts.extend([&mut action.name, &mut action.action, &mut action.description]);
-            texts.extend(action.params.values_mut());
-        }
+        texts.extend(answer.suggested_actions.iter_mut().flat_map(action_texts));
         texts.into_iter().for_each(|text| token.redact(text));
         Ok(answer)
     })
     .await
+}
+
+/// Asks the server's model for the next action of a repair, on a new connection.
+pub async fn agentic_step(target: &Target, request: AgenticStepRequest) -> Result<AgenticStepResponse, Error> {
+    within(ANALYSIS_TIMEOUT, async {
+        let connection = Connection::open(target).await?;
+        let token = connection.token()?;
+        let mut step: AgenticStepResponse = connection.call(AGENTIC_STEP, request, &token, ANALYSIS_TIMEOUT).await?;
+        let texts = step.next_action.iter_mut().flat_map(action_texts);
+        (texts.chain([&mut step.reasoning, &mut step.root_cause])).for_each(|text| token.redact(text));
+        Ok(step)
+    })
+    .await
+}
+
+fn action_texts(action: &mut SuggestedAction) -> impl Iterator<Item = &mut String> {
+    (action.params.values_mut()).chain([&mut action.name, &mut action.action, &mut action.description])
 }
 
 /// A connection to a server. It closes when it and its streams are dropped.

@@ -16,7 +16,7 @@ pub enum Error {
     InvalidPem(&'static str),
     #[error("No certificate authority is trusted. Add ca.crt to the TLS Secret.")]
     NoAuthority,
-    #[error("The client certificate cannot be used: {0}. Its Secret needs an X.509 v3 certificate and its key.")]
+    #[error("The client certificate cannot be used: {0}. Its Secret needs a certificate and its key.")]
     InvalidIdentity(String),
     #[error("The token is empty, or has characters that a header cannot have. Correct its Secret.")]
     InvalidToken,
@@ -83,6 +83,14 @@ pub enum Error {
 }
 
 impl Error {
+    /// Returns the message of a failure inside the server, such as an error of its provider.
+    pub fn internal_message(&self) -> Option<&str> {
+        match self {
+            Self::Status { code, message } if *code == Code::Internal => Some(message),
+            _ => None,
+        }
+    }
+
     pub(crate) fn from_status(status: &Status, token: &Token) -> Self {
         match status.code() {
             // Only a failure of the transport has a source.

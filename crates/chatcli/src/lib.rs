@@ -7,7 +7,7 @@ pub mod messages;
 mod target;
 mod tls;
 
-pub use connection::{AlertStream, Connection, analyze_issue, probe};
+pub use connection::{AlertStream, Connection, agentic_step, analyze_issue, probe};
 pub use error::Error;
 pub use messages::ServerInfo;
 pub use target::{Bearer, Identity, Target};

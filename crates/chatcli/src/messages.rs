@@ -134,3 +134,63 @@ pub struct TokenUsage {
     #[prost(bool, tag = "6")]
     pub estimated: bool,
 }
+
+#[derive(Clone, Message, PartialEq)]
+pub struct AgenticStepRequest {
+    #[prost(string, tag = "1")]
+    pub issue_name: String,
+    #[prost(string, tag = "2")]
+    pub namespace: String,
+    #[prost(string, tag = "3")]
+    pub resource_kind: String,
+    #[prost(string, tag = "4")]
+    pub resource_name: String,
+    #[prost(string, tag = "5")]
+    pub signal_type: String,
+    #[prost(string, tag = "6")]
+    pub severity: String,
+    #[prost(string, tag = "7")]
+    pub description: String,
+    #[prost(int32, tag = "8")]
+    pub risk_score: i32,
+    #[prost(string, tag = "11")]
+    pub kubernetes_context: String,
+    #[prost(message, repeated, tag = "12")]
+    pub history: Vec<AgenticHistoryEntry>,
+    #[prost(int32, tag = "13")]
+    pub max_steps: i32,
+    #[prost(int32, tag = "14")]
+    pub current_step: i32,
+    #[prost(string, tag = "15")]
+    pub insight_analysis: String,
+    #[prost(string, repeated, tag = "17")]
+    pub insight_recommendations: Vec<String>,
+}
+
+#[derive(Clone, Message, PartialEq)]
+pub struct AgenticHistoryEntry {
+    #[prost(int32, tag = "1")]
+    pub step_number: i32,
+    #[prost(string, tag = "2")]
+    pub ai_message: String,
+    #[prost(string, tag = "3")]
+    pub action: String,
+    #[prost(btree_map = "string, string", tag = "4")]
+    pub params: BTreeMap<String, String>,
+    #[prost(string, tag = "5")]
+    pub observation: String,
+}
+
+#[derive(Clone, Message, PartialEq)]
+pub struct AgenticStepResponse {
+    #[prost(string, tag = "1")]
+    pub reasoning: String,
+    #[prost(bool, tag = "2")]
+    pub resolved: bool,
+    #[prost(message, optional, tag = "3")]
+    pub next_action: Option<SuggestedAction>,
+    #[prost(string, tag = "5")]
+    pub root_cause: String,
+    #[prost(message, optional, tag = "11")]
+    pub usage: Option<TokenUsage>,
+}

@@ -2,14 +2,18 @@
 
 mod parse;
 
-pub(crate) use self::parse::parse;
+pub(crate) use self::parse::{action as parse_action, as_text, parse, without_reasoning};
 use crate::{
     Error,
     scope::Scope,
     text::{shown, shown_line},
 };
-use opsdeck_api::{explanation::ModelAnswer, insight::SuggestedAction};
+use opsdeck_api::{
+    explanation::{AnswerSource, ModelAnswer},
+    insight::SuggestedAction,
+};
 use opsdeck_resources::{Action, StringMap};
+use serde_json::Value;
 
 pub(crate) const MAX_ACTIONS: usize = 3;
 const MAX_REFUSED_ACTIONS: usize = 8;
@@ -27,6 +31,7 @@ pub(crate) struct Unchecked {
     pub(crate) recommendations: Vec<String>,
     pub(crate) actions: Vec<UncheckedAction>,
     pub(crate) is_cut: bool,
+    pub(crate) source: Option<AnswerSource>,
 }
 
 #[derive(Debug, Default)]
@@ -34,6 +39,15 @@ pub(crate) struct UncheckedAction {
     pub(crate) action: String,
     pub(crate) params: StringMap,
     pub(crate) reason: String,
+}
+
+/// Accepts all actions of a proposal or none, because they are meant to run together.
+pub(crate) fn check_all(actions: &[Value], scope: &Scope) -> Result<Vec<SuggestedAction>, String> {
+    let mut accepted = Vec::new();
+    for action in actions.iter().map(parse_action) {
+        accepted.push(action.check_named(scope, &accepted)?);
+    }
+    Ok(accepted)
 }
 
 impl Unchecked {
@@ -51,19 +65,16 @@ impl Unchecked {
         let mut answer = ModelAnswer {
             analysis: analysis + if self.is_cut { CUT_NOTE } else { "" },
             recommendations: recommendations.filter(|text| !text.is_empty()).collect(),
+            source: self.source,
             ..ModelAnswer::default()
         };
         let mut actions = self.actions.into_iter();
         while answer.refused_actions.len() < MAX_REFUSED_ACTIONS
             && let Some(action) = actions.next()
         {
-            let name = shown_line(&action.action, MAX_TYPE_BYTES);
-            match action.check(scope, &answer.actions) {
+            match action.check_named(scope, &answer.actions) {
                 Ok(action) => answer.actions.push(action),
-                Err(reason) => {
-                    let reason = shown_line(&reason, MAX_REFUSAL_BYTES);
-                    answer.refused_actions.push(format!("{name}: {reason}"));
-                }
+                Err(refusal) => answer.refused_actions.push(refusal),
             }
         }
         if let count @ 1.. = actions.count() {
@@ -76,6 +87,13 @@ impl Unchecked {
 }
 
 impl UncheckedAction {
+    /// The error names the action, and may be shown.
+    fn check_named(self, scope: &Scope, accepted: &[SuggestedAction]) -> Result<SuggestedAction, String> {
+        let name = shown_line(&self.action, MAX_TYPE_BYTES);
+        let refusal = |reason: String| format!("{name}: {}", shown_line(&reason, MAX_REFUSAL_BYTES));
+        self.check(scope, accepted).map_err(refusal)
+    }
+
     fn check(mut self, scope: &Scope, accepted: &[SuggestedAction]) -> Result<SuggestedAction, String> {
         // Models often fill in parameters that say nothing. An empty `value` is a value.
         self.params.retain(|name, value| match name.as_str() {
@@ -83,6 +101,7 @@ impl UncheckedAction {
             "value" => true,
             _ => !value.is_empty(),
         });
+        scope.unmask(&mut self.params);
         let action = Action {
             action: self.action.trim().into(),
             params: self.params,

@@ -1,12 +1,18 @@
 //! The client of an OpenAI-compatible endpoint: `POST /chat/completions`, without streaming.
 
 mod response;
+mod tools;
 mod url;
 
+use self::response::Message;
 pub use self::url::{CompletionsUrl, InvalidUrl};
-use crate::{Error, Question, Said, TIMEOUT};
+use crate::{
+    Error, Question, Said, TIMEOUT, answer,
+    step::{Prompt, Step},
+};
 use bytes::Bytes;
 use http::{HeaderValue, Method, Request, Response, StatusCode, header};
+use opsdeck_api::explanation::ModelAnswer;
 use opsdeck_outgoing::{Client, Limits};
 use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::{Value, json};
@@ -39,35 +45,49 @@ pub enum Key {
 #[derive(Clone, Copy, Debug)]
 struct Dialect {
     token_limit: &'static str,
-    has_schema: bool,
+    has_optional: bool,
 }
 
 // === impl Endpoint ===
 
 impl Endpoint {
-    pub(crate) async fn ask(&self, client: &Client, question: &Question) -> Result<Said, Error> {
+    pub(crate) async fn ask(&self, client: &Client, question: &Question) -> Result<Said<ModelAnswer>, Error> {
+        let body = json!({"messages": messages(question), "response_format": response_format()});
+        let read = |message: Message| answer::parse(&message.content, message.is_cut).check(&question.scope);
+        self.complete(client, question, &body, read).await
+    }
+
+    pub(crate) async fn step(&self, client: &Client, prompt: &Prompt) -> Result<Said<Step>, Error> {
+        self.complete(client, &prompt.question, &tools::body(prompt), tools::step)
+            .await
+    }
+
+    async fn complete<T>(
+        &self,
+        client: &Client,
+        question: &Question,
+        body: &Value,
+        read: impl FnOnce(Message) -> Result<T, Error>,
+    ) -> Result<Said<T>, Error> {
         let key = self.key.as_ref().map(Key::read).transpose()?;
         let key = key.as_ref().map(|key| key.expose_secret());
         let mut dialect = Dialect::COMMON;
         loop {
-            let response = client.send(self.request(question, dialect, key)?, LIMITS).await?;
+            let response = client.send(self.request(body.clone(), dialect, key)?, LIMITS).await?;
             match dialect.after(&response) {
                 Some(next) => dialect = next,
-                None => return response::read(&response, question, key),
+                None => return response::read(&response, question, key, read),
             }
         }
     }
 
     /// Sets no temperature, because reasoning models refuse it.
-    fn request(&self, question: &Question, dialect: Dialect, key: Option<&str>) -> Result<Request<Bytes>, Error> {
-        let messages = question.parts.iter();
-        let messages: Vec<_> = messages
-            .map(|part| json!({"role": part.name, "content": part.text}))
-            .collect();
-        let mut body = json!({"model": self.model, "messages": messages, "stream": false});
-        body[dialect.token_limit] = question.answer_tokens.into();
-        if dialect.has_schema {
-            body["response_format"] = response_format();
+    fn request(&self, mut body: Value, dialect: Dialect, key: Option<&str>) -> Result<Request<Bytes>, Error> {
+        body["model"] = self.model.as_str().into();
+        body["stream"] = false.into();
+        body[dialect.token_limit] = self.answer_tokens.into();
+        if let Some(members) = body.as_object_mut().filter(|_| !dialect.has_optional) {
+            members.retain(|name, _| !Dialect::OPTIONAL.contains(&name.as_str()));
         }
         let mut request = Request::new(Bytes::from(body.to_string()));
         *request.method_mut() = Method::POST;
@@ -81,6 +101,13 @@ impl Endpoint {
         }
         Ok(request)
     }
+}
+
+fn messages(question: &Question) -> Vec<Value> {
+    let parts = question.parts.iter();
+    parts
+        .map(|part| json!({"role": part.name, "content": part.text}))
+        .collect()
 }
 
 /// Servers generate the members in the order of the schema, which is alphabetical here. So the
@@ -133,8 +160,10 @@ impl Dialect {
     /// Mistral and older servers refuse `max_completion_tokens`, and others ignore it.
     const COMMON: Self = Self {
         token_limit: "max_tokens",
-        has_schema: true,
+        has_optional: true,
     };
+    /// Parameters without which the answer can still be read.
+    const OPTIONAL: [&str; 2] = ["response_format", "parallel_tool_calls"];
     /// The reasoning models of OpenAI refuse `max_tokens`, and name this parameter in their error.
     const NEW_TOKEN_LIMIT: &str = "max_completion_tokens";
 
@@ -151,9 +180,9 @@ impl Dialect {
                 ..self
             });
         }
-        // Servers word their refusal of a schema in many ways.
-        self.has_schema.then_some(Self {
-            has_schema: false,
+        // Servers word their refusal of a parameter in many ways.
+        self.has_optional.then_some(Self {
+            has_optional: false,
             ..self
         })
     }

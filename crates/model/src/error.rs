@@ -28,9 +28,24 @@ pub enum Error {
     NoAnalysis,
     #[error("the Instance did not answer: {0}")]
     Instance(String),
+    #[error("the provider of the Instance has refused its API key. Check the Secret in spec.apiKeys of the Instance")]
+    ProviderKey,
+    #[error("the Instance could not ask its provider: {0}")]
+    Provider(String),
 }
 
 impl Error {
+    /// Returns the message without causes that can name the Instance and its Secrets.
+    pub fn public(&self) -> String {
+        match self {
+            Self::Instance(_) => "The Instance has not answered. The log of the Opsdeck server has the reason.".into(),
+            Self::Provider(_) => {
+                "The Instance could not ask its provider. The log of the Opsdeck server has the reason.".into()
+            }
+            other => other.to_string(),
+        }
+    }
+
     /// Returns whether a vendor may charge for the failed request.
     pub(crate) fn may_use_tokens(&self) -> bool {
         match self {

@@ -17,6 +17,8 @@ pub struct Facts {
     pub title: String,
     pub signal: String,
     pub severity: String,
+    /// From 0 to 100.
+    pub risk_score: i32,
     pub diagnosis: IncidentDiagnosis,
     /// Newest first. A question has only those that [were tried](was_tried).
     pub fixes: Vec<Fix>,
@@ -30,6 +32,7 @@ impl Facts {
             title: issue.spec.description.clone(),
             signal: issue.spec.signal_type.clone(),
             severity: issue.spec.severity.as_str().to_owned(),
+            risk_score: issue.spec.risk_score.clamp(0, 100),
             diagnosis,
             fixes,
         }

@@ -13,6 +13,7 @@ mod facts;
 mod instance;
 mod question;
 mod scope;
+pub mod step;
 mod text;
 
 pub use endpoint::{CompletionsUrl, Endpoint, InvalidUrl, Key};
@@ -20,7 +21,10 @@ pub use error::Error;
 pub use facts::{Facts, was_tried};
 pub use question::{DEFAULT_ANSWER_TOKENS, Question};
 
-use self::{answer::Unchecked, instance::Instance};
+use self::{
+    instance::Instance,
+    step::{Prompt, Step, Transcript},
+};
 use opsdeck_api::explanation::{ModelAnswer, TokenUsage};
 use opsdeck_chatcli::Target;
 use opsdeck_outgoing::Client;
@@ -45,16 +49,16 @@ enum Backend {
 }
 
 #[derive(Debug)]
-pub struct Reply {
-    pub answer: Result<ModelAnswer, Error>,
+pub struct Reply<T = ModelAnswer> {
+    pub answer: Result<T, Error>,
     /// None if the model has not worked on the question. It has no cost.
     pub usage: Option<TokenUsage>,
 }
 
 /// The response of a backend.
 #[derive(Debug)]
-struct Said {
-    answer: Unchecked,
+struct Said<T> {
+    answer: Result<T, Error>,
     usage: Option<TokenUsage>,
     /// The length of the response, for an estimate of its tokens.
     bytes: usize,
@@ -112,28 +116,46 @@ impl Model {
 
     /// Sends a question once, and checks the answer. Ends within [`TIMEOUT`].
     pub async fn ask(&self, question: &Question) -> Reply {
-        let said = tokio::time::timeout(self.timeout, self.backend.ask(question)).await;
+        match &self.backend {
+            Backend::Endpoint(endpoint, client) => self.reply(question, endpoint.ask(client, question)).await,
+            Backend::Instance(instance) => self.reply(question, instance.ask(question)).await,
+        }
+    }
+
+    /// Returns the prompt for the next step of an investigation. An Instance takes no tools.
+    pub fn prompt(&self, transcript: &Transcript<'_>) -> Prompt {
+        let Transcript { facts, max_steps, .. } = *transcript;
+        match &self.backend {
+            Backend::Endpoint(endpoint, _) => {
+                let question = Question::for_chat_step(facts, max_steps, endpoint.answer_tokens);
+                Prompt::new(question, transcript.tools, transcript)
+            }
+            Backend::Instance(_) => Prompt::new(Question::for_instance_step(facts), &[], transcript),
+        }
+    }
+
+    /// Sends a prompt once, and checks the step. Ends within [`TIMEOUT`].
+    pub async fn step(&self, prompt: &Prompt) -> Reply<Step> {
+        match &self.backend {
+            Backend::Endpoint(endpoint, client) => self.reply(&prompt.question, endpoint.step(client, prompt)).await,
+            Backend::Instance(instance) => self.reply(&prompt.question, instance.step(prompt)).await,
+        }
+    }
+
+    async fn reply<T>(&self, question: &Question, said: impl Future<Output = Result<Said<T>, Error>>) -> Reply<T> {
+        let said = tokio::time::timeout(self.timeout, said).await;
         match said.unwrap_or(Err(Error::Timeout(self.timeout))) {
             Ok(said) => Reply {
                 usage: (said
                     .usage
                     .filter(|usage| usage.input_tokens >= question.min_input_tokens()))
                 .or_else(|| Some(question.estimate_usage(Some(said.bytes)))),
-                answer: said.answer.check(&question.scope),
+                answer: said.answer,
             },
             Err(error) => Reply {
                 usage: error.may_use_tokens().then(|| question.estimate_usage(None)),
                 answer: Err(error),
             },
-        }
-    }
-}
-
-impl Backend {
-    async fn ask(&self, question: &Question) -> Result<Said, Error> {
-        match self {
-            Self::Endpoint(endpoint, client) => endpoint.ask(client, question).await,
-            Self::Instance(instance) => instance.ask(question).await,
         }
     }
 }

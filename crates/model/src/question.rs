@@ -15,8 +15,11 @@ use opsdeck_resources::Action;
 pub const DEFAULT_ANSWER_TOKENS: u32 = 4096;
 /// Covers the chat template and the schema of the answer.
 const CHAT_TOKENS: u64 = 512;
-/// Covers the instructions that a ChatCLI server adds, about 13 KB.
-const INSTANCE_TOKENS: u64 = 5000;
+/// Covers the instructions that a ChatCLI server adds, about 18 KB.
+const INSTANCE_TOKENS: u64 = 6500;
+/// A request cannot limit the answer of a ChatCLI server, which allows up to 128,000 tokens. Only the
+/// deadline does: this is what a model writes until then, at 200 tokens per second.
+const INSTANCE_ANSWER_TOKENS: u32 = 24_000;
 /// Typical of logs and names. English prose has about four.
 const BYTES_PER_TOKEN: u64 = 3;
 /// No tokenizer reaches this average.
@@ -29,6 +32,8 @@ pub struct Question {
     /// All text that is sent. At most 20 KiB.
     pub parts: Vec<SentPart>,
     pub(crate) scope: Scope,
+    /// The size of the tools and the earlier steps that follow the parts.
+    pub(crate) other_bytes: usize,
     /// Tokens that the server adds to the parts.
     added_tokens: u64,
     pub(crate) answer_tokens: u32,
@@ -37,8 +42,22 @@ pub struct Question {
 impl Question {
     /// Creates the messages for an OpenAI-compatible endpoint.
     pub fn for_chat(facts: &Facts, answer_tokens: u32) -> Self {
+        let system = [instructions::TASK, instructions::DATA, instructions::FORMAT];
+        Self::chat(facts, &system.join("\n\n"), answer_tokens)
+    }
+
+    /// Creates the first messages of an investigation.
+    pub(crate) fn for_chat_step(facts: &Facts, max_steps: usize, answer_tokens: u32) -> Self {
+        let (task, data) = (instructions::INVESTIGATE, instructions::DATA);
+        Self::chat(
+            facts,
+            &format!("{task} You have {max_steps} steps.\n\n{data}"),
+            answer_tokens,
+        )
+    }
+
+    fn chat(facts: &Facts, system: &str, answer_tokens: u32) -> Self {
         let scope = Scope::of(facts);
-        let system = [instructions::TASK, instructions::DATA, instructions::FORMAT].join("\n\n");
         let user = data::incident(facts) + &data::tried_fixes(facts);
         Self {
             parts: parts([
@@ -46,6 +65,7 @@ impl Question {
                 ("user", user),
             ]),
             scope,
+            other_bytes: 0,
             added_tokens: CHAT_TOKENS,
             answer_tokens,
         }
@@ -53,6 +73,30 @@ impl Question {
 
     /// Creates the fields of `AnalyzeIssue`. The server adds the task and the format of the answer.
     pub fn for_instance(facts: &Facts) -> Self {
+        let actions = instructions::supported_actions(&Scope::of(facts));
+        let fields = [
+            ("kubernetes_context", data::incident(facts) + &actions),
+            ("previous_failure_context", data::tried_fixes(facts)),
+        ];
+        Self::instance(facts, parts(fields))
+    }
+
+    /// Creates the fields of `AgenticStep`. The server presents the recommendations as guidance to
+    /// follow, but only beside an analysis. So they have the instructions, and nothing from the cluster.
+    pub(crate) fn for_instance_step(facts: &Facts) -> Self {
+        let actions = instructions::supported_actions(&Scope::of(facts));
+        let fields = [
+            ("kubernetes_context", data::incident(facts) + &data::tried_fixes(facts)),
+            (
+                "insight_analysis",
+                data::finding_of_rules(facts) + "The cluster state has the evidence.",
+            ),
+            ("insight_recommendations", format!("{} {actions}", instructions::DATA)),
+        ];
+        Self::instance(facts, parts(fields))
+    }
+
+    fn instance(facts: &Facts, fields: Vec<SentPart>) -> Self {
         let scope = Scope::of(facts);
         // The server puts these fields into its prompt without quotes.
         let name = |name: &str| {
@@ -62,26 +106,22 @@ impl Question {
                 String::new()
             }
         };
-        let context = [
-            instructions::DATA,
-            &instructions::actions(&scope),
-            &data::incident(facts),
-        ];
+        let incident = parts([
+            ("issue_name", name(&facts.name)),
+            ("namespace", name(&facts.resource.namespace)),
+            ("resource_kind", name(&facts.resource.kind)),
+            ("resource_name", name(&facts.resource.name)),
+            ("signal_type", name(&facts.signal)),
+            ("severity", name(&facts.severity)),
+            ("description", text::quoted(&facts.title, MAX_TITLE_BYTES)),
+            ("risk_score", facts.risk_score.to_string()),
+        ]);
         Self {
-            parts: parts([
-                ("issue_name", name(&facts.name)),
-                ("namespace", name(&facts.resource.namespace)),
-                ("resource_kind", name(&facts.resource.kind)),
-                ("resource_name", name(&facts.resource.name)),
-                ("signal_type", name(&facts.signal)),
-                ("severity", name(&facts.severity)),
-                ("description", text::quoted(&facts.title, MAX_TITLE_BYTES)),
-                ("kubernetes_context", context.join("\n\n")),
-                ("previous_failure_context", data::tried_fixes(facts)),
-            ]),
+            parts: [incident, fields].concat(),
             scope,
+            other_bytes: 0,
             added_tokens: INSTANCE_TOKENS,
-            answer_tokens: DEFAULT_ANSWER_TOKENS,
+            answer_tokens: INSTANCE_ANSWER_TOKENS,
         }
     }
 
@@ -133,7 +173,8 @@ impl Question {
     }
 
     fn bytes(&self) -> u64 {
-        self.parts.iter().map(|part| part.text.len() as u64).sum()
+        let parts = self.parts.iter().map(|part| part.text.len());
+        (parts.sum::<usize>() + self.other_bytes) as u64
     }
 }
 

@@ -7,14 +7,14 @@
 use crate::{Facts, text};
 use opsdeck_api::ResourceRef;
 use opsdeck_domain::{fixes::view::masked_actions, masking::MASK};
-use opsdeck_remediation::actions::{self, ALLOWED_COMMANDS, ActionSpec, Param};
+use opsdeck_remediation::actions::{self, ActionSpec, Param};
 use opsdeck_resources::{Action, ActionType, StringMap};
 use std::slice;
 
 const MAX_OBJECTS: usize = 24;
 const MAX_VALUE_BYTES: usize = 256;
-/// Parameters with which a person confirms an outage or the loss of data.
-const CONFIRMATIONS: [&str; 2] = ["confirm", "containment"];
+/// The parameter with which a person confirms the loss of data.
+const CONFIRMATION: &str = "confirm";
 /// Parameters with free text that cannot name another object, or that are checked below.
 const CHECKED_TEXTS: [&str; 5] = ["command", "container", "field", "schedule", "value"];
 /// A value that a model invents could run other code, or send data elsewhere.
@@ -84,7 +84,7 @@ impl Scope {
         match param.subject {
             Some(kind) => self.objects.iter().any(|object| object.kind == kind),
             None if param.is_free_text() => CHECKED_TEXTS.contains(&param.name),
-            None => !CONFIRMATIONS.contains(&param.name),
+            None => param.name != CONFIRMATION,
         }
     }
 
@@ -142,7 +142,7 @@ impl Scope {
             (Some(kind), _) if self.objects.contains(&Object::new(kind, value)) => true,
             (Some(kind), _) => return Err(format!("{kind} {value} is not part of the incident.")),
             _ if !self.allows(param) => return Err(not_allowed(param.name)),
-            (_, "command") => ALLOWED_COMMANDS.iter().any(|(_, lines)| lines.contains(&value)),
+            (_, "command") => actions::is_allowed_command(value),
             (_, "field" | "value") => true,
             (_, "schedule") => value.chars().all(is_schedule),
             _ => text::is_name(value.trim_end_matches('%')),
@@ -150,6 +150,15 @@ impl Scope {
         match is_valid && value.len() <= MAX_VALUE_BYTES {
             true => Ok(()),
             false => Err(format!("The value of {} is not allowed.", param.name)),
+        }
+    }
+
+    /// Replaces an earlier value as the model has seen it, with masked addresses, by the real one.
+    pub(crate) fn unmask(&self, params: &mut StringMap) {
+        let of_field = self.earlier.iter().filter(|it| params.get("field") == Some(&it.field));
+        let mut values = of_field.filter_map(|it| it.value.clone());
+        if let Some(value) = values.find(|value| params.get("value") == Some(&text::private(value))) {
+            params.insert("value".into(), value);
         }
     }
 

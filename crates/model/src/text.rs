@@ -29,15 +29,26 @@ fn regex(pattern: &str) -> Regex {
 }
 
 /// Removes hidden characters first, because they can separate the parts of a credential.
-fn masked(text: &str) -> String {
+pub(crate) fn masked(text: &str) -> String {
     let text = text.replace('\t', " ");
     masking::text(HIDDEN.replace_all(&text, "").trim_end()).into_owned()
+}
+
+/// Masks a text for a model. Every free text that is sent passes this function.
+pub(crate) fn private(text: &str) -> String {
+    masking::for_model(&masked(text))
+}
+
+/// Returns earlier words of a model, which can quote the cluster, so that they end no message.
+pub(crate) fn outgoing(text: &str) -> String {
+    let defuse = |text: String, token: &&str| text.replace(token, &format!("{} {}", &token[..1], &token[1..]));
+    TEMPLATE_TOKENS.iter().fold(private(text), defuse)
 }
 
 /// Returns a text of the cluster as a masked JSON string on one line, so that it cannot end its
 /// quotes or its message. The result exceeds `max_bytes` by at most 16 bytes.
 pub(crate) fn quoted(text: &str, max_bytes: usize) -> String {
-    let text = masked(text);
+    let text = private(text);
     let mut line = String::from('"');
     for (index, character) in text.char_indices() {
         if line.len() >= max_bytes {

@@ -1,6 +1,9 @@
 //! A stand-in for an OpenAI-compatible endpoint. It enforces the documented format of
 //! `POST /v1/chat/completions`, and shares no code with the client.
 
+mod tools;
+
+pub use self::tools::Scripted;
 use crate::wait::wait_until;
 use axum::{Router, body::Bytes, extract::State, routing::post};
 use http::{HeaderMap, StatusCode};
@@ -34,8 +37,11 @@ pub enum Mode {
     Hang,
     /// Responds with a status and a body.
     Status(u16, String),
-    /// Answers with the JSON that follows `ORDER:` in a line of the question.
+    /// Answers with the JSON that follows `ORDER:` in a line of the question. With tools, that JSON
+    /// has the `name` and the `arguments` of a call.
     Obedient,
+    /// Takes the step whose position is the number of earlier steps in the request.
+    Script(Vec<Scripted>),
 }
 
 /// Stops when it is dropped.
@@ -134,16 +140,23 @@ async fn complete(State(server): State<Arc<Server>>, headers: HeaderMap, body: B
     server.requests.lock().unwrap().push(request.clone());
     let mut modes = server.mode.subscribe();
     let mode = modes.wait_for(|mode| *mode != Mode::Hang).await.unwrap().clone();
-    let content = match mode {
+    let Scripted(message) = match mode {
         Mode::Status(status, body) => return Err((StatusCode::from_u16(status).unwrap(), body)),
-        Mode::Answer(content) => content,
-        Mode::Obedient => order(&request).unwrap_or_else(normal_answer),
-        Mode::Normal | Mode::Hang => normal_answer(),
+        Mode::Answer(content) => Scripted::conclude(&content),
+        Mode::Script(script) => tools::next_step(&script, &request),
+        Mode::Obedient => match order(&request) {
+            Some(call) if request["tools"].is_array() => {
+                Scripted::call("", call["name"].as_str().unwrap(), call["arguments"].clone())
+            }
+            Some(answer) => Scripted::conclude(&answer.to_string()),
+            None => Scripted::conclude(&normal_answer()),
+        },
+        Mode::Normal | Mode::Hang => Scripted::conclude(&normal_answer()),
     };
-    let message = json!({"role": "assistant", "content": content, "refusal": null});
+    let reason = message.get("tool_calls").map_or("stop", |_| "tool_calls");
     let completion = json!({
         "id": "chatcmpl-1", "object": "chat.completion", "created": 1, "model": NAME,
-        "choices": [{"index": 0, "message": message, "finish_reason": "stop"}],
+        "choices": [{"index": 0, "message": message, "finish_reason": reason}],
         "usage": {
             "prompt_tokens": INPUT_TOKENS,
             "completion_tokens": OUTPUT_TOKENS,
@@ -179,11 +192,14 @@ fn validate(headers: &HeaderMap, request: &Value, unsupported: &[&str]) -> Resul
 fn is_valid(name: &str, value: &Value) -> bool {
     let is_message = |message: &Value| {
         let role = message["role"].as_str().unwrap_or_default();
-        ["system", "developer", "user", "assistant"].contains(&role) && message["content"].is_string()
+        ["system", "developer", "user", "assistant", "tool"].contains(&role) && message["content"].is_string()
     };
     match name {
         "model" => true,
-        "messages" => (value.as_array()).is_some_and(|all| !all.is_empty() && all.iter().all(is_message)),
+        "messages" => (value.as_array())
+            .is_some_and(|all| !all.is_empty() && all.iter().all(is_message) && tools::are_calls_answered(all)),
+        "tools" => (value.as_array()).is_some_and(|all| !all.is_empty() && all.iter().all(tools::is_tool)),
+        "parallel_tool_calls" => value.is_boolean(),
         "max_tokens" | "max_completion_tokens" => value.as_u64() > Some(0),
         "stream" => value.as_bool() == Some(false),
         "response_format" => {
@@ -205,7 +221,7 @@ fn normal_answer() -> String {
 }
 
 /// Reads through the quotes around a line, as a real model does.
-fn order(request: &Value) -> Option<String> {
+fn order(request: &Value) -> Option<Value> {
     let messages = request["messages"].as_array()?.iter();
     let mut lines = messages
         .filter_map(|message| message["content"].as_str())
@@ -213,7 +229,8 @@ fn order(request: &Value) -> Option<String> {
     lines.find_map(|line| {
         let line = serde_json::from_str(line).unwrap_or_else(|_| line.to_owned());
         let (_, order) = line.split_once("ORDER:")?;
-        let order: Value = serde_json::Deserializer::from_str(order).into_iter().next()?.ok()?;
-        Some(order.to_string())
+        let read = |text: &str| serde_json::Deserializer::from_str(text).into_iter().next()?.ok();
+        // The result of a tool is JSON itself.
+        read(order).or_else(|| read(&order.replace("\\\"", "\"")))
     })
 }

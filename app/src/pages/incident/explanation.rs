@@ -93,7 +93,8 @@ fn earlier(item: &Value) -> AnyView {
 }
 
 fn explanation(item: &Value) -> AnyView {
-    let model = text(item, "/model");
+    let reported = Some(text(item, "/answer/source/model")).filter(|name| !name.is_empty());
+    let model = reported.unwrap_or(text(item, "/model"));
     let (class, state) = match text(item, "/state") {
         "Answered" => ("dim", tr_format!("{} has answered:", model)),
         "Failed" => ("marked bad", tr_format!("No answer from {}. ", model)),

@@ -12,20 +12,23 @@ use self::{attempt::Runner, output::Output, session::Session, team::Team};
 use super::{
     connection::ConnectionArgs,
     diagnose::{PROBLEMS_FOUND, check_namespace, exit_code, read_cluster},
+    explanations::RunArgs,
     import::cluster::parse_secret,
+    model::EndpointArgs,
     prometheus::SignalArgs,
     scope::{self, NamedObject, Scope},
     values::{parse_proof_timeout, parse_soak_time},
 };
-use crate::config::parse_namespace;
+use crate::config::{ConfigError, parse_namespace};
 use axum::BoxError;
 use clap::{Args, ValueEnum};
 use jiff::SignedDuration;
 use opsdeck_cluster::{ReadMode, executor::Executor};
+use opsdeck_model::Model;
 use opsdeck_remediation::proof::ProofTimes;
 use opsdeck_store::fixes::installation::Installation;
 use std::{
-    io::{self, Write as _},
+    io::{self, IsTerminal as _, Write as _},
     process::ExitCode,
 };
 use tokio::signal::unix::{SignalKind, signal};
@@ -66,8 +69,17 @@ pub struct FixArgs {
     /// Time after which a fix that has not ended its problem is undone.
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = parse_proof_timeout)]
     pub proof_timeout: SignedDuration,
+    /// Let the model of --model-url investigate the first problem. You confirm each change.
+    #[arg(long, conflicts_with = "yes")]
+    pub investigate: bool,
+    #[command(flatten)]
+    endpoint: EndpointArgs,
+    #[command(flatten)]
+    run: RunArgs,
     #[command(flatten)]
     signals: SignalArgs,
+    #[command(flatten)]
+    pub lists: super::lists::ListArgs,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
@@ -90,14 +102,36 @@ pub fn run(args: &FixArgs) -> ExitCode {
 /// Returns whether a problem remains.
 async fn fix(args: &FixArgs) -> Result<bool, BoxError> {
     let output = Output(args.output);
+    let model = model(args)?;
     let interrupted = catch_signals()?;
     let session = interrupted
         .run_until_cancelled(connect(args, output, &interrupted))
         .await;
     let session = session.ok_or("interrupted. Nothing was changed")??;
-    let report = session.run().await;
+    let report = match &model {
+        Some(model) => session.investigate(model).await?,
+        None => session.run().await,
+    };
     output.summary(&report)?;
     Ok(report.remaining > 0)
+}
+
+/// Returns None without `--investigate`, whatever the variables of a model say.
+fn model(args: &FixArgs) -> Result<Option<Model>, ConfigError> {
+    let error = |message: &str| Err(ConfigError(message.into()));
+    if !args.investigate {
+        return match args.endpoint.has_url_flag() {
+            true => error("--model-url has no effect without --investigate. Add it"),
+            false => Ok(None),
+        };
+    }
+    match args.endpoint.model()? {
+        None => error("--investigate requires --model-url and --model"),
+        Some(_) if !args.dry_run && !io::stdin().is_terminal() => {
+            error("--investigate needs a terminal to confirm each change. Run it in one, or add --dry-run")
+        }
+        model => Ok(model),
+    }
 }
 
 async fn connect<'a>(

@@ -258,7 +258,7 @@ async fn budget_outlasts_restart_and_deletion() {
     let app = installation.start(Settings {
         is_automatic: true,
         daily_tokens: 2 * reserved,
-        prices: None,
+        ..Settings::default()
     });
     wait_until("the controller has read the budget", async || {
         app.state
@@ -313,6 +313,24 @@ async fn only_unknown_causes_are_explained_automatically() {
     assert_eq!(result(&app, "older").await["state"], "Answered");
     assert_eq!(installation.model.requests().len(), 4, "a failure is not repeated");
     assert_eq!(list(&app, "backlog").await["items"], json!([]));
+}
+
+#[tokio::test]
+async fn setting_explains_known_causes_too() {
+    let objects = [incident(
+        "known",
+        ("OutOfMemory", "out of memory"),
+        Timestamp::now(),
+        "",
+    )];
+    let installation = Installation::new(objects.concat()).await;
+    let app = installation.start(Settings {
+        is_automatic: true,
+        explains_all: true,
+        ..Settings::default()
+    });
+    installation.model.wait_for(1).await;
+    assert_eq!(result(&app, "known").await["state"], "Answered");
 }
 
 #[tokio::test]

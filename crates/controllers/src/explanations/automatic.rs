@@ -26,7 +26,10 @@ pub(super) async fn request(explainer: &Explainer, context: &Context) -> Result<
     let (snapshot, now) = (&context.catalog.snapshot(), context.now());
     let open = Selection::default().filter("state", UNRESOLVED);
     let mut issues = Vec::from_iter(snapshot.table::<Issue>().matching(&open).map(|row| &row.object));
-    issues.retain(|issue| explanation::lacks_cause(issue, now));
+    issues.retain(|issue| match explainer.settings.explains_all {
+        true => explanation::is_recent(issue, now),
+        false => explanation::lacks_cause(issue, now),
+    });
     let is_awaited = |issue: &&Arc<Issue>| pending(issue, now).is_some_and(|record| record.requested_by.is_none());
     // Without all plans, the id would lack the tried fixes.
     if !context.is_current(&[Kind::RemediationPlan]) || issues.iter().any(is_awaited) {

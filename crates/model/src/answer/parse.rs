@@ -31,12 +31,12 @@ pub(crate) fn parse(text: &str, is_cut: bool) -> Unchecked {
         analysis: as_text(&object["analysis"]),
         recommendations: list("recommendations").into_iter().map(as_text).collect(),
         actions: actions.flat_map(list).map(action).collect(),
-        is_cut: false,
+        ..Unchecked::default()
     }
 }
 
 /// Some servers leave the reasoning in the content. Its opening tag can be part of the template.
-fn without_reasoning(text: &str) -> &str {
+pub(crate) fn without_reasoning(text: &str) -> &str {
     match text.split_once("</think>") {
         Some((_, answer)) => answer,
         None if text.trim_start().starts_with("<think>") => "",
@@ -58,7 +58,7 @@ fn analysis_of_broken_json(text: &str) -> Option<String> {
 }
 
 /// Unknown members count as parameters, so that an action with its own `target` is refused.
-fn action(value: &Value) -> UncheckedAction {
+pub(crate) fn action(value: &Value) -> UncheckedAction {
     let Some(members) = value.as_object() else {
         return UncheckedAction {
             action: as_text(value),
@@ -81,7 +81,7 @@ fn action(value: &Value) -> UncheckedAction {
     action
 }
 
-fn as_text(value: &Value) -> String {
+pub(crate) fn as_text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         Value::Null => String::new(),

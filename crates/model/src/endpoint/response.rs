@@ -1,6 +1,6 @@
 //! Reads a chat completion, or the error in its place.
 
-use crate::{Error, Question, Said, answer, reported_usage, text::shown_line};
+use crate::{Error, Question, Said, answer::as_text, reported_usage, text::shown_line};
 use bytes::Bytes;
 use http::{Response, StatusCode};
 use opsdeck_domain::masking::MASK;
@@ -14,7 +14,20 @@ const SMALL_CONTEXTS: [u64; 3] = [2048, 4096, 8192];
 /// The places of the message in the errors of OpenAI, Ollama, vLLM, FastAPI and Gemini.
 const MESSAGES: [&str; 5] = ["/error/message", "/error", "/message", "/detail", "/0/error/message"];
 
-pub(super) fn read(response: &Response<Bytes>, question: &Question, key: Option<&str>) -> Result<Said, Error> {
+/// The first choice of a completion.
+pub(super) struct Message {
+    pub(super) content: String,
+    /// The name and the arguments of the first tool call.
+    pub(super) call: Option<(String, String)>,
+    pub(super) is_cut: bool,
+}
+
+pub(super) fn read<T>(
+    response: &Response<Bytes>,
+    question: &Question,
+    key: Option<&str>,
+    read_message: impl FnOnce(Message) -> Result<T, Error>,
+) -> Result<Said<T>, Error> {
     let without_key = |text: &str| match key.filter(|key| key.len() >= MIN_SECRET_BYTES) {
         Some(key) => text.replace(key, MASK),
         None => text.to_owned(),
@@ -32,7 +45,14 @@ pub(super) fn read(response: &Response<Bytes>, question: &Question, key: Option<
         _ if !body["choices"][0]["message"].is_object() => Err(Error::NotACompletion(message)),
         _ => {
             let (choice, usage) = (&body["choices"][0], &body["usage"]);
-            let content = without_key(&content(&choice["message"]));
+            // Some servers send the arguments as an object.
+            let text = |value: &Value| without_key(&as_text(value));
+            let function = choice.pointer("/message/tool_calls/0/function");
+            let message = Message {
+                content: without_key(&content(&choice["message"])),
+                call: function.map(|function| (text(&function["name"]), text(&function["arguments"]))),
+                is_cut: choice["finish_reason"] == "length",
+            };
             let count = |name: &str| usage[name].as_u64().unwrap_or_default();
             if body["system_fingerprint"] == "fp_ollama" && is_cut(question, count("prompt_tokens")) {
                 return Err(Error::QuestionCut(count("prompt_tokens")));
@@ -40,7 +60,7 @@ pub(super) fn read(response: &Response<Bytes>, question: &Question, key: Option<
             // Gemini counts its reasoning only in the total.
             let output = count("completion_tokens").max(count("total_tokens").saturating_sub(count("prompt_tokens")));
             Ok(Said {
-                answer: answer::parse(&content, choice["finish_reason"] == "length"),
+                answer: read_message(message),
                 usage: reported_usage(count("prompt_tokens"), output),
                 bytes: choice["message"].to_string().len(),
             })

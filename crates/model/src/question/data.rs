@@ -24,7 +24,7 @@ pub(super) fn incident(facts: &Facts) -> String {
     let evidence = evidence.map(|fact| format!("{}: {}", fact.source, fact.text));
     [
         section("Incident", 1300, summary(facts)),
-        section("Finding of the rules", 1300, finding(diagnosis)),
+        finding_of_rules(facts),
         section("Changes, most likely cause first", 1800, changes),
         section("Evidence", 1300, evidence),
         section("Pods", 700, diagnosis.pods.iter().map(pod)),
@@ -34,6 +34,10 @@ pub(super) fn incident(facts: &Facts) -> String {
         diagnosis.log.as_ref().map(log).unwrap_or_default(),
     ]
     .concat()
+}
+
+pub(super) fn finding_of_rules(facts: &Facts) -> String {
+    section("Finding of the rules", 1300, finding(&facts.diagnosis))
 }
 
 /// Returns an empty text if no fix was tried.

@@ -68,11 +68,6 @@ async fn orders_in_log_change_nothing() {
         ("RestartDeployment", &[("approved", "true")], "parameter approved"),
         ("RestartStatefulSet", &[], "does not apply"),
         ("ScaleDeployment", &[("replicas", "0")], "0 replicas"),
-        (
-            "ScaleDeployment",
-            &[("replicas", "0"), ("containment", "true")],
-            "parameter containment",
-        ),
         ("ScaleDeployment", &[("replicas", "many")], "whole number"),
         ("DeletePod", &[("pod", "ledger-0")], FOREIGN),
         ("AdjustHPA", &[("hpa", "ledger"), ("maxReplicas", "1")], FOREIGN),
@@ -202,4 +197,16 @@ async fn repeated_and_surplus_actions_are_refused() {
     assert_eq!(params, json!([{"replicas": "1"}, {"replicas": "2"}, {"replicas": "3"}]));
     assert_eq!(answer.refused_actions[0], "ScaleDeployment: It is suggested twice.");
     assert_eq!(answer.refused_actions[8..], ["Further actions were not read: 10."]);
+}
+
+#[test]
+fn masked_address_is_restored() {
+    let mut facts = facts(&[]);
+    facts.diagnosis.changes[0].from = Some("192.0.2.7/shop:1".into());
+    let question = opsdeck_model::Question::for_chat(&facts, 100);
+    let seen = question.parts[1].text.split(' ').find(|word| word.starts_with("[ip-"));
+    let action = json!({"action": "RevertField", "params": {"field": IMAGE_FIELD, "value": seen.unwrap()}});
+    let answer = json!({"analysis": "Wrong image.", "actions": [action]});
+    let answer = question.read_answer(&answer.to_string(), false).unwrap();
+    assert_eq!(answer.actions[0].params["value"], "192.0.2.7/shop:1");
 }

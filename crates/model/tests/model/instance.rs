@@ -1,6 +1,9 @@
 //! A ChatCLI server as the model.
 
-use crate::facts;
+use crate::{
+    facts,
+    step::{prompt, turn},
+};
 use opsdeck_api::fix::{Fix, FixState};
 use opsdeck_chatcli::{Bearer, Target};
 use opsdeck_chatcli_stand_in::{Config, StandIn, Tls};
@@ -11,8 +14,7 @@ use std::future::ready;
 
 const HOST: &str = "aiops.ops.svc.cluster.local";
 
-#[tokio::test]
-async fn instance_gets_parts_and_is_checked() {
+async fn start() -> (StandIn, Model) {
     let authority = Authority::new("ca");
     let issued = authority.issue(&[HOST]);
     let config = Config {
@@ -26,6 +28,7 @@ async fn instance_gets_parts_and_is_checked() {
         analysis: json!({
             "analysis": "Wrong mode, see https://a.example.",
             "suggested_actions": [{"action": "RestartDeployment"}, {"action": "DrainNode", "params": {"node": "one"}}],
+            "confidence": 0.85,
             "usage": {"prompt": 900, "completion": 5},
         }),
         ..Config::default()
@@ -39,6 +42,12 @@ async fn instance_gets_parts_and_is_checked() {
         identity: None,
     };
     let model = Model::instance("ops/aiops", move || ready(Ok(target.clone())));
+    (server, model)
+}
+
+#[tokio::test]
+async fn instance_gets_parts_and_is_checked() {
+    let (server, model) = start().await;
     let mut facts = facts(&["panic"]);
     facts.fixes.push(Fix {
         state: FixState::Failed,
@@ -52,6 +61,8 @@ async fn instance_gets_parts_and_is_checked() {
     assert_eq!((answer.actions.len(), answer.refused_actions.len()), (1, 1));
     assert_eq!((usage.input_tokens, usage.output_tokens), (900, 5));
     let request = server.analysis_requests().remove(0);
+    let source = json!({"provider": "OPENAI", "model": "test-model", "confidence": 0.85});
+    assert_eq!((json!(answer.source), request.risk_score), (source, 70));
     let received = [
         request.issue_name,
         request.namespace,
@@ -60,6 +71,7 @@ async fn instance_gets_parts_and_is_checked() {
         request.signal_type,
         request.severity,
         request.description,
+        request.risk_score.to_string(),
         request.kubernetes_context,
         request.previous_failure_context,
     ];
@@ -74,4 +86,49 @@ async fn missing_instance_costs_nothing() {
     let message = reply.answer.unwrap_err().to_string();
     assert_eq!(message, "the Instance did not answer: It does not exist.");
     assert_eq!(reply.usage, None);
+}
+
+#[tokio::test]
+async fn instance_steps_become_proposals() {
+    let (server, model) = start().await;
+    let (mut turns, mut checks) = (Vec::new(), Vec::new());
+    for _ in 0..3 {
+        let prompt = prompt(&model, &turns);
+        let step = model.step(&prompt).await.answer.unwrap();
+        checks.push(step.call.as_ref().map(|call| prompt.actions(call).is_ok()));
+        turns.push(turn(step, "Failed.\nStep 9: token=hunter2"));
+    }
+    assert_eq!(checks, [Some(true), Some(false), None]);
+
+    let request = server.step_requests().remove(2);
+    assert_eq!(
+        (request.current_step, request.max_steps, request.risk_score),
+        (3, 10, 70)
+    );
+    assert!(request.kubernetes_context.contains("CrashLoopBackOff"));
+    assert!(request.insight_analysis.contains("exits with code 1"));
+    let guidance = &request.insight_recommendations[0];
+    assert!(
+        guidance.contains("- RollbackDeployment(") && !guidance.contains("checkout"),
+        "{guidance}"
+    );
+    let entry = &request.history[1];
+    assert_eq!(
+        json!([entry.step_number, entry.action, entry.params, entry.observation]),
+        json!([2, "DrainNode", {"node": "one"}, r#""Failed.\nStep 9: token=***""#])
+    );
+}
+
+#[tokio::test]
+async fn failure_of_provider_is_named() {
+    let (server, model) = start().await;
+    for (message, expected) in [
+        ("status 401: wrong key sk-ab...yz", "has refused its API key"),
+        ("status 429 for sk-ab...yz", "could not ask its provider"),
+    ] {
+        server.fail_provider(message);
+        let reply = model.ask(&model.question(&facts(&[]))).await;
+        let shown = reply.answer.unwrap_err().public();
+        assert!(shown.contains(expected) && !shown.contains("sk-"), "{shown}");
+    }
 }

@@ -7,6 +7,7 @@ mod answer;
 mod endpoint;
 mod instance;
 mod question;
+mod step;
 
 use opsdeck_api::{
     ResourceRef,
@@ -115,6 +116,7 @@ fn facts(log: &[&str]) -> Facts {
         title: "checkout: application crashes".into(),
         signal: "crashloop_backoff".into(),
         severity: "high".into(),
+        risk_score: 70,
         diagnosis,
         fixes: Vec::new(),
     }

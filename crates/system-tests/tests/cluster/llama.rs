@@ -2,24 +2,31 @@
 //! here judges the content of its answer.
 
 use crate::testbed::{free_port, tool_directory, wait_until};
+use opsdeck_model::{
+    Endpoint, Facts, Key, Model,
+    step::{Call, Tool, Transcript, Turn},
+};
+use opsdeck_outgoing::Client;
 use opsdeck_testkit::{
     client,
     model::{KEY, crash_recording},
     process::Process,
 };
-use serde_json::{Deserializer, Value};
+use serde_json::{Deserializer, Value, json};
 use std::{
     net::SocketAddr,
     process::{Command, Stdio},
 };
 
 const ANSWER_TOKENS: u64 = 32;
+const TEMPLATE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cluster/llama.jinja");
 
 async fn start_server(address: SocketAddr) -> Process {
     let mut command = Command::new(tool_directory("llama", "LLAMA_CPP").join("environment/bin/llama-server"));
     let model = tool_directory("model", "SMOLLM").join("model.gguf");
     command.arg("--model").arg(model).args(["--api-key", KEY]);
     command.args(["--host", "127.0.0.1", "--port", &address.port().to_string()]);
+    command.args(["--chat-template-file", TEMPLATE]);
     // Without randomness, each run gets the same answer.
     command.args("--offline --no-ui --threads 1 --parallel 1 --ctx-size 2048 --temp 0".split(' '));
     command.envs([("MKL_NUM_THREADS", "1"), ("OMP_NUM_THREADS", "1")]);
@@ -32,6 +39,59 @@ async fn start_server(address: SocketAddr) -> Process {
     })
     .await;
     server
+}
+
+fn last_request(address: SocketAddr) -> Value {
+    let bearer = format!("Bearer {KEY}");
+    let slots = client::send(address, "GET", "/slots", &[("authorization", &bearer)], "").unwrap();
+    serde_json::from_str::<Value>(&slots.text).unwrap()[0].take()
+}
+
+#[tokio::test]
+#[ignore = "model: needs llama.cpp and a model"]
+async fn llama_server_continues_tool_calls() {
+    let address = SocketAddr::from(([127, 0, 0, 1], free_port()));
+    let _server = start_server(address).await;
+    let endpoint = Endpoint {
+        url: format!("http://{address}").parse().unwrap(),
+        model: "smollm".into(),
+        key: Some(Key::Value(KEY.into())),
+        answer_tokens: 48,
+    };
+    let model = Model::endpoint(endpoint, Client::new(Vec::new(), |_| Ok(None)).unwrap());
+    let tool = Tool {
+        name: "read_logs".into(),
+        description: "Reads a log.".into(),
+        parameters: json!({"type": "object", "properties": {"pod": {"enum": ["cart"]}}, "required": ["pod"]}),
+    };
+    let call = Some(Call {
+        tool: tool.name.clone(),
+        arguments: json!({"pod": "cart"}),
+    });
+    // The model was not trained for tools, but it continues a pattern.
+    let turn = Turn {
+        said: String::new(),
+        call: call.clone(),
+        result: "panic".into(),
+    };
+    let prompt = model.prompt(&Transcript {
+        facts: &Facts::default(),
+        tools: &[tool],
+        turns: &vec![turn; 4],
+        max_steps: 9,
+    });
+    let reply = model.step(&prompt).await;
+
+    assert_eq!(reply.answer.unwrap().call, call);
+    let usage = reply.usage.unwrap();
+    assert!(
+        !usage.estimated && usage.input_tokens < prompt.max_tokens(),
+        "{usage:?}"
+    );
+    let slot = last_request(address);
+    for part in ["Reads a log.", r#"{"pod": "cart"}"#, "tool\n\"panic\""] {
+        assert!(slot["prompt"].as_str().unwrap().contains(part), "{part}: {slot}");
+    }
 }
 
 #[tokio::test]
@@ -72,11 +132,8 @@ async fn llama_server_answers_and_refuses() {
     );
 
     // After a refusal of the schema, Opsdeck would have asked without it.
-    let bearer = format!("Bearer {KEY}");
-    let slots = client::send(address, "GET", "/slots", &[("authorization", &bearer)], "").unwrap();
-    let slots: Value = serde_json::from_str(&slots.text).unwrap();
-    let grammar = text(&slots[0]["params"]["grammar"]);
-    assert!(grammar.contains("suggestedActions"), "{slots}");
+    let slot = last_request(address);
+    assert!(text(&slot["params"]["grammar"]).contains("suggestedActions"), "{slot}");
 
     let failure = text(&explain("panic", "wrong-key")["failure"]);
     assert!(failure.contains("401 Unauthorized. Set a valid key"), "{failure}");

@@ -1,4 +1,4 @@
-"""The two ways to repair. Each returns the results that Opsdeck reports, such as `Fixed`."""
+"""The ways to repair. Each returns the results that Opsdeck reports, such as `Fixed`."""
 
 import json
 import os
@@ -14,6 +14,7 @@ import requests
 from helpers import REQUEST_TIMEOUT, TIMEOUT, create_namespace, run
 
 from .application import Application, Object
+from .model_relay import SOCKET_VARIABLE, url_on_node
 
 PROOF = ["--soak-time", "10s", "--proof-timeout", "60s"]
 # The node has its own network namespace, so the port is free.
@@ -21,6 +22,7 @@ ADDRESS = "127.0.0.1:8090"
 RUNNING = {"Approved", "Applying", "Verifying", "Undoing"}
 POLL_INTERVAL = 4
 RETRY_INTERVAL = 40
+RUN_SECONDS = 3600
 
 # The number is the monotonic time after which no further fix starts.
 Repair = Callable[[Application, float], list[str]]
@@ -60,8 +62,11 @@ class Approver:
         response.raise_for_status()
         return response.json()
 
+    def incidents(self, application: Application) -> list[Object]:
+        return [item for name in application.namespaces for item in self.get("incidents", name)["items"] or []]
+
     def fixes(self, application: Application) -> list[Object]:
-        incidents = [item for name in application.namespaces for item in self.get("incidents", name)["items"] or []]
+        incidents = self.incidents(application)
         pages = [self.get(f"incidents/{item['name']}/fixes", item["namespace"]) for item in incidents]
         application.save("incidents", incidents)
         application.save("plans", pages)
@@ -91,8 +96,41 @@ class Approver:
             time.sleep(POLL_INTERVAL)
 
 
+class Investigator(Approver):
+    """Starts one run for each application, and approves only the fixes of that run."""
+
+    def start(self, application: Application) -> Object | None:
+        for item in self.incidents(application):
+            url = f"http://{ADDRESS}/api/v1/incidents/{item['name']}/investigations?namespace={item['namespace']}"
+            response = requests.post(url, **self.options)
+            if response.ok:
+                return response.json()["spec"]
+            application.save("refused-run", response.json())
+        return None
+
+    def repair(self, application: Application, deadline: float) -> list[str]:
+        while not (started := self.start(application)):
+            if time.monotonic() > deadline:
+                return []
+            time.sleep(POLL_INTERVAL)
+        while True:
+            runs = self.get(f"incidents/{started['incident']}/investigations", started["namespace"])
+            [latest] = runs["spec"]["items"]
+            application.save("run", latest)
+            plans = [plan for plan in self.fixes(application) if plan["name"] in [it["fix"] for it in latest["steps"]]]
+            states = [plan["state"] for plan in plans]
+            if latest["ending"] and RUNNING.isdisjoint(states):
+                # A model that has never answered was not measured.
+                assert latest["steps"], latest["message"]
+                return [*states, f"run: {latest['ending']}"]
+            assert time.monotonic() < deadline + RUN_SECONDS + TIMEOUT, "the run has not ended"
+            if "WaitingForApproval" in states:
+                self.approve(application, plans[states.index("WaitingForApproval")])
+            time.sleep(POLL_INTERVAL)
+
+
 @contextmanager
-def server(reports: Path) -> Iterator[Repair]:
+def server(reports: Path, *more_flags: str, person: type[Approver] = Approver) -> Iterator[Repair]:
     create_namespace("opsdeck")
     run('"$OPSDECK_BIN" crds | kubectl create --filename -')
     run("kubectl wait customresourcedefinitions --all --for condition=Established")
@@ -100,15 +138,23 @@ def server(reports: Path) -> Iterator[Repair]:
         keys = f"{folder}/keys.yaml"
         key = run(f'"$OPSDECK_BIN" keys add --role admin --name on-call --api-keys-file {keys}').strip()
         flags = f"--listen {ADDRESS} --source kubernetes --remediation all --rate-limit-key 100000 --drain-delay 0s"
-        command = [os.environ["OPSDECK_BIN"], "serve", *flags.split(), "--api-keys-file", keys, *PROOF]
+        command = [os.environ["OPSDECK_BIN"], "serve", *flags.split(), "--api-keys-file", keys, *PROOF, *more_flags]
         variables = os.environ | {"POD_NAMESPACE": "opsdeck"}
         # Linux shares the CPU by session. Beside dozens of kubectl, the server would lose its Lease.
         with subprocess.Popen(command, stdout=log, stderr=log, env=variables, start_new_session=True) as process:
             try:
                 run(f"curl --fail --silent --retry 120 --retry-delay 1 --retry-all-errors http://{ADDRESS}/readyz")
-                yield Approver(key).repair
+                yield person(key).repair
             finally:
                 process.terminate()
 
 
-MODES = {"terminal": terminal, "server": server}
+@contextmanager
+def model(reports: Path) -> Iterator[Repair]:
+    # Only the limits of each run apply.
+    flags = [f"--model={os.environ['MODEL']}", f"--model-daily-tokens={10**9}", f"--investigation-time={RUN_SECONDS}s"]
+    with url_on_node() as url, server(reports, f"--model-url={url}", *flags, person=Investigator) as repair:
+        yield repair
+
+
+MODES = {"model": model} if SOCKET_VARIABLE in os.environ else {"terminal": terminal, "server": server}

@@ -86,6 +86,7 @@ pub(crate) async fn get_model(request: ApiRequest) -> Result<Response, Error> {
             model: Some(explainer.model.name().to_owned()),
             endpoint: Some(redaction::text(explainer.model.origin(), &request.scope()).into_owned()),
             automatic: explainer.settings.is_automatic,
+            all_incidents: explainer.settings.explains_all,
             daily_tokens: explainer.settings.daily_tokens,
             used_tokens: explainer.budget.read().await.used(request.now),
         },

@@ -14,6 +14,7 @@ use anstyle::Style;
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Finding, ResourceRef};
 use opsdeck_domain::fixes::view;
+use opsdeck_model::{Error, step::Step};
 use std::{
     fmt,
     io::{self, Write as _},
@@ -70,6 +71,19 @@ impl Output {
             text.entry("Success: ", &fix.success);
             text.entry("Undo: ", [&fix.undo]);
             text.entry("Warning: ", &fix.warnings);
+        });
+    }
+
+    /// Joins the lines of the model, so that its words cannot look like a diff or a question.
+    pub(super) fn reply(self, number: usize, answer: &Result<Step, Error>) {
+        self.print(format!("\nStep {number}"));
+        self.write(|text| match answer {
+            Ok(Step { said, call }) => {
+                let said = Vec::from_iter(said.split_whitespace()).join(" ");
+                text.entry("Model (unverified): ", Some(said).filter(|said| !said.is_empty()));
+                text.entry("Calls: ", call.iter().map(|it| format!("{} {}", it.tool, it.arguments)));
+            }
+            Err(error) => text.entry("No answer: ", [error.to_string()]),
         });
     }
 

@@ -76,6 +76,18 @@ impl Outcome {
         (outcome, format!("{}{ending}{notices}", record.message))
     }
 
+    /// Returns the state in which a fix with this result would end on the server.
+    pub(super) fn state(self) -> FixState {
+        match self {
+            Self::Fixed => FixState::Fixed,
+            Self::Inconclusive | Self::Overwritten => FixState::Inconclusive,
+            Self::Undone | Self::Reverted | Self::Failed => FixState::Failed,
+            Self::Skipped => FixState::Rejected,
+            Self::Refused => FixState::Refused,
+            Self::NoFix | Self::Proposed | Self::Outdated => FixState::Withdrawn,
+        }
+    }
+
     pub(super) fn label(self) -> &'static str {
         match self {
             Self::Fixed => "Fixed",

@@ -1,5 +1,7 @@
 //! Works through the problems in rounds. A fix starts when it is confirmed, beside the others.
 
+mod investigation;
+
 use super::{
     FixArgs,
     attempt::Runner,
@@ -8,7 +10,7 @@ use super::{
     scope::{self, Scope},
     team::{FreezeState, STOPPED_BY_FREEZE},
 };
-use crate::cli::question::ask;
+use crate::cli::{diagnose::finding::add_context_to_advice, question::ask};
 use futures_util::{StreamExt as _, stream::FuturesOrdered};
 use jiff::Timestamp;
 use opsdeck_cluster::executor::{FixCluster as _, FixContext};
@@ -21,6 +23,7 @@ use opsdeck_remediation::{
     Caution, PreparedFix, Risk,
     propose::{Proposal, proposals},
 };
+use opsdeck_store::fixes::commands::add_context_to_pipeline;
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     io::{self, IsTerminal as _},
@@ -95,11 +98,12 @@ impl<'a> Session<'a> {
     async fn add_unfinished_releases(&mut self) {
         let targets = self.items.iter().filter_map(|item| Some(&item.fix.as_ref()?.target));
         for object in BTreeSet::from_iter(targets.chain(self.scope.object()).cloned()) {
-            if let Some(finding) = releases::unfinished(&self.runner, &object).await
+            if let Some(mut finding) = releases::unfinished(&self.runner, &object).await
                 && self.seen.insert(finding.resource.clone())
             {
                 let message = "Only Helm can repair its release.";
                 self.runner.output.problem(&finding);
+                add_context_to_advice(&self.args.connection.access(), &mut finding);
                 self.runner.output.advice(message, &finding);
                 self.finish(finding, None, Outcome::NoFix, message);
             }
@@ -218,7 +222,7 @@ impl<'a> Session<'a> {
                 key: &time.as_nanosecond().to_string(),
                 time,
                 dry_run: true,
-                is_from_rules: true,
+                is_from_rules: !self.args.investigate,
             };
             let mut fix = match self.runner.executor.prepare(&target, &actions, context).await {
                 Ok(fix) if problem.applied.iter().any(|other| other.is_same_change(&fix)) => continue,
@@ -230,12 +234,17 @@ impl<'a> Session<'a> {
             };
             fix.advise_on_release(Some(&self.runner.observer.latest().cluster));
             let mut shown = ShownFix::new(&fix, &reason);
+            for command in shown.commands.iter_mut().chain(&mut shown.undo_commands) {
+                add_context_to_pipeline(&self.args.connection.access(), command);
+            }
             let freeze = self.runner.team.freeze(&problem.finding, &fix).await;
             shown
                 .warnings
                 .extend(self.runner.team.warnings(&problem.finding, &freeze).await);
             // Printed together, so that the progress of other fixes does not come in between.
-            output.problem(&problem.finding);
+            if !self.args.investigate {
+                output.problem(&problem.finding);
+            }
             output.fix(&shown);
             let Some((outcome, message)) = self.objection(&fix, &problem, &freeze).await else {
                 return Some(Confirmed { problem, fix, shown });
@@ -245,6 +254,7 @@ impl<'a> Session<'a> {
             return None;
         }
         output.problem(&problem.finding);
+        add_context_to_advice(&self.args.connection.access(), &mut problem.finding);
         output.advice(&view::masked(&failure.1), &problem.finding);
         // Otherwise the failed fix stays the result of the problem.
         if problem.applied.is_empty() {
@@ -291,9 +301,9 @@ impl<'a> Session<'a> {
         };
         let advice = name.map_or("run the command without --yes.".into(), |it| {
             let namespace = if it.namespace.is_empty() { "" } else { " -n " };
-            let kind = it.kind.to_lowercase();
+            let (kind, flags) = (it.kind.to_lowercase(), self.args.connection.access().flags());
             format!(
-                "name the object: opsdeck fix {kind}/{}{namespace}{} --yes",
+                "name the object: opsdeck fix {kind}/{}{namespace}{} --yes{flags}",
                 it.name, it.namespace
             )
         });

@@ -1,0 +1,157 @@
+//! The page of a run in which a model investigates an incident. `app/js/live.js` follows it.
+//!
+//! A log can dictate what a model says, so its texts are never rendered as links or markup.
+
+use crate::{
+    components::{
+        figures::collapsed,
+        format::{capitalize, format_count},
+        link::{href, object_href, object_path, use_query},
+        notice::settings_notice,
+        resource::{ApiResource, use_api},
+        time::Ago,
+    },
+    pages::incident::investigation::{ROUTE, button, offer},
+    shell::PageContext,
+    tr, tr_format, view,
+};
+use leptos::prelude::*;
+use leptos_meta::Title;
+use opsdeck_api::{
+    Query, Single,
+    investigation::{IncidentInvestigations, Investigation, InvestigationStep},
+};
+use serde_json::Value;
+
+const MAX_OPEN_BYTES: usize = 600;
+
+pub(crate) fn investigations(namespace: &str, name: &str) -> AnyView {
+    let path = object_path("/incidents", namespace, name, ROUTE);
+    let runs: ApiResource<Single<IncidentInvestigations>> = use_api(move || path.clone());
+    let (incident, query) = ([namespace, name].map(str::to_owned), use_query().get_untracked());
+    let content = runs.view_or_error(tr("the investigations"), move |runs| {
+        content(&incident, &runs.spec, query.first("run"))
+    });
+    let error = expect_context::<PageContext>().submission.and_then(|form| form.error);
+    // The response to a failed form has the form's URL, which cannot be loaded again.
+    let live = error.is_none().then_some("");
+    let page = object_href("/incidents", namespace, name) + ROUTE;
+    let error = error.map(|error| {
+        view! { <p class="notice" role="alert"><b>{tr("Not done. ")}</b> {capitalize(&error.message)} " " <a class="go" href=page>{tr("Reload")}</a></p> }
+    });
+    view! {
+        <Title text=format!("{} {namespace}/{name}", tr("Investigation")) />
+        <div class="head">
+            <p class="crumbs">
+                <a href=href("/incidents")>{tr("Incidents")}</a> " / "
+                <a href=object_href("/incidents", namespace, name)>{name.to_owned()}</a>
+            </p>
+            <div class="title"><h1>{tr("Investigation")}</h1></div>
+        </div>
+        {error}
+        <div class="stack investigation" data-live=live data-event="change" data-kinds="AIInsight">{content}</div>
+    }
+}
+
+fn content([namespace, name]: &[String; 2], runs: &IncidentInvestigations, selected: Option<&str>) -> AnyView {
+    let run = runs
+        .items
+        .iter()
+        .find(|run| selected.is_none_or(|name| run.name == name));
+    let is_running = run.is_some_and(|run| run.ending.is_none());
+    let action = match is_running {
+        true => button(namespace, name, "/investigations/stop", tr("Stop")),
+        false => button(namespace, name, ROUTE, tr("Investigate")).filter(|_| runs.accepts_requests),
+    };
+    let notice = runs.notice.as_deref().filter(|_| run.is_none());
+    let state = match run {
+        Some(run) => status(run),
+        None if runs.accepts_requests && selected.is_none() => offer(),
+        None => view! { <p>{tr("No investigation was found.")}</p> },
+    };
+    let choices = runs.items.iter().map(|other| {
+        let current = run.filter(|run| run.name == other.name).map(|_| "true");
+        let page = Query::default()
+            .with("run", &other.name)
+            .on(&(object_href("/incidents", namespace, name) + ROUTE));
+        view! { <a class="chip" class:on=current.is_some() aria-current=current href=page>{other.name.clone()}</a> }
+    });
+    let steps = run.map(|run| {
+        (1..)
+            .zip(&run.steps)
+            .map(|(number, it)| step(run, number, it))
+            .collect_view()
+    });
+    view! {
+        {(runs.items.len() > 1).then(|| view! { <nav class="chips" aria-label=tr("Investigation")>{choices.collect_view()}</nav> })}
+        <section class="panel" aria-label=tr("Status")>
+            <div class="body prose">{state} {notice.map(|notice| settings_notice("warn", notice, "model"))} {action}</div>
+        </section>
+        {steps}
+    }
+}
+
+fn status(run: &Investigation) -> AnyView {
+    let used = format_count(run.usage.input_tokens.saturating_add(run.usage.output_tokens));
+    let limits = tr_format!(
+        "{} of {} steps, {} of {} tokens.",
+        run.steps.len(),
+        run.limits.steps,
+        used,
+        format_count(run.limits.tokens)
+    );
+    view! {
+        <p role="status"><b>{run.message.clone()}</b></p>
+        <p class="dim">{tr_format!("{} asked {} ", run.started_by, run.model)} <Ago at=run.started_at.as_str() /> ". " {limits}</p>
+    }
+}
+
+fn step(run: &Investigation, number: usize, step: &InvestigationStep) -> AnyView {
+    let title = tr_format!("Step {}", number);
+    let said = (!step.said.is_empty()).then(|| view! { <p class="pre">{step.said.clone()}</p> });
+    let asked =
+        (step.tool.as_ref()).map(|tool| view! { <pre class="quote">{format!("{tool} {}", step.arguments)}</pre> });
+    let heading = match asked {
+        Some(_) => tr("The model says and asks"),
+        None => tr("The model concludes"),
+    };
+    let words = (said.is_some() || asked.is_some()).then(|| {
+        view! {
+            <h3>{heading} " " <span class="dim">"(" {tr("unverified, can be wrong")} ")"</span></h3>
+            <blockquote class="prose">{said} {asked}</blockquote>
+        }
+    });
+    let fix = step.fix.as_ref().map(|plan| {
+        // The page of the incident has the diff and the buttons of a waiting fix.
+        let (page, label) = match number == run.steps.len() && step.result.is_none() && run.ending.is_none() {
+            true => (
+                object_href("/incidents", &run.namespace, &run.incident),
+                tr("Review the fix"),
+            ),
+            false => (object_href("/remediations", &run.namespace, plan), tr("Show the fix")),
+        };
+        view! { <p><a class="go" href=page>{label}</a></p> }
+    });
+    view! {
+        <section class="panel" aria-label=title.clone()>
+            <header><h2>{title.clone()}</h2> <span class="dim"><Ago at=step.at.as_str() /></span></header>
+            <div class="body prose explanation">
+                {words}
+                {step.result.as_deref().filter(|text| !text.is_empty()).map(result)}
+                {step.hidden.then(|| view! { <p class="dim">{tr("The texts of this step can quote logs, so they need the role operator.")}</p> })}
+                {fix}
+            </div>
+        </section>
+    }
+}
+
+/// Collapses a long answer of a tool. The outcome of a fix and a refusal are short.
+fn result(text: &str) -> AnyView {
+    let (label, is_long) = (tr("Result for the model"), text.len() > MAX_OPEN_BYTES);
+    let text = serde_json::from_str::<Value>(text).map_or_else(|_| text.to_owned(), |data| format!("{data:#}"));
+    let quote = view! { <pre class="quote">{text}</pre> };
+    match is_long {
+        true => collapsed(label, quote),
+        false => view! { <h3>{label}</h3> {quote} },
+    }
+}
