@@ -31,7 +31,9 @@ async fn probe_is_promised_only_if_somebody_runs() {
         let page = api.render(&format!("/instances/{namespace}/chat")).await;
         page.assert_contains(&format!("<dd>{runner}</dd>"));
         assert_eq!(page.text().contains("Probe again"), runner != "nobody", "{runner}");
-        assert_eq!(page.text().contains(NOTICE), runner == "nobody", "{runner}");
+        for text in [NOTICE, "list their namespaces in"] {
+            assert_eq!(page.text().contains(text), runner == "nobody", "{runner}");
+        }
     }
 }
 

@@ -11,6 +11,7 @@ use rustls::{
     crypto::{CryptoProvider, ring},
     pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime, pem::PemObject as _},
     server::ParsedCertificate,
+    sign::{CertifiedKey, SingleCertAndKey},
 };
 use std::{
     env, fs, io,
@@ -66,23 +67,33 @@ async fn dial(address: &str) -> Result<TcpStream, Error> {
 fn config(target: &Target) -> Result<ClientConfig, Error> {
     let provider = Arc::new(ring::default_provider());
     let verifier = Verifier::new(authorities(target)?, provider.clone())?;
-    let builder = ClientConfig::builder_with_provider(provider)
+    let builder = ClientConfig::builder_with_provider(provider.clone())
         .with_protocol_versions(&[&rustls::version::TLS13])
         .map_err(|error| Error::Tls(error.to_string()))?
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier));
     let mut config = match &target.identity {
         None => builder.with_no_client_auth(),
-        Some(Identity { certificate, key }) => {
-            let chain = certificates(certificate, "tls.crt of the client certificate's Secret")?;
-            let key = PrivateKeyDer::from_pem_slice(key)
-                .map_err(|_| Error::InvalidPem("tls.key of the client certificate's Secret"))?;
-            let config = builder.with_client_auth_cert(chain, key);
-            config.map_err(|error| Error::InvalidIdentity(error.to_string()))?
+        Some(identity) => {
+            let key = certified_key(identity, &provider)?;
+            builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key)))
         }
     };
     config.alpn_protocols = vec![b"h2".to_vec()];
     Ok(config)
+}
+
+fn certified_key(identity: &Identity, provider: &CryptoProvider) -> Result<CertifiedKey, Error> {
+    let invalid = |error: rustls::Error| Error::InvalidIdentity(error.to_string());
+    let chain = certificates(&identity.certificate, "tls.crt of the client certificate's Secret")?;
+    let key = PrivateKeyDer::from_pem_slice(&identity.key)
+        .map_err(|_| Error::InvalidPem("tls.key of the client certificate's Secret"))?;
+    let certified = CertifiedKey::new(chain, provider.key_provider.load_private_key(key).map_err(invalid)?);
+    match certified.keys_match() {
+        // rustls cannot parse X.509 v1, which `openssl x509 -req` issues. Only the server has to.
+        Ok(()) | Err(rustls::Error::InvalidCertificate(_)) => Ok(certified),
+        Err(error) => Err(invalid(error)),
+    }
 }
 
 fn authorities(target: &Target) -> Result<Vec<CertificateDer<'static>>, Error> {

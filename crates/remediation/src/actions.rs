@@ -1,5 +1,6 @@
 //! The table of all actions, and their translation into operations.
 
+mod allowed;
 pub(crate) mod argo_cd;
 mod budgets;
 mod configuration;
@@ -20,6 +21,7 @@ mod whole_object;
 mod workloads;
 
 pub use self::{
+    allowed::{Extras, extra_commands, is_allowed_command},
     diagnostics::ALLOWED_COMMANDS,
     field::{REVERTIBLE_FIELDS, RevertibleFields},
     manifests::MANIFEST_KINDS,

@@ -16,7 +16,7 @@ const ORGANIZATION: &[u8] = &[0x55, 0x04, 0x0a];
 const ECDSA_WITH_SHA256: &[u8] = &[0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03, 0x02];
 
 /// Returns the self-signed certificate of a cluster administrator, as PEM.
-pub(crate) fn version_1_admin(key: &KeyPair) -> String {
+pub fn version_1_admin(key: &KeyPair) -> String {
     let attribute = |id, text: &str| {
         let pair = [der(OBJECT_ID, id), der(UTF8_STRING, text.as_bytes())];
         der(SET, &der(SEQUENCE, &pair.concat()))

@@ -9,7 +9,7 @@ pub mod calls;
 #[cfg(feature = "system")]
 pub mod catalog;
 #[cfg(feature = "system")]
-mod certificate;
+pub mod certificate;
 #[cfg(feature = "system")]
 pub mod client;
 pub mod fixtures;

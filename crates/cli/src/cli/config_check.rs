@@ -1,14 +1,17 @@
 //! The command `opsdeck config check`.
 
-use super::serve::ServeArgs;
+use super::{config_convert::ConvertArgs, serve::ServeArgs};
 use crate::config::Config;
 use axum::BoxError;
 use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
+#[expect(clippy::large_enum_variant, reason = "a process has one command")]
 pub enum ConfigCommand {
     /// Check the flags and the environment of `serve` without starting it.
     Check(ServeArgs),
+    /// Translate the values of the ChatCLI operator's chart, and list those without an equivalent.
+    Convert(ConvertArgs),
 }
 
 /// Fails if `serve` would not start. A key with an unknown role or field is only a warning, because

@@ -76,6 +76,8 @@ pub struct DiagnoseArgs {
     explain: ExplainArgs,
     #[command(flatten)]
     signals: SignalArgs,
+    #[command(flatten)]
+    pub lists: super::lists::ListArgs,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]

@@ -48,6 +48,8 @@ pub struct McpArgs {
     pub no_browser: bool,
     #[command(flatten)]
     signals: SignalArgs,
+    #[command(flatten)]
+    pub lists: super::lists::ListArgs,
 }
 
 /// Serves one agent until the end of standard input, or a signal.

@@ -112,6 +112,19 @@ async fn probe_succeeds_with_each_credential() {
     }
 }
 
+/// The stand-in cannot verify X.509 v1, so it asks only for the token.
+#[tokio::test]
+async fn version_1_client_certificate_is_loaded() {
+    let probed = probe_after(|pair| {
+        let key = rcgen::KeyPair::generate().unwrap();
+        pair.target.identity = Some(Identity {
+            certificate: opsdeck_testkit::certificate::version_1_admin(&key).into(),
+            key: key.serialize_pem().into(),
+        });
+    });
+    assert_eq!(probed.await.unwrap(), "stand-in OPENAI test-model");
+}
+
 #[tokio::test]
 async fn jwt_and_certificate_come_from_secrets() {
     let mut pair = Pair::new();

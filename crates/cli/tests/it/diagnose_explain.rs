@@ -88,6 +88,26 @@ fn json_and_dry_run_show_question() {
 }
 
 #[test]
+fn operator_variables_extend_the_lists() {
+    let recording = crash_recording(&["cart"], "client 192.0.2.7 user jane@example.com card-1234");
+    for sends_addresses in [false, true] {
+        let model = ModelStandIn::start();
+        let action = json!({"action": "ExecDiagnostic", "params": {"command": "ls /data"}, "reason": "Look."});
+        let answer = json!({"analysis": "Unknown.", "suggestedActions": [action]});
+        model.set_mode(Mode::Answer(answer.to_string()));
+        let mut command = diagnose(&recording, &model, &["--explain"]);
+        command.args(sends_addresses.then_some("--model-send-addresses"));
+        command.env("CHATCLI_LOG_SCRUB_PATTERNS", r"card-\d+");
+        command.env("CHATCLI_ALLOWED_DIAGNOSTIC_COMMANDS", "ls /tmp, ls /data");
+        let (_, output) = run(command);
+        assert!(output.contains("not run: ExecDiagnostic command=ls /data"), "{output}");
+        let sent = model.requests()[0].to_string();
+        let found = ["192.0.2.7", "jane@", "card-1234", "ls /data"].map(|text| sent.contains(text));
+        assert_eq!(found, [sends_addresses, sends_addresses, false, true], "{sent}");
+    }
+}
+
+#[test]
 fn failing_model_keeps_exit_code() {
     let (recording, model) = (crash_recording(&["a", "b"], LOG), ModelStandIn::start());
     model.set_mode(Mode::Status(503, String::new()));

@@ -100,23 +100,27 @@ fn arguments(instance: &Instance) -> Vec<String> {
         ),
         ("--mcp-config", file(instance.mcp().is_some(), MCP_DIRECTORY, MCP_FILE)),
     ];
-    options.extend(instance.watcher().into_iter().flat_map(watcher_options));
+    if let Some(watcher) = instance.watcher() {
+        options.extend(watcher_options(watcher, instance.namespace()));
+    }
     (options.into_iter())
         .filter_map(|(name, value)| Some([name.to_owned(), value?]))
         .flatten()
         .collect()
 }
 
-fn watcher_options(watcher: &Watcher) -> Options {
+fn watcher_options(watcher: &Watcher, own_namespace: &str) -> Options {
     if !watcher.targets.is_empty() {
         return vec![("--watch-config", Some(format!("{WATCH_DIRECTORY}/{WATCH_FILE}")))];
     }
     if watcher.deployment.is_empty() {
         return Vec::new();
     }
+    // Without the option, the server would watch `default`, where it has no rights.
+    let namespace = non_empty(&watcher.namespace).unwrap_or(own_namespace);
     vec![
         ("--watch-deployment", text(&watcher.deployment)),
-        ("--watch-namespace", text(&watcher.namespace)),
+        ("--watch-namespace", text(namespace)),
         ("--watch-interval", text(&watcher.interval)),
         ("--watch-window", text(&watcher.window)),
         ("--watch-max-log-lines", positive(watcher.max_log_lines)),

@@ -59,6 +59,14 @@ fn single_target_form_needs_a_grant_too() {
 }
 
 #[test]
+fn single_target_defaults_to_own_namespace() {
+    let cluster = Cluster::with(json!({"watcher": {"enabled": true, "deployment": "api"}}));
+    let args = cluster.container()["args"].to_string();
+    assert!(args.contains(r#""--watch-namespace","chat""#), "{args}");
+    assert_eq!(bindings(&cluster), ["RoleBinding chat/main-watcher"]);
+}
+
+#[test]
 fn cluster_binding_needs_grant_and_foreign_target() {
     let all = ["chat/main=*"];
     assert_eq!(

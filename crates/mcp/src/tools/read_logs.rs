@@ -65,7 +65,7 @@ impl Tool for ReadLogs {
             container: log.container,
             previous: log.previous,
             warning: log.notice,
-            lines: log.lines,
+            lines: log.lines.iter().map(|line| opsdeck_masking::for_model(line)).collect(),
         })
     }
 }

@@ -1,6 +1,6 @@
 //! `ExecDiagnostic`: runs a command that only reads.
 
-use super::{Input, pods, workloads::container_index};
+use super::{Input, is_allowed_command, pods, workloads::container_index};
 use crate::{
     Check, Request,
     draft::Builder,
@@ -47,7 +47,7 @@ pub const ALLOWED_COMMANDS: [(&str, &[&str]); 7] = [
 pub(super) fn exec(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
     let command: Vec<_> = input.text("command").split_whitespace().map(str::to_owned).collect();
     let line = command.join(" ");
-    if !ALLOWED_COMMANDS.iter().any(|(_, lines)| lines.contains(&&*line)) {
+    if !is_allowed_command(&line) {
         return refuse("ExecDiagnostic runs only the commands in docs/reference/actions.md, such as df -h or ps aux.");
     }
     let target = builder.target()?;

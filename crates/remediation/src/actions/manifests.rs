@@ -1,12 +1,12 @@
 //! Actions that take a whole manifest or template from somewhere else.
 
-use super::{Input, jobs, privileges};
+use super::{Input, allowed::is_extra_kind, jobs, privileges};
 use crate::{
-    ObjectRef, Rights, Risk,
+    Caution, ObjectRef, Rights, Risk,
     commands::quote,
     draft::Builder,
     manager,
-    object::{Object as _, content, put},
+    object::{Object as _, content, is_guard, put},
     reads::{Stop, refuse},
     revisions::Revision,
 };
@@ -60,7 +60,8 @@ pub(super) fn apply(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
     if object.namespace.is_empty() {
         object.namespace = builder.context.namespace.into();
     }
-    if !MANIFEST_KINDS.contains(&&*object.kind) || object.collection_url().is_err() {
+    let is_built_in = MANIFEST_KINDS.contains(&&*object.kind) && object.collection_url().is_ok();
+    if !is_built_in && !is_extra_kind(&object) {
         return refuse(format!(
             "ApplyManifest does not apply {} of {}. It applies: {}.",
             object.kind,
@@ -68,7 +69,16 @@ pub(super) fn apply(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
             MANIFEST_KINDS.join(", ")
         ));
     }
-    let existing = builder.find(&object)?;
+    if is_guard(&object.kind) {
+        builder.require_person(Caution::Guard);
+    } else if !is_built_in {
+        builder.require_person(Caution::UnprovenValue);
+    }
+    let existing = match object.custom_api() {
+        // No right of the chart covers creating a custom resource, or deleting it in an undo.
+        Some(_) => Some(builder.current(&object)?),
+        None => builder.find(&object)?,
+    };
     // Owner references and finalizers of the document are left out.
     let mut manifest = content(&document);
     manifest["apiVersion"] = object.api_version.as_str().into();

@@ -4,7 +4,7 @@ use crate::{
     World, action, assert_contains,
     objects::{object, replica_set, template, with, workload},
 };
-use opsdeck_remediation::fields;
+use opsdeck_remediation::{Caution, actions::Extras, fields};
 use serde_json::{Value, json};
 
 /// Fields of a pod template, each with a value and the name of its privilege.
@@ -107,5 +107,29 @@ fn manifest_exposes_no_service_or_volume() {
     ] {
         let world = World(vec![sandboxed(), manifest(&object(kind, "new", json!({"spec": spec})))]);
         assert_contains(&world.refusal("ApplyManifest", &[("configmap", "fix")]), name);
+    }
+}
+
+#[test]
+fn added_kinds_need_a_person() {
+    let extras = Extras::new("", "LimitRange, Queue.example.com,Secret,Role,ApprovalPolicy");
+    assert_eq!(Vec::from_iter(extras.refused_kinds()), ["Secret", "Role"]);
+    extras.install();
+    for (kind, version, expected) in [
+        ("LimitRange", "v1", Some(Caution::Guard)),
+        ("Queue", "example.com/v1", Some(Caution::UnprovenValue)),
+        ("Queue", "example.org/v1", None),
+        ("ResourceQuota", "v1", None),
+        ("Secret", "v1", None),
+        ("Role", "rbac.authorization.k8s.io/v1", None),
+        ("ApprovalPolicy", "platform.chatcli.io/v1alpha1", None),
+    ] {
+        let sized = |size: u8| object(kind, "a", json!({"apiVersion": version, "spec": {"size": size}}));
+        let world = World(vec![sandboxed(), sized(1), manifest(&sized(2))]);
+        let params = [("configmap", "fix")];
+        match expected {
+            Some(_) => assert_eq!(world.prepare("ApplyManifest", &params).caution, expected),
+            None => assert_contains(&world.refusal("ApplyManifest", &params), "does not apply"),
+        }
     }
 }

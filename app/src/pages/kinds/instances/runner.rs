@@ -48,7 +48,7 @@ pub(crate) fn add_runners(response: &mut Value, report: &Value) -> String {
         return problem.to_owned();
     }
     tr_format!(
-        "Opsdeck does not run the Instances in {}, and sees no ChatCLI operator. Their state can be out of date. `--manage-instances` lets Opsdeck run them.",
+        "Opsdeck does not run the Instances in {}, and sees no ChatCLI operator. Their state can be out of date. To run them, list their namespaces in `permissions.instances` of the chart, or in `--manage-instances`.",
         join_names(&unmanaged.iter().map(String::as_str).collect::<Vec<_>>())
     )
 }

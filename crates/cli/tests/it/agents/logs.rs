@@ -24,7 +24,7 @@ async fn reader() -> LogReader {
         }
         false => (
             StatusCode::OK,
-            format!("<b>Old</b>\n{uri}\n\x1b[31mDB_PASSWORD=hunter2 swordfish\n"),
+            format!("<b>Old</b>\n{uri}\n\x1b[31mDB_PASSWORD=hunter2 swordfish 192.0.2.7\n"),
         ),
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -59,7 +59,8 @@ async fn only_open_incident_has_current_logs() {
     let request = format!(
         "/api/v1/namespaces/travel/pods/{POD}/log?previous=true&tailLines=400&limitBytes=1048576&container=proxy"
     );
-    assert_eq!(log["lines"], json!([request, "DB_PASSWORD=*** ***"]));
+    let masked = opsdeck_domain::masking::for_model("DB_PASSWORD=*** *** 192.0.2.7");
+    assert_eq!(log["lines"], json!([request, masked]));
     assert_fails(read(json!({"pod": "booking-api-7c9d6f5b48-x2m4q"})).await, POD);
     assert_fails(
         read(json!({"container": "missing"})).await,
