@@ -47,7 +47,6 @@ const CHANGE_INTERVAL: Duration = Duration::from_millis(10);
 
 #[tokio::main]
 async fn main() {
-    // First, so that the memory is that of the hub alone.
     if !env::args().any(|argument| argument == "namespaces") {
         measure_fleet().await;
     }
@@ -123,7 +122,7 @@ async fn measure_throughput(size: u32, address: SocketAddr) {
 }
 
 /// Measures a hub whose members change all the time. They are filled in process, without
-/// connections. The targets are a fifth of `/livez` and 300 MB.
+/// connections. The target is a fifth of `/livez`.
 async fn measure_fleet() {
     let app = app(Vec::new()).await;
     for number in 0..MEMBERS {
@@ -172,7 +171,6 @@ async fn measure_fleet() {
             100.0 * rate / best[0]
         );
     }
-    println!("fleet: {MEMBERS} members, {} MiB", resident_kib() / 1024);
 }
 
 /// Compares limited keys with a cluster-wide one, while incidents change. The target is a ratio of

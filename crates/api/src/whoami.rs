@@ -34,7 +34,7 @@ pub struct WhoAmI {
 #[serde(rename_all = "camelCase")]
 pub struct ServerInfo {
     pub version: String,
-    /// `kubernetes`, `embedded` or `preview`.
+    /// `kubernetes`, `embedded`, `preview`, or `contexts` for the list of `opsdeck diagnose --web`.
     pub source: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub context: Option<String>,

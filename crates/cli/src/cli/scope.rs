@@ -1,6 +1,6 @@
 //! The part of the cluster that `opsdeck diagnose` or `opsdeck fix` works on.
 
-use opsdeck_diagnosis::{BuiltInKind, Cluster, Finding, ObjectList, ResourceRef};
+use opsdeck_diagnosis::{BuiltInKind, Cluster, Finding, ObjectList, ResourceRef, workloads_of_services};
 use opsdeck_domain::kind_names::names_kind;
 use opsdeck_remediation::{PreparedFix, Request, propose::proposals};
 use std::str::FromStr;
@@ -177,6 +177,24 @@ impl Scope {
         let mut failing = finding.situation.pods.iter().filter(|pod| !pod.is_ready);
         objects.any(|object| self.contains(object))
             || failing.any(|pod| self.object() == Some(&ResourceRef::new("Pod", &pod.namespace, &pod.name)))
+    }
+
+    /// Returns whether a finding is about a Service of the named workload.
+    pub(super) fn is_behind_service(&self, finding: &Finding, cluster: &Cluster) -> bool {
+        let ResourceRef {
+            kind, namespace, name, ..
+        } = &finding.resource;
+        let Some(workload) = self
+            .object()
+            .filter(|it| kind == "Service" && it.namespace == *namespace)
+        else {
+            return false;
+        };
+        // If the selector is wrong, only the evidence names the workload that it is meant for.
+        let mut sources = finding.evidence.iter().map(|evidence| &evidence.source);
+        let services = workloads_of_services(cluster);
+        let selected = services.get(&(namespace.as_str(), name.as_str()));
+        selected.is_some_and(|all| all.contains(workload)) || sources.any(|it| it.ends_with(&workload.to_string()))
     }
 
     /// Returns whether a finding is a problem of the scope. A named object also gets the fixes for

@@ -5,7 +5,7 @@ use crate::config::{Config, ConfigError, SourceConfig};
 use opsdeck_cluster::journal::{Journal, shard_names};
 use opsdeck_controllers::Name;
 use opsdeck_diagnosis::ResourceRef;
-use opsdeck_store::{memory::MemoryStore, source::kubernetes::operator_namespace};
+use opsdeck_store::{fixes::FreezeCopy, memory::MemoryStore, source::kubernetes::operator_namespace};
 
 /// Returns None unless the server diagnoses a cluster and has a lasting store.
 pub(super) async fn open(
@@ -33,6 +33,8 @@ pub(super) async fn open(
     {
         journal.ignore(ResourceRef::new("Secret", &namespace, name));
     }
+    let freezes = FreezeCopy::name(&namespace, fixes_secret);
+    journal.ignore(ResourceRef::new("ConfigMap", &namespace, &freezes));
     Ok(Some(match &opened.file {
         Some(file) => MemoryStore::beside(journal, file.clone()),
         None => {

@@ -50,6 +50,26 @@ fn named_object_selects_its_problems() {
 }
 
 #[test]
+fn named_workload_shows_its_broken_service() {
+    let recording = crash_recording(&["cart"], "");
+    let mut pod = healthy_pod("shop", "web");
+    pod["metadata"]["labels"] = json!({"app": "storefront"});
+    pod["spec"]["containers"][0]["ports"] = json!([{"name": "http", "containerPort": 8080}]);
+    for (label, port) in [("storefront", "missing"), ("storefrnt", "http")] {
+        let service = json!({
+            "apiVersion": "v1", "kind": "Service", "metadata": {"name": "entry", "namespace": "shop"},
+            "spec": {"selector": {"app": label}, "ports": [{"port": 80, "targetPort": port}]},
+        });
+        let objects = json!([pod, healthy_pod("shop", "other"), service]);
+        fs::write(recording.path().join("web.json"), objects.to_string()).unwrap();
+        let (status, text) = diagnose(recording.path(), &["po/web"], &[]);
+        assert_eq!(status, Some(1), "{text}");
+        assert!(text.contains("opsdeck fix service/entry -n shop"), "{text}");
+        assert_eq!(diagnose(recording.path(), &["po/other"], &[]).0, Some(0));
+    }
+}
+
+#[test]
 fn no_color_overrides_forced_colours() {
     let recording = crash_recording(&["cart"], "panic: unknown mode");
     let has_colour = |variables: &[&str]| diagnose(recording.path(), &[], variables).1.contains('\x1b');

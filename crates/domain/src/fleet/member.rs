@@ -5,13 +5,15 @@ use super::{
     summary::{Digest, Summary, digest, line},
 };
 use crate::{fixes, incidents::status::stage_of_fix};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{fleet::FleetCluster, incident::Stage};
 use opsdeck_resources::{ClusterRegistration, Issue, PlanState, RemediationPlan, Typed, moment};
 use std::{collections::HashMap, sync::Arc};
 
 const MAX_OPEN: usize = 2000;
 const MAX_CLOSED: usize = 200;
+/// Longer than a change of the leader, and shorter than the default time between two checks.
+const MAX_LEASE_IDLE_TIME: SignedDuration = SignedDuration::from_secs(25);
 
 #[derive(Debug, Default)]
 pub struct Member {
@@ -30,6 +32,8 @@ pub struct Member {
     pub(super) failure: Option<Failure>,
     /// Number of failures since the member was stable.
     pub(super) failures: usize,
+    /// The `renewTime` of the member's Lease, and since when it is unchanged by the hub's clock.
+    lease: Option<(Option<Timestamp>, Timestamp)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -56,6 +60,9 @@ pub enum Reason {
     Nodes,
     Namespaces,
     Watch,
+    Lease,
+    /// The API server responds, but Opsdeck does not renew its Lease.
+    Stopped,
 }
 
 /// The part of one kind that a hub keeps.
@@ -135,6 +142,26 @@ impl Member {
         }
     }
 
+    /// Fails if the Lease is not renewed. A released Lease has no `renewed_at`.
+    pub fn check_lease(&mut self, renewed_at: Option<Timestamp>, now: Timestamp) -> Result<(), Failure> {
+        let since = match self.lease {
+            Some((known, since)) if known == renewed_at => since,
+            Some(_) => now,
+            // A restart of the hub must not end an outage.
+            None => renewed_at
+                .map_or(self.current_at, |at| at.max(self.current_at))
+                .min(now),
+        };
+        self.lease = Some((renewed_at, since));
+        if now.duration_since(since) < MAX_LEASE_IDLE_TIME {
+            return Ok(());
+        }
+        Err(Failure::new(
+            Reason::Stopped,
+            "its Lease is not renewed. Check its pods",
+        ))
+    }
+
     pub fn set_failed(&mut self, failure: Failure, now: Timestamp) {
         match failure.reason {
             Reason::NotGranted => self.failures = 0,
@@ -184,6 +211,8 @@ impl Failure {
             Reason::Nodes => "The nodes cannot be listed",
             Reason::Namespaces => "The namespaces cannot be listed",
             Reason::Watch => "The incidents and fixes cannot be watched",
+            Reason::Lease => "The Lease of Opsdeck cannot be read",
+            Reason::Stopped => "Opsdeck does not seem to run in the cluster",
         };
         let message = format!("{what}: {}", line(detail));
         Self { reason, message }

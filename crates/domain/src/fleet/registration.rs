@@ -6,11 +6,14 @@ use crate::{
     object::{self, Conditions},
 };
 use jiff::Timestamp;
-use opsdeck_resources::{Change, ClusterRegistration, ConditionStatus, StringMap, Typed as _, moment};
+use opsdeck_resources::{Change, ClusterRegistration, ConditionStatus, StringMap, Typed as _, is_dns_label, moment};
 use std::time::Duration;
 
 /// Annotation of a registration. A member cannot choose where its links lead.
 const DASHBOARD_URL: &str = "opsdeck.io/dashboard-url";
+/// Annotation of a registration with the Lease of the member's Opsdeck, as `namespace/name`.
+pub const LEASE: &str = "opsdeck.io/lease";
+const DEFAULT_LEASE: &str = "opsdeck/opsdeck-diagnosis";
 /// Annotation of a Secret with the registrations that may use it, as `namespace/name,…`.
 pub const BINDING: &str = "platform.chatcli.io/cluster-registration";
 const CONNECTED: &str = "Connected";
@@ -36,7 +39,18 @@ pub fn is_bound(registration: &ClusterRegistration, annotations: &StringMap) -> 
 pub fn is_same(old: &ClusterRegistration, new: &ClusterRegistration) -> bool {
     old.metadata.uid == new.metadata.uid
         && old.spec == new.spec
-        && old.annotation(DASHBOARD_URL) == new.annotation(DASHBOARD_URL)
+        && [DASHBOARD_URL, LEASE]
+            .iter()
+            .all(|key| old.annotation(key) == new.annotation(key))
+}
+
+/// Returns the namespace and the name of the member's Lease. None if the annotation is invalid.
+pub fn lease(registration: &ClusterRegistration) -> Option<(&str, &str)> {
+    let (namespace, name) = registration
+        .annotation(LEASE)
+        .unwrap_or(DEFAULT_LEASE)
+        .split_once('/')?;
+    (is_dns_label(namespace) && name.split('.').all(is_dns_label)).then_some((namespace, name))
 }
 
 /// Returns None unless the URL is http(s), without a user, a query or a fragment.
@@ -90,6 +104,8 @@ pub fn status_change(registration: &ClusterRegistration, member: &Member) -> Opt
                 Reason::Nodes => "NodeListFailed",
                 Reason::Namespaces => "NamespaceListFailed",
                 Reason::Watch => "WatchFailed",
+                Reason::Lease => "LeaseUnreadable",
+                Reason::Stopped => "OpsdeckStopped",
                 _ => "KubeconfigUnusable",
             };
             conditions.set(CONNECTED, false, reason, &failure.message);

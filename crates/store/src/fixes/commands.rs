@@ -43,10 +43,30 @@ pub fn add_context(access: &ClusterAccess, text: &mut String, command: Option<&m
         *text = format!("{advice} {commands}");
     }
     let Some(command) = command else { return };
-    if command.split(' ').find(|word| !word.contains('=')) == Some("helm") {
+    if is_helm(command) {
         flags = flags.replacen("--context", "--kube-context", 1);
     }
     // In a command that writes, the bar is part of a quoted value.
     let pipe = command.find(" | ").filter(|_| is_read_only);
     command.insert_str(pipe.unwrap_or(command.len()), &flags);
+}
+
+/// Like [`add_context`], for a command of a prepared fix. It can be a pipeline, or end with the
+/// arguments of a program in a container.
+pub fn add_context_to_pipeline(access: &ClusterAccess, command: &mut String) {
+    if access.context.is_none() || is_helm(command) {
+        return add_context(access, &mut String::new(), Some(command), false);
+    }
+    let mut is_quoted = false;
+    for part in std::mem::take(command).split_inclusive(" | ") {
+        match part.strip_prefix("kubectl ").filter(|_| !is_quoted) {
+            Some(arguments) => command.extend(["kubectl", &access.flags(), " ", arguments]),
+            None => command.push_str(part),
+        }
+        is_quoted ^= part.replace(r"'\''", "").matches('\'').count() % 2 == 1;
+    }
+}
+
+fn is_helm(command: &str) -> bool {
+    command.split(' ').find(|word| !word.contains('=')) == Some("helm")
 }

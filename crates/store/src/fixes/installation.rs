@@ -1,6 +1,6 @@
 //! The servers of a cluster as `opsdeck fix` sees them, with the permissions of its user.
 
-use super::Control;
+use super::{Control, FreezeCopy};
 use crate::{document::Location, source::BoxError};
 use jiff::Timestamp;
 use k8s_openapi::api::{authentication::v1::SelfSubjectReview, core::v1::Secret};
@@ -27,14 +27,27 @@ pub struct Installation {
     client: Client,
     /// Namespace and name of the Secrets with freezes. Empty if the user can find none.
     secrets: BTreeSet<(String, String)>,
+    /// The user may not list Secrets, so `secrets` can lack servers.
+    needs_copies: bool,
 }
 
-/// The result of reading one Secret.
+/// The result of reading one Secret or copy.
 #[derive(Debug)]
 pub enum Freezes {
     Read(Vec<Freeze>),
-    Forbidden,
+    /// The user may not read them, or they are not copied yet.
+    Unknown,
     Failed(BoxError),
+}
+
+impl Freezes {
+    fn of(read: Result<Option<Vec<Freeze>>, BoxError>) -> Self {
+        match read {
+            Ok(Some(freezes)) => Self::Read(freezes),
+            Err(error) if !has_status(&error, 403) => Self::Failed(error),
+            _ => Self::Unknown,
+        }
+    }
 }
 
 impl Installation {
@@ -46,7 +59,11 @@ impl Installation {
         if let Some(secret) = secret {
             get(&secret).await?;
             let secrets = [secret].into();
-            return Ok(Some(Self { client, secrets }));
+            return Ok(Some(Self {
+                client,
+                secrets,
+                needs_copies: false,
+            }));
         }
         // Every user may ask which kinds exist.
         let kinds = limited(client.list_api_group_resources(&format!("{GROUP}/v1alpha1"))).await;
@@ -54,7 +71,13 @@ impl Installation {
             return Ok(None);
         }
         match search(&client).await {
-            Ok(secrets) => return Ok((!secrets.is_empty()).then_some(Self { client, secrets })),
+            Ok(secrets) => {
+                return Ok((!secrets.is_empty()).then_some(Self {
+                    client,
+                    secrets,
+                    needs_copies: false,
+                }));
+            }
             Err(error) if has_status(&error, 403) => {}
             Err(error) => return Err(error),
         }
@@ -68,20 +91,30 @@ impl Installation {
                 secrets.insert(secret);
             }
         }
-        Ok(Some(Self { client, secrets }))
+        Ok(Some(Self {
+            client,
+            secrets,
+            needs_copies: true,
+        }))
     }
 
-    /// Returns the present freezes of each Secret, with its `namespace/name`.
-    pub async fn freezes(&self) -> Vec<(String, Freezes)> {
+    /// Returns the present freezes of each server, with the kind and the name of their source.
+    pub async fn freezes(&self, namespaces: &BTreeSet<&str>) -> Vec<(String, Freezes)> {
         let mut all = Vec::new();
         for (namespace, name) in &self.secrets {
             let location = Location::<Control>::secret(self.client.clone(), namespace, name);
-            let freezes = match location.update(|_| {}).await {
-                Ok(control) => Freezes::Read(control.freezes),
-                Err(error) if has_status(&error, 403) => Freezes::Forbidden,
-                Err(error) => Freezes::Failed(error),
-            };
-            all.push((format!("{namespace}/{name}"), freezes));
+            let read = location.update(|_| {}).await.map(|control| Some(control.freezes));
+            all.push((format!("Secret {namespace}/{name}"), Freezes::of(read)));
+        }
+        for namespace in namespaces.iter().filter(|_| self.needs_copies) {
+            match FreezeCopy::find(&self.client, namespace).await {
+                Ok(copies) => {
+                    for copy in copies {
+                        all.push((copy.to_string(), Freezes::of(copy.read(namespace).await)));
+                    }
+                }
+                Err(error) => all.push(("cluster".into(), Freezes::of(Err(error)))),
+            }
         }
         all
     }
@@ -164,11 +197,11 @@ async fn search(client: &Client) -> Result<BTreeSet<(String, String)>, BoxError>
     Ok(found.filter(|(_, name)| name.ends_with("-fixes")).collect())
 }
 
-async fn limited<T>(request: impl Future<Output = kube::Result<T>>) -> Result<T, BoxError> {
+pub(super) async fn limited<T>(request: impl Future<Output = kube::Result<T>>) -> Result<T, BoxError> {
     let response = timeout(REQUEST_TIMEOUT, request).await;
     Ok(response.map_err(|_| "the API server does not respond")??)
 }
 
-fn has_status(error: &BoxError, code: u16) -> bool {
+pub(super) fn has_status(error: &BoxError, code: u16) -> bool {
     matches!(error.downcast_ref(), Some(kube::Error::Api(status)) if status.code == code)
 }

@@ -1,12 +1,19 @@
-//! The health check of a member: its nodes and namespaces.
+//! The health check of a member: its nodes, its namespaces, and the Lease of its Opsdeck.
 
-use k8s_openapi::api::core::v1::{Namespace, Node};
+use k8s_openapi::api::{
+    coordination::v1::{Lease, LeaseSpec},
+    core::v1::{Namespace, Node},
+};
 use kube::{Api, Client, Resource, api::ListParams};
 use opsdeck_cluster::client::root_cause;
-use opsdeck_domain::fleet::{Failure, Health, Reason};
+use opsdeck_domain::fleet::{
+    Failure, Health, Reason,
+    registration::{self, LEASE},
+};
+use opsdeck_resources::{ClusterRegistration, Typed as _};
 use serde::de::DeserializeOwned;
 use std::{fmt::Debug, time::Duration};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
 pub(super) const PAGE_SIZE: u32 = 100;
 const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -29,6 +36,24 @@ pub(super) async fn check(client: &Client) -> Result<Health, Failure> {
     })
     .await?;
     Ok(health)
+}
+
+/// Returns None if the default Lease is missing or forbidden, as with the ChatCLI operator.
+pub(super) async fn lease(client: &Client, registration: &ClusterRegistration) -> Result<Option<LeaseSpec>, Failure> {
+    let failure = |detail: &str| Failure::new(Reason::Lease, detail);
+    let (namespace, name) =
+        registration::lease(registration).ok_or_else(|| failure("opsdeck.io/lease must be NAMESPACE/NAME"))?;
+    let is_optional = registration.annotation(LEASE).is_none();
+    let lease = timeout(
+        PAGE_TIMEOUT,
+        Api::<Lease>::namespaced(client.clone(), namespace).get(name),
+    )
+    .await;
+    match lease.map_err(|_| failure("the API server does not respond"))? {
+        Ok(lease) => Ok(Some(lease.spec.unwrap_or_default())),
+        Err(kube::Error::Api(status)) if is_optional && matches!(status.code, 403 | 404) => Ok(None),
+        Err(error) => Err(failure(&root_cause(&error))),
+    }
 }
 
 async fn list<K>(client: &Client, deadline: Instant, reason: Reason, mut visit: impl FnMut(K)) -> Result<(), Failure>

@@ -1,7 +1,10 @@
 //! Follows one member. After any failure, it reads the Secret again and opens new connections.
 
 use super::{MemberHandle, health};
-use crate::source::kubernetes::{api, manifest};
+use crate::{
+    lock,
+    source::kubernetes::{api, manifest},
+};
 use futures_util::StreamExt as _;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Secret;
@@ -56,7 +59,7 @@ impl MemberHandle {
     /// Returns Ok if the objects must be listed again.
     async fn session(&self, hub: &Client, registration: &ClusterRegistration) -> Result<(), Failure> {
         let client = connect(hub, registration).await?;
-        self.check(&client).await?;
+        self.check(&client, registration).await?;
         let (started, unlisted) = (Instant::now(), AtomicUsize::new(2));
         let checks = async {
             while started.elapsed() < INCOMPLETE_RELIST_INTERVAL || !self.read(Member::is_incomplete) {
@@ -64,7 +67,7 @@ impl MemberHandle {
                 if started.elapsed() > LIST_TIMEOUT && unlisted.load(Ordering::SeqCst) > 0 {
                     return Err(Failure::new(Reason::Watch, "the list takes too long"));
                 }
-                self.check(&client).await?;
+                self.check(&client, registration).await?;
             }
             Ok(())
         };
@@ -75,8 +78,11 @@ impl MemberHandle {
         }
     }
 
-    async fn check(&self, client: &Client) -> Result<(), Failure> {
+    async fn check(&self, client: &Client, registration: &ClusterRegistration) -> Result<(), Failure> {
         let health = health::check(client).await?;
+        if let Some(lease) = health::lease(client, registration).await? {
+            lock(&self.state).check_lease(lease.renew_time.map(|time| time.0), Timestamp::now())?;
+        }
         self.update(|member| member.set_checked(health, Timestamp::now()));
         Ok(())
     }

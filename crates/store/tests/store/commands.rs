@@ -1,7 +1,7 @@
 //! The context in the commands that people copy.
 
 use opsdeck_cluster::ClusterAccess;
-use opsdeck_store::fixes::commands::{add_context, split_advice};
+use opsdeck_store::fixes::commands::{add_context, add_context_to_pipeline, split_advice};
 
 fn in_eu(text: &str, command: &str, is_read_only: bool) -> (String, String) {
     let access = ClusterAccess {
@@ -36,4 +36,21 @@ fn commands_in_advice_get_the_context() {
     );
     let commands = "kubectl create --context eu role a && kubectl create --context eu rolebinding a";
     assert_eq!(split_advice(&text), ("Allow it:", Some(commands)));
+}
+
+#[test]
+fn each_kubectl_of_pipeline_gets_context() {
+    let access = ClusterAccess {
+        kubeconfig: None,
+        context: Some("eu".into()),
+    };
+    for expected in [
+        "kubectl --context eu exec pod/web -- df",
+        "kubectl --context eu get secret/a | jq '{data}' | kubectl --context eu patch secret/b",
+        r"printf %s 'it'\''s | kubectl text' | kubectl --context eu create -f -",
+    ] {
+        let mut command = expected.replace(" --context eu", "");
+        add_context_to_pipeline(&access, &mut command);
+        assert_eq!(command, expected);
+    }
 }

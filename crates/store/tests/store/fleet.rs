@@ -67,6 +67,7 @@ fn same_cause_and_workload_form_group() {
     let groups = view.status().groups;
     assert_eq!((groups.len(), &*groups[0].severity), (1, "critical"));
     assert_eq!(groups[0].clusters, ["hub", "east"]);
+    assert_eq!(view.group_count(), 1);
 }
 
 #[test]
@@ -86,7 +87,9 @@ fn only_earlier_equal_change_has_failed() {
             "staging",
             &[after_change(workload, field, other).created(at).resolved()],
         );
-        let items = items(&view(&fleet, vec![after_change("web", field, own).named("own")]));
+        let view = view(&fleet, vec![after_change("web", field, own).named("own")]);
+        let items = items(&view);
+        assert_eq!(view.cascade_count(), expected, "{field} {other} {workload} {at}");
         assert_eq!(
             items[0].failed_elsewhere.len(),
             expected,
@@ -208,6 +211,26 @@ fn fourth_failure_of_member_opens_incident() {
         let mut east = Watched::new(&cluster("east"), noon());
         let opened = reasons.iter().position(|reason| east.fail(*reason).is_some());
         assert_eq!(opened, expected, "{reasons:?}");
+    }
+}
+
+#[test]
+fn idle_lease_fails_despite_clock_skew() {
+    let after = |seconds: i64| noon() + jiff::SignedDuration::from_secs(seconds);
+    for skew in [-3600, 0, 3600] {
+        let mut east = Member::new(&cluster("east"), noon());
+        for (renewed, now, is_alive) in [
+            (Some(0), 0, true),
+            (Some(29), 30, true),
+            (Some(29), 50, true),
+            (Some(29), 60, false),
+            (Some(74), 75, true),
+            (None, 105, true),
+            (None, 135, false),
+        ] {
+            let checked = east.check_lease(renewed.map(|at: i64| after(at + skew)), after(now));
+            assert_eq!(checked.is_ok(), is_alive, "{skew} {now}");
+        }
     }
 }
 

@@ -1,5 +1,7 @@
 //! A hub with two replicas watches two other API servers, with the rights of `opsdeck rbac`.
 
+mod measure;
+
 use crate::{
     catalog::issue,
     objects::{objects, put},
@@ -9,8 +11,11 @@ use crate::{
     testbed::{ADMIN, TestCluster},
 };
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use k8s_openapi::api::core::v1::Secret;
-use kube::Api;
+use k8s_openapi::api::{coordination::v1::Lease, core::v1::Secret};
+use kube::{
+    Api, Client,
+    api::{Patch, PatchParams},
+};
 use opsdeck_cluster::{Permissions, fleet_manifests, hub_manifests, rbac_manifests};
 use opsdeck_resources::{Address, Kind};
 use opsdeck_testkit::wait::{TIMEOUT, wait_until};
@@ -29,13 +34,15 @@ const DIAGNOSIS: &str = "/api/v1/incidents/cart/diagnosis";
 const EAST: usize = 1;
 const HANGING: usize = 2;
 const WEST: usize = 3;
+/// Registered later, and then listed before `west`.
+const IDLE: usize = 3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs etcd and kube-apiserver"]
 async fn hub_follows_members_and_notices_silence() {
     let of_member = |kind| matches!(kind, Kind::Issue | Kind::RemediationPlan);
     let (hub, east, mut west) = tokio::join!(start(|_| true), start(of_member), start(of_member));
-    let secrets = ["east", "hanging", "west"].map(str::to_owned);
+    let secrets = ["east", "hanging", "idle", "west"].map(str::to_owned);
     let rights = rbac_manifests(NAMESPACE, &[], Permissions::default()) + &fleet_manifests(NAMESPACE, &secrets);
     let kubeconfig = hub.kubeconfig(&apply_manifests(&hub, &rights).await);
     let (token, proxy) = (hub_token(&east).await, Proxy::start(east.ports.api, 1).await);
@@ -72,6 +79,7 @@ async fn hub_follows_members_and_notices_silence() {
     stopped_member_is_stale(&follower).await;
     foreign_alert_joins_no_workload(&follower);
     tenant_learns_nothing(&follower);
+    register_without_opsdeck(&hub, &east, &token).await;
 
     let hanging = wait_for_member(&follower, HANGING, true).await;
     assert!(hanging["problem"].is_string(), "{hanging}");
@@ -82,7 +90,40 @@ async fn hub_follows_members_and_notices_silence() {
     registrations.delete("west", &Default::default()).await.unwrap();
     wait_for_incident(&leader, "hanging", "Resolved").await;
     wait_for_incident(&leader, "west", "Resolved").await;
-    (leader.wait_until(FLEET, |it| it.body["spec"]["clusters"][WEST].is_null())).await;
+    (leader.wait_until(FLEET, |it| it.body["spec"]["clusters"][IDLE + 1].is_null())).await;
+    member_without_opsdeck_is_stale(&leader, &east).await;
+}
+
+/// Registers `east` again, with a Lease that nobody renews.
+async fn register_without_opsdeck(hub: &TestCluster, east: &TestCluster, token: &str) {
+    renew_lease(east).await;
+    let (client, address) = (
+        hub.client(ADMIN).await,
+        Address::new(Kind::ClusterRegistration, NAMESPACE, "idle"),
+    );
+    store_kubeconfig(&client, &address, east, east.ports.api, token).await;
+    let mut idle = registration("idle", "1s");
+    idle["metadata"]["annotations"]["opsdeck.io/lease"] = format!("{NAMESPACE}/leader").into();
+    put(&client, &address, idle).await;
+}
+
+async fn renew_lease(member: &TestCluster) {
+    let lease = json!({
+        "apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "leader"},
+        "spec": {"renewTime": format!("{:.6}", jiff::Timestamp::now())},
+    });
+    let leases = Api::<Lease>::namespaced(member.client(ADMIN).await, NAMESPACE);
+    leases
+        .patch("leader", &PatchParams::apply("test"), &Patch::Apply(lease))
+        .await
+        .unwrap();
+}
+
+async fn member_without_opsdeck_is_stale(server: &TestServer, east: &TestCluster) {
+    let is_stopped = |it: &Value| it["staleSince"].is_string() && it["problem"].to_string().contains("is not renewed");
+    wait_for(server, FLEET, &format!("/spec/clusters/{IDLE}"), is_stopped).await;
+    renew_lease(east).await;
+    wait_for_member(server, IDLE, false).await;
 }
 
 async fn incident_arrives_with_event(server: &TestServer, east: &TestCluster) {
@@ -126,6 +167,17 @@ async fn shared_cause_is_shown(server: &TestServer) {
     assert_eq!(group["clusters"], json!(["hub", "east", "west"]));
     let list = server.get(&format!("{FLEET}/incidents?group={}", group["id"].as_str().unwrap()));
     assert_eq!(list.body["metadata"]["totalCount"], 3);
+    for (query, status) in [
+        ("severity=high&stage=Broken", 200),
+        ("severity=hihg", 400),
+        ("stage=Open", 400),
+    ] {
+        assert_eq!(
+            server.get(&format!("{FLEET}/incidents?{query}")).status,
+            status,
+            "{query}"
+        );
+    }
     let correlations = server.get("/api/v1/federation/correlations").body;
     assert_eq!(correlations["items"][0]["correlatedClusters"], "3");
 }
@@ -192,9 +244,10 @@ async fn start(has_kind: fn(Kind) -> bool) -> TestCluster {
 }
 
 async fn hub_token(member: &TestCluster) -> String {
-    let manifests = hub_manifests("default");
-    let mut shell = member
-        .shell(r#"echo "$MANIFESTS" | kubectl create --validate=false -f - >&2; kubectl create token opsdeck-hub"#);
+    member.create_namespace(NAMESPACE).await;
+    let manifests = hub_manifests(NAMESPACE);
+    let create = r#"echo "$MANIFESTS" | kubectl create --validate=false -f - >&2"#;
+    let mut shell = member.shell(&format!("{create}; kubectl -n {NAMESPACE} create token opsdeck-hub"));
     let output = shell.env("MANIFESTS", &manifests).output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let token = String::from_utf8(output.stdout).unwrap().trim().to_owned();
@@ -204,6 +257,16 @@ async fn hub_token(member: &TestCluster) -> String {
 }
 
 async fn register(hub: &TestCluster, (namespace, name): (&str, &str), member: &TestCluster, port: u16, token: &str) {
+    let (client, address) = (
+        hub.client(ADMIN).await,
+        Address::new(Kind::ClusterRegistration, namespace, name),
+    );
+    store_kubeconfig(&client, &address, member, port, token).await;
+    put(&client, &address, registration(name, "1s")).await;
+}
+
+async fn store_kubeconfig(hub: &Client, registration: &Address, member: &TestCluster, port: u16, token: &str) {
+    let Address { namespace, name, .. } = registration;
     let authority = BASE64_STANDARD.encode(fs::read(member.certificate()).unwrap());
     let cluster = json!({"server": format!("https://127.0.0.1:{port}"), "certificate-authority-data": authority});
     let kubeconfig = json!({
@@ -215,19 +278,16 @@ async fn register(hub: &TestCluster, (namespace, name): (&str, &str), member: &T
         "metadata": {"name": name, "annotations": binding},
         "stringData": {"kubeconfig": kubeconfig.to_string()},
     });
-    let (client, secret) = (hub.client(ADMIN).await, serde_json::from_value(secret).unwrap());
-    let secrets = Api::<Secret>::namespaced(client.clone(), namespace);
+    let secret = serde_json::from_value(secret).unwrap();
+    let secrets = Api::<Secret>::namespaced(hub.clone(), namespace);
     secrets.create(&Default::default(), &secret).await.unwrap();
-    let registration = json!({
+}
+
+fn registration(name: &str, check_interval: &str) -> Value {
+    json!({
         "metadata": {"annotations": {"opsdeck.io/dashboard-url": format!("https://{name}.example")}},
-        "spec": {"displayName": name, "kubeconfigSecretRef": {"name": name}, "healthCheckInterval": "1s"},
-    });
-    put(
-        &client,
-        &Address::new(Kind::ClusterRegistration, namespace, name),
-        registration,
-    )
-    .await;
+        "spec": {"displayName": name, "kubeconfigSecretRef": {"name": name}, "healthCheckInterval": check_interval},
+    })
 }
 
 async fn open_incident(cluster: &TestCluster) {

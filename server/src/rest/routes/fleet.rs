@@ -12,6 +12,8 @@ use opsdeck_api::{
     List, Single,
     access::Scope,
     fleet::{FleetIncident, FleetStatus},
+    incident::INCIDENTS,
+    kinds::{Filter, NAMESPACE},
 };
 use opsdeck_domain::fleet::{Row, View};
 use opsdeck_resources::Kind;
@@ -86,10 +88,20 @@ fn page(request: &ApiRequest, view: &View) -> Result<Response, Error> {
     Ok(json_bytes(body))
 }
 
+/// Returns a filter with the same values. Only two have a fixed list.
+pub(super) fn definition(name: &str) -> &'static Filter {
+    let filter = INCIDENTS.filter(name).filter(|_| matches!(name, "severity" | "stage"));
+    filter.unwrap_or(&NAMESPACE)
+}
+
 fn matching<'a>(params: &Params, view: &'a View) -> Vec<&'a Row> {
     let mut rows: Vec<_> = view.open().iter().collect();
     for (name, value) in FILTERS {
         let wanted = params.get_all(name);
+        let allowed: Vec<_> = definition(name).choices().iter().map(|(value, _)| *value).collect();
+        if !allowed.is_empty() && wanted.iter().any(|value| !allowed.contains(&value.as_str())) {
+            params.warn_ignored(name, &format!("it is not one of {}", allowed.join(", ")));
+        }
         if !wanted.is_empty() {
             rows.retain(|row| wanted.contains(&*value(view, row)));
         }

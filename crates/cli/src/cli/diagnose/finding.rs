@@ -3,9 +3,10 @@
 use crate::cli::terminal::{BOLD, Text, severity_style};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::graph::IncidentGraph;
+use opsdeck_cluster::ClusterAccess;
 use opsdeck_diagnosis::{Change, Finding};
 use opsdeck_domain::incidents::graph;
-use opsdeck_store::fixes::commands::split_advice;
+use opsdeck_store::fixes::commands::{add_context, split_advice};
 use std::fmt;
 
 /// Affected resources and skipped kinds that the text output lists.
@@ -41,6 +42,14 @@ pub(crate) fn write_advice(text: &mut Text, finding: &Finding) {
     text.entry("Fix: ", [advice]);
     text.verbatim("     ", commands);
     text.verbatim(if fix.is_read_only { "Inspect: " } else { "     " }, &fix.command);
+}
+
+pub(crate) fn add_context_to_advice(access: &ClusterAccess, finding: &mut Finding) {
+    if let Some(fix) = &mut finding.fix {
+        let mut text = fix.text.to_string();
+        add_context(access, &mut text, fix.command.as_mut(), fix.is_read_only);
+        fix.text = text.into();
+    }
 }
 
 /// Returns one line for each series: `p90 latency  ▁▁▁▂▇██  12 ms -> 5 s`.

@@ -2,7 +2,7 @@
 
 use super::{
     DiagnoseFormat, document,
-    finding::{join, write_advice, write_problem},
+    finding::{add_context_to_advice, join, write_advice, write_problem},
 };
 use crate::cli::{
     print,
@@ -17,7 +17,7 @@ use opsdeck_cluster::ClusterAccess;
 use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, ResourceRef};
 use opsdeck_domain::incidents::basis::basis;
 use opsdeck_remediation::propose::proposals;
-use opsdeck_store::fixes::commands::{add_context, fix_command, fix_command_for};
+use opsdeck_store::fixes::commands::{fix_command, fix_command_for};
 use std::{collections::BTreeMap, io, time::Duration};
 
 /// Kinds that the text output names, if a recording lacks many.
@@ -63,7 +63,8 @@ impl Report {
     /// Selects the findings to print. Those of a named object need not settle.
     pub(super) fn new(scope: &Scope, shows_all: bool, diagnosis: Diagnosis, cluster: &Cluster) -> Self {
         let is_selected = |finding: &Finding| {
-            ((shows_all || finding.is_relevant()) && scope.is_affected_by(finding)) || scope.covers(finding, cluster)
+            let is_affected = scope.is_affected_by(finding) || scope.is_behind_service(finding, cluster);
+            ((shows_all || finding.is_relevant()) && is_affected) || scope.covers(finding, cluster)
         };
         let (mut findings, others): (Vec<_>, Vec<_>) = diagnosis.findings.into_iter().partition(is_selected);
         let mut unsettled: Vec<_> = diagnosis.unsettled.into_iter().filter(is_selected).collect();
@@ -101,10 +102,8 @@ impl Report {
     }
 
     pub(super) fn add_context_to_commands(&mut self, access: &ClusterAccess) {
-        for fix in self.findings.iter_mut().filter_map(|finding| finding.fix.as_mut()) {
-            let mut text = fix.text.to_string();
-            add_context(access, &mut text, fix.command.as_mut(), fix.is_read_only);
-            fix.text = text.into();
+        for finding in &mut self.findings {
+            add_context_to_advice(access, finding);
         }
     }
 
@@ -224,7 +223,7 @@ fn command_for(finding: &Finding, scope: &Scope, cluster: &Cluster) -> Option<St
         let object = scope.object().map(|object| (&*object.kind, &*object.name));
         return Some(fix_command(object, scope.namespace.as_deref().unwrap_or_default()));
     }
-    // A named pod shows the problem of its workload.
+    // A named pod shows the problem of its workload, and a workload that of its Service.
     let ResourceRef {
         kind, namespace, name, ..
     } = &finding.resource;

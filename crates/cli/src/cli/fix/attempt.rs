@@ -105,8 +105,8 @@ impl Runner {
     fn progress(&self, record: &FixRecord) -> String {
         match record.until {
             Some(_) if record.message == SOAKING => format!("The problem is gone. Watching for {:#}.", self.times.soak),
-            Some(_) => format!("Waiting: {}", record.message),
-            None => record.message.clone(),
+            Some(_) if !record.message.starts_with("Waiting") => format!("Waiting: {}", record.message),
+            _ => record.message.clone(),
         }
     }
 }

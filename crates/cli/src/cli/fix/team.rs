@@ -42,17 +42,20 @@ impl Team {
             return FreezeState::Free;
         };
         let changed = fix.operations.iter().map(|operation| &operation.object.namespace);
-        let namespaces: Vec<_> = changed.chain([&problem.resource.namespace]).collect();
-        let secrets = installation.freezes().await;
-        let freeze = secrets.iter().find_map(|(secret, freezes)| match freezes {
+        let namespaces = changed
+            .chain([&problem.resource.namespace])
+            .map(String::as_str)
+            .collect();
+        let sources = installation.freezes(&namespaces).await;
+        let freeze = sources.iter().find_map(|(source, freezes)| match freezes {
             Freezes::Read(freezes) => {
                 let freeze = namespaces.iter().find_map(|namespace| freeze_of(freezes, namespace))?;
-                Some(format!("{freeze} (Secret {secret})"))
+                Some(format!("{freeze} ({source})"))
             }
-            Freezes::Failed(error) => Some(format!("The freezes in the Secret {secret} cannot be read: {error}.")),
-            Freezes::Forbidden => None,
+            Freezes::Failed(error) => Some(format!("The freezes in the {source} cannot be read: {error}.")),
+            Freezes::Unknown => None,
         });
-        let is_hidden = secrets.is_empty() || secrets.iter().any(|(_, it)| matches!(it, Freezes::Forbidden));
+        let is_hidden = sources.is_empty() || sources.iter().any(|(_, it)| matches!(it, Freezes::Unknown));
         match freeze {
             Some(text) => FreezeState::Frozen(view::masked(&text)),
             None if is_hidden => FreezeState::Unknown,

@@ -42,8 +42,8 @@ fn single_sign_on_gets_files_and_port() {
     );
 
     let (volume, file) = mounted(&objects, "OPSDECK_OIDC_GROUPS_FILE");
-    let config_map = of_kind(&objects, "ConfigMap");
-    assert_eq!(volume["configMap"]["name"], config_map["metadata"]["name"]);
+    let is_mounted = |it: &&Value| it["kind"] == "ConfigMap" && it["metadata"]["name"] == volume["configMap"]["name"];
+    let config_map = objects.iter().find(is_mounted).unwrap();
     let groups: Value = serde_saphyr::from_str(config_map["data"][file].as_str().unwrap()).unwrap();
     assert_eq!(
         groups,

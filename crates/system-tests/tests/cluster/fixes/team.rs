@@ -11,6 +11,8 @@ use crate::{
     server::INES,
     testbed::{self, ADMIN, wait_until},
 };
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::Api;
 use opsdeck_testkit::pty::Pty;
 use serde_json::json;
 use std::process::Command;
@@ -58,9 +60,13 @@ pub(super) async fn command_respects_freeze_and_reports(case: &Case<'_>) {
     assert!(case.fixes(&incident).iter().all(|fix| fix["appliedAt"].is_null()));
 }
 
-pub(super) async fn command_warns_of_unreadable_freezes(case: &Case<'_>) {
+pub(super) async fn command_of_tenant_respects_freeze(case: &Case<'_>) {
     let metadata = json!({"name": "developer"});
-    let rules = json!([{"apiGroups": ["", "apps"], "resources": ["*"], "verbs": ["*"]}]);
+    // The second rule names a copy of freezes that the tenant cannot read.
+    let rules = json!([{"apiGroups": ["", "apps"], "resources": ["*"], "verbs": ["*"]}, {
+        "apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"],
+        "resourceNames": ["second-fixes.closed.freezes"],
+    }]);
     case.apply("Role", json!({"metadata": metadata, "rules": rules})).await;
     let (role, user) = (
         json!({"kind": "Role", "name": "developer"}),
@@ -79,10 +85,34 @@ pub(super) async fn command_warns_of_unreadable_freezes(case: &Case<'_>) {
     );
     wait_until("the role applies", async || deployments.get(WEB).await.is_ok()).await;
 
-    let mut run = Run::spawn_as(testbed::OPSDECK, case, &["--soak-time=1s"]);
+    freeze(case);
+    let mut run = Run::spawn_as(testbed::OPSDECK, case, &[]);
+    assert!(run.assert_ends(1, "Skipped").await.contains("--ignore-freeze"));
+    run.wait_for("Somebody has frozen all fixes in the namespace").await;
+    assert_eq!(case.web().await, ("bad".into(), 2));
+    copy_is_anonymous_and_read_only(case).await;
+
+    assert_eq!(case.post(INES, "/fix-settings/unfreeze", json!({})).status, 200);
+    let mut run = Run::spawn_as(testbed::OPSDECK, case, &["--soak-time=1s", "--context=test"]);
     run.assert_ends(0, "Fixed").await;
+    run.wait_for("To undo: kubectl --context test --kubeconfig ").await;
     run.wait_for("you cannot read whether it has frozen fixes").await;
     run.wait_for("Not noted in the incident's timeline").await;
+}
+
+async fn copy_is_anonymous_and_read_only(case: &Case<'_>) {
+    let config_maps = Api::<ConfigMap>::namespaced(case.lab.cluster.client(testbed::OPSDECK).await, NAMESPACE);
+    let name = format!("opsdeck-fixes.{NAMESPACE}.freezes");
+    let copy = config_maps.get(&name).await.unwrap();
+    let text = json!(copy).to_string();
+    assert!(
+        [INES, "release", &case.namespace]
+            .iter()
+            .all(|part| !text.contains(part)),
+        "{text}"
+    );
+    let written = config_maps.replace(&name, &Default::default(), &copy).await;
+    assert!(matches!(written, Err(kube::Error::Api(status)) if status.code == 403));
 }
 
 pub(super) async fn command_starts_fix_before_next_answer(case: &Case<'_>) {
