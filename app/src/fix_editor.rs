@@ -88,6 +88,10 @@ impl FixEditor {
         let index = argument.parse().unwrap_or(0).min(self.actions.len() - 1);
         match verb {
             "runbook" => return Some(json!({"runbook": argument, "reason": reason})),
+            "stop" => {
+                let action = json!({"type": self.scale_action()?, "params": {"replicas": "0", "containment": "true"}});
+                return Some(json!({"actions": [action], "target": self.options.target, "reason": reason}));
+            }
             "propose" => {
                 self.errors = self.field_errors();
                 if self.errors.is_empty() {
@@ -110,6 +114,13 @@ impl FixEditor {
             }
         }
         None
+    }
+
+    /// Returns the offered action that can stop the target. None if it has no replicas.
+    fn scale_action(&self) -> Option<&str> {
+        let mut actions = self.options.actions.iter();
+        let scale = actions.find(|action| matches!(action.kind.as_str(), "ScaleDeployment" | "ScaleStatefulSet"))?;
+        (scale.params.get("replicas").is_none_or(|count| count != "0")).then_some(&scale.kind)
     }
 
     /// Returns an offered action with the present values of the target.

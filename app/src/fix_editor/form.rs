@@ -66,6 +66,7 @@ impl FixEditor {
                 {self.options.notice.as_ref().map(|notice| settings_notice("notice", notice, "fixes"))}
                 {self.options.config_maps.iter().map(files::panel).collect_view()}
                 {(!self.runbooks.is_empty()).then(|| self.runbook_buttons())}
+                {self.scale_action().map(|_| self.stop_button())}
             </form>
         }
     }
@@ -131,12 +132,24 @@ impl FixEditor {
         }
     }
 
+    fn stop_button(&self) -> AnyView {
+        view! {
+            <fieldset class="panel">
+                <legend>{tr("Limit the damage")}</legend>
+                <p>{tr_format!("Scale {} to zero if it does harm while it runs. The incident stays open until the replicas return.", resource_label(&self.options.target))}</p>
+                <div class="buttons">{button("stop".into(), "btn no", tr("Propose to stop it").into())}</div>
+            </fieldset>
+        }
+    }
+
     fn runbook_buttons(&self) -> AnyView {
         let runbooks = self.runbooks.iter().map(|name| {
+            let (namespace, object) = name.split_once('/').unwrap_or((&self.namespace, name));
+            let steps = has_role(Role::Viewer, namespace).then(|| object_href("/runbooks", namespace, object));
             view! {
                 <div class="buttons">
                     {button(format!("runbook-{name}"), "btn", tr_format!("Propose runbook {}", name))}
-                    <a class="go" href=object_href("/runbooks", &self.namespace, name)>{tr("Show its steps")}</a>
+                    {steps.map(|href| view! { <a class="go" href=href>{tr("Show its steps")}</a> })}
                 </div>
             }
         });

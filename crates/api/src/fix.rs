@@ -21,7 +21,8 @@ pub struct IncidentFixes {
     /// The `opsdeck fix` command for this incident, if the dashboard is read-only.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
-    /// Names of the runbooks that match the incident, in its namespace.
+    /// Names of the runbooks that match the incident, best first. One in Opsdeck's namespace is
+    /// `namespace/name`.
     pub runbooks: Vec<String>,
     #[serde(skip)]
     pub phrases: Phrases,
@@ -34,6 +35,9 @@ pub struct Fix {
     pub name: String,
     pub namespace: String,
     pub state: FixState,
+    /// The fix has stopped its workload. It is `Inconclusive`, because that repairs nothing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub contained: bool,
     pub title: String,
     /// Tells why the fix should help.
     pub reason: String,
@@ -205,7 +209,7 @@ pub struct GitOps {
 pub struct ProposalBody {
     #[serde(default)]
     pub actions: Vec<Action>,
-    /// Name of a runbook, instead of `actions`.
+    /// Name of a runbook in the incident's namespace or in Opsdeck's, instead of `actions`.
     pub runbook: Option<String>,
     /// Id of an explanation, instead of `actions` and `target`. Proposes the actions of the model.
     pub explanation: Option<String>,

@@ -11,11 +11,12 @@ use crate::{
     runtime::{Changed, Context, Failure, Keys, Next, Problem, Reconciler},
 };
 use jiff::Timestamp;
-use opsdeck_domain::requests::operator::{decision, side_effects, step::Step};
+use opsdeck_cluster::events::Events;
+use opsdeck_domain::requests::operator::{annotated_vote, decision, side_effects, step::Step};
 use opsdeck_resources::{Address, ApprovalRequest, ApprovalState, Change, Kind, Typed as _, Verb};
 use opsdeck_store::{
     catalog::{Selection, Snapshot, project::approval_context},
-    source::WriteError,
+    source::{BoxError, WriteError},
     writer::Writer,
 };
 use serde_json::json;
@@ -37,8 +38,10 @@ const NO_PERMISSION: &str =
 const NOT_WRITTEN: &str = "Some decisions on approvals cannot be stored. The log of the server has the reason.";
 
 /// The controller `approvals`.
-#[derive(Debug)]
-pub(crate) struct Approvals;
+#[derive(Debug, Default)]
+pub(crate) struct Approvals {
+    events: Option<Events>,
+}
 
 impl Reconciler for Approvals {
     /// The totals of a policy count one request after the other.
@@ -60,6 +63,9 @@ impl Reconciler for Approvals {
     async fn reconcile(&self, context: &Context, address: &Address) -> Next {
         let (snapshot, now) = (context.catalog.snapshot(), context.now());
         run_steps(&context.writer, next_steps(&snapshot, address, now)).await?;
+        if let Err(error) = self.answer_annotated_vote(context, address).await {
+            tracing::debug!(%error, %address, "failed to answer a vote by annotation, retrying");
+        }
         let next = (snapshot.object::<ApprovalRequest>(address)).and_then(|request| match request.current_state() {
             ApprovalState::Pending => Some(next_change(&snapshot, request, now).unwrap_or(Timestamp::MAX)),
             _ => side_effects::is_unfinished(request).then_some(Timestamp::MAX),
@@ -83,11 +89,22 @@ impl Reconciler for Approvals {
 }
 
 impl Approvals {
-    pub(crate) fn new(setup: &Setup) -> Self {
+    pub(crate) fn new(setup: &mut Setup) -> Self {
         if let Some(store) = &setup.embedded {
             store.set_status_hook(ApprovalHook::new(setup.catalog.clone(), setup.clock.clone()));
         }
-        Self
+        let events = setup.events.take();
+        Self { events }
+    }
+
+    async fn answer_annotated_vote(&self, context: &Context, address: &Address) -> Result<(), BoxError> {
+        let request = context.catalog.snapshot().object::<ApprovalRequest>(address).cloned();
+        let answer = request.and_then(|request| annotated_vote::answer(&request, context.now()));
+        if let Some((events, (event, mark))) = self.events.as_ref().zip(answer) {
+            events.create(&event).await?;
+            context.writer.write(mark).await?;
+        }
+        Ok(())
     }
 }
 

@@ -4,13 +4,14 @@
 use crate::runtime::{ChangeFeed, Context};
 use jiff::Timestamp;
 use opsdeck_domain::{
+    federation::count_by_health,
     incidents::status::CLOSED_STATES,
     metrics::{self, Metric, MetricKind, Sample},
     object::whole_second,
 };
 use opsdeck_resources::{
-    Address, ApprovalRequest, ChannelType, IncidentSLA, Issue, IssueState, RemediationPlan, ServiceLevelObjective,
-    Severity,
+    Address, ApprovalRequest, ChannelType, ClusterRegistration, IncidentSLA, Issue, IssueState, RemediationPlan,
+    ServiceLevelObjective, Severity, Typed as _,
 };
 use opsdeck_store::{
     catalog::{Indexed, Selection, Snapshot},
@@ -165,11 +166,15 @@ fn gauges(snapshot: &Snapshot) -> impl Iterator<Item = Sample> {
     let issues = snapshot.table::<Issue>();
     let closed = issues.count(&Selection::default().filter("state", CLOSED_STATES.iter().map(IssueState::as_str)));
     let active = metrics::ACTIVE_ISSUES.sample(&[], (issues.len() - closed) as f64);
+    let pending = (snapshot.table::<ApprovalRequest>()).count(&Selection::default().filter("state", ["Pending"]));
+    // Nobody updates the status of a registration in another namespace.
+    let clusters = (snapshot.objects::<ClusterRegistration>()).filter(|it| it.namespace() == snapshot.own_namespace());
     let objectives = snapshot.table::<ServiceLevelObjective>().iter();
     let slas = snapshot.table::<IncidentSLA>().iter();
     (objectives.flat_map(|row| metrics::of_objective(&row.object)))
         .chain(slas.filter_map(|row| metrics::of_sla(&row.object)))
-        .chain([active])
+        .chain(metrics::of_clusters(count_by_health(clusters)))
+        .chain([active, metrics::APPROVALS_PENDING.sample(&[], pending as f64)])
 }
 
 /// Counts the changes of objects while this replica acts. Runs until it is dropped.

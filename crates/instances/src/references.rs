@@ -31,6 +31,8 @@ pub struct Observed<'a> {
     pub claim: Option<&'a PersistentVolumeClaim>,
     /// A HorizontalPodAutoscaler targets the Deployment.
     pub is_autoscaled: bool,
+    /// `--aiops-instance` names the Instance.
+    pub drives_aiops: bool,
 }
 
 /// An entry of a Secret in the namespace of the Instance.

@@ -21,6 +21,8 @@ pub mod condition {
     pub const REACHABLE: &str = "ServerReachable";
     /// Exists only while a part of the specification is not applied, and is then `False`.
     pub const RECONCILED: &str = "Reconciled";
+    /// Exists only with `spec.aiops`, and names its fields that have no effect.
+    pub const AIOPS: &str = "AIOpsApplied";
 
     /// The conditions of the operator. Each depends on the ones before it.
     pub const CHAIN: [&str; 5] = [TLS, AUTHENTICATION, CLIENT_CREDENTIAL, AVAILABLE, REACHABLE];
@@ -99,6 +101,7 @@ pub fn status(
         (condition::AVAILABLE, Some(State::of(availability, "DeploymentReady"))),
         (condition::REACHABLE, Some(reachability)),
         (condition::RECONCILED, unapplied(failures.iter().chain(&desired.problems))),
+        (condition::AIOPS, instance.spec.aiops.as_ref().map(|_| aiops(observed.drives_aiops))),
     ];
     let conditions = (states.into_iter())
         .filter_map(|(type_, state)| Some(state?.into_condition(type_, find(&stored, type_), generation, now)))
@@ -219,6 +222,18 @@ fn unapplied<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<State> {
         reasons.first()?,
         &messages.join(" "),
     ))
+}
+
+fn aiops(drives_aiops: bool) -> State {
+    if drives_aiops {
+        let message = "maxRemediationAttempts, enableAutoResolve and agenticMaxSteps apply. \
+                       resolutionCooldownMinutes and dedupTTLMinutes have no effect.";
+        State::new(ConditionStatus::True, "SomeFieldsIgnored", message)
+    } else {
+        let message = "No field of spec.aiops has an effect. To change that, name this Instance in \
+                       instances.aiops of the Helm chart (--aiops-instance).";
+        State::new(ConditionStatus::False, "NotSelected", message)
+    }
 }
 
 /// Drops the fraction, as Kubernetes does.

@@ -30,7 +30,7 @@ pub mod revisions;
 
 pub use draft::{Draft, DryRun, FixContext, NOTHING_TO_UNDO, Step, undo};
 pub use effects::Effect;
-pub use lookup::workload;
+pub use lookup::{is_stopped, workload};
 pub use object::FIELD_MANAGER;
 pub use opsdeck_api::{
     Phrase,

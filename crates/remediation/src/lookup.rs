@@ -22,6 +22,12 @@ pub fn workload(cluster: &Cluster, resource: &ResourceRef) -> Option<Value> {
         .or_else(|| find(&cluster.pods, resource).map(|found| json!(found)))
 }
 
+/// Returns whether a Deployment or StatefulSet is scaled to zero.
+pub fn is_stopped(cluster: &Cluster, resource: &ResourceRef) -> bool {
+    let of_deployment = find(&cluster.deployments, resource).and_then(|it| it.spec.as_ref()?.replicas);
+    of_deployment.or_else(|| find(&cluster.stateful_sets, resource)?.spec.as_ref()?.replicas) == Some(0)
+}
+
 pub(crate) fn in_namespace<'c, K: BuiltInKind>(
     list: &'c ObjectList<K>,
     namespace: &str,

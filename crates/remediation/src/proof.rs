@@ -16,7 +16,10 @@ use self::{
     scope::Scope,
     sightings::INTERVAL,
 };
-use crate::{PreparedFix, Progress, Request, lookup::find};
+use crate::{
+    PreparedFix, Progress, Request,
+    lookup::{find, is_stopped},
+};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, Phrases, phrase};
 use opsdeck_diagnosis::{Cluster, Diagnosis, ResourceRef, next_run};
@@ -262,11 +265,8 @@ impl Proof {
                 None => Some("The CronJob has no next run.".into()),
             };
         }
-        let replicas = match find(&cluster.deployments, problem) {
-            Some(deployment) => deployment.spec.as_ref()?.replicas,
-            None => find(&cluster.stateful_sets, problem)?.spec.as_ref()?.replicas,
-        };
-        let is_stopped = replicas == Some(0) && *progress == Progress::Done && !self.scope.was_scaled_to_zero();
+        let is_stopped =
+            is_stopped(cluster, problem) && *progress == Progress::Done && !self.scope.was_scaled_to_zero();
         is_stopped.then(|| phrase!("{} has no replicas, so the problem cannot show.", problem))
     }
 

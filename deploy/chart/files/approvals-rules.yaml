@@ -6,3 +6,7 @@
 - apiGroups: [platform.chatcli.io]
   resources: [approvalpolicies/status, remediationplans]
   verbs: [patch]
+# The answer to a vote by annotation.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [create]

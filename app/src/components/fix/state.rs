@@ -34,7 +34,10 @@ pub(super) fn has_not_helped(fix: &Value) -> bool {
 }
 
 pub(crate) fn state_label(fix: &Value) -> StateLabel {
-    StateLabel::fix(state(fix))
+    match fix["contained"] == true {
+        true => StateLabel::incident_state("Contained"),
+        false => StateLabel::fix(state(fix)),
+    }
 }
 
 /// Returns the index of the step that the fix has reached, and the CSS class of that step.
@@ -48,6 +51,7 @@ fn position(fix: &Value) -> (usize, &'static str) {
         Failed if fix["appliedAt"].is_null() => (2, "failed"),
         Verifying | Undoing => (3, "now"),
         Fixed | Undone => (3, "done"),
+        Inconclusive if fix["contained"] == true => (3, "done"),
         Inconclusive => (3, "stopped"),
         Failed => (3, "failed"),
     }

@@ -2,6 +2,7 @@
 //! stored data opens whole.
 
 mod api;
+mod dashboards;
 pub(crate) mod interface;
 mod stored_data;
 

@@ -393,7 +393,7 @@ async fn decision_of_operator_is_left_alone() {
 #[tokio::test(start_paused = true)]
 async fn failed_expiry_is_reported_and_retried() {
     let mut harness = Harness::new(objects()).await;
-    harness.start(Approvals);
+    harness.start(Approvals::default());
     harness.run_for(1).await;
     harness.set_faults(|faults| faults.is_down = true);
     harness.jump(SignedDuration::from_mins(31));

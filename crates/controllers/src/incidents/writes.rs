@@ -11,6 +11,7 @@ use opsdeck_domain::{
     incidents::{
         ignored,
         lifecycle::{IncidentTracker, IncidentWrite, Observation, StoredIncidents},
+        limits::needs_manual_resolution,
         recovery,
     },
 };
@@ -131,7 +132,7 @@ fn next_writes<'a>(
     writes.retain(|write| match write {
         IncidentWrite::Transition(issue, AuditAction::IssueResolved, _) => {
             let plans = of_incident::<RemediationPlan>(snapshot, issue.namespace(), issue.name());
-            !plans.into_iter().any(fixes::is_in_progress)
+            !plans.into_iter().any(fixes::is_in_progress) && !needs_manual_resolution(issue, snapshot.aiops())
         }
         _ => true,
     });

@@ -37,6 +37,7 @@ struct Inputs {
     deployment: Option<Deployment>,
     claim: Option<PersistentVolumeClaim>,
     is_autoscaled: bool,
+    drives_aiops: bool,
 }
 
 pub(super) async fn reconcile(
@@ -176,7 +177,14 @@ impl Inputs {
     /// Fails if any read fails: an object that seems absent would change a hash and roll the pods.
     async fn read(requests: &Requests<'_>, instance: &Instance, stored: &mut Stored) -> Result<Self, Failure> {
         let (references, namespace) = (references(instance), instance.namespace());
+        let driver = requests
+            .context
+            .catalog
+            .snapshot()
+            .aiops_instance()
+            .map(Instance::address);
         let mut inputs = Self {
+            drives_aiops: driver == Some(instance.address()),
             is_autoscaled: requests.watches.is_autoscaled(requests.instance),
             ..Self::default()
         };
@@ -210,6 +218,7 @@ impl Inputs {
             deployment: self.deployment.as_ref(),
             claim: self.claim.as_ref(),
             is_autoscaled: self.is_autoscaled,
+            drives_aiops: self.drives_aiops,
         }
     }
 }

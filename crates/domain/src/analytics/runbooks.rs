@@ -38,7 +38,8 @@ fn runbook(strategy: &str) -> Option<&str> {
         .split_once("runbook '")
         .and_then(|(_, rest)| rest.split_once('\''));
     let named = || strategy.strip_prefix("Runbook ")?.split_once(':');
-    quoted.or_else(named).map(|(name, _)| name)
+    let own = || strategy.strip_prefix("Steps of the runbook ")?.strip_suffix('.');
+    quoted.or_else(named).map(|(name, _)| name).or_else(own)
 }
 
 #[cfg(test)]
@@ -56,6 +57,7 @@ mod tests {
                 Some("oom-raise"),
             ),
             ("Runbook oom-raise: raise the limit", Some("oom-raise")),
+            ("Steps of the runbook oom-raise.", Some("oom-raise")),
             ("Agentic AI-driven remediation", None),
             ("Restart all pods", None),
         ] {

@@ -4,6 +4,7 @@
 //! blames. So each record keeps the proposals that came after its own.
 
 use super::{FixRecord, FixState, Proposed, incident::Incident};
+use crate::incidents::limits::max_attempts;
 use serde_json::json;
 
 /// The most fixes that are applied for one problem, if a person approves them.
@@ -14,7 +15,8 @@ const MAX_BYTES: usize = 32 * 1024;
 impl FixRecord {
     #[must_use]
     pub fn with_alternatives(mut self, proposals: impl IntoIterator<Item = Proposed>) -> Self {
-        for proposal in proposals {
+        // Runbooks are read again, because they can change.
+        for proposal in proposals.into_iter().filter(|it| it.runbook.is_none()) {
             let is_new = !self.proposal.is_same(&proposal) && !self.alternatives.iter().any(|it| it.is_same(&proposal));
             if is_new && json!([self.alternatives, proposal]).to_string().len() <= MAX_BYTES {
                 self.alternatives.push(proposal);
@@ -31,7 +33,8 @@ impl<'a> Incident<'a> {
         let mut records = self.plans().map(|plan| &*plan.record);
         let last = records.rfind(|record| record.is_attempt() || record.state == FixState::Withdrawn);
         let last = last.filter(|record| record.is_undone() && !record.is_reverted() && self.is_open(record));
-        let last = last.filter(|_| self.finding().is_some() && self.attempts() < MAX_OFFERS);
+        let max = self.aiops.map_or(MAX_OFFERS, |aiops| max_attempts(Some(aiops)));
+        let last = last.filter(|_| self.finding().is_some() && self.attempts() < max);
         last.map_or(&[], |record| &record.alternatives)
     }
 }

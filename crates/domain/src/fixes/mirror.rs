@@ -3,15 +3,15 @@
 
 use super::{
     CONTROLLER, FixRecord, FixState, Plan, Step, StepKind,
-    incident::{Incident, MAX_ATTEMPTS},
+    incident::Incident,
     sealed, view,
-    waiting::CHANGED_BY_OTHERS,
+    waiting::{CHANGED_BY_OTHERS, why_not_automatic},
 };
 use crate::{
     alerts::stored::is_firing,
-    approvals::conditions::decided,
+    approvals::conditions::{condition, decided},
     audit::{self, Author},
-    incidents::{recovery::FIXED_PREFIX, status::is_open},
+    incidents::{containment, limits::max_attempts, recovery::FIXED_PREFIX, status::is_open},
     masking,
     object::{self, MANAGED_BY_LABEL, MANAGER, conditional, is_managed, uid, whole_second},
     principal::Principal,
@@ -63,7 +63,7 @@ pub fn request(plan: &Plan) -> Option<ApprovalRequest> {
         policy_ref: approval.terms.policy.clone(),
         rule_name: approval.terms.rule.clone(),
         requested_actions: stored_actions(plan),
-        requester: record.proposal.origin.name().to_owned(),
+        requester: record.proposal.proposer().to_owned(),
         timeout_minutes: approval.terms.timeout_minutes,
         required_approvers: approval.terms.required,
         ..ApprovalRequestSpec::default()
@@ -77,13 +77,20 @@ pub fn request(plan: &Plan) -> Option<ApprovalRequest> {
     let replaced_at = record.pull_request.as_ref().map(|pull_request| pull_request.opened_at);
     let decided_at = approval.decided_at.or(replaced_at).or(record.ended_at());
     let time_if = |other| Some(moment::format(decided_at.filter(|_| state == other)?).as_str().into());
+    let needs_person = why_not_automatic(record)
+        .map(|reason| condition("AutomaticApproval", false, "Suspended", reason, approval.requested_at));
     let status = ApprovalRequestStatus {
         decisions: approval.votes.clone(),
         approved_at: time_if(ApprovalState::Approved),
         rejected_at: time_if(ApprovalState::Rejected),
         expired_at: time_if(ApprovalState::Expired),
         auto_approved: approval.is_automatic,
-        conditions: approval.decided_at.map(|at| decided(&state, at)).into_iter().collect(),
+        conditions: approval
+            .decided_at
+            .map(|at| decided(&state, at))
+            .or(needs_person)
+            .into_iter()
+            .collect(),
         state,
     };
     let mut request = ApprovalRequest::new(&approval.request, spec);
@@ -167,19 +174,31 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
     let proven = own().find(|plan| plan.record.state == FixState::Fixed && is_unsettled(plan) && !is_reopened);
     // The controller `incidents` resolves the incident when its alerts have ended, too.
     let proven = proven.filter(|_| !is_firing(issue));
+    let stopped = incident.containment().filter(|_| proven.is_none());
+    let max = max_attempts(incident.aiops);
+    // The first status has the default limit.
+    let has_other_max = incident.aiops.is_some()
+        && is_managed(issue)
+        && incident.has_say()
+        && usize::try_from(old.max_remediation_attempts) != Ok(max);
     let state = match &old.state {
+        _ if stopped.is_some() && own().next().is_none() => return Vec::new(),
+        _ if stopped.is_some() => IssueState::Contained,
         _ if proven.is_some() => IssueState::Resolved,
         _ if own().any(|plan| plan.record.is_running()) => IssueState::Remediating,
         _ if is_managed(issue) && old.detected_at.is_none() => return Vec::new(),
         _ if incident.is_escalated() => IssueState::Escalated,
-        _ if own().next().is_none() => return Vec::new(),
+        IssueState::Contained if incident.has_say() => IssueState::Detected,
+        _ if own().next().is_none() && !has_other_max => return Vec::new(),
         IssueState::Remediating | IssueState::Other(_) => IssueState::Detected,
         state => state.clone(),
     };
-    if state == old.state && usize::try_from(old.remediation_attempts) == Ok(attempts) {
+    if state == old.state && usize::try_from(old.remediation_attempts) == Ok(attempts) && !has_other_max {
         return Vec::new();
     }
-    let mut status = json!({"state": state, "remediationAttempts": attempts, "maxRemediationAttempts": MAX_ATTEMPTS});
+    let mut status = containment::status_fields(issue, stopped.as_ref(), incident.now);
+    status["state"] = json!(state);
+    (status["remediationAttempts"], status["maxRemediationAttempts"]) = (attempts.into(), max.into());
     let mut writes = Vec::new();
     if let Some(plan) = proven {
         let resolution = format!("{FIXED_PREFIX}{}", view::masked(&plan.record.title()));
@@ -192,8 +211,18 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
             incident,
         ));
     } else if state == IssueState::Escalated && old.state != state {
-        let reason = format!("{MAX_ATTEMPTS} fixes had no lasting effect");
+        let reason = match max {
+            1 => "a fix had no lasting effect".to_owned(),
+            _ => format!("{max} fixes had no lasting effect"),
+        };
         writes.push(issue_event(issue, "issue_escalated", ("reason", reason), incident));
+    } else if let Some(action) = status["requiredAction"].as_str() {
+        writes.push(issue_event(
+            issue,
+            "issue_contained",
+            ("required_action", action.into()),
+            incident,
+        ));
     }
     writes.push(conditional(issue, Verb::PatchStatus(json!({ "status": status }))));
     writes
@@ -245,6 +274,7 @@ fn plan_status(record: &FixRecord) -> RemediationPlanStatus {
         F::Applying | F::Undoing => PlanState::Executing,
         F::Verifying => PlanState::Verifying,
         F::Fixed => PlanState::Completed,
+        F::Inconclusive if record.has_contained => PlanState::Completed,
         // A diagnostic command and an undo have nothing to prove.
         F::Inconclusive | F::Undone if !record.is_attempt() => PlanState::Completed,
         F::Undone => PlanState::RolledBack,
@@ -301,7 +331,7 @@ impl Entry {
     fn change(self, name: String, incident: &str, at: Timestamp) -> Change {
         let is_warning = matches!(
             self.event_type,
-            "remediation_failed" | "issue_escalated" | "fixes_frozen"
+            "remediation_failed" | "issue_contained" | "issue_escalated" | "fixes_frozen"
         );
         let actor = self.by.actor();
         let spec = AuditEventSpec {
@@ -317,7 +347,7 @@ impl Entry {
     }
 }
 
-/// The name derives from the end of the last fix, so that a repetition creates no second event.
+/// The name derives from the time of the last fix, so that a repetition creates no second event.
 fn issue_event(issue: &Issue, event_type: &'static str, detail: (&str, String), incident: &Incident<'_>) -> Change {
     let entry = Entry {
         event_type,
@@ -326,7 +356,9 @@ fn issue_event(issue: &Issue, event_type: &'static str, detail: (&str, String), 
         details: [(detail.0.to_owned(), detail.1)].into(),
     };
     let attempts = incident.plans().filter(|plan| plan.record.is_attempt());
-    let last_end = attempts.filter_map(|plan| plan.record.ended_at()).max();
+    let last_end = attempts
+        .filter_map(|plan| plan.record.ended_at().or(plan.record.applied_at()))
+        .max();
     // The offset sorts the event after those of the fix.
     let nanosecond = last_end.unwrap_or(issue.created_or_zero()).as_nanosecond() + 1000;
     let name = format!("audit-{nanosecond}-{}-{}", event_type.replace('_', "-"), uid(issue));

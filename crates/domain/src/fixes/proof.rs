@@ -6,8 +6,9 @@ use opsdeck_remediation::{Progress, proof::Proof};
 impl Incident<'_> {
     /// Records the problems and the signals before the change.
     pub fn start_proof(&self, record: &mut FixRecord) {
-        // The diagnosis can have found the cause of the alerts since the proposal.
-        if let Some(issue) = self.issue_of(record).filter(|_| record.incident.is_from_alert()) {
+        // The diagnosis can have found the cause since the proposal.
+        let can_lack_cause = record.incident.is_from_alert() || record.proposal.runbook.is_some();
+        if let Some(issue) = self.issue_of(record).filter(|_| can_lack_cause) {
             record.incident.cause = IncidentRef::of(issue).cause;
         }
         let before = record.fix().zip(self.observed);
@@ -21,6 +22,12 @@ impl Incident<'_> {
             return record.wait_for_kind(self.settings.times.timeout, self.now);
         }
         record.sightings = None;
+        if record.is_containment() {
+            return self.check_containment(record, progress);
+        }
+        if let Some(verdict) = self.verdict_while_contained(record, progress) {
+            return record.set_verdict(verdict, self.now);
+        }
         let issue = self.issue_of(record);
         let Some(proof) = &mut record.proof else { return };
         let observed = progress.zip(self.observed.map(|observed| observed.diagnosed()));

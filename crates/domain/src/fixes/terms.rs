@@ -211,5 +211,6 @@ fn of_issue(issue: &Issue) -> Subject<'_> {
 /// For an alert, only the time speaks for the fix.
 fn may_be_automatic(record: &FixRecord, fix: &PreparedFix) -> bool {
     let has_owner = fix.manager.is_some() || fix.owner.is_some();
-    record.proposal.origin == Origin::Rules && fix.caution.is_none() && !has_owner && !record.incident.is_from_alert()
+    let needs_person = fix.caution.is_some() || record.is_containment();
+    record.proposal.origin == Origin::Rules && !needs_person && !has_owner && !record.incident.is_from_alert()
 }

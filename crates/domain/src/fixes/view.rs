@@ -34,9 +34,10 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
         name: plan.object.name().to_owned(),
         namespace: plan.object.namespace().to_owned(),
         state: record.state,
+        contained: record.is_contained(),
         title: record.title(),
         reason: proposal.reason.clone(),
-        proposed_by: proposal.origin.name().to_owned(),
+        proposed_by: proposal.proposer().to_owned(),
         suggested_by: proposal.suggested_by,
         target: reference(&proposal.target),
         actions: actions(record).into_iter().map(action).collect(),
@@ -63,6 +64,12 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
         fix.success.clone_from(&prepared.success);
         fix.undo = record.undo_text().to_owned();
         fix.warnings.clone_from(&prepared.warnings);
+        if record.is_containment() && !record.has_ended() {
+            let warning = phrase!(
+                "This fix stops the workload, and repairs nothing. The incident stays open until the replicas return."
+            );
+            fix.warnings.insert(0, fix.phrases.add(warning));
+        }
         fix.commands = usable_commands(prepared, &prepared.commands);
         fix.gitops = prepared.manager.as_ref().map(|manager| gitops(manager, record));
         // The lines of files were masked with the whole file, and have another format.
@@ -86,6 +93,7 @@ pub fn proof_condition(record: &FixRecord, soak: SignedDuration) -> Option<Phras
         seconds => phrase!("{} seconds", seconds),
     };
     Some(match record.incident.is_from_alert() {
+        _ if record.is_containment() => phrase!("The workload stays stopped for {}.", time),
         true => phrase!("The alert ends, and the diagnosis finds no problem for {}.", time),
         false => phrase!("For {}, the diagnosis finds neither this problem nor a new one.", time),
     })

@@ -55,7 +55,9 @@ pub fn prepared(
 ) -> FixRecord {
     let (mut record, now) = (record.clone(), incident.now);
     record.unfinished_dry_runs = 0;
-    let is_by_hand = record.proposal.origin == Origin::Manifest;
+    // Only a runbook of Opsdeck's namespace has a namespace in its name.
+    let is_of_admin = record.proposal.runbook.as_ref().is_some_and(|name| name.contains('/'));
+    let is_by_hand = record.proposal.origin == Origin::Manifest && !is_of_admin;
     let refusal = match result {
         _ if is_by_hand && shows_configuration(&record, result.as_ref().ok()) => Some((NEEDS_PERSON.to_owned(), None)),
         Ok(fix) if json!(fix).to_string().len() > MAX_FIX_BYTES => Some((TOO_LARGE.to_owned(), None)),
@@ -100,6 +102,12 @@ pub fn prepared(
 }
 
 const WAITS_FOR_APPROVAL: &str = "Nothing changes until this fix is approved.";
+
+/// Tells why a fix waits for a person, although its terms allow an automatic approval.
+pub(super) fn why_not_automatic(record: &FixRecord) -> Option<&str> {
+    let has_reason = record.state == FixState::WaitingForApproval && record.message != WAITS_FOR_APPROVAL;
+    has_reason.then_some(&record.message)
+}
 
 /// Returns the next record of a waiting fix. In the state `Applying`, the fix may start.
 pub fn next(plan: &Plan, incident: &Incident<'_>) -> FixRecord {
@@ -284,7 +292,15 @@ fn automatic_refusal(plan: &Plan, incident: &Incident<'_>) -> Option<Phrase> {
     let (namespace, settings) = (incident.namespace, incident.settings);
     let over_limit = (incident.automatic).refusal(namespace, uid(&*plan.object), settings, incident.now);
     if incident.is_escalated() {
-        Some("Two fixes had no lasting effect, so a person must approve this one.".into())
+        Some(phrase!(
+            "Earlier fixes had no lasting effect, so a person must approve this one."
+        ))
+    } else if let Some(reason) = incident.too_many_failures() {
+        Some(reason)
+    } else if incident.is_stopped_on_purpose(&plan.record.proposal) {
+        Some(phrase!(
+            "An earlier fix has stopped the workload, so a person must approve this one."
+        ))
     } else if incident.lacks_plan_before(plan) {
         Some("An earlier plan is missing or invalid, so a person must approve this one.".into())
     } else if over_limit.is_some() {

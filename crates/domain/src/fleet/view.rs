@@ -122,6 +122,21 @@ impl View {
         }
     }
 
+    /// Returns the number of causes that are open in several clusters.
+    pub fn group_count(&self) -> usize {
+        self.groups.len()
+    }
+
+    /// Returns the number of open incidents after a change that failed in another cluster first.
+    pub fn cascade_count(&self) -> usize {
+        let later = self.by_change.values().flat_map(|positions| {
+            let rows = positions.iter().map(|position| (*position, &self.rows[*position]));
+            let first = rows.clone().min_by_key(|(_, row)| row.summary.began_at);
+            rows.filter(move |(_, row)| row.summary.is_open && first.is_some_and(|(_, it)| it.cluster != row.cluster))
+        });
+        later.map(|(position, _)| position).collect::<HashSet<_>>().len()
+    }
+
     /// Returns the members in which a change of the hub's own incident has failed before.
     pub fn failed_in_members(&self, incident: &Summary) -> Vec<FailureElsewhere> {
         self.failed_outside(LOCAL, incident)

@@ -130,7 +130,7 @@ impl From<Status> for IncidentStatus {
 pub(crate) fn detected(since: Timestamp) -> Verb {
     let status = json!({
         "state": IssueState::Detected, "detectedAt": moment::format(since),
-        "remediationAttempts": 0, "maxRemediationAttempts": 3,
+        "remediationAttempts": 0, "maxRemediationAttempts": super::limits::max_attempts(None),
     });
     Verb::PatchStatus(json!({ "status": status }))
 }

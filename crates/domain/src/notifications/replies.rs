@@ -118,7 +118,7 @@ impl ShownFix {
             Some(_) => ", as a model suggested",
             None => "",
         };
-        let (proposer, risk) = (record.proposal.origin.name(), fix.risk.name());
+        let (proposer, risk) = (record.proposal.proposer(), fix.risk.name());
         let mut notes = vec![format!("Proposed by {proposer}{suggester}. Risk: {risk}.")];
         notes.extend(
             shown

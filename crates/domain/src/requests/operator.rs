@@ -1,5 +1,6 @@
 //! Shows and decides the requests for plans of the ChatCLI operator.
 
+pub mod annotated_vote;
 pub mod approved_diff;
 pub mod decision;
 pub mod diff;

@@ -82,3 +82,25 @@ fn new_or_worse_alert_opens_incident() {
         assert_eq!(store.states(), ["Resolved", "Detected"]);
     }
 }
+
+#[test]
+fn end_of_alert_keeps_incident_contained() {
+    let mut store = Store::new();
+    store.send(&[firing("Slow", 0)]);
+    let address = store.issues[0].address();
+    store.write(&address, Verb::Patch(json!({"status": {"state": "Contained"}})));
+    store.wait(3);
+    store.send(&[resolved("Slow", 0)]);
+    store.wait(60);
+    assert_eq!(store.states(), ["Contained"]);
+    assert_eq!(store.issues[0].annotation(RECOVERED_AT), None);
+
+    let ended = json!({"type": "Contained", "status": "False", "lastTransitionTime": store.now});
+    store.write(
+        &address,
+        Verb::Patch(json!({"status": {"state": "Detected", "conditions": [ended]}})),
+    );
+    store.wait(0);
+    assert_eq!(store.states(), ["Resolved"]);
+    assert_eq!(store.issues[0].annotation(RECOVERED_AT), Some("2026-09-23T13:03:00Z"));
+}

@@ -89,6 +89,8 @@ fn with<T>(issue: &Issue, minutes: i64, decide: impl FnOnce(Incident<'_>) -> T) 
         issue: Some(issue),
         all_plans: &[],
         open_issues: &[],
+        runbooks: &[],
+        aiops: None,
         automatic: AutomaticFixes::NONE,
         policies: Vec::new(),
         observed: Some(&observed(issue, at(minutes))),

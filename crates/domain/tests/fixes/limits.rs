@@ -1,12 +1,15 @@
-//! The hourly limit, the time limits of a running fix, and dry runs that never finish.
+//! The limits of attempts and of automatic approval, and the time limits of a running fix.
 
-use crate::{approved, fix, record, stored, with_incident};
+use crate::{applied, approved, fix, record, stored, with_incident};
 use jiff::SignedDuration;
 use opsdeck_domain::fixes::{
-    AutomaticFixes, FixRecord, FixState, Observed, Origin, Settings, incident::Incident, waiting,
+    AutomaticFixes, FixRecord, FixState, Observed, Origin, Settings, incident::Incident, mirror, waiting,
 };
 use opsdeck_remediation::{Progress, Risk};
+use opsdeck_resources::Verb;
 use opsdeck_testkit::fixtures::noon;
+use serde_json::json;
+use std::sync::Arc;
 
 #[test]
 fn namespace_gets_half_of_hourly_limit() {
@@ -79,4 +82,60 @@ fn third_unfinished_dry_run_refuses_fix() {
     });
     let states: Vec<_> = records.skip(3).take(2).map(|record| record.state).collect();
     assert_eq!(states, [FixState::Preparing, FixState::Refused]);
+}
+
+#[test]
+fn three_recent_failures_stop_automatic_approval() {
+    let ended = |namespace: &str, state, minutes_ago| {
+        let mut other = record(Origin::Rules);
+        (other.incident.name, other.incident.uid) = ("cart".into(), "cart".into());
+        other.incident.problem.name = "cart".into();
+        let mut plan = applied(other, state, minutes_ago);
+        Arc::make_mut(&mut plan.object).metadata.namespace = Some(namespace.into());
+        plan
+    };
+    let failed = |minutes_ago| ended("shop", FixState::Failed, minutes_ago);
+    for (third, is_stopped) in [
+        (failed(59), true),
+        (failed(60), false),
+        (ended("bank", FixState::Failed, 1), false),
+        (ended("shop", FixState::Inconclusive, 1), false),
+    ] {
+        let all_plans = &[failed(1), failed(2), third];
+        let request = with_incident(&[], |incident| {
+            let record = waiting::prepared(&record(Origin::Rules), Ok(fix(Risk::Low)), "a".into(), &incident);
+            let next = waiting::next(&stored(record, 1), &Incident { all_plans, ..incident });
+            mirror::request(&stored(next, 1)).unwrap()
+        });
+        let reason = request.status.unwrap().conditions.remove(0).message;
+        assert_eq!(reason.starts_with("3 fixes have failed"), is_stopped, "{reason}");
+    }
+}
+
+#[test]
+fn instance_sets_attempts_before_escalation() {
+    for (given, failures, state, max) in [
+        (json!(null), 1, "Detected", 2),
+        (json!(null), 2, "Escalated", 2),
+        (json!({}), 4, "Detected", 5),
+        (json!({"maxRemediationAttempts": 1}), 1, "Escalated", 1),
+    ] {
+        let aiops = serde_json::from_value::<Option<_>>(given).unwrap();
+        let (aiops, all_plans) = (
+            aiops.as_ref(),
+            &vec![applied(record(Origin::Rules), FixState::Failed, 1); failures],
+        );
+        let mut writes = with_incident(&[], |incident| {
+            mirror::issue_writes(&Incident {
+                all_plans,
+                aiops,
+                ..incident
+            })
+        });
+        let Verb::PatchStatus(patch) = writes.pop().unwrap().verb else {
+            panic!("the status is not the last write")
+        };
+        let expected = json!({"state": state, "remediationAttempts": failures, "maxRemediationAttempts": max});
+        assert_eq!(patch["status"], expected);
+    }
 }

@@ -100,6 +100,7 @@ impl Cluster {
             deployment: self.deployment.as_ref(),
             claim: self.claim.as_ref(),
             is_autoscaled: self.is_autoscaled,
+            drives_aiops: false,
         }
     }
 

@@ -246,3 +246,19 @@ fn checklist_names_missing_tls_secret() {
         "Opsdeck has no certificate from Secret tls. See the condition TLSConfigured."
     );
 }
+
+#[test]
+fn condition_names_aiops_fields_without_effect() {
+    let mut cluster = Cluster::plain();
+    cluster.instance.spec.aiops = parse(json!({"dedupTTLMinutes": 60}));
+    for (drives_aiops, expected, named) in [
+        (true, "AIOpsApplied True SomeFieldsIgnored", "dedupTTLMinutes"),
+        (false, "AIOpsApplied False NotSelected", "instances.aiops"),
+    ] {
+        let mut observed = cluster.observed();
+        observed.drives_aiops = drives_aiops;
+        let status = status(&cluster.instance, &observed, &cluster.desired(), &[], None, noon());
+        assert_eq!(summary(&status).last().unwrap(), expected);
+        assert!(status.conditions.last().unwrap().message.contains(named));
+    }
+}

@@ -92,7 +92,7 @@ impl FixReport {
     /// Also shows `page` to a person if the fix waits for one.
     pub(super) fn new(client: Client<'_>, fix: &Fix, page: &str) -> Self {
         let shown = ask_person(client, fix, page);
-        let next: Vec<_> = once(next_step(fix.state)).chain(shown).collect();
+        let next: Vec<_> = once(next_step(fix.state, fix.contained)).chain(shown).collect();
         let reverted = fix.gitops.iter().map(|gitops| &gitops.warning);
         let output = fix.operations.iter().flat_map(|operation| &operation.output);
         Self {
@@ -134,7 +134,7 @@ fn diff(operation: &FixOperation) -> impl Iterator<Item = String> {
     once(format!("# {}", operation.title)).chain(lines)
 }
 
-fn next_step(state: FixState) -> &'static str {
+fn next_step(state: FixState, is_contained: bool) -> &'static str {
     match state {
         FixState::WaitingForApproval => {
             "Nothing is changed yet. Ask the user to decide at `url`, and call wait_for_fix."
@@ -145,6 +145,7 @@ fn next_step(state: FixState) -> &'static str {
         }
         FixState::Fixed => "The fix is applied, and the problem has stayed away. Nothing is left to do.",
         FixState::Failed => "The fix has not helped. `message` tells whether it was undone. Call get_problem.",
+        FixState::Inconclusive if is_contained => "The workload is stopped, but not repaired. Tell the user.",
         FixState::Inconclusive => "The fix is applied, but its effect is unknown. Call get_problem.",
         FixState::Undone => "The change was undone at the request of a person.",
         FixState::Rejected => "A person has rejected the fix. Ask the user before you propose another.",

@@ -223,18 +223,28 @@ fn autoscaler_of<'a>(builder: &Builder<'a>, workload: &Value) -> Result<Option<&
     }))
 }
 
-/// An autoscaler leaves a workload with 0 replicas alone.
+/// An autoscaler leaves a workload with 0 replicas alone, unless it may scale to zero itself or
+/// belongs to a controller such as KEDA.
 pub(super) fn warn_of_autoscaler(builder: &mut Builder<'_>) -> Result<(), Stop> {
-    let replicas = fields::keys("spec.replicas");
-    let scaled = builder.steps.iter().filter(|step| {
+    let (replicas, zero) = (fields::keys("spec.replicas"), Some(json!(0)));
+    let scaled = builder.steps.iter().filter_map(|step| {
         let mut changes = step.operation.stored_changes().iter();
-        changes.any(|change| change.path == replicas && change.to != Some(0.into()))
+        let change = changes.find(|change| change.path == replicas && change.from != zero)?;
+        Some((step.live.clone(), change.to == zero))
     });
-    let scaled: Vec<_> = scaled.map(|step| step.live.clone()).collect();
-    for workload in scaled {
-        if let Some(autoscaler) = if_readable(autoscaler_of(builder, &workload))? {
+    for (workload, is_stopped) in scaled.collect::<Vec<_>>() {
+        let Some(autoscaler) = if_readable(autoscaler_of(builder, &workload))? else {
+            continue;
+        };
+        if !is_stopped {
             builder.warn(phrase!(
                 "{} controls the replicas of {} and will change them again. Use AdjustHPA instead.",
+                autoscaler.label(),
+                workload.label()
+            ));
+        } else if autoscaler.controller().is_some() || *autoscaler.at("/spec/minReplicas") == 0 {
+            builder.warn(phrase!(
+                "{} or its owner can start {} again. Pause the autoscaling first.",
                 autoscaler.label(),
                 workload.label()
             ));

@@ -81,6 +81,21 @@ fn autoscaler_of_keda_gets_warning() {
 }
 
 #[test]
+fn containment_warns_only_of_waking_autoscaler() {
+    let keda = json!({"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledObject", "name": "queue", "controller": true});
+    for (owners, min, expected) in [(json!([]), 1, false), (json!([]), 0, true), (json!([keda]), 1, true)] {
+        let spec = json!({"minReplicas": min, "scaleTargetRef": {"kind": "Deployment", "name": "web"}});
+        let (mut world, fields) = (
+            deployment(),
+            json!({"metadata": {"ownerReferences": owners}, "spec": spec}),
+        );
+        world.0.insert(1, object("HorizontalPodAutoscaler", "web", fields));
+        let fix = world.prepare("ScaleDeployment", &[("replicas", "0"), ("containment", "true")]);
+        assert_eq!(fix.warnings.concat().contains("Autoscaler"), expected, "{owners} {min}");
+    }
+}
+
+#[test]
 fn budget_protects_only_ready_pods() {
     let mut world = deployment();
     let budget = object("PodDisruptionBudget", "all", json!({"spec": {"selector": {}}}));

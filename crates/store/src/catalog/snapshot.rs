@@ -4,8 +4,10 @@ use super::{Context, Indexed, Table, Tables, address};
 use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::access::Scope;
-use opsdeck_domain::{incidents::report::insight_name, tenancy, visibility::Visibility};
-use opsdeck_resources::{AIInsight, Address, Issue, Kind, ObjectMeta, Typed as _};
+use opsdeck_domain::{
+    incidents::report::insight_name, instances::active::InstanceChoice, tenancy, visibility::Visibility,
+};
+use opsdeck_resources::{AIInsight, Address, Instance, Issue, Kind, ObjectMeta, Typed as _, instance_pipeline::Aiops};
 use std::sync::Arc;
 
 /// The state at one revision. Cheap to keep, because unchanged parts are shared between snapshots.
@@ -40,6 +42,19 @@ impl Snapshot {
     /// Returns Opsdeck's namespace, whose objects have a say about the whole cluster.
     pub fn own_namespace(&self) -> &str {
         self.tables.own_namespace()
+    }
+
+    /// Returns the Instance that an admin has named with `--aiops-instance`.
+    pub fn aiops_instance(&self) -> Option<&Instance> {
+        match &*self.tables.instance_choice {
+            InstanceChoice::Named(named) => self.get(&named.namespace, &named.name),
+            InstanceChoice::ByOperator | InstanceChoice::Unnamed => None,
+        }
+    }
+
+    /// Returns the limits that [`Self::aiops_instance`] sets for all incidents.
+    pub fn aiops(&self) -> Option<&Aiops> {
+        self.aiops_instance()?.spec.aiops.as_deref()
     }
 
     /// Returns whether an Issue has a say about its resource. Controllers ignore the others.

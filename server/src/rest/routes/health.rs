@@ -59,6 +59,10 @@ fn metrics(app: &App) -> Response {
         let gauges = instances::gauges(&app.catalog.snapshot(), &controller.namespaces);
         app.metrics.operator.record(gauges);
     }
+    if is_acting && app.fleet.published_at().is_some() {
+        let view = app.fleet.view(&app.catalog.snapshot());
+        app.metrics.operator.record(opsdeck_domain::metrics::of_fleet(&view));
+    }
     let failing = is_acting.then(|| app.notifications.activity.failing_channels());
     app.metrics
         .failing_channels

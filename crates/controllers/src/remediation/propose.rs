@@ -1,0 +1,163 @@
+//! Creates the next plan of an incident, and makes the dry run of each new one.
+
+use super::reconcile::{Interruption, Worker, next_plan};
+use jiff::SignedDuration;
+use opsdeck_api::phrase;
+use opsdeck_cluster::executor::ExecutorError;
+use opsdeck_domain::{
+    fixes::{
+        FixRecord, IncidentRef, Origin, Plan, Proposed,
+        incident::{self, Incident, OUT_OF_SCOPE},
+        mirror,
+        names::request_name,
+        waiting,
+    },
+    object::uid,
+};
+use opsdeck_remediation::{PreparedFix, Refusal};
+use opsdeck_resources::{ApprovalRequest, RemediationPlan, Runbook, Typed as _};
+use opsdeck_store::{catalog::Snapshot, fixes::of_incident, lock};
+
+const DRY_RUN_INTERVAL: SignedDuration = SignedDuration::from_secs(1);
+
+impl Worker<'_> {
+    /// Creates the next plan, and takes over the plans that have no valid record.
+    pub(super) async fn propose(&self, incident: Incident<'_>, snapshot: &Snapshot) -> Result<(), Interruption> {
+        let runbooks = &Vec::from_iter(snapshot.objects::<Runbook>());
+        let incident = &Incident { runbooks, ..incident };
+        let writer = &self.context.writer;
+        for plan in of_incident::<RemediationPlan>(snapshot, incident.namespace, incident.name) {
+            if self.store.plan(snapshot, incident.namespace, plan.name()).is_some()
+                || self.store.why_unreadable(plan).is_some()
+            {
+                continue;
+            }
+            if waiting::is_forged(plan) {
+                let mut requests = of_incident::<ApprovalRequest>(snapshot, incident.namespace, incident.name);
+                requests.retain(|request| request.spec.remediation_plan_ref == plan.name());
+                self.write_all(mirror::forgery_writes(plan, requests.into_iter()))
+                    .await?;
+            } else if let Some(record) = incident.adopt(plan) {
+                return Ok(self.store.store(writer, plan, record).await.map(drop)?);
+            }
+        }
+        if let Some(offer) = incident.pull_request_offer() {
+            let (address, attempt) = (next_plan(incident, snapshot), incident.attempts() + 1);
+            return Ok(self.store.create(writer, address, attempt, offer).await.map(drop)?);
+        }
+        let mut proposals = incident.next_proposals().into_iter();
+        while let Some(proposal) = proposals.next() {
+            let obstacle = self
+                .store
+                .why_incident_waits(snapshot, incident.namespace, incident.name);
+            let Some(issue) = incident.issue.filter(|_| obstacle.is_none()) else {
+                break;
+            };
+            if self.repeats_ruled_out_change(&proposal, incident).await {
+                continue;
+            }
+            let record = FixRecord::new(IncidentRef::of(issue), proposal, incident.now).with_alternatives(proposals);
+            let _claim = self.claim(incident::objects(&record), incident.all_plans)?;
+            let address = next_plan(incident, snapshot);
+            self.store
+                .create(writer, address, incident.attempts() + 1, record)
+                .await?;
+            break;
+        }
+        Ok(())
+    }
+
+    async fn repeats_ruled_out_change(&self, proposal: &Proposed, incident: &Incident<'_>) -> bool {
+        const RECHECK_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
+        if !incident.needs_comparison(proposal) {
+            return false;
+        }
+        let check = format!("{}/{}/{proposal:?}", incident.namespace, incident.name);
+        if !self.is_check_due(check.clone(), RECHECK_INTERVAL) {
+            return true;
+        }
+        let is_repeated = match self.dry_run(proposal, "comparison", incident).await {
+            Ok(fix) => incident.is_change_ruled_out(&fix),
+            Err(error) => !matches!(error, ExecutorError::Refused(_)),
+        };
+        if !is_repeated {
+            lock(&self.last_checks).remove(&check);
+        }
+        is_repeated
+    }
+
+    pub(super) async fn prepare(
+        &self,
+        plan: &Plan,
+        incident: &Incident<'_>,
+        snapshot: &Snapshot,
+    ) -> Result<(), Interruption> {
+        let proposal = &plan.record.proposal;
+        // Each dry run writes the plan, which starts the next round at once.
+        if !self.is_check_due(format!("dry run {}", uid(&*plan.object)), DRY_RUN_INTERVAL) {
+            return Ok(());
+        }
+        let plan = &self
+            .save(plan, waiting::before_dry_run(&plan.record, incident.now))
+            .await?;
+        if plan.record.has_ended() {
+            return Ok(());
+        }
+        let result = match self.dry_run(proposal, uid(&*plan.object), incident).await {
+            Ok(mut fix) => {
+                fix.advise_on_release(incident.observed.map(|observed| &observed.cluster));
+                Ok(fix)
+            }
+            Err(ExecutorError::Refused(refusal)) => Err(refusal),
+            Err(ExecutorError::Changed(reason) | ExecutorError::Unavailable(reason)) => {
+                let mut record = FixRecord::clone(&plan.record);
+                record.unfinished_dry_runs = 0;
+                record.set_message(phrase!("Opsdeck repeats the dry run. {}", reason));
+                if incident.now.duration_since(record.proposed_at) >= self.store.settings.times.timeout {
+                    // Unlike a refusal, this does not rule the fix out.
+                    waiting::withdraw_outdated(
+                        &mut record,
+                        phrase!("The dry run has failed: {}", reason),
+                        incident.now,
+                    );
+                }
+                return self.save_result(plan, record).await;
+            }
+        };
+        // A request that came with a hand-made plan becomes the real one.
+        let requests = of_incident::<ApprovalRequest>(snapshot, incident.namespace, incident.name);
+        let is_given = |request: &&ApprovalRequest| {
+            proposal.origin == Origin::Manifest && request.spec.remediation_plan_ref == plan.object.name()
+        };
+        let given = requests
+            .into_iter()
+            .find(is_given)
+            .map(|request| request.name().to_owned());
+        let mut names = given.into_iter().chain([request_name(plan.object.name())]);
+        let request = names.find(|name| !incident.has_request(name));
+        let request = request.unwrap_or_else(|| request_name(uid(&*plan.object)));
+        let record = waiting::prepared(&plan.record, result, request, incident);
+        self.save_result(plan, record).await
+    }
+
+    async fn dry_run(
+        &self,
+        proposal: &Proposed,
+        key: &str,
+        incident: &Incident<'_>,
+    ) -> Result<PreparedFix, ExecutorError> {
+        let context = self.machine(incident).fix_context(proposal, key);
+        let Some(name) = &proposal.undoes else {
+            if !incident.is_in_scope(proposal) {
+                return Err(Refusal::new(OUT_OF_SCOPE).into());
+            }
+            return self.cluster.prepare(&proposal.target, &proposal.actions, context).await;
+        };
+        let original = incident
+            .plans()
+            .find(|plan| plan.object.name() == name && plan.record.can_undo());
+        let change = original.and_then(|plan| plan.record.change.as_ref());
+        let change = change.ok_or_else(|| Refusal::new("The fix has been undone already, or its plan is deleted."))?;
+        self.cluster.prepare_undo(&change.fix, change.applied(), context).await
+    }
+}
