@@ -154,7 +154,7 @@ async fn viewer_sees_no_logs_or_objects() {
     let case = run_calls(&[("read_logs", json!({}), "authentication failed")]).await;
     let run = case.get(VIEWER, "/investigations").await["items"][0].take();
     assert_eq!([&run["steps"][0]["hidden"], &run["steps"][1]["hidden"]], [true, true]);
-    let path = format!("/api/v1/aiinsights/{}-run-1", case.incident);
+    let path = format!("/api/v1/aiinsights/{}-run-1?namespace=travel", case.incident);
     let shown = format!("{run} {}", case.app.get(&path).key(VIEWER).expect_ok().await.text);
     for text in ["authentication failed", "quoted line", "opsdeck.io/run"] {
         assert!(!shown.contains(text), "{shown}");
