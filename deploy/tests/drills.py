@@ -82,14 +82,14 @@ def stress_ends_without_opsdeck(release: Release) -> None:
     run(f"{KUBECTL} rollout status deployment")
     run(f"kubectl label namespace {NAMESPACE} pod-security.kubernetes.io/enforce=restricted")
     for name, parameters in STRESS.items():
-        start(NAMESPACE, name, experimentType=f"{name}_stress", duration="25s", parameters=parameters)
+        start(NAMESPACE, name, experimentType=f"{name}_stress", duration="35s", parameters=parameters)
     wait_for(lambda: len(objects(STRESS_PODS)), len(STRESS))
     release.kubectl("scale deployment/opsdeck --replicas 0")
     release.kubectl("delete pods --selector app.kubernetes.io/name=opsdeck --now --ignore-not-found")
 
     wait_for(lambda: {pod["status"]["phase"] for pod in objects(STRESS_PODS)} - {"Succeeded", "Failed"}, set())
-    for pod in objects(STRESS_PODS):
-        # A slow kubelet reaches its own deadline before it sees the end of the process.
-        assert pod["status"]["phase"] == "Succeeded" or pod["status"].get("reason") == "DeadlineExceeded", pod
+    # Each process has run and ended by itself, so the kubelet's deadline was not needed.
+    states = [pod["status"]["containerStatuses"][0]["state"] for pod in objects(STRESS_PODS)]
+    assert [state["terminated"]["exitCode"] for state in states] == [0] * len(STRESS), states
     release.kubectl("scale deployment/opsdeck --replicas 2")
     wait_for(lambda: objects(STRESS_PODS), [])
