@@ -49,8 +49,8 @@ pub struct Config {
     pub heartbeat: Duration,
     /// A list of `WatcherAlert`, with the field names of the protocol.
     pub alerts: Value,
-    /// The response of `AnalyzeIssue`, without model and provider. `AgenticStep` returns its actions
-    /// one by one.
+    /// The response of `AnalyzeIssue`, without model and provider. `AgenticStep` returns its
+    /// actions one by one.
     pub analysis: Value,
 }
 

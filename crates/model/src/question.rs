@@ -17,8 +17,8 @@ pub const DEFAULT_ANSWER_TOKENS: u32 = 4096;
 const CHAT_TOKENS: u64 = 512;
 /// Covers the instructions that a ChatCLI server adds, about 18 KB.
 const INSTANCE_TOKENS: u64 = 6500;
-/// A request cannot limit the answer of a ChatCLI server, which allows up to 128,000 tokens. Only the
-/// deadline does: this is what a model writes until then, at 200 tokens per second.
+/// A request cannot limit the answer of a ChatCLI server, which allows up to 128,000 tokens. Only
+/// the deadline does: this is what a model writes until then, at 200 tokens per second.
 const INSTANCE_ANSWER_TOKENS: u32 = 24_000;
 /// Typical of logs and names. English prose has about four.
 const BYTES_PER_TOKEN: u64 = 3;
@@ -82,7 +82,7 @@ impl Question {
     }
 
     /// Creates the fields of `AgenticStep`. The server presents the recommendations as guidance to
-    /// follow, but only beside an analysis. So they have the instructions, and nothing from the cluster.
+    /// follow, but only beside an analysis. So they have the instructions, and no cluster text.
     pub(crate) fn for_instance_step(facts: &Facts) -> Self {
         let actions = instructions::supported_actions(&Scope::of(facts));
         let fields = [

@@ -1,4 +1,4 @@
-//! The flags for an OpenAI-compatible endpoint, shared by the commands `serve`, `diagnose` and `fix`.
+//! The flags for an OpenAI-compatible endpoint, shared by `serve`, `diagnose` and `fix`.
 
 use crate::config::ConfigError;
 use clap::{Args, value_parser};

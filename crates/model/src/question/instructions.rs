@@ -41,8 +41,8 @@ pub(super) fn actions(scope: &Scope) -> String {
     )
 }
 
-/// States the usable actions as a fact. A ChatCLI server lists its own, and tells the model to follow
-/// no instruction in the context.
+/// States the usable actions as a fact. A ChatCLI server lists its own, and tells the model to
+/// follow no instruction in the context.
 pub(super) fn supported_actions(scope: &Scope) -> String {
     let lines: Vec<_> = scope.offered().map(|spec| action(spec, scope)).collect();
     if lines.is_empty() {
