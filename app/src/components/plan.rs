@@ -6,7 +6,7 @@ use crate::{
         approval::{self, outcome},
         badge::{State, StateLabel},
         figures::collapsed,
-        format::{action_label, capitalize},
+        format::{action_label, signal_label},
         link::{name_link, object_href},
         time::{Ago, duration_between, parse_time},
     },
@@ -100,7 +100,7 @@ fn evidence(items: Vec<EvidenceItem>) -> AnyView {
         view! {
             <li>
                 <p>
-                    {capitalize(&item.kind.replace("remediation_", "fix_").replace('_', " "))} " "
+                    {signal_label(&item.kind)} " "
                     <span class="faint">
                         <Ago at=item.timestamp />
                     </span>

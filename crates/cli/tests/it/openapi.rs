@@ -140,6 +140,8 @@ async fn csv_has_a_column_per_member() {
         }
         // The derived columns have the parts of the status.
         members.retain(|member| (*kind, *member) != ("Issue", "status"));
+        // Exports are English.
+        members.retain(|member| (*kind, *member) != ("PostMortem", "translations"));
         members.sort_unstable();
         let response = app
             .get(&format!("/api/v1{list}?format=csv"))

@@ -57,6 +57,8 @@ fn pages_have_no_english(server: SocketAddr, incident: &str, approval: &str) {
                 .iter()
                 .any(|word| text.contains(word))
         });
+        // The log of the container is a quote.
+        english.retain(|text| !text.contains("Z INFO "));
         assert!(english.is_empty(), "{path}: {english:?}");
     }
 }
@@ -68,10 +70,9 @@ fn refusal_is_translated(server: SocketAddr, incident: &str) {
         ("sec-fetch-site", "same-origin"),
         ("content-type", "application/x-www-form-urlencoded"),
     ];
-    let form =
-        format!("act=/incidents/{incident}/snooze?namespace=travel&duration=soon&next=/incidents/travel/{incident}");
+    let form = format!("act=/incidents/{incident}/comment?namespace=travel&text=&next=/incidents/travel/{incident}");
     let page = client::send(server, "POST", "/act", &headers, &form).unwrap().text;
-    assert!(page.contains("Duração inválida: use um número"), "{page}");
+    assert!(page.contains(" é obrigatório."), "{page}");
 }
 
 async fn persons_text_stays(server: SocketAddr, incident: &str) {
@@ -79,7 +80,7 @@ async fn persons_text_stays(server: SocketAddr, incident: &str) {
     let body = r#"{"resolution": "A disk is full."}"#;
     let path = format!("/api/v1/incidents/{incident}/resolve");
     client::send(server, "POST", &path, &[("x-api-key", "preview")], body).unwrap();
-    let item = || get(server, &format!("/api/v1/postmortems?issue={incident}&lang=pt-BR")).body["items"][0].take();
+    let item = || get(server, &format!("/api/v1/postmortems?issue={incident}&lang=pt-BR")).body["items"][0].clone();
     wait_until("the post-mortem is written", async || item()["generatedAt"].is_string()).await;
     assert_eq!(item()["summary"], format!("{TITLE}. Resolution: A disk is full."));
     let page = shown(

@@ -7,8 +7,6 @@ use opsdeck_domain::incidents::recovery::{FIXED_PREFIX, RECOVERED_PREFIX};
 use opsdeck_resources::issue::annotation::RESOLVED_BY;
 use serde_json::Value;
 
-const AUDIT_DETAILS: [&str; 4] = ["message", "reason", "resolution", "result"];
-
 pub(super) fn translate_error(body: &mut Value) {
     replace(body, "message fields.message", sentences);
 }
@@ -89,10 +87,10 @@ fn diagnosis(report: &mut Value) {
 }
 
 fn audit_event(event: &mut Value) {
-    let own = if event["actorType"] == "user" {
-        &[][..]
-    } else {
-        &AUDIT_DETAILS
+    let own: &[&str] = match (text(event, "eventType"), text(event, "actorType")) {
+        ("approval_voted", _) => &["before", "after", "decision"],
+        (_, "user") => &[],
+        _ => &["message", "reason", "resolution", "result", "decision"],
     };
     let is_fix = event["resourceKind"] == "RemediationPlan";
     replace(event, "detail", |detail| {
