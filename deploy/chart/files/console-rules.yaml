@@ -59,7 +59,7 @@
     - notificationpolicies/status
     - servicelevelobjectives/status
   verbs: [patch]
-# The incident of an Anomaly, and the end of a plan that the ChatCLI operator has left.
+# The incident of an Anomaly.
 - apiGroups: [platform.chatcli.io]
-  resources: [anomalies/status, remediationplans/status]
+  resources: [anomalies/status]
   verbs: [patch]
