@@ -35,7 +35,8 @@ test.describe("in a Brazilian browser", () => {
       const texts = await labels.evaluateAll((elements) =>
         elements.map((element) => [...element.childNodes].find((node) => node.nodeType === Node.TEXT_NODE)?.textContent?.trim() ?? ""),
       );
-      for (const text of texts) found.add(text);
+      // The heading of a drill is its `namespace/name`.
+      for (const text of texts) if (!/^[a-z0-9-]+\/[a-z0-9.-]+$/.test(text)) found.add(text);
     }
     // Texts with placeholders, such as "Plano {}", are compared by their start.
     const starts = translations.filter((text) => /^\w{4}.*\{\}/.test(text)).map((text) => text.split("{}")[0]!);
