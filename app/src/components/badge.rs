@@ -113,7 +113,12 @@ impl StateLabel {
     }
 
     pub(crate) fn plan(plan: &RemediationItem) -> Self {
+        // The other inconclusive fixes that are `Completed` have changed nothing, or never started.
+        let has_contained = plan.state == "Completed"
+            && plan.started_at.is_some()
+            && (plan.actions.iter()).any(|action| action.params.contains_key("containment"));
         match plan.fix_state {
+            Some(FixState::Inconclusive) if has_contained => Self::incident_state("Contained"),
             Some(state) => Self::fix(state),
             None if plan.is_dropped() => Self::new(Tone::Neutral, Icon::Ban, "Not applied"),
             None => Self::plan_state(&plan.state),

@@ -63,6 +63,11 @@ fn explain(condition: &str) -> Explanation {
             when_false: "Opsdeck has not applied all of the specification. This does not depend on the conditions above.",
             ..Explanation::default()
         },
+        "AIOpsApplied" => Explanation {
+            name: "AIOps limits",
+            problem: "Not fully applied",
+            ..Explanation::default()
+        },
         _ => Explanation::default(),
     }
 }

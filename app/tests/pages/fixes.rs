@@ -6,6 +6,7 @@ use opsdeck_api::{
     controller::ControllerReport,
     diagnosis::{IncidentDiagnosis, SuggestedFix},
     fix::{Fix, FixApproval, FixOperation, FixSettings, FixState, GitOps, IncidentFixes},
+    remediation::RemediationItem,
 };
 
 const APPROVE: &str = r#"value="/approvals/approval-1/approve?namespace=shop""#;
@@ -102,6 +103,50 @@ async fn every_state_shows_label_and_diff() {
         page.assert_contains("<ins>+ image: &lt;web&gt;:1</ins>");
         assert_eq!(page.text().contains(APPROVE), state == WaitingForApproval, "{state:?}");
         assert_eq!(page.text().contains(UNDO), state == Fixed, "{state:?}");
+    }
+}
+
+#[tokio::test]
+async fn later_fix_leaves_containment_in_view() {
+    let containment = Fix {
+        contained: true,
+        can_undo: true,
+        ..fix(FixState::Inconclusive)
+    };
+    let fixes = IncidentFixes {
+        items: vec![fix(FixState::Refused), containment],
+        ..IncidentFixes::default()
+    };
+    for (state, is_stopped) in [("Contained", true), ("Detected", false)] {
+        let (path, mut incident) = ("/incidents/web-oom-kill-1", incident());
+        incident.state = state.into();
+        let api = MockApi::signed_in()
+            .with(path, &Single::new("Incident", incident, Default::default()))
+            .with(
+                &format!("{path}/fixes"),
+                &Single::<_>::report("IncidentFixes", fixes.clone()),
+            );
+        let page = api.render("/incidents/shop/web-oom-kill-1").await;
+        page.assert_contains(UNDO);
+        assert_eq!(page.text().contains("is still stopped"), is_stopped);
+        assert_eq!(page.text().contains("Other fixes (1)"), !is_stopped);
+    }
+}
+
+#[tokio::test]
+async fn list_names_a_containment() {
+    for (state, label) in [("Completed", "Contained"), ("Failed", "Inconclusive")] {
+        let stop = json!([{"type": "ScaleDeployment", "params": {"replicas": "0", "containment": "true"}}]);
+        let plan = RemediationItem {
+            state: state.into(),
+            fix_state: Some(FixState::Inconclusive),
+            started_at: Some("2026-09-23T12:00:00Z".into()),
+            actions: serde_json::from_value(stop).unwrap(),
+            ..RemediationItem::default()
+        };
+        let api = MockApi::signed_in().with("/remediations", &list("RemediationList", 1, vec![plan]));
+        let page = api.render("/remediations").await;
+        page.assert_contains(&format!("</svg>{label}</span>"));
     }
 }
 

@@ -66,8 +66,11 @@ impl Reconciler for Takeover {
             self.correlate(context, anomaly).await?;
         } else if let Some(instance) = snapshot.object::<Instance>(address)
             && !self.instance_namespaces.contains(&address.namespace)
-            && let Some(release) = takeover::release(instance)
+            && let Some((release, due)) = takeover::release(instance)
         {
+            if now < due {
+                return Ok(Some(due));
+            }
             context.writer.write(release).await?;
             let binding = format!("{}-{}-watcher", address.namespace, address.name);
             tracing::warn!(

@@ -14,7 +14,7 @@ use crate::{
     planned_write::annotations_patch,
     tenancy::is_believed,
 };
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::{NUMBER_LABEL, SUPERSEDED_PREFIX};
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, AuditEventSpec, Change, Instance, Issue, IssueState, PlanState, RemediationPlan,
@@ -26,6 +26,8 @@ use serde_json::json;
 pub const CONTROLLER: &str = "takeover";
 /// The operator sets this finalizer on Issues, and cleans up nothing for it.
 pub(crate) const ISSUE_FINALIZER: &str = "platform.chatcli.io/issue-finalizer";
+/// Another installation may run a deleted Instance, and must first delete its watcher's bindings.
+const CLEANUP_TIME: SignedDuration = SignedDuration::from_mins(1);
 
 pub(crate) const WITHDRAWN: &str = "Withdrawn, because Opsdeck has replaced the ChatCLI operator. Nothing was applied.";
 const INTERRUPTED: &str =
@@ -115,13 +117,16 @@ pub fn withdraw(plan: &RemediationPlan, requests: &[&ApprovalRequest], now: Time
     writes
 }
 
-/// Returns the write that completes the deletion of an Instance which no controller runs.
-pub fn release(instance: &Instance) -> Option<Change> {
-    instance.metadata.deletion_timestamp.as_ref()?;
-    Some(conditional(
-        instance,
-        without_finalizer(instance, opsdeck_instances::FINALIZER)?,
-    ))
+/// Returns the write that completes the deletion of an Instance which this installation does not
+/// run, and the time at which it is due.
+pub fn release(instance: &Instance) -> Option<(Change, Timestamp)> {
+    let deleted_at = instance.metadata.deletion_timestamp.as_ref()?.0;
+    let due = match instance.spec.watcher {
+        Some(_) => deleted_at.checked_add(CLEANUP_TIME).ok()?,
+        None => deleted_at,
+    };
+    let patch = without_finalizer(instance, opsdeck_instances::FINALIZER)?;
+    Some((conditional(instance, patch), due))
 }
 
 fn without_finalizer(object: &impl Typed, finalizer: &str) -> Option<Verb> {

@@ -3,7 +3,7 @@
 use crate::{
     agents::with_recording,
     explanations::model,
-    test_app::{ADMIN, KEYS, OPERATOR, TestApp, VIEWER, access_control},
+    test_app::{ADMIN, AGENT, KEYS, OPERATOR, TestApp, VIEWER, access_control},
 };
 use jiff::Timestamp;
 use opsdeck_api::investigation::RunLimits;
@@ -67,7 +67,6 @@ impl Case {
             explainer: Some(explainer),
             fixes,
             latest: watch::channel(Some(Arc::new(observed))).1,
-            mcp: false,
             ..base
         };
         let app = TestApp::from_app(app, Some(runtime));
@@ -146,6 +145,7 @@ async fn tools_answer_and_tokens_are_counted() {
         "investigation_started sre-mira",
         "investigation_ended investigations-controller",
     ];
+    wait_until("the end is audited", async || case.audited().len() >= expected.len()).await;
     assert_eq!(case.audited(), expected);
 }
 
@@ -160,6 +160,7 @@ async fn viewer_sees_no_logs_or_objects() {
         assert!(!shown.contains(text), "{shown}");
     }
     assert_eq!(case.get(VIEWER, "/objects").await["total"], 0);
+    assert_ne!(case.get(AGENT, "/objects").await["total"], 0);
 }
 
 #[tokio::test]
@@ -172,6 +173,7 @@ async fn calls_outside_the_incident_get_nothing() {
             "only the namespace travel",
         ),
         ("get_workload", json!({"name": "../access"}), "no valid name"),
+        ("read_logs", json!("{bad"), "are not a JSON object"),
         ("approve_fix", json!({}), "no such tool"),
         ("propose_fix", fix("DeletePod", json!({"pod": "database-0"})), "Refused"),
         ("propose_fix", fix("DrainNode", json!({"node": "one"})), "Refused"),

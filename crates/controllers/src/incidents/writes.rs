@@ -3,7 +3,7 @@
 use crate::{Name, retention::is_name_used, runtime::Isolation};
 use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
-use opsdeck_api::incident::NUMBER_LABEL;
+use opsdeck_api::incident::{NUMBER_LABEL, SUPERSEDED_PREFIX};
 use opsdeck_diagnosis::Recoveries;
 use opsdeck_domain::{
     audit::{AuditAction, Author},
@@ -130,9 +130,11 @@ fn next_writes<'a>(
     let mut writes = tracker.next_writes(observation, &stored);
     // The proof of a fix decides whether its incident is resolved.
     writes.retain(|write| match write {
-        IncidentWrite::Transition(issue, AuditAction::IssueResolved, _) => {
+        IncidentWrite::Transition(issue, AuditAction::IssueResolved, write) => {
+            let is_superseded = (write.details.get("resolution")).is_some_and(|it| it.starts_with(SUPERSEDED_PREFIX));
+            let awaits_person = !is_superseded && needs_manual_resolution(issue, snapshot.aiops());
             let plans = of_incident::<RemediationPlan>(snapshot, issue.namespace(), issue.name());
-            !plans.into_iter().any(fixes::is_in_progress) && !needs_manual_resolution(issue, snapshot.aiops())
+            !plans.into_iter().any(fixes::is_in_progress) && !awaits_person
         }
         _ => true,
     });

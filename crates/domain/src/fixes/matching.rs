@@ -3,7 +3,7 @@
 use super::{FixRecord, Origin, Proposed, incident::Incident, proposal::check_actions};
 use crate::{
     imported::imported_at,
-    incidents::{recovery::recovered_at, signals},
+    incidents::{adoption::awaits_diagnosis, recovery::recovered_at, signals},
     origin,
 };
 use opsdeck_api::{Phrase, phrase};
@@ -12,6 +12,8 @@ use opsdeck_resources::{Action, Issue, Runbook, Typed as _};
 
 /// Each proposal tells the approvers, and the ChatCLI operator leaves many generated runbooks.
 const MAX_PROPOSED_RUNBOOKS: usize = 3;
+/// Label of the runbooks that the ChatCLI operator has made of the suggestions of its model.
+const GENERATED_LABEL: &str = "platform.chatcli.io/auto-generated";
 
 impl<'a> Incident<'a> {
     /// Returns the matching runbooks of the incident's namespace and of Opsdeck's, best first.
@@ -27,6 +29,7 @@ impl<'a> Incident<'a> {
         matching.sort_by_key(|&runbook| {
             let trigger = &runbook.spec.trigger;
             (
+                runbook.label(GENERATED_LABEL) == Some("true"),
                 trigger.signal_type.as_str() != issue.spec.signal_type,
                 runbook.namespace() != self.namespace,
                 trigger.severity != issue.spec.severity,
@@ -57,7 +60,7 @@ impl<'a> Incident<'a> {
         let Some(issue) = (self.issue).filter(|issue| is_idle && self.is_present(issue) && !self.is_escalated()) else {
             return Vec::new();
         };
-        let matching = self.matching_runbooks().into_iter();
+        let matching = (self.matching_runbooks().into_iter()).filter(|runbook| runbook.spec.max_attempts > 0);
         let usable =
             matching.filter_map(|runbook| Some((self.proposal_of(runbook, issue)?, runbook.spec.max_attempts)));
         let left = usable.take(MAX_PROPOSED_RUNBOOKS).filter_map(|(proposal, max)| {
@@ -74,6 +77,9 @@ impl<'a> Incident<'a> {
     }
 
     fn is_present(&self, issue: &Issue) -> bool {
+        if self.observed.is_some_and(|it| awaits_diagnosis(issue, &it.cluster)) {
+            return false;
+        }
         let is_reported = match origin::is_from_alert(issue) {
             true => self.rests_on_firing_alert() && self.alerted_workload().is_some(),
             false => !origin::is_diagnosed(issue) && imported_at(issue).is_none(),

@@ -57,7 +57,9 @@ pub fn prepared(
     record.unfinished_dry_runs = 0;
     // Only a runbook of Opsdeck's namespace has a namespace in its name.
     let is_of_admin = record.proposal.runbook.as_ref().is_some_and(|name| name.contains('/'));
-    let is_by_hand = record.proposal.origin == Origin::Manifest && !is_of_admin;
+    // Without a finding, the author of an Issue, an Anomaly or an alert has chosen the target.
+    let is_trusted = is_of_admin && incident.finding().is_some();
+    let is_by_hand = record.proposal.origin == Origin::Manifest && !is_trusted;
     let refusal = match result {
         _ if is_by_hand && shows_configuration(&record, result.as_ref().ok()) => Some((NEEDS_PERSON.to_owned(), None)),
         Ok(fix) if json!(fix).to_string().len() > MAX_FIX_BYTES => Some((TOO_LARGE.to_owned(), None)),

@@ -29,8 +29,7 @@ pub(super) struct Foreign<'a> {
 impl<'a> Foreign<'a> {
     pub(super) fn new(believed: &[&'a Issue], cluster: &'a Cluster) -> Self {
         let mut issues = believed.to_vec();
-        // The controller `slos` continues the incidents of objectives.
-        issues.retain(|issue| is_foreign(issue) && issue.spec.signal_type != "slo_violation");
+        issues.retain(|issue| is_candidate(issue));
         issues.sort_by_key(|issue| Reverse((is_held(issue), issue.created(), issue.name())));
         Self { issues, cluster }
     }
@@ -72,10 +71,25 @@ pub(crate) fn is_foreign(issue: &Issue) -> bool {
     origin::cause(issue).is_none() && is_open(issue) && issue.metadata.deletion_timestamp.is_none()
 }
 
+/// Returns whether the diagnosis has yet to confirm, merge or end a foreign Issue.
+pub(crate) fn awaits_diagnosis(issue: &Issue, cluster: &Cluster) -> bool {
+    is_candidate(issue) && follows_diagnosis(issue) && is_kind_read(issue, cluster)
+}
+
+/// The controller `slos` continues the incidents of objectives.
+fn is_candidate(issue: &Issue) -> bool {
+    is_foreign(issue) && issue.spec.signal_type != "slo_violation"
+}
+
 /// Returns whether the diagnosis decides the end of a foreign Issue. Ready pods do not refute a
 /// person who reports wrong or slow responses.
 pub(super) fn follows_diagnosis(issue: &Issue) -> bool {
     origin::is_from_operator(issue) || signals::is_about_state(&issue.spec.signal_type)
+}
+
+/// Returns whether a person has created an Issue before the problem of a finding began.
+pub(super) fn is_reported_before(issue: &Issue, finding: &Finding) -> bool {
+    is_foreign(issue) && !origin::is_from_operator(issue) && finding.since > issue.created()
 }
 
 /// Completes the patch that gives an incident a new cause, if others have opened the incident.

@@ -4,13 +4,18 @@
 //! stopped. [`IncidentTracker::next_writes`] returns the next writes, and none if all incidents
 //! are up to date.
 
+mod insights;
+
+pub use insights::update_graph;
+pub(crate) use insights::{annotate_insight, create_insight, insight_address};
+
+use self::insights::{update_insight, update_replicas};
 use super::{
     adoption::{self, Foreign},
     changes,
     containment::is_contained,
-    graph, insight, manifest,
+    graph, manifest,
     recovery::{self, State, recovered_at},
-    report,
     signals::risk_score,
     status::{self, is_open},
 };
@@ -18,17 +23,16 @@ use crate::{
     alerts::stored::is_firing,
     audit::AuditAction,
     incidents::triage,
-    object::{MANAGED_BY_LABEL, MANAGER, annotate, conditional, is_managed},
+    object::{annotate, conditional},
     origin,
-    planned_write::{PlannedWrite, annotations_patch},
+    planned_write::PlannedWrite,
     stored::keys,
     tenancy,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::insight::RULES_PROVIDER;
-use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding, Trend, inspect};
+use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding};
 use opsdeck_resources::{
-    AIInsight, Address, Change, Issue, Kind, ResourceRef, Severity, Typed as _, Verb,
+    AIInsight, Address, Change, Issue, ResourceRef, Severity, Typed as _, Verb,
     issue::{CAUSE_LABEL, annotation},
     moment,
 };
@@ -222,23 +226,6 @@ impl IncidentTracker {
     }
 }
 
-/// Returns the writes that keep the replicas in the reports true, while the outages last but no
-/// finding describes them.
-fn update_replicas(
-    absent: &Incidents<'_>,
-    stored: &StoredIncidents<'_>,
-    Observation { cluster, time, .. }: Observation<'_>,
-) -> impl Iterator<Item = Change> {
-    let lasting = (absent.values()).filter(|issue| status::outage(issue).ended_at.is_none());
-    let problems: Vec<_> = lasting.clone().map(|issue| (origin::problem(issue), time)).collect();
-    let inspections = inspect(cluster, &problems, problems.len(), time);
-    lasting.filter_map(move |issue| {
-        let situation = &inspections.get(&origin::problem(issue))?.situation;
-        let annotations = report::with_replicas((stored.insight_at)(&insight_address(issue))?, situation, time)?;
-        Some(annotate_insight(issue, annotations))
-    })
-}
-
 /// Returns the write that removes the end of an earlier outage, if the incident has one.
 fn relapse(issue: &Issue, since: Option<Timestamp>, now: Timestamp) -> Option<Change> {
     let leftovers = [annotation::RESOLVED_BY, annotation::RECOVERED_AT];
@@ -328,58 +315,6 @@ fn update(
     update_insight(issue, finding, stored, observation)
 }
 
-fn update_insight(
-    issue: &Issue,
-    finding: &Finding,
-    stored: &StoredIncidents<'_>,
-    observation: Observation<'_>,
-) -> Option<Change> {
-    let now = observation.time;
-    let (cluster, trends) = (observation.cluster, &finding.situation.trends);
-    let annotations = |insight| {
-        report::annotations(insight, finding, cluster, now, |earlier| {
-            graph::updated(issue, earlier, trends, cluster, stored.own_namespace, now)
-        })
-    };
-    let Some(current) = (stored.insight_at)(&insight_address(issue)) else {
-        return Some(create_insight(issue, &annotations(None).unwrap_or_default()));
-    };
-    // The analysis of the operator's model stays beside the report.
-    let is_own = is_managed(current) || !origin::is_adopted(issue);
-    if is_own && insight::is_outdated(current.status.as_ref(), finding, cause_changed_at(issue), now) {
-        let patch = json!({"status": insight::status(finding, now)});
-        return Some(Change::unconditional(insight_address(issue), Verb::PatchStatus(patch)));
-    }
-    if report::is_outdated(current, finding, cause_changed_at(issue), now) {
-        return Some(annotate_insight(issue, annotations(Some(current))?));
-    }
-    update_graph(issue, current, trends, observation, stored.own_namespace)
-}
-
-/// Returns the write that adds the new points to the graph of an incident, if it is due.
-/// `found` are the series of its finding.
-pub fn update_graph(
-    issue: &Issue,
-    insight: &AIInsight,
-    found: &[Trend],
-    Observation { cluster, time, .. }: Observation<'_>,
-    own_namespace: &str,
-) -> Option<Change> {
-    let annotations = report::with_graph(insight, |earlier| {
-        let is_due = graph::is_live(issue, time) && graph::is_due(issue, earlier, time);
-        is_due.then(|| graph::updated(issue, earlier, found, cluster, own_namespace, time))?
-    })?;
-    Some(annotate_insight(issue, annotations))
-}
-
-pub(crate) fn insight_address(issue: &Issue) -> Address {
-    Address::new(Kind::AIInsight, issue.namespace(), report::insight_name(issue))
-}
-
-pub(crate) fn annotate_insight(issue: &Issue, annotations: Value) -> Change {
-    Change::unconditional(insight_address(issue), Verb::Patch(annotations_patch(annotations)))
-}
-
 /// Returns whether the diagnosis can no longer see the problem of an incident.
 fn is_unverifiable(issue: &Issue, observation: Observation<'_>) -> bool {
     observation.unread_kinds.contains(&issue.spec.resource.kind) && issue.annotation(FOUND_INDIRECTLY).is_none()
@@ -388,18 +323,6 @@ fn is_unverifiable(issue: &Issue, observation: Observation<'_>) -> bool {
 fn is_more_severe(finding: &Finding, issue: &Issue) -> bool {
     // Severities are ordered from critical to low.
     Severity::from(finding.severity.name()) < issue.spec.severity
-}
-
-pub(crate) fn create_insight(issue: &Issue, annotations: &Value) -> Change {
-    let owner = json!({
-        "apiVersion": "platform.chatcli.io/v1alpha1", "kind": "Issue", "controller": true,
-        "name": issue.name(), "uid": issue.metadata.uid,
-    });
-    let manifest = json!({
-        "metadata": {"labels": {MANAGED_BY_LABEL: MANAGER}, "annotations": annotations, "ownerReferences": [owner]},
-        "spec": {"issueRef": {"name": issue.name()}, "provider": RULES_PROVIDER, "model": MANAGER},
-    });
-    Change::unconditional(insight_address(issue), Verb::Create(manifest))
 }
 
 fn cause_changed_at(issue: &Issue) -> Option<Timestamp> {
@@ -414,8 +337,8 @@ fn change_cause(issue: &Issue, finding: &Finding, now: Timestamp) -> Option<Inci
     let mut patch = manifest::cause_fields(finding);
     adoption::complete(&mut patch, issue, finding);
     let annotations = &mut patch["metadata"]["annotations"];
-    // A snooze or acknowledgement must not hide a worse problem than the person has seen.
-    if is_more_severe(finding, issue) {
+    // A snooze or acknowledgement must not hide a worse or later problem than the person has seen.
+    if is_more_severe(finding, issue) || adoption::is_reported_before(issue, finding) {
         for key in triage::SILENCING_ANNOTATIONS {
             annotations[key] = Value::Null;
         }

@@ -1,9 +1,10 @@
 //! Runbooks that match an incident, and become its proposals.
 
 use crate::{applied, fix, record, stored, with_incident};
-use opsdeck_domain::fixes::{FixRecord, FixState, Origin, Plan, incident::Incident, waiting};
+use opsdeck_diagnosis::{Cluster, Diagnosis};
+use opsdeck_domain::fixes::{FixRecord, FixState, Observed, Origin, Plan, incident::Incident, waiting};
 use opsdeck_remediation::Risk;
-use opsdeck_resources::{IssueState, Runbook, Typed as _, issue::CAUSE_LABEL};
+use opsdeck_resources::{ActionType, IssueState, Runbook, Typed as _, issue::CAUSE_LABEL};
 use opsdeck_testkit::fixtures::{self, noon};
 use serde_json::{from_value, json};
 
@@ -123,6 +124,27 @@ fn runbook_repeats_up_to_max_attempts() {
 }
 
 #[test]
+fn unconfirmed_crash_gets_no_runbook() {
+    for deployments in [vec![], vec![json!(*fixtures::deployment(2, &["app"]))]] {
+        let mut cluster = Cluster::default();
+        cluster.add("Deployment", deployments).unwrap();
+        let observed = Observed::new(cluster, Diagnosis::default(), Vec::new(), noon());
+        for (signal, expected) in [(CRASH, 0), ("latency", 1)] {
+            with_runbooks(&[runbook("shop", "restart", signal)], &[], |incident| {
+                let mut issue = incident.issue.unwrap().clone();
+                issue.spec.signal_type = signal.into();
+                let incident = Incident {
+                    issue: Some(&issue),
+                    observed: Some(&observed),
+                    ..incident
+                };
+                assert_eq!(incident.next_proposals().len(), expected, "{signal}");
+            });
+        }
+    }
+}
+
+#[test]
 fn unusable_runbook_is_not_proposed() {
     for action in [
         "Reboot",
@@ -135,4 +157,28 @@ fn unusable_runbook_is_not_proposed() {
         runbook.spec.steps[0].action = action.into();
         assert_eq!(with_runbooks(&[runbook], &[], |it| it.next_proposals()), [], "{action}");
     }
+}
+
+#[test]
+fn leftovers_do_not_hide_shared_runbook() {
+    let mut runbooks = vec![runbook("opsdeck", "shared", CRASH)];
+    for number in 0..3 {
+        let [mut generated, mut off] = ["auto", "off"].map(|name| runbook("shop", &format!("{name}-{number}"), CRASH));
+        generated.metadata.labels = from_value(json!({"platform.chatcli.io/auto-generated": "true"})).unwrap();
+        off.spec.max_attempts = 0;
+        runbooks.extend([generated, off]);
+    }
+    let proposals = with_runbooks(&runbooks, &[], |it| it.next_proposals());
+    assert_eq!(proposals[0].runbook.as_deref(), Some("opsdeck/shared"));
+}
+
+#[test]
+fn reported_incident_gets_no_configuration_diff() {
+    let mut record = record(Origin::Manifest);
+    record.proposal.runbook = Some("opsdeck/shared".into());
+    record.proposal.actions[0].action = ActionType::PatchConfig;
+    let record = with_runbooks(&[], &[], |it| {
+        waiting::prepared(&record, Ok(fix(Risk::Low)), "a".into(), &it)
+    });
+    assert_eq!((record.state, record.fix()), (FixState::Refused, None));
 }

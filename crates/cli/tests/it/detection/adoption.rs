@@ -1,10 +1,17 @@
 //! The Issues of the ChatCLI operator and of people, together with the findings.
 
-use super::{Test, missing_image};
-use opsdeck_domain::incidents::signals;
+use super::{MINUTE, Test, missing_image};
+use opsdeck_domain::{
+    incidents::{
+        signals,
+        triage::{Triage, is_acknowledged},
+    },
+    takeover,
+};
 use opsdeck_resources::{Address, Change, Issue, IssueState, Kind, Typed as _, Verb};
 use opsdeck_store::source::Source as _;
-use serde_json::json;
+use opsdeck_testkit::fixtures::{instance, noon};
+use serde_json::{from_value, json};
 
 impl Test {
     fn adopting() -> Self {
@@ -123,4 +130,41 @@ async fn wrong_kind_of_operator_is_corrected() {
     test.after(1, &findings).await;
     let kinds = Vec::from_iter(test.incidents().into_iter().map(|issue| issue.spec.resource.kind));
     assert_eq!(kinds, ["StatefulSet"]);
+}
+
+#[tokio::test]
+async fn duplicate_ends_without_auto_resolve() {
+    let mut test = Test::without_auto_resolve("main").await;
+    test.tracker.adopts = true;
+    for name in ["operator-1", "operator-2"] {
+        test.add_foreign(name, "checkout", "pod_not_ready", "Escalated").await;
+    }
+    test.after(1, &missing_image("checkout", test.now)).await;
+    assert_eq!(test.resolution_of("operator-1"), "superseded: continues as operator-2");
+}
+
+#[tokio::test]
+async fn later_problem_ends_acknowledgement() {
+    for (minutes, stays) in [(-5, true), (5, false)] {
+        let mut test = Test::adopting();
+        test.add_foreign("mine", "checkout", "pod_restart", "Detected").await;
+        test.now = test.incidents()[0].created().unwrap();
+        test.triage(Triage::Acknowledge).await;
+        let findings = missing_image("checkout", test.now + MINUTE * minutes);
+        let critical = Verb::Patch(json!({"spec": {"severity": "critical"}}));
+        let change = Change::unconditional(test.incidents()[0].address(), critical);
+        test.store.write(change).await.unwrap();
+        test.after(10, &findings).await;
+        assert_eq!(Vec::from_iter(test.incidents().iter().map(is_acknowledged)), [stays]);
+    }
+}
+
+#[test]
+fn instance_with_watcher_is_released_later() {
+    for (watcher, minutes) in [(None, 0), (Some(Default::default()), 1)] {
+        let metadata = json!({"deletionTimestamp": noon(), "finalizers": ["platform.chatcli.io/finalizer"]});
+        let deleted =
+            instance("main").with(|it| (it.metadata, it.spec.watcher) = (from_value(metadata).unwrap(), watcher));
+        assert_eq!(takeover::release(&deleted).unwrap().1, noon() + MINUTE * minutes);
+    }
 }

@@ -7,6 +7,24 @@ use opsdeck_resources::{Change, IssueState, Typed as _, Verb, issue::annotation:
 use opsdeck_store::{catalog::Catalog, source::Source as _};
 use serde_json::json;
 
+impl Test {
+    /// Selects the Instance `main`, and turns the setting off in the Instance `name`.
+    pub(super) async fn without_auto_resolve(name: &str) -> Self {
+        let named = InstanceName {
+            namespace: "ai".into(),
+            name: "main".into(),
+        };
+        let test = Self::with_catalog(Catalog::new(1).with_instance_choice(InstanceChoice::Named(named)));
+        let instance = json!({
+            "apiVersion": opsdeck_resources::API_VERSION, "kind": "Instance",
+            "metadata": {"namespace": "ai", "name": name},
+            "spec": {"provider": "OPENAI", "aiops": {"enableAutoResolve": false}},
+        });
+        test.store.load(vec![instance]).await.unwrap();
+        test
+    }
+}
+
 async fn set_state(test: &Test, state: &IssueState) {
     let patch = Verb::PatchStatus(json!({"status": {"state": state}}));
     let change = Change::unconditional(test.incidents()[0].address(), patch);
@@ -40,17 +58,7 @@ async fn named_instance_turns_off_auto_resolve() {
         ("main", Detected, Resolved),
         ("other", Escalated, Resolved),
     ] {
-        let named = InstanceName {
-            namespace: "ai".into(),
-            name: "main".into(),
-        };
-        let mut test = Test::with_catalog(Catalog::new(1).with_instance_choice(InstanceChoice::Named(named)));
-        let instance = json!({
-            "apiVersion": opsdeck_resources::API_VERSION, "kind": "Instance",
-            "metadata": {"namespace": "ai", "name": name},
-            "spec": {"provider": "OPENAI", "aiops": {"enableAutoResolve": false}},
-        });
-        test.store.load(vec![instance]).await.unwrap();
+        let mut test = Test::without_auto_resolve(name).await;
         test.after(1, &missing_image("checkout", test.now)).await;
         set_state(&test, &state).await;
         test.after(1, &[]).await;

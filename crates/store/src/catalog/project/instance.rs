@@ -18,7 +18,7 @@ use opsdeck_domain::{
 };
 use opsdeck_instances::{
     checklist,
-    condition::{CHAIN, REACHABLE, RECONCILED, TLS},
+    condition::{AIOPS, CHAIN, REACHABLE, RECONCILED, TLS},
     connection,
 };
 use opsdeck_resources::{
@@ -138,7 +138,8 @@ pub(in crate::catalog) fn is_ready(instance: &Instance) -> bool {
 }
 
 fn condition_types(instance: &Instance) -> impl Iterator<Item = &'static str> {
-    (CHAIN.into_iter()).chain(stored_condition(instance, RECONCILED).map(|_| RECONCILED))
+    let optional = [RECONCILED, AIOPS].into_iter();
+    (CHAIN.into_iter()).chain(optional.filter(|type_| stored_condition(instance, type_).is_some()))
 }
 
 fn stored_condition<'a>(instance: &'a Instance, type_: &str) -> Option<&'a StoredCondition> {

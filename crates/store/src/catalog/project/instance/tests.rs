@@ -393,6 +393,12 @@ fn refused_namespace_is_shown_and_redacted() {
 }
 
 #[test]
+fn condition_of_aiops_is_shown() {
+    let main = instance("main").condition("AIOpsApplied", False, "No effect.");
+    assert_eq!(item(&main).conditions[5].message.as_deref(), Some("No effect."));
+}
+
+#[test]
 fn only_named_instance_drives_aiops() {
     let drives = |choice, names: &[&'static str]| {
         let catalog = Catalog::new(1).with_instance_choice(choice);

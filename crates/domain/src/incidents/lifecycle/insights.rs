@@ -1,0 +1,94 @@
+//! The writes that create the AIInsight of an incident, and keep it up to date.
+
+use super::{Incidents, Observation, StoredIncidents, cause_changed_at};
+use crate::{
+    incidents::{graph, insight, report, status},
+    object::{MANAGED_BY_LABEL, MANAGER, is_managed},
+    origin,
+    planned_write::annotations_patch,
+};
+use opsdeck_api::insight::RULES_PROVIDER;
+use opsdeck_diagnosis::{Finding, Trend, inspect};
+use opsdeck_resources::{AIInsight, Address, Change, Issue, Kind, Typed as _, Verb};
+use serde_json::{Value, json};
+
+/// Returns the writes that keep the replicas in the reports true, while the outages last but no
+/// finding describes them.
+pub(super) fn update_replicas(
+    absent: &Incidents<'_>,
+    stored: &StoredIncidents<'_>,
+    Observation { cluster, time, .. }: Observation<'_>,
+) -> impl Iterator<Item = Change> {
+    let lasting = (absent.values()).filter(|issue| status::outage(issue).ended_at.is_none());
+    let problems: Vec<_> = lasting.clone().map(|issue| (origin::problem(issue), time)).collect();
+    let inspections = inspect(cluster, &problems, problems.len(), time);
+    lasting.filter_map(move |issue| {
+        let situation = &inspections.get(&origin::problem(issue))?.situation;
+        let annotations = report::with_replicas((stored.insight_at)(&insight_address(issue))?, situation, time)?;
+        Some(annotate_insight(issue, annotations))
+    })
+}
+
+pub(super) fn update_insight(
+    issue: &Issue,
+    finding: &Finding,
+    stored: &StoredIncidents<'_>,
+    observation: Observation<'_>,
+) -> Option<Change> {
+    let now = observation.time;
+    let (cluster, trends) = (observation.cluster, &finding.situation.trends);
+    let annotations = |insight| {
+        report::annotations(insight, finding, cluster, now, |earlier| {
+            graph::updated(issue, earlier, trends, cluster, stored.own_namespace, now)
+        })
+    };
+    let Some(current) = (stored.insight_at)(&insight_address(issue)) else {
+        return Some(create_insight(issue, &annotations(None).unwrap_or_default()));
+    };
+    // The analysis of the operator's model stays beside the report.
+    let is_own = is_managed(current) || !origin::is_adopted(issue);
+    if is_own && insight::is_outdated(current.status.as_ref(), finding, cause_changed_at(issue), now) {
+        let patch = json!({"status": insight::status(finding, now)});
+        return Some(Change::unconditional(insight_address(issue), Verb::PatchStatus(patch)));
+    }
+    if report::is_outdated(current, finding, cause_changed_at(issue), now) {
+        return Some(annotate_insight(issue, annotations(Some(current))?));
+    }
+    update_graph(issue, current, trends, observation, stored.own_namespace)
+}
+
+/// Returns the write that adds the new points to the graph of an incident, if it is due.
+/// `found` are the series of its finding.
+pub fn update_graph(
+    issue: &Issue,
+    insight: &AIInsight,
+    found: &[Trend],
+    Observation { cluster, time, .. }: Observation<'_>,
+    own_namespace: &str,
+) -> Option<Change> {
+    let annotations = report::with_graph(insight, |earlier| {
+        let is_due = graph::is_live(issue, time) && graph::is_due(issue, earlier, time);
+        is_due.then(|| graph::updated(issue, earlier, found, cluster, own_namespace, time))?
+    })?;
+    Some(annotate_insight(issue, annotations))
+}
+
+pub(crate) fn insight_address(issue: &Issue) -> Address {
+    Address::new(Kind::AIInsight, issue.namespace(), report::insight_name(issue))
+}
+
+pub(crate) fn annotate_insight(issue: &Issue, annotations: Value) -> Change {
+    Change::unconditional(insight_address(issue), Verb::Patch(annotations_patch(annotations)))
+}
+
+pub(crate) fn create_insight(issue: &Issue, annotations: &Value) -> Change {
+    let owner = json!({
+        "apiVersion": "platform.chatcli.io/v1alpha1", "kind": "Issue", "controller": true,
+        "name": issue.name(), "uid": issue.metadata.uid,
+    });
+    let manifest = json!({
+        "metadata": {"labels": {MANAGED_BY_LABEL: MANAGER}, "annotations": annotations, "ownerReferences": [owner]},
+        "spec": {"issueRef": {"name": issue.name()}, "provider": RULES_PROVIDER, "model": MANAGER},
+    });
+    Change::unconditional(insight_address(issue), Verb::Create(manifest))
+}
