@@ -81,7 +81,7 @@ fn results(run: &DrillRun, namespace: &str) -> Vec<(&'static str, Option<AnyView
     let link = |page, name: &String| view! { <a class="go" href=object_href(page, namespace, name)>{name.clone()}</a> };
     let serving = run.kept_serving.map(|has_served| match has_served {
         true => tr("Yes, at least one pod stayed ready").into_any(),
-        false => tr("No, no pod stayed ready or requests failed").into_any(),
+        false => tr("No: either requests failed, or no pod stayed ready").into_any(),
     });
     let after = |seconds: Option<i64>| {
         let text = seconds.map(|seconds| tr_format!("{} after the start of the fault", format_duration(seconds)));
@@ -90,6 +90,10 @@ fn results(run: &DrillRun, namespace: &str) -> Vec<(&'static str, Option<AnyView
     vec![
         (tr("Approval"), run.approval.as_ref().map(|it| link("/approvals", it))),
         (tr("Started"), run.started_at.as_deref().map(time)),
+        (
+            tr("Affected pods"),
+            run.kept_serving.map(|_| run.pods_affected.to_string().into_any()),
+        ),
         (tr("Kept serving"), serving),
         (tr("Detection"), after(run.detection_seconds)),
         (tr("First message"), after(run.first_message_seconds)),

@@ -102,6 +102,7 @@ fn status(run: &Investigation) -> AnyView {
     );
     view! {
         <p role="status"><b>{run.message.clone()}</b></p>
+        {run.steps.iter().rev().find_map(|step| fix_link(run, step))}
         <p class="dim">{tr_format!("{} asked {} ", run.started_by, run.model)} <Ago at=run.started_at.as_str() /> ". " {limits}</p>
     }
 }
@@ -121,17 +122,7 @@ fn step(run: &Investigation, number: usize, step: &InvestigationStep) -> AnyView
             <blockquote class="prose">{said} {asked}</blockquote>
         }
     });
-    let fix = step.fix.as_ref().map(|plan| {
-        // The page of the incident has the diff and the buttons of a waiting fix.
-        let (page, label) = match number == run.steps.len() && step.result.is_none() && run.ending.is_none() {
-            true => (
-                object_href("/incidents", &run.namespace, &run.incident),
-                tr("Review the fix"),
-            ),
-            false => (object_href("/remediations", &run.namespace, plan), tr("Show the fix")),
-        };
-        view! { <p><a class="go" href=page>{label}</a></p> }
-    });
+    let fix = fix_link(run, step);
     view! {
         <section class="panel" aria-label=title.clone()>
             <header><h2>{title.clone()}</h2> <span class="dim"><Ago at=step.at.as_str() /></span></header>
@@ -143,6 +134,20 @@ fn step(run: &Investigation, number: usize, step: &InvestigationStep) -> AnyView
             </div>
         </section>
     }
+}
+
+fn fix_link(run: &Investigation, step: &InvestigationStep) -> Option<AnyView> {
+    let plan = step.fix.as_ref()?;
+    let is_last = run.steps.last().is_some_and(|last| last.fix == step.fix);
+    // The page of the incident has the diff and the buttons of a waiting fix.
+    let (page, label) = match is_last && step.result.is_none() && run.ending.is_none() {
+        true => (
+            object_href("/incidents", &run.namespace, &run.incident),
+            tr("Review the fix"),
+        ),
+        false => (object_href("/remediations", &run.namespace, plan), tr("Show the fix")),
+    };
+    Some(view! { <p><a class="go" href=page>{label}</a></p> })
 }
 
 /// Collapses a long answer of a tool. The outcome of a fix and a refusal are short.

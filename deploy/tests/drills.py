@@ -24,13 +24,17 @@ def create_workloads() -> None:
         run(f"{KUBECTL} create deployment {name} --image localhost/busybox:1 -- sleep 3600")
 
 
-def start(namespace: str, target: str, **spec: Any) -> None:
+def experiment_json(namespace: str, target: str, **spec: Any) -> str:
     spec["target"] = {"kind": "Deployment", "name": target, "namespace": namespace}
     spec["safetyChecks"] = {"maxConcurrentExperiments": len(STRESS)}
     manifest = {"apiVersion": "platform.chatcli.io/v1alpha1", "kind": "ChaosExperiment", "spec": spec}
     manifest["metadata"] = {"name": target, "namespace": namespace}
+    return json.dumps(manifest)
+
+
+def start(namespace: str, target: str, **spec: Any) -> None:
     run(f"kubectl --namespace {namespace} rollout status deployment/{target}")
-    run(f"echo '{json.dumps(manifest)}' | kubectl create --filename -")
+    run(f"echo '{experiment_json(namespace, target, **spec)}' | kubectl create --filename -")
 
 
 def status(namespace: str, name: str) -> dict[str, Any]:
@@ -81,8 +85,12 @@ def unlisted_drill_does_nothing() -> None:
 def stress_ends_without_opsdeck(release: Release) -> None:
     run(f"{KUBECTL} rollout status deployment")
     run(f"kubectl label namespace {NAMESPACE} pod-security.kubernetes.io/enforce=restricted")
-    for name, parameters in STRESS.items():
-        start(NAMESPACE, name, experimentType=f"{name}_stress", duration="35s", parameters=parameters)
+    # The containers must start, and Opsdeck must stop, within the duration.
+    manifests = " ".join(
+        experiment_json(NAMESPACE, name, experimentType=f"{name}_stress", duration="75s", parameters=parameters)
+        for name, parameters in STRESS.items()
+    )
+    run(f"echo '{manifests}' | kubectl create --filename -")
     wait_for(lambda: len(objects(STRESS_PODS)), len(STRESS))
     release.kubectl("scale deployment/opsdeck --replicas 0")
     release.kubectl("delete pods --selector app.kubernetes.io/name=opsdeck --now --ignore-not-found")

@@ -108,7 +108,7 @@ test("investigation shows steps live, and stops", async ({ page }) => {
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(PHONE.width);
   expect(await findViolations(page, ["main"])).toEqual([]);
 
-  await page.getByRole("link", { name: "Review the fix" }).click();
+  await region("Status").getByRole("link", { name: "Review the fix" }).click();
   await hydrated(page);
   await expect(fix(page)).toContainText("A model suggested this fix");
   await page.getByRole("link", { name: "Show the steps" }).click();

@@ -3,17 +3,19 @@
 mod round;
 
 use crate::runtime::{Changed, Context, Failure, Keys, Next, Problem, Reconciler};
-use opsdeck_cluster::executor::Executor;
+use opsdeck_cluster::executor::{Executor, FixCluster as _};
 use opsdeck_domain::{
-    drills::{DrillRecord, Situation, incident, report},
+    drills::{DrillRecord, Situation, incident, report, stress},
     fixes::freeze_of,
     incidents::status::is_open,
-    object::whole_second,
+    object::{conditional, is_managed, uid, whole_second},
 };
-use opsdeck_resources::{Address, Change, ChaosExperiment, ChaosState, Issue, Kind, Typed as _};
+use opsdeck_remediation::{ObjectRef, Query, Selector};
+use opsdeck_resources::{Address, ApprovalRequest, Change, ChaosExperiment, ChaosState, Issue, Kind, Typed as _, Verb};
 use opsdeck_store::{
     catalog::{Selection, Snapshot},
     fixes::FixStore,
+    source::BoxError,
 };
 use round::Round;
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
@@ -101,7 +103,10 @@ impl Drills {
         let record = DrillRecord::verified(experiment, &signer)
             .or_else(|| DrillRecord::adopt(experiment, context.responsible_since(), now));
         let Some(record) = record.filter(|record| !record.is_behind(experiment)) else {
-            write_all(context, report::abandoned_status(experiment)).await?;
+            if let Some(status) = report::abandoned_status(experiment) {
+                self.delete_owned(context, snapshot, experiment).await?;
+                context.writer.write(status).await?;
+            }
             return Ok(None);
         };
         // A run that nothing continues must not block the others.
@@ -130,6 +135,41 @@ impl Drills {
             signer,
         };
         round.run(record).await
+    }
+
+    /// Deletes the stress pods and approval requests of an experiment that has lost its record.
+    async fn delete_owned(
+        &self,
+        context: &Context,
+        snapshot: &Snapshot,
+        experiment: &ChaosExperiment,
+    ) -> Result<(), Failure> {
+        let (namespace, owner) = (experiment.namespace(), uid(experiment));
+        let pods = Query::List {
+            kind: "Pod",
+            namespace: namespace.to_owned(),
+            selector: Selector::Labels(stress::selector()),
+        };
+        let pods = self.executor.query(&pods).await.map_err(BoxError::from)?;
+        for pod in pods {
+            if stress::belongs_to(&pod, experiment) {
+                let [name, uid] = ["name", "uid"].map(|key| pod["metadata"][key].as_str().unwrap_or_default());
+                let pod = ObjectRef::new("Pod", namespace, name);
+                self.executor.delete_pod(&pod, uid).await.map_err(BoxError::from)?;
+            }
+        }
+        let requests = (snapshot.objects::<ApprovalRequest>())
+            .filter(|request| request.namespace() == namespace && is_managed(*request))
+            .filter(|request| {
+                request
+                    .metadata
+                    .owner_references
+                    .iter()
+                    .flatten()
+                    .any(|it| it.uid == owner)
+            });
+        let deletions = Vec::from_iter(requests.map(|request| conditional(request, Verb::Delete)));
+        write_all(context, deletions).await
     }
 }
 

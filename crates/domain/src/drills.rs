@@ -54,7 +54,7 @@ impl Settings {
         (!self.namespaces.contains(namespace)).then(|| {
             phrase!(
                 "Opsdeck runs no drills in the namespace {}. An admin can list it in permissions.chaos of the chart, \
-                 or in --chaos-namespaces.",
+                 or in --chaos-namespaces. Then create the experiment again.",
                 namespace
             )
         })

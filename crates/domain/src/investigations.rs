@@ -25,8 +25,10 @@ pub const NOT_CONFINED: &str = "A run reads only one namespace, and this inciden
 const MAX_RESULT_BYTES: usize = 5000;
 /// A second read can show a change. A third one is a loop.
 const MAX_SAME_READS: usize = 2;
-const MAX_FAILURES: u8 = 3;
-const RETRY_DELAY: SignedDuration = SignedDuration::from_secs(5);
+/// The deletion of a fix wakes no run.
+const FIX_POLL_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
+/// The rate limits of providers last a minute.
+const RETRY_DELAYS: [SignedDuration; 2] = [SignedDuration::from_secs(5), SignedDuration::from_mins(1)];
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -121,7 +123,7 @@ impl Run {
         }
         let pending = self.pending();
         if situation.is_fix_running || pending.is_some_and(|step| step.fix.is_some()) {
-            return Next::Wait(self.deadline());
+            return Next::Wait(self.deadline().min(later(situation.now, FIX_POLL_INTERVAL)));
         }
         match (pending.and_then(|step| step.call.clone()), self.retry_at) {
             (Some(call), _) if call.tool == PROPOSE_FIX => Next::Propose(call),
@@ -175,11 +177,11 @@ impl Run {
 
     /// Notes that the model has not replied. The question is repeated a few times.
     pub fn add_failure(&mut self, message: String, now: Timestamp) {
-        self.failures = self.failures.saturating_add(1);
-        self.retry_at = Some(later(now, RETRY_DELAY));
-        if self.failures >= MAX_FAILURES {
-            self.end_with(RunEnding::Failed, Some(message), now);
+        match RETRY_DELAYS.get(usize::from(self.failures)) {
+            Some(delay) => self.retry_at = Some(later(now, *delay)),
+            None => self.end_with(RunEnding::Failed, Some(message), now),
         }
+        self.failures = self.failures.saturating_add(1);
     }
 
     /// Completes the last step.

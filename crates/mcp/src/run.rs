@@ -44,6 +44,10 @@ pub async fn call(
 ) -> Result<String, String> {
     let entry = reading().find(|entry| entry.name == tool);
     let entry = entry.ok_or("There is no such tool.")?;
+    // `opsdeck_model` stores this member instead of arguments that it cannot read.
+    if let Some(reason) = arguments["invalid"].as_str() {
+        return Err(format!("The arguments are {reason}."));
+    }
     let schema = json!(*(entry.describe)().input_schema);
     let mut arguments = arguments.as_object().cloned().unwrap_or_default();
     arguments.retain(|_, value| !value.is_null() && *value != "");

@@ -124,23 +124,25 @@ fn history_entry((step_number, turn): (i32, &Turn)) -> AgenticHistoryEntry {
     }
 }
 
-/// A step without an action concludes. Waiting would show nothing new, because a fix is reported
-/// only after its proof.
+/// A step without an action concludes. `Observe` reads the problem again.
 fn step(response: AgenticStepResponse) -> Said<Step> {
-    let is_change = |action: &messages::SuggestedAction| !["", "Observe"].contains(&action.action.as_str());
     let action = response
         .next_action
-        .filter(|action| !response.resolved && is_change(action));
-    let arguments = action.map(|action| {
+        .filter(|action| !response.resolved && !action.action.is_empty());
+    let call = action.map(|action| {
+        if action.action == "Observe" {
+            return ("get_problem", json!({}));
+        }
         let reason = Some(&action.description).filter(|text| !text.trim().is_empty());
         let actions = json!([{"type": action.action, "params": action.params}]);
-        json!({"reason": reason.unwrap_or(&response.reasoning), "actions": actions})
+        let arguments = json!({"reason": reason.unwrap_or(&response.reasoning), "actions": actions});
+        (PROPOSE_FIX, arguments)
     });
     let text = format!("{}\n{}", response.reasoning, response.root_cause);
     Said {
         usage: response.usage.and_then(usage),
-        bytes: text.len() + json!(arguments).to_string().len(),
-        answer: Step::checked(&text, arguments.map(|arguments| (PROPOSE_FIX, arguments)), false),
+        bytes: text.len() + json!(call).to_string().len(),
+        answer: Step::checked(&text, call, false),
     }
 }
 

@@ -26,9 +26,14 @@ impl ApiRequest {
         self.caller.grants.scope(Role::Viewer)
     }
 
-    /// Returns whether the caller may read live logs and objects in a namespace that it sees.
+    /// Returns whether the caller may read live logs in a namespace that it sees.
     pub(super) fn may_read_logs(&self, namespace: &str) -> bool {
         self.app.mcp || self.caller.grants.role_in(namespace) >= Some(Role::Operator)
+    }
+
+    /// Excludes viewers, because a manifest can hold a credential that the masking misses.
+    pub(super) fn may_read_manifests(&self, namespace: &str) -> bool {
+        self.may_read_logs(namespace) && self.caller.grants.role_in(namespace) >= Some(Role::Agent)
     }
 
     /// Returns the current objects that the caller may see.

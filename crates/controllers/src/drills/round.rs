@@ -12,11 +12,11 @@ use opsdeck_domain::{
         target::{Target, selector},
     },
     fixes::{freeze_of, signature::Signer},
-    object::{conditional, is_managed, uid},
+    object::{conditional, is_managed},
     text::shorten,
 };
 use opsdeck_remediation::{ObjectRef, Query, Selector};
-use opsdeck_resources::{ApprovalRequest, Change, ChaosExperiment, ResourceRef, Typed as _, Verb};
+use opsdeck_resources::{ApprovalRequest, AuditEvent, Change, ChaosExperiment, ResourceRef, Typed as _, Verb};
 use opsdeck_store::{
     catalog::Snapshot,
     source::{BoxError, WriteError},
@@ -80,8 +80,12 @@ impl Round<'_> {
             true => executor.read(&name).await?,
             false => None,
         };
-        let pod = pod.filter(|pod| pod["metadata"]["ownerReferences"][0]["uid"] == uid(situation.experiment));
+        let pod = pod.filter(|pod| stress::belongs_to(pod, situation.experiment));
         run.observe(target.as_ref(), pod.as_ref(), situation);
+        let end = (self.snapshot).get::<AuditEvent>(situation.experiment.namespace(), &run.event_name("ended"));
+        if let Some(at) = end.and_then(|event| event.created()) {
+            run.keep_audited_end(at.min(situation.now));
+        }
         if let Some(uid) = pod.as_ref().and_then(|pod| pod["metadata"]["uid"].as_str())
             && !run.has_fault(situation.now)
         {

@@ -68,6 +68,8 @@ pub struct Started {
     /// The pods that were ready without a break.
     pub stayed_ready: usize,
     pub recovered_at: Option<Timestamp>,
+    /// The target was not ready in time, even if it was for a moment at `recovered_at`.
+    pub has_timed_out: bool,
     pub response: Option<Response>,
 }
 
@@ -98,6 +100,11 @@ impl Run {
     /// Returns the name of the run's approval request and stress pod.
     pub fn object_name(&self) -> String {
         format!("chaos-{}", self.id)
+    }
+
+    /// Returns the name of the audit event for `started` or `ended`.
+    pub fn event_name(&self, step: &str) -> String {
+        format!("audit-drill-{step}-{}", self.id)
     }
 
     pub fn state(&self) -> ChaosState {

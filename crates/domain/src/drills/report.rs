@@ -36,7 +36,7 @@ pub fn status(experiment: &ChaosExperiment, record: &DrillRecord, now: Timestamp
     if let Some((item, started)) = run.map(run_item).zip(run.and_then(Run::effects)) {
         let format = |seconds| duration::format(SignedDuration::from_secs(seconds));
         status.pods_affected = started.pods_affected as i32;
-        status.recovery_verified = started.recovered_at.is_some() && status.completed_at.is_some();
+        status.recovery_verified = item.recovery_seconds.is_some() && status.completed_at.is_some();
         status.recovery_time = item.recovery_seconds.map(format).unwrap_or_default();
         status.pre_experiment_snapshot = format!("ready={}", started.ready_before);
         status.post_experiment_snapshot = format!("ready={}", started.ready_after);
@@ -50,7 +50,9 @@ pub fn status(experiment: &ChaosExperiment, record: &DrillRecord, now: Timestamp
             ("Acknowledged", item.acknowledgement_seconds),
             ("Recovered", item.recovery_seconds),
         ] {
-            let message = seconds.map_or("not so far".into(), |seconds| format!("after {}", format(seconds)));
+            let message = seconds.map_or("has not happened".into(), |seconds| {
+                format!("after {}", format(seconds))
+            });
             conditions.set(type_, seconds.is_some(), "Measured", &message);
         }
     }
@@ -58,13 +60,17 @@ pub fn status(experiment: &ChaosExperiment, record: &DrillRecord, now: Timestamp
 }
 
 /// Returns the write for an experiment outside the listed namespaces. It stays pending, because
-/// the operator may come back and run it.
+/// the operator may come back and run it. A run of Opsdeck that has started is aborted.
 pub fn unlisted_status(experiment: &ChaosExperiment, reason: Phrase) -> Option<Change> {
     let mut status = experiment.status.clone().unwrap_or_default();
-    if status.state.is_known() {
+    if is_final(&status.state) || (status.state.is_known() && experiment.annotation(RECORD.key).is_none()) {
         return None;
     }
-    (status.state, status.result) = (ChaosState::Pending, reason.into());
+    status.state = match status.state {
+        ChaosState::Running => ChaosState::Aborted,
+        _ => ChaosState::Pending,
+    };
+    status.result = reason.into();
     replace(experiment, experiment.status.as_ref(), &status)
 }
 
@@ -87,7 +93,7 @@ pub fn abandoned_status(experiment: &ChaosExperiment) -> Option<Change> {
 pub fn item(experiment: &ChaosExperiment, record: Option<&DrillRecord>, why_off: Option<Phrase>) -> DrillItem {
     let (spec, status) = (&experiment.spec, experiment.status.clone().unwrap_or_default());
     let current = record.filter(|record| !record.is_behind(experiment));
-    let (state, message) = current.map_or((status.state, status.result), summary);
+    let (state, message) = (current.filter(|_| why_off.is_none())).map_or((status.state, status.result), summary);
     let next_at = current.and_then(|record| record.next_at);
     let why_off = why_off.filter(|_| !is_final(&state) || next_at.is_some());
     DrillItem {
@@ -131,7 +137,7 @@ pub fn audit_event(experiment: &ChaosExperiment, run: &Run, now: Timestamp) -> C
         timestamp: Some(moment::format(now).as_str().into()),
         ..AuditEventSpec::default()
     };
-    Author::Controller(CONTROLLER).create_event(format!("audit-drill-{step}-{}", run.id), spec)
+    Author::Controller(CONTROLLER).create_event(run.event_name(step), spec)
 }
 
 /// Returns the metrics of a run that has ended.
@@ -168,10 +174,18 @@ fn is_final(state: &ChaosState) -> bool {
 fn summary(record: &DrillRecord) -> (ChaosState, String) {
     match (&record.refusal, record.runs.last(), record.next_at) {
         (Some(refusal), ..) => (ChaosState::Failed, refusal.clone()),
-        (None, Some(run), _) => (run.state(), run.message.clone()),
+        (None, Some(run), _) => (run.state(), message(run)),
         (None, None, Some(_)) => (ChaosState::Pending, phrase!("Waits for its schedule.").into()),
         (None, None, None) => (ChaosState::Pending, phrase!("The experiment is not enabled.").into()),
     }
+}
+
+fn message(run: &Run) -> String {
+    if run.ending == Some(Ending::Aborted) && run.ended_at.is_none() {
+        let wait = phrase!("The fault is over, and the drill waits for the recovery until recoveryTimeout.");
+        return format!("{} {wait}", run.message);
+    }
+    run.message.clone()
 }
 
 fn run_item(run: &Run) -> DrillRun {
@@ -180,7 +194,7 @@ fn run_item(run: &Run) -> DrillRun {
     let seconds = |at: Option<Timestamp>| Some(at?.duration_since(effects?.at).as_secs());
     DrillRun {
         state: run.state().to_string(),
-        message: run.message.clone(),
+        message: message(run),
         due_at: moment::format(run.due_at),
         started_at: run.started.as_ref().map(|started| moment::format(started.at)),
         approval: run.approval.as_ref().map(|_| run.object_name()),
@@ -190,6 +204,6 @@ fn run_item(run: &Run) -> DrillRun {
         detection_seconds: seconds(response.map(|it| it.detected_at)),
         first_message_seconds: seconds(response.and_then(|it| it.first_message_at)),
         acknowledgement_seconds: seconds(response.and_then(|it| it.acknowledged_at)),
-        recovery_seconds: seconds(effects.and_then(|started| started.recovered_at)),
+        recovery_seconds: seconds(effects.filter(|it| !it.has_timed_out).and_then(|it| it.recovered_at)),
     }
 }

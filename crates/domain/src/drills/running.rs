@@ -21,6 +21,15 @@ impl Run {
         self.end_if_over(target, now);
     }
 
+    /// Ends a run whose end is in the audit log already. Either the write of its record has failed,
+    /// or somebody has put back an earlier record, which must not explain a later outage.
+    pub fn keep_audited_end(&mut self, at: Timestamp) {
+        self.end(Ending::Aborted, phrase!("This run has started before."), at);
+        if let Some(started) = &mut self.started {
+            started.recovered_at.take_if(|recovered_at| *recovered_at > at);
+        }
+    }
+
     pub fn stop_for_freeze(&mut self, now: Timestamp) {
         self.stop(Ending::Aborted, phrase!("A freeze has stopped the drill."), now);
     }
@@ -80,6 +89,9 @@ impl Run {
         } else if Some(now) < self.deadline() {
             return;
         } else {
+            if let Some(started) = &mut self.started {
+                started.has_timed_out = true;
+            }
             let ending = if self.plan.must_recover {
                 Ending::Failed
             } else {

@@ -1,6 +1,7 @@
 //! The pod that loads the node of a target.
 
-use super::{Run, plan::Fault, report::owned_metadata, target::Target};
+use super::{EXPERIMENT_LABEL, Run, plan::Fault, report::owned_metadata, target::Target};
+use crate::object::{MANAGED_BY_LABEL, MANAGER, uid};
 use opsdeck_diagnosis::IGNORE_ANNOTATION;
 use opsdeck_resources::ChaosExperiment;
 use serde_json::{Value, json};
@@ -54,6 +55,15 @@ pub fn pod(experiment: &ChaosExperiment, run: &Run, target: &Target, image: &str
         "volumes": [{"name": "scratch", "emptyDir": {"sizeLimit": disk}}],
     });
     Some(json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}))
+}
+
+/// Returns the label selector of all stress pods.
+pub fn selector() -> String {
+    format!("{MANAGED_BY_LABEL}={MANAGER},{EXPERIMENT_LABEL}")
+}
+
+pub fn belongs_to(pod: &Value, experiment: &ChaosExperiment) -> bool {
+    pod["metadata"]["ownerReferences"][0]["uid"] == uid(experiment)
 }
 
 pub(super) fn has_run(pod: &Value) -> bool {

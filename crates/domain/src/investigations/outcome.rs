@@ -1,7 +1,10 @@
 //! Connects the steps of a run with their fixes, and tells the model how a fix has ended.
 
 use super::Run;
-use crate::fixes::{FixState, Plan};
+use crate::{
+    fixes::{FixState, Plan},
+    masking::for_model,
+};
 use opsdeck_api::fix::Fix;
 use serde_json::json;
 
@@ -45,8 +48,10 @@ impl Run {
             FixState::Inconclusive => "inconclusive: it was applied, and its effect is unknown",
             _ => "not applied",
         };
-        let mut result = json!({"fix": fix.title, "outcome": outcome, "message": fix.message});
-        let output: Vec<_> = fix.operations.iter().flat_map(|operation| &operation.output).collect();
+        // The escapes of JSON and the cut would hide a text from the scrub patterns.
+        let mut result = json!({"fix": for_model(&fix.title), "outcome": outcome, "message": for_model(&fix.message)});
+        let output = fix.operations.iter().filter_map(|it| it.output.as_deref());
+        let output: Vec<_> = output.map(for_model).collect();
         if !output.is_empty() {
             result["output"] = json!(output);
         }

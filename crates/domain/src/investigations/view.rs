@@ -17,11 +17,11 @@ const TOOLS_OF_VIEWERS: [&str; 5] = [
 ];
 
 impl Run {
-    /// Once the model has read a log, all its words can quote that log. So without `may_read_logs`,
+    /// Once the model has read a log, all its words can quote that log. So without `may_read_all`,
     /// the later steps show only their time and their fix.
-    pub fn view(&self, name: &str, namespace: &str, may_read_logs: bool) -> Investigation {
+    pub fn view(&self, name: &str, namespace: &str, may_read_all: bool) -> Investigation {
         let is_restricted = |step: &Step| step.call.iter().any(|call| !TOOLS_OF_VIEWERS.contains(&&*call.tool));
-        let first_hidden = self.steps.iter().position(is_restricted).filter(|_| !may_read_logs);
+        let first_hidden = self.steps.iter().position(is_restricted).filter(|_| !may_read_all);
         let steps = self
             .steps
             .iter()

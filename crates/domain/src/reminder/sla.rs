@@ -16,6 +16,7 @@ use crate::{
     audit::AuditAction,
     duration,
     incidents::{
+        drilled,
         status::{closed_at, outage},
         triage,
     },
@@ -265,7 +266,13 @@ impl Case<'_> {
 pub(crate) fn judge(record: &mut ReminderRecord, issue: &Issue, inputs: &Inputs<'_>) -> Outcome {
     let now = inputs.now;
     let ended_at = outage(issue).ended_at.map(|at| at.min(now));
-    let sla = applicable(record, issue, inputs);
+    // The clocks are read when the incident loses its mark, so that a breach is announced then.
+    let is_marked = origin::is_chaos(issue) && !drilled::RECORD.read_or_default(issue).is_empty();
+    if is_marked && ended_at.is_none() {
+        return Outcome::default();
+    }
+    let is_real = !is_marked || !drilled::real_periods(issue, now).is_empty();
+    let sla = applicable(record, issue, inputs).filter(|_| is_real);
     let Some((sla, terms)) = sla.and_then(|sla| Some((sla, Terms::of(&sla.spec).ok()?))) else {
         if let Some(judgement) = record.sla.as_mut().filter(|judgement| judgement.is_running()) {
             judgement.is_active = false;

@@ -3,7 +3,7 @@
 use super::mira;
 use jiff::SignedDuration;
 use opsdeck_api::{
-    fix::{Fix, FixState},
+    fix::{Fix, FixOperation, FixState},
     investigation::{RunEnding, RunLimits},
 };
 use opsdeck_diagnosis::Cluster;
@@ -72,6 +72,7 @@ fn wait_for_approval_ends_at_deadline() {
     let mut run = run();
     call(&mut run, PROPOSE_FIX, json!({}));
     run.steps[0].fix = Some("web-plan-1".into());
+    assert_eq!(run.next(after(0)), Next::Wait(after(30).now));
     assert_eq!(run.next(after(3599)), Next::Wait(after(3600).now));
     assert_eq!(run.next(after(3600)), Next::End(RunEnding::TimeLimit));
 }
@@ -141,11 +142,11 @@ fn containment_ends_run() {
 #[test]
 fn third_failure_of_model_ends_run() {
     let mut run = run();
-    for _ in 0..2 {
+    for delay in [5, 60] {
         run.add_failure("busy".into(), noon());
         assert_eq!(
-            [0, 5].map(|at| run.next(after(at))),
-            [Next::Wait(after(5).now), Next::Ask]
+            [0, delay].map(|at| run.next(after(at))),
+            [Next::Wait(after(delay).now), Next::Ask]
         );
     }
     run.add_failure("busy".into(), noon());
@@ -222,4 +223,18 @@ fn objects_are_masked_and_confined() {
         manifest.contains("DB_PASSWORD") && !manifest.contains(PASSWORD),
         "{manifest}"
     );
+}
+
+#[test]
+fn outcome_is_scrubbed_before_escaping() {
+    let (mut run, mut fix) = (run(), Fix::default());
+    call(&mut run, PROPOSE_FIX, json!({}));
+    fix.message = "peer\r2001:db8::1".into();
+    fix.operations.push(FixOperation {
+        output: Some(fix.message.clone()),
+        ..FixOperation::default()
+    });
+    run.set_outcome(&fix, false);
+    let result = run.steps[0].result.as_ref().unwrap();
+    assert_eq!(result.matches(r"peer\r[ip-").count(), 2, "{result}");
 }

@@ -404,3 +404,45 @@ fn stress_pod_has_limits_and_deadline() {
     assert_eq!(spec["containers"][0]["resources"]["limits"]["cpu"], "800m");
     assert_eq!(spec["activeDeadlineSeconds"], 15);
 }
+
+#[test]
+fn brief_readiness_is_no_recovery() {
+    let mut drill = Drill::killed(json!({}));
+    drill.recover(2);
+    drill.at(3);
+    drill.target.pods[0].ready_since = None;
+    drill.expect(310, "Completed", "did not recover");
+    assert_eq!(drill.at(311).runs[0].recovery_seconds, None);
+    assert!(!drill.experiment.status.unwrap().recovery_verified);
+}
+
+#[test]
+fn replayed_run_explains_no_later_outage() {
+    let mut drill = Drill::killed(json!({}));
+    drill.recover(120);
+    drill.at(121);
+    drill.record.runs[0].keep_audited_end(time(10));
+    drill.open_incident(100);
+    drill.at(122);
+    assert_eq!(real_periods(&drill.issues[0], time(122)), [(time(100), time(122))]);
+}
+
+#[test]
+fn unlisting_aborts_a_running_drill() {
+    let mut drill = Drill::stressed();
+    let why_off = || Settings::default().why_off("shop");
+    let change = report::unlisted_status(&drill.experiment, why_off().unwrap()).unwrap();
+    apply(&mut drill.experiment, &change.verb);
+    let item = report::item(&drill.experiment, Some(&drill.record), why_off());
+    assert_eq!(item.state, "Aborted");
+    assert!(item.message.contains("permissions.chaos"), "{item:?}");
+}
+
+#[test]
+fn stopped_drill_says_why_it_waits() {
+    let mut drill = Drill::killed(json!({}));
+    drill.is_frozen = true;
+    drill.expect(2, "Running", "waits for the recovery");
+    drill.recover(3);
+    assert_eq!(drill.at(4).message, "A freeze has stopped the drill.");
+}

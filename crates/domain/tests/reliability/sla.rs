@@ -276,3 +276,18 @@ fn failed_incident_meets_no_promise() {
     let sla = reminder::progress(&world.issue).sla;
     assert!(sla.is_none_or(|sla| [sla.response.state, sla.resolution.state] == [Running; 2]));
 }
+
+#[test]
+fn breach_waits_for_end_of_drill() {
+    let mut world = world(json!({}));
+    world.run_until(1);
+    let drilled = incident().raised_by_experiment("kill");
+    world.issue.metadata.labels.clone_from(&drilled.metadata.labels);
+    world.annotate("opsdeck.io/drilled", &json!([[minute(0), minute(30)]]).to_string());
+    world.run_until(30);
+    assert_eq!(states(&world), [Running, Running]);
+    world.issue.metadata.labels.clone_from(&incident().metadata.labels);
+    world.run_until(31);
+    assert_eq!(states(&world), [Breached, Running]);
+    assert_eq!(world.minutes(), [30]);
+}

@@ -15,6 +15,10 @@ use std::future::ready;
 const HOST: &str = "aiops.ops.svc.cluster.local";
 
 async fn start() -> (StandIn, Model) {
+    start_with_action("RestartDeployment").await
+}
+
+async fn start_with_action(first: &str) -> (StandIn, Model) {
     let authority = Authority::new("ca");
     let issued = authority.issue(&[HOST]);
     let config = Config {
@@ -27,7 +31,7 @@ async fn start() -> (StandIn, Model) {
         token: Some("token-of-the-test".into()),
         analysis: json!({
             "analysis": "Wrong mode, see https://a.example.",
-            "suggested_actions": [{"action": "RestartDeployment"}, {"action": "DrainNode", "params": {"node": "one"}}],
+            "suggested_actions": [{"action": first}, {"action": "DrainNode", "params": {"node": "one"}}],
             "confidence": 0.85,
             "usage": {"prompt": 900, "completion": 5},
         }),
@@ -131,4 +135,11 @@ async fn failure_of_provider_is_named() {
         let shown = reply.answer.unwrap_err().public();
         assert!(shown.contains(expected) && !shown.contains("sk-"), "{shown}");
     }
+}
+
+#[tokio::test]
+async fn observe_reads_the_problem_again() {
+    let (_server, model) = start_with_action("Observe").await;
+    let call = model.step(&prompt(&model, &[])).await.answer.unwrap().call;
+    assert_eq!(json!(call), json!({"tool": "get_problem", "arguments": {}}));
 }

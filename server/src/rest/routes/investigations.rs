@@ -20,10 +20,11 @@ use std::{sync::Arc, time::Duration};
 
 /// The time until the object of another replica is in the catalog.
 const CREATION_TIMEOUT: Duration = Duration::from_secs(5);
+const NO_ROLE: &str = "Objects need the role operator in this namespace, or agent if MCP is on.";
 
 /// List the investigations of an incident
 ///
-/// A caller who may not read live logs gets no texts from the first step that reads logs or
+/// A caller who may not read objects gets no texts from the first step that reads logs or
 /// objects.
 #[utoipa::path(
     get,
@@ -105,7 +106,7 @@ pub(crate) async fn stop_investigation(Path(name): Path<String>, request: ApiReq
 
 /// Get objects in the namespace of an incident
 ///
-/// Like live logs, they need an open incident, and the role operator or `--mcp`. Of Secrets and
+/// They need an open incident, and the role operator, or agent with `--mcp`. Of Secrets and
 /// ConfigMaps, the response has only the names.
 #[utoipa::path(
     get,
@@ -126,7 +127,7 @@ pub(crate) async fn get_incident_objects(Path(name): Path<String>, request: ApiR
             ..IncidentObjects::default()
         };
         let found = match request.app.observed() {
-            _ if !request.may_read_logs(issue.namespace()) => none("Objects need the role operator in this namespace."),
+            _ if !request.may_read_manifests(issue.namespace()) => none(NO_ROLE),
             _ if !is_open(&issue) => none("Objects are shown only for open incidents."),
             None => none("Opsdeck reads no cluster at present."),
             Some(observed) => objects::find(&observed.cluster, issue.namespace(), kind, name),
@@ -144,7 +145,9 @@ impl ApiRequest {
     async fn run_cipher(&self) -> Result<Arc<Cipher>, Error> {
         self.require_synced::<AIInsight>()?;
         let cipher = cipher(&self.app.fixes).await.map(Arc::new);
-        cipher.ok_or_else(|| Error::not_possible("The key that signs fixes cannot be read."))
+        let message =
+            "The key that signs fixes cannot be read: check that the server's namespace exists, and see its log.";
+        cipher.ok_or_else(|| Error::not_possible(message))
     }
 
     /// Stores the result of `change` with an audit event, unless it is None.
@@ -172,7 +175,7 @@ impl ApiRequest {
         run.view(
             object.name(),
             object.namespace(),
-            self.may_read_logs(object.namespace()),
+            self.may_read_manifests(object.namespace()),
         )
     }
 }

@@ -129,6 +129,13 @@ pub(super) async fn drill_respects_budget_and_freeze(case: &Case<'_>) {
     case.drill("kill", json!({})).await;
     case.expect_drill("kill", "Failed", "disruption budget", 2).await;
 
+    case.drill("lost", json!({"experimentType": "cpu_stress", "duration": "1h"}))
+        .await;
+    case.expect_drill("lost", "Running", "", 3).await;
+    let without_record = json!({"metadata": {"name": "lost", "annotations": null}});
+    case.apply(KIND, without_record).await;
+    case.expect_drill("lost", "Aborted", "create it again", 2).await;
+
     case.drill("load", json!({"experimentType": "disk_stress", "duration": "1h"}))
         .await;
     case.expect_drill("load", "Running", "", 3).await;

@@ -26,7 +26,8 @@ async fn killed_leader_repeats_no_action() {
     drills.expect_drill("kill", "Running", "", 1).await;
     kill_at_each_step(&lab, 0).await;
     drills.edit_drill("kill", json!({"enabled": false})).await;
-    drills.expect_drill("kill", "Aborted", "disabled", 1).await;
+    // The freeze between the kills can have stopped the drill already.
+    drills.expect_drill("kill", "Aborted", "", 1).await;
     freeze_stops_writes_in_progress(&lab).await;
 }
 
