@@ -75,7 +75,12 @@ pub(crate) fn fix_card(incident: &IncidentItem, response: &Result<Value, ApiErro
     let error = response.as_ref().err().cloned();
     let notice = Some(text(fixes, "/notice")).filter(|notice| !notice.is_empty() && is_broken);
     let command = fixes["command"].as_str().filter(|_| is_broken);
-    let earlier: Vec<_> = items.iter().filter(|fix| Some(*fix) != current).map(earlier).collect();
+    // A later fix must not hide the undo that starts the workload again.
+    let containment = (items.iter().find(|fix| is_true(fix, "/contained")))
+        .filter(|fix| incident.state == "Contained" && Some(*fix) != current);
+    let stopped = containment.map(|fix| view! { <ol class="earlier body">{earlier(fix)}</ol> });
+    let others = items.iter().filter(|fix| ![current, containment].contains(&Some(*fix)));
+    let earlier: Vec<_> = others.map(earlier).collect();
     view! {
         <section class="panel fix" id="fix" aria-label=tr("Fix")>
             <header>
@@ -83,7 +88,9 @@ pub(crate) fn fix_card(incident: &IncidentItem, response: &Result<Value, ApiErro
                 <span role="status">{current.map(|fix| view! { <State label=state_label(fix) /> })}</span>
             </header>
             {error.map(|error| view! { <ErrorNotice what=tr("the fixes") error=error /> })}
+            {containment.map(|fix| view! { <p class="body warn">{tr("The workload is still stopped. To start it, undo: ")} {text(fix, "/title").to_owned()}</p> })}
             {current.map(fix_view)}
+            {stopped}
             <div class="body stack tight rest">
                 {advice}
                 {notice.map(|notice| match command {

@@ -183,7 +183,7 @@ async fn follow_control(Fixes { worker, control_error }: &Fixes<'_>) -> Infallib
             drop(store.writes_in_progress.write().await);
             control = store.change_control(|control| control.acknowledged = serial).await;
         }
-        *lock(control_error) = control.err().map(|error| error.to_string());
+        *lock(control_error) = control.err().map(|error| opsdeck_cluster::client::root_cause(&*error));
         if let Err(error) = store.write_pending_events(&context.writer).await {
             tracing::warn!(%error, "the audit event of a freeze is not stored yet, retrying");
         }

@@ -19,7 +19,7 @@ fullnameOverride: {shared: true, note: The names would collide with those of the
 health: {note: The probes use the ports of the API and the metrics.}
 image.pullPolicy: {to: image.pullPolicy, shared: true}
 image.repository: {shared: true, note: Set image.repository to the image of Opsdeck.}
-image.tag: {shared: true, note: Set instances.imageTag to the operator's version.}
+image.tag: {to: instances.imageTag, as: text, shared: true, note: It is now the default tag of Instances.}
 imagePullSecrets: {to: image.pullSecrets}
 leaderElect: {note: Opsdeck always elects a leader.}
 metrics: {note: The metrics are on port 8080.}
@@ -38,7 +38,10 @@ rbac: {note: "permissions selects Opsdeck's rights, and chatcliRoles creates the
 replicaCount: {to: replicas}
 resources: {to: resources, shared: true, note: Opsdeck's default is a memory limit of 768Mi and no CPU limit.}
 security.allowedDiagnosticCommands: {to: env.CHATCLI_ALLOWED_DIAGNOSTIC_COMMANDS, as: text}
-security.allowedResourceTypes: {to: env.CHATCLI_ALLOWED_RESOURCE_TYPES, as: text}
+security.allowedResourceTypes:
+  to: env.CHATCLI_ALLOWED_RESOURCE_TYPES
+  as: text
+  note: Some kinds, such as Secret, have no effect. `opsdeck config check` names them.
 security.apiTLS: {to: tls.secretName, as: secret}
 security.auditLogPath: {note: audit.log writes the audit events to the log.}
 security.corsAllowCredentials: {to: env.CHATCLI_CORS_ALLOW_CREDENTIALS, as: text}

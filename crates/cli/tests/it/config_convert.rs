@@ -52,6 +52,16 @@ fn each_value_is_converted_or_listed() {
 }
 
 #[test]
+fn tag_and_kinds_convert_with_notes() {
+    let output = convert("{image: {tag: 1.188.0}, security: {allowedResourceTypes: Secret}}").unwrap();
+    assert_eq!(
+        serde_saphyr::from_str::<Value>(&output).unwrap(),
+        json!({"instances": {"imageTag": "1.188.0"}, "env": {"CHATCLI_ALLOWED_RESOURCE_TYPES": "Secret"}})
+    );
+    assert!(output.contains("such as Secret, have no effect"), "{output}");
+}
+
+#[test]
 fn unknown_keys_and_forms_are_listed() {
     let values = "{replicaCount: 0, api: 1, security: {cors: a, apiTLS: {certFile: /a.pem}}, \"a\\nb\": 1, \
         networkPolicy: {egressExtraPorts: [{port: 514, protocol: UDP}]}}";
@@ -70,7 +80,10 @@ fn helm_output_saved_by_powershell_converts() {
         convert(Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes))),
         convert(VALUES)
     );
-    assert_eq!(convert("USER-SUPPLIED VALUES:\nnull\n").unwrap(), convert("{}").unwrap());
+    assert_eq!(
+        convert("USER-SUPPLIED VALUES:\nnull\n").unwrap(),
+        convert("{}").unwrap()
+    );
 }
 
 #[test]

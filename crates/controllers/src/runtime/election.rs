@@ -4,7 +4,10 @@ use super::{
     Statuses,
     authority::{Authority, Role},
 };
-use opsdeck_cluster::lease::{Candidate, LEASE_DURATION, Leader};
+use opsdeck_cluster::{
+    client::root_cause,
+    lease::{Candidate, LEASE_DURATION, Leader},
+};
 use opsdeck_store::source::BoxError;
 use std::{mem::discriminant, time::Duration};
 use tokio::{
@@ -81,6 +84,7 @@ fn update(authority: &watch::Sender<Authority>, result: Result<Authority, BoxErr
         },
         Err(error) => {
             if old.role != Role::LeaseUnavailable {
+                let error = root_cause(&*error);
                 tracing::warn!(%error, "the controllers do not write, because this server cannot use the Lease");
             }
             Authority {

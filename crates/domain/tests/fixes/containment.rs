@@ -107,6 +107,16 @@ fn incident_is_contained_until_replicas_return() {
 }
 
 #[test]
+fn history_leaves_out_containments() {
+    let mut scale = containment();
+    scale.proposal.actions = vec![action(ActionType::ScaleDeployment, &[("replicas", "3")])];
+    let record = with(Contained, Some(0), 3, Some(stopped_for(2)), |it| {
+        waiting::prepared(&scale, Ok(fix(Risk::Low)), "a".into(), &it)
+    });
+    assert_eq!(record.history, None);
+}
+
+#[test]
 fn repair_of_stopped_workload_stays() {
     let repair = with(Contained, Some(0), 0, Some(stopped_for(2)), |it| {
         checked(record(Origin::Manifest), &Progress::Done, &it)

@@ -60,11 +60,12 @@ impl<'a> Incident<'a> {
         fixed as f64 / states.len().max(1) as f64
     }
 
-    /// Tells how fixes of the same object with the same types of actions have ended.
+    /// Tells how fixes of the same object with the same types of actions have ended. A containment
+    /// does not count, because it is not meant to repair.
     pub(crate) fn history(&self, proposal: &Proposed) -> Option<Phrase> {
         let same = self.attempts_like(proposal).map(|plan| &*plan.record);
         let same: Vec<_> = same
-            .filter(|record| record.proposal.target == proposal.target)
+            .filter(|record| record.proposal.target == proposal.target && !record.is_containment())
             .collect();
         let last = same.last()?;
         let helped = same.iter().filter(|record| record.state == FixState::Fixed).count();
