@@ -3,7 +3,7 @@
 import json
 from typing import Any
 
-from helpers import Release, create_namespace, objects, run, wait_for
+from helpers import REQUEST_TIMEOUT, Release, create_namespace, objects, run, wait_for
 
 NAMESPACE = "drills"
 KUBECTL = f"kubectl --namespace {NAMESPACE}"
@@ -49,6 +49,12 @@ def kill_reports_times(release: Release) -> None:
         items = browser.request("GET", f"/api/v1/drills?namespace={NAMESPACE}&name=web").json()["items"]
         return next((item["runs"][0] for item in items or [] if item["runs"]), {})
 
+    def read_end() -> str | None:
+        """Keeps the response, because the next one can come from a pod whose watch lags."""
+        ended.update(result())
+        return ended.get("state")
+
+    ended: dict[str, Any] = {}
     # The running pod has read its configuration, and the next one fails on it.
     run(f"{KUBECTL} rollout status deployment/web")
     run(f"""{KUBECTL} patch configmap web --patch '{{"data": {{"MODE": "wrong"}}}}'""")
@@ -59,7 +65,9 @@ def kill_reports_times(release: Release) -> None:
     metadata = objects(marked)[0]["metadata"]
     assert "opsdeck.io/drilled" in metadata["annotations"]["opsdeck.io/records-signature"]
     incident = metadata["name"]
-    browser.request("POST", f"/api/v1/incidents/{incident}/acknowledge?namespace={NAMESPACE}")
+    acknowledge = f"{release.url}/api/v1/incidents/{incident}/acknowledge?namespace={NAMESPACE}"
+    wait_for(lambda: browser.session.post(acknowledge, timeout=REQUEST_TIMEOUT).status_code, 200)
+    wait_for(lambda: result().get("acknowledgementSeconds") is None, False)
     run(f"""{KUBECTL} patch configmap web --patch '{{"data": {{"MODE": "live"}}}}'""")
     # Saves the back-off of the kubelet.
     run(f"{KUBECTL} delete pods --selector app=web --wait=false")
@@ -68,10 +76,10 @@ def kill_reports_times(release: Release) -> None:
     conditions = {item["type"]: item["status"] for item in status(NAMESPACE, "web")["conditions"]}
     assert conditions.pop("KeptServing") == "False"
     assert conditions == dict.fromkeys(["Detected", "Notified", "Acknowledged", "Recovered"], "True")
-    wait_for(lambda: result()["state"], "Completed")
-    ended = result()
+    wait_for(read_end, "Completed")
     times = [ended[f"{name}Seconds"] for name in ["detection", "firstMessage", "acknowledgement", "recovery"]]
-    assert times == sorted(times) and times[-1] > 0
+    assert times == sorted(times)
+    assert times[-1] > 0
     assert (ended["podsAffected"], ended["incident"]) == (1, incident)
 
 
@@ -100,4 +108,6 @@ def stress_ends_without_opsdeck(release: Release) -> None:
     states = [pod["status"]["containerStatuses"][0]["state"] for pod in objects(STRESS_PODS)]
     assert [state["terminated"]["exitCode"] for state in states] == [0] * len(STRESS), states
     release.kubectl("scale deployment/opsdeck --replicas 2")
+    release.wait_for_rollout()
+    wait_for(release.is_reachable, True)
     wait_for(lambda: objects(STRESS_PODS), [])

@@ -16,7 +16,9 @@ use opsdeck_resources::{AIInsight, Issue};
 /// For the keys, the signature, an acknowledgement and the annotations of other tools.
 const PLAIN_BYTES: usize = 6 * 1024;
 
-const _: () = assert!(triage::COMMENTS.max_bytes + drilled::RECORD.max_bytes + explanations::MIN_BYTES + PLAIN_BYTES <= SHARED_BYTES);
+const _: () = assert!(
+    triage::COMMENTS.max_bytes + drilled::RECORD.max_bytes + explanations::MIN_BYTES + PLAIN_BYTES <= SHARED_BYTES
+);
 
 /// Returns the first record of an incident that this release cannot read.
 pub fn unreadable(issue: &Issue, insight: Option<&AIInsight>) -> Option<Unreadable> {

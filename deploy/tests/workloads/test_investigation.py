@@ -53,10 +53,14 @@ def test_second_fix_of_model_is_proven(release: Release, model: ScriptedModel) -
     wait_for(lambda: "unknown mode" in str(send("GET", f"{incident}/diagnosis").get("log")), True)
 
     wait_for(lambda: send("POST", f"{incident}/investigations").get("model"), "scripted")
+    # Each fix has its own deadline.
+    wait_for(lambda: approve_waiting_fix() is None and len(model.results) < 2, False)
     wait_for(lambda: approve_waiting_fix() is None, False)
 
     _, wrong, manifest, right = model.results
-    assert "The change was undone." in wrong and "demo" in manifest and "proven" in right, model.results
+    assert "The change was undone." in wrong
+    assert "demo" in manifest
+    assert "proven" in right
     wait_for(approve_waiting_fix, "Fixed")
     [investigation] = send("GET", f"{incident}/investigations")["items"]
     fixes = sorted(step["fix"] for step in investigation["steps"] if step["fix"])

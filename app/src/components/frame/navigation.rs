@@ -25,7 +25,14 @@ use opsdeck_api::{
 type PageLink = (&'static str, Icon, &'static str);
 
 /// The router of the browser does not know these pages.
-const SERVER_PAGES: &[&str] = &["/analytics", "/changes", "/clusters", "/drills", "/workloads", "/settings"];
+const SERVER_PAGES: &[&str] = &[
+    "/analytics",
+    "/changes",
+    "/clusters",
+    "/drills",
+    "/workloads",
+    "/settings",
+];
 
 /// Renders the links to all pages. The most important ones show counts. Updates the number of
 /// pending approvals. `kinds_in_use` are the kinds whose pages have content.

@@ -5,8 +5,8 @@ use crate::config;
 use axum::BoxError;
 use clap::{Args, builder::NonEmptyStringValueParser};
 use opsdeck_cluster::{
-    Permissions, argo_sync_manifests, chaos_manifests, fleet_manifests, group_manifests, hub_manifests, instance_manifests,
-    rbac_manifests, remediation_manifests,
+    Permissions, argo_sync_manifests, chaos_manifests, fleet_manifests, group_manifests, hub_manifests,
+    instance_manifests, rbac_manifests, remediation_manifests,
 };
 use opsdeck_remediation::Rights;
 use opsdeck_server::rest;

@@ -168,7 +168,16 @@ async fn cluster_admin_finds_foreign_objects() {
 #[tokio::test]
 async fn pages_show_no_foreign_object() {
     let world = World::new(true, Timestamp::now()).await;
-    let overviews = ["/", "/analytics", "/changes", "/drills", "/workloads", "/settings", "/wallboard"].into_iter();
+    let overviews = [
+        "/",
+        "/analytics",
+        "/changes",
+        "/drills",
+        "/workloads",
+        "/settings",
+        "/wallboard",
+    ]
+    .into_iter();
     let lists = overviews.chain(KINDS.iter().map(|info| info.page)).map(String::from);
     for page in lists.collect::<BTreeSet<_>>().into_iter().map(Call::get) {
         let answer = page.send(&world, api_key("admin")).await;

@@ -37,7 +37,10 @@ impl<'a> ApprovalContext<'a> {
     /// Evaluates a request. That of a fix only repeats its record, so the record is evaluated.
     pub fn evaluate(&self, request: &ApprovalRequest) -> Evaluation {
         let record = self.fix_record(request).filter(|_| crate::object::is_managed(request));
-        if let Some(evaluation) = record.and_then(|record| record.evaluation()).or_else(|| self.drill.clone()) {
+        if let Some(evaluation) = record
+            .and_then(|record| record.evaluation())
+            .or_else(|| self.drill.clone())
+        {
             return evaluation;
         }
         let created = request.created().unwrap_or(Timestamp::UNIX_EPOCH);

@@ -122,8 +122,12 @@ async fn renew_lease(member: &TestCluster) {
 async fn member_without_opsdeck_is_stale(server: &TestServer, east: &TestCluster) {
     let is_stopped = |it: &Value| it["staleSince"].is_string() && it["problem"].to_string().contains("is not renewed");
     wait_for(server, FLEET, &format!("/spec/clusters/{IDLE}"), is_stopped).await;
-    renew_lease(east).await;
-    wait_for_member(server, IDLE, false).await;
+    wait_until("the member is current again", async || {
+        renew_lease(east).await;
+        let member = server.get(FLEET).body["spec"]["clusters"][IDLE].clone();
+        member.is_object() && member["staleSince"].is_null()
+    })
+    .await;
 }
 
 async fn incident_arrives_with_event(server: &TestServer, east: &TestCluster) {

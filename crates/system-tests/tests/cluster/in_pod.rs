@@ -52,7 +52,13 @@ async fn rotated_token_is_used() {
     let server = TestServer::start_in_pod(account.path(), cluster.ports.api).await;
     server.wait_until_ready().await;
     let acknowledge = || server.post(INES, "/api/v1/incidents/one/acknowledge?namespace=shop", "");
-    assert_eq!(acknowledge().status, 200);
+    // The controller `takeover` writes the Issue at the same time.
+    wait_until("the incident is acknowledged", async || {
+        let response = acknowledge();
+        assert!(matches!(response.status, 200 | 409), "{response:?}");
+        response.status == 200
+    })
+    .await;
 
     write_token(account.path(), &create_bound_token(&admin, "second").await);
     let secrets: Api<Secret> = Api::namespaced(admin.clone(), NAMESPACE);

@@ -83,7 +83,9 @@ async fn policies_protect_records_and_audit_events() {
     assert_eq!(run(&cluster, &format!("kubectl {}", create(&list))), "");
 
     // The server works under the policies, and logs its event once.
-    let server = TestServer::start_with(&kubeconfig, KEYS, &["--no-approval-controller", "--log-audit-events"]).await;
+    let controllers = crate::server::without_takeover();
+    let args = ["--no-approval-controller", "--log-audit-events", controllers.as_str()];
+    let server = TestServer::start_with(&kubeconfig, KEYS, &args).await;
     server.wait_until_ready().await;
     wait_until("the policy for records is active", async || {
         !run(

@@ -34,8 +34,7 @@ async fn model_delays_and_changes_nothing() {
     let args = ["--model-url", &url, "--model", NAME, "--model-key-file", key];
     let lab = Lab::start(2, &[&args[..], &["--remediation-mode", "auto"]].concat()).await;
     let case = lab.case("shop").await;
-    case.apply("Deployment", deployment(WEB, true)).await;
-    case.report("slow", "Deployment", WEB).await;
+    report_ready_web(&case).await;
 
     hanging_model_delays_no_fix(&case, &model).await;
     killed_leader_leaves_nothing_pending(&case, &model).await;
@@ -44,11 +43,20 @@ async fn model_delays_and_changes_nothing() {
     model_is_told_of_failed_fix(&lab.case("tried").await, &model).await;
 
     let case = lab.case("runs").await;
-    case.apply("Deployment", deployment(WEB, true)).await;
-    case.report("slow", "Deployment", WEB).await;
+    report_ready_web(&case).await;
     investigations::run_outlasts_its_leader(&case, &model).await;
     investigations::restore_keeps_the_run(&case).await;
     investigations::planted_order_needs_a_person(&case, &model).await;
+}
+
+/// The report of an unready workload would be written again, possibly over a planted one.
+async fn report_ready_web(case: &Case<'_>) {
+    case.apply("Deployment", deployment(WEB, true)).await;
+    case.wait_for("Deployment", WEB, "/status/readyReplicas", json!(1))
+        .await;
+    case.report("slow", "Deployment", WEB).await;
+    case.wait_for("AIInsight", "slow-insight", "/spec/provider", json!("rules"))
+        .await;
 }
 
 fn ask(case: &Case<'_>, incident: &str) -> Value {

@@ -115,12 +115,10 @@ pub(super) async fn anomalies_open_one_incident(case: &Case<'_>) {
     case.wait_for("Issue", &incidents[0], STATE, json!("Detected")).await;
     assert_eq!(case.object("Issue", &incidents[0]).await["spec"]["riskScore"], 30);
     let counted = "chatcli_operator_anomalies_processed_total{result=\"correlated_existing\"}";
-    assert!(
-        case.lab
-            .servers()
-            .iter()
-            .any(|server| server.metrics().contains(counted))
-    );
+    wait_until("the Anomaly is counted", async || {
+        case.lab.servers().iter().any(|it| it.metrics().contains(counted))
+    })
+    .await;
 }
 
 pub(super) async fn hand_made_issue_gets_proposal(case: &Case<'_>) {

@@ -13,6 +13,7 @@ use crate::{
 };
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
+use opsdeck_domain::fixes::public_freezes;
 use opsdeck_testkit::pty::Pty;
 use serde_json::json;
 use std::process::Command;
@@ -86,6 +87,7 @@ pub(super) async fn command_of_tenant_respects_freeze(case: &Case<'_>) {
     wait_until("the role applies", async || deployments.get(WEB).await.is_ok()).await;
 
     freeze(case);
+    wait_for_copy(case, 1).await;
     let mut run = Run::spawn_as(testbed::OPSDECK, case, &[]);
     assert!(run.assert_ends(1, "Skipped").await.contains("--ignore-freeze"));
     run.wait_for("Somebody has frozen all fixes in the namespace").await;
@@ -93,11 +95,24 @@ pub(super) async fn command_of_tenant_respects_freeze(case: &Case<'_>) {
     copy_is_anonymous_and_read_only(case).await;
 
     assert_eq!(case.post(INES, "/fix-settings/unfreeze", json!({})).status, 200);
+    wait_for_copy(case, 0).await;
     let mut run = Run::spawn_as(testbed::OPSDECK, case, &["--soak-time=1s", "--context=test"]);
     run.assert_ends(0, "Fixed").await;
     run.wait_for("To undo: kubectl --context test --kubeconfig ").await;
     run.wait_for("you cannot read whether it has frozen fixes").await;
     run.wait_for("Not noted in the incident's timeline").await;
+}
+
+/// After a slow write, the server responds first and repairs the copy later.
+async fn wait_for_copy(case: &Case<'_>, freezes: usize) {
+    let config_maps = Api::<ConfigMap>::namespaced(case.lab.client.clone(), NAMESPACE);
+    let name = format!("opsdeck-fixes.{NAMESPACE}.freezes");
+    wait_until("the copy of the freezes is current", async || {
+        let copy = json!(config_maps.get(&name).await.unwrap());
+        let frozen = copy["data"]["frozen"].as_str().unwrap_or_default();
+        public_freezes::decode(frozen, &case.namespace).len() == freezes
+    })
+    .await;
 }
 
 async fn copy_is_anonymous_and_read_only(case: &Case<'_>) {
