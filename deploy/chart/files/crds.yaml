@@ -1132,7 +1132,7 @@ spec:
                     type: boolean
                 type: object
               schedule:
-                description: Reserved. Experiments with a schedule fail.
+                description: Repeats the experiment, in the format of CronJobs.
                 type: string
               target:
                 description: Resource that the fault is injected into.
