@@ -95,7 +95,7 @@ impl Case {
     async fn run_to_end(&self) -> Value {
         let started = self.post(OPERATOR, "").await;
         assert_eq!(started["spec"]["startedBy"], "sre-mira", "{started}");
-        let newest = async || self.get(OPERATOR, "/investigations").await["items"][0].take();
+        let newest = async || self.get(OPERATOR, "/investigations").await["items"][0].clone();
         wait_until("the run has ended", async || newest().await["ending"].is_string()).await;
         newest().await
     }

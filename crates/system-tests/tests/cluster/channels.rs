@@ -207,7 +207,13 @@ async fn channels_follow_secrets_policies_and_permissions() {
     wait_for_next_second().await;
 
     // Opsdeck takes over, without the right to its Secret as after an upgrade with the old Role.
-    let remove = json!([{"op": "remove", "path": "/rules/5"}]);
+    let rules = kubectl(
+        &cluster,
+        &format!("-n {NAMESPACE} get role opsdeck -o jsonpath={{.rules}}"),
+    );
+    let mut rules: Vec<Value> = serde_json::from_str(&rules).unwrap();
+    rules.retain(|rule| rule["resourceNames"][0] != "opsdeck-notifications");
+    let remove = json!([{"op": "replace", "path": "/rules", "value": rules}]);
     kubectl(
         &cluster,
         &format!("-n {NAMESPACE} patch role opsdeck --type json --patch '{remove}'"),

@@ -61,7 +61,7 @@ impl Case<'_> {
     async fn drill_request(&self, runs: usize) -> Value {
         let mut name = Value::Null;
         wait_until("the run has a request", async || {
-            let all = self.get("/drills").body["items"][0]["runs"].take();
+            let all = self.get("/drills").body["items"][0]["runs"].clone();
             name = all[0]["approval"].clone();
             all.get(runs - 1).is_some() && name.is_string()
         })
