@@ -5,7 +5,8 @@ import re
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from helpers import Release, create_namespace, run, wait_for
+import requests
+from helpers import REQUEST_TIMEOUT, Release, create_namespace, run, wait_for
 
 from .slack_app import SlackApp
 
@@ -30,6 +31,20 @@ def register_member():
     """Follows the guide, with this cluster as the hub and as its member."""
     blocks = re.findall(r"```sh\n(.*?)```", Path("docs/how-to/clusters.md").read_text(), re.DOTALL)
     run('set -e; opsdeck() { "$OPSDECK_BIN" "$@"; }\n' + re.sub(r" --context \w+", "", "".join(blocks)))
+
+
+def wait_for_request(release: Release, incident: str) -> None:
+    """Waits until each pod has the fix and its approval request, because any can get the vote."""
+    options = {"headers": {"X-API-Key": release.key}, "params": {"namespace": NAMESPACE}, "timeout": REQUEST_TIMEOUT}
+
+    def has_request(ip: str) -> bool:
+        api = f"http://{ip}:8090/api/v1"
+        response = requests.get(f"{api}/incidents/{incident}/fixes", **options)
+        fixes = response.json()["spec"]["items"] if response.ok else []
+        names = [fix["approval"]["name"] for fix in fixes if fix["state"] == "WaitingForApproval"]
+        return any(requests.get(f"{api}/approvals/{name}", **options).ok for name in names)
+
+    wait_for(lambda: all(map(has_request, release.pod_addresses())), True)
 
 
 def approve_in_slack(slack: SlackApp) -> None:
@@ -61,6 +76,7 @@ def test_next_questions_are_answered(release: Release, slack_app: SlackApp) -> N
 
     wait_for(lambda: stage("web"), "FixReady")
     first = incidents()["web"]["name"]
+    wait_for_request(release, first)
     approve_in_slack(slack_app)
     wait_for(lambda: stage("web"), None)
 
@@ -75,5 +91,7 @@ def test_next_questions_are_answered(release: Release, slack_app: SlackApp) -> N
     run(f"KEY={release.key} NODE_PATH=end2end/node_modules node deploy/tests/workloads/on-call.cjs {pages}")
 
     wait_for(lambda: stage("web"), "FixReady")
-    assert re.search(r"^ *-.*trial", opsdeck(f"approve {incidents()['web']['name']} --yes 2>&1"), re.MULTILINE)
+    second = incidents()["web"]["name"]
+    wait_for_request(release, second)
+    assert re.search(r"^ *-.*trial", opsdeck(f"approve {second} --yes 2>&1"), re.MULTILINE)
     wait_for(lambda: "trial" in kubectl("set env deployment/web --list"), False)
