@@ -11,6 +11,7 @@ mod unstored;
 pub use directory::{Activity, Destination, Directory, TestError};
 
 use crate::runtime::{Context, Controller, IncidentKey, Run, ticks};
+use lane::{Lane, Lanes};
 use opsdeck_resources::{Issue, Typed as _};
 use std::{future::poll_fn, pin::pin, sync::Arc, task::Poll};
 use term::Term;
@@ -26,12 +27,13 @@ pub(crate) struct Notifications {
 impl Controller for Notifications {
     fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
         Box::pin(async move {
-            let mut checks = ticks();
+            let (mut checks, mut lanes) = (ticks(), Lanes::new());
             loop {
                 if context.is_paused() {
                     self.directory.pause().await;
                 }
-                self.lead(context).await;
+                self.lead(context, &mut lanes).await;
+                lanes.values_mut().for_each(Lane::end_term);
                 context.report(None);
                 tokio::select! {
                     () = context.permission_changed() => {}
@@ -45,8 +47,8 @@ impl Controller for Notifications {
 impl Notifications {
     /// Works while this replica may write. The permission is checked before every step of a
     /// request, so that no trigger of a former leader can follow the resolve of the next one.
-    async fn lead(&self, context: &Context) {
-        let mut term = pin!(Term::new(context, &self.directory, &self.git_secrets).run());
+    async fn lead(&self, context: &Context, lanes: &mut Lanes) {
+        let mut term = pin!(Term::new(context, &self.directory, &self.git_secrets, lanes).run());
         let mut checks = ticks();
         poll_fn(|task| {
             while checks.poll_tick(task).is_ready() {}

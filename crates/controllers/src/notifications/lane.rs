@@ -21,6 +21,9 @@ const MAX_PARALLEL_REQUESTS: usize = 8;
 const MIN_YIELD: SignedDuration = SignedDuration::from_secs(1);
 const MAX_YIELD: SignedDuration = SignedDuration::from_secs(30);
 
+/// By the id of the channel.
+pub(super) type Lanes = BTreeMap<String, Lane>;
+
 #[derive(Debug)]
 pub(super) struct Lane {
     pub destination: Destination,
@@ -98,6 +101,16 @@ impl Lane {
             retries: BTreeMap::new(),
             storm: StormLimit::default(),
         }
+    }
+
+    /// Drops the deliveries, which another leader may send. The limits stay, because a storm can
+    /// slow the API server so much that the same replica loses and regains the Lease.
+    pub(super) fn end_term(&mut self) {
+        *self = Self {
+            paused_until: self.paused_until,
+            storm: std::mem::take(&mut self.storm).without_due_summary(),
+            ..Self::new(self.destination.clone())
+        };
     }
 
     pub(super) fn has(&self, key: &IncidentKey, id: &str) -> bool {

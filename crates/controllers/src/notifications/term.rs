@@ -8,7 +8,7 @@ mod requests;
 
 use super::{
     Destination, Directory, key_of,
-    lane::{Lane, Load},
+    lane::{Lane, Lanes, Load},
     policy_status::PolicyStatuses,
 };
 use crate::runtime::{ChangeFeed, Context, IncidentKey, Problem, Queue, changed_incidents, ticks};
@@ -43,8 +43,7 @@ pub(super) struct Term<'a> {
     directory: &'a Directory,
     git_secrets: &'a [String],
     routes: Vec<Route>,
-    /// By the id of the channel.
-    lanes: BTreeMap<String, Lane>,
+    lanes: &'a mut Lanes,
     queue: Queue<IncidentKey>,
     /// The last state of the catalog with current Issues. None while there is no channel.
     previous: Option<Arc<Snapshot>>,
@@ -69,13 +68,18 @@ enum Done {
 }
 
 impl<'a> Term<'a> {
-    pub(super) fn new(context: &'a Context, directory: &'a Directory, git_secrets: &'a [String]) -> Self {
+    pub(super) fn new(
+        context: &'a Context,
+        directory: &'a Directory,
+        git_secrets: &'a [String],
+        lanes: &'a mut Lanes,
+    ) -> Self {
         Self {
             context,
             directory,
             git_secrets,
             routes: Vec::new(),
-            lanes: BTreeMap::new(),
+            lanes,
             queue: Queue::new(context.clock.clone(), MAX_PARALLEL_WRITES),
             previous: None,
             is_previous_current: false,
@@ -206,7 +210,7 @@ impl<'a> Term<'a> {
             .collect();
         let is_same = |(old, new): (&Route, &Route)| old.id == new.id && old.since == new.since;
         let is_unchanged = self.routes.len() == routes.len() && self.routes.iter().zip(&routes).all(is_same);
-        let mut former = std::mem::take(&mut self.lanes);
+        let mut former = std::mem::take(self.lanes);
         for destination in destinations {
             let id = destination.route.id.clone();
             let lane = match former.remove(&id) {

@@ -95,6 +95,15 @@ impl<K: Ord + 'static> StormLimit<K> {
         }
     }
 
+    /// For a channel whose waiting messages were dropped.
+    #[must_use]
+    pub fn without_due_summary(self) -> Self {
+        Self {
+            summary_at: None,
+            ..self
+        }
+    }
+
     fn limit<'a>(&self, waiting: impl Iterator<Item = &'a K>) -> usize {
         let mut incidents: BTreeSet<_> = self.recent.iter().map(|(_, incident)| incident).collect();
         for incident in waiting.take(FEW_INCIDENTS + 1) {

@@ -163,3 +163,32 @@ fn edit_does_not_wait_for_summary() {
     lane.finish(&load, &ACCEPTED, now);
     assert!(lane.take(now).unwrap_err() > Some(now));
 }
+
+#[test]
+fn next_term_continues_the_storm() {
+    let mut chat = Pager::with_low(20);
+    chat.lane.destination.route.kind = ChannelType::Slack;
+    chat.send(5, |_, _| ACCEPTED);
+    chat.lane.end_term();
+    assert_eq!(chat.lane.take(chat.now).unwrap_err(), None);
+
+    for name in ["cart", "web"] {
+        chat.store(name, &Severity::Low, 0);
+    }
+    let due = chat.lane.take(chat.now).unwrap_err().unwrap();
+    assert!(matches!(chat.lane.take(due), Ok(Load::Summary(jobs)) if jobs.len() == 2));
+}
+
+#[test]
+fn later_term_owes_no_summary() {
+    let mut chat = Pager::with_low(20);
+    chat.lane.destination.route.kind = ChannelType::Slack;
+    chat.send(5, |_, _| ACCEPTED);
+    assert!(chat.lane.take(chat.now).unwrap_err().is_some());
+    chat.lane.end_term();
+    for name in ["cart", "web"] {
+        chat.store(name, &Severity::Low, 0);
+    }
+    let load = chat.lane.take(chat.now + SignedDuration::from_hours(1));
+    assert!(matches!(load, Ok(Load::Message(_))));
+}

@@ -236,8 +236,12 @@ async fn storm_is_summarized_only_in_chat() {
     }
     assert_paged_once(&pager, 250);
     assert_complete_and_ordered(&hook, 500);
-    let sent = r#"chatcli_operator_notifications_sent_total{channel_type="pagerduty",severity="critical",result="success"} 500"#;
-    assert!(leader.metrics().contains(sent), "{}", leader.metrics());
+    let sent =
+        r#"chatcli_operator_notifications_sent_total{channel_type="pagerduty",severity="critical",result="success"} "#;
+    let metrics = leader.metrics();
+    let sent = metrics.lines().find_map(|line| line.strip_prefix(sent)?.parse().ok());
+    // A late renewal of the Lease repeats the requests whose results were not stored.
+    assert!((500..=pager.accepted().len()).contains(&sent.unwrap()), "{metrics}");
 }
 
 mod measure {
