@@ -110,8 +110,10 @@ fn status(run: &Investigation) -> AnyView {
 fn step(run: &Investigation, number: usize, step: &InvestigationStep) -> AnyView {
     let title = tr_format!("Step {}", number);
     let said = (!step.said.is_empty()).then(|| view! { <p class="pre">{step.said.clone()}</p> });
-    let asked =
-        (step.tool.as_ref()).map(|tool| view! { <pre class="quote">{format!("{tool} {}", step.arguments)}</pre> });
+    let asked = step.tool.clone().map(|tool| {
+        let arguments = (step.arguments != "{}").then(|| format!("\n{}", as_yaml(&step.arguments)));
+        view! { <pre class="quote"><b>{tool}</b> {arguments}</pre> }
+    });
     let heading = match asked {
         Some(_) => tr("The model says and asks"),
         None => tr("The model concludes"),
@@ -153,10 +155,17 @@ fn fix_link(run: &Investigation, step: &InvestigationStep) -> Option<AnyView> {
 /// Collapses a long answer of a tool. The outcome of a fix and a refusal are short.
 fn result(text: &str) -> AnyView {
     let (label, is_long) = (tr("Result for the model"), text.len() > MAX_OPEN_BYTES);
-    let text = serde_json::from_str::<Value>(text).map_or_else(|_| text.to_owned(), |data| format!("{data:#}"));
-    let quote = view! { <pre class="quote">{text}</pre> };
+    let quote = view! { <pre class="quote">{as_yaml(text)}</pre> };
     match is_long {
         true => collapsed(label, quote),
         false => view! { <h3>{label}</h3> {quote} },
     }
+}
+
+/// YAML shows the lines of a log without escapes. A text that is no JSON object stays as it is.
+fn as_yaml(text: &str) -> String {
+    let object = serde_json::from_str(text).ok().filter(Value::is_object);
+    let options = serde_saphyr::ser_options! { folded_wrap_chars: usize::MAX };
+    let yaml = object.and_then(|object| serde_saphyr::to_string_with_options(&object, options).ok());
+    yaml.unwrap_or_else(|| text.to_owned())
 }

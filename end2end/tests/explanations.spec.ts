@@ -103,6 +103,7 @@ test("investigation shows steps live, and stops", async ({ page }) => {
   await expect(region("Step 1").locator("a, img, script")).toHaveCount(0);
   await call("propose_fix", { reason: "It may be stuck.", actions: [{ type: "RestartDeployment" }] });
   await expect(region("Step 2").getByRole("link", { name: "Review the fix" })).toBeVisible();
+  await expect(region("Step 2")).toContainText("- type: RestartDeployment");
   await expect(region("Step 1").locator("details[open]")).toContainText("fare-search:5.41.0");
   await page.setViewportSize(PHONE);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(PHONE.width);
