@@ -113,12 +113,8 @@ impl StateLabel {
     }
 
     pub(crate) fn plan(plan: &RemediationItem) -> Self {
-        // The other inconclusive fixes that are `Completed` have changed nothing, or never started.
-        let has_contained = plan.state == "Completed"
-            && plan.started_at.is_some()
-            && (plan.actions.iter()).any(|action| action.params.contains_key("containment"));
         match plan.fix_state {
-            Some(FixState::Inconclusive) if has_contained => Self::incident_state("Contained"),
+            _ if has_contained(plan) => Self::incident_state("Contained"),
             Some(state) => Self::fix(state),
             None if plan.is_dropped() => Self::new(Tone::Neutral, Icon::Ban, "Not applied"),
             None => Self::plan_state(&plan.state),
@@ -235,4 +231,12 @@ pub(crate) fn severity_class(severity: &str) -> &'static str {
         "low" => "low",
         _ => "",
     }
+}
+
+/// The other inconclusive fixes that are `Completed` have changed nothing, or never started.
+pub(crate) fn has_contained(plan: &RemediationItem) -> bool {
+    plan.fix_state == Some(FixState::Inconclusive)
+        && plan.state == "Completed"
+        && plan.started_at.is_some()
+        && plan.actions.iter().any(|it| it.params.contains_key("containment"))
 }

@@ -4,7 +4,7 @@ use crate::{
     client::{Api, ApiError},
     components::{
         approval::AUTO_APPROVER,
-        badge::StateLabel,
+        badge::{StateLabel, has_contained},
         channels::add_notifications,
         field::{self, text},
         format::{action_label, format_percent, person_name, signal_label},
@@ -201,6 +201,7 @@ fn add_step(timeline: &mut TimelineBuilder, plan: &RemediationDetail, step: &Evi
         ("remediation_reverted", _) => (Automation, tr("Fix reverted")),
         ("remediation_completed", _) => (Good, tr("Fix completed")),
         ("remediation_failed", _) => (Bad, tr("Fix failed")),
+        ("remediation_inconclusive", _) if has_contained(&plan.item) => (Automation, tr("Contained")),
         ("remediation_inconclusive", _) => (Automation, tr("Fix inconclusive")),
         ("remediation_undone", _) if is_undo => (Automation, tr("Fix completed")),
         ("remediation_undone", _) => (Automation, tr("Fix undone")),
