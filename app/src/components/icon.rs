@@ -17,6 +17,7 @@ pub(crate) enum Icon {
     Cubes,
     Dots,
     Eye,
+    Flask,
     Home,
     Lens,
     List,
@@ -54,6 +55,7 @@ impl Icon {
             Self::Eye => {
                 "M1.5 8S4 3.5 8 3.5 14.5 8 14.5 8 12 12.5 8 12.5 1.5 8 1.5 8M6.2 8a1.8 1.8 0 1 0 3.6 0 1.8 1.8 0 1 0-3.6 0"
             }
+            Self::Flask => "M5.5 2.5h5M6.5 2.5v4l-4 7h11l-4-7v-4M4.5 10h7",
             Self::Home => "M2 7.5 8 2.5l6 5M3.5 6.5v7h9v-7M6.5 13.5v-4h3v4",
             Self::Lens => "M2.5 7a4.5 4.5 0 1 0 9 0 4.5 4.5 0 1 0-9 0M10.5 10.5l4 4",
             Self::List => "M6 4h7.5M6 8h7.5M6 12h7.5M2.8 4h.2M2.8 8h.2M2.8 12h.2",

@@ -86,7 +86,7 @@ pub(crate) fn other_pages() -> [PageLink; 9] {
         kind_link(&INSTANCES, Icon::Server),
         kind_link(&INSIGHTS, Icon::Spark),
         kind_link(&SLOS, Icon::Target),
-        ("/drills", Icon::Alert, tr("Drills")),
+        ("/drills", Icon::Flask, tr("Drills")),
         kind_link(&CLUSTERS, Icon::Cubes),
     ]
 }

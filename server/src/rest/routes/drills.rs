@@ -12,13 +12,14 @@ use opsdeck_domain::{
     },
     object::is_managed,
 };
-use opsdeck_resources::{Address, ApprovalRequest, ChaosExperiment, Kind, Typed as _};
+use opsdeck_resources::{Address, ApprovalRequest, ChaosExperiment, ChaosState, Kind, Typed as _};
 use opsdeck_store::writer::UpdateError;
 use std::sync::Arc;
 
 /// List drills
 ///
-/// Returns the ChaosExperiments with the results of their last runs. `kind` is that of the target.
+/// Returns the ChaosExperiments with the results of their last runs, running ones first.
+/// `kind` is that of the target.
 #[utoipa::path(get, path = "/drills", responses((status = 200, body = List<DrillItem>)))]
 pub(crate) async fn list_drills(request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<ChaosExperiment>()?;
@@ -27,7 +28,13 @@ pub(crate) async fn list_drills(request: ApiRequest) -> Result<Response, Error> 
     let (snapshot, matches) = (request.snapshot(), request.params.object_filter());
     let all = snapshot.objects::<ChaosExperiment>();
     let found = all.filter(|it| matches(&it.spec.target.kind, it.namespace(), it.name()));
-    let (metadata, page) = request.params.page_of(found.collect())?;
+    let mut found = Vec::from_iter(found);
+    found.sort_by_key(|it| {
+        it.status
+            .as_ref()
+            .is_none_or(|status| status.state != ChaosState::Running)
+    });
+    let (metadata, page) = request.params.page_of(found)?;
     let signer = store.control().map(|control| control.signer());
     let has_operator = request.app.controllers.report().operator_active;
     let items = page.into_iter().map(|experiment| {
