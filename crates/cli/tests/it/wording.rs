@@ -159,6 +159,10 @@ fn lists_are_translated(server: SocketAddr, incident: &str, plan: &str) {
     ] {
         assert!(get(server, &format!("{path}?lang=pt-BR")).text.contains(text), "{path}");
     }
+    let instance = get(server, "/api/v1/instances").body["items"][0].take();
+    let [namespace, name] = ["namespace", "name"].map(|member| instance[member].as_str().unwrap());
+    let page = get(server, &format!("/instances/{namespace}/{name}?lang=pt-BR")).text;
+    assert!(page.contains(">Secret chatcli-jwt, chave public.pem<"), "{page}");
     let fleet = get(server, "/api/v1/fleet/incidents").body;
     assert_eq!(fleet["items"][0]["cluster"], "Sample data");
 }

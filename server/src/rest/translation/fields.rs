@@ -69,6 +69,7 @@ fn translate_item(path: &[&str], item: &mut Value) {
         ["remediations", ..] if item["fixState"].is_null() && text(item, "result").contains("ChatCLI operator") => {
             replace(item, "result", sentences);
         }
+        ["instances", _] => key_references(item),
         ["postmortems", ..] => post_mortem(item),
         _ => {}
     }
@@ -84,6 +85,18 @@ fn diagnosis(report: &mut Value) {
             replace(fact, "text", sentences);
         }
     });
+}
+
+/// The other values are those of the spec.
+fn key_references(instance: &mut Value) {
+    for member in ["env", "settings"] {
+        let values = instance.get_mut(member).and_then(Value::as_object_mut);
+        for (_, value) in values.into_iter().flatten() {
+            if let Some(text) = value.as_str().filter(|text| text.contains(", key ")) {
+                *value = sentences(text).into();
+            }
+        }
+    }
 }
 
 fn audit_event(event: &mut Value) {
