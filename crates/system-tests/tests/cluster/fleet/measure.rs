@@ -1,21 +1,22 @@
-//! `make measure`: a hub with many members. Each has its own TLS connections to one API server.
+//! `make measure`: the delays and the memory of a hub.
 
-use super::{FLEET, hub_token, registration, start, store_kubeconfig};
+use super::{FLEET, hub_token, register, registration, start, store_kubeconfig};
 use crate::{
     catalog::issue,
     measure::binary,
     objects::put,
     proxy::{Mode, Proxy},
     rbac::NAMESPACE,
-    server::{KEYS, TestServer},
-    testbed::ADMIN,
+    server::{KEYS, MIRA, TestServer},
+    testbed::{ADMIN, TestCluster},
 };
 use opsdeck_resources::{Address, Kind};
 use opsdeck_store::source::sample;
 use opsdeck_testkit::wait::wait_until;
 use serde_json::{Value, json};
 use std::{
-    process::Command,
+    io::{BufRead as _, BufReader},
+    process::{Command, Stdio},
     time::{Duration, Instant},
 };
 
@@ -23,6 +24,7 @@ const MEMBERS: usize = 50;
 const INCIDENTS: u32 = 200;
 const NEW_INCIDENTS: u32 = 20;
 
+/// Each member has its own TLS connections to one API server.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "measure: a benchmark"]
 async fn measure_hub() {
@@ -37,10 +39,7 @@ async fn measure_hub() {
         store_kubeconfig(&client, &address, &member, port, &token).await;
         put(&client, &address, registration(&address.name, "30s")).await;
     }
-    let mut command = Command::new(binary());
-    command.args(["serve", "--cluster-name=hub", "--rate-limit-key=100000", "--kubeconfig"]);
-    command.arg(hub.kubeconfig(ADMIN));
-    let server = TestServer::run(command, KEYS).await;
+    let server = serve(&hub).await;
     let listed = time_until(&server, MEMBERS, |it| it["openIncidents"] == INCIDENTS).await;
     println!("{MEMBERS} members with {INCIDENTS} open incidents and plans each: listed after {listed:.1?}");
 
@@ -67,6 +66,46 @@ async fn measure_hub() {
     member.restart_api_server().await;
     time_until(&server, MEMBERS, |it| !is_stale(it)).await;
     println!("peak memory after all have connected again: {}", server.peak_memory());
+}
+
+/// Each incident follows a refresh at once, so it waits for the whole pause of the page.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "measure: a benchmark"]
+async fn measure_open_page() {
+    let (hub, east, mut west) = tokio::join!(start(|_| true), start(|_| true), start(|_| true));
+    hub.create_namespace(NAMESPACE).await;
+    for (name, member) in [("east", &east), ("west", &west)] {
+        register(&hub, (NAMESPACE, name), member, member.ports.api, ADMIN).await;
+    }
+    let server = serve(&hub).await;
+    time_until(&server, 2, |it| it["staleSince"].is_null()).await;
+    west.kill_api_server();
+
+    let script = "source ../../scripts/env.sh; scripts/tools.sh browser >&2
+        CHROMIUM=$(find_chromium) exec node end2end/hub-page.mjs \"$@\"";
+    let mut command = Command::new("bash");
+    command.args(["-c", script, "-", &server.url(), MIRA, &NEW_INCIDENTS.to_string()]);
+    let mut browser = command.stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(browser.stdout.take().unwrap()).lines();
+    assert_eq!(lines.next().unwrap().unwrap(), "stale");
+    let (client, mut delays) = (east.client(ADMIN).await, Vec::new());
+    for name in (1..=NEW_INCIDENTS).map(|number| format!("new-{number}")) {
+        let started = Instant::now();
+        put(&client, &Address::new(Kind::Issue, "shop", &name), issue()).await;
+        assert_eq!(lines.next().unwrap().unwrap(), name);
+        delays.push(started.elapsed());
+    }
+    assert!(browser.wait().unwrap().success());
+    delays.sort_unstable();
+    let (median, slowest) = (delays[delays.len() / 2], delays[delays.len() - 1]);
+    println!("an incident of a member: on the open page after {median:.1?} (median), at most {slowest:.1?}");
+}
+
+async fn serve(hub: &TestCluster) -> TestServer {
+    let mut command = Command::new(binary());
+    command.args(["serve", "--cluster-name=hub", "--rate-limit-key=100000", "--kubeconfig"]);
+    command.arg(hub.kubeconfig(ADMIN));
+    TestServer::run(command, KEYS).await
 }
 
 fn open_incidents() -> Vec<Value> {
