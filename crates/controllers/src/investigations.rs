@@ -12,14 +12,14 @@ use crate::{
     remediation::Workflow,
 };
 use jiff::Timestamp;
-use opsdeck_api::{controller::ControllerState, phrase};
+use opsdeck_api::{controller::ControllerState, investigation::RunLimits, phrase};
 use opsdeck_domain::{
     cipher::Cipher,
     explanations::budget,
     incidents::status::is_open,
     investigations::{NOT_CONFINED, Run, is_confined, record},
 };
-use opsdeck_resources::{AIInsight, Address, Issue, Typed as _};
+use opsdeck_resources::{AIInsight, Address, Issue, Typed as _, instance_pipeline::Aiops};
 use opsdeck_store::{catalog::Snapshot, fixes::FixStore};
 use std::sync::Arc;
 
@@ -79,20 +79,35 @@ pub async fn prepare(
     let address = (record::addresses(issue.namespace(), issue.name()).into_iter()).find(is_free);
     let address = address.ok_or_else(|| phrase!("An incident has at most {} runs.", record::MAX_RUNS).to_string())?;
     let (model, settings) = (&explainer.model, explainer.settings);
-    let mut limits = settings.run_limits;
-    // The owner of the Instance can only lower the limit of the admin.
-    let of_instance = fixes
-        .catalog
-        .snapshot()
-        .aiops()
-        .and_then(|aiops| usize::try_from(aiops.agentic_max_steps).ok());
-    limits.steps = of_instance
-        .filter(|steps| (1..limits.steps).contains(steps))
-        .unwrap_or(limits.steps);
+    let limits = limits(settings.run_limits, fixes.catalog.snapshot().aiops());
     let run = Run::new(issue.name(), model.name(), fixes.caller.clone(), limits, now);
     let tokens = step::prompt(model, &facts(issue, fixes.catalog), &run).max_tokens();
     match explainer.budget.read().await.allows(tokens, settings.daily_tokens, now) {
         true => Ok((address, run)),
         false => Err(budget::used_up(tokens)),
+    }
+}
+
+/// The owner of the Instance can only lower the limit of the admin.
+fn limits(of_admin: RunLimits, aiops: Option<&Aiops>) -> RunLimits {
+    let steps = aiops.and_then(|aiops| usize::try_from(aiops.agentic_max_steps).ok());
+    let steps = steps.filter(|steps| (1..of_admin.steps).contains(steps));
+    RunLimits {
+        steps: steps.unwrap_or(of_admin.steps),
+        ..of_admin
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{RunLimits, limits};
+    use serde_json::{from_value, json};
+
+    #[test]
+    fn instance_only_lowers_the_step_limit() {
+        for (steps, expected) in [(3, 3), (30, 12), (0, 12), (-1, 12)] {
+            let aiops = from_value(json!({ "agenticMaxSteps": steps })).unwrap();
+            assert_eq!(limits(RunLimits::DEFAULT, Some(&aiops)).steps, expected);
+        }
     }
 }

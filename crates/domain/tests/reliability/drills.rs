@@ -218,6 +218,26 @@ fn guards_prevent_the_start() {
 }
 
 #[test]
+fn drill_of_another_target_counts_as_concurrent() {
+    for (limit, state) in [(1, "Pending"), (2, "Running")] {
+        let mut drill = Drill::new(json!({"safetyChecks": {"maxConcurrentExperiments": limit}}));
+        drill.others = Drill::stressed().record.runs;
+        drill.others[0].plan.target.name = "cart".into();
+        assert_eq!(drill.at(0).state, state);
+    }
+}
+
+#[test]
+fn pod_failure_has_limited_grace_period() {
+    let spec = |seconds| json!({"experimentType": "pod_failure", "parameters": {"gracePeriodSeconds": seconds}});
+    for (seconds, expected) in [(None, 30), (Some("600"), 600)] {
+        let fault = Drill::killed(spec(seconds)).record.runs[0].plan.fault;
+        assert_eq!(json!(fault), json!({"evict": {"count": 1, "graceSeconds": expected}}));
+    }
+    Drill::new(spec(Some("601"))).expect(0, "Failed", "from 1 to 600");
+}
+
+#[test]
 fn guards_end_the_stress() {
     type Change = fn(&mut Drill);
     let cases: [(Change, _); 7] = [

@@ -200,6 +200,27 @@ impl Watched {
 }
 
 #[test]
+fn status_has_counts_and_unready_nodes() {
+    let mut east = Watched::new(&cluster("east"), noon());
+    east.list();
+    let health = Health {
+        version: "v1.34.1".into(),
+        nodes: 3,
+        unready_nodes: 1,
+        namespaces: 7,
+    };
+    east.member.set_checked(health, noon());
+    east.store();
+    let status = east.stored.status.unwrap();
+    assert_eq!(
+        (&*status.kubernetes_version, status.node_count, status.namespace_count),
+        ("v1.34.1", 3, 7)
+    );
+    let reasons = Vec::from_iter(status.conditions.iter().map(|it| &*it.reason));
+    assert_eq!(reasons, ["HealthCheckPassed", "NodesNotReady"]);
+}
+
+#[test]
 fn fourth_failure_of_member_opens_incident() {
     use Reason::{Hub, Kubeconfig, Nodes, NotGranted};
     for (reasons, expected) in [

@@ -1,12 +1,18 @@
-//! Renders the Helm chart. `scripts/tools.sh cluster` installs helm.
+//! Renders and installs the Helm chart. `scripts/tools.sh cluster` installs helm.
 
+use crate::{
+    rbac::NAMESPACE,
+    testbed::{ADMIN, TestCluster},
+};
 use serde_json::Value;
 use std::{
     env,
     io::Write as _,
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::{Command, Stdio},
 };
+
+pub(crate) const CHART: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/chart");
 
 /// Returns the command that `scripts/tools.sh cluster` installs.
 pub(crate) fn helm() -> Command {
@@ -32,12 +38,11 @@ pub(crate) fn render(release: &str, namespace: &str, values: &str) -> Result<Vec
 
 /// Returns the output of `helm template`.
 pub(crate) fn template(release: &str, namespace: &str, values: &str) -> Result<String, String> {
-    let chart = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/chart");
     let mut process = helm()
         // Otherwise, helm assumes a version that depends on how it was built.
         .args(["--kube-version", "1.34.0"])
         .args(["template", release, "--namespace", namespace, "--values", "-"])
-        .arg(chart)
+        .arg(CHART)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -53,4 +58,16 @@ pub(crate) fn template(release: &str, namespace: &str, values: &str) -> Result<S
     } else {
         Err(text(output.stderr))
     }
+}
+
+/// Runs helm in the cluster, and returns its output.
+pub(crate) fn run_helm(cluster: &TestCluster, args: &[&str]) -> String {
+    let output = helm()
+        .env("KUBECONFIG", cluster.kubeconfig(ADMIN))
+        .args(["--namespace", NAMESPACE])
+        .args(args)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     catalog::{address, issue, new_catalog},
-    helm::{helm, render},
+    helm::{CHART, render, run_helm},
     objects::{objects, put},
     rbac::{NAMESPACE, apply_rbac, create_token, wait_for_permissions},
     testbed::{ADMIN, TestCluster, wait_until},
@@ -107,22 +107,9 @@ async fn api_keys_follow_secret_and_config_map() {
     wait_until("the session secret is read", is_read).await;
 }
 
-/// Runs helm in the cluster.
-fn run_helm(cluster: &TestCluster, args: &[&str]) {
-    let output = helm()
-        .env("KUBECONFIG", cluster.kubeconfig(ADMIN))
-        .args(["--namespace", NAMESPACE])
-        .args(args)
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{output:?}");
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs kube-apiserver and helm"]
 async fn release_keeps_admin_key_and_incidents() {
-    const CHART: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/chart");
-
     let cluster = TestCluster::start().await;
     run_helm(&cluster, &["install", "opsdeck", CHART, "--create-namespace"]);
     let client = cluster.client(ADMIN).await;

@@ -1,7 +1,12 @@
 //! The values and the roles of the ChatCLI operator's chart.
 
 use super::{environment, objects, of_kind};
-use crate::{OPSDECK, helm::render};
+use crate::{
+    OPSDECK,
+    helm::{CHART, render, run_helm},
+    testbed::TestCluster,
+};
+use opsdeck_resources::{API_VERSION, Kind};
 use serde_json::{Map, Value, json};
 use std::process::Command;
 
@@ -66,4 +71,30 @@ fn values_of_guide_create_the_roles() {
     assert_eq!(roles_that_may("patch", "issues"), ["admin", "operator", "superadmin"]);
     assert_eq!(roles_that_may("create", "runbooks"), ["admin", "superadmin"]);
     assert_eq!(roles_that_may("create", "instances"), ["superadmin"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs kube-apiserver and helm"]
+async fn release_adopts_definitions_and_names_instances() {
+    let cluster = TestCluster::start().await;
+    cluster.install_crds(|kind| kind == Kind::Instance).await;
+    let instance = json!({
+        "apiVersion": API_VERSION, "kind": "Instance", "metadata": {"name": "main", "namespace": "ai"},
+        "spec": {"provider": "OPENAI"},
+    });
+    cluster.create_objects(vec![instance]).await;
+    let helm = |verb, flags: &[&str]| run_helm(&cluster, &[&[verb, "opsdeck", CHART], flags].concat());
+    let notes = helm("install", &["--create-namespace", "--set=crds.install=false"]);
+    assert!(notes.contains("--set 'permissions.instances={ai}'"), "{notes}");
+
+    let values = "--set=crds.install=true,permissions.instances={ai}";
+    let notes = helm("upgrade", &[values, "--take-ownership"]);
+    assert!(!notes.contains("does not run"), "{notes}");
+    run_helm(&cluster, &["uninstall", "opsdeck"]);
+    let script = "kubectl -n ai get instance main; kubectl get crd instances.platform.chatcli.io --show-labels";
+    let output = cluster.shell(script).output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&output.stdout).contains("managed-by=Helm"),
+        "{output:?}"
+    );
 }
