@@ -11,7 +11,7 @@ flags="--headless --disable-gpu --disable-background-networking"
 for url in "$@"; do
   say "$url"
   for _ in {1..5}; do
-    CHROME_PATH=${CHROMIUM:-/usr/bin/chromium} npx --yes "lighthouse@$LIGHTHOUSE" "$url" --quiet --output json \
+    CHROME_PATH=$(find_chromium) npx --yes "lighthouse@$LIGHTHOUSE" "$url" --quiet --output json \
       --chrome-flags="$flags" --extra-headers '{"X-API-Key": "preview"}' \
       --only-categories performance,accessibility,best-practices |
       node --print 'Object.values(JSON.parse(fs.readFileSync(0)).categories).map((c) => c.id + " " + Math.round(c.score * 100)).join(", ")'
