@@ -30,7 +30,7 @@ impl DrillRecord {
         (is_new && !has_run && is_copy.is_none()).then(Self::default)
     }
 
-    /// Returns whether the status has a start that the record lacks, as after a run by the operator.
+    /// Returns whether the status has a start that the record lacks, such as the operator's.
     pub fn is_behind(&self, experiment: &ChaosExperiment) -> bool {
         let last_start = self.runs.iter().filter_map(|run| Some(run.started.as_ref()?.at)).max();
         let is_running = self.current().is_some_and(|run| run.started.is_some());

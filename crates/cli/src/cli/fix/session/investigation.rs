@@ -151,7 +151,7 @@ impl Session<'_> {
     }
 }
 
-/// Waits until the server has stored the incident of a problem with its report, and returns its name.
+/// Waits until the incident of a problem is stored with its report. Returns its name.
 async fn incident_of(finding: &Finding, app: &AppState) -> String {
     loop {
         let snapshot = app.catalog.snapshot();
