@@ -7,6 +7,7 @@ mod advice;
 mod agreement;
 mod autoscaling;
 mod balancers;
+mod causes;
 mod certificates;
 mod changes;
 mod commands;

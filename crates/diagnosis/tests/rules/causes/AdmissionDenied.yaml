@@ -1,0 +1,15 @@
+kind: Deployment
+metadata: {name: web, namespace: shop}
+spec: {template: {spec: {containers: [{name: app, resources: {limits: {cpu: '2'}}}]}}}
+status:
+  conditions:
+  - {type: ReplicaFailure, status: 'True', message: 'pods is forbidden: failed quota: q: must specify memory for: app'}
+---
+kind: ResourceQuota
+metadata: {name: q, namespace: shop}
+status: {hard: {limits.memory: 400Mi}}
+---
+kind: Log
+container: app
+namespace: shop
+pod: checkout-7d4b-x2x7p

@@ -1,0 +1,7 @@
+kind: HorizontalPodAutoscaler
+metadata: {name: web, namespace: shop}
+spec: {maxReplicas: 5, minReplicas: 2, scaleTargetRef: {name: web, kind: Deployment}}
+status:
+  conditions:
+  - {type: AbleToScale, reason: SucceededGetScale, status: 'True'}
+  - {type: ScalingActive, reason: InvalidSelector, status: 'False', lastTransitionTime: '2026-01-01T11:00:00Z'}

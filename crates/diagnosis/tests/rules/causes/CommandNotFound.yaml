@@ -1,0 +1,26 @@
+kind: Deployment
+metadata: {name: checkout, namespace: shop}
+spec: {replicas: 1, selector: {}, template: {metadata: {labels: {app: checkout}}, spec: {containers: [{name: app}]}}}
+status: {readyReplicas: 0, replicas: 1}
+---
+kind: Pod
+metadata:
+  name: checkout-7d4b-x2x7p
+  namespace: shop
+  creationTimestamp: '2026-01-01T11:00:00Z'
+  labels: {app: checkout, pod-template-hash: 7d4b}
+  ownerReferences: [{name: checkout-7d4b, kind: ReplicaSet, apiVersion: apps/v1, controller: true, uid: a}]
+spec: {containers: [{name: app}], nodeName: one}
+status:
+  conditions:
+  - {type: PodScheduled, status: 'True'}
+  - {type: Ready, status: 'False', lastTransitionTime: '2026-01-01T11:30:00Z'}
+  containerStatuses:
+  - name: app
+    ready: false
+    restartCount: 0
+    state:
+      waiting:
+        reason: CreateContainerError
+        message: 'container create failed: executable file `serve` not found in $PATH: No such file or directory'
+  phase: Running

@@ -1,0 +1,34 @@
+kind: Deployment
+metadata: {name: checkout, namespace: shop}
+spec:
+  replicas: 1
+  selector: {}
+  template:
+    metadata: {labels: {app: checkout}}
+    spec: {containers: [{name: app, ports: [{containerPort: 80, hostPort: 80}]}]}
+status: {readyReplicas: 0, replicas: 1}
+---
+kind: Pod
+metadata:
+  name: checkout-7d4b-x2x7p
+  namespace: shop
+  creationTimestamp: '2026-01-01T11:00:00Z'
+  labels: {app: checkout, pod-template-hash: 7d4b}
+  ownerReferences: [{name: checkout-7d4b, kind: ReplicaSet, apiVersion: apps/v1, controller: true, uid: a}]
+spec: {containers: [{name: app, ports: [{containerPort: 80, hostPort: 80}]}]}
+status:
+  conditions:
+  - type: PodScheduled
+    status: 'False'
+    message: '0/1 nodes are available: 1 node(s) didn''t have free ports for the requested pod ports.'
+  - {type: Ready, status: 'False', lastTransitionTime: '2026-01-01T11:30:00Z'}
+  containerStatuses: [{name: app, ready: false}]
+  phase: Pending
+---
+kind: Node
+metadata: {name: one, labels: {disk: fast}}
+status: {allocatable: {cpu: '4', memory: 8Gi}, conditions: [{type: Ready, status: 'True'}]}
+---
+kind: Service
+metadata: {name: checkout, namespace: shop}
+spec: {ports: [{port: 80}], selector: {app: checkout}}

@@ -1,0 +1,34 @@
+kind: Deployment
+metadata: {name: checkout, namespace: shop}
+spec:
+  replicas: 1
+  selector: {}
+  template:
+    metadata: {labels: {app: checkout}}
+    spec: {containers: [{name: app, ports: [{containerPort: 8080}], readinessProbe: {tcpSocket: {port: 8090}}}]}
+status: {readyReplicas: 0, replicas: 1}
+---
+kind: Pod
+metadata:
+  name: checkout-7d4b-x2x7p
+  namespace: shop
+  creationTimestamp: '2026-01-01T11:00:00Z'
+  labels: {app: checkout, pod-template-hash: 7d4b}
+  ownerReferences: [{name: checkout-7d4b, kind: ReplicaSet, apiVersion: apps/v1, controller: true, uid: a}]
+spec:
+  containers: [{name: app, ports: [{containerPort: 8080}], readinessProbe: {tcpSocket: {port: 8090}}}]
+  nodeName: one
+status:
+  conditions:
+  - {type: PodScheduled, status: 'True'}
+  - {type: Ready, status: 'False', lastTransitionTime: '2026-01-01T11:30:00Z'}
+  containerStatuses: [{name: app, ready: false, restartCount: 0, state: {running: {startedAt: '2026-01-01T11:30:00Z'}}}]
+  phase: Running
+---
+kind: Event
+metadata: {name: 'Unhealthy-11:59:00', namespace: shop}
+involvedObject: {name: checkout-7d4b-x2x7p, namespace: shop, kind: Pod, fieldPath: 'spec.containers{app}'}
+lastTimestamp: '2026-01-01T11:59:00Z'
+message: 'Readiness probe failed: dial tcp 10.0.0.1:8090: connect: connection refused'
+reason: Unhealthy
+type: Warning

@@ -1,0 +1,42 @@
+kind: Deployment
+metadata: {name: checkout, namespace: shop}
+spec: {replicas: 1, selector: {}, template: {metadata: {labels: {app: checkout}}, spec: {containers: [{name: app}]}}}
+status: {readyReplicas: 0, replicas: 1}
+---
+kind: Pod
+metadata:
+  name: checkout-7d4b-x2x7p
+  namespace: shop
+  creationTimestamp: '2026-01-01T11:00:00Z'
+  labels: {app: checkout, pod-template-hash: 7d4b}
+  ownerReferences: [{name: checkout-7d4b, kind: ReplicaSet, apiVersion: apps/v1, controller: true, uid: a}]
+spec: {containers: [{name: app}], nodeName: one}
+status:
+  conditions:
+  - {type: PodScheduled, status: 'True'}
+  - {type: Ready, status: 'False', lastTransitionTime: '2026-01-01T11:30:00Z'}
+  containerStatuses:
+  - name: app
+    ready: false
+    restartCount: 0
+    state: {waiting: {reason: CreateContainerConfigError, message: secret "login" not found}}
+  phase: Running
+---
+apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata: {name: database, namespace: shop}
+spec: {secretStoreRef: {name: vault, kind: ClusterSecretStore}, target: {name: login}}
+status:
+  conditions:
+  - type: Ready
+    reason: SecretSyncedError
+    status: 'False'
+    lastTransitionTime: '2026-01-01T11:00:00Z'
+    message: could not get secret data from provider
+---
+kind: Event
+metadata: {name: a, namespace: shop}
+involvedObject: {name: database, namespace: shop, kind: ExternalSecret}
+lastTimestamp: '2026-01-01T11:45:00Z'
+message: 'error processing spec.data[0] (key: shop/login), err: Secret does not exist'
+type: Warning

@@ -1,0 +1,21 @@
+kind: Deployment
+metadata: {name: cart, namespace: shop}
+spec:
+  replicas: 1
+  selector: {matchLabels: {app: cart}}
+  template: {metadata: {labels: {app: cart}}, spec: {containers: [{name: cart, ports: [{containerPort: 8080}]}]}}
+status: {readyReplicas: 1, replicas: 1}
+---
+kind: Service
+metadata: {name: cart, namespace: shop}
+spec: {ports: [{port: 8080}], selector: {app: cart}}
+---
+kind: Deployment
+metadata: {name: web, namespace: shop}
+spec:
+  replicas: 1
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec: {containers: [{name: app, env: [{name: CART, value: 'cartt:8080'}]}]}
+status: {readyReplicas: 1, replicas: 1}
