@@ -1,6 +1,6 @@
 SHELL := bash
 .DEFAULT_GOAL := help
-.PHONY: help run build build-static dist test test-system test-rust test-cluster test-e2e test-node test-shops \
+.PHONY: help run build build-static dist test test-system test-all test-rust test-cluster test-e2e test-node test-shops \
 	conformance contract generate cluster soak fuzz measure measure-diagnosis measure-repairs measure-requests \
 	bench lint fmt deny bundle shots
 
@@ -31,11 +31,16 @@ build-static:
 dist: build ## Write the release archive to target/dist
 	@scripts/dist.sh "$(TARGET_DIR)/release/opsdeck" "$(TARGET_DIR)/dist"
 
-test: ## Run the lints and the Rust, conformance and browser tests
-	@scripts/test.sh $(LINTS) bundle build +conformance,agents,e2e rust clippy
+test: ## Run the Rust, conformance and browser tests, and the lints other than Clippy
+	@scripts/test.sh $(LINTS) bundle build +conformance,agents,e2e rust
 
-test-system: ## Test with an API server, alerting, a model and a real node, and the archive, every page and the API contract; needs root
-	@scripts/test.sh embed archive size scenarios +every_page cluster +in_pod,alerting,model,contract real_node shops
+# Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.
+test-system: ## Run Clippy, the tests with a real API server, and the tutorial and a repair on a real node; needs root
+	@scripts/test.sh bundle build scenarios +clippy cluster tutorial
+
+test-all: export OPSDECK_EMBED_BUNDLE := true
+test-all: test ## Run all tests with the release bundle, as before a release; needs root
+	@scripts/test.sh embed archive size clippy scenarios +every_page cluster +in_pod,alerting,model,contract real_node shops
 
 test-rust: ## Run the Rust tests that need no other programs
 	@scripts/test.sh rust

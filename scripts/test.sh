@@ -89,11 +89,11 @@ chart() {
 }
 
 # Two commands, because the features of the server build and the browser build exclude each other.
-# With a low priority, because `make test` runs the browser tests at the same time.
+# With a low priority, because `make test-system` runs tests with deadlines at the same time.
 clippy() {
   need lint_rust || return 0
   # The build script would otherwise build the bundle once more.
-  OPSDECK_EMBED_BUNDLE=false nice cargo clippy --workspace --all-targets --locked -- -D warnings
+  OPSDECK_EMBED_BUNDLE=false nice cargo clippy --workspace --all-targets --test cluster --locked -- -D warnings
   nice cargo clippy --package opsdeck-app --features hydrate --target wasm32-unknown-unknown --profile wasm-dev \
     --locked -- -D warnings
 }
@@ -215,6 +215,10 @@ node_tests() {
     CHROMIUM=$(find_chromium) PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 \
     scripts/node.sh python3 -m pytest -p no:cacheprovider --verbose --exitfirst --tb=short \
     --durations=0 "$@" ${arguments[@]+"${arguments[@]}"} 2>&1 | tee "$log/$stage.log"
+}
+
+tutorial() {
+  node_tests deploy/tests/test_tutorial.py deploy/tests/shops/repairs
 }
 
 real_node() { node_tests deploy/tests --ignore deploy/tests/shops; }

@@ -29,8 +29,6 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-          # The upgrade test needs the previous chart.
-          fetch-depth: 0
       - uses: ./.github/actions/setup
       - run: sudo modprobe --all br_netfilter overlay
       # With the home folder of the runner, root uses the same toolchain and caches.

@@ -13,7 +13,27 @@ env:
   VERSION: ${{ github.ref_name }}
   GH_TOKEN: ${{ github.token }}
 jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+          # The upgrade test needs the previous chart.
+          fetch-depth: 0
+      - uses: ./.github/actions/setup
+      - run: sudo modprobe --all br_netfilter overlay
+      # With the home folder of the runner, root uses the same toolchain and caches.
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" GH_TOKEN= make test-all
+      - name: Let the runner save the caches
+        if: always()
+        run: sudo chown --recursive "$USER" . ~/.cache ~/.cargo ~/.rustup
+
   draft:
+    needs: test
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -1,4 +1,4 @@
-// Checks that apply to every page. `make test-system` runs them with the release bundle.
+// Checks that apply to every page. `make test-all` runs them with the release bundle.
 import { type Api, findViolations, expect, open, pages, PHONE, test } from "../fixtures.ts";
 
 /** Returns all pages, and gives the test the usual time for each of them. */

@@ -1,5 +1,5 @@
 //! Alerts in and notifications out, with real Prometheus, Alertmanager and Mailpit. The stage
-//! `alerting` of `make test-system` runs these tests.
+//! `alerting` of `make test-all` runs these tests.
 
 mod alert_storm;
 mod delivery;

@@ -35,6 +35,7 @@ async fn answer(uri: Uri, headers: HeaderMap) -> (StatusCode, String) {
     (StatusCode::OK, json!({"data": {"result": [series]}}).to_string())
 }
 
+#[ignore = "runs with the system tests"]
 #[tokio::test]
 async fn tenant_and_current_token_are_sent() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
