@@ -7,6 +7,7 @@ mod coverage;
 mod damage;
 mod kinds;
 mod pasted;
+mod released;
 mod round_trip;
 mod signals;
 mod text;

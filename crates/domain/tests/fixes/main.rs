@@ -10,6 +10,7 @@ mod limits;
 mod matching;
 mod merges;
 mod people;
+mod released;
 mod runbooks;
 mod storage;
 mod terms;

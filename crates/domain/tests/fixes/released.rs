@@ -1,0 +1,180 @@
+//! Records and objects as earlier releases have stored them. Never change their files.
+
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{diagnosis::IncidentDiagnosis, investigation::RunEnding};
+use opsdeck_domain::{
+    drills::{DrillRecord, Run},
+    fixes::{FixState, signature::Signer},
+    incidents::{commits, drilled, report},
+    investigations,
+    records::signature::{RecordKey, TrustedRecords},
+    stored::keys,
+};
+use opsdeck_resources::{AIInsight, ChaosExperiment, ChaosState, Issue, RemediationPlan, Typed};
+use opsdeck_testkit::fixtures::{incident, noon};
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+/// The file of each `RecordKind`, and a fixture that has such a record.
+const KINDS: [(&str, &str); 17] = [
+    ("alerts/stored.rs", "alerts.json"),
+    ("drills/record.rs", "objects/drill.json"),
+    ("explanations/record.rs", "explanation.json"),
+    ("explanations/spending.rs", "model-usage.json"),
+    ("fixes/sealed.rs", "objects/fix.json"),
+    ("fixes/signature.rs", "objects/fix.json"),
+    ("incidents/changes.rs", "changes.json"),
+    ("incidents/commits.rs", "objects/commits.json"),
+    ("incidents/drilled.rs", "objects/drilled.json"),
+    ("incidents/imports.rs", "namespace-counts.json"),
+    ("incidents/report.rs", "objects/insight.json"),
+    ("incidents/report/phrases.rs", "objects/insight.json"),
+    ("incidents/triage.rs", "comments.json"),
+    ("investigations/record.rs", "objects/run.json"),
+    ("notifications/record.rs", "notifications.json"),
+    ("reminder.rs", "reminders.json"),
+    ("requests/operator/approved_diff.rs", "approved-diff.json"),
+];
+const KEY: &[u8] = b"key";
+
+fn source(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("src").join(path)
+}
+
+fn object<T: DeserializeOwned>(name: &str) -> T {
+    let text = fs::read(source(&format!("records/released/objects/{name}.json"))).unwrap();
+    serde_json::from_slice(&text).unwrap()
+}
+
+fn annotation(object: &impl Typed, key: &str) -> Value {
+    serde_json::from_str(object.annotation(key).unwrap()).unwrap()
+}
+
+fn time(seconds: i64) -> Timestamp {
+    noon() + SignedDuration::from_secs(seconds)
+}
+
+/// Checks that a record is written with all that was stored. It may have gained members.
+#[track_caller]
+fn assert_whole(stored: &Value, read: &impl Serialize) {
+    let mut lost = json_patch::diff(stored, &json!(read)).0;
+    lost.retain(|operation| !matches!(operation, json_patch::PatchOperation::Add(_)));
+    assert_eq!(lost, []);
+}
+
+/// Returns the name of a file once for each record kind that it declares.
+fn declared_kinds(path: &Path) -> Vec<PathBuf> {
+    match fs::read_dir(path) {
+        Ok(entries) => (entries.flat_map(|entry| declared_kinds(&entry.unwrap().path()))).collect(),
+        Err(_) if path.extension().is_none_or(|it| it != "rs") || path.ends_with("tests.rs") => Vec::new(),
+        Err(_) => vec![path.to_owned(); fs::read_to_string(path).unwrap().matches("RecordKind::new(").count()],
+    }
+}
+
+#[test]
+fn every_record_kind_has_fixture() {
+    let (mut declared, mut listed) = (declared_kinds(&source("")), KINDS.map(|(file, _)| source(file)));
+    declared.sort();
+    listed.sort();
+    assert_eq!(declared, listed, "see docs/developers/testing.md#compatibility");
+    for (_, fixture) in KINDS {
+        assert!(source("records/released").join(fixture).is_file(), "{fixture}");
+    }
+}
+
+#[test]
+fn drill_opens_whole() {
+    use ChaosState::{Aborted, Completed, Failed};
+    let experiment: ChaosExperiment = object("drill");
+    let record = DrillRecord::verified(&experiment, &Signer::new(KEY)).unwrap();
+    assert_whole(&annotation(&experiment, "opsdeck.io/drill"), &record);
+    let states = Vec::from_iter(record.runs.iter().map(Run::state));
+    assert_eq!(states, [Completed, Failed, Aborted, Completed]);
+    let effects = record.runs[3].effects().unwrap();
+    assert_eq!((effects.pods_affected, effects.recovered_at), (1, Some(time(45))));
+}
+
+#[test]
+fn drilled_periods_stay_signed() {
+    let mut issue: Issue = object("drilled");
+    let admission = TrustedRecords::default().admit(&mut issue.metadata, RecordKey::derive(KEY).as_ref(), true);
+    assert!(!admission.has_ignored && !admission.needs_write);
+    assert_eq!(drilled::real_periods(&issue, time(900)), []);
+    issue.metadata.annotations.as_mut().unwrap().remove(keys::DRILLED);
+    assert_eq!(drilled::real_periods(&issue, time(900)), [(time(12), time(50))]);
+}
+
+#[test]
+fn commits_open_whole() {
+    let insight: AIInsight = object("commits");
+    let record = commits::stored(&insight).unwrap();
+    assert_whole(&annotation(&insight, keys::COMMITS), &record);
+    assert!(record.explains(noon(), 2));
+    assert_eq!(
+        report::of(&incident(), Some(&insight)).commits[0].title,
+        "Raise the pool size"
+    );
+}
+
+#[test]
+fn run_opens_whole() {
+    let run = investigations::record::read(&object("run"), &Signer::new(KEY).run_cipher()).unwrap();
+    assert_whole(&object("run-decrypted"), &run);
+    assert_eq!(run.end.unwrap().ending, RunEnding::Fixed);
+}
+
+#[test]
+fn encrypted_fix_opens_whole() {
+    let plan: RemediationPlan = object("fix");
+    let record = Signer::new(KEY).verify(&plan).unwrap();
+    assert_whole(&object("fix-decrypted"), &record);
+    assert_eq!(record.state, FixState::Undoing);
+    // Votes count only for this hash.
+    let approved = &record.approval.as_ref().unwrap().hash;
+    assert!(record.fix().unwrap().hash().starts_with(approved));
+}
+
+#[test]
+fn report_opens_whole() {
+    let (issue, insight): (Issue, AIInsight) = (object("incident"), object("insight"));
+    assert_whole(&annotation(&insight, keys::REPORT), &report::stored(&insight));
+    let IncidentDiagnosis {
+        evidence,
+        changes,
+        graph,
+        ..
+    } = report::of(&issue, Some(&insight));
+    assert_eq!(evidence[0].text, "OOMKilled, exit code 137");
+    assert_eq!(changes[0].to.as_deref(), Some("64Mi"));
+    assert!(
+        graph
+            .unwrap()
+            .series
+            .iter()
+            .any(|series| series.signal == "memory_bytes")
+    );
+}
+
+#[test]
+fn report_slots_still_find_values() {
+    let (issue, insight): (Issue, AIInsight) = (object("incident"), object("insight"));
+    let (report, phrases) = (report::stored(&insight), report::phrases(&issue, Some(&insight)));
+    let shout = |text: &str| phrases.get(text).translate(&|template| Some(template.to_uppercase()));
+    assert_eq!(
+        shout(&report.cause),
+        "THE CONTAINER api NEEDS MORE MEMORY THAN ITS LIMIT OF 64Mi. NO REPLICA SERVES."
+    );
+    assert_eq!(shout(&report.evidence[0].source), "STATUS OF CONTAINER api");
+}
+
+#[test]
+fn encrypted_memory_opens() {
+    let read = |path: &str| fs::read(source(path)).unwrap();
+    let name = "opsdeck-memory-12";
+    let opened = (Signer::new(KEY).memory_cipher()).decrypt_bytes(name, read(&format!("records/released/{name}")));
+    assert_eq!(opened, Some(read("../../cluster/tests/released/memory-12")));
+}
