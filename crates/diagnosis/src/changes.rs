@@ -33,7 +33,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
-    config::{config_maps, last_config_change, writes_data},
+    config::{DATA, config_maps, last_config_change, writes_data},
     managers::last_write,
     observed::trim_managers,
     period::first_failure,

@@ -52,7 +52,7 @@ use jiff::Timestamp;
 
 pub use crate::{
     calls::{callers, named_hosts},
-    cause::Cause,
+    cause::{Cause, CauseInfo, Sight},
     changes::{
         Change, Drift, GoodState, LiveObjects, NamespacedKind, ObjectVersion, Release, SuspectRollout, changes_between,
         clean_manifest, is_map, list_changes, manifest_changes, tracked_fields,

@@ -10,6 +10,7 @@ use opsdeck_api::{Phrase, phrase};
 
 use crate::{
     Cause, Finding, ResourceRef,
+    cause::{Basis, Depth},
     index::Index,
     metadata::{self, IGNORE_ANNOTATION, annotation},
     objects::find_objects,
@@ -20,37 +21,8 @@ use crate::{
 /// Explains why workloads that call nothing are affected.
 const BLOCKING_WEBHOOK: &str = " As a result, an admission webhook does not answer, and new pods are refused.";
 
-/// Distance of a cause from the effect. A deeper cause of the same object explains the others.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Depth {
-    /// Names no cause.
-    Unknown,
-    /// Says only that pods fail.
-    Effect,
-    /// Often follows from another problem.
-    Symptom,
-    Root,
-}
-
 fn depth(cause: Cause) -> Depth {
-    match cause {
-        Cause::UnknownCause => Depth::Unknown,
-        Cause::RolloutStuck | Cause::JobFailed | Cause::PodFailed | Cause::DeletionStuck => Depth::Effect,
-        Cause::RequestsFail | Cause::SlowResponses => Depth::Effect,
-        Cause::ProbeFailed
-        | Cause::CPUOverload
-        | Cause::ReadinessProbeTiming
-        | Cause::LivenessProbeTiming
-        | Cause::ApplicationCrash
-        | Cause::InitContainerFailed
-        | Cause::DatabaseUnreachable
-        | Cause::APIAccessDenied
-        | Cause::CertificateUntrusted
-        | Cause::DNSResolutionFailed => Depth::Symptom,
-        Cause::ResourceFailed | Cause::RunFailed => Depth::Symptom,
-        Cause::ResourceNotReady | Cause::ResourceStuck | Cause::ChangeNotObserved => Depth::Effect,
-        _ => Depth::Root,
-    }
+    cause.info().depth
 }
 
 pub(crate) fn is_root_cause(cause: Cause) -> bool {
@@ -218,23 +190,10 @@ fn failed_dependencies(index: &Index<'_>, finding: &Finding) -> Vec<ResourceRef>
         .unwrap_or_default();
     dependencies.extend(finding.consequence_of.iter().cloned());
     // One pod of the network plugin serves each node.
-    if !summarizes_workloads(finding.cause) && finding.cause != Cause::NodeNetworkUnavailable {
+    if finding.cause.info().basis != Basis::Verdict && finding.cause != Cause::NodeNetworkUnavailable {
         dependencies.retain(|resource| index.workload(resource).is_none_or(|workload| workload.ready == 0));
     }
     dependencies
-}
-
-/// Returns whether a cause is the verdict of a controller on its workloads. One failing pod can
-/// explain it.
-fn summarizes_workloads(cause: Cause) -> bool {
-    matches!(
-        cause,
-        Cause::ResourceFailed
-            | Cause::ResourceNotReady
-            | Cause::ResourceStuck
-            | Cause::GitOpsSyncFailed
-            | Cause::HelmReleaseFailed
-    )
 }
 
 /// Follows the explanations of a finding to the last one.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::{Cause, Finding, ResourceRef, Series, Signal, index::Index};
+use crate::{Finding, ResourceRef, Series, Signal, index::Index};
 
 /// The number of series in the graph of a problem.
 pub const MAX_TRENDS: usize = 3;
@@ -24,7 +24,7 @@ pub(crate) fn of(index: &Index<'_>, finding: &Finding) -> Vec<Trend> {
     let mut wanted = Vec::from_iter(serving.map(|workload| (&workload.resource, Signal::ReadyReplicas)));
     wanted.extend(finding.signals.iter().map(|(resource, signal)| (resource, *signal)));
     if finding.signals.is_empty() {
-        for signal in of_cause(finding.cause) {
+        for signal in finding.cause.info().graph {
             wanted.push((&finding.resource, *signal));
             wanted.extend(workload.map(|workload| (&workload.resource, *signal)));
         }
@@ -38,22 +38,4 @@ pub(crate) fn of(index: &Index<'_>, finding: &Finding) -> Vec<Trend> {
         series: index.cluster.series(resource, signal),
     });
     trends.filter(|trend| trend.series.len() > 1).take(MAX_TRENDS).collect()
-}
-
-/// Returns the signals that a cause changes, most telling first.
-fn of_cause(cause: Cause) -> &'static [Signal] {
-    use Signal as S;
-    match cause {
-        Cause::OutOfMemory | Cause::Evicted => &[S::MemoryBytes, S::Restarts, S::SuccessRatio],
-        Cause::CPUOverload | Cause::AutoscalerAtMaximum => &[S::CpuCores, S::CpuThrottled, S::LatencyP90],
-        Cause::DiskFull | Cause::VolumeResizeFailed => &[S::VolumeUsedRatio, S::SuccessRatio, S::LogErrors],
-        Cause::NodeMemoryPressure => &[S::MemoryRatio],
-        Cause::NodeNetworkDegraded => &[S::TcpRetransmits, S::LatencyP90],
-        _ => match cause.signal() {
-            "crashloop_backoff" | "pod_restart" => &[S::Restarts, S::SuccessRatio],
-            "latency" => &[S::LatencyP90, S::LatencyP95, S::SuccessRatio],
-            "node_not_ready" => &[S::CpuRatio, S::MemoryRatio],
-            _ => &[S::SuccessRatio, S::LogErrors],
-        },
-    }
 }

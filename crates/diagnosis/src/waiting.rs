@@ -2,13 +2,12 @@
 //!
 //! A rule that sees no error returns nothing. The fallback reports the pod after its [`deadline`].
 //! To allow a pod more time, add a function to [`REASONS`]. A rule that can name the wait returns a
-//! finding with one of the [`LONG_WAITS`] instead.
+//! finding with a cause of the basis `Wait` instead.
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Container, Event, Probe};
 
 use crate::{
-    Cause,
     event::{event_message, event_time, first_time, has_reason, is_warning},
     node,
     pod::{ContainerView, condition, node_name, not_ready_since, runs_to_completion},
@@ -35,13 +34,6 @@ const HARMLESS_WARNINGS: &[&str] = &[
     "DNSConfigForming",
     "FailedToRetrieveImagePullSecret",
     "MissingClusterDNS",
-];
-
-/// Causes that are normal for longer than [`START_TIME`]. Their settle time is the limit.
-pub(crate) const LONG_WAITS: &[Cause] = &[
-    Cause::NodeProvisioningSlow,
-    Cause::SchedulingGated,
-    Cause::VolumeCopySlow,
 ];
 
 /// Good reasons for a pod to wait. Each function returns the end of the wait. That time must not

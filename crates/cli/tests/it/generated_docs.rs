@@ -4,8 +4,8 @@ use crate::compatibility::{
     interface::{self, Command, Flag},
     is_update, repository_path,
 };
-use opsdeck_diagnosis::Cause;
-use serde_json::Value;
+use opsdeck_diagnosis::{Cause, Sight};
+use serde_json::{Value, json};
 use std::{collections::BTreeSet, fs};
 
 /// Compares the text between the markers of each section with its generated text.
@@ -92,19 +92,68 @@ fn configuration_page_is_current() {
     );
 }
 
+fn heading(sight: Sight) -> &'static str {
+    match sight {
+        Sight::Crashing => "`CrashLoopBackOff`, `Init:Error`, or restarts",
+        Sight::ImagePull => "`ImagePullBackOff`, `ErrImagePull`, `InvalidImageName`",
+        Sight::Pending => "A pod is `Pending`: `FailedScheduling`",
+        Sight::PendingClaim => "A PVC is `Pending`, or does not grow",
+        Sight::Creating => "A pod stays in `ContainerCreating`: `FailedMount`, `FailedCreatePodSandBox`",
+        Sight::ConfigError => "`CreateContainerConfigError`, `CreateContainerError`, `RunContainerError`",
+        Sight::Killed => "`OOMKilled`, `Evicted`, `OutOfcpu`",
+        Sight::NotReady => "A pod is `Running`, but not ready",
+        Sight::NoPods => "A workload has no pods: `FailedCreate`",
+        Sight::Rollout => "A rollout does not end: `ProgressDeadlineExceeded`",
+        Sight::Errors => "The pods are ready, but requests fail",
+        Sight::Slow => "Requests are slow",
+        Sight::NoTraffic => "A Service, Ingress or route does not answer",
+        Sight::Tls => "TLS errors",
+        Sight::Node => "A node is `NotReady`, or under pressure",
+        Sight::Job => "A Job fails or does not run: `BackoffLimitExceeded`, `DeadlineExceeded`",
+        Sight::Autoscaler => "An HPA does not scale, or shows `<unknown>`",
+        Sight::Terminating => "An object stays `Terminating`, or a drain does not end",
+        Sight::Resource => "A custom resource, an APIService or a Helm release fails",
+    }
+}
+
 #[test]
-fn diagnosis_page_is_current() {
-    let rows = Cause::ALL.iter().map(|cause| {
-        let settle_time = format!("{} s", cause.settle_time().as_secs());
-        [
-            code([cause.name()]),
-            cause.title().to_owned(),
-            settle_time,
-            code([cause.signal()]),
-        ]
+fn causes_page_is_current() {
+    let sights: BTreeSet<_> = Cause::ALL.iter().flat_map(|cause| cause.info().seen).collect();
+    let sections = sights.into_iter().map(|sight| {
+        let causes = Cause::ALL.iter().filter(|cause| cause.info().seen.contains(sight));
+        let rows = causes.map(|cause| {
+            [
+                format!("`{}`<br>{}", cause.name(), cause.title()),
+                cause.info().explanation.to_owned(),
+                format!("{} s", cause.settle_time().as_secs()),
+                code([cause.signal()]),
+            ]
+        });
+        let rows = table(["Cause", "Meaning", "Settle time", "`signalType`"], rows);
+        format!("## {}\n\n{rows}\n\n", heading(*sight))
     });
-    let causes = table(["Cause", "Title", "Settle time", "`signalType`"], rows);
-    assert_current("docs/reference/diagnosis.md", &[("causes", causes)]);
+    assert_current("docs/reference/causes.md", &[("causes", sections.collect())]);
+}
+
+/// The browser translates the titles of incidents, and does not contain the diagnosis.
+#[test]
+fn dashboard_has_titles_of_causes() {
+    let path = repository_path("app/locales/pt-BR.json");
+    let stored = fs::read_to_string(&path).unwrap();
+    let mut lines: Vec<_> = stored.lines().map(str::to_owned).collect();
+    for cause in Cause::ALL {
+        let key = format!("  {}: ", json!(cause.title()));
+        let entry = format!("{key}{}", json!(cause.info().portuguese_title));
+        match lines.iter_mut().find(|line| line.starts_with(&key)) {
+            Some(line) => *line = entry + if line.ends_with(',') { "," } else { "" },
+            None => lines.insert(1, entry + ","),
+        }
+    }
+    let text = lines.join("\n") + "\n";
+    if text != stored {
+        assert!(is_update(), "the titles of causes are out of date. Run `make generate`");
+        fs::write(path, text).unwrap();
+    }
 }
 
 #[test]

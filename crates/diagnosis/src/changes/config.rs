@@ -14,7 +14,7 @@ use crate::{Cause, ResourceRef, index::Index, metadata::name, workload::Workload
 const CONFIG_MAP: &str = "ConfigMap";
 const SECRET: &str = "Secret";
 /// The field of a change of a ConfigMap or a Secret.
-pub(super) const DATA: &str = "data";
+pub(crate) const DATA: &str = "data";
 
 /// The ConfigMaps and Secrets of one workload.
 #[derive(Debug, Default)]

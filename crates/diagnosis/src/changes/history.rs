@@ -11,7 +11,7 @@ use super::{
     revisions::{self, Revision},
     timeline::{Rollout, Timeline},
 };
-use crate::{Cause, Finding, index::Index, pod::is_ready, workload::Workload};
+use crate::{Finding, cause::Lack, index::Index, pod::is_ready, workload::Workload};
 
 /// A revision that has worked for this long is not the reason for a problem.
 pub(super) const PROVEN_AFTER: SignedDuration = SignedDuration::from_mins(15);
@@ -147,11 +147,7 @@ impl<'a> History<'_, 'a> {
         let has_failed =
             !revision.failing_pods.is_empty() || rollout.time.is_some_and(|time| self.onset.is_before(time));
         // A lower limit only matters when the load reaches it.
-        let is_limit = best == Some(Relevance::Direct)
-            && matches!(
-                self.finding.cause,
-                Cause::OutOfMemory | Cause::CPUOverload | Cause::Evicted
-            );
+        let is_limit = best == Some(Relevance::Direct) && self.finding.cause.info().lacks == Lack::Limit;
         let proven_after = match (is_limit, rollout.is_rollback) {
             (true, _) => MAX_DELAY,
             (false, true) => ROLLBACK_PROVEN_AFTER,

@@ -11,7 +11,7 @@ use super::{
     differences::{Difference, Differences},
     history::PROVEN_AFTER,
     period::{Onset, TIME_TOLERANCE},
-    relevance::{Relevance, can_explain, depends_on_config, mentions, related_kinds, relevance},
+    relevance::{Relevance, can_explain, depends_on_config, mentions, relevance},
     smallest,
 };
 use crate::{
@@ -66,7 +66,7 @@ impl<'r, 'a> Recall<'r, 'a> {
     /// Returns the suspects among the callers and callees of a workload that has not changed.
     pub(super) fn neighbors(&self, workload: &Workload<'a>) -> Vec<Suspect> {
         let (index, finding) = (self.index, self.finding);
-        if !is_about_calls(finding) {
+        if !finding.cause.info().changes.has_callee {
             return Vec::new();
         }
         let mut objects = calls::callees(index, workload);
@@ -202,7 +202,7 @@ impl<'r, 'a> Recall<'r, 'a> {
             let is_named = *service == finding.resource
                 || (service.name != finding.resource.name && mentions(finding, &service.name));
             let is_gone = self.index.service(&service.namespace, &service.name).is_none();
-            if !is_gone || !is_about_calls(finding) || (callers.is_empty() && !is_named) {
+            if !is_gone || !finding.cause.info().changes.has_callee || (callers.is_empty() && !is_named) {
                 return None;
             }
             // The Service gets a new address.
@@ -212,24 +212,6 @@ impl<'r, 'a> Recall<'r, 'a> {
         });
         suspects.collect()
     }
-}
-
-/// Returns whether a failed call of another workload can lead to a finding.
-fn is_about_calls(finding: &Finding) -> bool {
-    use Cause::*;
-    related_kinds(finding.cause).contains(&"NetworkPolicy")
-        || matches!(
-            finding.cause,
-            AdmissionWebhookUnavailable
-                | ApplicationCrash
-                | DatabaseAuthenticationFailed
-                | DatabaseConnectionsExhausted
-                | DatabaseReadOnly
-                | IngressBackendMissing
-                | InitContainerFailed
-                | ServiceAddressWrong
-                | SlowResponses
-        )
 }
 
 /// Returns whether a workload serves with a proxy that by default looks names up only at its start.

@@ -9,7 +9,8 @@ use super::{
     smallest,
 };
 use crate::{
-    Cause, FIELD_MANAGER, Finding, Remedy, event::event_time, index::Index, quantity, rules, workload::Workload,
+    Cause, FIELD_MANAGER, Finding, Remedy, cause::Lack, event::event_time, index::Index, quantity, rules,
+    workload::Workload,
 };
 
 const REPLICAS: &str = "spec.replicas";
@@ -92,7 +93,7 @@ pub(super) fn of_replicas(
     workload: &Workload<'_>,
     onset: Onset,
 ) -> Option<Remedy> {
-    use Cause::*;
+    use Cause::ScaledToZero;
     let resource = &workload.resource;
     let mut observed = index.cluster.observed_changes.iter();
     let is_scaling = |change: &&Change| change.resource == *resource && change.field == REPLICAS;
@@ -110,16 +111,11 @@ pub(super) fn of_replicas(
     };
     let replicas = match finding.cause {
         ScaledToZero => earlier,
-        InsufficientCPU
-        | InsufficientMemory
-        | InsufficientResource
-        | TooManyPods
-        | PodAntiAffinityConflict
-        | HostPortConflict
-        | CPUQuotaExceeded
-        | MemoryQuotaExceeded
-        | PodQuotaExceeded
-            if earlier > 0 && onset.follows(time, PROVEN_AFTER) && index.autoscalers(resource).next().is_none() =>
+        cause
+            if cause.info().lacks == Lack::Room
+                && earlier > 0
+                && onset.follows(time, PROVEN_AFTER)
+                && index.autoscalers(resource).next().is_none() =>
         {
             // The pods that have found room keep serving.
             Some(workload.ready.max(earlier)).filter(|replicas| *replicas < workload.desired)?

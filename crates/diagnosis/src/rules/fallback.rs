@@ -9,10 +9,11 @@ use self::shortfall::Subject;
 pub(super) use self::{explain::evidence, shortfall::Shortfall};
 use crate::{
     Evidence, Finding, ResourceRef,
+    cause::Basis,
     index::Index,
     pod_context::PodContext,
     settle::{has_settled, mark_undated},
-    waiting::{LONG_WAITS, has_start_error, is_within_startup_budget},
+    waiting::{has_start_error, is_within_startup_budget},
     workload::Workload,
 };
 
@@ -55,7 +56,7 @@ pub(crate) fn add(index: &Index<'_>, findings: &mut Vec<Finding>) -> Vec<Resourc
 /// Other affected workloads get a finding of their own. The ranking folds it into the cause, which
 /// takes over its severity and ends its settle time.
 fn explained<'f>(index: &Index<'_>, findings: &'f [Finding]) -> HashSet<&'f ResourceRef> {
-    let is_wait = |finding: &Finding| LONG_WAITS.contains(&finding.cause);
+    let is_wait = |finding: &Finding| finding.cause.info().basis == Basis::Wait;
     let relevant = findings.iter().filter(|finding| finding.is_relevant());
     // A finding without a time is about a setting. It does not know whether the pods work.
     let is_about_state = |finding: &Finding| finding.since.is_some() && has_settled(index, finding);

@@ -17,6 +17,7 @@ use super::{
 use crate::{
     Cause, Evidence, Finding, Fix,
     calls::callees,
+    cause::Basis,
     index::Index,
     metadata::namespaced_name,
     pod::{ContainerView, containers, is_ready},
@@ -27,16 +28,6 @@ use crate::{
     },
 };
 
-/// Errors of the environment that an application reports while it keeps running.
-pub(super) const PERSISTENT_ERRORS: &[Cause] = &[
-    Cause::DatabaseAuthenticationFailed,
-    Cause::DatabaseConnectionsExhausted,
-    Cause::DatabaseReadOnly,
-    Cause::DatabaseUnreachable,
-    Cause::DiskFull,
-    Cause::CertificateExpired,
-    Cause::CertificateExpiring,
-];
 /// Number of errors before a ready container is reported. Many applications log one at start.
 const MIN_REPETITIONS: usize = 3;
 /// Number of refused or failed requests among the last lines. A few are normal.
@@ -172,7 +163,7 @@ fn repeats_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> boo
     // Applications also look for hosts outside of the cluster that do not exist.
     let is_persistent = |line: &str, cause: Cause| {
         let names_service = || services::named_service(pod.index, pod.workload, line).is_some();
-        PERSISTENT_ERRORS.contains(&cause) || (cause == Cause::DNSResolutionFailed && names_service())
+        cause.info().basis == Basis::RepeatedError || (cause == Cause::DNSResolutionFailed && names_service())
     };
     let Some((line, cause)) = last.filter(|(line, cause)| is_persistent(line, *cause)) else {
         return false;

@@ -4,9 +4,8 @@ use super::{
     causes::cause_of,
     deciding::{Weight, weight},
     lines::{Level, is_stack_frame, level, readable},
-    repeated::PERSISTENT_ERRORS,
 };
-use crate::Cause;
+use crate::{Cause, cause::Basis};
 
 /// Returns the message of a line without time if it reports an error.
 pub(crate) fn error_text(text: &str) -> Option<String> {
@@ -38,6 +37,6 @@ pub(crate) fn cause(line: &str) -> Option<Cause> {
 
 /// Returns whether a program that repeats a line cannot do its work.
 pub(crate) fn is_fatal_to_requests(line: &str) -> bool {
-    let is_fatal = |cause| PERSISTENT_ERRORS.contains(&cause) || cause == Cause::DNSResolutionFailed;
+    let is_fatal = |cause: Cause| cause.info().basis == Basis::RepeatedError || cause == Cause::DNSResolutionFailed;
     cause(line).is_some_and(|cause| is_fatal(cause) && cause != Cause::CertificateExpiring)
 }
