@@ -161,6 +161,9 @@ notifications:
   # Ports of the receivers, or of their proxy, that the NetworkPolicy opens. For a Service, that is the port of its pods.
   ports: [443, 25, 465, 587]
 
+# Your own log patterns, such as [{id: licence, any: ["licence has expired"], title: licence expired, advice: Renew it.}]. Edits need no restart.
+rules: []
+
 prometheus:
   # URL of the Prometheus for signals and SLOs, such as http://prometheus.monitoring:9090.
   url: ""

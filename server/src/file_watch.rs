@@ -8,7 +8,7 @@ use tokio::time::sleep;
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
-pub(crate) struct FileWatch {
+pub struct FileWatch {
     paths: Vec<PathBuf>,
     digest: Option<[u8; 32]>,
 }
@@ -16,14 +16,14 @@ pub(crate) struct FileWatch {
 // === impl FileWatch ===
 
 impl FileWatch {
-    pub(crate) fn new(paths: Vec<PathBuf>) -> Self {
+    pub fn new(paths: Vec<PathBuf>) -> Self {
         let digest = digest(&paths);
         Self { paths, digest }
     }
 
     /// Waits until a file has changed and two polls read the same content. A certificate and its
     /// key are written one after the other.
-    pub(crate) async fn changed(&mut self) {
+    pub async fn changed(&mut self) {
         let mut previous = self.digest;
         loop {
             sleep(POLL_INTERVAL).await;

@@ -4,7 +4,7 @@
 #![recursion_limit = "512"]
 
 pub mod auth;
-mod file_watch;
+pub mod file_watch;
 pub mod http;
 pub mod mcp;
 pub mod pages;

@@ -49,6 +49,7 @@ async fn card(items: Vec<Fix>, notice: Option<&str>) -> RenderedPage {
     };
     let diagnosis = IncidentDiagnosis {
         cause: "The container is out of memory.".into(),
+        link: Some("https://wiki.example.com/memory".into()),
         fix: Some(SuggestedFix {
             text: "Read the log.".into(),
             command: Some("kubectl logs web".into()),
@@ -65,6 +66,12 @@ async fn card(items: Vec<Fix>, notice: Option<&str>) -> RenderedPage {
         )
         .with(&format!("{path}/fixes"), &Single::<_>::report("IncidentFixes", fixes));
     api.render("/incidents/shop/web-oom-kill-1").await
+}
+
+#[tokio::test]
+async fn link_of_rule_stays_beside_proposal() {
+    let page = card(vec![fix(FixState::WaitingForApproval)], None).await;
+    page.assert_contains("href=\"https://wiki.example.com/memory\"");
 }
 
 #[tokio::test]

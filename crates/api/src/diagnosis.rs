@@ -144,6 +144,9 @@ pub struct IncidentDiagnosis {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commit_notice: Option<String>,
     pub fix: Option<SuggestedFix>,
+    /// The web page that a team's log rule names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub link: Option<String>,
     /// The deciding fact comes first. At most 5.
     pub evidence: Vec<IncidentEvidence>,
     /// Objects that fail because of this problem. At most 20.

@@ -29,6 +29,7 @@ pub mod record;
 pub mod remediation;
 pub mod remote;
 pub mod retention;
+pub mod rules;
 mod scope;
 pub mod serve;
 mod storage;

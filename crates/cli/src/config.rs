@@ -4,6 +4,7 @@ use crate::{
     cli::explanations::ExplanationConfig,
     cli::metrics::MetricsAccess,
     cli::remediation::RemediationArgs,
+    cli::rules::Rules,
     cli::serve::{
         AccessArgs, ClusterArgs, ControllerChoice, DetectMode, PreviewArgs, Samples, ServeArgs, SourceChoice,
         StoreArgs, UrlArgs,
@@ -88,6 +89,7 @@ pub struct Config {
     pub prometheus: Option<Prometheus>,
     /// None if the diagnosis reads no signals from Prometheus.
     pub prometheus_signals: Option<SignalSettings>,
+    pub rules: Rules,
     /// None if no model is configured.
     pub explanations: Option<ExplanationConfig>,
     pub instances: instances::Settings,
@@ -211,6 +213,7 @@ impl Config {
             alertmanager: None,
             prometheus: None,
             prometheus_signals: None,
+            rules: Rules::default(),
             retention: retention::Settings::default(),
             explanations: None,
             controllers: BTreeSet::new(),
@@ -230,6 +233,7 @@ impl TryFrom<ServeArgs> for Config {
         if args.no_approval_controller || args.no_settler {
             controllers.remove(&Name::Approvals);
         }
+        let rules = args.rules.open()?;
         let (prometheus, prometheus_signals) = args.prometheus.prometheus()?;
         let session_secret = args
             .session_secret_file
@@ -300,6 +304,7 @@ impl TryFrom<ServeArgs> for Config {
             alertmanager: args.prometheus.alertmanager()?,
             prometheus,
             prometheus_signals,
+            rules,
             explanations: args.explanations.config()?,
             instances,
             aiops_instance,

@@ -131,6 +131,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     if let Some(single_sign_on) = app.access.single_sign_on.clone() {
         tokio::spawn(single_sign_on.follow());
     }
+    tokio::spawn(config.rules.follow());
     if let Some(key_file) = config.key_file {
         tokio::spawn(key_file.follow(app.access.keys.clone(), metrics.keys.clone()));
     }

@@ -39,7 +39,7 @@ pub use self::{
 use self::{kinds::KINDS, reader::Reader};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use opsdeck_diagnosis::{Cluster, DNS_NAMESPACE, ResourceRef};
+use opsdeck_diagnosis::{Cluster, DNS_NAMESPACE, LogRules, ResourceRef};
 use std::{
     collections::BTreeMap,
     io,
@@ -109,8 +109,8 @@ pub fn read(path: &Path) -> Result<Recording, RecordingError> {
 }
 
 /// Reads several paths as one recording, such as objects and their signals.
-pub fn read_all(paths: &[impl AsRef<Path>]) -> Result<Recording, RecordingError> {
-    let mut reader = Reader::default();
+pub fn read_all(paths: &[impl AsRef<Path>], rules: LogRules) -> Result<Recording, RecordingError> {
+    let mut reader = Reader::with_rules(rules);
     // Messages about the whole recording name the first path.
     let mut first = None;
     for path in paths {

@@ -172,6 +172,7 @@ impl Sampler {
         };
         self.start_metrics(cluster, &targets, now);
         self.logs.forget_others(&targets);
+        self.logs.rules = cluster.log_rules.clone();
         let (mut budget, mut limit) = (usize::from(rate) * usize::from(seconds), ROUND_TIMEOUT);
         if reads_all {
             targets.truncate(FIRST_ROUND_WORKLOADS);

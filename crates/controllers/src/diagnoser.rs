@@ -8,10 +8,11 @@ use opsdeck_cluster::{
     manifests::Manifests,
     signals::{Pace, Sampler},
 };
-use opsdeck_diagnosis::{Cluster, Diagnosis, MetricsSource, Recoveries, Standings};
+use opsdeck_diagnosis::{Cluster, Diagnosis, LogRules, MetricsSource, Recoveries, Standings};
 use opsdeck_domain::incidents::findings::find_problems;
 use std::time::Duration;
 use tokio::{
+    sync::watch,
     task::{JoinError, spawn_blocking},
     time::{Instant, sleep, sleep_until},
 };
@@ -32,6 +33,7 @@ pub struct Diagnoser {
     pub(crate) took: Duration,
     checked_at: Instant,
     prometheus: Option<SignalReader>,
+    rules: watch::Receiver<LogRules>,
     /// None in a server, which has its journal instead and never reads the values of Secrets.
     manifests: Option<Manifests>,
 }
@@ -59,11 +61,18 @@ impl Diagnoser {
             took: Duration::ZERO,
             checked_at: Instant::now(),
             prometheus: None,
+            rules: watch::channel(LogRules::default()).1,
         }
     }
 
     pub fn without_manifests(mut self) -> Self {
         self.manifests = None;
+        self
+    }
+
+    /// Each diagnosis uses the latest rules of the channel.
+    pub fn with_rules(mut self, rules: watch::Receiver<LogRules>) -> Self {
+        self.rules = rules;
         self
     }
 
@@ -85,6 +94,7 @@ impl Diagnoser {
     /// Returns the objects with their logs and signals, and their problems. Fails if a rule panics.
     pub async fn diagnose(&mut self, now: Timestamp) -> Result<(Cluster, Diagnosis), JoinError> {
         let mut cluster = self.watches.cluster();
+        cluster.log_rules = self.rules.borrow().clone();
         self.watches.add_logs(&mut cluster, now).await;
         if let Some(prometheus) = &mut self.prometheus {
             let signals = prometheus.read(&cluster, self.sampler.has_problems(), now).await;

@@ -26,7 +26,7 @@ use k8s_openapi::{
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
-    Change, Drift, DynamicObject, LogCounts, ResourceRef, Signals,
+    Change, Drift, DynamicObject, LogCounts, LogRules, ResourceRef, Signals,
     changes::{old_revision, trim_controller_revision},
     trim::{trim_event, trim_metadata_of, trim_node, trim_pod, trim_replica_set},
 };
@@ -107,6 +107,7 @@ macro_rules! kinds {
             /// True if kube-system is not selected, and only its DNS was read.
             pub dns_is_context: bool,
             pub logs: Logs,
+            pub log_rules: LogRules,
             pub signals: Signals,
             pub log_counts: LogCounts,
             /// The hosts that each ConfigMap names. Nothing else of its values is kept.

@@ -35,6 +35,9 @@ pub struct Finding {
     /// Workloads that have problems because of this one.
     pub affected: Vec<ResourceRef>,
     pub fix: Option<Fix>,
+    /// The web page that a team's rule names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub link: Option<String>,
     /// The changes that can end the problem, best first.
     #[serde(skip)]
     pub remedies: Vec<Remedy>,
@@ -76,6 +79,7 @@ impl Finding {
             changes: Vec::new(),
             affected: Vec::new(),
             fix: None,
+            link: None,
             remedies: Vec::new(),
             signals: Vec::new(),
             situation: Situation::default(),
@@ -125,7 +129,9 @@ impl Finding {
 
     /// Returns the summary without the object: "image not found".
     pub fn title(&self) -> &str {
-        self.summary.rsplit_once(": ").map_or(&self.summary, |(_, title)| title)
+        // The title of a team's rule can have a colon, and so can the name of a pasted file.
+        let own = self.summary.strip_prefix(&format!("{}: ", self.resource));
+        own.or_else(|| self.summary.rsplit(": ").next()).unwrap_or_default()
     }
 
     /// Returns whether the finding is shown by default.

@@ -69,9 +69,9 @@ pub use crate::{
     recoveries::Recoveries,
     remedy::{FIELD_MANAGER, HANDED_OVER, Remedy, written_fields},
     rules::{
-        diagnose_log,
+        LogRules, diagnose_log,
         helm::{ReleaseState, release_state},
-        is_log, next_run,
+        is_log, log_translations, next_run,
     },
     selection::{DNS_LABEL, DNS_NAMESPACE, is_of_cluster_dns, workloads_of_services},
     selector::matches as selects,

@@ -32,10 +32,14 @@ mod storage;
 
 pub use self::{
     jobs::next_run,
-    logs::bare::{diagnose_log, is_log},
+    logs::{
+        LogRules,
+        bare::{diagnose_log, is_log},
+        log_translations,
+    },
 };
 pub(crate) use self::{
-    logs::{error_text, split_time, without_colors},
+    logs::{error_text, split_time, team_error, without_colors},
     pods::containers_to_explain,
     probes::spec::budget as probe_budget,
     rollouts::{ingress_backends, previous_replicas, scale_event},

@@ -88,6 +88,10 @@ slack-app:
 queries:
   configMap: {name: {{ include "opsdeck.name" . }}-queries}
 {{- end }}
+{{- if .Values.rules }}
+rules:
+  configMap: {name: {{ include "opsdeck.name" . }}-rules}
+{{- end }}
 {{- with (.Values.model).key }}
 {{- if .secretName }}
 model:

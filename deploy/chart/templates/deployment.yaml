@@ -118,6 +118,7 @@ spec:
               "OPSDECK_PROMETHEUS_QUERIES_FILE" (hasKey $volumes "queries" | ternary "/etc/opsdeck/queries/queries.yaml" "")
               "OPSDECK_MONITORING_NAMESPACES" (join "," ((.Values.prometheus).monitoringNamespaces | default list))
               "OPSDECK_NO_PROMETHEUS_SIGNALS" (eq (toString (.Values.prometheus).signals) "false" | default "")
+              "OPSDECK_RULES" (hasKey $volumes "rules" | ternary "/etc/opsdeck/rules/rules.yaml" "")
               "OPSDECK_KEEP_INCIDENTS" ((.Values.retention).incidents | default "")
               "OPSDECK_KEEP_AUDIT_EVENTS" ((.Values.retention).auditEvents | default "")
               "OPSDECK_LOG_AUDIT_EVENTS" ((.Values.audit).log | default "")

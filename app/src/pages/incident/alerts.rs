@@ -5,6 +5,7 @@ use crate::{
     components::{
         field::{count, list, text},
         format::plural,
+        link::external_link,
         time::Ago,
     },
     tr, tr_format, view,
@@ -34,11 +35,7 @@ fn alert(alert: &Value) -> AnyView {
     let labels = alert["labels"].as_object().into_iter().flatten();
     let labels = labels.filter(|(name, _)| *name != "alertname");
     let labels = labels.map(|(name, value)| view! { <code>{format!("{name}={}", text(value, ""))}</code> " " });
-    // Whoever can write the Issue can store any URL.
-    let link = |pointer, label: &'static str| {
-        let url = Some(text(alert, pointer)).filter(|url| url.starts_with("https://") || url.starts_with("http://"))?;
-        Some(view! { <a class="go" href=url.to_owned() rel="external noreferrer">{label}</a> })
-    };
+    let link = |pointer, label| external_link(text(alert, pointer), label);
     view! {
         <li class=class>
             <p><b>{text(alert, "/name").to_owned()}</b> " " <span class="dim">{state} <Ago at=at /></span></p>

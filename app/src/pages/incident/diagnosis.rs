@@ -8,7 +8,7 @@ use crate::{
         diagnosis::origin,
         field::{count, is_true, list, parse, text},
         format::{capitalize, format_percent, plural, resource_label},
-        link::{href, is_workload, object_href, resource_link},
+        link::{external_link, href, is_workload, object_href, resource_link},
         time::{Ago, Clock, DateTime, format_age, parse_time, time_view},
     },
     tr, tr_format, view,
@@ -68,7 +68,8 @@ fn recorded_at(diagnosis: &Value) -> Option<i64> {
 
 pub(super) fn cause_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyView {
     let deciding = list(diagnosis, "/evidence").first().map(fact);
-    let body = view! { <p class="pre">{text(diagnosis, "/cause").to_owned()}</p> {deciding} };
+    let link = external_link(text(diagnosis, "/link"), tr("Open the runbook")).map(|link| view! { <p>{link}</p> });
+    let body = view! { <p class="pre">{text(diagnosis, "/cause").to_owned()}</p> {deciding} {link} };
     // The report of an SLO has its measurements, and names no cause.
     if incident.cause == SLO_CAUSE {
         return panel(tr("Error budget"), ().into_any(), body);

@@ -60,7 +60,7 @@ fn print_changes(args: &ChangesArgs) -> Result<(), BoxError> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         (runtime.block_on(read(args))?, Timestamp::now())
     } else {
-        let recording = recording::read_all(&args.file)?;
+        let recording = recording::read_all(&args.file, Default::default())?;
         recording.warnings.iter().for_each(|warning| warn(warning));
         (recording.cluster, recording.time)
     };

@@ -19,6 +19,7 @@ use self::{
 use super::{
     progress::show_progress,
     prometheus::SignalArgs,
+    rules::RuleArgs,
     scope::{NamedObject, Scope},
     terminal::printable,
 };
@@ -29,7 +30,7 @@ use opsdeck_cluster::{
     ClusterAccess, ObjectWatches, ReadMode, Unreachable,
     recording::{self, Recording, RecordingError},
 };
-use opsdeck_diagnosis::Cluster;
+use opsdeck_diagnosis::{Cluster, LogRules};
 use opsdeck_domain::incidents::findings::find_problems;
 use std::{
     io::{self, Write as _},
@@ -77,6 +78,8 @@ pub struct DiagnoseArgs {
     #[command(flatten)]
     signals: SignalArgs,
     #[command(flatten)]
+    rules: RuleArgs,
+    #[command(flatten)]
     pub lists: super::lists::ListArgs,
 }
 
@@ -121,8 +124,10 @@ pub(super) fn exit_code(result: Result<bool, BoxError>) -> ExitCode {
 /// Returns whether there are problems.
 fn diagnose(args: &DiagnoseArgs) -> Result<bool, BoxError> {
     let explainer = args.explain.explainer()?;
+    // With several contexts, each would fail with the error of the file.
+    let rules = args.rules.open()?.subscribe().borrow().clone();
     if args.web {
-        return web::serve(args).map(|()| false);
+        return web::serve(args, rules).map(|()| false);
     }
     // The allocator keeps freed memory for each thread, and the API server sets the pace.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -134,7 +139,7 @@ fn diagnose(args: &DiagnoseArgs) -> Result<bool, BoxError> {
     } else if args.file.is_empty() {
         runtime.block_on(diagnose_cluster(args, explainer))
     } else {
-        runtime.block_on(diagnose_recording(args, explainer))
+        runtime.block_on(diagnose_recording(args, rules, explainer))
     }
 }
 
@@ -176,9 +181,9 @@ async fn wait_with_progress(watches: &mut ObjectWatches) -> Result<(), Unreachab
     listed
 }
 
-fn read_recording(args: &DiagnoseArgs) -> Result<Recording, RecordingError> {
+fn read_recording(args: &DiagnoseArgs, rules: LogRules) -> Result<Recording, RecordingError> {
     show_progress("Reading the recording");
-    let recording = recording::read_all(&args.file);
+    let recording = recording::read_all(&args.file, rules);
     show_progress("");
     let mut recording = recording?;
     for warning in &recording.warnings {
@@ -190,9 +195,13 @@ fn read_recording(args: &DiagnoseArgs) -> Result<Recording, RecordingError> {
     Ok(recording)
 }
 
-async fn diagnose_recording(args: &DiagnoseArgs, explainer: Option<Explainer>) -> Result<bool, BoxError> {
+async fn diagnose_recording(
+    args: &DiagnoseArgs,
+    rules: LogRules,
+    explainer: Option<Explainer>,
+) -> Result<bool, BoxError> {
     let started = Instant::now();
-    let recording = match read_recording(args) {
+    let recording = match read_recording(args, rules) {
         Err(RecordingError::Excerpt(_, excerpt)) if args.object.is_none() => return excerpt::report(args, excerpt),
         recording => recording?,
     };

@@ -16,6 +16,7 @@ use super::{
     import::cluster::parse_secret,
     model::EndpointArgs,
     prometheus::SignalArgs,
+    rules::RuleArgs,
     scope::{self, NamedObject, Scope},
     values::{parse_proof_timeout, parse_soak_time},
 };
@@ -24,6 +25,7 @@ use axum::BoxError;
 use clap::{Args, ValueEnum};
 use jiff::SignedDuration;
 use opsdeck_cluster::{ReadMode, executor::Executor};
+use opsdeck_controllers::diagnoser::Diagnoser;
 use opsdeck_model::Model;
 use opsdeck_remediation::proof::ProofTimes;
 use opsdeck_store::fixes::installation::Installation;
@@ -78,6 +80,8 @@ pub struct FixArgs {
     run: RunArgs,
     #[command(flatten)]
     signals: SignalArgs,
+    #[command(flatten)]
+    rules: RuleArgs,
     #[command(flatten)]
     pub lists: super::lists::ListArgs,
 }
@@ -143,6 +147,7 @@ async fn connect<'a>(
     let selected = args.namespace.as_ref().map(|name| parse_namespace(name, "--namespace"));
     let selected = selected.transpose()?;
     let prometheus = args.signals.for_terminal()?;
+    let rules = args.rules.open()?.subscribe();
     let executor = Executor::connect(&access).await?;
     let mut scope = Scope::new(selected, args.object.as_ref(), executor.client.default_namespace());
     let watches = read_cluster(&access, scope.namespace.as_slice(), ReadMode::Watch).await?;
@@ -168,7 +173,8 @@ async fn connect<'a>(
         team: Team(installation),
         ignores_freeze: args.ignore_freeze,
         executor,
-        observer: observer::Observer::start(watches, prometheus).await?,
+        observer: observer::Observer::start(Diagnoser::new(watches).with_prometheus(prometheus).with_rules(rules))
+            .await?,
         output,
         times: ProofTimes {
             soak: args.soak_time,

@@ -11,6 +11,7 @@ use super::{
     prometheus::PrometheusArgs,
     remediation::RemediationArgs,
     retention::RetentionArgs,
+    rules::RuleArgs,
     values::{ControllerParser, parse_base_path, parse_duration, parse_network, parse_port, parse_public_url},
 };
 use clap::{Args, ValueEnum, builder::BoolishValueParser};
@@ -98,6 +99,8 @@ pub struct ServeArgs {
     pub notifications: NotificationArgs,
     #[command(flatten)]
     pub prometheus: PrometheusArgs,
+    #[command(flatten)]
+    pub rules: RuleArgs,
     #[command(flatten)]
     pub explanations: ExplanationArgs,
     #[command(flatten)]

@@ -192,7 +192,9 @@ async fn detector(
         _ => return Ok(None),
     };
     Ok(Some(Detector {
-        diagnoser: Diagnoser::with_pace(watches, pace).with_prometheus(config.prometheus_signals.clone()),
+        diagnoser: Diagnoser::with_pace(watches, pace)
+            .with_prometheus(config.prometheus_signals.clone())
+            .with_rules(config.rules.subscribe()),
         beside_operator,
         adopts: opened.embedded.is_none() && config.controllers.contains(&Name::Takeover),
         relocation,

@@ -40,6 +40,7 @@ mod links;
 mod listener;
 mod lists;
 mod log;
+mod log_rules;
 mod masked;
 mod metrics_access;
 mod middleware;

@@ -26,7 +26,7 @@ impl LooseFiles {
     /// Adds the objects and their logs to a recording. Returns what the other logs and tables show.
     pub(super) fn add_to(self, collector: &mut Collector, warnings: &mut Warnings) -> Excerpt {
         add_descriptions(&self.texts, collector, warnings);
-        let mut excerpt = Excerpt::default();
+        let (mut excerpt, rules) = (Excerpt::default(), &collector.cluster.log_rules.clone());
         for (path, lines, damage) in self.texts {
             let (known, mut is_used) = (excerpt.tables + excerpt.logs, false);
             for output in outputs(&lines) {
@@ -37,7 +37,7 @@ impl LooseFiles {
                     let is_previous = output.is_previous_log();
                     collector.add_log(LogFile { container, is_previous }, output.lines.to_vec());
                 } else {
-                    excerpt.add_output(&path.file_name().unwrap_or_default().to_string_lossy(), &output);
+                    excerpt.add_output(&path.file_name().unwrap_or_default().to_string_lossy(), &output, rules);
                 }
             }
             if !is_used && excerpt.tables + excerpt.logs == known {
@@ -52,7 +52,7 @@ impl LooseFiles {
                     collector.add_log(LogFile { container, is_previous }, lines);
                 } else if !is_previous {
                     let pod = ResourceRef::new("Pod", &container.namespace, &container.pod);
-                    excerpt.add_container(pod, &lines, has_restarted);
+                    excerpt.add_container(pod, &lines, has_restarted, rules);
                 }
             }
         }

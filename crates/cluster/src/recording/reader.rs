@@ -13,6 +13,7 @@ use super::{
     text::{MAX_TEXT_SIZE, Tail},
     warnings::Warnings,
 };
+use opsdeck_diagnosis::LogRules;
 use serde::de::DeserializeOwned;
 use std::{
     collections::BTreeSet,
@@ -44,6 +45,12 @@ impl Reader {
             root: root.to_owned(),
             ..Self::default()
         }
+    }
+
+    pub(super) fn with_rules(rules: LogRules) -> Self {
+        let mut reader = Self::default();
+        reader.collector.cluster.log_rules = rules;
+        reader
     }
 
     /// Adds a recording that is a single file.

@@ -1,7 +1,7 @@
 //! Pasted text without JSON or YAML: the output of `kubectl describe`, tables and logs.
 
 use super::{describe, layout, split};
-use opsdeck_diagnosis::{Finding, ResourceRef, Table, diagnose_log, is_log};
+use opsdeck_diagnosis::{Finding, LogRules, ResourceRef, Table, diagnose_log, is_log};
 use std::{
     collections::{BTreeSet, VecDeque},
     io::{self, Read},
@@ -138,7 +138,7 @@ impl<'a> Output<'a> {
 
 impl Excerpt {
     /// Adds the tables and the log of an output. `name` is the name of its file.
-    pub(super) fn add_output(&mut self, name: &str, output: &Output<'_>) {
+    pub(super) fn add_output(&mut self, name: &str, output: &Output<'_>, rules: &LogRules) {
         let (namespace, pod) = (output.namespace().unwrap_or_default(), output.logged_pod());
         let (mut table, mut other_lines) = (None, Vec::new());
         for line in output.lines {
@@ -159,22 +159,23 @@ impl Excerpt {
                 None => other_lines.push(line.clone()),
             }
         }
-        if pod.is_some() && !other_lines.is_empty() || is_log(&other_lines) {
+        if pod.is_some() && !other_lines.is_empty() || is_log(&other_lines, rules) {
             self.logs += 1;
             self.namespaces.insert(namespace.to_owned());
             let resource = ResourceRef::new("Log", "", pod.unwrap_or(name));
-            self.findings.extend(diagnose_log(resource, &masked(&other_lines)));
+            self.findings
+                .extend(diagnose_log(resource, &masked(&other_lines), rules));
         }
     }
 
     /// Adds the latest log of a container on a node.
-    pub(super) fn add_container(&mut self, pod: ResourceRef, lines: &[String], has_restarted: bool) {
+    pub(super) fn add_container(&mut self, pod: ResourceRef, lines: &[String], has_restarted: bool, rules: &LogRules) {
         self.logs += 1;
         self.namespaces.insert(pod.namespace.clone());
         // Healthy programs log errors too, above all while a cluster starts, and then go on.
         let last = &lines[lines.len().saturating_sub(1)..];
-        if has_restarted || diagnose_log(pod.clone(), last).is_some() {
-            self.findings.extend(diagnose_log(pod, &masked(lines)));
+        if has_restarted || diagnose_log(pod.clone(), last, rules).is_some() {
+            self.findings.extend(diagnose_log(pod, &masked(lines), rules));
         }
     }
 }

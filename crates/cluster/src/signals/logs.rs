@@ -7,7 +7,7 @@ use http::StatusCode;
 use hyper::body::Bytes;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
-use opsdeck_diagnosis::{ContainerRef, LogCounts, LogTarget, SIGNAL_WINDOW};
+use opsdeck_diagnosis::{ContainerRef, LogCounts, LogRules, LogTarget, SIGNAL_WINDOW};
 use opsdeck_masking::Credentials;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -30,6 +30,7 @@ const MIN_ROTATED_BYTES: f64 = 2e6;
 #[derive(Default)]
 pub(super) struct LogSampler {
     pub(super) counts: LogCounts,
+    pub(super) rules: LogRules,
     /// The namespaces whose latest read was forbidden.
     pub(super) refused: BTreeSet<String>,
     containers: BTreeMap<ContainerRef, Progress>,
@@ -150,7 +151,9 @@ impl LogSampler {
             false => &text,
         };
         if let Some(covered) = covered(text, query.since..now, is_full || is_rotated, is_cut) {
-            (self.counts).add(workload, container, covered, text, |line: &str| credentials.mask(line));
+            (self.counts).add(workload, container, covered, text, &self.rules, |line: &str| {
+                credentials.mask(line)
+            });
         }
     }
 }

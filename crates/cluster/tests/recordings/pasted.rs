@@ -262,7 +262,9 @@ fn table_beside_bundle_is_read() {
     let pods = bundle.path().join("cluster-resources/pods");
     fs::create_dir_all(&pods).unwrap();
     fs::write(pods.join("shop.json"), json_list(&[pod("cart")])).unwrap();
-    let found = recording::read_all(&[bundle.path(), table.path()]).unwrap().excerpt;
+    let found = recording::read_all(&[bundle.path(), table.path()], Default::default())
+        .unwrap()
+        .excerpt;
     assert_eq!(found.findings.len(), 1);
     assert_eq!(Vec::from_iter(found.namespaces), ["bank"]);
 }

@@ -46,7 +46,7 @@ fn signals_can_be_a_further_file() {
     let export = "\u{feff}\"Value\",name,namespace,kind,signal,time\r\n\
                   \"3\",cart,shop,Deployment,cpu_cores,2026-01-01T12:10:00Z\r\n";
     let (signals, pods, apps) = (file(export), file(yaml_pod("cart")), file(deployments()));
-    let recording = recording::read_all(&[signals.path(), pods.path(), apps.path()]).unwrap();
+    let recording = recording::read_all(&[signals.path(), pods.path(), apps.path()], Default::default()).unwrap();
     assert_pods(&recording, &["cart"]);
     assert_eq!(cpu_of_cart(&recording), [3.0]);
 }

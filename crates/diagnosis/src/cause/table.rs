@@ -620,6 +620,12 @@ causes! {
         signal: "ingress_error", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
 
+    // Rules of a team
+    /// A line of the log matches one of your own rules, which gives the title and the advice.
+    TeamRuleMatched: "known error in the log", pt: "erro conhecido no log", seen: [Crashing, Errors, Job],
+        signal: "error_rate", settle: 0, depth: Root, basis: RepeatedError, lacks: Nothing, graph: REQUESTS,
+        changes: NO_FIELD.or_application();
+
     // No rule knows the cause
     /// The workload lacks replicas, and no rule knows why.
     UnknownCause: "not ready, cause unknown", pt: "não está pronto, causa desconhecida", seen: [NotReady, Creating],

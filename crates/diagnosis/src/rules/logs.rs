@@ -2,15 +2,16 @@
 
 mod advice;
 pub(super) mod bare;
-mod causes;
+mod built_in;
 mod databases;
 mod deciding;
 mod files;
-mod known_errors;
 mod lines;
 mod listeners;
-mod messages;
+mod matcher;
 mod network;
+mod pattern;
+mod pattern_file;
 mod peers;
 mod remedies;
 mod repeated;
@@ -18,25 +19,29 @@ mod rights;
 mod sampled;
 mod sidecars;
 mod state;
+mod team;
 mod variables;
 
 use opsdeck_api::{Phrase, phrase};
 
 pub(crate) use self::{
     advice::template,
+    built_in::{cause, remedy},
     databases::{is_database, is_error_of_database},
     files::hidden_file,
     lines::{split_time, without_colors},
     listeners::{Listening, listening, logged_ports},
     peers::explain_missing_peer,
-    remedies::{fix_for_line, remedy},
+    remedies::fix_for_line,
     repeated::{check, connection_errors},
-    sampled::{cause, error_text, error_weight, is_fatal_to_requests},
+    sampled::{error_text, error_weight, is_fatal_to_requests, team_error},
 };
+pub use self::{built_in::log_translations, team::LogRules};
 use self::{
-    causes::{cause_of, is_pool_error},
+    built_in::{is_connection_error, is_known},
     deciding::Weight,
     lines::{Level, is_stack_frame, readable},
+    pattern::{Blame, Pattern},
 };
 use super::{hosts, services};
 use crate::{
@@ -147,7 +152,7 @@ pub(crate) fn fix_for_warning(pod: &PodContext<'_, '_>, container: &ContainerVie
         .into_iter()
         .rev()
         .take(deciding::MAX_MESSAGES_AFTER_WAIT);
-    let warning = last.find(|line| causes::is_connection_error(&line.to_lowercase()) || remedies::is_known(line))?;
+    let warning = last.find(|line| is_connection_error(line) || is_known(line))?;
     fix_for_line(pod, container, warning)
 }
 
@@ -166,7 +171,7 @@ pub(crate) fn remedy_for_output(container: &ContainerView<'_>, output: &str) -> 
 /// Returns whether an error tells that a host cannot be resolved, reached or trusted, or names
 /// another known cause.
 pub(crate) fn names_cause(error: &str) -> bool {
-    cause_of(error, &[]).is_some() || causes::is_connection_error(&error.to_lowercase())
+    cause(error).is_some() || is_connection_error(error)
 }
 
 /// Explains a problem of a container by the last known error of its latest run. `problem` is a
@@ -185,9 +190,9 @@ pub(crate) fn explain_run(
     let paths = volume_paths(pod.workload, container);
     let sources = [log(pod.index, container, run), termination_message(container, run)];
     sources.iter().find_map(|lines| {
-        let (cause, position) = known_error(lines, run, &paths)?;
+        let (named, position) = known_error(&pod.index.cluster.log_rules, lines, run, &paths)?;
         let context = deciding::context(lines, position);
-        Some(explain_cause(pod, container, cause, lines[position], &context, problem))
+        Some(explain_cause(pod, container, named, lines[position], &context, problem))
     })
 }
 
@@ -198,15 +203,19 @@ pub(crate) fn explain_line(
     line: &str,
     problem: &Phrase,
 ) -> Option<Finding> {
-    let cause = cause_of(line, &volume_paths(pod.workload, container))?;
-    Some(explain_cause(pod, container, cause, line, "", problem))
+    let named = pod
+        .index
+        .cluster
+        .log_rules
+        .cause(line, &volume_paths(pod.workload, container))?;
+    Some(explain_cause(pod, container, named, line, "", problem))
 }
 
 /// `context` has the lines that explain `line`.
 fn explain_cause(
     pod: &PodContext<'_, '_>,
     container: &ContainerView<'_>,
-    cause: Cause,
+    (cause, pattern): (Cause, &Pattern),
     line: &str,
     context: &str,
     problem: &Phrase,
@@ -219,32 +228,33 @@ fn explain_cause(
     } else {
         line
     };
-    let advice = advice::advise(pod, container, cause, error);
-    let mut finding = pod.finding(
-        cause,
-        phrase!("{problem} {} {}", advice.detail, pod.workload.replicas()),
-    );
-    if is_fault_of_database(cause, line)
+    let (reason, fix) = advice::advise(pod, container, pattern, error);
+    let mut finding = pod.finding(cause, phrase!("{problem} {reason} {}", pod.workload.replicas()));
+    if pattern.blames != Blame::Client
         && let Some(database) = databases::find(pod, line)
         && database.resource != finding.resource
-        // A replica refuses writes on purpose.
-        && !(database.desired > 1 && line.contains("read only replica"))
+        && (pattern.blames == Blame::Database || database.desired <= 1)
     {
-        let detail = phrase!("{} {} reports it in its log.", advice.detail, finding.resource);
+        let detail = phrase!("{reason} {} reports it in its log.", finding.resource);
         finding = Finding::new(cause, database.resource.clone(), finding.severity, detail)
             .since(finding.since)
             .affects([finding.resource]);
     }
-    if causes::is_out_of_maxmemory(line) {
-        finding = finding.titled("database memory is full");
+    if let Some(title) = &pattern.title {
+        finding = finding.titled(title);
     }
+    finding.link.clone_from(&pattern.link);
     // The error can be in any field of a JSON object.
     let (_, text) = split_time(line);
-    let short = Some(readable(text)).filter(|short| cause_of(short, &paths) == Some(cause));
+    let rules = &pod.index.cluster.log_rules;
+    let short =
+        Some(readable(text)).filter(|short| rules.cause(short, &paths).is_some_and(|(named, _)| named == cause));
     let text = short.unwrap_or_else(|| text.to_owned()) + context;
     let evidence = quote(container, line, &text);
-    let mut finding = finding.evidence([evidence]).fix(advice.fix);
-    services::explain_address(pod, &mut finding);
+    let mut finding = finding.evidence([evidence]).fix(fix);
+    if !pattern.is_of_team() {
+        services::explain_address(pod, &mut finding);
+    }
     if cause == Cause::DatabaseUnreachable {
         // The address of the database can be in a Secret.
         let neighbors = pod.index.workloads_in(&pod.workload.resource.namespace);
@@ -256,8 +266,13 @@ fn explain_cause(
     finding
 }
 
-/// Returns the cause and the position of the last known error.
-fn known_error(log: &[&str], run: Run, volume_paths: &[&str]) -> Option<(Cause, usize)> {
+/// Returns the cause, the pattern and the position of the last known error.
+fn known_error<'r>(
+    rules: &'r LogRules,
+    log: &[&str],
+    run: Run,
+    volume_paths: &[&str],
+) -> Option<((Cause, &'r Pattern), usize)> {
     let count = match run {
         Run::Current => MAX_LATER_LINES,
         Run::Ended => usize::MAX,
@@ -265,23 +280,24 @@ fn known_error(log: &[&str], run: Run, volume_paths: &[&str]) -> Option<(Cause, 
     let deciding = deciding::find(log);
     let is_fatal = deciding.as_ref().is_some_and(|found| found.weight == Weight::Fatal);
     // An application that gets as far as an error with a remedy has overcome the earlier ones.
-    let specific = deciding.filter(|found| found.weight >= Weight::Error && remedies::is_known(found.line));
+    let specific = deciding.filter(|found| found.weight >= Weight::Error && is_known(found.line));
     let start = specific.filter(|_| run == Run::Ended).map_or(0, |found| found.position);
     let lines = log.iter().enumerate().skip(start).rev();
     let lines = lines.filter(|(_, line)| !is_stack_frame(line)).take(count);
     // An application goes on after a warning. Only for its database, it often warns and then ends
-    // with an error that does not name the database.
+    // with an error that does not name the database. The rules of a team apply at any level.
     let is_survived = |cause: Cause, line: &str| {
         is_fatal
             && !is_about_database(cause)
+            && cause != Cause::TeamRuleMatched
             && lines::level(split_time(line).1).is_some_and(|level| level < Level::Error)
     };
-    let errors = lines.filter_map(|(position, line)| Some((cause_of(line, volume_paths)?, position)));
-    let mut errors = errors.filter(|(cause, position)| !is_survived(*cause, log[*position]));
-    let last = errors.next()?;
+    let errors = lines.filter_map(|(position, line)| Some((rules.cause(line, volume_paths)?, position)));
+    let mut errors = errors.filter(|((cause, _), position)| !is_survived(*cause, log[*position]));
+    let last @ ((_, pattern), _) = errors.next()?;
     // A pool also runs empty if the database refuses new connections.
-    let reason = is_pool_error(log[last.1])
-        .then(|| errors.find(|(cause, position)| is_about_database(*cause) && !is_pool_error(log[*position])));
+    let of_database = || errors.find(|((cause, other), _)| is_about_database(*cause) && !other.is_of_pool());
+    let reason = pattern.is_of_pool().then(of_database);
     Some(reason.flatten().unwrap_or(last))
 }
 
@@ -293,16 +309,6 @@ fn is_about_database(cause: Cause) -> bool {
             | Cause::DatabaseReadOnly
             | Cause::DatabaseUnreachable
     )
-}
-
-/// Returns whether the database has to be repaired, and not its client.
-fn is_fault_of_database(cause: Cause, line: &str) -> bool {
-    match cause {
-        // SQLite writes to a file of the client.
-        Cause::DatabaseReadOnly => !line.contains("readonly database"),
-        Cause::DatabaseConnectionsExhausted => !is_pool_error(line),
-        _ => false,
-    }
 }
 
 /// Returns the paths at which volumes are mounted.

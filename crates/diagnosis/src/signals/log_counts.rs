@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    hash::{DefaultHasher, Hash as _, Hasher as _},
+    hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash as _, Hasher as _},
     ops::Range,
     sync::Arc,
 };
@@ -11,17 +11,19 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Point, Retention, Series, Signal, requests::Request, series::quantile};
-use crate::{ContainerRef, ResourceRef, rules};
+use crate::{ContainerRef, LogRules, ResourceRef, rules};
 
 /// The length of an interval in seconds.
 pub(crate) const INTERVAL: i64 = 5;
 /// Further errors of a container share one pattern. Replacing old patterns would make them seem new
-/// when they return.
+/// when they return. Each rule of a team has a pattern beyond this limit.
 const MAX_PATTERNS: usize = 24;
 const OTHER_PATTERNS: u64 = 0;
 /// Lines with the same first words are one pattern.
 const PATTERN_WORDS: usize = 12;
 const MAX_EXAMPLE_CHARS: usize = 500;
+/// Seconds by which a repeated error can be late, and still go on.
+const PAUSE_TOLERANCE: i64 = 30;
 
 /// The counts of all workloads whose logs were read. A copy shares the counts.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
@@ -81,6 +83,7 @@ impl LogCounts {
         container: &ContainerRef,
         covered: Range<Timestamp>,
         log: &str,
+        log_rules: &LogRules,
         mask: impl Fn(&str) -> String,
     ) {
         let start = covered
@@ -91,7 +94,7 @@ impl LogCounts {
         }
         let containers = Arc::make_mut(self.0.entry(workload.clone()).or_default());
         let counts = containers.entry(container.container.clone()).or_default();
-        counts.add(&container.pod, start..covered.end, log, mask);
+        counts.add(&container.pod, start..covered.end, log, log_rules, mask);
     }
 
     pub fn read_until(&self, workload: &ResourceRef, container: &ContainerRef) -> Option<Timestamp> {
@@ -185,7 +188,14 @@ impl LogCounts {
 }
 
 impl ContainerCounts {
-    fn add(&mut self, pod: &str, covered: Range<Timestamp>, log: &str, mask: impl Fn(&str) -> String) {
+    fn add(
+        &mut self,
+        pod: &str,
+        covered: Range<Timestamp>,
+        log: &str,
+        log_rules: &LogRules,
+        mask: impl Fn(&str) -> String,
+    ) {
         self.read_until.insert(pod.into(), covered.end);
         self.read_from.entry(pod.into()).or_insert(covered.start);
         for start in (interval_of(covered.start)..covered.end.as_second()).step_by(INTERVAL as usize) {
@@ -199,7 +209,8 @@ impl ContainerCounts {
             let request = Request::of(text);
             // Most lines of a busy log are such requests, and the search for an error is slow.
             let has_succeeded = request.status.is_some_and(|status| status < 400);
-            let error = if has_succeeded { None } else { rules::error_text(text) };
+            let (rule, message) = rules::team_error(log_rules, text).unzip();
+            let error = message.or_else(|| if has_succeeded { None } else { rules::error_text(text) });
             let interval = self.intervals.entry(interval_of(time)).or_default();
             interval.lines += u32::from(error.is_none());
             interval.requests += u32::from(request.status.is_some());
@@ -208,8 +219,8 @@ impl ContainerCounts {
             interval.not_found += u32::from(request.status == Some(404));
             durations.entry(interval_of(time)).or_default().extend(request.seconds);
             if let Some(error) = error {
-                let mut key = pattern_key(&error);
-                if self.patterns.len() >= MAX_PATTERNS && !self.patterns.contains_key(&key) {
+                let mut key = rule.map_or_else(|| pattern_key(&error), rule_key);
+                if rule.is_none() && self.patterns.len() >= MAX_PATTERNS && !self.patterns.contains_key(&key) {
                     key = OTHER_PATTERNS;
                 }
                 let pattern = self.patterns.entry(key).or_default();
@@ -277,6 +288,18 @@ impl Interval {
 }
 
 impl Pattern {
+    /// Returns whether a period has at least `count` lines, and does not end with a pause that is
+    /// much longer than those between them.
+    pub(crate) fn goes_on(&self, period: Range<Timestamp>, count: usize) -> bool {
+        let intervals = || self.counts.range(interval_of(period.start)..);
+        let Some(((first, _), (last, _))) = intervals().next().zip(intervals().next_back()) else {
+            return false;
+        };
+        let usual_pause = (last - first) / (intervals().count() as i64 - 1).max(1);
+        intervals().map(|(_, lines)| *lines as usize).sum::<usize>() >= count
+            && period.end.as_second() - last <= 2 * usual_pause + PAUSE_TOLERANCE
+    }
+
     fn per_minute(&self, start: i64) -> f64 {
         let count = self.counts.get(&start).copied().unwrap_or_default();
         f64::from(count) * 60.0 / INTERVAL as f64
@@ -311,6 +334,10 @@ fn pattern_key(line: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     words.take(PATTERN_WORDS).for_each(|word| word.hash(&mut hasher));
     hasher.finish()
+}
+
+fn rule_key(id: &str) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::new().hash_one(("rule", id))
 }
 
 fn interval_of(time: Timestamp) -> i64 {

@@ -132,7 +132,14 @@ impl Cluster {
                 if let Some(first) = lines.iter().find_map(|line| split_time(line).0) {
                     let (covered, log) = (first.max(earliest)..now, lines.join("\n"));
                     // Findings are masked as a whole.
-                    counts.add(&workload.resource, &container, covered, &log, str::to_owned);
+                    counts.add(
+                        &workload.resource,
+                        &container,
+                        covered,
+                        &log,
+                        &self.log_rules,
+                        str::to_owned,
+                    );
                 }
             }
         }

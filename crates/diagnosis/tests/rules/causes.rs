@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use opsdeck_diagnosis::{Cause, Cluster, ContainerRef, Finding, Point, ResourceRef, Signal};
+use opsdeck_diagnosis::{Cause, Cluster, ContainerRef, Finding, LogRules, Point, ResourceRef, Signal};
 use opsdeck_remediation::propose::proposals;
 use serde_json::{Value, from_value, json};
 
@@ -10,7 +10,7 @@ use crate::{NOW, diagnose};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/rules/causes");
 
-/// Reads Kubernetes objects, and documents of the kinds `Log`, `Series` and `EmptyList`.
+/// Reads Kubernetes objects, and documents of the kinds `Log`, `Rules`, `Series` and `EmptyList`.
 pub(crate) fn recording(yaml: &str) -> Cluster {
     let mut cluster = Cluster::default();
     for object in serde_saphyr::from_multiple::<Value>(yaml).unwrap() {
@@ -34,6 +34,7 @@ pub(crate) fn recording(yaml: &str) -> Cluster {
                     cluster.signals.add(&resource, signal, Point { time, value });
                 }
             }
+            "Rules" => cluster.log_rules = LogRules::parse(object["rules"].to_string().as_bytes()).unwrap(),
             "EmptyList" => assert!(cluster.add(&text("of"), Vec::new()).unwrap()),
             kind => assert!(cluster.add(kind, vec![object]).unwrap(), "no rule reads {kind}"),
         }

@@ -182,7 +182,7 @@ fn read(counts: &mut LogCounts, name: &str, covered: Range<Timestamp>, log: &str
         pod: format!("{name}-2-a"),
         container: "app".into(),
     };
-    counts.add(&workload(name), &container, covered, log, |line| {
+    counts.add(&workload(name), &container, covered, log, &Default::default(), |line| {
         line.replace("hunter2", "***")
     });
 }
@@ -466,7 +466,14 @@ fn steady_errors_count_beside_healthy_sibling() {
         pod: "web-2-b".into(),
         container: "app".into(),
     };
-    (shop.0.log_counts).add(&workload("web"), &sibling, ago(300)..ago(0), "", str::to_owned);
+    (shop.0.log_counts).add(
+        &workload("web"),
+        &sibling,
+        ago(300)..ago(0),
+        "",
+        &Default::default(),
+        str::to_owned,
+    );
     shop.only("web", Cause::RequestsFail);
 }
 

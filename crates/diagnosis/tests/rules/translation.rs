@@ -1,14 +1,18 @@
 //! Each text of each finding of these tests must have a whole translation.
 
 use opsdeck_api::{Phrase, Phrases, StringMap, phrase};
-use opsdeck_diagnosis::{Cause, Change, Finding, Remedy};
+use opsdeck_diagnosis::{Cause, Change, Finding, Remedy, log_translations};
 use std::sync::LazyLock;
 
 const FILES: [&str; 2] = [
     include_str!("../../../../app/locales/pt-BR.json"),
     include_str!("../../../../server/locales/pt-BR.json"),
 ];
-static CATALOGS: LazyLock<[StringMap; 2]> = LazyLock::new(|| FILES.map(|json| serde_json::from_str(json).unwrap()));
+static CATALOGS: LazyLock<[StringMap; 2]> = LazyLock::new(|| {
+    let [app, mut server]: [StringMap; 2] = FILES.map(|json| serde_json::from_str(json).unwrap());
+    server.extend(log_translations().map(|(english, portuguese)| (english.into(), portuguese.into())));
+    [app, server]
+});
 
 fn look_up(template: &str) -> Option<String> {
     let mut key = template.to_owned();
@@ -20,7 +24,12 @@ fn look_up(template: &str) -> Option<String> {
 
 #[track_caller]
 pub(crate) fn check(finding: &Finding) {
-    assert!(CATALOGS[0].contains_key(finding.title()), "{}", finding.title());
+    let is_of_team = finding.cause == Cause::TeamRuleMatched;
+    assert!(
+        is_of_team || CATALOGS[0].contains_key(finding.title()),
+        "{}",
+        finding.title()
+    );
     let changes: Vec<_> = finding.changes.iter().map(Change::summary).collect();
     let mut texts = vec![&finding.detail];
     texts.extend(finding.fix.iter().map(|fix| &fix.text).chain(&changes));

@@ -69,7 +69,14 @@ mod tests {
             pod: "web".into(),
             container: "app".into(),
         };
-        (cluster.log_counts).add(&web, &container, Timestamp::UNIX_EPOCH..time, "", str::to_owned);
+        (cluster.log_counts).add(
+            &web,
+            &container,
+            Timestamp::UNIX_EPOCH..time,
+            "",
+            &Default::default(),
+            str::to_owned,
+        );
         cluster.signals.add(&web, Signal::CpuCores, Point { time, value: 1.0 });
         cluster.signals.sources.insert(MetricsSource::Prometheus);
         cluster.refused_logs.insert("bank".into());

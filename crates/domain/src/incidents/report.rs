@@ -168,7 +168,9 @@ fn may_update(insight: &AIInsight, now: Timestamp) -> bool {
 
 fn digest(finding: &Finding) -> String {
     let conclusion = json!([finding.cause, finding.detail, finding.fix, finding.affected]);
-    digest_of(&conclusion, &finding.situation)
+    // The digests of stored reports without a link stay valid.
+    let with_link = finding.link.as_ref().map(|link| json!([conclusion, link]));
+    digest_of(&with_link.unwrap_or(conclusion), &finding.situation)
 }
 
 /// Identifies what a report says. New log lines and repeated events are no reason to write,
@@ -207,6 +209,7 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
             command: fix.command.clone().filter(|command| command.len() <= MAX_TEXT_CHARS),
             read_only: fix.is_read_only,
         }),
+        link: finding.link.clone(),
         evidence: facts(finding).map(evidence).collect(),
         affected: finding.affected.iter().take(MAX_AFFECTED).map(resource).collect(),
         affected_count: finding.affected.len(),

@@ -172,6 +172,8 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
     let suggestion = report.fix.as_ref().map(|fix| fix.text.clone());
     let suggestion = suggestion.or_else(|| analysis?.recommendations.first().cloned());
     let fix = topic.plan.map(plan_title).or(suggestion.filter(|_| is_current));
+    let link = report.link.clone().filter(|_| is_current && !topic.is_over);
+    let fix = Vec::from_iter(fix.into_iter().chain(link).map(|part| text(&part))).join("\n");
     let applied = topic.plan.filter(|plan| !topic::is_proposal(plan));
     let outage = topic.outage.duration().filter(|_| entry.event == EventKind::Resolved);
     let acknowledged_by = issue.annotation(annotation::ACKNOWLEDGED_BY);
@@ -203,7 +205,7 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
             .map(|commit| text(&commit.summary()))
             .chain((report.changes.iter().take(MAX_CHANGES)).map(|change| text(&change.summary)))
             .collect(),
-        fix: text(&fix.unwrap_or_default()),
+        fix,
         is_fix_applied: applied.is_some(),
         approval_link: None,
         approved_by: text(

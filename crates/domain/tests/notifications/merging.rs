@@ -206,3 +206,18 @@ fn reopening_proposes_no_earlier_fix() {
     assert_eq!((&*facts.fix, &*facts.impact), ("", ""));
     assert_eq!(case.wait(3).send(), [Reopened]);
 }
+
+#[test]
+fn message_has_link_of_team_rule() {
+    let report = json!({
+        "checkedAt": noon(), "cause": "Its log matches the rule licence.", "link": "https://wiki.example.com/licence",
+        "fix": {"text": "Renew the licence.", "readOnly": true},
+    });
+    let insight = AIInsight::clone(&fixtures::insight().annotated(keys::REPORT, &report.to_string()));
+    let mut case = diagnosed(&[Webhook]);
+    case.send_all();
+    let Subject::Incident(_, facts) = last_message(&mut case, Some(&insight)).subject else {
+        panic!("the message is about no incident");
+    };
+    assert_eq!(facts.fix, "Renew the licence.\nhttps://wiki.example.com/licence");
+}

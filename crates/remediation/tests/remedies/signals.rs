@@ -128,7 +128,14 @@ impl Trial {
                 pod: "web".into(),
                 container: "app".into(),
             };
-            (cluster.log_counts).add(&workload("web"), &container, at(-120)..at(second), &log, str::to_owned);
+            (cluster.log_counts).add(
+                &workload("web"),
+                &container,
+                at(-120)..at(second),
+                &log,
+                &Default::default(),
+                str::to_owned,
+            );
         }
         let mut foreign = diagnose(&cluster, at(second)).findings;
         foreign.retain(|finding| finding.resource.namespace != "shop");

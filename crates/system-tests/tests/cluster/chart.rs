@@ -10,6 +10,7 @@ use crate::helm::{render, template};
 use clap::CommandFactory as _;
 use opsdeck::cli::Cli;
 use opsdeck_cluster::{Permissions, rbac_manifests, remediation_manifests};
+use opsdeck_diagnosis::LogRules;
 use opsdeck_remediation::Rights;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -35,6 +36,7 @@ notifications: {slack: {secretName: slack}, allowedNetworks: [10.96.0.0/12, 'fd0
 prometheus:
   {url: 'http://prometheus.monitoring', token: {secretName: mimir}, tenant: ops, signals: false, monitoringNamespaces: [metrics],
    queries: [{signal: success_ratio, query: orders}]}
+rules: [{id: licence, any: [licence has expired], title: licence expired, advice: Renew it.}]
 permissions: {instances: [ai]}
 instances: {imageTag: 1.214.0, aiops: ai/main, watchNamespaces: {ai/main: [shop]}}
 model: {url: 'https://llm.example.com/v1', name: small, key: {secretName: llm}, automatic: true, prices: {input: 1, output: 2}}
@@ -105,6 +107,7 @@ fn environment_variables_exist() {
         ("OPSDECK_PROMETHEUS_URL", "http://prometheus.monitoring"),
         ("OPSDECK_PROMETHEUS_TOKEN_FILE", "/etc/opsdeck/prometheus/token"),
         ("OPSDECK_PROMETHEUS_QUERIES_FILE", "/etc/opsdeck/queries/queries.yaml"),
+        ("OPSDECK_RULES", "/etc/opsdeck/rules/rules.yaml"),
         ("OPSDECK_RATE_LIMIT_KEY", "1000000"),
     ] {
         assert!(environment.contains(&expected), "{expected:?} in {environment:?}");
@@ -121,6 +124,21 @@ fn changed_ca_bundle_restarts_pods() {
     let first = pod("a");
     assert_eq!(pod("a"), first);
     assert_ne!(pod("b"), first);
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn changed_rules_need_no_restart() {
+    let values = |rest: &str| format!("rules: [{{id: a, any: ['*refused', 'no'], title: 'a: b', {rest}}}]");
+    let [first, second] = ["advice: Wait.", "advice: Call."].map(|advice| objects(&values(advice)));
+    let pod = &of_kind(&first, "Deployment")["spec"]["template"];
+    assert_eq!(*pod, of_kind(&second, "Deployment")["spec"]["template"]);
+    // The kubelet does not update a file that is mounted with subPath.
+    let mounts = pod["spec"]["containers"][0]["volumeMounts"].as_array().unwrap();
+    assert!(mounts.contains(&json!({"name": "rules", "mountPath": "/etc/opsdeck/rules", "readOnly": true})));
+    let file = first.iter().find_map(|object| object["data"]["rules.yaml"].as_str());
+    assert_eq!(LogRules::parse(file.unwrap().as_bytes()).unwrap().count(), 1);
+    assert!(render("opsdeck", "ops", &values("advice: Wait., command: ls")).is_err());
 }
 
 #[test]

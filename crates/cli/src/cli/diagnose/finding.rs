@@ -34,6 +34,7 @@ pub(crate) fn write_problem(text: &mut Text, finding: &Finding, now: Timestamp) 
     if !finding.affected.is_empty() {
         text.entry("Affected: ", [join(finding.affected.iter())]);
     }
+    text.verbatim("Link: ", &finding.link);
 }
 
 pub(crate) fn write_advice(text: &mut Text, finding: &Finding) {

@@ -59,7 +59,9 @@ impl<'a> LiveCluster<'a> {
             access,
             scope,
             origin: format!("context {}{limit}", watches.context.as_deref().unwrap_or("this pod")),
-            diagnoser: Diagnoser::new(watches).with_prometheus(prometheus),
+            diagnoser: Diagnoser::new(watches)
+                .with_prometheus(prometheus)
+                .with_rules(args.rules.open()?.subscribe()),
             started,
         })
     }

@@ -18,6 +18,7 @@ use futures_util::future::try_join_all;
 use jiff::Timestamp;
 use opsdeck_cluster::Unreachable;
 use opsdeck_controllers::fleet::PUBLISH_INTERVAL;
+use opsdeck_diagnosis::LogRules;
 use opsdeck_server::state::SignInLink;
 use opsdeck_store::fleet::Fleet;
 use std::{cell::RefCell, collections::BTreeSet, future::pending, sync::Arc, time::Duration};
@@ -27,14 +28,14 @@ use tokio::{runtime::Runtime, sync::oneshot, time::sleep};
 const RETRY_DELAY: Duration = Duration::from_secs(30);
 
 /// Shows the problems in the dashboard until the process is stopped.
-pub(super) fn serve(args: &DiagnoseArgs) -> Result<(), BoxError> {
+pub(super) fn serve(args: &DiagnoseArgs, rules: LogRules) -> Result<(), BoxError> {
     if args.contexts.are_several() {
         return Runtime::new()?.block_on(serve_contexts(args));
     }
     let input = if args.file.is_empty() {
         DiagnosisInput::Cluster(args.contexts.first(), args.namespaces()?)
     } else {
-        DiagnosisInput::Recording(Box::new(read_recording(args)?))
+        DiagnosisInput::Recording(Box::new(read_recording(args, rules)?))
     };
     let key = SignInLink::random_token()?;
     let mut config = configure(args, input, &key)?;
@@ -46,6 +47,7 @@ fn configure(args: &DiagnoseArgs, input: DiagnosisInput, key: &str) -> Result<Co
     let model = args.explain.explainer()?.and_then(|explainer| explainer.model);
     Ok(Config {
         explanations: model.map(ExplanationConfig::new),
+        rules: args.rules.open()?,
         ..Config::for_diagnosis_with_key(input, key)?
     })
 }

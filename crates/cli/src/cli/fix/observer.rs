@@ -1,8 +1,7 @@
 //! Diagnoses the cluster again and again while fixes are in progress.
 
 use jiff::Timestamp;
-use opsdeck_cluster::ObjectWatches;
-use opsdeck_controllers::{diagnoser::Diagnoser, prometheus::SignalSettings};
+use opsdeck_controllers::diagnoser::Diagnoser;
 use opsdeck_domain::fixes::Observed;
 use std::{sync::Arc, time::Duration};
 use tokio::{
@@ -23,8 +22,7 @@ pub(super) struct Observer(watch::Receiver<Snapshot>);
 
 impl Observer {
     /// Returns after the first diagnosis. The watches end with the last clone.
-    pub(super) async fn start(watches: ObjectWatches, prometheus: Option<SignalSettings>) -> Result<Self, JoinError> {
-        let mut diagnoser = Diagnoser::new(watches).with_prometheus(prometheus);
+    pub(super) async fn start(mut diagnoser: Diagnoser) -> Result<Self, JoinError> {
         let (sender, receiver) = watch::channel(diagnose(&mut diagnoser).await?);
         let unread = diagnoser.watches.unread_kinds();
         tokio::spawn(async move {

@@ -1,10 +1,13 @@
 //! The cause and the evidence that are stored with an incident, and served by the API.
 
 use super::*;
-use crate::test_app::{TestApp, VIEWER};
+use crate::{
+    log_rules::{ADVICE, LINK, RULES},
+    test_app::{TestApp, VIEWER},
+};
 use opsdeck_cluster::recording::Recording;
 use opsdeck_controllers::incidents::import_recording;
-use opsdeck_diagnosis::{Point, ResourceRef, Signal};
+use opsdeck_diagnosis::{LogRules, Point, ResourceRef, Signal};
 use opsdeck_store::catalog::Indexed;
 use serde::Serialize;
 
@@ -251,4 +254,15 @@ async fn graph_shows_recovery_after_the_finding() {
         json!([view["before"], view["worst"], view["latest"]]),
         json!(["2", "0", "1"])
     );
+}
+
+#[tokio::test]
+async fn incident_has_texts_of_team_rule() {
+    let mut test = Test::new();
+    test.cluster = crashing_pod("checkout", "the licence has expired");
+    test.cluster.log_rules = LogRules::parse(RULES.as_bytes()).unwrap();
+    test.diagnose_after(1).await;
+    assert_eq!(test.incidents()[0].spec.description, "checkout: licence expired");
+    let report = test.report().await;
+    assert_eq!([&report["fix"]["text"], &report["link"]], [ADVICE, LINK]);
 }

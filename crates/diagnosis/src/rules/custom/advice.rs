@@ -293,7 +293,10 @@ pub(super) fn finding(
         let line = quote.text.to_lowercase();
         let mut known = fixes.iter().chain(CONNECTION_FIXES);
         let text = known.find(|(errors, _)| errors.iter().any(|error| line.contains(error)));
-        Some((position, text.map(|(_, text)| *text).or_else(|| logs::remedy(&line))?))
+        Some((
+            position,
+            text.map(|(_, text)| *text).or_else(|| logs::remedy(&quote.text))?,
+        ))
     });
     // For an unknown kind, a later quote can be about something else, such as a backup.
     let known = known.filter(|(position, _)| *position == 0 || product.is_some());

@@ -1,21 +1,23 @@
-//! The explanation and the fix for each cause that a log can name.
+//! Turns a log pattern into an explanation and a fix that fit the objects.
 
 use k8s_openapi::api::core::v1::{Container, Node};
 use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use super::{
-    causes::{is_out_of_maxmemory, is_pool_error, missing_variable},
-    command, databases, network, rights, sidecars,
+    command, databases,
+    network::{self, Advice},
+    pattern::{Adviser, Pattern, Tool},
+    rights, sidecars, state, variables,
 };
 use crate::{
-    Cause, Fix,
+    Fix,
     metadata::label,
     pod::{ContainerView, is_ready, node_name},
     pod_context::PodContext,
     rules::{
         dns,
-        explanation::{Explanation, contains_any, edit_workload, inspect_pod},
+        explanation::{edit_workload, inspect_pod},
         patch, runtime, services,
     },
 };
@@ -34,169 +36,103 @@ const DATABASE_WORDS: &[&str] = &[
     "redis",
 ];
 
-/// Returns the advice for the cause that a line of the log of a container names.
-pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, cause: Cause, line: &str) -> Explanation {
-    let advice = |reason: &str, fix| Explanation::new(cause, reason, fix);
-    let inspect = |text: &str| Fix::new(text).inspect(command(container));
-    let edit = |text: &str| Fix::new(text).edit(&pod.workload.resource);
-    // The general fix applies only if the objects tell nothing about the case.
-    let fitted = |reason: &str, specific: Option<network::Advice>, general| match specific {
-        Some((fact, fix)) => Explanation::new(cause, phrase!("{reason:tr} {fact}"), fix),
-        None => advice(reason, general),
+/// Returns the explanation and the fix for a line that a pattern matches. The former is empty for
+/// a pattern without a cause.
+pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, pattern: &Pattern, line: &str) -> Advice {
+    let fix = |text: Phrase| match pattern.command {
+        Tool::Logs => Fix::new(text).inspect(command(container)),
+        Tool::Edit => edit_workload(pod, text),
     };
-    let lower = line.to_lowercase();
-    match cause {
-        Cause::DatabaseAuthenticationFailed if lower.contains("pg_hba.conf") => advice(
-            "The database has no rule that admits this client.",
-            inspect("Turn on TLS in the client if the error says \"no encryption\". Otherwise extend pg_hba.conf."),
-        ),
-        Cause::DatabaseAuthenticationFailed => fitted(
-            "The database refuses the user or password.",
-            old_password(pod, container, line),
-            correct_login(pod, container),
-        ),
-        Cause::DatabaseConnectionsExhausted if is_pool_error(line) => advice(
-            "Its connection pool has no free connection.",
-            inspect("Look for slow queries and connections that are not returned, or enlarge the pool."),
-        ),
-        Cause::DatabaseConnectionsExhausted => advice(
-            "The database has no free connection.",
-            inspect("Close idle connections, shrink the pools of the clients, or raise the limit of the database."),
-        ),
-        Cause::DatabaseReadOnly if is_out_of_maxmemory(line) => advice(
-            "The database refuses to write, because its memory is full.",
-            inspect("Raise maxmemory, set an eviction policy, or delete keys."),
-        ),
-        Cause::DatabaseReadOnly if lower.contains("misconf") => advice(
-            "The database refuses to write, because it cannot save its data.",
-            inspect("Check the free space and the permissions of its data directory. Its log names the error."),
-        ),
-        Cause::DatabaseReadOnly if lower.contains("good replicas") => advice(
-            "The database refuses to write, because too few of its replicas are connected.",
-            inspect("Restore its replicas, or lower min-replicas-to-write."),
-        ),
-        Cause::DatabaseReadOnly => advice(
-            "The database refuses to write.",
-            inspect("Make the database writable, or connect to its primary."),
-        ),
-        Cause::DatabaseUnreachable if contains_any(&lower, &["unknown database", "\" does not exist"]) => advice(
-            "The server answers, but lacks the database or the user.",
-            inspect("Correct the name, or create it. Images of databases do that only on an empty volume."),
-        ),
-        Cause::DatabaseUnreachable if lower.contains("fatal: ") && lower.contains("the database system is") => advice(
-            "The server answers, but accepts no connections while it starts, stops or recovers.",
-            inspect("Read the log of the database."),
-        ),
-        Cause::DatabaseUnreachable => fitted(
-            "It cannot connect to its database.",
-            network::connection(pod, container, line).or_else(|| network::ready_database(pod, container, line)),
-            inspect("Check that the database runs, and its address in the configuration."),
-        ),
-        Cause::DNSResolutionFailed if dns::is_unanswered(line) => fitted(
-            "It gets no answer from the DNS.",
-            network::other_resolver(pod, line)
-                .or_else(|| network::blocked_lookup(pod))
-                .or_else(|| network::outside_name(pod, line)),
-            Fix::new(
-                "Check the pods of the cluster DNS, and that network policies and the node admit requests to them.",
-            )
-            .inspect(format!(
-                "kubectl -n {} get networkpolicies",
-                pod.workload.resource.namespace
-            )),
-        ),
-        Cause::DNSResolutionFailed => fitted(
-            "It cannot resolve a host name.",
-            network::other_resolver(pod, line).or_else(|| network::unknown_name(pod, line)),
-            Fix::new("Correct the host name. If it is outside of the cluster, check the upstream DNS servers.")
-                .inspect(format!("kubectl -n {} get services", pod.workload.resource.namespace)),
-        ),
-        Cause::PortConflict => advice(
-            "Another process already uses its port.",
-            edit(free_port(pod)).remedies(sidecars::free_port(pod, &container.status.name, line).unwrap_or_default()),
-        ),
-        Cause::DiskFull => advice("A disk is full.", free_disk(pod, container)),
-        Cause::CertificateExpired => advice("A certificate has expired.", inspect("Renew the certificate.")),
-        Cause::CertificateExpiring => advice("A certificate expires soon.", inspect("Renew the certificate.")),
-        Cause::CertificateUntrusted if line.contains("SANs") || line.contains("valid for") => advice(
-            "The certificate of a server is not valid for the address that the container connects to.",
-            inspect("Issue the certificate of the server for this address, or connect by a name that it contains."),
-        ),
-        Cause::CertificateUntrusted => advice(
-            "It does not trust the issuer of the certificate of a server.",
-            inspect("Add the certificate of the issuer to those that the container trusts."),
-        ),
-        Cause::APIAccessDenied => rights::grant_access(pod, line),
-        Cause::OutOfMemory if lower.contains("heap") => advice(
-            "The heap of its runtime is full.",
-            edit_workload(pod, runtime::enlarge_heap(container)),
-        ),
-        Cause::OutOfMemory => advice(
-            "It needs more memory than it may use.",
-            runtime::raise_memory_limit(pod, container),
-        ),
-        Cause::ImagePlatformMismatch => wrong_architecture(pod),
-        Cause::CommandNotFound => advice(
-            "The image lacks its command, or the interpreter or C library that the command needs.",
-            edit("Correct the command or the image. A script with Windows line ends also fails in this way."),
-        ),
-        Cause::VolumePermissionDenied if lower.contains("read-only") => advice(
-            "It writes to a volume that is read-only.",
-            make_writable(pod, container, line),
-        ),
-        Cause::VolumePermissionDenied => advice(
-            "It has no permission for the files of a volume.",
-            edit(allow_volume(pod, container, line)),
-        ),
-        Cause::ConfigKeyMissing if missing_variable(line).is_some_and(|name| has_variable(pod, container, name)) => {
-            advice(
-                "The container has the variable, but the application gets no value.",
-                edit("Check that its value is not empty, and that the key in its Secret or ConfigMap exists."),
-            )
-        }
-        Cause::ConfigKeyMissing => {
-            let variable = missing_variable(line).map_or("a variable".into(), |name| phrase!("the variable {name}"));
-            Explanation::new(
-                cause,
-                phrase!("Its environment lacks {variable}."),
-                edit_workload(
-                    pod,
-                    phrase!("Add {variable} to the container {}.", container.status.name),
-                ),
-            )
-        }
-        _ if contains_any(line, &["/proc/sys/", "/sys/fs/", "sysctl"]) => advice(
-            "It changes a setting of the kernel, which containers may not do.",
-            edit("Set it on the node, in securityContext.sysctls of the pod, or in a privileged init container."),
-        ),
-        _ if lower.contains("read-only") => advice(
-            "It writes to its root file system, which is read-only.",
-            edit("Mount an emptyDir volume at this path, or turn off readOnlyRootFilesystem."),
-        ),
-        _ if !line.contains("unix")
-            && contains_any(line, &["bind: ", "bind() to", "bind to address", "listen EACCES"]) =>
-        {
-            advice(
-                "Its user may not listen on its port.",
-                edit(
-                    "Use a port of 1024 or higher, or lower the sysctl net.ipv4.ip_unprivileged_port_start of the pod.",
-                ),
-            )
-        }
-        _ => match quoted_path(line) {
-            Some(path) => Explanation::new(
-                cause,
-                phrase!("Its user has no permission for {path}."),
-                edit(
-                    "Correct runAsUser, or the permissions in the image. For temporary files, mount an emptyDir volume.",
-                ),
-            ),
-            None => advice(
-                "Its security context does not allow a file or port that it needs.",
-                edit("Correct the security context, or use an image for users other than root."),
-            ),
-        },
+    if pattern.is_of_team() {
+        let reason = phrase!("Its log matches the rule {}.", pattern.id);
+        return (reason, fix(Phrase::verbatim(&pattern.advice)));
     }
+    let reason = || Phrase::from(&pattern.reason);
+    let written_or = |specific: Option<Phrase>| fix(specific.unwrap_or_else(|| Phrase::from(&pattern.advice)));
+    let (reason, fix) = match pattern.adviser {
+        None => (reason(), written_or(None)),
+        Some(Adviser::Architecture) => wrong_architecture(pod),
+        Some(Adviser::Database) => {
+            let specific = network::connection(pod, container, line);
+            let specific = specific.or_else(|| network::ready_database(pod, container, line));
+            fitted(&pattern.reason, specific, written_or(None))
+        }
+        Some(Adviser::Disk) => (reason(), free_disk(pod, container)),
+        Some(Adviser::Gpu) => (reason(), written_or(install_driver(pod, container))),
+        Some(Adviser::Heap) => (reason(), edit_workload(pod, runtime::enlarge_heap(container))),
+        Some(Adviser::Iptables) => (reason(), written_or(load_modules(pod, container))),
+        Some(Adviser::LockHolder) => (reason(), written_or(state::stop_rival(pod))),
+        Some(Adviser::Login) => {
+            let specific = old_password(pod, container, line);
+            fitted(&pattern.reason, specific, correct_login(pod, container))
+        }
+        Some(Adviser::Lookup) => failed_lookup(pod, line),
+        Some(Adviser::Memory) => (reason(), runtime::raise_memory_limit(pod, container)),
+        Some(Adviser::NewerImage) => (reason(), written_or(state::run_newer_image(pod, container))),
+        Some(Adviser::Path) => forbidden_path(pod, line).unwrap_or_else(|| (reason(), written_or(None))),
+        Some(Adviser::Port) => {
+            let remedies = sidecars::free_port(pod, &container.status.name, line).unwrap_or_default();
+            (reason(), edit_workload(pod, free_port(pod)).remedies(remedies))
+        }
+        Some(Adviser::ReadOnlyVolume) => (reason(), make_writable(pod, container, line)),
+        Some(Adviser::Rights) => rights::grant_access(pod, line),
+        Some(Adviser::Variable) => variables::add_missing(pod, container, line),
+        Some(Adviser::VolumeOwner) => (reason(), edit_workload(pod, allow_volume(pod, container, line))),
+    };
+    match pattern.no_rollback {
+        Some(_) => (reason, fix.without_rollback()),
+        None => (reason, fix),
+    }
+}
+
+/// The general fix applies only if the objects tell nothing about the case.
+fn fitted(reason: &str, specific: Option<Advice>, general: Fix) -> Advice {
+    match specific {
+        Some((fact, fix)) => (phrase!("{reason:tr} {fact}"), fix),
+        None => (reason.into(), general),
+    }
+}
+
+fn failed_lookup(pod: &PodContext<'_, '_>, line: &str) -> Advice {
+    let (namespace, resolver) = (&pod.workload.resource.namespace, network::other_resolver(pod, line));
+    if !dns::is_unanswered(line) {
+        return fitted(
+            "It cannot resolve a host name.",
+            resolver.or_else(|| network::unknown_name(pod, line)),
+            Fix::new("Correct the host name. If it is outside of the cluster, check the upstream DNS servers.")
+                .inspect(format!("kubectl -n {namespace} get services")),
+        );
+    }
+    fitted(
+        "It gets no answer from the DNS.",
+        resolver.or_else(|| network::blocked_lookup(pod).or_else(|| network::outside_name(pod, line))),
+        Fix::new("Check the pods of the cluster DNS, and that network policies and the node admit requests to them.")
+            .inspect(format!("kubectl -n {namespace} get networkpolicies")),
+    )
+}
+
+fn forbidden_path(pod: &PodContext<'_, '_>, line: &str) -> Option<Advice> {
+    let reason = phrase!("Its user has no permission for {}.", quoted_path(line)?);
+    let text = "Correct runAsUser, or the permissions in the image. For temporary files, mount an emptyDir volume.";
+    Some((reason, edit_workload(pod, text)))
+}
+
+/// Returns the advice for a container that may already change iptables.
+fn load_modules(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Phrase> {
+    let context = template(pod, container)?.security_context.as_ref()?;
+    let mut added = context.capabilities.iter().flat_map(|all| all.add.iter().flatten());
+    let text = "The container may change iptables, so the node lacks the kernel modules. Load them, such as \
+                iptable_nat, or use an image for nftables.";
+    (context.privileged == Some(true) || added.any(|capability| capability == "NET_ADMIN")).then(|| text.into())
+}
+
+/// Returns the advice for a container that already has a GPU.
+fn install_driver(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Phrase> {
+    let mut limits = template(pod, container)?.resources.as_ref()?.limits.as_ref()?.keys();
+    let text = "Give the node a driver that fits the CUDA version of the image, and run the pod with NVIDIA's runtime.";
+    limits
+        .any(|resource| resource.starts_with("nvidia.com/"))
+        .then(|| text.into())
 }
 
 /// Returns the first absolute path in quotes.
@@ -210,10 +146,6 @@ fn quoted_path(line: &str) -> Option<&str> {
 pub(crate) fn template<'a>(pod: &PodContext<'_, 'a>, container: &ContainerView<'_>) -> Option<&'a Container> {
     let spec = pod.workload.template?.spec.as_ref()?;
     services::containers(spec).find(|spec| spec.name == container.status.name)
-}
-
-fn has_variable(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, name: &str) -> bool {
-    template(pod, container).is_some_and(|spec| spec.env.iter().flatten().any(|variable| variable.name == name))
 }
 
 /// Returns the advice for a volume whose files the user of a container may not use.
@@ -236,7 +168,7 @@ fn allow_volume(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &
 }
 
 /// Explains a refused login if client and database read the same Secret.
-fn old_password(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &str) -> Option<network::Advice> {
+fn old_password(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &str) -> Option<Advice> {
     let secret = password_source(template(pod, container)?)?.1?;
     let database = databases::find(pod, line)?;
     let claim = databases::claim_before_secret(pod.index, database, secret)?;
@@ -349,7 +281,7 @@ fn free_disk(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix {
     ))
 }
 
-fn wrong_architecture(pod: &PodContext<'_, '_>) -> Explanation {
+fn wrong_architecture(pod: &PodContext<'_, '_>) -> Advice {
     let of_pod = |other| architecture(pod.index.node(node_name(other)?)?);
     let own = of_pod(pod.pod);
     let ready = pod.workload.pods.iter().filter(|other| is_ready(other));
@@ -375,7 +307,7 @@ fn wrong_architecture(pod: &PodContext<'_, '_>) -> Explanation {
         ))
         .edit(&pod.workload.resource),
     };
-    Explanation::new(Cause::ImagePlatformMismatch, reason, fix)
+    (reason, fix)
 }
 
 fn architecture(node: &Node) -> Option<&str> {

@@ -6,13 +6,12 @@ use serde_json::json;
 
 use super::{
     Run,
-    causes::cause_of,
     deciding::{Weight, weight},
     deciding_quote, explain, fix_for_error,
     lines::{level, split_time},
 };
 use crate::{
-    Cause, Cluster, Evidence, Finding, Fix, ResourceRef, Severity, index::Index, pod::containers,
+    Cause, Cluster, Evidence, Finding, Fix, LogRules, ResourceRef, Severity, index::Index, pod::containers,
     pod_context::PodContext, signals::requests::is_failed_request,
 };
 
@@ -22,21 +21,24 @@ const CONTAINER: &str = "of this log";
 const LAST_LINES: usize = 30;
 
 /// Returns whether a text has the times, levels or errors of a log.
-pub fn is_log(lines: &[String]) -> bool {
+pub fn is_log(lines: &[String], rules: &LogRules) -> bool {
     let has_time = |line: &str| {
         let mut words = line.split(|c: char| !c.is_ascii_digit() && c != ':');
         words.any(|word| word.split(':').filter(|part| part.len() == 2).count() >= 3)
     };
     let entries = lines.iter().filter(|line| has_time(line) || level(line).is_some());
-    let is_error = |line: &String| cause_of(line, &[]).is_some() || weight(split_time(line).1) == Weight::Fatal;
+    let is_error = |line: &String| rules.cause(line, &[]).is_some() || weight(split_time(line).1) == Weight::Fatal;
     entries.count() * 4 > lines.len() || lines.iter().any(is_error)
 }
 
 /// Returns the error at the end of a log. The finding says nothing about the state of a pod.
-pub fn diagnose_log(resource: ResourceRef, lines: &[String]) -> Option<Finding> {
+pub fn diagnose_log(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Finding> {
     // The rules read a log through its container, so it gets one of which nothing else is known.
     let status = json!({"containerStatuses": [{"name": CONTAINER, "state": {"running": {}}}]});
-    let mut cluster = Cluster::default();
+    let mut cluster = Cluster {
+        log_rules: rules.clone(),
+        ..Cluster::default()
+    };
     let pod = json!({"metadata": {"name": "log"}, "status": status});
     cluster.add("Pod", vec![pod]).ok()?;
     let reference = containers(cluster.pods.first()?).next()?.reference();
@@ -50,7 +52,9 @@ pub fn diagnose_log(resource: ResourceRef, lines: &[String]) -> Option<Finding> 
     let (finding, quote, advice) = match explain(&pod, &container, &Phrase::default()) {
         Some(known) => {
             let detail = known.detail.replace(workload.replicas().as_str(), "");
-            let finding = Finding::new(known.cause, resource, Severity::Medium, detail.trim());
+            let mut finding =
+                Finding::new(known.cause, resource, Severity::Medium, detail.trim()).titled(known.title());
+            finding.link = known.link;
             (finding, known.evidence.into_iter().next()?, known.fix?.text)
         }
         None => {

@@ -1,9 +1,8 @@
 //! Chooses the line of a log that names the error.
 
 use super::{
-    causes::is_connection_error,
+    built_in::{is_connection_error, is_known, is_wait},
     lines::{Level, is_stack_frame, level, readable, split_time},
-    remedies::{is_known, is_wait},
 };
 use crate::rules::{explanation::contains_any, hosts::has_address};
 
@@ -152,7 +151,7 @@ fn subject(log: &[&str]) -> Option<String> {
         .map(|(_, text)| readable(text));
     let error = messages.next()?;
     let mut earlier = messages.take(MAX_EARLIER_MESSAGES).filter(|text| *text != error);
-    let lacks_address = is_connection_error(&error.to_lowercase()) && !has_address(&error);
+    let lacks_address = is_connection_error(&error) && !has_address(&error);
     let names_server = |text: &String| lacks_address && has_address(text) && text.to_lowercase().contains("connect");
     let is_outer = |text: &String| error.starts_with("Caused by:") && text.contains("Exception");
     let found = earlier.clone().find(names_server).or_else(|| earlier.find(is_outer))?;

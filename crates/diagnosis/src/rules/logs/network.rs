@@ -335,3 +335,12 @@ pub(super) fn service_link(pod: &PodContext<'_, '_>, line: &str) -> Option<Advic
     let fix = phrase!("Set enableServiceLinks: false in the pod template, or set {variable}_PORT yourself.");
     is_enabled.then(|| (fact, edit_workload(pod, fix)))
 }
+
+/// Recognizes `https://10.96.0.1:443/api/v1/pods`. Clients in pods use the IP address of the
+/// Service `kubernetes`.
+pub(super) fn is_api_request(line: &str) -> bool {
+    let mut hosts = [":443/api", ":443/version"]
+        .into_iter()
+        .filter_map(|path| between(line, "https://", path));
+    hosts.any(|host| host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok())
+}

@@ -2,16 +2,16 @@
 
 use foldhash::HashSet;
 use jiff::{SignedDuration, civil::DateTime, tz::Offset};
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, phrase};
 
 use super::{
     MAX_LATER_LINES,
-    causes::{cause_of, is_connection_error},
+    built_in::{self, cause, is_connection_error},
     command,
     databases::is_database,
     explain, explain_line,
-    known_errors::PROXY_REMEDIES,
     lines::{is_stack_frame, split_time},
+    pattern::Kind,
     quote,
 };
 use crate::{
@@ -19,17 +19,18 @@ use crate::{
     calls::callees,
     cause::Basis,
     index::Index,
-    metadata::namespaced_name,
+    metadata::{name, namespaced_name},
     pod::{ContainerView, containers, is_ready},
     pod_context::PodContext,
     rules::{
-        explanation::{between, contains_any, look_up},
+        explanation::{between, contains_any},
         services,
     },
 };
 
 /// Number of errors before a ready container is reported. Many applications log one at start.
 const MIN_REPETITIONS: usize = 3;
+const MAX_AGE: SignedDuration = SignedDuration::from_mins(10);
 /// Number of refused or failed requests among the last lines. A few are normal.
 const MIN_FAILED_REQUESTS: usize = 5;
 /// A program that watches one of these kinds cannot work without it.
@@ -37,21 +38,46 @@ const ESSENTIAL_RESOURCES: &[&str] = &["pods", "services", "endpoints", "deploym
 
 /// Finds workloads that are ready, but whose logs repeat a known error.
 pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
-    ready_pods(index)
-        .filter_map(|pod| {
-            let finding = containers(pod.pod).find_map(|container| {
-                let problem = phrase!("The container {} repeats an error in its log.", container.status.name);
-                if repeats_error(&pod, &container) {
-                    return explain(&pod, &container, &problem);
-                }
-                match blocking_refusal(index, &container) {
-                    Some(line) => explain_line(&pod, &container, line, &problem),
-                    None => check_proxy(&pod, &container),
-                }
-            });
-            Some(finding?.confidence(0.6))
+    let in_logs = ready_pods(index).filter_map(|pod| {
+        containers(pod.pod).find_map(|container| {
+            if repeats_error(&pod, &container) {
+                return explain(&pod, &container, &problem(&container));
+            }
+            match blocking_refusal(index, &container) {
+                Some(line) => explain_line(&pod, &container, line, &problem(&container)),
+                None => check_proxy(&pod, &container),
+            }
         })
-        .collect()
+    });
+    let mut findings: Vec<_> = in_logs.collect();
+    for workload in index.workloads.iter().filter(|_| index.cluster.log_rules.count() > 0) {
+        if findings.iter().all(|finding| finding.resource != workload.resource) {
+            let mut ready = workload.pods.iter().filter(|pod| is_ready(pod));
+            findings.extend(ready.find_map(|&pod| check_counts(&PodContext { index, workload, pod })));
+        }
+    }
+    findings.into_iter().map(|finding| finding.confidence(0.6)).collect()
+}
+
+fn problem(container: &ContainerView<'_>) -> Phrase {
+    phrase!("The container {} repeats an error in its log.", container.status.name)
+}
+
+/// Reports a line of a sampled log that a team's rule matches. Unlike other errors in such logs, it
+/// need not be new, because the team has declared it a problem.
+fn check_counts(pod: &PodContext<'_, '_>) -> Option<Finding> {
+    let cluster = pod.index.cluster;
+    let mut counted = cluster.log_counts.containers(&pod.workload.resource);
+    counted.find_map(|(container, counts)| {
+        let container = containers(pod.pod).find(|other| other.status.name == *container)?;
+        let read_until = *counts.read_until.get(name(&pod.pod.metadata))?;
+        let since = container.started_at()?.max(pod.index.now.checked_sub(MAX_AGE).ok()?);
+        let mut errors = counts.patterns.values();
+        let error = errors.find(|error| {
+            error.goes_on(since..read_until, MIN_REPETITIONS) && cluster.log_rules.of_team(&error.example).is_some()
+        })?;
+        explain_line(pod, &container, &error.example, &problem(&container))
+    })
 }
 
 /// Returns the last lines of the current run, newest first.
@@ -64,7 +90,7 @@ fn last_lines<'a>(index: &Index<'a>, container: &ContainerView<'_>) -> impl Iter
 /// Returns a refusal of the API server that keeps a controller from all work. Many controllers
 /// work well although they may not read an optional kind.
 fn blocking_refusal<'a>(index: &Index<'a>, container: &ContainerView<'_>) -> Option<&'a str> {
-    let is_refusal = |line: &&str| cause_of(line, &[]) == Some(Cause::APIAccessDenied);
+    let is_refusal = |line: &&str| cause(line) == Some(Cause::APIAccessDenied);
     // After a late binding, other lines follow.
     let mut newest = last_lines(index, container).take(MIN_REPETITIONS);
     newest.find(is_refusal).filter(|line| is_recent(index, line))?;
@@ -85,7 +111,7 @@ fn check_proxy(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Optio
     let lines =
         last_lines(pod.index, container).filter(|line| line.contains("[error]") && !line.contains("server: _,"));
     let errors: Vec<(&str, &str)> = lines
-        .filter_map(|line| Some((line, *look_up(PROXY_REMEDIES, &line.to_lowercase())?)))
+        .filter_map(|line| Some((line, built_in::find(line, &[Kind::Proxy])?.advice.as_str())))
         .collect();
     let (line, remedy) = errors.first().copied().filter(|(line, _)| is_recent(pod.index, line))?;
     let count = errors.iter().filter(|(_, other)| *other == remedy).count();
@@ -123,9 +149,7 @@ pub(crate) fn connection_errors<'i, 'a>(index: &'i Index<'a>) -> impl Iterator<I
             let reference = container.reference();
             let mut lines = index.cluster.logs.lines(&reference).rev();
             // Without an address, there was no connection.
-            let is_error = |line: &&str| {
-                is_connection_error(&line.to_lowercase()) && cause_of(line, &[]) != Some(Cause::DNSResolutionFailed)
-            };
+            let is_error = |line: &&str| is_connection_error(line) && cause(line) != Some(Cause::DNSResolutionFailed);
             let last = lines.by_ref().take(MAX_LATER_LINES).find(is_error)?;
             let others = lines.filter(is_error).take(MIN_REPETITIONS - 1);
             if others.count() < MIN_REPETITIONS - 1 {
@@ -142,7 +166,7 @@ pub(crate) fn connection_errors<'i, 'a>(index: &'i Index<'a>) -> impl Iterator<I
 fn is_recent(index: &Index<'_>, line: &str) -> bool {
     let (time, _) = split_time(line);
     if let Some(time) = time {
-        return index.age(time) <= SignedDuration::from_mins(10);
+        return index.age(time) <= MAX_AGE;
     }
     // nginx and Go write the local time, which is up to 12 hours behind UTC.
     let local = line
@@ -156,22 +180,25 @@ fn is_recent(index: &Index<'_>, line: &str) -> bool {
 fn repeats_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> bool {
     let reference = container.reference();
     let lines = || pod.index.cluster.logs.lines(&reference).rev();
+    let rules = &pod.index.cluster.log_rules;
     let last = lines()
         .filter(|line| !is_stack_frame(line))
         .take(MAX_LATER_LINES)
-        .find_map(|line| Some((line, cause_of(line, &[])?)));
+        .find_map(|line| Some((line, rules.cause(line, &[])?)));
     // Applications also look for hosts outside of the cluster that do not exist.
     let is_persistent = |line: &str, cause: Cause| {
         let names_service = || services::named_service(pod.index, pod.workload, line).is_some();
         cause.info().basis == Basis::RepeatedError || (cause == Cause::DNSResolutionFailed && names_service())
     };
-    let Some((line, cause)) = last.filter(|(line, cause)| is_persistent(line, *cause)) else {
+    let Some((line, (cause, pattern))) = last.filter(|(line, (cause, _))| is_persistent(line, *cause)) else {
         return false;
     };
     // A database that refuses a login works as it should.
     if cause == Cause::DatabaseAuthenticationFailed && is_database(pod.workload) {
         return false;
     }
-    let same = lines().filter(|line| cause_of(line, &[]) == Some(cause));
+    // The rules of a team share one cause.
+    let named = lines().filter_map(|line| rules.cause(line, &[]));
+    let same = named.filter(|(other, found)| *other == cause && (!pattern.is_of_team() || found.id == pattern.id));
     is_recent(pod.index, line) && same.count() >= MIN_REPETITIONS
 }

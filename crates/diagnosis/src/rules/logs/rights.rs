@@ -2,21 +2,18 @@
 
 use opsdeck_api::{Phrase, phrase};
 
-use crate::{Cause, Fix, pod_context::PodContext, rules::explanation::Explanation};
+use super::network::Advice;
+use crate::{Fix, pod_context::PodContext};
 
 /// Reads `User "system:serviceaccount:shop:web" cannot list resource "pods" in API group ""`.
-pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Explanation {
+pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
     let line = line.replace('\\', "");
     let after = |text: &str, end: char| line.split_once(text)?.1.split(end).next();
     let account = after("system:serviceaccount:", '"').and_then(|account| account.split_once(':'));
     let request = after("\" cannot ", ' ').zip(after(" resource \"", '"'));
     let (Some((namespace, account)), Some((verb, resource))) = (account, request) else {
         let fix = Fix::new("Bind a role that allows the request to the service account.");
-        return Explanation::new(
-            Cause::APIAccessDenied,
-            "The API server refuses a request of its service account.",
-            fix,
-        );
+        return ("The API server refuses a request of its service account.".into(), fix);
     };
     let (group, target) = (after("API group \"", '"'), after("in the namespace \"", '"'));
     // A log can say anything, so it only speaks for the account of its own pod.
@@ -44,8 +41,7 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Explanation 
         "Allow {verb} on {resource} in {role}, and bind it to the service account {namespace}/{account}. \
          If a binding exists, its subject must have exactly this name and namespace.{commands}"
     ));
-    Explanation::new(
-        Cause::APIAccessDenied,
+    (
         phrase!("Its service account {account} may not {verb} {resource}."),
         fix.inspect(format!(
             "kubectl auth can-i --list -n {scope} --as=system:serviceaccount:{namespace}:{account}"

@@ -1,11 +1,11 @@
 //! Judges single lines from the logs of ready pods.
 
 use super::{
-    causes::cause_of,
+    built_in::cause,
     deciding::{Weight, weight},
     lines::{Level, is_stack_frame, level, readable},
 };
-use crate::{Cause, cause::Basis};
+use crate::{Cause, LogRules, cause::Basis};
 
 /// Returns the message of a line without time if it reports an error.
 pub(crate) fn error_text(text: &str) -> Option<String> {
@@ -26,13 +26,16 @@ pub(crate) fn error_text(text: &str) -> Option<String> {
     Some(short.unwrap_or_else(|| text.to_owned()))
 }
 
+/// Returns the id of the team's rule that a line without time matches, and the message of the line.
+pub(crate) fn team_error<'r>(rules: &'r LogRules, text: &str) -> Option<(&'r str, String)> {
+    let id = rules.of_team(text).filter(|_| !is_stack_frame(text))?.id.as_str();
+    let short = Some(readable(text)).filter(|short| rules.of_team(short).is_some_and(|rule| rule.id == id));
+    Some((id, short.unwrap_or_else(|| text.to_owned())))
+}
+
 /// Orders errors by how much they tell. An exception tells more than the line that announces it.
 pub(crate) fn error_weight(text: &str) -> impl Ord + use<> {
     (weight(text), text.contains(": "))
-}
-
-pub(crate) fn cause(line: &str) -> Option<Cause> {
-    cause_of(line, &[])
 }
 
 /// Returns whether a program that repeats a line cannot do its work.

@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::EnvVar;
 use opsdeck_api::phrase;
 
-use super::{advice::template, network::Advice};
+use super::{advice::template, built_in::BUILT_IN, network::Advice, pattern::Condition};
 use crate::{pod::ContainerView, pod_context::PodContext, rules::explanation::edit_workload};
 
 /// `remedy` replaces the general request to check the value.
@@ -39,6 +39,43 @@ pub(super) fn explain(
         source.unwrap_or_default()
     );
     Some((fact, edit_workload(pod, text)))
+}
+
+/// Explains an application that says that a variable has no value.
+pub(super) fn add_missing(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &str) -> Advice {
+    let (name, spec) = (missing(line), template(pod, container));
+    let mut variables = spec.into_iter().flat_map(|spec| spec.env.iter().flatten());
+    if variables.any(|variable| Some(variable.name.as_str()) == name) {
+        let text = "Check that its value is not empty, and that the key in its Secret or ConfigMap exists.";
+        let reason = "The container has the variable, but the application gets no value.";
+        return (reason.into(), edit_workload(pod, text));
+    }
+    let variable = name.map_or("a variable".into(), |name| phrase!("the variable {name}"));
+    let text = phrase!("Add {variable} to the container {}.", container.status.name);
+    (phrase!("Its environment lacks {variable}."), edit_workload(pod, text))
+}
+
+/// Returns the name of a variable such as `DATABASE_URL` if a line says that it has no value. The
+/// name follows a phrase that ends with a quote, and precedes any other one.
+pub(super) fn missing(line: &str) -> Option<&str> {
+    let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '_';
+    let patterns = BUILT_IN
+        .patterns
+        .iter()
+        .filter(|it| it.when == Some(Condition::VariableName));
+    let mut names = patterns.flat_map(|pattern| &pattern.any).filter_map(|phrase| {
+        let (before, after) = line.split_once(phrase.as_str())?;
+        match phrase.ends_with('\'') {
+            true => after.split(is_separator).next(),
+            false => before
+                .trim_end_matches(['"', '\'', '`', '\\'])
+                .rsplit(is_separator)
+                .next(),
+        }
+    });
+    names.find(|name| {
+        name.len() > 2 && name.starts_with(|c: char| c.is_ascii_uppercase()) && !name.contains(char::is_lowercase)
+    })
 }
 
 /// Names without an underscore, such as DEBUG, are also ordinary words of a log.

@@ -66,6 +66,7 @@ impl Session<'_> {
             sign_in_token: None,
             controllers: [Name::Incidents].into(),
             prometheus_signals: self.args.signals.for_terminal()?,
+            rules: self.args.rules.open()?,
             ..Config::for_diagnosis(input)?
         };
         let (sender, started) = oneshot::channel();

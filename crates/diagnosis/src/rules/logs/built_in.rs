@@ -1,0 +1,76 @@
+//! The patterns of the folder `log-patterns`, and what they tell about a line.
+
+use std::sync::LazyLock;
+
+use aho_corasick::AhoCorasickKind;
+
+use super::{
+    matcher::Matcher,
+    pattern::{Kind, Pattern},
+    pattern_file,
+};
+use crate::Cause;
+
+/// Among patterns of the same kind, the first match wins.
+const FILES: [(&str, &str); 7] = [
+    ("network", include_str!("../../../log-patterns/network.yaml")),
+    ("databases", include_str!("../../../log-patterns/databases.yaml")),
+    ("state", include_str!("../../../log-patterns/state.yaml")),
+    ("security", include_str!("../../../log-patterns/security.yaml")),
+    ("runtime", include_str!("../../../log-patterns/runtime.yaml")),
+    ("kubernetes", include_str!("../../../log-patterns/kubernetes.yaml")),
+    ("connections", include_str!("../../../log-patterns/connections.yaml")),
+];
+
+pub(super) static BUILT_IN: LazyLock<Matcher> = LazyLock::new(|| {
+    let entries = FILES.into_iter().flat_map(|(name, yaml)| {
+        pattern_file::read(yaml, |_| Ok(())).unwrap_or_else(|error| panic!("{name}.yaml: {error}"))
+    });
+    let mut patterns: Vec<Pattern> = entries.map(|entry| entry.pattern).collect();
+    patterns.sort_by_key(|pattern| (pattern.cause.is_none(), pattern.kind));
+    Matcher::new(patterns, Some(AhoCorasickKind::DFA)).expect("the phrases are few and short")
+});
+
+/// Returns the English texts of the built-in log patterns, each with its Portuguese translation.
+pub fn log_translations() -> impl Iterator<Item = (&'static str, &'static str)> {
+    let pairs = BUILT_IN.patterns.iter().flat_map(|pattern| {
+        let portuguese = &pattern.portuguese;
+        [
+            (&*pattern.reason, &*portuguese.reason),
+            (&*pattern.advice, &*portuguese.advice),
+        ]
+    });
+    pairs.filter(|(_, translation)| !translation.is_empty())
+}
+
+/// Returns the first pattern without a cause that a line matches, among those of some kinds.
+pub(super) fn find(line: &str, kinds: &[Kind]) -> Option<&'static Pattern> {
+    let mut matching = BUILT_IN.find(line, &[]).into_iter();
+    matching.find(|pattern| pattern.cause.is_none() && kinds.contains(&pattern.kind))
+}
+
+/// Returns the pattern of an error without a cause, whose advice fits wherever the error occurs.
+pub(super) fn known(line: &str) -> Option<&'static Pattern> {
+    find(line, &[Kind::State, Kind::Proxy, Kind::Specific])
+}
+
+/// Returns the advice for an error in a message that need not come from a container.
+pub(crate) fn remedy(message: &str) -> Option<&'static str> {
+    Some(&find(message, &[Kind::Proxy, Kind::Specific])?.advice)
+}
+
+pub(crate) fn cause(line: &str) -> Option<Cause> {
+    BUILT_IN.find(line, &[]).first()?.cause
+}
+
+pub(super) fn is_connection_error(line: &str) -> bool {
+    find(line, &[Kind::Connection]).is_some()
+}
+
+pub(super) fn is_known(line: &str) -> bool {
+    known(line).is_some()
+}
+
+pub(super) fn is_wait(line: &str) -> bool {
+    known(line).is_some_and(|pattern| pattern.waits)
+}
