@@ -11,6 +11,7 @@ pub use self::{
 };
 
 use self::state::State;
+use crate::Clock;
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Change, Cluster, ObjectVersion, ResourceRef, Standings};
 use serde_json::{Value, json};
@@ -25,6 +26,7 @@ use tokio::sync::watch;
 pub struct Journal {
     state: Arc<Mutex<State>>,
     changed: watch::Sender<()>,
+    pub(crate) clock: Clock,
 }
 
 impl Journal {
@@ -111,16 +113,16 @@ impl Journal {
 
     /// Records a version of an object. `is_new` is true if the object did not exist before.
     pub(crate) fn record(&self, version: &ObjectVersion, is_new: bool) {
-        self.update(|state| state.record(version, is_new, Timestamp::now()));
+        self.update(|state| state.record(version, is_new, self.clock.now()));
     }
 
     pub(crate) fn delete(&self, object: &ResourceRef) {
-        self.update(|state| state.delete(object, Timestamp::now()));
+        self.update(|state| state.delete(object, self.clock.now()));
     }
 
     /// Notes that a list is complete, so the objects that it lacks are deleted.
     pub(crate) fn complete_list(&self, list: &ResourceRef, exists: impl Fn(&ResourceRef) -> bool) {
-        self.update(|state| state.complete_list(list, exists, Timestamp::now()));
+        self.update(|state| state.complete_list(list, exists, self.clock.now()));
     }
 
     /// Notes that the objects of a list cannot be read any more.

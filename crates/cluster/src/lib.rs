@@ -2,6 +2,7 @@
 
 pub mod chatcli;
 pub mod client;
+mod clock;
 pub mod events;
 pub mod executor;
 pub mod instances;
@@ -17,6 +18,7 @@ mod services;
 pub mod signals;
 
 pub use client::{ClusterAccess, ClusterConfig, ClusterConfigError, runs_in_pod, serves_custom_resources};
+pub use clock::Clock;
 pub use objects::{ObjectWatches, ReadMode, Unreachable};
 pub use rbac::{
     Permissions, argo_sync_manifests, chaos_manifests, fleet_manifests, group_manifests, hub_manifests,

@@ -16,6 +16,7 @@ use self::{
     list::{ListState, Reader, UNAUTHORIZED, cause_with_advice},
 };
 use crate::{
+    Clock,
     client::{ClusterAccess, ClusterConfigError, PROBE_TIMEOUT},
     journal::Journal,
     logs::LogCache,
@@ -82,12 +83,15 @@ impl ObjectWatches {
         Ok(Self {
             context: config.context,
             server,
-            ..Self::start(client, namespaces.to_vec(), mode)
+            ..Self::start(client, namespaces.to_vec(), mode, Clock::system())
         })
     }
 
-    fn start(client: Client, namespaces: Vec<String>, mode: ReadMode) -> Self {
-        let reader = Arc::new(Reader::new(client.clone(), namespaces, mode));
+    /// Like [`Self::read`], with a given client. The journal gets its times from `clock`.
+    pub fn start(client: Client, namespaces: Vec<String>, mode: ReadMode, clock: Clock) -> Self {
+        let mut reader = Reader::new(client.clone(), namespaces, mode);
+        reader.journal.clock = clock;
+        let reader = Arc::new(reader);
         let (discovered, custom) = watch::channel(CustomKinds::default());
         let mut tasks = JoinSet::new();
         tasks.spawn(discovery::run(reader.clone(), discovered));
@@ -123,7 +127,12 @@ impl ObjectWatches {
             context: self.context,
             server: self.server,
             lacks_other_namespaces: true,
-            ..Self::start(client.clone(), namespaces, self.reader.mode)
+            ..Self::start(
+                client.clone(),
+                namespaces,
+                self.reader.mode,
+                self.reader.journal.clock.clone(),
+            )
         }
     }
 
@@ -255,7 +264,9 @@ impl ObjectWatches {
             cluster.namespaces.extend(selected.iter().flatten().cloned());
             cluster.namespaces.mark_incomplete(None);
         }
-        self.reader.journal.add_to(&mut cluster, jiff::Timestamp::now());
+        self.reader
+            .journal
+            .add_to(&mut cluster, self.reader.journal.clock.now());
         cluster
     }
 

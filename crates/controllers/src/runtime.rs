@@ -17,9 +17,10 @@ mod tests;
 
 pub use changes::ChangeFeed;
 pub(crate) use changes::{IncidentKey, changed_incidents, incident_address};
-pub use context::{Clock, Context, Problem};
+pub use context::{Context, Problem};
 pub(crate) use failures::{Failure, backoff, is_outdated};
 pub use isolation::{Isolation, Panicked};
+pub use opsdeck_cluster::Clock;
 pub(crate) use queue::{Next, Queue};
 pub(crate) use reconciler::{Changed, Keys, Reconciler, reconcile_all};
 pub use status::Statuses;

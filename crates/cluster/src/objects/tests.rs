@@ -1,6 +1,6 @@
 //! Reads a simulated API server, with a paused clock.
 
-use super::{ObjectWatches, ReadMode};
+use super::{Clock, ObjectWatches, ReadMode};
 use http::{Request, Response, header::ACCEPT};
 use kube::{Client, client::Body};
 use serde_json::{Value, json};
@@ -72,7 +72,7 @@ impl ApiServer {
         let server = self.clone();
         let client = Client::new(service_fn(move |request| server.clone().respond(request)), "shop");
         let namespaces = namespaces.iter().map(|&name| name.to_owned()).collect();
-        let mut watches = ObjectWatches::start(client, namespaces, mode);
+        let mut watches = ObjectWatches::start(client, namespaces, mode, Clock::system());
         watches.wait_until_listed(|_, _| {}).await.unwrap();
         watches
     }
@@ -334,7 +334,7 @@ async fn server_without_pods_is_an_error() {
     let server = ApiServer::default();
     server.reply("/api/v1/pods", Reply::Status(404));
     let client = Client::new(service_fn(move |request| server.clone().respond(request)), "shop");
-    let mut watches = ObjectWatches::start(client, Vec::new(), ReadMode::Once);
+    let mut watches = ObjectWatches::start(client, Vec::new(), ReadMode::Once, Clock::system());
     let error = watches.wait_until_listed(|_, _| {}).await.unwrap_err();
     assert!(error.to_string().contains("it serves no pods"), "{error}");
 }

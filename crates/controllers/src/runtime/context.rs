@@ -1,7 +1,7 @@
 //! The part of the runtime that a controller sees.
 
 use super::{
-    Environment, Failure, Isolation,
+    Clock, Environment, Failure, Isolation,
     authority::{Guarded, Permission},
     status::Health,
 };
@@ -21,10 +21,6 @@ use std::{
     sync::{Arc, Mutex, Once},
     time::Duration,
 };
-
-/// The time as the controllers see it. Tests set it.
-#[derive(Clone)]
-pub struct Clock(Arc<dyn Fn() -> Timestamp + Send + Sync>);
 
 /// The reason why a controller cannot do all of its work.
 #[derive(Debug)]
@@ -48,28 +44,6 @@ pub struct Context {
     health: Health,
     responsible_since: Mutex<Timestamp>,
     forbidden_warning: Once,
-}
-
-// === impl Clock ===
-
-impl Clock {
-    pub fn new(now: impl Fn() -> Timestamp + Send + Sync + 'static) -> Self {
-        Self(Arc::new(now))
-    }
-
-    pub fn system() -> Self {
-        Self::new(Timestamp::now)
-    }
-
-    pub fn now(&self) -> Timestamp {
-        self.0()
-    }
-}
-
-impl fmt::Debug for Clock {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Clock").field(&self.now()).finish()
-    }
 }
 
 // === impl Problem ===

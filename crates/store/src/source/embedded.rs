@@ -15,6 +15,7 @@ use crate::{
     source::{Batch, CatalogUpdate, CommitFuture, Committed, Source, WriteError},
 };
 use jiff::Timestamp;
+use opsdeck_cluster::Clock;
 use opsdeck_resources::{AuditEvent, Change, Kind, Object, Typed as _, manifest};
 use serde_json::Value;
 use std::{
@@ -121,6 +122,11 @@ impl Embedded {
             waiting: Arc::default(),
             file: None,
         })
+    }
+
+    /// Sets the clock from which new objects get their `creationTimestamp`.
+    pub fn set_clock(&self, clock: Clock) {
+        lock(&self.synced).store.clock = clock;
     }
 
     /// Calls `hook` in every later write.

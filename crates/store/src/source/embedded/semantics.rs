@@ -20,14 +20,14 @@ const READ_ONLY_METADATA: [&str; 9] = [
 ];
 
 /// Returns a new object, without the fields that only the server sets.
-pub(super) fn create(address: &Address, mut object: Value) -> Value {
+pub(super) fn create(address: &Address, mut object: Value, now: Timestamp) -> Value {
     if let Some(fields) = object.as_object_mut().filter(|_| address.kind.has_status()) {
         fields.remove("status");
     }
     if let Some(metadata) = object["metadata"].as_object_mut() {
         metadata.retain(|field, _| !READ_ONLY_METADATA.contains(&field.as_str()));
     }
-    import(address, object, None)
+    import(address, object, None, now)
 }
 
 /// Applies a merge patch to everything but status and read-only metadata.
@@ -66,7 +66,7 @@ pub(super) fn patch_status(address: &Address, stored: &Value, mut patch: Value) 
 
 /// Returns the object to store for a manifest. Keeps its uid, timestamps, generation and status,
 /// and fills in missing ones from the stored object.
-pub(super) fn import(address: &Address, mut object: Value, stored: Option<&Value>) -> Value {
+pub(super) fn import(address: &Address, mut object: Value, stored: Option<&Value>, now: Timestamp) -> Value {
     address.apply_to(&mut object);
     let old_metadata = stored.map(|stored| &stored["metadata"]);
     if let Some(metadata) = object["metadata"].as_object_mut() {
@@ -76,7 +76,7 @@ pub(super) fn import(address: &Address, mut object: Value, stored: Option<&Value
         strip_bookkeeping(metadata);
         for (field, new) in [
             ("uid", Some(Uuid::new_v4().to_string())),
-            ("creationTimestamp", Some(moment::format(Timestamp::now()))),
+            ("creationTimestamp", Some(moment::format(now))),
             ("resourceVersion", None),
         ] {
             let old = old_metadata.and_then(|metadata| metadata.get(field)).cloned();

@@ -6,6 +6,7 @@ use super::{
     semantics,
 };
 use crate::source::{Batch, CatalogUpdate, WriteError, remove_annotation};
+use opsdeck_cluster::Clock;
 use opsdeck_domain::stored::keys;
 use opsdeck_resources::{Address, Change, Kind, Object, Verb, validation_errors};
 use rusqlite::{Connection, OptionalExtension, Transaction, TransactionBehavior, params};
@@ -16,6 +17,7 @@ use std::{path::Path, time::Duration};
 #[derive(Debug)]
 pub struct Store {
     connection: Connection,
+    pub(super) clock: Clock,
 }
 
 /// The result of [`StoreTransaction::upsert`].
@@ -48,6 +50,7 @@ pub(crate) struct StoreTransaction<'a> {
     transaction: Transaction<'a>,
     /// The last resourceVersion that was assigned.
     version: i64,
+    clock: &'a Clock,
 }
 
 // === impl Store ===
@@ -55,18 +58,20 @@ pub(crate) struct StoreTransaction<'a> {
 impl Store {
     /// Opens the file and creates it if it is missing.
     pub fn open(path: &Path) -> Result<Store, OpenError> {
-        let connection = schema::open(path, schema::MIGRATIONS)?;
-        Ok(Store { connection })
+        schema::open(path, schema::MIGRATIONS).map(Store::new)
     }
 
     pub fn open_existing(path: &Path) -> Result<Store, OpenError> {
-        let connection = schema::open_existing(path, schema::MIGRATIONS)?;
-        Ok(Store { connection })
+        schema::open_existing(path, schema::MIGRATIONS).map(Store::new)
     }
 
     pub fn temporary() -> Result<Store, OpenError> {
-        let connection = schema::temporary()?;
-        Ok(Store { connection })
+        schema::temporary().map(Store::new)
+    }
+
+    fn new(connection: Connection) -> Store {
+        let clock = Clock::system();
+        Store { connection, clock }
     }
 
     /// Sets how long a transaction waits while another process writes.
@@ -114,7 +119,7 @@ impl Store {
         &mut self,
         work: impl FnOnce(&mut StoreTransaction<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
-        let mut transaction = StoreTransaction::begin(&mut self.connection)?;
+        let mut transaction = StoreTransaction::begin(&mut self.connection, &self.clock)?;
         let result = work(&mut transaction)?;
         transaction.commit()?;
         Ok(result)
@@ -129,10 +134,14 @@ impl Store {
 // === impl StoreTransaction ===
 
 impl<'a> StoreTransaction<'a> {
-    fn begin(connection: &'a mut Connection) -> Result<Self, StoreError> {
+    fn begin(connection: &'a mut Connection, clock: &'a Clock) -> Result<Self, StoreError> {
         let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         let version = transaction.query_row("SELECT version FROM clock", [], |row| row.get(0))?;
-        Ok(Self { transaction, version })
+        Ok(Self {
+            transaction,
+            version,
+            clock,
+        })
     }
 
     fn commit(self) -> Result<(), StoreError> {
@@ -193,7 +202,7 @@ impl<'a> StoreTransaction<'a> {
             let Verb::Create(object) = verb else {
                 return Err(WriteError::NotFound(address));
             };
-            let object = semantics::create(&address, object);
+            let object = semantics::create(&address, object, self.clock.now());
             return self.store(&address, None, object, hook, update);
         };
         if precondition.is_some_and(|version| stored["metadata"]["resourceVersion"] != version) {
@@ -252,7 +261,7 @@ impl<'a> StoreTransaction<'a> {
             Err(StoreError::Damaged { .. }) => (true, None),
             Err(error) => return Err(error.into()),
         };
-        let mut object = semantics::import(address, object, stored.as_ref());
+        let mut object = semantics::import(address, object, stored.as_ref(), self.clock.now());
         if stored.as_ref() == Some(&object) {
             return Ok(Upserted::Unchanged);
         }
