@@ -367,4 +367,6 @@ FIXES = {"migration": MIGRATION, "singleton": SINGLETON}
 ALL_CASES = {**FAULTS, **HEALTHY, **FIXES}
 # `make measure-requests` runs all cases.
 SAMPLE = ["address", "rights", "rollout", *FIXES]
-CASES = ALL_CASES if MEASURES_RATE else {name: ALL_CASES[name] for name in SAMPLE}
+SELECTED = [name for name in os.environ.get("OPSDECK_SHOPS", "").split(",") if name]
+assert set(SELECTED) <= set(ALL_CASES), f"OPSDECK_SHOPS must name some of {', '.join(ALL_CASES)}"
+CASES = {name: ALL_CASES[name] for name in SELECTED or (ALL_CASES if MEASURES_RATE else SAMPLE)}

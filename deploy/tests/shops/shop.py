@@ -7,7 +7,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -15,6 +15,7 @@ from typing import Any
 import requests
 from helpers import REQUEST_TIMEOUT, TIMEOUT, create_namespace, objects, run, wait_for
 
+from .capture import captured
 from .cases import Case, Orders
 
 MANIFEST = Path(__file__).with_name("shop.yaml")
@@ -146,6 +147,13 @@ class Shop:
             path = Path(folder, self.name, name)
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text)
+
+    def captured(self) -> AbstractContextManager[None]:
+        """Writes a timeline for the replay meanwhile, if reports are kept."""
+        if folder := os.environ.get("OPSDECK_REPORTS"):
+            path = Path(folder, self.name, "timeline.jsonl")
+            return captured(lambda arguments: run(f"kubectl {arguments}"), self.namespace, path)
+        return nullcontext()
 
     def save_state(self, prefix: str = "") -> None:
         if not os.environ.get("OPSDECK_REPORTS"):

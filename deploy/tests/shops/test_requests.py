@@ -127,11 +127,12 @@ def judge(shop: Shop) -> Result:
     result = Result(shop.case)
     try:
         shop.start_load()
-        if shop.name in FIXES:
-            judge_fix(shop, result)
-        else:
-            collect_alarms(shop, result, BASELINE_SECONDS)
-            (judge_healthy if shop.name in HEALTHY else judge_fault)(shop, result)
+        with shop.captured():
+            if shop.name in FIXES:
+                judge_fix(shop, result)
+            else:
+                collect_alarms(shop, result, BASELINE_SECONDS)
+                (judge_healthy if shop.name in HEALTHY else judge_fault)(shop, result)
     except AssertionError as error:
         result.error = str(error)
     shop.save_state()
