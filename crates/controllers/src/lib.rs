@@ -22,7 +22,13 @@ mod simulator;
 pub mod slos;
 pub mod sources;
 pub mod takeover;
+
+// One binary for all tests of this crate saves the time of linking another.
 #[cfg(test)]
+#[path = "../tests/replay/mod.rs"]
+mod replay;
+#[cfg(test)]
+#[path = "../tests/testing/mod.rs"]
 mod testing;
 
 pub use simulator::{SimulatedCluster, sample_signals};

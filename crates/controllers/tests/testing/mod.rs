@@ -1,4 +1,4 @@
-//! Runs a controller on a temporary store. Its clock follows tokio's, which the tests pause.
+//! Runs controllers on a temporary store. Its clock follows tokio's, which the tests pause.
 
 use crate::runtime::{Clock, Controller, Environment, Runtime};
 use jiff::{SignedDuration, Timestamp};
@@ -61,14 +61,21 @@ impl Source for FaultySource {
 impl Harness {
     /// The clock starts at noon.
     pub(crate) async fn new(objects: Vec<Value>) -> Self {
+        let harness = Self::at(noon());
+        harness.store.load(objects).await.unwrap();
+        harness
+    }
+
+    pub(crate) fn at(start: Timestamp) -> Self {
         let catalog = Arc::new(Catalog::new(1));
         let store = Arc::new(Embedded::temporary(catalog.clone()).unwrap());
-        store.load(objects).await.unwrap();
         let (started, jumps) = (Instant::now(), Arc::<Mutex<SignedDuration>>::default());
         let offset = jumps.clone();
+        let clock = Clock::new(move || start + started.elapsed() + *lock(&offset));
+        store.set_clock(clock.clone());
         Self {
             catalog,
-            clock: Clock::new(move || noon() + started.elapsed() + *lock(&offset)),
+            clock,
             source: Arc::new(FaultySource {
                 store: store.clone(),
                 faults: Mutex::default(),
@@ -81,6 +88,10 @@ impl Harness {
 
     /// Starts a leader, which replaces the former one.
     pub(crate) fn start(&mut self, controller: impl Controller + 'static) {
+        self.start_all(vec![("test", Some(Box::new(controller)))]);
+    }
+
+    pub(crate) fn start_all(&mut self, controllers: Vec<(&'static str, Option<Box<dyn Controller>>)>) {
         let environment = Environment {
             catalog: self.catalog.clone(),
             source: self.source.clone(),
@@ -89,7 +100,7 @@ impl Harness {
             metrics: Default::default(),
             set_aside: Default::default(),
         };
-        self.runtime = Some(Runtime::start(environment, vec![("test", Some(Box::new(controller)))]));
+        self.runtime = Some(Runtime::start(environment, controllers));
     }
 
     pub(crate) fn set_faults(&self, change: impl FnOnce(&mut Faults)) {

@@ -1,0 +1,89 @@
+//! Plays timelines through the real controllers. See `docs/developers/replay.md`.
+
+mod api;
+mod behavior;
+mod capture;
+mod cluster;
+mod deployments;
+mod expect;
+mod logs;
+mod metrics;
+mod nodes;
+mod objects;
+mod outcome;
+mod player;
+mod pods;
+mod server;
+mod services;
+mod tests;
+mod timeline;
+
+use std::{env, fs, path::Path};
+use timeline::Timeline;
+
+/// Tests run in the folder of their crate.
+const FOLDER: &str = "tests/replay/timelines";
+
+/// Defines one test for each file in [`FOLDER`].
+macro_rules! replays {
+    ($($name:ident,)*) => {
+        const NAMES: &[&str] = &[$(stringify!($name)),*];
+
+        $(#[test]
+        fn $name() {
+            let path = Path::new(FOLDER).join(concat!(stringify!($name), ".yaml"));
+            let timeline = Timeline::read(&path);
+            assert!(timeline.iter().all(|it| it.expected.is_some()), "{} has no `expect`", path.display());
+            report(&path, timeline.and_then(check));
+        })*
+    };
+}
+
+replays! {
+    approved_rollback_repairs,
+    bad_image_proposes_rollback,
+    captured_crash_pages,
+    crash_pages_within_ten_seconds,
+    dead_node_pages,
+    failing_requests_in_logs_open_incident,
+    failing_requests_in_metrics_open_incident,
+    healthy_rollout_is_quiet,
+    large_cluster_reports_its_one_fault,
+    recovery_resolves_incident_and_page,
+    unacknowledged_incident_escalates,
+}
+
+#[test]
+fn every_timeline_has_a_test() {
+    for entry in fs::read_dir(FOLDER).unwrap() {
+        let name = entry.unwrap().file_name().into_string().unwrap();
+        let is_played = name.strip_suffix(".yaml").is_none_or(|name| NAMES.contains(&name));
+        assert!(is_played, "add {name} to `replays!`");
+    }
+}
+
+#[test]
+#[ignore = "plays the timeline or capture that $OPSDECK_TIMELINE names"]
+fn file() {
+    let path = env::var("OPSDECK_TIMELINE").expect("OPSDECK_TIMELINE must name a file");
+    let path = Path::new("../..").join(path);
+    report(&path, Timeline::read(&path).and_then(check));
+}
+
+/// Plays a timeline, and returns its story. Fails if the outcome is not the expected one.
+fn check(mut timeline: Timeline) -> Result<String, String> {
+    let expected = timeline.expected.take();
+    let outcome = player::play(timeline)?;
+    let mismatches = expected.map(|it| it.mismatches(&outcome)).transpose()?;
+    match mismatches.filter(|lines| !lines.is_empty()) {
+        Some(lines) => Err(format!("{}\n\n{}", lines.join("\n"), outcome.story())),
+        None => Ok(outcome.story()),
+    }
+}
+
+fn report(path: &Path, result: Result<String, String>) {
+    match result {
+        Ok(story) => println!("{}\n{story}", path.display()),
+        Err(error) => panic!("{}\n{error}", path.display()),
+    }
+}

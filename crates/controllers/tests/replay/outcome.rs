@@ -1,0 +1,231 @@
+//! Notes what Opsdeck has done, and when.
+
+use super::{
+    objects::text,
+    services::Notification,
+    timeline::{Texts, show},
+};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_domain::{fixes::Plan, incidents::status, origin};
+use opsdeck_resources::{Issue, Typed as _};
+use opsdeck_store::catalog::Snapshot;
+use std::{collections::BTreeMap, fmt::Write as _};
+
+pub(super) const STEP: &str = "step";
+/// The order of the lines within a second.
+const KINDS: [&str; 6] = [STEP, "pods", "incident", "proposal", "page", "message"];
+/// The story sums up further lines of one kind in one second.
+const MAX_SIMILAR_LINES: usize = 5;
+const MAX_LINE_CHARS: usize = 200;
+
+/// The incidents and proposals as they are at the end, and all that the channels have received.
+pub(super) struct Outcome {
+    pub incidents: BTreeMap<String, Texts>,
+    pub proposals: BTreeMap<String, Texts>,
+    /// The triggers that pagers have got.
+    pub pages: Vec<Texts>,
+    /// The messages that webhooks have got.
+    pub messages: Vec<Texts>,
+    start: Timestamp,
+    /// The revision of the catalog that was last observed.
+    revision: Option<u64>,
+    /// The lines by second and by kind.
+    story: BTreeMap<i64, Vec<(&'static str, Vec<String>)>>,
+}
+
+impl Outcome {
+    pub(super) fn new(start: Timestamp) -> Self {
+        Self {
+            incidents: BTreeMap::new(),
+            proposals: BTreeMap::new(),
+            pages: Vec::new(),
+            messages: Vec::new(),
+            start,
+            revision: None,
+            story: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn note(&mut self, time: Timestamp, kind: &'static str, line: String) {
+        let groups = self.story.entry(time.duration_since(self.start).as_secs()).or_default();
+        match groups.iter_mut().find(|(other, _)| *other == kind) {
+            Some((_, lines)) => lines.push(line),
+            None => groups.push((kind, vec![line])),
+        }
+    }
+
+    /// Returns one line for each thing that has happened.
+    pub(super) fn story(&self) -> String {
+        let mut story = String::new();
+        for (second, groups) in &self.story {
+            let time = show(SignedDuration::from_secs(*second));
+            let mut groups = Vec::from_iter(groups);
+            groups.sort_by_key(|(kind, _)| KINDS.iter().position(|other| other == kind));
+            for (kind, lines) in groups {
+                // Requests about several objects arrive in any order.
+                let mut lines = Vec::from_iter(lines);
+                lines.sort_by_key(|line| line.split(':').next().filter(|_| ![STEP, "pods"].contains(kind)));
+                let shown = if *kind == STEP { lines.len() } else { MAX_SIMILAR_LINES };
+                for line in lines.iter().take(shown) {
+                    writeln!(story, "{time:>7}  {kind:<8}  {line:.MAX_LINE_CHARS$}").unwrap();
+                }
+                if lines.len() > shown {
+                    writeln!(story, "{time:>7}  {kind:<8}  and {} more", lines.len() - shown).unwrap();
+                }
+            }
+        }
+        story
+    }
+
+    pub(super) fn observe(&mut self, snapshot: &Snapshot, plans: &[Plan], now: Timestamp) {
+        if self.revision.replace(snapshot.revision()) == Some(snapshot.revision()) {
+            return;
+        }
+        for issue in snapshot.objects::<Issue>() {
+            let name = object_name(issue.namespace(), issue.name());
+            let fields = self.incident(issue, snapshot, plans);
+            let line = |it: &Texts| {
+                format!(
+                    "{} {}: {}, {}, {}",
+                    it["kind"], it["object"], it["cause"], it["severity"], it["stage"]
+                )
+            };
+            if self.incidents.get(&name).map(line) != Some(line(&fields)) {
+                self.note(now, "incident", line(&fields));
+            }
+            self.incidents.insert(name, fields);
+        }
+        for plan in plans {
+            let (name, fields) = (
+                object_name(plan.object.namespace(), plan.object.name()),
+                self.proposal(plan),
+            );
+            if self
+                .proposals
+                .get(&name)
+                .is_none_or(|old| old["state"] != fields["state"])
+            {
+                let line = format!(
+                    "{}: {}, {}. {}",
+                    fields["object"], fields["actions"], fields["state"], plan.record.message
+                );
+                self.note(now, "proposal", line.trim_end().into());
+            }
+            self.proposals.insert(name, fields);
+        }
+    }
+
+    pub(super) fn receive(&mut self, Notification { time, channel, body }: Notification) {
+        let (at, key, payload) = (self.time(Some(time)), text(&body["dedup_key"]), &body["payload"]);
+        let object = |namespace, resource| object_name(text(namespace), text(resource).rsplit('/').next().unwrap());
+        match body["event_action"].as_str() {
+            Some("trigger") => {
+                let object = object(&payload["group"], &payload["component"]);
+                self.note(
+                    time,
+                    "page",
+                    format!("{object} to {channel}: {}", text(&payload["summary"])),
+                );
+                self.pages.push(fields([
+                    ("at", at),
+                    ("channel", channel),
+                    ("key", key.into()),
+                    ("object", object),
+                    ("severity", text(&payload["class"]).into()),
+                    ("resolved", self.time(None)),
+                    (
+                        "text",
+                        format!("{} {}", text(&payload["summary"]), payload["custom_details"]),
+                    ),
+                ]));
+            }
+            Some(action) => {
+                let object = self
+                    .pages
+                    .iter()
+                    .find(|page| page["key"] == key)
+                    .map_or(key, |page| &page["object"]);
+                self.note(time, "page", format!("{object} to {channel}: {action}"));
+                let is_open =
+                    |page: &&mut Texts| page["key"] == key && page["channel"] == channel && page["resolved"] == "never";
+                for page in self.pages.iter_mut().filter(is_open).filter(|_| action == "resolve") {
+                    page.insert("resolved".into(), at.clone());
+                }
+            }
+            None => {
+                let object = object(&body["namespace"], &body["resource"]);
+                self.note(
+                    time,
+                    "message",
+                    format!("{object} to {channel}: {}", text(&body["event"])),
+                );
+                self.messages.push(fields([
+                    ("at", at),
+                    ("channel", channel),
+                    ("event", text(&body["event"]).into()),
+                    ("object", object),
+                    (
+                        "text",
+                        ["title", "body", "cause", "evidence", "fix"]
+                            .map(|it| text(&body[it]))
+                            .join(" "),
+                    ),
+                ]));
+            }
+        }
+    }
+
+    fn incident(&self, issue: &Issue, snapshot: &Snapshot, plans: &[Plan]) -> Texts {
+        let own = plans
+            .iter()
+            .filter(|plan| Some(&plan.record.incident.uid) == issue.metadata.uid.as_ref());
+        let stage = status::of(issue, own.map(|plan| plan.record.state)).stage;
+        let report = snapshot.insight_of(issue).and_then(|insight| insight.status.as_ref());
+        let report = report.map(|it| format!("{} {} {}", it.analysis, it.log_analysis, it.recommendations.join(" ")));
+        let resolution = issue.status.as_ref().map_or("", |status| &status.resolution);
+        let resource = &issue.spec.resource;
+        fields([
+            ("at", self.time(issue.created())),
+            ("kind", resource.kind.clone()),
+            ("object", object_name(&resource.namespace, &resource.name)),
+            ("cause", origin::cause(issue).unwrap_or_default().into()),
+            ("severity", issue.spec.severity.to_string()),
+            ("stage", format!("{stage:?}")),
+            ("resolved", self.time(status::closed_at(issue))),
+            (
+                "text",
+                format!("{} {} {resolution}", issue.spec.description, report.unwrap_or_default()),
+            ),
+        ])
+    }
+
+    fn proposal(&self, Plan { record, .. }: &Plan) -> Texts {
+        let proposal = &record.proposal;
+        let actions = Vec::from_iter(proposal.actions.iter().map(|action| action.action.as_str()));
+        let parameters = proposal.actions.iter().flat_map(|action| &action.params);
+        let parameters = Vec::from_iter(parameters.map(|(name, value)| format!("{name}={value}")));
+        fields([
+            ("at", self.time(Some(record.proposed_at))),
+            ("object", object_name(&proposal.target.namespace, &proposal.target.name)),
+            ("actions", actions.join(" ")),
+            ("state", format!("{:?}", record.state)),
+            (
+                "text",
+                format!("{} {} {}", parameters.join(" "), proposal.reason, record.message),
+            ),
+        ])
+    }
+
+    fn time(&self, time: Option<Timestamp>) -> String {
+        time.map_or("never".into(), |time| show(time.duration_since(self.start)))
+    }
+}
+
+/// Returns `namespace/name`, or the name of an object without a namespace.
+pub(super) fn object_name(namespace: &str, name: &str) -> String {
+    format!("{namespace}/{name}").trim_start_matches('/').into()
+}
+
+fn fields<const N: usize>(pairs: [(&str, String); N]) -> Texts {
+    pairs.into_iter().map(|(name, value)| (name.into(), value)).collect()
+}

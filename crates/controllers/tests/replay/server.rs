@@ -1,0 +1,135 @@
+//! Starts the controllers as a server in a cluster does.
+
+use super::timeline::Timeline;
+use crate::{
+    Name, Setup,
+    diagnoser::Diagnoser,
+    incidents::Detector,
+    notifications::{Activity, Directory},
+    prometheus::{Prometheus, SignalSettings},
+    remediation::Remediation,
+    testing::Harness,
+};
+use opsdeck_api::access::Scope;
+use opsdeck_cluster::{ObjectWatches, ReadMode, executor::Executor, signals::Pace};
+use opsdeck_diagnosis::Signal;
+use opsdeck_domain::{fixes::Settings, notifications::channels::Installation, prometheus::queries::Source};
+use opsdeck_outgoing::Client;
+use opsdeck_remediation::Rights;
+use opsdeck_resources::Kind;
+use opsdeck_store::{document::Location, fixes::FixStore};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use tokio::sync::watch;
+
+pub(super) const OWN_NAMESPACE: &str = "opsdeck";
+/// The default of `--log-requests-per-second`.
+const PACE: Pace = Pace::Server { requests_per_second: 4 };
+
+/// Returns a policy with a pager for critical incidents, and a chat for all.
+pub(super) fn policy() -> Value {
+    let pager = json!({"base_url": "$RECEIVER/pager", "routing_key": "0".repeat(32)});
+    json!({
+        "apiVersion": Kind::NotificationPolicy.api_version(), "kind": "NotificationPolicy",
+        "metadata": {"name": "on-call", "namespace": OWN_NAMESPACE},
+        "spec": {
+            "channels": [
+                {"name": "pager", "type": "pagerduty", "config": pager},
+                {"name": "chat", "type": "webhook", "config": {"url": "$RECEIVER/chat"}},
+            ],
+            "rules": [
+                {"name": "critical", "severities": ["critical"], "channels": ["pager"]},
+                {"name": "all", "channels": ["chat"]},
+            ],
+        },
+    })
+}
+
+/// Prometheus at `url` is asked only if the timeline has metrics.
+pub(super) fn start(harness: &mut Harness, timeline: &Timeline, api: kube::Client, url: &str) -> Arc<FixStore> {
+    let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
+    let settings = Settings {
+        rights: Rights::All,
+        own_namespace: OWN_NAMESPACE.into(),
+        mode: timeline.mode,
+        ..Settings::default()
+    };
+    let fixes = Arc::new(FixStore::new(settings, Location::default()));
+    let watches = ObjectWatches::start(api.clone(), Vec::new(), ReadMode::Remember, harness.clock.clone());
+    let (latest, diagnoses) = watch::channel(None);
+    let setup = Setup {
+        selected: [
+            Name::Incidents,
+            Name::Approvals,
+            Name::Remediation,
+            Name::Notifications,
+            Name::Escalations,
+        ]
+        .into(),
+        catalog: harness.catalog.clone(),
+        detector: Some(Detector {
+            diagnoser: Diagnoser::with_pace(watches, PACE).with_prometheus(prometheus(
+                timeline.signals(),
+                &client,
+                url,
+            )),
+            beside_operator: false,
+            adopts: false,
+            relocation: None,
+            status: watch::Sender::default(),
+            latest,
+        }),
+        remediation: Some(Remediation {
+            store: fixes.clone(),
+            cluster: Arc::new(Executor { client: api }),
+            latest: diagnoses,
+        }),
+        directory: Arc::new(Directory {
+            client: Ok(client),
+            installation: Installation {
+                own_namespaces: vec![OWN_NAMESPACE.into()],
+                is_embedded: false,
+            },
+            fixes: fixes.clone(),
+            activity: Activity::since(timeline.start),
+            ..Directory::default()
+        }),
+        clock: harness.clock.clone(),
+        relocation: None,
+        simulated: None,
+        embedded: None,
+        prometheus: None,
+        alertmanager: None,
+        instances: None,
+        instance_alerts: None,
+        explanations: None,
+        investigations: None,
+        drills: None,
+        retention: None,
+        hub: None,
+        takeover: None,
+        events: None,
+    };
+    harness.start_all(setup.controllers());
+    fixes
+}
+
+fn prometheus(signals: Vec<Signal>, client: &Client, url: &str) -> Option<SignalSettings> {
+    let source = |signal: &Signal| Source {
+        queries: vec![(*signal, signal.name().into())],
+        is_own: true,
+    };
+    (!signals.is_empty()).then(|| SignalSettings {
+        prometheus: Some(Prometheus {
+            url: url.parse().unwrap(),
+            token_file: None,
+            tenant: None,
+            client: client.clone(),
+            scope: Scope::Cluster,
+        }),
+        is_terminal: false,
+        own_queries: signals.iter().map(source).collect(),
+        monitoring_namespaces: Vec::new(),
+        report: |_| {},
+    })
+}
