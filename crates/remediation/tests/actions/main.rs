@@ -14,6 +14,7 @@ mod params;
 mod privileges;
 mod progress;
 mod remedies;
+mod stored;
 
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{
