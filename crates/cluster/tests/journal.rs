@@ -77,7 +77,7 @@ fn recent(journal: &Journal, minute: i64) -> Vec<Change> {
 
 fn fields(journal: &Journal) -> Vec<String> {
     let entries = journal.entries(|_| true);
-    entries.iter().map(|entry| entry.change.field.clone()).collect()
+    entries.iter().map(|entry| entry.change.field.to_string()).collect()
 }
 
 fn stored(journal: &Journal) -> Vec<Shard> {

@@ -15,7 +15,6 @@ mod listing;
 mod managers;
 mod objects;
 mod observed;
-pub(crate) mod path;
 mod period;
 mod recall;
 mod recent;
@@ -30,6 +29,7 @@ mod smallest;
 mod timeline;
 
 use jiff::Timestamp;
+use opsdeck_fields::FieldPath;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
@@ -46,7 +46,6 @@ pub(crate) use self::{
 };
 pub use self::{
     declared::{LiveObjects, NamespacedKind, Release},
-    diff::is_map,
     drift::{Drift, GoodState},
     listing::list_changes,
     observed::{ObjectVersion, changes_between, clean_manifest, manifest_changes, tracked_fields},
@@ -76,10 +75,9 @@ pub struct Change {
     pub resource: ResourceRef,
     /// Path of the field, for example `spec.template.spec.containers[app].image`.
     ///
-    /// Brackets hold the name of a list item, another field that identifies it (`[port=80]`), its
-    /// position, or a key with special characters. `metadata.creationTimestamp` and
-    /// `metadata.deletionTimestamp` stand for the creation and the deletion of the object.
-    pub field: String,
+    /// `metadata.creationTimestamp` and `metadata.deletionTimestamp` stand for the creation and the
+    /// deletion of the object.
+    pub field: FieldPath,
     /// The old value. None if the field was added, or if its values are unknown or too long.
     ///
     /// Lists and objects are JSON, except that a command is one line, a container is its image,
@@ -134,8 +132,11 @@ impl Change {
 
     /// Returns whether the change replaces the pods with equal ones.
     fn is_restart(&self) -> bool {
-        let annotation = path::key_after(&self.field, "annotations").map(str::to_ascii_lowercase);
+        let annotation = self.field.key_after("annotations").map(str::to_ascii_lowercase);
         annotation.is_some_and(|key| RESTART_ANNOTATIONS.iter().any(|part| key.contains(part)))
-            || path::key_after(&self.field, "env").is_some_and(|name| name.starts_with(RESTART_VARIABLE))
+            || self
+                .field
+                .key_after("env")
+                .is_some_and(|name| name.starts_with(RESTART_VARIABLE))
     }
 }

@@ -9,7 +9,6 @@ use opsdeck_api::{Phrase, phrase};
 
 use crate::{
     Cause, Finding, Fix, Remedy, ResourceRef,
-    changes::path::key_after,
     index::Index,
     metadata::controller,
     pod::{containers, is_finished, node_name},
@@ -139,7 +138,7 @@ fn changed_containers(remedy: &Remedy) -> Vec<&str> {
         Remedy::RaiseMemoryLimit { container, .. } => vec![container],
         Remedy::Correct { fields, .. } => fields
             .iter()
-            .filter_map(|(path, _)| key_after(path, "containers"))
+            .filter_map(|(path, _)| path.key_after("containers"))
             .collect(),
         _ => Vec::new(),
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use k8s_openapi::{Metadata, Resource, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 use opsdeck_api::Phrase;
+use opsdeck_fields::WorkloadKind;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -184,7 +185,7 @@ impl ResourceRef {
 
     /// Returns whether the object has a pod template that `kubectl rollout` manages.
     pub(crate) fn has_rollouts(&self) -> bool {
-        self.group.is_empty() && matches!(self.kind.as_str(), "Deployment" | "StatefulSet" | "DaemonSet")
+        self.group.is_empty() && WorkloadKind::has_rollouts(&self.kind)
     }
 
     /// Returns kind, namespace and name.

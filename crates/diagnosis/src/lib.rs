@@ -55,7 +55,7 @@ pub use crate::{
     cause::{Cause, CauseInfo, Sight},
     changes::{
         Change, Drift, GoodState, LiveObjects, NamespacedKind, ObjectVersion, Release, SuspectRollout, changes_between,
-        clean_manifest, is_map, list_changes, manifest_changes, tracked_fields,
+        clean_manifest, list_changes, manifest_changes, tracked_fields,
     },
     cluster::{BuiltInKind, Cluster, ContainerRef, Logs, MetadataList, ObjectList, Visitor, visit_kinds},
     dependents::dependents,

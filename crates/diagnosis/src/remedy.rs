@@ -1,6 +1,7 @@
 //! Changes that can end a problem, with the exact values that they need.
 
 use opsdeck_api::Phrase;
+use opsdeck_fields::FieldPath;
 use serde_json::Value;
 
 use crate::ResourceRef;
@@ -36,8 +37,8 @@ pub enum Remedy {
     /// Restores the values from before a change.
     Revert {
         resource: ResourceRef,
-        /// Paths as in [`crate::Change::field`]. Null stands for a field that was not set.
-        fields: Vec<(String, Value)>,
+        /// Null stands for a field that was not set.
+        fields: Vec<(FieldPath, Value)>,
         subject: Phrase,
         /// The workloads whose pods have read the changed values at their start.
         restarts: Vec<ResourceRef>,
@@ -55,7 +56,7 @@ pub enum Remedy {
     /// Sets fields to values that the evidence implies.
     Correct {
         resource: ResourceRef,
-        fields: Vec<(String, Value)>,
+        fields: Vec<(FieldPath, Value)>,
         /// Tells why the values fit, in one sentence.
         reason: Phrase,
     },
@@ -72,7 +73,7 @@ pub enum Remedy {
 
 impl Remedy {
     /// Returns None without fields.
-    pub(crate) fn correct<P: Into<String>>(
+    pub(crate) fn correct<P: Into<FieldPath>>(
         resource: &ResourceRef,
         fields: impl IntoIterator<Item = (P, Value)>,
         reason: impl Into<Phrase>,

@@ -9,6 +9,7 @@ use k8s_openapi::{
     },
     apimachinery::pkg::apis::meta::v1::{FieldsV1, LabelSelector, ObjectMeta},
 };
+use opsdeck_fields::WorkloadKind;
 
 use crate::{
     changes::{
@@ -83,8 +84,7 @@ pub(crate) fn trim_pod(pod: &mut Pod) {
     spec.preemption_policy = None;
     spec.service_account = None;
     let is_running = pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Running");
-    let has_template = controller(&pod.metadata)
-        .is_some_and(|owner| matches!(owner.kind.as_str(), "ReplicaSet" | "StatefulSet" | "DaemonSet" | "Job"));
+    let has_template = controller(&pod.metadata).is_some_and(|owner| WorkloadKind::owns_pods(&owner.kind));
     if is_running {
         if let Some(volumes) = &mut spec.volumes {
             volumes.retain(|volume| keeps_mounts || volume.persistent_volume_claim.is_some());

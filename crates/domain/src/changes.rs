@@ -62,7 +62,7 @@ fn without_secrets(change: &Change) -> Change {
 
 fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
     (change.from.iter_mut().chain(&mut change.to)).for_each(|value| *value = credentials.mask(value));
-    change.field = line(&change.field);
+    change.field = line(&change.field).into();
     let diff = diff_lines(&change, credentials);
     let is_long = |value: &String| value.len() > MAX_LINE_CHARS || value.contains('\n');
     if change.from.iter().chain(&change.to).any(is_long) {
@@ -73,7 +73,7 @@ fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
         resource: resource(&change.resource),
         time: change.time.map(moment::format),
         manager: change.manager.as_deref().map(line),
-        field: change.field,
+        field: change.field.to_string(),
         from: change.from,
         to: change.to,
         diff,
@@ -86,7 +86,7 @@ fn diff_lines(change: &Change, credentials: &Credentials) -> Vec<DiffLine> {
             .as_deref()
             .and_then(|text| serde_json::from_str::<Value>(text).ok());
         let structure = parsed.filter(|value| value.is_object() || value.is_array());
-        json!({ &change.field: structure.unwrap_or_else(|| json!(text)) })
+        json!({ change.field.as_str(): structure.unwrap_or_else(|| json!(text)) })
     });
     let mut lines = diff::lines(&before, &after, |_| {});
     let is_cut = lines.len() > MAX_DIFF_LINES;

@@ -7,7 +7,7 @@ use crate::{NOW, Target};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{
     DryRun, FixContext, ObjectRef, Objects, PreparedFix, Query, Stop, actions,
-    fields::{self, MAX_PATH_BYTES, MAX_PATH_SEGMENTS},
+    fields::{self, FieldPath, MAX_PATH_BYTES, MAX_PATH_SEGMENTS},
 };
 use opsdeck_resources::Action;
 use serde_json::{Value, json};
@@ -38,7 +38,9 @@ fn check(bytes: &[u8]) {
 }
 
 fn check_path(field: &str, before: &Value) {
-    let Ok(path) = fields::parse(field, before) else { return };
+    let Ok(path) = FieldPath::from(field).resolve(before) else {
+        return;
+    };
     assert!(path.len() <= MAX_PATH_SEGMENTS);
     let mut after = before.clone();
     if !fields::set(&mut after, &path, Some(json!({"name": "new"}))) {
@@ -46,7 +48,11 @@ fn check_path(field: &str, before: &Value) {
     }
     let shown = fields::text(&path);
     if shown.len() <= MAX_PATH_BYTES {
-        assert_eq!(fields::parse(&shown, &after).unwrap(), path, "{shown} names the field");
+        assert_eq!(
+            FieldPath::from(&shown).resolve(&after).unwrap(),
+            path,
+            "{shown} names the field"
+        );
     }
     let mut replayed = before.clone();
     for change in fields::changes(before, &after) {

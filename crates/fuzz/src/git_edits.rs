@@ -8,7 +8,10 @@ use opsdeck_gitops::{
     differences::in_git,
     edit::{self, Files, Scope},
 };
-use opsdeck_remediation::{FieldChange, ObjectRef, Operation, PreparedFix, Request, fields};
+use opsdeck_remediation::{
+    FieldChange, ObjectRef, Operation, PreparedFix, Request,
+    fields::{self, FieldPath},
+};
 use opsdeck_resources::manifest;
 use serde_json::{Value, json};
 
@@ -35,7 +38,7 @@ fn check_manifest(file: &str, field: &str, value: Option<Value>) -> Option<()> {
     let mut expected = documents(file)?;
     let deployment = expected.first_mut().filter(|first| first["kind"] == "Deployment")?;
     let before = deployment.clone();
-    fields::set(deployment, &fields::parse(field, &before).ok()?, value);
+    fields::set(deployment, &FieldPath::from(field).resolve(&before).ok()?, value);
     let fix = fix(fields::changes(&before, deployment));
     let edited = edit(&fix, "web.yaml", file)?;
     let actual = documents(&edited).unwrap_or_else(|| panic!("not a manifest:\n{edited}"));
@@ -52,7 +55,7 @@ fn check_manifest(file: &str, field: &str, value: Option<Value>) -> Option<()> {
 /// Checks that a rollback of the image changes nothing but its tag.
 fn check_image(name: &str, file: &str) -> Option<()> {
     let change = FieldChange {
-        path: fields::parse(IMAGE, &Value::Null).unwrap(),
+        path: FieldPath::from(IMAGE).resolve(&Value::Null).unwrap(),
         from: Some("acme/web:v2".into()),
         to: Some("acme/web:v1".into()),
     };

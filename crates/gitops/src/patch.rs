@@ -4,9 +4,6 @@ use crate::{Error, edit::render, refuse};
 use opsdeck_remediation::{FieldChange, ObjectRef, Operation, PathSegment, PreparedFix, Request, commands, fields};
 use serde_json::{Value, json};
 
-/// The lists that a strategic merge patch merges by `name`.
-const NAMED_LISTS: [&str; 5] = ["containers", "env", "imagePullSecrets", "initContainers", "volumes"];
-
 /// The patch of the one object that a fix changes.
 #[derive(Clone, Copy, Debug)]
 pub struct Patch<'a> {
@@ -39,7 +36,8 @@ impl<'a> Patch<'a> {
             name,
         } = self.object;
         let group = api_version.rsplit_once('/').map_or("", |(group, _)| group);
-        if group.contains('.') && group != "networking.k8s.io" {
+        let is_custom = group.contains('.') && group != "networking.k8s.io";
+        if is_custom || self.fields.iter().any(is_merged_differently) {
             return None;
         }
         let mut patch = json!({"apiVersion": api_version, "kind": kind, "metadata": {"name": name}});
@@ -47,7 +45,8 @@ impl<'a> Patch<'a> {
             patch["metadata"]["namespace"] = namespace.as_str().into();
         }
         for field in self.fields {
-            add_strategic(&mut patch, &field.path, field)?;
+            let value = field.to.as_ref().unwrap_or(&Value::Null);
+            fields::add_to_strategic_patch(&mut patch, &Value::Null, &field.path, value)?;
         }
         Some(patch)
     }
@@ -62,7 +61,7 @@ impl<'a> Patch<'a> {
                 self.object
             ));
         }
-        Ok(commands::json_patch("", live, &after).into())
+        Ok(fields::json_patch(live, &after))
     }
 
     pub fn file_name(&self) -> String {
@@ -82,38 +81,11 @@ impl<'a> Patch<'a> {
     }
 }
 
-fn add_strategic(patch: &mut Value, path: &[PathSegment], field: &FieldChange) -> Option<()> {
-    match path {
-        [PathSegment::Key(list), PathSegment::Item { key, value }, rest @ ..] => {
-            if key != "name" || !NAMED_LISTS.contains(&list.as_str()) {
-                return None;
-            }
-            let items = member(patch, list, json!([]))?.as_array_mut()?;
-            if !items.iter().any(|item| item[key] == *value) {
-                items.push(json!({ key: value }));
-            }
-            let item = items.iter_mut().find(|item| item[key] == *value)?;
-            match rest {
-                // A new item would come first, before the variables that it refers to.
-                [] if field.to.is_some() => return None,
-                [] => item["$patch"] = "delete".into(),
-                rest => add_strategic(item, rest, field)?,
-            }
-        }
-        [PathSegment::Key(name)] => {
-            // Lists of objects would be merged instead of replaced.
-            let mut values = [&field.from, &field.to].into_iter().flatten();
-            if field.to.is_some() && values.any(|value| value[0].is_object()) {
-                return None;
-            }
-            *member(patch, name, Value::Null)? = field.to.clone().unwrap_or_default();
-        }
-        [PathSegment::Key(name), rest @ ..] => add_strategic(member(patch, name, json!({}))?, rest, field)?,
-        _ => return None,
-    }
-    Some(())
-}
-
-fn member<'v>(object: &'v mut Value, name: &str, default: Value) -> Option<&'v mut Value> {
-    Some(object.as_object_mut()?.entry(name).or_insert(default))
+/// Returns whether a strategic merge patch could leave a list with other items, or in another order.
+fn is_merged_differently(field: &FieldChange) -> bool {
+    // A new item would come first, before the variables that it refers to.
+    let is_item = !matches!(field.path.last(), Some(PathSegment::Key(_)));
+    // Lists of objects would be merged instead of replaced.
+    let mut values = [&field.from, &field.to].into_iter().flatten();
+    field.to.is_some() && (is_item || values.any(|value| value[0].is_object()))
 }

@@ -16,13 +16,12 @@ pub use feed::Feed;
 
 use crate::{Error, edit::Files, refuse};
 use jiff::Timestamp;
-use opsdeck_remediation::{ObjectRef, PathSegment, Query, Selector, application};
+use opsdeck_remediation::{ObjectRef, PathSegment, Query, Selector, application, fields::WorkloadKind};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Limits the chain of Applications that define Applications.
 const MAX_PARENTS: usize = 3;
-const WORKLOAD_KINDS: [&str; 4] = ["Deployment", "StatefulSet", "DaemonSet", "CronJob"];
 const OWNER_KINDS: [&str; 4] = [
     "Application.argoproj.io",
     "Kustomization.kustomize.toolkit.fluxcd.io",
@@ -138,7 +137,7 @@ impl Sources {
         }
         if let Some(labels) = flux::release_selector(object) {
             let namespace = string(object, "/metadata/namespace");
-            queries.extend(WORKLOAD_KINDS.map(|kind| list(kind, namespace, labels.clone())));
+            queries.extend(WorkloadKind::WITH_REVISIONS.map(|kind| list(kind.name(), namespace, labels.clone())));
         }
         queries
     }

@@ -4,7 +4,7 @@ use crate::{
     ObjectRef, fields,
     object::{Object as _, RESTARTED_AT, writable},
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Quotes a word for a POSIX shell, if it needs quotes.
 pub fn quote(word: &str) -> String {
@@ -55,7 +55,7 @@ pub(crate) fn patch(before: &Value, after: &Value) -> String {
         .iter()
         .any(|change| fields::names(&change.path).count() < change.path.len());
     let (format, patch) = match is_in_list {
-        true => ("json", json_patch("", &before, &after).into()),
+        true => ("json", fields::json_patch(&before, &after)),
         false => ("merge", fields::merge_patch(&before, &after)),
     };
     format!(
@@ -63,30 +63,6 @@ pub(crate) fn patch(before: &Value, after: &Value) -> String {
         kubectl("patch", &object),
         quote(&patch.to_string())
     )
-}
-
-/// Returns the operations of a JSON patch (RFC 6902).
-pub fn json_patch(path: &str, before: &Value, after: &Value) -> Vec<Value> {
-    match (before, after) {
-        _ if before == after => Vec::new(),
-        (Value::Object(_), Value::Object(_)) => fields::all_keys(before, after)
-            .into_iter()
-            .flat_map(|key| {
-                let path = format!("{path}/{}", key.replace('~', "~0").replace('/', "~1"));
-                json_patch(&path, &before[key], &after[key])
-            })
-            .collect(),
-        (Value::Array(old), Value::Array(new)) => {
-            // Removing from the end keeps the positions of the other items.
-            let indexes = (0..new.len()).chain((new.len()..old.len()).rev());
-            indexes
-                .flat_map(|index| json_patch(&format!("{path}/{index}"), &before[index], &after[index]))
-                .collect()
-        }
-        (Value::Null, _) => vec![json!({"op": "add", "path": path, "value": after})],
-        (_, Value::Null) => vec![json!({"op": "remove", "path": path})],
-        _ => vec![json!({"op": "replace", "path": path, "value": after})],
-    }
 }
 
 /// `arguments` follow `kubectl create`.

@@ -1,10 +1,9 @@
 //! Compares two versions of an object, line by line.
 
 use crate::{DiffLine, LineChange};
-use opsdeck_diagnosis::is_map;
+use opsdeck_fields::{all_keys, is_map};
 use serde_json::{Map, Value};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
-use std::collections::BTreeSet;
 
 /// Fields that are also shown if they do not change, beside those that do.
 const CONTEXT: [&str; 7] = ["cpu", "host", "image", "memory", "port", "replicas", "revision"];
@@ -44,7 +43,7 @@ pub fn lines(before: &Value, after: &Value, mask: impl Fn(&mut Value)) -> Vec<Di
         .each_ref()
         .map(|(value, masked)| ComparedField { value, masked });
     let mut lines = Lines::default();
-    lines.compare_members(Some(before), Some(after));
+    lines.compare_members(before, after);
     lines.lines
 }
 
@@ -102,14 +101,6 @@ impl<'a> ComparedField<'a> {
         })
     }
 
-    fn names(self) -> impl Iterator<Item = &'a str> {
-        self.value
-            .as_object()
-            .into_iter()
-            .flat_map(Map::keys)
-            .map(String::as_str)
-    }
-
     fn multiline_text(self) -> Option<Vec<&'a str>> {
         let text = self.masked.as_str().filter(|text| text.contains('\n'))?;
         Some(text.lines().collect())
@@ -119,16 +110,11 @@ impl<'a> ComparedField<'a> {
 // === impl Lines ===
 
 impl Lines {
-    fn compare_members(&mut self, before: Option<ComparedField<'_>>, after: Option<ComparedField<'_>>) {
-        let mut names: BTreeSet<_> = before.into_iter().flat_map(ComparedField::names).collect();
-        names.extend(after.into_iter().flat_map(ComparedField::names));
+    fn compare_members(&mut self, before: ComparedField<'_>, after: ComparedField<'_>) {
+        let mut names = all_keys(before.value, after.value);
         let first: Vec<_> = FIRST.into_iter().filter_map(|name| names.take(name)).collect();
         for name in first.into_iter().chain(names) {
-            self.compare_field(
-                name,
-                before.and_then(|version| version.get(name)),
-                after.and_then(|version| version.get(name)),
-            );
+            self.compare_field(name, before.get(name), after.get(name));
         }
     }
 
@@ -143,7 +129,7 @@ impl Lines {
             if before.value.is_object() && after.value.is_object() {
                 self.push(LineChange::Unchanged, name, "");
                 self.depth += 1;
-                self.compare_members(Some(before), Some(after));
+                self.compare_members(before, after);
                 self.depth -= 1;
                 return;
             }
@@ -216,7 +202,7 @@ impl Lines {
             Value::Object(members) if !members.is_empty() => {
                 self.push(change, name, "");
                 self.depth += 1;
-                for name in field.names() {
+                for name in all_keys(field.value, &Value::Null) {
                     if let Some(member) = field.get(name) {
                         self.add(change, name, member);
                     }

@@ -9,7 +9,7 @@ use crate::{
     object::{LAST_APPLIED, Object as _, RESTARTED_AT, content},
 };
 use opsdeck_api::{Phrase, phrase};
-use opsdeck_diagnosis::is_map;
+use opsdeck_fields::is_map;
 use serde_json::{Value, json};
 
 /// The place of a field in an object.

@@ -13,7 +13,6 @@ pub mod commands;
 pub mod diff;
 mod draft;
 mod effects;
-pub mod fields;
 mod handover;
 mod leftovers;
 mod lookup;
@@ -37,9 +36,10 @@ pub use opsdeck_api::{
     approval::{DiffLine, LineChange},
     phrase,
 };
+pub use opsdeck_fields::{self as fields, FieldChange, PathSegment};
 pub use precondition::{State, fingerprint, patch_body};
 pub use prepared::{
-    Caution, Check, FieldChange, HelmRelease, Manager, ObjectRef, Operation, PathSegment, PreparedFix, Progress,
-    Refusal, Request, Rights, Risk, Tool, Version, Wait,
+    Caution, Check, HelmRelease, Manager, ObjectRef, Operation, PreparedFix, Progress, Refusal, Request, Rights, Risk,
+    Tool, Version, Wait,
 };
 pub use reads::{Objects, Query, Selector, Stop};

@@ -1,6 +1,7 @@
 //! Kubernetes objects as JSON. Typed structs would drop the fields of newer versions.
 
 use crate::{ObjectRef, PathSegment, Refusal, Rights, fields};
+use opsdeck_fields::WorkloadKind;
 use serde_json::{Value, json};
 
 /// The field manager of all writes.
@@ -210,14 +211,11 @@ pub(crate) trait Object {
 
     /// Returns the path of the pod template of a workload.
     fn template_path(&self) -> &'static str {
-        match self.kind() {
-            "CronJob" => "spec.jobTemplate.spec.template",
-            _ => "spec.template",
-        }
+        WorkloadKind::template_path(self.kind())
     }
 
     fn template(&self) -> &Value {
-        fields::get(self.at(""), &fields::keys(self.template_path())).unwrap_or(&Value::Null)
+        fields::lookup(self.at(""), self.template_path())
     }
 }
 

@@ -2,6 +2,7 @@
 
 use opsdeck_api::{Phrase, Phrases, approval::DiffLine};
 use opsdeck_diagnosis::ResourceRef;
+use opsdeck_fields::FieldChange;
 use opsdeck_masking::Credentials;
 use opsdeck_resources::shared::Action;
 use serde::{Deserialize, Serialize};
@@ -148,26 +149,6 @@ impl Default for Request {
     fn default() -> Self {
         Self::Patch { fields: Vec::new() }
     }
-}
-
-/// A field with its old and its new value. None stands for a field that is not set.
-#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
-pub struct FieldChange {
-    pub path: Vec<PathSegment>,
-    pub from: Option<Value>,
-    pub to: Option<Value>,
-}
-
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(untagged)]
-pub enum PathSegment {
-    Key(String),
-    Index(usize),
-    /// The item of a list whose field `key` has this value, such as a container by its name.
-    Item {
-        key: String,
-        value: Value,
-    },
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]

@@ -8,6 +8,7 @@ use crate::{
 };
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::quantity;
+use opsdeck_fields::WorkloadKind;
 use serde_json::Value;
 
 impl PreparedFix {
@@ -106,7 +107,7 @@ fn progress(operation: &Operation, check: &Check, objects: &Objects) -> Result<P
 }
 
 pub(crate) fn has_rollout(object: &Value) -> bool {
-    matches!(object.kind(), "Deployment" | "StatefulSet" | "DaemonSet")
+    WorkloadKind::has_rollouts(object.kind())
 }
 
 fn done_if(is_done: bool, otherwise: Phrase) -> Progress {

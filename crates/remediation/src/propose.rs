@@ -9,6 +9,7 @@ use crate::{
 };
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Cause, Cluster, Finding, Remedy, ResourceRef};
+use opsdeck_fields::FieldPath;
 use opsdeck_resources::{shared::Action, vocabulary::ActionType};
 use serde_json::Value;
 
@@ -152,7 +153,7 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
 /// Returns one action for each field. Together they become one write.
 fn set_fields(
     target: &ResourceRef,
-    fields: &[(String, Value)],
+    fields: &[(FieldPath, Value)],
     restarts: &[ResourceRef],
     reason: Phrase,
     cluster: &Cluster,

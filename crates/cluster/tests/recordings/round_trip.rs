@@ -20,7 +20,7 @@ fn write(recording: &Recording, unchecked: &[&str]) -> Vec<u8> {
 fn findings(recording: &Recording) -> Vec<(Cause, ResourceRef, Vec<String>)> {
     let findings = diagnose(&recording.cluster, recording.time).findings.into_iter();
     let findings = findings.map(|finding| {
-        let fields = finding.changes.into_iter().map(|change| change.field);
+        let fields = finding.changes.into_iter().map(|change| change.field.to_string());
         (finding.cause, finding.resource, fields.collect())
     });
     findings.collect()

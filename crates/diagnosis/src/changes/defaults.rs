@@ -6,9 +6,9 @@ use k8s_openapi::api::{
     core::v1::Service,
     networking::v1::{Ingress, NetworkPolicy},
 };
+use opsdeck_fields::FieldPath;
 use serde_json::{Value, json};
 
-use super::path;
 use crate::{BuiltInKind, quantity::millicores};
 
 /// The values that the API server fills in, from `pkg/apis/*/v1/defaults.go` of Kubernetes.
@@ -89,21 +89,20 @@ fn with_target_ports(mut service: Value) -> Value {
 }
 
 /// Returns whether the API server stores the declared value of a field as the live one.
-pub(super) fn is_equivalent(field: &str, declared: &Value, live: &Value) -> bool {
-    let name = path::field_names(field).last().unwrap_or_default();
-    if path::field_names(field).next() == Some("data") {
+pub(super) fn is_equivalent(field: &FieldPath, declared: &Value, live: &Value) -> bool {
+    let name = field.last_name();
+    if field.field_names().next() == Some("data") {
         return declared.is_null() && live == "";
     }
-    let is_quantity = path::field_names(field).any(|it| QUANTITY_MAPS.contains(&it) || QUANTITY_FIELDS.contains(&it));
+    let is_quantity = field.touches(&QUANTITY_MAPS) || field.touches(&QUANTITY_FIELDS);
     let [from, to] = [declared, live].map(|amount| millicores(&text(amount)));
     (is_quantity && from.is_some() && from == to) || (is_zero(declared) && is_default(name, live))
 }
 
 /// Returns whether a value of the field that is not [equivalent](is_equivalent) is no default.
-pub(super) fn has_known_defaults(field: &str) -> bool {
-    let last = path::field_names(field).last();
-    matches!(last, Some("containers" | "initContainers" | "ports"))
-        || path::field_names(field).any(|name| KNOWN_FIELDS.split(' ').any(|known| known == name))
+pub(super) fn has_known_defaults(field: &FieldPath) -> bool {
+    matches!(field.last_name(), "containers" | "initContainers" | "ports")
+        || field.touches(&Vec::from_iter(KNOWN_FIELDS.split(' ')))
 }
 
 /// Go treats a zero value like a missing field.

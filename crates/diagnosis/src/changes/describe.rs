@@ -2,8 +2,9 @@
 
 use jiff::Timestamp;
 use opsdeck_api::{Phrase, phrase};
+use opsdeck_fields::FieldPath;
 
-use super::{CREATED, Change, DELETED, path};
+use super::{CREATED, Change, DELETED};
 
 /// The longest value that is printed, in characters.
 const MAX_SHOWN_LENGTH: usize = 60;
@@ -102,7 +103,7 @@ fn keyed_label(field: &str) -> Option<Phrase> {
             None => (rest.strip_prefix('.')?, ""),
         };
         let key = key.split_once('=').map_or(key, |(_, value)| value);
-        let detail = match path::field_names(rest).next() {
+        let detail = match FieldPath::from(rest).field_names().next() {
             None | Some("value") => String::new(),
             Some(_) => format!(" ({})", rest.trim_start_matches('.')),
         };

@@ -172,7 +172,8 @@ impl<'a> History<'_, 'a> {
 /// Copies time and manager from the newest step that touched each field.
 fn with_origins(mut changes: Vec<Change>, steps: &[Change]) -> Vec<Change> {
     for change in &mut changes {
-        let overlaps = |step: &&Change| change.field.starts_with(&step.field) || step.field.starts_with(&change.field);
+        let overlaps =
+            |step: &&Change| change.field.starts_with(&*step.field) || step.field.starts_with(&*change.field);
         let same = steps.iter().find(|step| step.field == change.field);
         if let Some(step) = same.or_else(|| steps.iter().find(overlaps)) {
             change.time = step.time;

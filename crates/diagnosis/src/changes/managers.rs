@@ -4,12 +4,10 @@
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntry, ObjectMeta};
+use opsdeck_fields::{FieldPath, Step};
 use serde_json::{Map, Value};
 
-use super::{
-    Change,
-    path::{self, Segment},
-};
+use super::Change;
 use crate::{FIELD_MANAGER, written_fields};
 
 /// A field manager of an object.
@@ -39,8 +37,8 @@ impl<'a> Manager<'a> {
     }
 
     /// Returns the longest path that contains all fields of the manager.
-    pub(super) fn common_path(&self) -> String {
-        let mut common = String::new();
+    pub(super) fn common_path(&self) -> FieldPath {
+        let mut common = FieldPath::default();
         let mut fields = &self.fields;
         loop {
             let mut children = children(fields);
@@ -48,7 +46,7 @@ impl<'a> Manager<'a> {
             let Some((name, child)) = only.and_then(|(key, child)| Some((key.strip_prefix("f:")?, child))) else {
                 return common;
             };
-            common = path::child(&common, name);
+            common = common.child(name);
             fields = child;
         }
     }
@@ -70,11 +68,11 @@ pub(super) fn owner<'m, 'a>(
     change: &Change,
     earliest: Option<Timestamp>,
 ) -> Option<&'m Manager<'a>> {
-    let segments: Vec<_> = path::segments(&change.field).collect();
+    let steps: Vec<_> = change.field.steps().collect();
     let recent = managers
         .iter()
         .filter(|manager| manager.time.is_none() || manager.time >= earliest);
-    let owners = recent.filter_map(|manager| Some((owned_depth(&manager.fields, &segments)?, manager)));
+    let owners = recent.filter_map(|manager| Some((owned_depth(&manager.fields, &steps)?, manager)));
     let is_outdated = |note: &Manager<'_>| {
         let mut others = owners.clone().filter(|(_, other)| !other.is_note);
         (change.from.is_some() && change.to.is_none())
@@ -87,15 +85,15 @@ pub(super) fn owner<'m, 'a>(
     Some(owner)
 }
 
-/// Returns the number of segments that lead to an owned field. An atomic map or list is owned as a
+/// Returns the number of steps that lead to an owned field. An atomic map or list is owned as a
 /// whole.
-fn owned_depth(fields: &Value, segments: &[Segment<'_>]) -> Option<usize> {
-    let Some((segment, rest)) = segments.split_first().filter(|_| *fields != Value::Object(Map::new())) else {
+fn owned_depth(fields: &Value, steps: &[Step<'_>]) -> Option<usize> {
+    let Some((step, rest)) = steps.split_first().filter(|_| *fields != Value::Object(Map::new())) else {
         return Some(0);
     };
-    let matching = children(fields).filter(|(key, _)| match (*segment, key.split_at_checked(2)) {
-        (Segment::Field(name) | Segment::Item(name), Some(("f:", field))) => name == field,
-        (Segment::Item(id), Some(("k:", item_key))) => can_be_item(id, item_key),
+    let matching = children(fields).filter(|(key, _)| match (*step, key.split_at_checked(2)) {
+        (Step::Field(name) | Step::Item(name), Some(("f:", field))) => name == field,
+        (Step::Item(_), Some(("k:", item_key))) => can_be_item(*step, item_key),
         _ => false,
     });
     let depth = matching.filter_map(|(_, child)| owned_depth(child, rest)).max()?;
@@ -104,8 +102,8 @@ fn owned_depth(fields: &Value, segments: &[Segment<'_>]) -> Option<usize> {
 
 /// Compares an item of a path with a key such as `{"name":"app"}`. Some lists have other keys than
 /// the path: the key of a port is its number.
-fn can_be_item(id: &str, item_key: &str) -> bool {
-    let (field, value) = id.split_once('=').unwrap_or(("name", id));
+fn can_be_item(item: Step<'_>, item_key: &str) -> bool {
+    let (field, value) = item.key_and_value();
     match serde_json::from_str::<Value>(item_key).unwrap_or_default().get(field) {
         Some(Value::String(known)) => known == value,
         Some(number) => value.parse::<Value>().is_ok_and(|value| value == *number),

@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ManagedFieldsEntry, ObjectMeta};
+use opsdeck_fields::lookup;
 use serde::Deserialize as _;
 use serde_json::{Map, Value, json};
 
@@ -245,8 +246,4 @@ fn field_changes(resource: &ResourceRef, old: &Value, new: &Value) -> Vec<Change
         return changes.map(|it| Change::new(it.resource, &it.field)).collect();
     }
     changes.collect()
-}
-
-fn lookup<'a>(object: &'a Value, field: &str) -> &'a Value {
-    field.split('.').fold(object, |value, name| &value[name])
 }

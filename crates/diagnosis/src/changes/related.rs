@@ -2,6 +2,8 @@
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
+use opsdeck_fields::WorkloadKind;
+
 use super::{
     Change,
     config::{DATA, UsedConfig},
@@ -317,7 +319,7 @@ impl<'s, 'a> Search<'s, 'a> {
             .collect();
         if service.is_some() {
             // After a change of its labels, only the name still links a workload to its Service.
-            let kinds = ["Deployment", "StatefulSet", "DaemonSet"];
+            let kinds = WorkloadKind::WITH_ROLLOUTS.map(WorkloadKind::name);
             related.extend(kinds.map(|kind| ResourceRef::new(kind, &resource.namespace, &resource.name)));
         }
         related.extend(self.affected().iter().cloned());

@@ -1,6 +1,6 @@
 //! Rates how well a change fits a finding.
 
-use super::{Change, config::DATA, path};
+use super::{Change, config::DATA};
 use crate::{
     Cause, Finding,
     cause::{
@@ -61,7 +61,7 @@ pub(super) fn relevance(finding: &Finding, change: &Change) -> Relevance {
         return Relevance::Unrelated;
     }
     let dependencies = finding.cause.info().changes;
-    let names = format!(".{}.", path::field_names(&change.field).collect::<Vec<_>>().join("."));
+    let names = format!(".{}.", change.field.field_names().collect::<Vec<_>>().join("."));
     let touches = |parts: &[&str]| parts.iter().any(|part| touches(change, &names, part));
     let is_noticed = || change.field == DATA || (names.contains(".template.spec.") && !touches(PLACEMENT));
     if touches(dependencies.direct) {
@@ -77,8 +77,8 @@ pub(super) fn relevance(finding: &Finding, change: &Change) -> Relevance {
 
 /// Returns whether a change can lead to a cause, given that the problem began with its rollout.
 pub(super) fn can_explain(finding: &Finding, change: &Change) -> bool {
-    let touches = |names: &[&str]| path::field_names(&change.field).any(|name| names.contains(&name));
-    let last = path::field_names(&change.field).last().unwrap_or_default();
+    let touches = |names: &[&str]| change.field.touches(names);
+    let last = change.field.last_name();
     relevance(finding, change) > Relevance::Unrelated
         || finding
             .cause
@@ -118,7 +118,7 @@ fn registry(image: &Option<String>) -> Option<&str> {
 /// Returns whether a change of an amount works against a cause, as a higher limit does for a
 /// container without enough memory.
 fn is_remedy(cause: Cause, change: &Change) -> bool {
-    if !path::field_names(&change.field).any(|name| matches!(name, "limits" | "requests" | "replicas")) {
+    if !change.field.touches(&["limits", "requests", "replicas"]) {
         return false;
     }
     let [from, to] = [&change.from, &change.to].map(|amount| quantity::millicores(amount.as_ref()?));
@@ -132,9 +132,10 @@ fn is_remedy(cause: Cause, change: &Change) -> bool {
 
 /// Returns whether the finding names the changed variable, or quotes the new value.
 fn is_in_evidence(finding: &Finding, change: &Change) -> bool {
-    let variable = path::key_after(&change.field, "env");
-    let label = path::key_after(&change.field, "labels").filter(|_| change.resource.kind == "Node");
-    let resource = path::key_after(&change.field, "requests").filter(|_| finding.cause == Cause::InsufficientResource);
+    let key_after = |field| change.field.key_after(field);
+    let variable = key_after("env");
+    let label = key_after("labels").filter(|_| change.resource.kind == "Node");
+    let resource = key_after("requests").filter(|_| finding.cause == Cause::InsufficientResource);
     // Each message about a container can have its image.
     let value = change.to.as_deref().filter(|_| !change.field.ends_with(".image"));
     let mut words = [variable, label, resource, value].into_iter().flatten();

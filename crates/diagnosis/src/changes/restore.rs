@@ -4,6 +4,7 @@ use k8s_openapi::{
     api::core::v1::{Event, Service},
     apimachinery::pkg::util::intstr::IntOrString,
 };
+use opsdeck_fields::WorkloadKind;
 use serde_json::Value;
 
 use super::{
@@ -50,8 +51,7 @@ impl<'r, 'a> Revisions<'r, 'a> {
     /// Returns None if the workload has no revisions, or if an operator would undo a rollback.
     pub(super) fn of(index: &'r Index<'a>, finding: &'r Finding, workload: &'r Workload<'a>) -> Option<Self> {
         let resource = &workload.resource;
-        let kinds = ["Deployment", "StatefulSet", "DaemonSet", "CronJob"];
-        if !kinds.contains(&resource.kind.as_str()) || controller(workload.metadata?).is_some() {
+        if !WorkloadKind::has_revisions(&resource.kind) || controller(workload.metadata?).is_some() {
             return None;
         }
         let list = revisions::of(index, workload);
@@ -118,7 +118,7 @@ impl<'r, 'a> Revisions<'r, 'a> {
         });
         let mut changes = position.map_or_else(Vec::new, |position| self.changes(position, &self.current));
         for change in changes.iter_mut().filter(|_| self.workload.is_batch()) {
-            change.field.insert_str(0, "spec.jobTemplate.");
+            change.field = format!("spec.jobTemplate.{}", change.field).into();
         }
         let mut parts = smallest::of_template(self.finding, &changes);
         let revert = |part: Vec<&Change>| smallest::revert(&[part.as_slice(), strategy].concat(), Vec::new());

@@ -4,7 +4,6 @@ use super::{
     CREATED, Change, created,
     history::PROVEN_AFTER,
     objects::ObjectChanges,
-    path,
     period::{MAX_DELAY, TIME_TOLERANCE},
     recall::{Recall, Suspect},
     relevance::{Relevance, mentions, related_kinds},
@@ -36,8 +35,10 @@ pub(super) fn suspects(recall: &Recall<'_, '_>, objects: &ObjectChanges, workloa
             Cause::AdmissionDenied | Cause::AdmissionWebhookUnavailable | Cause::LimitRangeViolation
         );
     let is_of_network = related_kinds(finding.cause).contains(&"NetworkPolicy");
-    let is_of_named_webhook =
-        |change: &Change| path::key_after(&change.field, "webhooks").is_some_and(|name| mentions(finding, name));
+    let is_of_named_webhook = |change: &Change| {
+        let webhook = change.field.key_after("webhooks");
+        webhook.is_some_and(|name| mentions(finding, name))
+    };
     for &kind in KINDS {
         let is_webhook = kind.ends_with("WebhookConfiguration");
         let namespace = if is_webhook { "" } else { namespace };

@@ -3,7 +3,6 @@
 use super::{
     CREATED, Change, DELETED,
     history::PROVEN_AFTER,
-    path,
     period::{MAX_DELAY, Onset},
     relevance::{Relevance, mentions},
     smallest,
@@ -68,7 +67,7 @@ fn is_harmful(index: &Index<'_>, finding: &Finding, relevance: Relevance, change
     let is_named = || is_own || mentions(finding, &change.resource.name);
     let is_recent = change.time.is_some_and(|time| index.age(time) <= MAX_DELAY);
     match change.resource.kind.as_str() {
-        "Node" => match path::key_after(&change.field, "taints").and_then(|id| id.strip_prefix("key=")) {
+        "Node" => match change.field.key_after("taints").and_then(|id| id.strip_prefix("key=")) {
             Some(taint) => is_direct && change.to.is_some() && mentions(finding, taint),
             None => is_direct && change.from.is_some() && change.field.starts_with("metadata.labels"),
         },

@@ -1,7 +1,9 @@
 //! Divides the changes of an object into the parts to set back, smallest first.
 
+use opsdeck_fields::{FieldPath, Step};
+
 use super::{
-    Change, path,
+    Change,
     relevance::{Relevance, can_explain, mentions, relevance},
 };
 use crate::{Cause, Finding, Remedy, ResourceRef};
@@ -40,7 +42,7 @@ pub(super) fn of_object<'c>(finding: &Finding, changes: &'c [Change]) -> Vec<Vec
 
 /// Returns whether the evidence has the key or the new value of a change.
 pub(super) fn is_named(finding: &Finding, change: &Change) -> bool {
-    let key = path::segments(&change.field).last().map(path::Segment::text);
+    let key = change.field.steps().last().map(Step::text);
     let mut words = key.into_iter().chain(change.to.as_deref());
     words.any(|word| word.len() > "false".len() && mentions(finding, word))
 }
@@ -75,14 +77,14 @@ fn with_coupled<'c>(all: &[&'c Change], is_chosen: impl Fn(&Change) -> bool) -> 
 }
 
 /// Returns the container and a name that coupled fields share.
-fn group(field: &str) -> (Option<&str>, &str) {
-    let last = path::field_names(field).last().unwrap_or_default();
+fn group(field: &FieldPath) -> (Option<&str>, &str) {
+    let last = field.last_name();
     // A mount needs its volume.
     if matches!(last, "volumes" | "volumeMounts") || (last == "name" && field.contains(".volumeMounts[")) {
         return (None, "volumes");
     }
-    let key_after = |lists: &[&str]| lists.iter().find_map(|list| path::key_after(field, list));
-    let coupled = path::field_names(field).find_map(|name| COUPLED.iter().find(|names| names.contains(&name)));
+    let key_after = |lists: &[&str]| lists.iter().find_map(|list| field.key_after(list));
+    let coupled = COUPLED.iter().find(|names| field.touches(names));
     // A request must not exceed its limit, and a variable or a volume has one source.
     let name = key_after(&["requests", "limits", "env", "volumes"]).or(coupled.map(|names| names[0]));
     (key_after(&["containers", "initContainers"]), name.unwrap_or(field))

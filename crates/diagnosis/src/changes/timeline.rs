@@ -1,6 +1,7 @@
 //! Tells when each revision of a workload was rolled out, and by whom.
 
 use jiff::Timestamp;
+use opsdeck_fields::WorkloadKind;
 use serde_json::Value;
 
 use super::{
@@ -41,10 +42,7 @@ impl<'t, 'a> Timeline<'t, 'a> {
     }
 
     pub(super) fn diff(&self, old: &Value, new: &Value) -> Vec<Change> {
-        let path = match self.workload.resource.kind.as_str() {
-            "CronJob" => "spec.jobTemplate.spec.template",
-            _ => "spec.template",
-        };
+        let path = WorkloadKind::template_path(&self.workload.resource.kind);
         diff(&self.workload.resource, path, old, new)
     }
 

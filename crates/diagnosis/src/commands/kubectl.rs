@@ -1,14 +1,9 @@
 //! The kubectl command of a remedy.
 
+use opsdeck_fields::{FieldPath, add_to_strategic_patch};
 use serde_json::{Value, json};
 
-use crate::{
-    Remedy, ResourceRef,
-    address::variable_addresses,
-    changes::path::{Segment, key_after, segments},
-    index::Index,
-    is_map,
-};
+use crate::{Remedy, ResourceRef, address::variable_addresses, index::Index};
 
 const MAX_PATCH_LENGTH: usize = 500;
 /// Kinds beside workloads and Services whose values everybody who sees a finding may read.
@@ -21,19 +16,6 @@ const PUBLIC_KINDS: &[&str] = &[
 ];
 /// Fields with free text. Masking does not recognize a credential in the JSON of a patch.
 const FREE_TEXTS: &[&str] = &["annotations", "args", "command", "options", "value", "volumeAttributes"];
-/// The lists that a strategic merge patch merges, and the fields that identify their items.
-const MERGE_KEYS: &[(&str, &str)] = &[
-    ("containers", "name"),
-    ("env", "name"),
-    ("hostAliases", "ip"),
-    ("imagePullSecrets", "name"),
-    ("initContainers", "name"),
-    ("ports", "containerPort"),
-    ("ports", "port"),
-    ("topologySpreadConstraints", "topologyKey"),
-    ("volumeMounts", "mountPath"),
-    ("volumes", "name"),
-];
 
 impl Remedy {
     /// Returns the command that makes the change. None unless one short command can, without
@@ -63,14 +45,14 @@ impl Remedy {
 }
 
 /// Returns the short form that kubectl has for some single fields.
-fn set(object: &str, fields: &[(String, Value)]) -> Option<String> {
+fn set(object: &str, fields: &[(FieldPath, Value)]) -> Option<String> {
     let [(path, value)] = fields else { return None };
-    if path == "spec.replicas" {
+    if *path == "spec.replicas" {
         return Some(format!("kubectl scale {object} --replicas={}", value.as_i64()?));
     }
     let is_plain = |text: &&str| text.chars().all(|c| c.is_ascii_alphanumeric() || "./:,_-".contains(c));
-    let (container, value) = (key_after(path, "containers")?, value.as_str().filter(is_plain)?);
-    let names: Vec<_> = segments(path.split_once(']')?.1).map(Segment::text).collect();
+    let (container, value) = (path.key_after("containers")?, value.as_str().filter(is_plain)?);
+    let names: Vec<_> = path.after("containers").skip(1).collect();
     match names[..] {
         ["image"] => Some(format!("kubectl set image {object} {container}={value}")),
         ["resources", side, name] => Some(format!(
@@ -98,7 +80,7 @@ fn expose(index: &Index<'_>, service: &ResourceRef, manifest: &Value) -> Option<
     })
 }
 
-fn patch(index: &Index<'_>, resource: &ResourceRef, fields: &[(String, Value)]) -> Option<String> {
+fn patch(index: &Index<'_>, resource: &ResourceRef, fields: &[(FieldPath, Value)]) -> Option<String> {
     let template = index
         .workload(resource)
         .map(|workload| json!({"spec": {"template": workload.template}}));
@@ -112,7 +94,7 @@ fn patch(index: &Index<'_>, resource: &ResourceRef, fields: &[(String, Value)]) 
     };
     let mut patch = Value::Null;
     for (path, value) in fields {
-        insert(&mut patch, &present, "", &segments(path).collect::<Vec<_>>(), value)?;
+        add_to_strategic_patch(&mut patch, &present, &path.resolve(&present).ok()?, value)?;
     }
     let patch = patch.to_string();
     let has_text = |field: &&str| {
@@ -123,66 +105,4 @@ fn patch(index: &Index<'_>, resource: &ResourceRef, fields: &[(String, Value)]) 
     };
     let is_safe = patch.is_ascii() && !patch.contains(['\'', '?']) && !FREE_TEXTS.iter().any(has_text);
     (is_safe && patch.len() <= MAX_PATCH_LENGTH).then(|| format!("kubectl patch {} -p '{patch}'", resource.kubectl()))
-}
-
-/// Adds a value to the strategic merge patch of the field `name`. None if no patch can hold it.
-fn insert(patch: &mut Value, present: &Value, name: &str, path: &[Segment<'_>], value: &Value) -> Option<()> {
-    match path {
-        [] => *patch = replacement(present, name, value)?,
-        [Segment::Item(id), rest @ ..] if !is_map(name) && !present.is_object() => {
-            let (key, old) = item(present, name, id)?;
-            if patch.is_null() {
-                *patch = json!([]);
-            }
-            let items = patch.as_array_mut()?;
-            let position = items.iter().position(|item| item[key] == old[key]);
-            let mut item = position.map_or_else(|| json!({key: old[key]}), |position| items.remove(position));
-            if rest.is_empty() && value.is_null() {
-                item["$patch"] = "delete".into();
-            } else {
-                insert(&mut item, &old, "", rest, value)?;
-            }
-            // With another key, the patch would add a second item.
-            items.push(Some(item).filter(|item| item[key] == old[key])?);
-        }
-        [first, rest @ ..] if patch.is_null() || patch.is_object() => {
-            let key = first.text();
-            insert(&mut patch[key], &present[key], key, rest, value)?;
-        }
-        _ => return None,
-    }
-    Some(())
-}
-
-/// Returns the merge key of a list, and the item that the brackets of a path stand for.
-fn item(list: &Value, name: &str, id: &str) -> Option<(&'static str, Value)> {
-    let items = list.as_array().map_or(&[][..], Vec::as_slice);
-    let (field, text) = id.split_once('=').unwrap_or(("name", id));
-    let wanted = text.parse::<i64>().map_or_else(|_| json!(text), Value::from);
-    let item = match id.parse::<usize>() {
-        Ok(position) => items.get(position)?.clone(),
-        Err(_) => items
-            .iter()
-            .find(|item| item[field] == wanted)
-            .cloned()
-            .unwrap_or_else(|| json!({field: wanted})),
-    };
-    let (_, key) = MERGE_KEYS
-        .iter()
-        .find(|(list, key)| *list == name && !item[key].is_null())?;
-    (items.iter().filter(|other| other[key] == item[key]).count() <= 1).then_some((*key, item))
-}
-
-/// Returns the patch that leaves nothing of the present value.
-fn replacement(present: &Value, name: &str, value: &Value) -> Option<Value> {
-    match (present, value) {
-        (Value::Object(old), Value::Object(new)) => {
-            let changed = old.keys().chain(new.keys()).filter(|key| present[key] != value[key]);
-            changed
-                .map(|key| Some((key.clone(), replacement(&present[key], key, &value[key])?)))
-                .collect()
-        }
-        (Value::Array(_), Value::Array(_)) if MERGE_KEYS.iter().any(|(list, _)| *list == name) => None,
-        _ => Some(value.clone()),
-    }
 }

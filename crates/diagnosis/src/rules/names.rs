@@ -1,6 +1,7 @@
 //! Remedies for misspelled names of claims, ConfigMaps, Secrets and their keys.
 
 use opsdeck_api::phrase;
+use opsdeck_fields::FieldPath;
 use serde_json::{Value, json};
 
 use super::patch;
@@ -49,7 +50,7 @@ impl Uses {
             self.collect(item, &format!("{path}[{id}]"), kind, object);
         }
         for (field, child) in value.as_object().into_iter().flatten() {
-            let path = crate::changes::path::child(path, field);
+            let path = FieldPath::from(path).child(field);
             let mut rows = REFERENCES.iter();
             let Some((.., name)) = rows.find(|row| (row.0, row.1) == (kind, field) && child[row.2] == object) else {
                 self.collect(child, &path, kind, object);

@@ -2,6 +2,7 @@
 
 use k8s_openapi::api::core::v1::{Container, PodSpec};
 use opsdeck_api::{Phrase, phrase};
+use opsdeck_fields::WorkloadKind;
 use serde_json::Value;
 
 use crate::{Remedy, changes::earlier_specs, index::Index, workload::Workload};
@@ -15,13 +16,10 @@ pub(super) fn pod(
     fields: impl IntoIterator<Item = Field>,
     reason: impl Into<Phrase>,
 ) -> Option<Remedy> {
-    let spec = match workload.resource.kind.as_str() {
-        "CronJob" => "spec.jobTemplate.spec.template.spec",
-        _ => "spec.template.spec",
-    };
+    let template = WorkloadKind::template_path(&workload.resource.kind);
     let fields = fields
         .into_iter()
-        .map(|(path, value)| (format!("{spec}.{path}"), value));
+        .map(|(path, value)| (format!("{template}.spec.{path}"), value));
     Remedy::correct(&workload.resource, fields, reason)
 }
 

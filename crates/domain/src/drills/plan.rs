@@ -6,6 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::batch::v1::{CronJob, CronJobSpec};
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::quantity;
+use opsdeck_fields::WorkloadKind;
 use opsdeck_resources::{
     ChaosExperiment, ChaosExperimentSpec, ResourceRef, StringMap, Typed as _, vocabulary::ExperimentType,
 };
@@ -157,7 +158,7 @@ fn check_target(experiment: &ChaosExperiment) -> Result<(), Phrase> {
         Err(phrase!("The target must be in the namespace of the experiment."))
     } else if !is_allowed || checks.blocked_namespaces.contains(namespace) {
         Err(phrase!("The safety checks of the experiment exclude its namespace."))
-    } else if !matches!(kind.as_str(), "Deployment" | "StatefulSet" | "DaemonSet") {
+    } else if !WorkloadKind::has_rollouts(kind) {
         Err(phrase!("The target must be a Deployment, StatefulSet or DaemonSet."))
     } else {
         Ok(())

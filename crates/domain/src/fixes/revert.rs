@@ -6,6 +6,7 @@ use super::{
 use jiff::Timestamp;
 use opsdeck_api::{Phrases, diagnosis::IncidentCommit, phrase};
 use opsdeck_diagnosis::ResourceRef;
+use opsdeck_fields::WorkloadKind;
 use opsdeck_remediation::{Check, DiffLine, Manager, ObjectRef, Operation, PreparedFix};
 use serde::{Deserialize, Serialize};
 
@@ -79,9 +80,9 @@ fn prepared(offer: RevertOffer) -> PreparedFix {
     };
     let mut phrases = Phrases::default();
     let title = phrases.add(phrase!("Revert {} for {}", commits, object));
-    let check = match object.kind.as_str() {
-        "Deployment" | "StatefulSet" | "DaemonSet" => Check::Rollout,
-        _ => Check::Written,
+    let check = match WorkloadKind::has_rollouts(&object.kind) {
+        true => Check::Rollout,
+        false => Check::Written,
     };
     PreparedFix {
         title: title.clone(),

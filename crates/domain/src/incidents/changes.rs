@@ -49,6 +49,6 @@ fn is_repeat(stored: &Change, other: &Change) -> bool {
 fn covers(stored: &Change, other: &Change) -> bool {
     let has_no_values = other.from.is_none() && other.to.is_none();
     stored.resource == other.resource
-        && stored.field.starts_with(&other.field)
+        && stored.field.starts_with(&*other.field)
         && (has_no_values || (&stored.from, &stored.to) == (&other.from, &other.to))
 }

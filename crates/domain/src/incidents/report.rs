@@ -222,7 +222,7 @@ fn change(change: &Change) -> IncidentChange {
     IncidentChange {
         summary: change.summary().into(),
         resource: resource(&change.resource),
-        field: change.field.clone(),
+        field: change.field.to_string(),
         from: change.from.clone(),
         to: change.to.clone(),
         time: change.time.map(moment::format),

@@ -1,7 +1,7 @@
 //! The object whose sources are searched.
 
-use super::{Sources, WORKLOAD_KINDS, is_same_object};
-use opsdeck_remediation::ObjectRef;
+use super::{Sources, is_same_object};
+use opsdeck_remediation::{ObjectRef, fields::WorkloadKind};
 use serde_json::Value;
 
 #[derive(Clone, Debug)]
@@ -21,7 +21,7 @@ impl Sources {
         let live = known.find(|(other, _)| is_same_object(other, object));
         let members = self.chain().nth(level).into_iter().flat_map(|owner| &owner.members);
         let siblings = members.filter(|member| {
-            member.name != object.name && (member.kind == object.kind || WORKLOAD_KINDS.contains(&&*member.kind))
+            member.name != object.name && (member.kind == object.kind || WorkloadKind::has_revisions(&member.kind))
         });
         Target {
             object,

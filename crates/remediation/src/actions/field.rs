@@ -2,11 +2,11 @@
 
 use super::{Input, MAX_ACTIONS, WHOLE_OBJECT, jobs, whole_object, workloads};
 use crate::{
-    Caution, PathSegment, Rights,
+    Caution, PathSegment, Refusal, Rights,
     Risk::{self, High, Medium},
     Wait,
     draft::Builder,
-    fields,
+    fields::{self, FieldPath, WorkloadKind},
     object::{Object as _, is_guard, known_kind, writable},
     reads::{Stop, refuse},
     revisions::Revisions,
@@ -132,7 +132,7 @@ pub(super) fn finish_remedy(builder: &mut Builder<'_>, count: usize) -> Result<(
 fn restart(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
     for (index, named) in input.text("restart").split_terminator(',').enumerate() {
         let named = named.trim().split_once('/').filter(|_| index < MAX_ACTIONS);
-        let Some((kind @ ("Deployment" | "StatefulSet" | "DaemonSet"), name)) = named else {
+        let Some((kind, name)) = named.filter(|(kind, _)| WorkloadKind::has_rollouts(kind)) else {
             return refuse(format!(
                 "restart must list up to {MAX_ACTIONS} workloads, such as Deployment/web,StatefulSet/db."
             ));
@@ -147,7 +147,8 @@ fn restart(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
 
 fn set(builder: &mut Builder<'_>, input: Input<'_>, allowed: &[&str]) -> Result<(), Stop> {
     let (before, is_from_rules) = (builder.target()?, builder.context.is_from_rules);
-    let path = fields::parse(input.text("field"), &before)?;
+    let path = FieldPath::from(input.text("field")).resolve(&before);
+    let path = path.map_err(|error| Refusal::new(error.to_string()))?;
     let field = fields::text(&path);
     if !allowed.iter().any(|prefix| path.starts_with(&fields::keys(prefix))) {
         return refuse(format!(

@@ -8,6 +8,7 @@ use crate::{
     reads::{Stop, if_readable, refuse},
 };
 use opsdeck_api::phrase;
+use opsdeck_fields::WorkloadKind;
 use serde_json::Value;
 
 const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
@@ -39,10 +40,8 @@ fn ill_health(pod: &Value) -> (bool, bool, i64) {
 /// Returns the check that the controller of a pod has replaced it.
 pub(super) fn replacement(pod: &Value) -> Check {
     let is_known = |owner: &&Value| {
-        matches!(
-            (owner.text("/apiVersion"), owner.kind()),
-            ("apps/v1", "ReplicaSet" | "StatefulSet" | "DaemonSet") | ("batch/v1", "Job")
-        )
+        let api_version = WorkloadKind::of(owner.kind()).map(WorkloadKind::api_version);
+        WorkloadKind::owns_pods(owner.kind()) && api_version == Some(owner.text("/apiVersion"))
     };
     pod.controller().filter(is_known).map_or(Check::Gone, |owner| {
         Check::Replaced(ObjectRef::new(

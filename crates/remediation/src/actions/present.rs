@@ -5,6 +5,7 @@ use crate::{
     Rights,
     object::{Object as _, known_kind},
 };
+use opsdeck_fields::lookup;
 use opsdeck_resources::StringMap;
 use serde_json::Value;
 
@@ -33,7 +34,7 @@ fn present_value(param: &Param, target: &Value) -> Option<String> {
     let value = match RESOURCE_PARAMS.iter().find(|(name, ..)| *name == param.name) {
         Some((_, group, resource)) => &container["resources"][group][resource],
         None if param.name == "container" => &container["name"],
-        None => param.field?.split('.').fold(target, |value, name| &value[name]),
+        None => lookup(target, param.field?),
     };
     match value {
         Value::String(text) => Some(text.clone()),

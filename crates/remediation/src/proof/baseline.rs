@@ -9,6 +9,7 @@ use super::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Finding, ResourceRef, SIGNAL_WINDOW, Severity, Signal, callers};
+use opsdeck_fields::WorkloadKind;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -59,8 +60,7 @@ impl Baseline {
         // A problem of a node or of the DNS has signals of other namespaces.
         opening.retain(|(object, _)| object.namespace == scope.problem.namespace);
         let is_workload = |object: &ResourceRef| {
-            matches!(object.kind.as_str(), "Deployment" | "StatefulSet" | "DaemonSet")
-                || !before.cluster.series(object, Signal::LogErrors).is_empty()
+            WorkloadKind::has_rollouts(&object.kind) || !before.cluster.series(object, Signal::LogErrors).is_empty()
         };
         let mut signals: BTreeSet<_> = opening.iter().take(MAX_FINDING_SIGNALS).cloned().collect();
         let workloads = scope.with_callers(before).into_iter().filter(is_workload);

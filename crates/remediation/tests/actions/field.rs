@@ -2,7 +2,10 @@ use crate::{
     World, action, assert_contains,
     objects::{deployment, object},
 };
-use opsdeck_remediation::{Rights, Risk, fields};
+use opsdeck_remediation::{
+    Rights, Risk,
+    fields::{self, FieldPath},
+};
 use serde_json::{Value, json};
 
 const CONTAINER: &str = "spec.template.spec.containers[app]";
@@ -16,7 +19,7 @@ fn service() -> World {
 fn set(mut world: World, field: &str, value: &str) -> Value {
     let fix = world.prepare("RevertField", &[("field", field), ("value", value)]);
     world.patch(&fix);
-    let path = fields::parse(field, &world.0[0]).unwrap();
+    let path = FieldPath::from(field).resolve(&world.0[0]).unwrap();
     assert_eq!(fields::text(&path), field);
     fields::get(&world.0[0], &path).cloned().unwrap_or_default()
 }

@@ -6,6 +6,7 @@ mod argo_cd;
 mod descriptions;
 mod diff;
 mod field;
+mod field_model;
 mod installation;
 mod objects;
 mod operations;

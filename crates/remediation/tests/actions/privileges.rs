@@ -4,7 +4,11 @@ use crate::{
     World, action, assert_contains,
     objects::{object, replica_set, template, with, workload},
 };
-use opsdeck_remediation::{Caution, actions::Extras, fields};
+use opsdeck_remediation::{
+    Caution,
+    actions::Extras,
+    fields::{self, FieldPath},
+};
 use serde_json::{Value, json};
 
 /// Fields of a pod template, each with a value and the name of its privilege.
@@ -62,7 +66,7 @@ fn privilege_needs_an_earlier_revision() {
     for (field, value, name) in PRIVILEGES {
         let field = format!("spec.template.{field}");
         let mut changed = sandboxed();
-        let path = fields::parse(&field, &changed).unwrap();
+        let path = FieldPath::from(&field).resolve(&changed).unwrap();
         let json = serde_json::from_str(value).unwrap_or_else(|_| Some(value.into()));
         assert!(fields::set(&mut changed, &path, json.clone()));
         // Without a value, RevertField removes the field.

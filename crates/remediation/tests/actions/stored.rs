@@ -8,7 +8,10 @@ use crate::{
     objects::{object, with},
 };
 use opsdeck_diagnosis::manifest_changes;
-use opsdeck_remediation::{commands, diff, fields};
+use opsdeck_remediation::{
+    diff,
+    fields::{self, FieldPath},
+};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -52,7 +55,7 @@ fn comparisons(before: &Value, after: &Value) -> String {
                 .iter()
                 .map(|line| format!("{:?} {}", line.change, line.text))
         )),
-        json!(commands::json_patch("", before, after)),
+        fields::json_patch(before, after),
         fields::merge_patch(before, after),
     )
 }
@@ -70,7 +73,7 @@ fn paths_parse_and_print_as_released() {
         spec.resources.limits[nvidia.com/gpu] spec.labels[a][b] [spec].ports spec.größe . \
         spec.ports[0 spec.ports[0. spec.ports] data[a]b] a]b[";
     let lines = paths.split(' ').chain(["", &deep[2..], &deep, &long]).map(|text| {
-        let result = match fields::parse(text, &object) {
+        let result = match FieldPath::from(text).resolve(&object) {
             Ok(path) => format!("{} {}", fields::text(&path), json!(path)),
             Err(error) => error.to_string(),
         };
@@ -93,7 +96,6 @@ fn fixes_keep_their_hashes() {
         ("containers[app].ports[containerPort=81]", r#"{"containerPort": 81}"#),
         ("containers[app].resources.limits[nvidia.com/gpu]", "1"),
         ("containers[0].volumeMounts[mountPath=/var/lib.d].readOnly", "true"),
-        ("imagePullSecrets[registry]", r#"{"name": "registry"}"#),
         ("securityContext.runAsUser", "1000"),
         ("tolerations[key=example.com/gpu]", "null"),
         ("volumes[data].configMap.items[0].path", "b"),

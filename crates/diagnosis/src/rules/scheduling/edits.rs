@@ -2,12 +2,12 @@
 
 use k8s_openapi::api::core::v1::PodAffinityTerm;
 use opsdeck_api::phrase;
+use opsdeck_fields::FieldPath;
 use serde_json::{Value, json};
 
 use super::fit::{container_request, label, matches_requirement, node_selector, required_terms};
 use crate::{
     Remedy,
-    changes::path::child,
     node::{is_cordoned, is_ready},
     pod_context::PodContext,
     rules::{patch, services::containers},
@@ -24,7 +24,7 @@ pub(super) fn selector(pod: &PodContext<'_, '_>) -> Option<Remedy> {
         let meant = values.clone().filter(|value| is_misspelling(wanted, value)).min();
         values
             .all(|value| value != wanted)
-            .then(|| (child("nodeSelector", key), json!(meant)))
+            .then(|| (FieldPath::from("nodeSelector").child(key).to_string(), json!(meant)))
     });
     patch::pod(pod.workload, fields, "No node has these labels.")
 }
@@ -112,7 +112,8 @@ pub(super) fn host_ports(pod: &PodContext<'_, '_>, is_taken: impl Fn(i32) -> boo
 pub(super) fn requests(pod: &PodContext<'_, '_>, resource: &str, largest: i64) -> Option<Remedy> {
     let spec = pod.pod.spec.as_ref()?;
     let share = largest.checked_div(2 * i64::try_from(spec.containers.len()).ok()?)?;
-    let (path, amount) = (child("resources.requests", resource), patch::small_request(resource));
+    let path = FieldPath::from("resources.requests").child(resource);
+    let amount = patch::small_request(resource);
     let large = containers(spec).filter(|container| container_request(container, resource) > share);
     let fields = large.map(|container| patch::field(pod.workload, &container.name, &path, amount));
     let reason =
