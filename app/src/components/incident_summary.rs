@@ -8,7 +8,7 @@ use crate::components::{
 use crate::{tr, tr_format};
 use opsdeck_api::{
     approval::ApprovalItem,
-    incident::{IncidentItem, SUPERSEDED_PREFIX, Stage},
+    incident::{IncidentEnding, IncidentItem, Stage},
     remediation::RemediationItem,
 };
 
@@ -68,10 +68,6 @@ pub(crate) fn summarize(
     }
 }
 
-fn is_superseded(resolution: &str) -> bool {
-    resolution.starts_with(SUPERSEDED_PREFIX) || resolution.starts_with(tr(SUPERSEDED_PREFIX))
-}
-
 pub(crate) fn status(incident: &IncidentItem) -> String {
     let what = resource_label(&incident.resource);
     match (incident.status.stage, incident.state.as_str()) {
@@ -85,7 +81,7 @@ pub(crate) fn status(incident: &IncidentItem) -> String {
                 Some(by) => tr_format!("Resolved by {}{}.", by, duration),
                 // An alert also ends if its rule is deleted, or if its sender falls silent.
                 None if incident.is_symptom() => tr_format!("Resolved{}.", duration),
-                None if is_superseded(&incident.resolution) => {
+                None if incident.ending == Some(IncidentEnding::Superseded) => {
                     tr_format!("This problem ended{}, but {} had another one.", duration, what)
                 }
                 None => tr_format!("{} has recovered{}.", what, duration),
@@ -258,7 +254,7 @@ mod tests {
     fn superseded_incident_does_not_claim_recovery() {
         let mut resolved = incident("Resolved");
         resolved.status.stage = Stage::Resolved;
-        resolved.resolution = "superseded: another problem remains (out of memory)".into();
+        resolved.ending = Some(opsdeck_api::incident::IncidentEnding::Superseded);
         assert_eq!(
             summarize(&resolved, &[], &[]).status,
             "This problem ended, but Deployment web in shop had another one."

@@ -210,6 +210,9 @@ pub struct EarlierIncident {
     pub resolved_at: String,
     /// Names the fix, the last change before the recovery, or has the note of a person.
     pub resolution: String,
+    /// Absent if the ChatCLI operator has given up.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ending: Option<crate::incident::IncidentEnding>,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -8,8 +8,6 @@ use utoipa::ToSchema;
 
 /// Label with the number of an incident.
 pub const NUMBER_LABEL: &str = "platform.chatcli.io/inc-id";
-/// Prefix of a resolution if the cause is gone, but the object has another problem.
-pub const SUPERSEDED_PREFIX: &str = "superseded: ";
 /// The cause of an incident that an alert has opened, until the diagnosis finds a problem.
 pub const ALERT_CAUSE: &str = "Alert";
 /// The cause of an incident that a service level objective has opened.
@@ -174,6 +172,9 @@ pub struct IncidentItem {
     pub resolved_at: Option<String>,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub resolution: String,
+    /// Absent unless the incident is resolved.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ending: Option<IncidentEnding>,
     pub remediation_attempts: i32,
     pub max_remediation_attempts: i32,
     #[schema(format = DateTime)]
@@ -235,6 +236,26 @@ pub enum Stage {
     Closed,
 }
 
+/// The way in which an incident was resolved. The text of the resolution has no effect on it.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub enum IncidentEnding {
+    /// The problem or the alert has ended without a proven fix.
+    Recovered,
+    /// A fix has been proven.
+    Fixed,
+    /// The outage continues in another incident.
+    Superseded,
+    /// The sender of the alert has fallen silent.
+    Expired,
+    /// The objective or the registration of the cluster was deleted or disabled.
+    Unwatched,
+    /// A person has resolved the incident.
+    Manual,
+    /// The ChatCLI operator or another client of the cluster has resolved the incident.
+    #[serde(other)]
+    External,
+}
+
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Acknowledged {
     pub by: String,
@@ -285,6 +306,15 @@ pub struct TimelineItem {
     #[serde(rename = "type")]
     pub kind: String,
     pub detail: String,
+}
+
+// === impl IncidentEnding ===
+
+impl IncidentEnding {
+    /// Returns whether Opsdeck has seen the problem end. After other endings, it can remain.
+    pub fn is_verified(self) -> bool {
+        matches!(self, Self::Recovered | Self::Fixed | Self::Superseded)
+    }
 }
 
 // === impl Stage ===

@@ -8,6 +8,7 @@ pub mod commits;
 pub mod containment;
 pub mod drilled;
 pub mod earlier;
+pub mod ending;
 pub mod explanation;
 pub mod findings;
 pub mod graph;

@@ -13,8 +13,9 @@ pub use self::{
     postmortem::postmortem,
     responses::{diagnosis_status, fix, fix_settings},
 };
+use crate::incidents::ending::{self, Ending};
 use crate::{masking::MASK, visibility::Visibility};
-use opsdeck_api::{access::Scope, incident::SUPERSEDED_PREFIX};
+use opsdeck_api::access::Scope;
 use opsdeck_resources::{ApprovalRequest, AuditEvent, Issue, RemediationPlan, Typed};
 use regex::{Captures, Regex};
 use std::{borrow::Cow, sync::LazyLock};
@@ -48,8 +49,12 @@ pub fn text<'a>(text: &'a str, scope: &Scope) -> Cow<'a, str> {
 
 /// Masks the problem that has superseded an incident.
 pub fn issue(issue: &Issue) -> Option<Issue> {
-    // People write the other resolutions.
-    let resolution = Some(&issue.status.as_ref()?.resolution).filter(|text| text.starts_with(SUPERSEDED_PREFIX))?;
+    let may_be_superseded = match ending::of_note(issue) {
+        // After a rollback, an earlier release resolves incidents without storing their ending.
+        Ending::External => crate::origin::cause(issue).is_some(),
+        ending => ending == Ending::Superseded,
+    };
+    let resolution = may_be_superseded.then_some(&issue.status.as_ref()?.resolution)?;
     let scope = scope_of(issue);
     names_foreign_object(resolution, &scope).then(|| {
         let mut copy = issue.clone();

@@ -3,7 +3,10 @@
 
 use crate::{
     duration::later,
-    incidents::status::{self, is_open},
+    incidents::{
+        ending::Ending,
+        status::{self, is_open},
+    },
     origin::{self, MOVED_FROM},
     planned_write::PlannedWrite,
     restore::{self, Item},
@@ -11,7 +14,6 @@ use crate::{
     tenancy,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::incident::SUPERSEDED_PREFIX;
 use opsdeck_resources::{Address, AuditEvent, Issue, Typed, Verb, moment};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -58,8 +60,8 @@ pub fn close(issue: &Issue, own_namespace: &str, now: Timestamp) -> PlannedWrite
     // After a rollback, the earlier release would otherwise resolve the page of the moved incident.
     let after_end = later(now, SignedDuration::from_secs(1));
     removed.insert(keys::IMPORTED_AT.into(), moment::format(after_end).into());
-    let resolution = format!("{SUPERSEDED_PREFIX}continues as {own_namespace}/{}", issue.name());
-    status::resolved(resolution, now).with_annotations(removed.into())
+    let text = format!("continues as {own_namespace}/{}", issue.name());
+    status::resolved(issue, Ending::Superseded, &text, now).with_annotations(removed.into())
 }
 
 fn records(issue: &Issue) -> impl Iterator<Item = (&String, &String)> {

@@ -7,6 +7,7 @@ use crate::{
     incidents::{
         adoption::{first_signal, is_foreign},
         alerts::lifecycle::Next,
+        ending::Ending,
         status::{self, is_open},
     },
     object::{conditional, is_managed, uid},
@@ -15,7 +16,7 @@ use crate::{
     tenancy::is_believed,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::incident::{NUMBER_LABEL, SUPERSEDED_PREFIX};
+use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, AuditEventSpec, Change, Instance, Issue, IssueState, PlanState, RemediationPlan,
     Typed, Verb, moment,
@@ -43,9 +44,11 @@ pub fn next(issue: &Issue, plans: &[&RemediationPlan], own_namespace: &str, now:
     }
     if !is_believed(issue, own_namespace) {
         // The operator stores the incident of a node beside a workload, and under its name.
-        let resolution =
-            format!("{SUPERSEDED_PREFIX}Opsdeck opens its own incidents for objects outside this namespace");
-        let end = Next::Transition(AuditAction::IssueResolved, status::resolved(resolution, now));
+        let text = "Opsdeck opens its own incidents for objects outside this namespace";
+        let end = Next::Transition(
+            AuditAction::IssueResolved,
+            status::resolved(issue, Ending::Superseded, text, now),
+        );
         return (origin::is_from_operator(issue) && issue.status.is_some()).then_some(end);
     }
     if let Some(status) = next_status(issue, plans) {
@@ -60,7 +63,7 @@ pub fn next(issue: &Issue, plans: &[&RemediationPlan], own_namespace: &str, now:
 
 fn next_status(issue: &Issue, plans: &[&RemediationPlan]) -> Option<Verb> {
     let Some(old) = &issue.status else {
-        return Some(status::detected(issue.created_or_zero()));
+        return Some(status::detected(issue, issue.created_or_zero()));
     };
     let state = match status::state(issue) {
         IssueState::Analyzing => IssueState::Detected,

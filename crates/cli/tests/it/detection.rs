@@ -408,7 +408,7 @@ async fn incident_resolved_by_person_stays_resolved() {
     let mut test = Test::new();
     let findings = missing_image("checkout", test.now);
     test.after(1, &findings).await;
-    test.triage(Triage::Resolve("fixed".into())).await;
+    test.triage(Triage::Resolve("fixed: tag corrected in Git".into())).await;
     test.after(1, &findings).await;
     // A container that crashes again and again is ready in between.
     test.after(5, &missing_image("checkout", test.now + MINUTE * 4)).await;

@@ -3,7 +3,7 @@
 use crate::{Name, retention::is_name_used, runtime::Isolation};
 use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
-use opsdeck_api::incident::{NUMBER_LABEL, SUPERSEDED_PREFIX};
+use opsdeck_api::incident::{IncidentEnding, NUMBER_LABEL};
 use opsdeck_diagnosis::Recoveries;
 use opsdeck_domain::{
     audit::{AuditAction, Author},
@@ -130,9 +130,9 @@ fn next_writes<'a>(
     let mut writes = tracker.next_writes(observation, &stored);
     // The proof of a fix decides whether its incident is resolved.
     writes.retain(|write| match write {
-        IncidentWrite::Transition(issue, AuditAction::IssueResolved, write) => {
-            let is_superseded = (write.details.get("resolution")).is_some_and(|it| it.starts_with(SUPERSEDED_PREFIX));
-            let awaits_person = !is_superseded && needs_manual_resolution(issue, snapshot.aiops());
+        IncidentWrite::Resolution(issue, ending, _) => {
+            let awaits_person =
+                *ending != IncidentEnding::Superseded && needs_manual_resolution(issue, snapshot.aiops());
             let plans = of_incident::<RemediationPlan>(snapshot, issue.namespace(), issue.name());
             !plans.into_iter().any(fixes::is_in_progress) && !awaits_person
         }
@@ -142,6 +142,7 @@ fn next_writes<'a>(
 }
 
 async fn write(catalog: &Catalog, writer: &Writer, write: IncidentWrite, now: Timestamp) -> Result<Value, WriteError> {
+    let by = Author::Controller(Name::Incidents.as_str());
     match write {
         IncidentWrite::Update(mut change) => {
             let (Kind::Issue, Verb::Create(manifest)) = (change.address.kind, &mut change.verb) else {
@@ -159,9 +160,9 @@ async fn write(catalog: &Catalog, writer: &Writer, write: IncidentWrite, now: Ti
                 result => result,
             }
         }
-        IncidentWrite::Transition(issue, action, plan) => {
-            let by = Author::Controller(Name::Incidents.as_str());
-            writer.apply(issue, by, action, plan, now).await
+        IncidentWrite::Resolution(issue, _, plan) => {
+            writer.apply(issue, by, AuditAction::IssueResolved, plan, now).await
         }
+        IncidentWrite::Transition(issue, action, plan) => writer.apply(issue, by, action, plan, now).await,
     }
 }

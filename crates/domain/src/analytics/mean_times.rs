@@ -1,10 +1,16 @@
 //! Mean time to detect and mean time to resolve per day. Chaos experiments are excluded.
 
 use super::{Mean, Scope, day, elapsed};
-use crate::{incidents::status::outage, origin::is_chaos};
+use crate::{
+    incidents::{
+        ending::{self, Ending},
+        status::outage,
+    },
+    origin::is_chaos,
+};
 use jiff::civil::Date;
-use opsdeck_api::{analytics::MeanPoint, incident::SUPERSEDED_PREFIX};
-use opsdeck_resources::{Issue, IssueState, Typed as _, issue::CAUSE_LABEL};
+use opsdeck_api::analytics::MeanPoint;
+use opsdeck_resources::{Issue, Typed as _, issue::CAUSE_LABEL};
 use std::collections::BTreeMap;
 
 pub fn mttd<'a>(issues: impl IntoIterator<Item = &'a Issue>, scope: &Scope) -> Vec<MeanPoint> {
@@ -15,9 +21,8 @@ pub fn mttd<'a>(issues: impl IntoIterator<Item = &'a Issue>, scope: &Scope) -> V
 /// because its outage continues in another one.
 pub fn mttr<'a>(issues: impl IntoIterator<Item = &'a Issue>, scope: &Scope) -> Vec<MeanPoint> {
     by_day(issues, scope, |issue| {
-        let status = issue.status.as_ref()?;
-        let is_superseded = status.resolution.starts_with(SUPERSEDED_PREFIX);
-        time_to_resolve(issue).filter(|_| status.state == IssueState::Resolved && !is_superseded)
+        ending::of(issue).filter(|ending| *ending != Ending::Superseded)?;
+        time_to_resolve(issue)
     })
 }
 

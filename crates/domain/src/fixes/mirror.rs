@@ -11,7 +11,12 @@ use crate::{
     alerts::stored::is_firing,
     approvals::conditions::{condition, decided},
     audit::{self, Author},
-    incidents::{containment, limits::max_attempts, recovery::FIXED_PREFIX, status::is_open},
+    incidents::{
+        containment,
+        ending::Ending,
+        limits::max_attempts,
+        status::{is_open, resolve_in},
+    },
     masking,
     object::{self, MANAGED_BY_LABEL, MANAGER, conditional, is_managed, uid, whole_second},
     principal::Principal,
@@ -201,9 +206,8 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
     (status["remediationAttempts"], status["maxRemediationAttempts"]) = (attempts.into(), max.into());
     let mut writes = Vec::new();
     if let Some(plan) = proven {
-        let resolution = format!("{FIXED_PREFIX}{}", view::masked(&plan.record.title()));
-        status["resolvedAt"] = moment::format(incident.now).into();
-        status["resolution"] = resolution.as_str().into();
+        let title = view::masked(&plan.record.title());
+        let resolution = resolve_in(&mut status, issue, Ending::Fixed, &title, incident.now);
         writes.push(issue_event(
             issue,
             "issue_resolved",

@@ -3,9 +3,9 @@
 use super::{Member, registration::disconnected_at};
 use crate::{
     incidents::{
+        ending::Ending,
         lifecycle::{create_insight, insight_address},
         manifest::issue_name,
-        recovery::RECOVERED_PREFIX,
         status::{detected, is_open, resolved},
     },
     object::{self, MANAGED_BY_LABEL, MANAGER, conditional, uid},
@@ -50,21 +50,13 @@ pub fn open(registration: &ClusterRegistration, member: &Member, issues: &[&Issu
 
 /// Returns the write that resolves the incident. `member` is None if its registration is deleted.
 pub fn resolve(issue: &Issue, member: Option<&Member>, now: Timestamp) -> Option<PlannedWrite> {
-    let resolution = match member.map(|member| member.is_stable) {
-        None => "The registration was deleted".to_owned(),
-        Some(true) => format!("{RECOVERED_PREFIX}the cluster responds again"),
+    let (ending, text) = match member.map(|member| member.is_stable) {
+        None => (Ending::Unwatched, "The registration was deleted"),
+        Some(true) => (Ending::Recovered, "the cluster responds again"),
         Some(false) => return None,
     };
-    if !is_open(issue) || issue.annotation(annotation::REOPENED_BY).is_some() {
-        return None;
-    }
-    let mut write = resolved(resolution, now);
-    // The first status of an Issue must have these fields.
-    if let (None, Verb::PatchStatus(patch)) = (&issue.status, &mut write.verb) {
-        patch["status"]["remediationAttempts"] = 0.into();
-        patch["status"]["maxRemediationAttempts"] = 0.into();
-    }
-    Some(write)
+    let may_end = is_open(issue) && issue.annotation(annotation::REOPENED_BY).is_none();
+    may_end.then(|| resolved(issue, ending, text, now))
 }
 
 fn create(registration: &ClusterRegistration, name: String) -> Change {
@@ -97,6 +89,6 @@ fn describe(issue: &Issue, failure: &str, since: Timestamp, now: Timestamp) -> V
     vec![
         create_insight(issue, &json!({REPORT: report.to_string()})),
         Change::unconditional(insight_address(issue), Verb::PatchStatus(json!({"status": status}))),
-        conditional(issue, detected(since)),
+        conditional(issue, detected(issue, since)),
     ]
 }

@@ -2,22 +2,21 @@
 //! outage is one incident.
 
 use super::{
+    ending::Ending,
     lifecycle::{IncidentWrite, problem_of_finding},
     recovery::is_deleted,
     signals,
     status::{self, is_open},
 };
 use crate::{
-    audit::AuditAction,
     object::{MANAGED_BY_LABEL, MANAGER},
     origin,
 };
 use jiff::Timestamp;
-use opsdeck_api::incident::SUPERSEDED_PREFIX;
 use opsdeck_diagnosis::{Cluster, Finding};
 use opsdeck_resources::{Issue, IssueState, Typed as _, issue::annotation};
 use serde_json::{Value, json};
-use std::{cmp::Reverse, sync::Arc};
+use std::cmp::Reverse;
 
 /// The open Issues that Opsdeck has not opened, and that no finding has taken yet.
 pub(super) struct Foreign<'a> {
@@ -50,10 +49,8 @@ impl<'a> Foreign<'a> {
         let duplicates = self.issues.extract_if(.., |issue| {
             is_about(issue, finding, self.cluster) && is_explained(issue, finding) && !is_held(issue)
         });
-        let end = |issue: &Issue| {
-            let plan = status::resolved(format!("{SUPERSEDED_PREFIX}continues as {}", incident.name()), now);
-            IncidentWrite::Transition(Arc::new(issue.clone()), AuditAction::IssueResolved, plan)
-        };
+        let text = format!("continues as {}", incident.name());
+        let end = |issue| IncidentWrite::resolve(issue, Ending::Superseded, &text, now);
         duplicates.map(end).collect()
     }
 

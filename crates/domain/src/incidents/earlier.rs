@@ -1,6 +1,6 @@
 //! The earlier incidents of a problem, and the change by hand that came before a recovery.
 
-use super::{changes, findings::mask_changes, status::closed_at};
+use super::{changes, ending, findings::mask_changes, status::closed_at};
 use crate::{masking, origin, text};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::diagnosis::EarlierIncident;
@@ -25,14 +25,15 @@ pub fn incidents<'a>(issue: &Issue, others: impl Iterator<Item = &'a Issue>) -> 
             && other.name() != issue.name()
     });
     let mut closed: Vec<_> = same
-        .filter_map(|it| Some((closed_at(it)?, it.name(), it.status.as_ref()?)))
+        .filter_map(|it| Some((closed_at(it)?, it, it.status.as_ref()?)))
         .collect();
     closed.retain(|(time, ..)| closed_at(issue).is_none_or(|own| *time < own));
     closed.sort_by_key(|(time, ..)| Reverse(*time));
-    let items = closed.into_iter().map(|(time, name, status)| EarlierIncident {
-        name: name.to_owned(),
+    let items = closed.into_iter().map(|(time, other, status)| EarlierIncident {
+        name: other.name().to_owned(),
         resolved_at: moment::format(time),
         resolution: text::shorten(&masking::text(&status.resolution), MAX_TEXT_CHARS),
+        ending: ending::of(other),
     });
     items.take(MAX_INCIDENTS).collect()
 }

@@ -14,6 +14,7 @@ use super::{
     adoption::{self, Foreign},
     changes,
     containment::is_contained,
+    ending::{self, Ending},
     graph, manifest,
     recovery::{self, State, recovered_at},
     signals::risk_score,
@@ -32,7 +33,7 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding};
 use opsdeck_resources::{
-    AIInsight, Address, Change, Issue, ResourceRef, Severity, Typed as _, Verb,
+    AIInsight, Address, Change, Issue, IssueState, ResourceRef, Severity, Typed as _, Verb,
     issue::{CAUSE_LABEL, annotation},
     moment,
 };
@@ -86,7 +87,9 @@ pub struct StoredIncidents<'a> {
 pub enum IncidentWrite {
     /// Opens an incident or updates its details.
     Update(Change),
-    /// Resolves or reopens an incident or changes its cause, with an audit event.
+    /// Resolves an incident, with an audit event.
+    Resolution(Arc<Issue>, Ending, PlannedWrite),
+    /// Reopens an incident or changes its cause, with an audit event.
     Transition(Arc<Issue>, AuditAction, PlannedWrite),
 }
 
@@ -111,10 +114,18 @@ type ProblemKey = (ResourceRef, String);
 type Incidents<'a> = BTreeMap<ProblemKey, &'a Issue>;
 
 impl IncidentWrite {
+    pub(super) fn resolve(issue: &Issue, ending: Ending, text: &str, now: Timestamp) -> Self {
+        Self::Resolution(
+            Arc::new(issue.clone()),
+            ending,
+            status::resolved(issue, ending, text, now),
+        )
+    }
+
     pub fn address(&self) -> Address {
         match self {
             Self::Update(change) => change.address.clone(),
-            Self::Transition(issue, ..) => issue.address(),
+            Self::Resolution(issue, ..) | Self::Transition(issue, ..) => issue.address(),
         }
     }
 }
@@ -213,16 +224,14 @@ impl IncidentTracker {
         if now.duration_since(gone_since) < RECOVERY_TIME || is_firing(issue) {
             return (is_serving && stored.is_none()).then(|| mark(serving_since));
         }
-        let resolution = match state {
-            State::Superseded(resolution) => resolution,
-            _ => recovery::describe(issue, observation.cluster, serving_since),
+        let (ending, text) = match state {
+            State::Superseded(text) => (Ending::Superseded, text),
+            _ => (
+                Ending::Recovered,
+                recovery::describe(issue, observation.cluster, serving_since),
+            ),
         };
-        let plan = status::resolved(resolution, now);
-        Some(IncidentWrite::Transition(
-            Arc::new(issue.clone()),
-            AuditAction::IssueResolved,
-            plan,
-        ))
+        Some(IncidentWrite::resolve(issue, ending, &text, now))
     }
 }
 
@@ -295,10 +304,14 @@ fn update(
         });
         let last_recovery = earlier.filter_map(recovered_at).max();
         let since = finding.since.filter(|since| Some(*since) >= last_recovery);
-        return Some(conditional(issue, status::detected(since.unwrap_or(now).min(now))));
+        return Some(conditional(
+            issue,
+            status::detected(issue, since.unwrap_or(now).min(now)),
+        ));
     }
-    if let Some(relapse) = relapse(issue, finding.since, now) {
-        return Some(relapse);
+    let reset = ending::reset(issue, now).map(|verb| conditional(issue, verb));
+    if let Some(write) = reset.or_else(|| relapse(issue, finding.since, now)) {
+        return Some(write);
     }
     // Before the annotations, which a full Issue refuses.
     if is_more_severe(finding, issue) {
@@ -353,7 +366,7 @@ fn change_cause(issue: &Issue, finding: &Finding, now: Timestamp) -> Option<Inci
 }
 
 fn reopen(issue: &Issue, finding: &Finding, now: Timestamp) -> IncidentWrite {
-    let plan = status::reopened("the problem has returned");
+    let plan = status::reopened(issue, &IssueState::Detected, "the problem has returned", now);
     let plan = plan.with_annotations(recovery::relapse(issue, finding.since, now));
     IncidentWrite::Transition(Arc::new(issue.clone()), AuditAction::IssueReopened, plan)
 }
@@ -364,7 +377,7 @@ fn reopen(issue: &Issue, finding: &Finding, now: Timestamp) -> IncidentWrite {
 /// stays closed until the problem has ended and returns.
 pub(crate) fn problem_ended_at(issue: &Issue) -> Option<Timestamp> {
     let status = issue.status.as_ref()?;
-    if recovery::is_automatic(&status.resolution) {
+    if ending::of(issue).is_some_and(Ending::is_verified) {
         return status.resolved_at;
     }
     recovered_at(issue)

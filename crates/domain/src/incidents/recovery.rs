@@ -11,7 +11,6 @@ use super::{
 use crate::{object, origin};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use opsdeck_api::incident::SUPERSEDED_PREFIX;
 use opsdeck_diagnosis::{Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Recoveries};
 use opsdeck_resources::{
     AIInsight, Issue, ResourceRef, Typed as _,
@@ -20,10 +19,6 @@ use opsdeck_resources::{
 };
 use serde_json::Value;
 
-/// Prefix of a resolution if the object has no problem left.
-pub const RECOVERED_PREFIX: &str = "recovered: ";
-/// Prefix of a resolution if a fix has been proven.
-pub const FIXED_PREFIX: &str = "fixed: ";
 /// Annotation of an Issue with the revision of the Deployment that had the problem.
 pub(super) const BROKEN_REVISION: &str = "opsdeck.io/revision";
 
@@ -35,15 +30,9 @@ const MAX_SERVED_PERIODS: usize = 20;
 pub(super) enum State {
     /// The object or a workload that it has affected is stopped, is starting, or has a new problem.
     Failing,
-    /// Another finding covers the object. Contains the resolution.
+    /// Another finding covers the object. Contains the text for the note.
     Superseded(String),
     Serving,
-}
-
-/// Returns whether Opsdeck has written the resolution.
-pub(crate) fn is_automatic(resolution: &str) -> bool {
-    let prefixes = [RECOVERED_PREFIX, SUPERSEDED_PREFIX, FIXED_PREFIX];
-    prefixes.iter().any(|prefix| resolution.starts_with(prefix))
 }
 
 /// Returns the stored end of the latest outage.
@@ -111,21 +100,17 @@ pub(super) fn state(issue: &Issue, observation: Observation<'_>) -> State {
     let other = findings.find(|other| is_object(&other.resource) || other.affected.iter().any(is_object));
     let mut starting = diagnosis.starting.iter().chain(&diagnosis.recovering);
     match other.filter(|_| !is_excluded(issue, cluster)) {
-        Some(other) if is_object(&other.resource) => State::Superseded(format!(
-            "{SUPERSEDED_PREFIX}another problem remains ({})",
-            other.title()
-        )),
-        Some(other) => State::Superseded(format!(
-            "{SUPERSEDED_PREFIX}caused by another problem ({})",
-            other.summary
-        )),
+        Some(other) if is_object(&other.resource) => {
+            State::Superseded(format!("another problem remains ({})", other.title()))
+        }
+        Some(other) => State::Superseded(format!("caused by another problem ({})", other.summary)),
         // After the recovery, a rollout or a further replica is no relapse.
         None if recovered_at(issue).is_none() && starting.any(is_object) => State::Failing,
         None => State::Serving,
     }
 }
 
-/// Returns a resolution such as "recovered: new revision 49 at 14:20 UTC".
+/// Returns a text such as "new revision 49 at 14:20 UTC".
 pub(super) fn describe(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp) -> String {
     let resource = &issue.spec.resource;
     let how = match (issue.annotation(BROKEN_REVISION), revision(cluster, resource)) {
@@ -136,7 +121,7 @@ pub(super) fn describe(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp
     };
     let change = earlier::last_change(issue, cluster, recovered_at).filter(|_| !is_deleted(cluster, resource));
     let time = recovered_at.strftime("%H:%M UTC");
-    format!("{RECOVERED_PREFIX}{how} at {time}{}", change.unwrap_or_default())
+    format!("{how} at {time}{}", change.unwrap_or_default())
 }
 
 /// Returns whether [`IGNORE_ANNOTATION`] of the object or its namespace has the incident's cause.

@@ -1,6 +1,7 @@
 //! The status of an incident: its stage, and when its outage began and ended. Every page, message
 //! and figure reads it from here.
 
+use super::ending::{self, Ending};
 use crate::planned_write::PlannedWrite;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
@@ -8,7 +9,7 @@ use opsdeck_api::{
     incident::{IncidentStatus, Stage},
 };
 use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, issue::annotation, moment};
-use serde_json::json;
+use serde_json::{Value, json};
 
 /// The states of closed incidents.
 pub static CLOSED_STATES: [IssueState; 2] = [IssueState::Resolved, IssueState::Failed];
@@ -127,20 +128,36 @@ impl From<Status> for IncidentStatus {
 }
 
 /// Returns the first status of an incident whose problem has started at `since`.
-pub(crate) fn detected(since: Timestamp) -> Verb {
-    let status = json!({
+pub(crate) fn detected(issue: &Issue, since: Timestamp) -> Verb {
+    let mut status = json!({
         "state": IssueState::Detected, "detectedAt": moment::format(since),
         "remediationAttempts": 0, "maxRemediationAttempts": super::limits::max_attempts(None),
     });
+    ending::store(&mut status, issue, None, since);
     Verb::PatchStatus(json!({ "status": status }))
 }
 
-pub(crate) fn resolved(resolution: String, now: Timestamp) -> PlannedWrite {
-    let status = json!({"state": IssueState::Resolved, "resolvedAt": moment::format(now), "resolution": resolution});
-    PlannedWrite::new(Verb::PatchStatus(json!({ "status": status }))).with_audit_detail("resolution", resolution)
+/// Adds a resolution to the fields of a status, and returns its note.
+pub(crate) fn resolve_in(status: &mut Value, issue: &Issue, ending: Ending, text: &str, at: Timestamp) -> String {
+    let note = format!("{}{text}", ending::prefix(ending));
+    status["state"] = json!(IssueState::Resolved);
+    (status["resolvedAt"], status["resolution"]) = (moment::format(at).into(), note.as_str().into());
+    ending::store(status, issue, Some(ending), at);
+    note
 }
 
-pub(crate) fn reopened(reason: &str) -> PlannedWrite {
-    let status = json!({"state": IssueState::Detected, "resolvedAt": null, "resolution": null});
+pub(crate) fn resolved(issue: &Issue, ending: Ending, text: &str, at: Timestamp) -> PlannedWrite {
+    let mut status = match issue.status {
+        Some(_) => json!({}),
+        // The schema requires these fields.
+        None => json!({"remediationAttempts": 0, "maxRemediationAttempts": 0}),
+    };
+    let note = resolve_in(&mut status, issue, ending, text, at);
+    PlannedWrite::new(Verb::PatchStatus(json!({ "status": status }))).with_audit_detail("resolution", note)
+}
+
+pub(crate) fn reopened(issue: &Issue, state: &IssueState, reason: &str, now: Timestamp) -> PlannedWrite {
+    let mut status = json!({"state": state, "resolvedAt": null, "resolution": null});
+    ending::store(&mut status, issue, None, now);
     PlannedWrite::new(Verb::PatchStatus(json!({ "status": status }))).with_audit_detail("reason", reason)
 }

@@ -1,5 +1,6 @@
 //! Changes that people make to incidents: acknowledge, snooze, assign, comment, resolve, reopen.
 
+use super::{ending::Ending, status};
 use crate::{
     audit::AuditAction,
     duration, explanations,
@@ -187,19 +188,10 @@ pub fn resolve(issue: &Issue, how: &str, by: &str, now: Timestamp) -> Result<Pla
         return Err(resolved);
     }
     let resolution = if how.is_empty() { DEFAULT_RESOLUTION } else { how };
-    let mut status = json!({
-        "state": IssueState::Resolved.as_str(),
-        "resolution": resolution,
-        // The outage of a failed incident does not continue until somebody tidies up.
-        "resolvedAt": moment::format(super::status::closed_at(issue).unwrap_or(now)),
-    });
-    if issue.status.is_none() {
-        // Required by the schema, and written by upstream.
-        status["remediationAttempts"] = 0.into();
-        status["maxRemediationAttempts"] = 0.into();
-    }
+    // The outage of a failed incident does not continue until somebody tidies up.
+    let at = status::closed_at(issue).unwrap_or(now);
     let attempts = issue.status.as_ref().map_or(0, |status| status.remediation_attempts);
-    Ok(PlannedWrite::new(Verb::PatchStatus(json!({ "status": status })))
+    Ok(status::resolved(issue, Ending::Manual, resolution, at)
         .with_annotations(json!({
             annotation::RESOLVED_BY: by,
             annotation::RESOLVED_AT: moment::format(now),
@@ -209,7 +201,6 @@ pub fn resolve(issue: &Issue, how: &str, by: &str, now: Timestamp) -> Result<Pla
             annotation::REOPENED_BY: null,
             annotation::REOPEN_REASON: null,
         }))
-        .with_audit_detail("resolution", resolution)
         .with_audit_detail("attempts", attempts.to_string()))
 }
 
@@ -252,17 +243,15 @@ pub fn comments(issue: &Issue) -> Vec<Comment> {
 pub fn reopen(issue: &Issue, reason: &str, by: &str, now: Timestamp) -> Result<PlannedWrite, TriageError> {
     let resolved = resolved(issue).ok_or(TriageError::NothingToUndo("resolved"))?;
     let state = (issue.annotation(annotation::RESOLVED_FROM).map(IssueState::from))
-        .filter(|state| !super::status::CLOSED_STATES.contains(state))
+        .filter(|state| !status::CLOSED_STATES.contains(state))
         .unwrap_or(IssueState::Detected);
-    let status = json!({ "state": state, "resolvedAt": null, "resolution": null });
     let resolution = issue.status.as_ref().map_or("", |status| status.resolution.as_str());
     let mut annotations = super::recovery::relapse(issue, None, now);
     annotations[annotation::REOPENED_AT] = moment::format(now).into();
     annotations[annotation::REOPENED_BY] = by.into();
     annotations[annotation::REOPEN_REASON] = reason.into();
-    Ok(PlannedWrite::new(Verb::PatchStatus(json!({ "status": status })))
+    Ok(status::reopened(issue, &state, reason, now)
         .with_annotations(annotations)
-        .with_audit_detail("reason", reason)
         .with_audit_detail("state", state.as_str())
         .with_audit_detail("resolvedBy", resolved.by.unwrap_or_default())
         .with_audit_detail("resolution", resolution))

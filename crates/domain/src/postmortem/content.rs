@@ -5,8 +5,8 @@ use crate::{
     duration,
     fixes::{self, FixRecord, FixState, StepKind, approval::counted_approvals},
     incidents::{
+        ending::{self, Ending},
         history::is_only_proposed,
-        recovery::FIXED_PREFIX,
         report,
         status::{self, Outage},
         triage,
@@ -147,7 +147,8 @@ pub(super) fn with_comments(mut timeline: Vec<TimelineEntry>, issue: &Issue) -> 
 fn summary(facts: &Facts<'_>) -> String {
     let problem = facts.issue.spec.description.trim_end_matches('.');
     let resolution = facts.resolution();
-    let named_fix = resolution.strip_prefix(FIXED_PREFIX);
+    let is_fixed = ending::of(facts.issue) == Some(Ending::Fixed);
+    let named_fix = is_fixed.then(|| resolution.trim_start_matches(ending::prefix(Ending::Fixed)));
     let fix = facts.proven_fix().map(|record| describe_fix(&record));
     let fix = fix.or_else(|| named_fix.map(|title| format!("Fix: {title}.")));
     let has_own_text = named_fix.is_none() && !resolution.is_empty();

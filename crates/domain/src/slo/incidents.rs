@@ -13,10 +13,10 @@ use crate::{
     alerts::stored::is_firing,
     audit::{self, Author},
     incidents::{
+        ending::Ending,
         lifecycle::{create_insight, insight_address},
         manifest::issue_name,
-        recovery::RECOVERED_PREFIX,
-        status::{closed_at, detected, is_open},
+        status::{closed_at, detected, is_open, resolved},
     },
     object::{self, MANAGED_BY_LABEL, MANAGER, conditional, is_managed, uid},
     origin::SLO_CAUSE,
@@ -113,7 +113,7 @@ pub fn open(
                 create_insight(issue, &texts.annotations),
                 Change::unconditional(insight_address(issue), insight_status),
                 audit_event(objective, alert, issue, now),
-                conditional(*issue, detected(now)),
+                conditional(*issue, detected(issue, now)),
             ]
         }
         Some(issue) if alert.severity < issue.spec.severity && is_open(issue) => {
@@ -145,18 +145,18 @@ pub fn resolve(issue: &Issue, objective: Option<&ServiceLevelObjective>, now: Ti
         return None;
     }
     let at = now.strftime("%H:%M UTC");
-    let resolution = match objective {
-        None => "The objective was deleted".to_owned(),
-        Some(objective) if !objective.spec.enabled => "The objective was disabled".to_owned(),
-        Some(_) if window == BUDGET_EXHAUSTED => format!("{RECOVERED_PREFIX}the alert on the budget has ended at {at}"),
-        Some(_) => format!("{RECOVERED_PREFIX}the alert on the burn rate has ended at {at}"),
+    let (ending, text) = match objective {
+        None => (Ending::Unwatched, "The objective was deleted".to_owned()),
+        Some(objective) if !objective.spec.enabled => (Ending::Unwatched, "The objective was disabled".to_owned()),
+        Some(_) if window == BUDGET_EXHAUSTED => {
+            (Ending::Recovered, format!("the alert on the budget has ended at {at}"))
+        }
+        Some(_) => (
+            Ending::Recovered,
+            format!("the alert on the burn rate has ended at {at}"),
+        ),
     };
-    let old = issue.status.clone().unwrap_or_default();
-    let status = json!({
-        "state": IssueState::Resolved, "resolvedAt": moment::format(now), "resolution": resolution,
-        "remediationAttempts": old.remediation_attempts, "maxRemediationAttempts": old.max_remediation_attempts,
-    });
-    Some(PlannedWrite::new(Verb::PatchStatus(json!({ "status": status }))).with_audit_detail("resolution", resolution))
+    Some(resolved(issue, ending, &text, now))
 }
 
 fn create(objective: &ServiceLevelObjective, alert: &BurnRateAlert, measurement: &Measurement, name: String) -> Change {

@@ -13,10 +13,12 @@ use serde_json::json;
 impl Store {
     /// Lets the diagnosis take over the first incident, and resolve it in the present minute.
     pub(super) fn repair(&mut self, severity: &str) {
+        let ended =
+            json!({"type": "opsdeck.io/Ended", "status": "True", "reason": "Fixed", "lastTransitionTime": self.now});
         let patch = json!({
             "metadata": {"labels": {CAUSE_LABEL: "ApplicationCrash"}, "annotations": {RECOVERED_AT: self.now}},
             "spec": {"severity": severity},
-            "status": {"state": "Resolved", "resolvedAt": self.now, "resolution": "fixed: Roll back"},
+            "status": {"state": "Resolved", "resolvedAt": self.now, "resolution": "fixed: Roll back", "conditions": [ended]},
         });
         self.write(&self.issues[0].address(), Verb::Patch(patch));
     }

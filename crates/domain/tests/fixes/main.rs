@@ -5,6 +5,7 @@
 mod alerts;
 mod commits;
 mod containment;
+mod endings;
 mod investigations;
 mod limits;
 mod matching;

@@ -2,8 +2,7 @@
 //! stay as they are. A text that its handler translates must not be selected again.
 
 use super::catalog::{look_up, sentences};
-use opsdeck_api::{incident::SUPERSEDED_PREFIX, insight::QuotedEvidence, postmortem::COMMENT_ENTRY};
-use opsdeck_domain::incidents::recovery::{FIXED_PREFIX, RECOVERED_PREFIX};
+use opsdeck_api::{incident::IncidentEnding, insight::QuotedEvidence, postmortem::COMMENT_ENTRY};
 use opsdeck_resources::issue::annotation::RESOLVED_BY;
 use serde_json::Value;
 
@@ -77,7 +76,11 @@ fn translate_item(path: &[&str], item: &mut Value) {
 
 fn diagnosis(report: &mut Value) {
     replace(report, "commitNotice", sentences);
-    replace(report, "earlier.resolution", resolution);
+    visit(report, "earlier", &mut |incident| {
+        if serde_json::from_value(incident["ending"].clone()).is_ok_and(IncidentEnding::is_verified) {
+            replace(incident, "resolution", sentences);
+        }
+    });
     replace(report, "alerts.summary", alert_summary);
     visit(report, "evidence", &mut |fact| {
         // Other facts without a phrase are quotes.
@@ -188,14 +191,6 @@ fn title(text: &str) -> String {
         Some(format!("{name}: {}{windows}", sentences(problem)))
     });
     translation.unwrap_or_else(|| text.to_owned())
-}
-
-fn resolution(text: &str) -> String {
-    let prefixes = [RECOVERED_PREFIX, SUPERSEDED_PREFIX, FIXED_PREFIX];
-    match prefixes.iter().any(|prefix| text.starts_with(prefix)) {
-        true => sentences(text),
-        false => text.to_owned(),
-    }
 }
 
 /// Translates the lines that Opsdeck adds to the words of the sender.

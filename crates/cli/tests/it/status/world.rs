@@ -333,11 +333,15 @@ impl World {
         for write in self.tracker.next_writes(observation, &stored) {
             match write {
                 IncidentWrite::Update(change) => self.write_all([change]),
-                IncidentWrite::Transition(issue, action, write) => {
+                IncidentWrite::Resolution(issue, _, write) => {
                     let plans = of_incident::<RemediationPlan>(&snapshot, "shop", issue.name());
-                    if action != AuditAction::IssueResolved || !plans.into_iter().any(fixes::is_in_progress) {
-                        self.write_planned(issue.address(), write, Some((action, Author::Controller("incidents"))));
+                    if !plans.into_iter().any(fixes::is_in_progress) {
+                        let event = (AuditAction::IssueResolved, Author::Controller("incidents"));
+                        self.write_planned(issue.address(), write, Some(event));
                     }
+                }
+                IncidentWrite::Transition(issue, action, write) => {
+                    self.write_planned(issue.address(), write, Some((action, Author::Controller("incidents"))));
                 }
             }
         }

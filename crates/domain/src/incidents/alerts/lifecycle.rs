@@ -6,8 +6,9 @@ use crate::{
     imported,
     incidents::{
         containment::{self, is_contained},
+        ending::{self, Ending},
         lifecycle::REOPEN_TIME,
-        recovery::{self, RECOVERED_PREFIX, recovered_at},
+        recovery::{self, recovered_at},
         status::{self, is_open},
     },
     origin,
@@ -85,7 +86,10 @@ fn next_status(issue: &Issue, mut record: AlertRecord, now: Timestamp) -> Option
     }
     let stored = issue.status.as_ref().filter(|status| status.detected_at.is_some());
     if is_own && stored.is_none() {
-        return Some(Next::Update(status::detected(record.started_at())));
+        return Some(Next::Update(status::detected(issue, record.started_at())));
+    }
+    if let Some(reset) = ending::reset(issue, now) {
+        return Some(Next::Update(reset));
     }
     // The end of an imported alert goes to the original. Its expiry here would be a false message.
     let imported_at = imported::imported_at(issue);
@@ -123,7 +127,7 @@ fn next_status(issue: &Issue, mut record: AlertRecord, now: Timestamp) -> Option
     };
     let due = ended_at.checked_add(MAX_WAIT_FOR_MINOR_ALERTS).ok()?;
     Some(match record.firing.is_empty() || due <= now {
-        true => resolve(&record, ended_at, now),
+        true => resolve(issue, &record, ended_at, now),
         false => Next::WaitUntil(due),
     })
 }
@@ -137,8 +141,7 @@ fn outweighed_at(issue: &Issue, record: &AlertRecord) -> Option<Timestamp> {
 
 /// Returns whether Opsdeck has resolved the incident because its problem was gone.
 pub(super) fn has_recovered(issue: &Issue) -> bool {
-    let is_automatic = (issue.status.as_ref()).is_some_and(|status| recovery::is_automatic(&status.resolution));
-    is_automatic && issue.annotation(annotation::RESOLVED_BY).is_none()
+    ending::of(issue).is_some_and(Ending::is_verified)
 }
 
 /// Returns the time of the resolution, if the diagnosis saw the workload serve again.
@@ -151,7 +154,7 @@ pub(super) fn repaired_at(issue: &Issue) -> Option<Timestamp> {
 }
 
 fn reopen(issue: &Issue, now: Timestamp) -> Next {
-    let mut write = status::reopened("an alert fires again");
+    let mut write = status::reopened(issue, &IssueState::Detected, "an alert fires again", now);
     if origin::is_diagnosed(issue) {
         let mut annotations = recovery::relapse(issue, None, now);
         annotations[annotation::REOPENED_BY_ALERT] = "true".into();
@@ -160,17 +163,17 @@ fn reopen(issue: &Issue, now: Timestamp) -> Next {
     Next::Transition(AuditAction::IssueReopened, write)
 }
 
-fn resolve(record: &AlertRecord, ended_at: Timestamp, now: Timestamp) -> Next {
-    let recovered = format!(
-        "{RECOVERED_PREFIX}the alert ended at {}",
-        ended_at.strftime("%H:%M UTC")
-    );
-    let resolution = if record.expired {
-        format!("expired: no news of the alert for {} hours", EXPIRY.as_hours())
+fn resolve(issue: &Issue, record: &AlertRecord, ended_at: Timestamp, now: Timestamp) -> Next {
+    let ended = format!("the alert ended at {}", ended_at.strftime("%H:%M UTC"));
+    let (ending, text) = if record.expired {
+        (
+            Ending::Expired,
+            format!("no news of the alert for {} hours", EXPIRY.as_hours()),
+        )
     } else if record.firing.is_empty() {
-        recovered
+        (Ending::Recovered, ended)
     } else {
-        format!("{recovered}; less severe alerts still fire")
+        (Ending::Recovered, format!("{ended}; less severe alerts still fire"))
     };
-    Next::Transition(AuditAction::IssueResolved, status::resolved(resolution, now))
+    Next::Transition(AuditAction::IssueResolved, status::resolved(issue, ending, &text, now))
 }

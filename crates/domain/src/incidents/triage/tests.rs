@@ -112,6 +112,10 @@ fn resolve_writes_status_and_annotations() {
         json!({"status": {
             "state": "Resolved", "resolution": "Manually resolved via dashboard", "resolvedAt": "2026-09-23T12:00:00Z",
             "remediationAttempts": 0, "maxRemediationAttempts": 0,
+            "conditions": [{
+                "type": "opsdeck.io/Ended", "status": "True", "reason": "Manual", "message": "",
+                "lastTransitionTime": "2026-09-23T12:00:00Z",
+            }],
         }})
     );
     assert_eq!(
@@ -208,7 +212,7 @@ fn reopened_foreign_incident_excludes_closed_time() {
         &reopened,
         resolve(&reopened, "", "ana", noon() + relapse + end).unwrap(),
     );
-    assert_eq!(crate::incidents::status::outage(&over).duration(), Some(end * 2));
+    assert_eq!(status::outage(&over).duration(), Some(end * 2));
 }
 
 #[test]
@@ -271,7 +275,7 @@ proptest! {
         prop_assert_eq!(&over.spec, &issue.spec);
         let second = resolve(&over, "again", "somebody else", now).unwrap_err();
         prop_assert_eq!(second.by, Some(by));
-        let closed_at = crate::incidents::status::closed_at(&issue).unwrap_or(now);
+        let closed_at = status::closed_at(&issue).unwrap_or(now);
         prop_assert_eq!(second.at.map(moment::format), Some(moment::format(closed_at)));
     }
 

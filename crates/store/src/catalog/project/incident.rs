@@ -10,7 +10,7 @@ use opsdeck_api::{
 use opsdeck_domain::{
     fixes,
     incidents::{
-        report, status,
+        ending, report, status,
         triage::{comments, is_acknowledged, snoozed_until},
     },
     redaction, text, wire,
@@ -51,6 +51,7 @@ fn incident_item(issue: &Issue, fixes: impl IntoIterator<Item = FixState>, now: 
         detected_at: status.detected_at.map(moment::format),
         resolved_at: status.resolved_at.map(moment::format),
         resolution: status.resolution,
+        ending: ending::of(issue),
         remediation_attempts: status.remediation_attempts,
         max_remediation_attempts: status.max_remediation_attempts,
         creation_timestamp: wire::created_or_zero(meta),
