@@ -22,7 +22,7 @@ use opsdeck_api::{
     Query,
     approval::ApprovalItem,
     audit::REPORTED_FIX,
-    fix::{FixState, UNDO_PREFIX},
+    fix::FixState,
     incident::{Acknowledged, Assigned, IncidentItem, Stage},
     insight::{InsightItem, RULES_PROVIDER},
     postmortem::PostMortemItem,
@@ -192,7 +192,6 @@ fn add_proposal(timeline: &mut TimelineBuilder, detail: &RemediationDetail) {
 
 fn add_step(timeline: &mut TimelineBuilder, plan: &RemediationDetail, step: &EvidenceItem) {
     let title = steps(plan).first().map_or("", |proposal| &proposal.data);
-    let is_undo = title.starts_with(UNDO_PREFIX) || title.starts_with(tr(UNDO_PREFIX));
     let (tone, event) = match (step.kind.as_str(), plan.item.fix_state) {
         ("pull_request_opened", _) => (Person, tr("Pull request opened")),
         ("pull_request_refused", _) => (Bad, tr("Pull request refused")),
@@ -203,7 +202,7 @@ fn add_step(timeline: &mut TimelineBuilder, plan: &RemediationDetail, step: &Evi
         ("remediation_failed", _) => (Bad, tr("Fix failed")),
         ("remediation_inconclusive", _) if has_contained(&plan.item) => (Automation, tr("Contained")),
         ("remediation_inconclusive", _) => (Automation, tr("Fix inconclusive")),
-        ("remediation_undone", _) if is_undo => (Automation, tr("Fix completed")),
+        ("remediation_undone", _) if plan.item.undoes.is_some() => (Automation, tr("Fix completed")),
         ("remediation_undone", _) => (Automation, tr("Fix undone")),
         ("remediation_refused", _) => (Automation, tr("Fix refused")),
         ("remediation_withdrawn", Some(FixState::Rejected)) => (Automation, tr("Fix rejected")),

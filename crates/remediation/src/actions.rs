@@ -217,8 +217,8 @@ impl ActionSpec {
             Effect::Command(command) => {
                 let target = crate::reads::if_readable(builder.target())?;
                 Err(Stop::Refused(Refusal {
-                    reason: self.refusal.unwrap_or_default().into(),
                     command: command(target.at("/metadata"), input),
+                    ..Refusal::new(self.refusal.unwrap_or_default())
                 }))
             }
         }

@@ -4,7 +4,7 @@ mod builder;
 mod undo;
 
 pub(crate) use builder::{Builder, join_titles};
-pub use undo::{NOTHING_TO_UNDO, undo};
+pub use undo::undo;
 
 use crate::{
     Check, DiffLine, FieldChange, Operation, PreparedFix, Refusal, Request, availability, commands, diff, fields,

@@ -27,7 +27,7 @@ pub mod propose;
 mod reads;
 pub mod revisions;
 
-pub use draft::{Draft, DryRun, FixContext, NOTHING_TO_UNDO, Step, undo};
+pub use draft::{Draft, DryRun, FixContext, Step, undo};
 pub use effects::Effect;
 pub use lookup::{is_stopped, workload};
 pub use object::FIELD_MANAGER;

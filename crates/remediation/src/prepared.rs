@@ -232,6 +232,9 @@ pub struct Refusal {
     pub reason: String,
     /// A command that a person can run instead.
     pub command: Option<String>,
+    /// An undo would write nothing, because the cluster does not have the values of the fix.
+    #[serde(skip)]
+    pub is_needless: bool,
 }
 
 /// The state of the proof that belongs to an action, such as the end of a rollout.
@@ -325,6 +328,7 @@ impl Refusal {
         Self {
             reason: reason.into(),
             command: None,
+            is_needless: false,
         }
     }
 }

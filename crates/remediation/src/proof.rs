@@ -121,7 +121,6 @@ enum Weight {
     Failure,
 }
 
-pub const SOAKING: &str = "The problem is gone. Opsdeck checks that it stays away.";
 pub const PAUSED: &str = "Opsdeck cannot see the cluster at present. The proof goes on when it can.";
 
 impl Proof {
@@ -229,6 +228,11 @@ impl Proof {
                 text
             ))
         }
+    }
+
+    /// Returns None unless the problem is gone at present.
+    pub fn soak_end(&self, times: ProofTimes) -> Option<Timestamp> {
+        self.soak.map(|soak| after(soak.since, times.soak))
     }
 
     /// Returns the time by which the soak must have started.

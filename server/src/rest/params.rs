@@ -21,7 +21,8 @@ const MAX_WARNING_CHARS: usize = 64;
 #[derive(Debug, Default)]
 pub(super) struct Params {
     query: Query,
-    warnings: Mutex<Vec<String>>,
+    /// The name of each ignored parameter, and the reason.
+    ignored: Mutex<Vec<(String, String)>>,
 }
 
 // === impl Params ===
@@ -39,7 +40,7 @@ impl Params {
     pub(super) fn new(query: Query) -> Self {
         Self {
             query,
-            warnings: Mutex::default(),
+            ignored: Mutex::default(),
         }
     }
 
@@ -123,21 +124,20 @@ impl Params {
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        self.warnings
-            .lock()
-            .map(|warnings| warnings.clone())
-            .unwrap_or_default()
+        self.describe_ignored("was ignored")
     }
 
     /// Returns an error if a parameter was ignored. The result would contain more than requested.
     pub(super) fn reject_ignored(&self) -> Result<(), Error> {
-        match self.warnings().first() {
-            Some(warning) => Err(Error::invalid(
-                "query",
-                warning.replacen(" was ignored: ", " is invalid: ", 1),
-            )),
-            None => Ok(()),
-        }
+        let first = self.describe_ignored("is invalid").into_iter().next();
+        first.map_or(Ok(()), |message| Err(Error::invalid("query", message)))
+    }
+
+    fn describe_ignored(&self, verdict: &str) -> Vec<String> {
+        let describe = |(what, why): &(String, String)| format!("{what} {verdict}: {why}");
+        (self.ignored.lock())
+            .map(|all| all.iter().map(describe).collect())
+            .unwrap_or_default()
     }
 
     fn read<T>(&self, name: &str, expected: &str, parse: impl FnOnce(&str) -> Option<T>) -> Option<T> {
@@ -151,8 +151,8 @@ impl Params {
 
     /// Adds a warning to the response.
     pub(super) fn warn_ignored(&self, what: &str, why: &str) {
-        if let Ok(mut warnings) = self.warnings.lock() {
-            warnings.push(format!("{what} was ignored: {why}"));
+        if let Ok(mut ignored) = self.ignored.lock() {
+            ignored.push((what.to_owned(), why.to_owned()));
         }
     }
 }

@@ -149,9 +149,7 @@ impl Reader {
     pub(super) fn add_signals(&mut self, path: &Path, input: &mut dyn Read) -> io::Result<()> {
         // `opsdeck record` writes the file even if the cluster has no signals.
         let is_own = self.collector.coverage.has_all_gaps && path != self.root;
-        if let Some(warning) = signals::read(input, &mut self.collector.cluster.signals)?
-            && !(is_own && warning == signals::NO_ROWS)
-        {
+        if let Some(warning) = signals::read(input, &mut self.collector.cluster.signals, is_own)? {
             self.warn(path, &warning);
         }
         Ok(())

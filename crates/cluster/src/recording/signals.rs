@@ -9,7 +9,7 @@ use std::{
 };
 
 pub(super) const FILE: &str = "signals.csv";
-pub(super) const NO_ROWS: &str = "it has no rows, so it adds no signals";
+const NO_ROWS: &str = "it has no rows, so it adds no signals";
 const COLUMNS: [&str; 6] = ["time", "kind", "namespace", "name", "signal", "value"];
 /// Spreadsheets choose the delimiter by the language of their user.
 const DELIMITERS: [u8; 3] = *b",;\t";
@@ -28,8 +28,9 @@ pub(super) fn delimiter(start: &[u8]) -> Option<u8> {
     })
 }
 
-/// Adds the points of a file. Returns a warning if rows were skipped, or there are none.
-pub(super) fn read(input: &mut dyn Read, signals: &mut Signals) -> io::Result<Option<String>> {
+/// Adds the points of a file. Returns a warning if rows were skipped, or if there are none
+/// without `may_be_empty`.
+pub(super) fn read(input: &mut dyn Read, signals: &mut Signals, may_be_empty: bool) -> io::Result<Option<String>> {
     let mut start = Vec::new();
     (&mut *input).take(START_SIZE).read_to_end(&mut start)?;
     let mut input = start.as_slice().chain(input);
@@ -40,7 +41,7 @@ pub(super) fn read(input: &mut dyn Read, signals: &mut Signals) -> io::Result<Op
         .filter(|(line, _)| !line.as_ref().is_ok_and(|line| is_filler(line)))
         .peekable();
     let Some(header) = rows.next().map(|(line, _)| line).transpose()? else {
-        return Ok(Some(NO_ROWS.to_owned()));
+        return Ok((!may_be_empty).then(|| NO_ROWS.to_owned()));
     };
     let header = split::decode(&header);
     if header.trim().contains('\r') {
@@ -61,7 +62,7 @@ pub(super) fn read(input: &mut dyn Read, signals: &mut Signals) -> io::Result<Op
         *position = found;
     }
     if rows.peek().is_none() {
-        return Ok(Some(NO_ROWS.to_owned()));
+        return Ok((!may_be_empty).then(|| NO_ROWS.to_owned()));
     }
     let (mut skipped, mut first_error) = (0_usize, None);
     for (line, number) in rows {

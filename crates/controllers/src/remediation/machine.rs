@@ -6,7 +6,7 @@ use crate::runtime::Clock;
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_cluster::executor::{ExecutorError, FixCluster, FixContext};
 use opsdeck_domain::fixes::{Execution, FixRecord, FixState, Origin, Proposed, incident::Incident};
-use opsdeck_remediation::{NOTHING_TO_UNDO, Progress, Request};
+use opsdeck_remediation::{Progress, Request};
 
 const LOST_OUTPUT: &str = "Opsdeck was interrupted. The command may have run, and is not run again.";
 
@@ -44,7 +44,7 @@ impl<'a> Machine<'a> {
             let context = self.fix_context(&record.proposal, "");
             match self.cluster.prepare_undo(&change.fix, change.applied(), context).await {
                 Ok(undo) => record.undo = Some(Execution::new(undo)),
-                Err(ExecutorError::Refused(it)) if record.is_reverted() && it.reason.starts_with(NOTHING_TO_UNDO) => {
+                Err(ExecutorError::Refused(it)) if record.is_reverted() && it.is_needless => {
                     record.end_reverted(self.clock.now());
                 }
                 Err(error) => self.handle(record, error),

@@ -44,9 +44,9 @@ pub fn remediation_stats<'a>(
     most_frequent_first(strategies)
 }
 
-pub(super) fn most_frequent_first(counts: BTreeMap<&str, Counts>) -> Vec<RemediationStat> {
+pub(super) fn most_frequent_first(counts: BTreeMap<impl Into<String>, Counts>) -> Vec<RemediationStat> {
     let stats = counts.into_iter().map(|(name, counts)| RemediationStat {
-        action: name.to_owned(),
+        action: name.into(),
         total: counts.total,
         successful: counts.successful,
         failed: counts.total - counts.successful,

@@ -4,16 +4,16 @@ use super::{
     Scope, elapsed,
     remediation::{Counts, most_frequent_first},
 };
-use crate::incidents::history::is_only_proposed;
+use crate::{fixes::signature, incidents::history::is_only_proposed};
 use opsdeck_api::analytics::RemediationStat;
 use opsdeck_resources::{PlanState, RemediationPlan};
 use std::collections::BTreeMap;
 
 /// Returns the results of finished plans per runbook, most frequent first.
 pub fn runbook_stats<'a>(plans: impl IntoIterator<Item = &'a RemediationPlan>, scope: &Scope) -> Vec<RemediationStat> {
-    let mut runbooks: BTreeMap<&str, Counts> = BTreeMap::new();
+    let mut runbooks: BTreeMap<String, Counts> = BTreeMap::new();
     for plan in scope.select(plans).filter(|plan| !is_only_proposed(plan)) {
-        let (Some(runbook), Some(status)) = (runbook(&plan.spec.strategy), &plan.status) else {
+        let (Some(runbook), Some(status)) = (runbook(plan), &plan.status) else {
             continue;
         };
         let is_successful = match status.state {
@@ -31,20 +31,30 @@ pub fn runbook_stats<'a>(plans: impl IntoIterator<Item = &'a RemediationPlan>, s
     most_frequent_first(runbooks)
 }
 
-/// Returns the runbook that a plan follows. The operator only names it in the strategy:
-/// `Attempt 1 via runbook 'restart'. AI analysis: …`, or `Runbook restart: …`.
-fn runbook(strategy: &str) -> Option<&str> {
+/// Returns the name of the runbook that a plan follows.
+fn runbook(plan: &RemediationPlan) -> Option<String> {
+    let Some(record) = signature::unverified(plan) else {
+        return named_in_strategy(&plan.spec.strategy).map(str::to_owned);
+    };
+    let proposal = record.proposal;
+    // Earlier releases have stored the name only in their reason.
+    let earlier = || proposal.reason.strip_prefix("Steps of the runbook ")?.strip_suffix('.');
+    proposal.steps_of.or_else(|| earlier().map(str::to_owned))
+}
+
+/// Reads a strategy of the operator: `Attempt 1 via runbook 'restart'. AI analysis: …`, or
+/// `Runbook restart: …`.
+fn named_in_strategy(strategy: &str) -> Option<&str> {
     let quoted = strategy
         .split_once("runbook '")
         .and_then(|(_, rest)| rest.split_once('\''));
     let named = || strategy.strip_prefix("Runbook ")?.split_once(':');
-    let own = || strategy.strip_prefix("Steps of the runbook ")?.strip_suffix('.');
-    quoted.or_else(named).map(|(name, _)| name).or_else(own)
+    quoted.or_else(named).map(|(name, _)| name)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{runbook, runbook_stats};
+    use super::{named_in_strategy, runbook_stats};
     use crate::analytics::Scope;
     use opsdeck_resources::{PlanState, RemediationPlan};
     use opsdeck_testkit::fixtures::{Fixture, plan};
@@ -57,11 +67,10 @@ mod tests {
                 Some("oom-raise"),
             ),
             ("Runbook oom-raise: raise the limit", Some("oom-raise")),
-            ("Steps of the runbook oom-raise.", Some("oom-raise")),
             ("Agentic AI-driven remediation", None),
             ("Restart all pods", None),
         ] {
-            assert_eq!(runbook(strategy), expected, "{strategy}");
+            assert_eq!(named_in_strategy(strategy), expected, "{strategy}");
         }
     }
 

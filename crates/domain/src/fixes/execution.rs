@@ -5,9 +5,10 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, fix::Freeze, phrase};
 use opsdeck_remediation::{
     Operation,
-    proof::{PAUSED, SOAKING, Sightings, Verdict, sentence},
+    proof::{PAUSED, Sightings, Verdict, sentence},
 };
 
+const SOAKING: &str = "The problem is gone. Opsdeck checks that it stays away.";
 /// Longer output of a command is cut.
 const MAX_OUTPUT_CHARS: usize = 8192;
 

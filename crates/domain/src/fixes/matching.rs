@@ -97,6 +97,7 @@ impl<'a> Incident<'a> {
         let is_valid = check_actions(&steps).is_ok() && steps.iter().all(fits);
         let proposal = Proposed {
             runbook: Some(self.runbook_name(runbook)),
+            steps_of: Some(runbook.name().to_owned()),
             ..Proposed::new(Origin::Manifest, target, steps, String::new())
         };
         (is_valid && self.is_in_scope(&proposal)).then(|| proposal.with_reason(reason))
@@ -111,7 +112,7 @@ impl FixRecord {
     }
 }
 
-/// Returns the actions of a runbook, and the reason by which the analytics recognise it.
+/// Returns the actions of a runbook, and the reason for proposing them.
 pub(super) fn steps(runbook: &Runbook) -> (Vec<Action>, Phrase) {
     let actions = runbook.spec.steps.iter().map(|step| Action {
         action: step.action.as_str().into(),

@@ -52,6 +52,7 @@ pub fn by_person<'a>(
         target(body, &actions, incident).ok_or_else(|| Invalid::new("target", "the incident has no object"))?;
     let proposal = Proposed {
         suggested_by: body.explanation.as_ref().map(|_| Suggester::Model),
+        steps_of: runbook.map(str::to_owned),
         ..Proposed::new(Origin::Person(person.clone()), target, actions, String::new())
     };
     let proposal = proposal.with_reason(reason.map_or(default_reason, Phrase::from));

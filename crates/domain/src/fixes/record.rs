@@ -118,6 +118,9 @@ pub struct Approval {
     pub state: ApprovalState,
     pub decided_at: Option<Timestamp>,
     pub is_automatic: bool,
+    /// The terms allow an automatic approval, and the message of the fix tells what prevents it.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_suspended: bool,
 }
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]

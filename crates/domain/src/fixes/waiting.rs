@@ -67,7 +67,7 @@ pub fn prepared(
             record.change = Some(Execution::new(fix));
             None
         }
-        Err(Refusal { reason, command }) => Some((reason, command)),
+        Err(Refusal { reason, command, .. }) => Some((reason, command)),
     };
     let proposer = record.proposal.origin.person().cloned();
     let suggester = record.proposal.suggested_by;
@@ -95,6 +95,7 @@ pub fn prepared(
         state: ApprovalState::Pending,
         decided_at: None,
         is_automatic: false,
+        is_suspended: false,
     };
     let details = [("planHash".to_owned(), approval.hash.clone())].into();
     record.log(StepKind::Requested, fix.title, now).details = details;
@@ -107,7 +108,7 @@ const WAITS_FOR_APPROVAL: &str = "Nothing changes until this fix is approved.";
 
 /// Tells why a fix waits for a person, although its terms allow an automatic approval.
 pub(super) fn why_not_automatic(record: &FixRecord) -> Option<&str> {
-    let has_reason = record.state == FixState::WaitingForApproval && record.message != WAITS_FOR_APPROVAL;
+    let has_reason = record.state == FixState::WaitingForApproval && record.approval.as_ref()?.is_suspended;
     has_reason.then_some(&record.message)
 }
 
@@ -246,6 +247,7 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
         }
         Outcome::Pending => {
             let message = obstacle.filter(|_| approval.terms.allows_automatic);
+            (record.approval.iter_mut()).for_each(|approval| approval.is_suspended = message.is_some());
             return record.set_state(
                 FixState::WaitingForApproval,
                 message.unwrap_or(WAITS_FOR_APPROVAL.into()),

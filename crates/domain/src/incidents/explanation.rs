@@ -1,7 +1,7 @@
 //! Decides what a model is asked about an incident, and when, and copies its answer.
 
 use super::{changes, lifecycle::create_insight, status::is_open};
-use crate::origin;
+use crate::{origin, stored::keys::CRASH_EXPLAINED};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     explanation::{COPY_SUFFIX, ModelAnswer},
@@ -14,6 +14,8 @@ use sha2::{Digest as _, Sha256};
 
 /// Older incidents are a backlog, which is explained only on request.
 const MAX_AUTOMATIC_AGE: SignedDuration = SignedDuration::from_hours(24);
+/// The causes that stand for crashes both with and without an explanation.
+pub(super) const CRASHES: [Cause; 2] = [Cause::ApplicationCrash, Cause::InitContainerFailed];
 
 /// Identifies the question about an incident with its changes, after the fixes with these names.
 /// The UID is no part of it, because a restore changes the UID.
@@ -28,11 +30,13 @@ pub fn id<'a>(issue: &Issue, tried_fixes: impl IntoIterator<Item = &'a str>) -> 
 
 /// Returns whether the rules have found the problem of a recent incident, but not its cause.
 pub fn lacks_cause(issue: &Issue, now: Timestamp) -> bool {
-    let is = |cause: Cause| origin::cause(issue) == Some(cause.name());
-    // A crash that a rule explains has a title of its own.
-    let is_plain_crash = |cause: Cause| is(cause) && issue.spec.description.ends_with(cause.title());
-    (is(Cause::UnknownCause) || is_plain_crash(Cause::ApplicationCrash) || is_plain_crash(Cause::InitContainerFailed))
-        && is_recent(issue, now)
+    let is = |cause: &Cause| origin::cause(issue) == Some(cause.name());
+    let is_plain = |crash: Cause| match issue.annotation(CRASH_EXPLAINED) {
+        Some(is_explained) => is_explained == "false",
+        // In an incident of an earlier release, only the title tells.
+        None => issue.spec.description.ends_with(crash.title()),
+    };
+    (is(&Cause::UnknownCause) || CRASHES.into_iter().find(is).is_some_and(is_plain)) && is_recent(issue, now)
 }
 
 /// Returns whether an incident is open, and new enough for a question without a request.

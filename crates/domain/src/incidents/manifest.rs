@@ -1,11 +1,15 @@
 //! The Issue of a new incident: its name, namespace and fields.
 
 use super::{
+    explanation::CRASHES,
     lifecycle::{StoredIncidents, problem_of_finding},
     recovery,
     signals::risk_score,
 };
-use crate::object::{MANAGED_BY_LABEL, MANAGER};
+use crate::{
+    object::{MANAGED_BY_LABEL, MANAGER},
+    stored::keys::CRASH_EXPLAINED,
+};
 use opsdeck_diagnosis::{Cluster, Finding};
 use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
@@ -38,7 +42,7 @@ pub(super) fn create(
     let mut manifest = cause_fields(finding);
     manifest["metadata"]["labels"][MANAGED_BY_LABEL] = MANAGER.into();
     if let Some(revision) = recovery::revision(cluster, &resource) {
-        manifest["metadata"]["annotations"] = json!({ recovery::BROKEN_REVISION: revision });
+        manifest["metadata"]["annotations"][recovery::BROKEN_REVISION] = revision.into();
     }
     manifest["spec"]["severity"] = finding.severity.name().into();
     manifest["spec"]["riskScore"] = risk_score(&finding.severity.name().into()).into();
@@ -57,10 +61,15 @@ pub(super) fn create(
 /// Returns the fields of an Issue that follow from the cause.
 pub(super) fn cause_fields(finding: &Finding) -> Value {
     let signal = finding.cause.signal();
-    json!({
+    let mut fields = json!({
         "metadata": {"labels": {CAUSE_LABEL: finding.cause.name(), "platform.chatcli.io/signal": signal}},
         "spec": {"signalType": signal, "description": format!("{}: {}", finding.resource.name, finding.title())},
-    })
+    });
+    if CRASHES.contains(&finding.cause) {
+        let is_explained = finding.title() != finding.cause.title();
+        fields["metadata"]["annotations"][CRASH_EXPLAINED] = is_explained.to_string().into();
+    }
+    fields
 }
 
 /// Returns a name that all replicas derive from the problem and its previous incident.

@@ -18,6 +18,8 @@ pub const ALERTS: &str = "opsdeck.io/alerts";
 pub const REMINDERS: &str = "opsdeck.io/reminders";
 /// Annotation of an Issue with the periods that drills have caused.
 pub const DRILLED: &str = "opsdeck.io/drilled";
+/// Annotation of an Issue about a crash: `true` if a rule has explained it, or else `false`.
+pub const CRASH_EXPLAINED: &str = "opsdeck.io/crash-explained";
 /// Annotation of a RemediationPlan with its record.
 pub const FIX: &str = "opsdeck.io/fix";
 /// Annotation of an AIInsight with the encrypted record of an investigation.
@@ -58,6 +60,6 @@ pub(crate) fn is_internal(key: &str) -> bool {
     [REPORT, REPORT_SLOTS, COMMITS, APPROVED_DIFF, IMPORTED_AT, SIGNATURE].contains(&key)
         || FIXED_SHARES.iter().any(|(other, _)| key == *other)
         || is_of_explanations(key)
-        || [RUN, DRILLED].contains(&key)
+        || [RUN, DRILLED, CRASH_EXPLAINED].contains(&key)
         || key.starts_with(FIX)
 }

@@ -55,6 +55,7 @@ fn record(origin: Origin) -> FixRecord {
         revert: None,
         runbook: None,
         suggested_by: None,
+        steps_of: None,
         run: None,
         phrases: Default::default(),
     };

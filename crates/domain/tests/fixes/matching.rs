@@ -93,6 +93,7 @@ fn runbook_needs_person_in_mode_auto() {
     let waits = with_runbooks(&runbooks, &[], |incident| {
         let proposal = incident.next_proposals().remove(0);
         assert_eq!(proposal.reason, "Steps of the runbook restart.");
+        assert_eq!(proposal.steps_of.as_deref(), Some("restart"));
         let record = FixRecord {
             proposal,
             ..record(Origin::Rules)

@@ -2,6 +2,7 @@
 
 use crate::{approved, fix, mira, record, stored, with_incident};
 use hmac::{Hmac, KeyInit as _, Mac as _};
+use opsdeck_domain::analytics::{Scope, runbook_stats};
 use opsdeck_domain::fixes::{
     Execution, FixRecord, FixState, Origin, StepKind, mirror,
     signature::{self, Signer},
@@ -200,5 +201,25 @@ fn outside_fix_is_kept_from_tenant() {
             prepared.proposal.origin = Origin::Person(mira());
             assert!(!incident.is_in_scope(&prepared.proposal));
         });
+    }
+}
+
+#[test]
+fn reason_of_person_names_no_runbook() {
+    for (steps_of, reason, expected) in [
+        (Some("restart"), "It has helped before.", &["restart"][..]),
+        (None, "Steps of the runbook restart.", &["restart"]),
+        (None, "Unlike the runbook 'restart', this keeps the pods.", &[]),
+    ] {
+        let mut record = record(Origin::Person(mira()));
+        (record.proposal.steps_of, record.proposal.reason) = (steps_of.map(Into::into), reason.into());
+        let mut plan = written(&signed(&json!(record)), &record);
+        plan.status = serde_json::from_value(json!({"state": "Completed", "startedAt": noon()})).unwrap();
+        let stats = runbook_stats([&plan], &Scope::default());
+        assert_eq!(
+            Vec::from_iter(stats.iter().map(|stat| &stat.action)),
+            expected,
+            "{reason}"
+        );
     }
 }

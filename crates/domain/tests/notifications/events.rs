@@ -136,6 +136,7 @@ fn only_applied_fix_has_results() {
             revert: None,
             runbook: None,
             suggested_by: None,
+            steps_of: None,
             run: None,
             phrases: Default::default(),
         };

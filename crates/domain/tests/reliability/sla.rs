@@ -57,6 +57,7 @@ fn proposal(origin: Origin, at: Timestamp) -> String {
         revert: None,
         runbook: None,
         suggested_by: None,
+        steps_of: None,
         run: None,
         phrases: Default::default(),
     };

@@ -143,7 +143,7 @@ fn describe_effect(members: &[&Value]) -> Phrase {
 
 fn by_hand<T>(reason: &str, application: &str) -> Result<T, Stop> {
     Err(Stop::Refused(Refusal {
-        reason: reason.into(),
         command: Some(format!("argocd app sync {}", quote(application))),
+        ..Refusal::new(reason)
     }))
 }

@@ -40,6 +40,7 @@ pub(super) fn rotate_secret(builder: &mut Builder<'_>, input: Input<'_>) -> Resu
                      that one in sourceSecret."
                 .into(),
             command: Some(commands::kubectl("edit", &secret)),
+            is_needless: false,
         }));
     };
     let (secret, source) = (builder.get("Secret", name)?, builder.get("Secret", source)?);

@@ -5,6 +5,7 @@
 //! (<https://kubernetes.io/docs/concepts/security/pod-security-standards/>), and adds what a pod
 //! can take from other teams: credentials, nodes, priority and data.
 
+use self::Restore::{Never, Plain, Risky};
 use crate::{
     Caution, Refusal, Rights, Risk,
     draft::Builder,
@@ -32,13 +33,13 @@ const SAFE_VOLUME_FIELDS: [&str; 8] = [
 ];
 
 /// Fields of a pod that take a node, its room or its devices, or that redirect connections.
-const GRANTING_FIELDS: [&str; 6] = [
-    "dnsConfig",
-    "hostAliases",
-    "nodeName",
-    "priorityClassName",
-    "resourceClaims",
-    "tolerations",
+const GRANTING_FIELDS: [(&str, Restore); 6] = [
+    ("dnsConfig", Risky),
+    ("hostAliases", Risky),
+    ("nodeName", Never),
+    ("priorityClassName", Risky),
+    ("resourceClaims", Never),
+    ("tolerations", Risky),
 ];
 /// Starts of the annotations that select AppArmor and seccomp profiles.
 const PROFILE_ANNOTATIONS: [&str; 3] = [
@@ -53,24 +54,6 @@ const HANDLERS: [&str; 5] = [
     "/livenessProbe",
     "/readinessProbe",
     "/startupProbe",
-];
-/// Starts of the privileges that the rules may put back. None of them gives access to a node.
-const RESTORABLE: [&str; 15] = [
-    "PersistentVolumeClaim ",
-    "Secret ",
-    "allowPrivilegeEscalation",
-    "capabilities do not",
-    "dnsConfig",
-    "hostAliases",
-    "hostPort ",
-    "no seccompProfile",
-    "priorityClassName",
-    "runAs",
-    "runtime class ",
-    "service account ",
-    TOKEN,
-    "tolerations",
-    "type ",
 ];
 
 pub(super) fn belongs_to_opsdeck(object: &Value) -> bool {
@@ -112,14 +95,17 @@ pub(super) fn check_added(builder: &mut Builder<'_>, before: &Value, after: &Val
             }
         }
     }
-    let added: Vec<_> = added.difference(&known).map(Privilege::name).collect();
-    let is_restorable = |name: &&str| RESTORABLE.iter().any(|start| name.starts_with(start));
-    match added.is_empty() {
-        true => Ok(()),
-        false if builder.context.is_from_rules && added.iter().all(is_restorable) => {
+    let added = added.difference(&known);
+    let (restore, added) = (
+        added.clone().map(|it| it.restore).max(),
+        Vec::from_iter(added.map(|it| &*it.name)),
+    );
+    match restore {
+        None => Ok(()),
+        Some(restore @ (Plain | Risky)) if builder.context.is_from_rules => {
             builder.require_person(Caution::UnprovenValue);
             // Whoever can edit an object can also write the manifest in its annotation.
-            if !added.iter().all(|name| name.starts_with("PersistentVolumeClaim ")) {
+            if restore == Risky {
                 builder.raise(Risk::High, Rights::Workloads);
             }
             builder.warn(phrase!(
@@ -129,7 +115,7 @@ pub(super) fn check_added(builder: &mut Builder<'_>, before: &Value, after: &Val
             ));
             Ok(())
         }
-        false => refuse(format!(
+        Some(_) => refuse(format!(
             "A fix cannot give {} new privileges: {}. Make this change yourself.",
             after.label(),
             added.join(", ")
@@ -137,21 +123,31 @@ pub(super) fn check_added(builder: &mut Builder<'_>, before: &Value, after: &Val
     }
 }
 
-/// A name for people, and the JSON that tells privileges of the same name apart.
 #[derive(Debug, Eq, Ord, PartialEq, PartialOrd)]
-struct Privilege(String, String);
+struct Privilege {
+    name: String,
+    /// The JSON that tells privileges of the same name apart.
+    value: String,
+    restore: Restore,
+}
+
+/// Tells whether the rules may put a privilege back. They never give access to a node.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+enum Restore {
+    Plain,
+    Risky,
+    Never,
+}
 
 impl Privilege {
-    fn new(name: impl Into<String>) -> Self {
-        Self(name.into(), String::new())
+    fn new(name: impl Into<String>, restore: Restore) -> Self {
+        let (name, value) = (name.into(), String::new());
+        Self { name, value, restore }
     }
 
-    fn with_value(name: impl Into<String>, value: &Value) -> Self {
-        Self(name.into(), value.to_string())
-    }
-
-    fn name(&self) -> &str {
-        &self.0
+    fn with_value(name: impl Into<String>, value: &Value, restore: Restore) -> Self {
+        let (name, value) = (name.into(), value.to_string());
+        Self { name, value, restore }
     }
 }
 
@@ -159,13 +155,13 @@ fn of_object(object: &Value) -> BTreeSet<Privilege> {
     // A snippet runs in the ingress controller, which can read the Secrets of all namespaces.
     let annotations = entries(object.at("/metadata/annotations"));
     let snippets = annotations.filter(|(name, _)| name.ends_with("snippet") || name.ends_with("snippets"));
-    let snippets = snippets.map(|(name, value)| Privilege::with_value(format!("annotation {name}"), value));
+    let snippets = snippets.map(|(name, value)| Privilege::with_value(format!("annotation {name}"), value, Never));
     // An external IP takes over the traffic of the whole cluster to that address.
     let addresses = object.items("/spec/externalIPs").iter();
-    let addresses = addresses.map(|address| Privilege::with_value("externalIPs", address));
+    let addresses = addresses.map(|address| Privilege::with_value("externalIPs", address, Never));
     let service_type =
         Some(object.text("/spec/type")).filter(|name| object.kind() == "Service" && !["", "ClusterIP"].contains(name));
-    let service_type = service_type.map(|name| Privilege::new(format!("type {name}")));
+    let service_type = service_type.map(|name| Privilege::new(format!("type {name}"), Risky));
     let claims = object.items("/spec/volumeClaimTemplates").iter().flat_map(of_claim);
     snippets.chain(addresses).chain(service_type).chain(claims).collect()
 }
@@ -177,6 +173,7 @@ fn of_claim(claim: &Value) -> impl Iterator<Item = Privilege> {
         Some(Privilege::with_value(
             format!("{field} of a volume claim"),
             claim["spec"].get(field)?,
+            Never,
         ))
     })
 }
@@ -188,44 +185,46 @@ fn entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
 fn service_account(template: &Value) -> Privilege {
     let names = ["/spec/serviceAccountName", "/spec/serviceAccount"].map(|pointer| template.text(pointer));
     let name = names.into_iter().find(|name| !name.is_empty());
-    Privilege::new(format!("service account {}", name.unwrap_or("default")))
+    Privilege::new(format!("service account {}", name.unwrap_or("default")), Risky)
 }
 
 /// Returns the privileges that "restricted" allows. A new workload may have those of the target.
 fn grants(template: &Value) -> BTreeSet<Privilege> {
     let pod = &template["spec"];
-    let objects = ["Secret", "PersistentVolumeClaim"].into_iter().flat_map(|kind| {
-        let names = references(template, kind).into_iter();
-        names.map(move |name| Privilege::new(format!("{kind} {name}")))
-    });
+    let objects = [("Secret", Risky), ("PersistentVolumeClaim", Plain)]
+        .into_iter()
+        .flat_map(|(kind, restore)| {
+            let names = references(template, kind).into_iter();
+            names.map(move |name| Privilege::new(format!("{kind} {name}"), restore))
+        });
     let mut privileges: BTreeSet<_> = objects.chain([service_account(template)]).collect();
-    for field in GRANTING_FIELDS {
+    for (field, restore) in GRANTING_FIELDS {
         let values = pod[field]
             .as_array()
             .map_or(std::slice::from_ref(&pod[field]), Vec::as_slice);
         let values = values.iter().filter(|value| !value.is_null() && *value != "");
-        privileges.extend(values.map(|value| Privilege::with_value(field, value)));
+        privileges.extend(values.map(|value| Privilege::with_value(field, value, restore)));
     }
     // The default counts too, because it can take a pod out of its sandbox.
     let runtime = pod["runtimeClassName"].as_str().unwrap_or("default");
-    privileges.insert(Privilege::new(format!("runtime class {runtime}")));
+    privileges.insert(Privilege::new(format!("runtime class {runtime}"), Risky));
     if pod["hostUsers"] != false {
-        privileges.insert(Privilege::new("hostUsers is not false"));
+        privileges.insert(Privilege::new("hostUsers is not false", Never));
     }
     if !["", "default-scheduler"].contains(&pod.text("/schedulerName")) {
-        privileges.insert(Privilege::with_value("schedulerName", &pod["schedulerName"]));
+        privileges.insert(Privilege::with_value("schedulerName", &pod["schedulerName"], Never));
     }
     if pod["automountServiceAccountToken"] != false {
-        privileges.insert(Privilege::new(TOKEN));
+        privileges.insert(Privilege::new(TOKEN, Risky));
     }
     for volume in pod.items("/volumes") {
         privileges.extend(of_claim(volume.at("/ephemeral/volumeClaimTemplate")));
         for (field, source) in volume.items("/projected/sources").iter().flat_map(entries) {
             // Cloud providers and Vault accept a token with their audience as a credential.
             privileges.extend(match (field.as_str(), source.text("/audience")) {
-                ("serviceAccountToken", "") => Some(Privilege::new(TOKEN)),
-                ("serviceAccountToken", audience) => Some(Privilege::new(format!("{TOKEN} for {audience}"))),
-                ("podCertificate", _) => Some(Privilege::with_value(field, &source["signerName"])),
+                ("serviceAccountToken", "") => Some(Privilege::new(TOKEN, Risky)),
+                ("serviceAccountToken", audience) => Some(Privilege::new(format!("{TOKEN} for {audience}"), Risky)),
+                ("podCertificate", _) => Some(Privilege::with_value(field, &source["signerName"], Never)),
                 _ => None,
             });
         }
@@ -271,19 +270,19 @@ fn of_pod(template: &Value) -> BTreeSet<Privilege> {
         ["hostNetwork", "hostPID", "hostIPC"]
             .into_iter()
             .filter(is_enabled)
-            .map(Privilege::new),
+            .map(|field| Privilege::new(field, Never)),
     );
     for (name, profile) in entries(template.at("/metadata/annotations")) {
         let is_confined = ["runtime/default", "docker/default", "localhost/"]
             .iter()
             .any(|start| profile.text("").starts_with(start));
         if !is_confined && PROFILE_ANNOTATIONS.iter().any(|start| name.starts_with(start)) {
-            privileges.insert(Privilege::with_value(format!("annotation {name}"), profile));
+            privileges.insert(Privilege::with_value(format!("annotation {name}"), profile, Never));
         }
     }
     for (field, source) in pod.items("/volumes").iter().flat_map(entries) {
         if !SAFE_VOLUME_FIELDS.contains(&field.as_str()) {
-            privileges.insert(Privilege::with_value(format!("{field} volume"), source));
+            privileges.insert(Privilege::with_value(format!("{field} volume"), source, Never));
         }
     }
     privileges.extend(of_context(&pod["securityContext"]));
@@ -298,47 +297,52 @@ fn of_pod(template: &Value) -> BTreeSet<Privilege> {
 fn of_context(context: &Value) -> Vec<Privilege> {
     let is_unconfined = |profile: &str| context[profile]["type"] == "Unconfined";
     let checks = [
-        ("runAsNonRoot is not true", context["runAsNonRoot"] == false),
-        ("runAsUser 0", context["runAsUser"].as_f64() == Some(0.0)),
-        ("unconfined seccompProfile", is_unconfined("seccompProfile")),
-        ("unconfined appArmorProfile", is_unconfined("appArmorProfile")),
+        ("runAsNonRoot is not true", Risky, context["runAsNonRoot"] == false),
+        ("runAsUser 0", Risky, context["runAsUser"].as_f64() == Some(0.0)),
+        ("unconfined seccompProfile", Never, is_unconfined("seccompProfile")),
+        ("unconfined appArmorProfile", Never, is_unconfined("appArmorProfile")),
     ];
-    let failed = checks.into_iter().filter(|(_, applies)| *applies);
+    let failed = checks.into_iter().filter(|(.., applies)| *applies);
     let options = ["sysctls", "seLinuxOptions", "windowsOptions"].into_iter();
-    let options = options.filter_map(|field| Some(Privilege::with_value(field, context.get(field)?)));
-    failed.map(|(name, _)| Privilege::new(name)).chain(options).collect()
+    let options = options.filter_map(|field| Some(Privilege::with_value(field, context.get(field)?, Never)));
+    failed
+        .map(|(name, restore, _)| Privilege::new(name, restore))
+        .chain(options)
+        .collect()
 }
 
 fn of_container(container: &Value, pod: &Value) -> Vec<Privilege> {
     let context = &container["securityContext"];
     let setting = |pointer| context.pointer(pointer).unwrap_or(pod["securityContext"].at(pointer));
     let checks = [
-        ("privileged", context["privileged"] == true),
+        ("privileged", Never, context["privileged"] == true),
         (
             "allowPrivilegeEscalation is not false",
+            Risky,
             context["allowPrivilegeEscalation"] != false,
         ),
         (
             "capabilities do not drop ALL",
+            Risky,
             !context.items("/capabilities/drop").contains(&"ALL".into()),
         ),
-        ("runAsNonRoot is not true", *setting("/runAsNonRoot") != true),
-        ("no seccompProfile", setting("/seccompProfile/type").is_null()),
-        ("unmasked procMount", context["procMount"] == "Unmasked"),
+        ("runAsNonRoot is not true", Risky, *setting("/runAsNonRoot") != true),
+        ("no seccompProfile", Risky, setting("/seccompProfile/type").is_null()),
+        ("unmasked procMount", Never, context["procMount"] == "Unmasked"),
     ];
-    let failed = checks.into_iter().filter(|(_, applies)| *applies);
-    let mut privileges: Vec<_> = failed.map(|(name, _)| Privilege::new(name)).collect();
+    let failed = checks.into_iter().filter(|(.., applies)| *applies);
+    let mut privileges: Vec<_> = failed.map(|(name, restore, _)| Privilege::new(name, restore)).collect();
     let capabilities = context
         .items("/capabilities/add")
         .iter()
         .filter(|name| *name != "NET_BIND_SERVICE");
-    privileges.extend(capabilities.map(|name| Privilege::new(format!("capability {}", name.text("")))));
+    privileges.extend(capabilities.map(|name| Privilege::new(format!("capability {}", name.text("")), Never)));
     let host_ports = container.items("/ports").iter().filter_map(|port| port.get("hostPort"));
-    privileges.extend(host_ports.map(|port| Privilege::new(format!("hostPort {port}"))));
+    privileges.extend(host_ports.map(|port| Privilege::new(format!("hostPort {port}"), Risky)));
     for handler in HANDLERS.map(|pointer| container.at(pointer)) {
         let hosts = ["/httpGet/host", "/tcpSocket/host"].map(|pointer| handler.text(pointer));
         let hosts = hosts.into_iter().filter(|host| !host.is_empty());
-        privileges.extend(hosts.map(|host| Privilege::new(format!("host {host} of a probe or hook"))));
+        privileges.extend(hosts.map(|host| Privilege::new(format!("host {host} of a probe or hook"), Never)));
     }
     for volume in pod
         .items("/volumes")
@@ -347,7 +351,11 @@ fn of_container(container: &Value, pod: &Value) -> Vec<Privilege> {
     {
         let mut mounts = container.items("/volumeMounts").iter();
         if mounts.any(|mount| mount["name"] == volume["name"] && mount["readOnly"] != true) {
-            privileges.push(Privilege::with_value("writable hostPath volume", &volume["hostPath"]));
+            privileges.push(Privilege::with_value(
+                "writable hostPath volume",
+                &volume["hostPath"],
+                Never,
+            ));
         }
     }
     privileges.extend(of_context(context));

@@ -2,20 +2,17 @@
 
 use super::{Builder, Draft, FixContext};
 use crate::{
-    Check, ObjectRef, Operation, PreparedFix, Request, fields,
+    Check, ObjectRef, Operation, PreparedFix, Refusal, Request, fields,
     object::FIELD_MANAGER,
     precondition::managers,
     reads::{Objects, Stop, refuse},
 };
-use opsdeck_api::{Phrase, fix::UNDO_PREFIX, phrase};
-
-/// The start of the refusal of an undo that would write nothing.
-pub const NOTHING_TO_UNDO: &str = "There is nothing to undo";
+use opsdeck_api::{Phrase, phrase};
 
 /// Returns the draft that reverts the first `applied` operations of a fix.
 pub fn undo(fix: &PreparedFix, applied: usize, context: FixContext<'_>, objects: &Objects) -> Result<Draft, Stop> {
     let mut builder = Builder::new(&fix.target, context, objects);
-    let title = Phrase::join([UNDO_PREFIX.into(), fix.phrases.get(&fix.title)], "");
+    let title = Phrase::join(["Undo: ".into(), fix.phrases.get(&fix.title)], "");
     builder.fix.title = builder.fix.phrases.add(title);
     builder.raise(fix.risk, fix.rights);
     let operations = fix.operations.iter().take(applied).rev();
@@ -25,12 +22,16 @@ pub fn undo(fix: &PreparedFix, applied: usize, context: FixContext<'_>, objects:
         revert(&mut builder, operation)?;
     }
     if builder.steps.is_empty() {
-        return refuse(match (applied, &builder.fix.warnings[..]) {
-            (0, _) => format!("{NOTHING_TO_UNDO}, because nothing was applied."),
-            _ if !fix.is_reversible => fix.undo.clone(),
-            (_, []) => format!("{NOTHING_TO_UNDO}, because the cluster has the old values."),
-            (_, warnings) => format!("{NOTHING_TO_UNDO}. {}", warnings.join(" ")),
-        });
+        let reason = match (applied, &builder.fix.warnings[..]) {
+            (0, _) => "There is nothing to undo, because nothing was applied.".into(),
+            _ if !fix.is_reversible => return refuse(fix.undo.clone()),
+            (_, []) => "There is nothing to undo, because the cluster has the old values.".into(),
+            (_, warnings) => format!("There is nothing to undo. {}", warnings.join(" ")),
+        };
+        return Err(Stop::Refused(Refusal {
+            is_needless: true,
+            ..Refusal::new(reason)
+        }));
     }
     // The old state was broken, so its pods need not become ready.
     for step in &mut builder.steps {

@@ -46,7 +46,9 @@ fn undo_keeps_changes_of_others() {
     world.patch(&undo);
     let container = json!({"name": "app", "image": "web:3", "env": []});
     assert_eq!(world.0[0]["spec"]["template"]["spec"]["containers"][0], container);
-    assert_contains(&world.undo(&fix).unwrap_err().reason, "nothing to undo");
+    let refusal = world.undo(&fix).unwrap_err();
+    assert_contains(&refusal.reason, "nothing to undo");
+    assert!(refusal.is_needless);
 }
 
 #[test]

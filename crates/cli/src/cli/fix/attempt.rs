@@ -11,10 +11,7 @@ use opsdeck_cluster::executor::Executor;
 use opsdeck_controllers::{remediation::LocalFix, runtime::Clock};
 use opsdeck_diagnosis::Finding;
 use opsdeck_domain::fixes::{FixRecord, FixState, StepKind};
-use opsdeck_remediation::{
-    PreparedFix,
-    proof::{ProofTimes, SOAKING},
-};
+use opsdeck_remediation::{PreparedFix, proof::ProofTimes};
 use tokio_util::sync::CancellationToken;
 
 /// The connection to the cluster and to the user, which all fixes share.
@@ -103,8 +100,11 @@ impl Runner {
     }
 
     fn progress(&self, record: &FixRecord) -> String {
+        let soak_end = record.proof.as_ref().and_then(|proof| proof.soak_end(self.times));
         match record.until {
-            Some(_) if record.message == SOAKING => format!("The problem is gone. Watching for {:#}.", self.times.soak),
+            Some(until) if Some(until) == soak_end => {
+                format!("The problem is gone. Watching for {:#}.", self.times.soak)
+            }
             Some(_) if !record.message.starts_with("Waiting") => format!("Waiting: {}", record.message),
             _ => record.message.clone(),
         }

@@ -179,6 +179,7 @@ impl World {
                     revert: None,
                     runbook: None,
                     suggested_by: None,
+                    steps_of: None,
                     run: None,
                     phrases: Default::default(),
                 };

@@ -216,6 +216,7 @@ async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) 
         revert: None,
         run: None,
         runbook: None,
+        steps_of: None,
         suggested_by,
         phrases: Default::default(),
     };
@@ -246,6 +247,7 @@ async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) 
         state: ApprovalState::Pending,
         decided_at: None,
         is_automatic: false,
+        is_suspended: false,
     });
     let plan = fixes.store(writer, &plan.object, record).await.unwrap();
     let request = mirror::request_write(&plan, &mirror::request(&plan).unwrap(), None);

@@ -39,6 +39,9 @@ pub struct Proposed {
     /// The runbook that Opsdeck has proposed by itself, as `IncidentFixes` names it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub runbook: Option<String>,
+    /// The name of the runbook that has the actions, whoever has proposed it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub steps_of: Option<String>,
     /// Present instead of actions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revert: Option<Revert>,
@@ -92,6 +95,7 @@ impl Proposed {
             undoes: None,
             revert: None,
             runbook: None,
+            steps_of: None,
             suggested_by: None,
             run: None,
         }
