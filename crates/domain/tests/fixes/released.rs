@@ -173,8 +173,8 @@ fn report_slots_still_find_values() {
 
 #[test]
 fn encrypted_memory_opens() {
-    let read = |path: &str| fs::read(source(path)).unwrap();
+    let read = |name: &str| fs::read(source("../../cluster/tests/released").join(name)).unwrap();
     let name = "opsdeck-memory-12";
-    let opened = (Signer::new(KEY).memory_cipher()).decrypt_bytes(name, read(&format!("records/released/{name}")));
-    assert_eq!(opened, Some(read("../../cluster/tests/released/memory-12")));
+    let opened = Signer::new(KEY).memory_cipher().decrypt_bytes(name, read(name));
+    assert_eq!(opened, Some(read("memory-12")));
 }
