@@ -248,6 +248,23 @@ pub struct SuggestedFix {
     pub read_only: bool,
 }
 
+/// The part of an object from which a fact was read.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum EvidenceOrigin {
+    /// The settings of the object, its labels, or its absence.
+    Spec,
+    /// The status of the object, with its conditions.
+    Status,
+    Event,
+    Log,
+    /// A measurement, such as the share of failed requests.
+    Signal,
+    /// A conclusion of Opsdeck. An origin of a later release is read as this one.
+    #[serde(other)]
+    Other,
+}
+
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct IncidentEvidence {
     /// Place of the fact, such as `event of pod checkout-7d4b`.

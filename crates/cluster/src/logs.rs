@@ -5,7 +5,7 @@ use http::{Request, StatusCode};
 use http_body_util::BodyExt as _;
 use hyper::body::Bytes;
 use kube::{Client, client::Body};
-use opsdeck_diagnosis::{Cluster, ContainerRef, containers_to_explain};
+use opsdeck_diagnosis::{Cluster, ContainerRef, Unread, containers_to_explain};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -36,7 +36,8 @@ pub(crate) struct LogCache {
 struct CachedLog {
     pod_version: Option<String>,
     read_at: Instant,
-    is_permitted: bool,
+    /// The reason why the latest read has brought nothing. Cached lines still count.
+    failure: Option<Unread>,
     previous: Vec<String>,
     current: Vec<String>,
 }
@@ -50,10 +51,14 @@ impl LogCache {
         }
     }
 
-    /// Adds the logs of unhealthy containers. Logs that cannot be read are left out.
+    /// Adds the logs of unhealthy containers. Notes why the other ones are missing.
     pub(crate) async fn add_to(&mut self, cluster: &mut Cluster, now: jiff::Timestamp) {
         let mut containers = containers_to_explain(cluster, now);
-        containers.truncate(MAX_LOGS);
+        let others = containers.split_off(containers.len().min(MAX_LOGS));
+        cluster
+            .logs
+            .unread
+            .extend(others.into_iter().map(|container| (container, Unread::OverBudget)));
         let versions = pod_versions(cluster, &containers);
         let deadline = Instant::now() + LOG_TIMEOUT;
         let reads = containers
@@ -68,7 +73,7 @@ impl LogCache {
             let log = CachedLog {
                 pod_version: version.clone(),
                 read_at: Instant::now(),
-                is_permitted: current.is_some(),
+                failure: current.as_ref().and(previous.as_ref()).err().copied(),
                 previous: previous.unwrap_or_default(),
                 current: current.unwrap_or_default(),
             };
@@ -76,14 +81,18 @@ impl LogCache {
         });
         let read = join_all(reads).await;
         if !read.is_empty() {
-            self.is_forbidden = read.iter().any(|(_, log)| !log.is_permitted);
+            self.is_forbidden = read.iter().any(|(_, log)| log.failure == Some(Unread::Forbidden));
         }
         for (container, log) in read {
             let log = log.or_cached(self.logs.remove(&container));
             self.logs.insert(container, log);
         }
         self.logs.retain(|container, _| containers.contains(container));
-        for (container, log) in self.logs.iter().filter(|(_, log)| log.was_read()) {
+        for (container, log) in &self.logs {
+            if let Some(why) = log.unread() {
+                cluster.logs.unread.insert(container.clone(), why);
+                continue;
+            }
             cluster.logs.add(container.clone(), log.previous.iter().cloned(), true);
             cluster.logs.add(container.clone(), log.current.iter().cloned(), false);
         }
@@ -97,8 +106,13 @@ impl LogCache {
         join_all(reads).await.into_iter().flatten().collect()
     }
 
-    /// Returns None if the user may not read logs. A log that cannot be read otherwise is empty.
-    async fn read_log(&self, container: &ContainerRef, previous: bool, deadline: Instant) -> Option<Vec<String>> {
+    /// Returns no lines for a previous run that does not exist.
+    async fn read_log(
+        &self,
+        container: &ContainerRef,
+        previous: bool,
+        deadline: Instant,
+    ) -> Result<Vec<String>, Unread> {
         let ContainerRef {
             namespace,
             pod,
@@ -108,11 +122,12 @@ impl LogCache {
             format!("container={container}&previous={previous}&tailLines={LOG_LINES}&limitBytes={MAX_LOG_BYTES}");
         let response = request_log(&self.client, namespace, pod, &query);
         match timeout_at(deadline, response).await {
-            Ok(Some((StatusCode::FORBIDDEN, _))) => None,
+            Ok(Some((StatusCode::FORBIDDEN, _))) => Err(Unread::Forbidden),
+            Ok(Some((StatusCode::BAD_REQUEST, _))) if previous => Ok(Vec::new()),
             Ok(Some((status, log))) if status.is_success() => {
-                Some(String::from_utf8_lossy(&log).lines().map(str::to_owned).collect())
+                Ok(String::from_utf8_lossy(&log).lines().map(str::to_owned).collect())
             }
-            _ => Some(Vec::new()),
+            _ => Err(Unread::Failed),
         }
     }
 }
@@ -132,9 +147,10 @@ impl CachedLog {
         self
     }
 
-    /// A forbidden log must not pass as one that names no error.
-    fn was_read(&self) -> bool {
-        self.is_permitted || !self.previous.is_empty() || !self.current.is_empty()
+    /// A log that could not be read must not pass as one that names no error.
+    fn unread(&self) -> Option<Unread> {
+        self.failure
+            .filter(|_| self.previous.is_empty() && self.current.is_empty())
     }
 
     fn is_outdated(&self, pod_version: &Option<String>) -> bool {
@@ -183,12 +199,12 @@ fn pod_versions(cluster: &Cluster, containers: &[ContainerRef]) -> Vec<Option<St
 
 #[cfg(test)]
 mod tests {
-    use super::{CachedLog, Instant};
+    use super::{CachedLog, Instant, Unread};
 
     fn log(previous: &str, current: &str) -> CachedLog {
         CachedLog {
             pod_version: None,
-            is_permitted: false,
+            failure: Some(Unread::Forbidden),
             read_at: Instant::now(),
             previous: previous.lines().map(str::to_owned).collect(),
             current: current.lines().map(str::to_owned).collect(),
@@ -197,8 +213,8 @@ mod tests {
 
     #[test]
     fn forbidden_log_counts_only_if_cached() {
-        assert!(!log("", "").was_read());
-        assert!(log("", "").or_cached(Some(log("crash", ""))).was_read());
+        assert_eq!(log("", "").unread(), Some(Unread::Forbidden));
+        assert_eq!(log("", "").or_cached(Some(log("crash", ""))).unread(), None);
     }
 
     #[test]

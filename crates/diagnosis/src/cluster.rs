@@ -23,10 +23,10 @@ use k8s_openapi::{
     },
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
-use serde::{Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
-    Change, Drift, DynamicObject, LogCounts, LogRules, ResourceRef, Signals,
+    Change, Drift, DynamicObject, LogCounts, LogRules, ResourceRef, Signals, SourceState, Unread,
     changes::{old_revision, trim_controller_revision},
     trim::{trim_event, trim_metadata_of, trim_node, trim_pod, trim_replica_set},
 };
@@ -66,7 +66,7 @@ impl<'a> MetadataList<'a> {
         Self {
             kind: K::KIND,
             plural: K::URL_PATH_SEGMENT,
-            is_known: list.is_known,
+            is_known: list.is_known(),
             objects: Box::new(list.objects.iter().map(|object| object.metadata())),
         }
     }
@@ -182,7 +182,7 @@ kinds! {
 #[derive(Clone, Debug)]
 pub struct ObjectList<K> {
     objects: Vec<Arc<K>>,
-    is_known: bool,
+    unread: Option<Unread>,
     /// Namespaces of which the list can lack objects.
     incomplete_namespaces: BTreeSet<String>,
 }
@@ -190,20 +190,34 @@ pub struct ObjectList<K> {
 impl<K> ObjectList<K> {
     /// Returns false if the objects could not be read. A recording can still have some of them.
     pub fn is_known(&self) -> bool {
-        self.is_known
+        self.unread.is_none()
+    }
+
+    /// Returns the state of the list as a source of evidence about a namespace.
+    pub fn state_in(&self, namespace: &str) -> SourceState {
+        match self.unread {
+            Some(why) => SourceState::NotRead(why),
+            None if !self.is_known_in(namespace) => SourceState::NotRead(Unread::NotRecorded),
+            None if self.objects.is_empty() => SourceState::Empty,
+            None => SourceState::Read,
+        }
     }
 
     /// Returns whether the list has all objects of a namespace.
     pub fn is_known_in(&self, namespace: &str) -> bool {
-        self.is_known && !self.incomplete_namespaces.contains(namespace)
+        self.is_known() && !self.incomplete_namespaces.contains(namespace)
     }
 
     /// Notes that objects can be missing in one namespace, or in all.
     pub fn mark_incomplete(&mut self, namespace: Option<&str>) {
         match namespace {
             Some(namespace) => self.incomplete_namespaces.extend([namespace.to_owned()]),
-            None => self.is_known = false,
+            None => self.mark_unread(Unread::NotRecorded),
         }
+    }
+
+    pub fn mark_unread(&mut self, why: Unread) {
+        self.unread = Some(why);
     }
 
     pub fn retain(&mut self, keep: impl Fn(&K) -> bool) {
@@ -212,7 +226,7 @@ impl<K> ObjectList<K> {
 
     /// Adds objects. Afterwards the list is known, even if it is empty.
     pub fn extend(&mut self, objects: impl IntoIterator<Item = Arc<K>>) {
-        self.is_known = true;
+        self.unread = None;
         self.objects.extend(objects);
     }
 }
@@ -221,7 +235,7 @@ impl<K> Default for ObjectList<K> {
     fn default() -> Self {
         Self {
             objects: Vec::new(),
-            is_known: false,
+            unread: Some(Unread::NotRecorded),
             incomplete_namespaces: BTreeSet::new(),
         }
     }
@@ -237,7 +251,11 @@ impl<K> Deref for ObjectList<K> {
 
 /// The last log lines of containers.
 #[derive(Clone, Debug, Default)]
-pub struct Logs(BTreeMap<ContainerRef, ContainerLog>);
+pub struct Logs {
+    read: BTreeMap<ContainerRef, ContainerLog>,
+    /// The containers whose logs were wanted, but not read.
+    pub unread: BTreeMap<ContainerRef, Unread>,
+}
 
 #[derive(Clone, Debug, Default)]
 struct ContainerLog {
@@ -246,7 +264,7 @@ struct ContainerLog {
 }
 
 /// Reference to a container of a pod.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
 pub struct ContainerRef {
     pub namespace: String,
     pub pod: String,
@@ -256,7 +274,7 @@ pub struct ContainerRef {
 impl Logs {
     /// Adds lines of the current run of a container, or of its previous run.
     pub fn add(&mut self, container: ContainerRef, lines: impl IntoIterator<Item = String>, is_previous: bool) {
-        let log = self.0.entry(container).or_default();
+        let log = self.read.entry(container).or_default();
         if is_previous {
             &mut log.previous
         } else {
@@ -267,33 +285,33 @@ impl Logs {
 
     /// Returns the lines of a container, oldest first.
     pub(crate) fn lines(&self, container: &ContainerRef) -> impl DoubleEndedIterator<Item = &str> {
-        self.0.get(container).into_iter().flat_map(ContainerLog::lines)
+        self.read.get(container).into_iter().flat_map(ContainerLog::lines)
     }
 
     /// Returns the lines of the previous and of the current run, or None if the log was not read.
     pub fn runs(&self, container: &ContainerRef) -> Option<[&[String]; 2]> {
-        let log = self.0.get(container)?;
+        let log = self.read.get(container)?;
         Some([&log.previous, &log.current])
     }
 
     /// Returns each container with the lines of its previous and of its current run.
     pub fn iter(&self) -> impl Iterator<Item = (&ContainerRef, [&[String]; 2])> {
-        let logs = self.0.iter();
+        let logs = self.read.iter();
         logs.map(|(container, log)| (container, [log.previous.as_slice(), log.current.as_slice()]))
     }
 
     /// Returns the namespace and name of the pods with logs.
     pub(crate) fn pods(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0
+        self.read
             .keys()
             .map(|container| (container.namespace.as_str(), container.pod.as_str()))
     }
 
-    /// Returns the lines of all containers with their namespace.
-    pub(crate) fn all_lines(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0
+    /// Returns the lines of all containers.
+    pub(crate) fn all_lines(&self) -> impl Iterator<Item = (&ContainerRef, &str)> {
+        self.read
             .iter()
-            .flat_map(|(container, log)| log.lines().map(|line| (container.namespace.as_str(), line)))
+            .flat_map(|(container, log)| log.lines().map(move |line| (container, line)))
     }
 }
 

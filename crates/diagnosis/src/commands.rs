@@ -226,7 +226,7 @@ fn injected_container<'c>(workload: &Workload<'c>, dropped: Option<&'c Remedy>, 
     if let Some(remedy) = dropped {
         return changed_containers(remedy).into_iter().find(is_injected);
     }
-    let named = finding.evidence.first()?.source.split_once(" of container ")?.1;
+    let named = finding.evidence.first()?.container.as_deref()?;
     let all = workload.pods.iter().flat_map(|&pod| containers(pod));
     let mut names = all.map(|container| container.status.name.as_str());
     names.find(|name| *name == named).filter(is_injected)

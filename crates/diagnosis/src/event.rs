@@ -2,9 +2,9 @@
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
-use opsdeck_api::phrase;
+use opsdeck_api::{diagnosis::EvidenceOrigin, phrase};
 
-use crate::Evidence;
+use crate::{Evidence, ResourceRef};
 
 /// Returns the last time at which an event happened.
 pub(crate) fn event_time(event: &Event) -> Option<Timestamp> {
@@ -44,11 +44,14 @@ pub(crate) fn event_message(event: &Event) -> &str {
 }
 
 pub(crate) fn event_evidence(event: &Event) -> Evidence {
-    let object = &event.involved_object;
-    let source = phrase!(
-        "event of {} {}",
-        object.kind.as_deref().unwrap_or("object").to_lowercase(),
-        object.name.as_deref().unwrap_or_default()
-    );
-    Evidence::new(source, event_message(event), event_time(event))
+    let involved = &event.involved_object;
+    let kind = involved.kind.as_deref().unwrap_or("object");
+    let name = involved.name.as_deref().unwrap_or_default();
+    // The events of a node or a volume are in the namespace `default`, but do not belong to it.
+    let is_cluster_scoped = matches!(kind, "Namespace" | "Node" | "PersistentVolume");
+    let namespace = involved.namespace.as_ref().or(event.metadata.namespace.as_ref());
+    let namespace = namespace.filter(|_| !is_cluster_scoped).map_or("", String::as_str);
+    let object = ResourceRef::new(kind, namespace, name).in_api(involved.api_version.as_deref().unwrap_or_default());
+    let source = phrase!("event of {} {name}", kind.to_lowercase());
+    Evidence::new(EvidenceOrigin::Event, object, source, event_message(event)).at(event_time(event))
 }

@@ -9,7 +9,7 @@ use opsdeck_fields::WorkloadKind;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Cause, Change, Remedy, Signal, Situation,
+    Cause, Change, Evidence, Remedy, Signal, Situation,
     metadata::{name, namespace},
 };
 
@@ -22,6 +22,8 @@ pub struct Finding {
     pub severity: Severity,
     /// Object and cause in one line: "Deployment shop/checkout: image not found".
     pub summary: String,
+    #[serde(skip)]
+    pub(crate) title: String,
     pub detail: Phrase,
     pub since: Option<Timestamp>,
     /// The current revision, if the resource is a Deployment.
@@ -72,6 +74,7 @@ impl Finding {
             cause,
             severity,
             summary: format!("{resource}: {}", cause.title()),
+            title: cause.title().into(),
             detail: detail.into(),
             since: None,
             revision: None,
@@ -95,7 +98,14 @@ impl Finding {
     /// Replaces the title of the cause by one that fits the case better.
     pub(crate) fn titled(mut self, title: &str) -> Self {
         self.summary = format!("{}: {title}", self.resource);
+        self.title = title.into();
         self
+    }
+
+    /// Blames another object. The former one becomes an affected object.
+    pub(crate) fn move_to(&mut self, resource: ResourceRef) {
+        self.summary = format!("{resource}: {}", self.title);
+        self.affected.push(std::mem::replace(&mut self.resource, resource));
     }
 
     pub(crate) fn since(mut self, since: Option<Timestamp>) -> Self {
@@ -130,9 +140,7 @@ impl Finding {
 
     /// Returns the summary without the object: "image not found".
     pub fn title(&self) -> &str {
-        // The title of a team's rule can have a colon, and so can the name of a pasted file.
-        let own = self.summary.strip_prefix(&format!("{}: ", self.resource));
-        own.or_else(|| self.summary.rsplit(": ").next()).unwrap_or_default()
+        &self.title
     }
 
     /// Returns whether the finding is shown by default.
@@ -237,26 +245,6 @@ impl Severity {
             Self::Medium => "medium",
             Self::High => "high",
             Self::Critical => "critical",
-        }
-    }
-}
-
-/// A fact that supports a finding.
-#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
-pub struct Evidence {
-    /// Place of the fact, for example "event of pod checkout-7d4b" or "log of container app".
-    pub source: Phrase,
-    pub text: Phrase,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub time: Option<Timestamp>,
-}
-
-impl Evidence {
-    pub(crate) fn new(source: impl Into<Phrase>, text: impl Into<Phrase>, time: Option<Timestamp>) -> Self {
-        Self {
-            source: source.into(),
-            text: text.into(),
-            time,
         }
     }
 }

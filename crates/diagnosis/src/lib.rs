@@ -15,6 +15,7 @@ mod commands;
 mod dependents;
 mod dynamic;
 mod event;
+mod evidence;
 mod finding;
 mod groups;
 mod index;
@@ -38,6 +39,7 @@ mod selector;
 mod settle;
 mod signals;
 mod situation;
+mod sources;
 mod spelling;
 mod standing;
 mod table;
@@ -60,7 +62,8 @@ pub use crate::{
     cluster::{BuiltInKind, Cluster, ContainerRef, Logs, MetadataList, ObjectList, Visitor, visit_kinds},
     dependents::dependents,
     dynamic::{DynamicObject, SummarizedObject, WELL_KNOWN_GROUPS},
-    finding::{Evidence, Finding, Fix, ResourceRef, Severity},
+    evidence::Evidence,
+    finding::{Finding, Fix, ResourceRef, Severity},
     inspection::{Inspection, inspect},
     load::InvalidField,
     metadata::{IGNORE_ANNOTATION, REVISION_ANNOTATION},
@@ -80,6 +83,7 @@ pub use crate::{
         Signals, Unit, logs_to_sample, workloads_of_pods,
     },
     situation::{EventSummary, PodState, Situation},
+    sources::{SourceState, Unread},
     spelling::is_misspelling,
     standing::{Standing, Standings},
     table::Table,

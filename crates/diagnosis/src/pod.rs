@@ -5,10 +5,10 @@ use k8s_openapi::{
     api::core::v1::{Container, ContainerStateTerminated, ContainerStateWaiting, ContainerStatus, Pod, PodCondition},
     apimachinery::pkg::apis::meta::v1::Time,
 };
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Evidence,
+    Evidence, ResourceRef,
     cluster::ContainerRef,
     metadata::{label, name, namespace, owner},
 };
@@ -83,6 +83,11 @@ impl<'a> ContainerView<'a> {
             && self
                 .spec
                 .is_some_and(|spec| spec.restart_policy.as_deref() == Some("Always"))
+    }
+
+    /// Returns a text as a fact from the status of the container.
+    pub(crate) fn status_evidence(&self, text: impl Into<Phrase>) -> Evidence {
+        Evidence::status(ResourceRef::of(self.pod), text).in_container(&self.status.name)
     }
 
     pub(crate) fn reference(&self) -> ContainerRef {
@@ -176,8 +181,7 @@ pub(crate) fn status_evidence(pod: &Pod) -> Option<Evidence> {
         .chain(&status.message)
         .map(String::as_str)
         .collect();
-    let source = phrase!("status of pod {}", name(&pod.metadata));
-    (!parts.is_empty()).then(|| Evidence::new(source, parts.join(": "), None))
+    (!parts.is_empty()).then(|| Evidence::status(ResourceRef::of(pod), parts.join(": ")))
 }
 
 /// Returns the message of the controller that keeps a readiness gate of the pod closed.
@@ -191,7 +195,7 @@ pub(crate) fn unmet_condition(pod: &Pod, type_: &str) -> Option<Evidence> {
     let unmet = condition(pod, type_).filter(|condition| condition.status != "True")?;
     let source = phrase!("condition {type_} of pod {}", name(&pod.metadata));
     let text = unmet.message.as_deref().or(unmet.reason.as_deref())?;
-    Some(Evidence::new(source, text, None))
+    Some(Evidence::status(ResourceRef::of(pod), text).named(source))
 }
 
 /// Returns whether a pod does a piece of work and ends, instead of serving.

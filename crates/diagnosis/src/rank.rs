@@ -154,6 +154,7 @@ fn fold(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
     let explanations: Vec<Option<usize>> = findings.iter().enumerate().map(explanation).collect();
     let depths: Vec<Depth> = findings.iter().map(|finding| depth(finding.cause)).collect();
     let roots = (0..findings.len()).map(|position| (position, root_of(&explanations, &depths, position)));
+    let mut blocks_webhook = vec![false; findings.len()];
     let mut kept: Vec<Option<Finding>> = findings.into_iter().map(Some).collect();
     for (position, root) in roots.filter(|(position, root)| position != root) {
         let symptom = kept[position].take();
@@ -170,7 +171,7 @@ fn fold(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
                     .extend(others.filter(|other| !known.contains(&other.text)));
             }
             let is_webhook = symptom.cause == Cause::AdmissionWebhookUnavailable && cause.cause != symptom.cause;
-            if is_webhook && !cause.detail.ends_with(BLOCKING_WEBHOOK) {
+            if is_webhook && !std::mem::replace(&mut blocks_webhook[root], true) {
                 cause.detail = phrase!("{}{BLOCKING_WEBHOOK:tr}", cause.detail);
             }
             cause.affected.push(symptom.resource);

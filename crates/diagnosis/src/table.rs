@@ -132,12 +132,9 @@ impl<'a> Table<'a> {
         if is_name(&resource.name) && is_name(namespace) {
             fix = fix.describe(&resource);
         }
+        let evidence = Evidence::status(resource.clone(), cells.join("  ")).named("table");
         let finding = Finding::new(cause, resource, Severity::Medium, detail).titled(&title);
-        Some(
-            finding
-                .evidence([Evidence::new("table", cells.join("  "), None)])
-                .fix(fix),
-        )
+        Some(finding.evidence([evidence]).fix(fix))
     }
 }
 

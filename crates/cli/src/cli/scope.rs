@@ -191,10 +191,10 @@ impl Scope {
             return false;
         };
         // If the selector is wrong, only the evidence names the workload that it is meant for.
-        let mut sources = finding.evidence.iter().map(|evidence| &evidence.source);
+        let is_quoted = finding.evidence.iter().any(|evidence| evidence.object == *workload);
         let services = workloads_of_services(cluster);
         let selected = services.get(&(namespace.as_str(), name.as_str()));
-        selected.is_some_and(|all| all.contains(workload)) || sources.any(|it| it.ends_with(&workload.to_string()))
+        selected.is_some_and(|all| all.contains(workload)) || is_quoted
     }
 
     /// Returns whether a finding is a problem of the scope. A named object also gets the fixes for

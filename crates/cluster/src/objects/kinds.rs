@@ -19,7 +19,7 @@ use kube::{
     core::{DynamicResourceScope, PartialObjectMeta},
 };
 use opsdeck_diagnosis::{
-    BuiltInKind, Cluster, DNS_LABEL, DNS_NAMESPACE, ObjectList, ObjectVersion, Visitor, trim_config_metadata,
+    BuiltInKind, Cluster, DNS_LABEL, DNS_NAMESPACE, ObjectList, ObjectVersion, Unread, Visitor, trim_config_metadata,
     visit_kinds,
 };
 use serde::de::DeserializeOwned;
@@ -43,8 +43,8 @@ pub(super) struct WatchedKind {
     _tasks: JoinSet<()>,
 }
 
-/// Copies the objects. The second argument tells whether they are complete.
-type CopyObjects = dyn Fn(&mut Cluster, bool) + Send + Sync;
+/// Copies the objects. The second argument tells why some can be missing.
+type CopyObjects = dyn Fn(&mut Cluster, Option<Unread>) + Send + Sync;
 
 /// Starts the lists of the kinds that the rules have types for.
 pub(super) fn required(reader: &Arc<Reader>) -> Vec<WatchedKind> {
@@ -59,8 +59,8 @@ pub(super) fn required(reader: &Arc<Reader>) -> Vec<WatchedKind> {
 /// Starts the lists of the other built-in kinds.
 pub(super) fn optional(reader: &Arc<Reader>) -> Vec<WatchedKind> {
     let config_maps = match reader.mode {
-        ReadMode::Remember => whole::<ConfigMap>(reader, true, |cluster, objects, is_complete| {
-            add_to(&mut cluster.config_maps, objects, is_complete);
+        ReadMode::Remember => whole::<ConfigMap>(reader, true, |cluster, objects, unread| {
+            add_to(&mut cluster.config_maps, objects, unread);
         }),
         _ => metadata_only::<ConfigMap>(reader, |cluster| &mut cluster.config_maps),
     };
@@ -87,7 +87,7 @@ pub(super) fn journal_only(reader: &Arc<Reader>) -> Vec<WatchedKind> {
 fn whole<K: Resource<DynamicType = ()>>(
     reader: &Arc<Reader>,
     is_namespaced: bool,
-    add: fn(&mut Cluster, Vec<Arc<ObjectMeta>>, bool),
+    add: fn(&mut Cluster, Vec<Arc<ObjectMeta>>, Option<Unread>),
 ) -> WatchedKind {
     let handling = Handling {
         is_optional: true,
@@ -160,14 +160,14 @@ fn metadata_only<K: Resource<DynamicType = ()>>(
         }),
         for_journal: |object| (K::kind(&()) == "Secret").then(|| json!({"metadata": object.metadata})),
     };
-    let add = move |cluster: &mut Cluster, objects, is_complete| add_to(list(cluster), objects, is_complete);
+    let add = move |cluster: &mut Cluster, objects, unread| add_to(list(cluster), objects, unread);
     WatchedKind::start(reader, &ApiResource::erase::<K>(&()), true, handling, add)
 }
 
-fn add_to<S>(list: &mut ObjectList<S>, objects: Vec<Arc<S>>, is_complete: bool) {
+fn add_to<S>(list: &mut ObjectList<S>, objects: Vec<Arc<S>>, unread: Option<Unread>) {
     list.extend(objects);
-    if !is_complete {
-        list.mark_incomplete(None);
+    if let Some(why) = unread {
+        list.mark_unread(why);
     }
 }
 
@@ -179,7 +179,7 @@ impl WatchedKind {
         resource: &ApiResource,
         is_namespaced: bool,
         handling: Handling<K, S>,
-        add: impl Fn(&mut Cluster, Vec<Arc<S>>, bool) + Send + Sync + 'static,
+        add: impl Fn(&mut Cluster, Vec<Arc<S>>, Option<Unread>) + Send + Sync + 'static,
     ) -> Self
     where
         K: Resource<DynamicType = ApiResource, Scope = DynamicResourceScope>,
@@ -211,12 +211,12 @@ impl WatchedKind {
             stores.push(list.objects.subscribe());
             tasks.spawn(list.run());
         }
-        let copy_to = move |cluster: &mut Cluster, is_complete: bool| {
+        let copy_to = move |cluster: &mut Cluster, unread: Option<Unread>| {
             let mut objects = Vec::new();
             for store in &stores {
                 objects.extend(store.borrow().values().map(|stored| stored.object.clone()));
             }
-            add(cluster, objects, is_complete);
+            add(cluster, objects, unread);
         };
         Self {
             kind: resource.kind.clone(),
@@ -255,7 +255,12 @@ impl WatchedKind {
     }
 
     pub(super) fn copy_to(&self, cluster: &mut Cluster) {
-        (self.copy_to)(cluster, self.state() == ListState::Listed);
+        let unread = match self.state() {
+            ListState::Listed => None,
+            ListState::Forbidden => Some(Unread::Forbidden),
+            _ => Some(Unread::Failed),
+        };
+        (self.copy_to)(cluster, unread);
     }
 }
 
@@ -274,7 +279,7 @@ impl Visitor for RequiredStarter<'_> {
             convert: Box::new(|object: Trimmed<K>| Kept::new(object.0)),
             for_journal: Trimmed::for_journal,
         };
-        let add = |cluster: &mut Cluster, kept: Vec<Arc<Kept<K>>>, is_complete| {
+        let add = |cluster: &mut Cluster, kept: Vec<Arc<Kept<K>>>, unread| {
             let mut objects = Vec::new();
             for kept in kept {
                 match &*kept {
@@ -282,7 +287,7 @@ impl Visitor for RequiredStarter<'_> {
                     Kept::OldRevision(revision) => cluster.old_replica_sets.push(revision.clone()),
                 }
             }
-            add_to(K::list_mut(cluster), objects, is_complete);
+            add_to(K::list_mut(cluster), objects, unread);
         };
         let resource = ApiResource::erase::<K>(&());
         let kind = WatchedKind::start(self.reader, &resource, K::IS_NAMESPACED, handling, add);

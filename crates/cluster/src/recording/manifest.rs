@@ -3,7 +3,7 @@
 use super::{collector::Collector, kinds::KINDS};
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::ControllerRevision;
-use opsdeck_diagnosis::{Cluster, ResourceRef, SummarizedObject};
+use opsdeck_diagnosis::{Cluster, ContainerRef, ResourceRef, SummarizedObject, Unread};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -20,6 +20,8 @@ pub(super) struct Manifest {
     /// The kinds whose lists can lack objects.
     incomplete_kinds: Vec<String>,
     refused_logs: BTreeSet<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unread_logs: Vec<(ContainerRef, Unread)>,
     config_hosts: Vec<(ResourceRef, Vec<String>)>,
     pub old_replica_sets: Vec<ControllerRevision>,
     pub custom_resources: Vec<SummarizedObject>,
@@ -41,6 +43,7 @@ impl Manifest {
             unchecked,
             incomplete_kinds: incomplete.map(|(kind, _)| kind.to_owned()).collect(),
             refused_logs: cluster.refused_logs.clone(),
+            unread_logs: cluster.logs.unread.clone().into_iter().collect(),
             config_hosts: cluster.config_hosts.clone().into_iter().collect(),
             ..Self::default()
         }
@@ -58,6 +61,7 @@ impl Manifest {
             cluster.use_dns_as_context();
         }
         cluster.refused_logs.extend(self.refused_logs);
+        cluster.logs.unread.extend(self.unread_logs);
         cluster.config_hosts.extend(self.config_hosts);
         cluster
             .old_replica_sets

@@ -2,7 +2,7 @@
 
 use super::*;
 use flate2::read::GzDecoder;
-use opsdeck_diagnosis::{Cause, ResourceRef, diagnose};
+use opsdeck_diagnosis::{Cause, ContainerRef, ResourceRef, SourceState, Unread, diagnose};
 use std::io::Read as _;
 
 const PASSWORDS: [&str; 2] = ["planted-old", "planted-new"];
@@ -116,6 +116,19 @@ fn written_recording_gives_the_same_findings() {
     );
     assert_eq!(copy.cluster.signals, original.cluster.signals);
     assert_eq!(copy.cluster.config_hosts, original.cluster.config_hosts);
+}
+
+#[test]
+fn unread_log_keeps_its_reason() {
+    let container = ContainerRef {
+        namespace: "shop".into(),
+        pod: "cart-1-a".into(),
+        container: "proxy".into(),
+    };
+    let mut original = shop();
+    original.cluster.logs.unread.insert(container.clone(), Unread::Failed);
+    let copy = read(write(&original, &[])).cluster;
+    assert_eq!(copy.log_state(&container), SourceState::NotRead(Unread::Failed));
 }
 
 #[test]

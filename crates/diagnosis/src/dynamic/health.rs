@@ -8,7 +8,6 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{DynamicObject, conditions::Conditions, states};
-use crate::Evidence;
 
 /// Messages can contain a whole manifest or stack trace.
 const MAX_QUOTE_BYTES: usize = 1000;
@@ -35,7 +34,7 @@ impl Health {
             return Self::Unknown;
         };
         let others = problems.filter(|other| !other.message.is_empty() && other.message != worst.message);
-        let quotes: Vec<Evidence> = others.flat_map(|other| other.quotes).take(MAX_QUOTES - 1).collect();
+        let quotes: Vec<Quote> = others.flat_map(|other| other.quotes).take(MAX_QUOTES - 1).collect();
         worst.quotes.extend(quotes);
         worst.is_partial = is_partial;
         Self::Bad(Box::new(worst))
@@ -74,7 +73,16 @@ pub(crate) struct Problem {
     /// True if the rest of the object can work.
     pub is_partial: bool,
     /// The deciding part of the status comes first.
-    pub quotes: Vec<Evidence>,
+    pub quotes: Vec<Quote>,
+}
+
+/// A part of a status. In a recording, earlier releases require the member `source`.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(tag = "source", rename = "status")]
+pub(crate) struct Quote {
+    pub text: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time: Option<Timestamp>,
 }
 
 impl Problem {
@@ -83,9 +91,10 @@ impl Problem {
         let end = (0..=MAX_QUOTE_BYTES).rfind(|end| message.is_char_boundary(*end));
         let message = &message[..end.unwrap_or(0)];
         let separator = if message.is_empty() { "" } else { ": " };
+        let text = format!("{state}{separator}{message}");
         Self {
             level,
-            quotes: vec![Evidence::new("status", format!("{state}{separator}{message}"), since)],
+            quotes: vec![Quote { text, time: since }],
             state,
             message: message.into(),
             since,

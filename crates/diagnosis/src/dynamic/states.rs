@@ -106,13 +106,8 @@ pub(super) fn is_good(status: &Value) -> bool {
 pub(super) fn problems(object: &DynamicObject, is_good: bool) -> Vec<Problem> {
     let status = &object.status;
     let mut problems = Vec::new();
-    add_bad_states(status, "", 0, &mut problems);
-    if is_good {
-        // The state of a part does not outweigh that of the whole object. A phase often describes
-        // only the work of the controller, and `health` the system that it runs.
-        let is_bad_health = |problem: &Problem| problem.level == Level::Failed && problem.state.contains(".health is");
-        problems.retain(|problem| !problem.is_partial || is_bad_health(problem));
-    } else {
+    add_bad_states(status, "", 0, is_good, &mut problems);
+    if !is_good {
         problems.extend(error(status));
         problems.extend(false_flag(status));
         problems.extend(first_phase(object));
@@ -120,9 +115,12 @@ pub(super) fn problems(object: &DynamicObject, is_good: bool) -> Vec<Problem> {
     problems
 }
 
-fn add_bad_states(parent: &Value, path: &str, depth: usize, problems: &mut Vec<Problem>) {
+fn add_bad_states(parent: &Value, path: &str, depth: usize, is_good: bool, problems: &mut Vec<Problem>) {
     for (field, state) in states(parent) {
-        if let Some(level) = level(state) {
+        // The state of a part does not outweigh that of the whole object. A phase often describes
+        // only the work of the controller, and `health` the system that it runs.
+        let counts = |level: &Level| !is_good || depth == 0 || (*level == Level::Failed && field == "health");
+        if let Some(level) = level(state).filter(counts) {
             let since = end_time(parent).or_else(|| time(&parent["lastTransitionTime"]));
             let problem = Problem::new(level, format!("{path}{field} is {state}"), message(parent), since);
             problems.push(problem.partial(depth > 0));
@@ -130,7 +128,7 @@ fn add_bad_states(parent: &Value, path: &str, depth: usize, problems: &mut Vec<P
     }
     let children = members(parent).filter(|(field, child)| depth < MAX_DEPTH && child.is_object() && is_current(field));
     for (field, child) in children {
-        add_bad_states(child, &format!("{path}{field}."), depth + 1, problems);
+        add_bad_states(child, &format!("{path}{field}."), depth + 1, is_good, problems);
     }
 }
 

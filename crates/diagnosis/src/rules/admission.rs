@@ -6,7 +6,7 @@ mod resources;
 use foldhash::HashMap;
 use jiff::Timestamp;
 use k8s_openapi::api::{batch::v1::Job, core::v1::Event};
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::phrase;
 
 use super::explanation::{between, look_up};
 use crate::{
@@ -127,19 +127,15 @@ struct CreationError {
 /// Returns the error in the status of a Deployment or ReplicaSet. Their controllers remove it after
 /// the next success.
 fn reported_error(index: &Index<'_>, workload: &Workload<'_>) -> Option<CreationError> {
-    let error = |source: Phrase, message: &Option<String>, since: Option<Timestamp>| {
-        let evidence = Evidence::new(source, message.clone()?, since);
+    let error = |object: ResourceRef, message: &Option<String>, since: Option<Timestamp>| {
+        let evidence = Evidence::status(object, message.as_ref()?).at(since);
         Some(CreationError { evidence, since })
     };
     let from_replica_sets = index.replica_sets(&workload.resource).iter().find_map(|replica_set| {
         let mut conditions = replica_set.status.as_ref()?.conditions.iter().flatten();
         let failure = conditions.find(|condition| condition.type_ == "ReplicaFailure" && condition.status == "True")?;
-        let source = phrase!("status of ReplicaSet {}", name(&replica_set.metadata));
-        error(
-            source,
-            &failure.message,
-            failure.last_transition_time.as_ref().map(|time| time.0),
-        )
+        let since = failure.last_transition_time.as_ref().map(|time| time.0);
+        error(ResourceRef::of(*replica_set), &failure.message, since)
     });
     // Without the right to read ReplicaSets, the Deployment has a copy.
     from_replica_sets.or_else(|| {
@@ -150,7 +146,7 @@ fn reported_error(index: &Index<'_>, workload: &Workload<'_>) -> Option<Creation
                 || (condition.type_ == "Progressing" && condition.reason.as_deref() == Some("ReplicaSetCreateError"))
         })?;
         let since = failure.last_transition_time.as_ref().map(|time| time.0);
-        error("status of the Deployment".into(), &failure.message, since)
+        error(workload.resource.clone(), &failure.message, since)
     })
 }
 

@@ -80,7 +80,7 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
     let message = condition.message.as_deref().unwrap_or_default();
     let finding = Finding::new(cause, resource, Severity::Medium, detail)
         .since(condition.last_transition_time.as_ref().map(|time| time.0))
-        .evidence([Evidence::new("status of the autoscaler", message, None)])
+        .evidence([Evidence::status(ResourceRef::of(autoscaler), message)])
         .fix(fix);
     Some(finding.consequence_of(consequence_of))
 }

@@ -6,7 +6,7 @@ use k8s_openapi::api::networking::v1::Ingress;
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, ContainerRef, Evidence, Finding, Fix, ResourceRef, Severity,
     event::event_evidence,
     index::Index,
     metadata::{created, name, namespace, namespaced_name},
@@ -26,8 +26,8 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
     if ingresses.is_empty() {
         return Vec::new();
     }
-    let lines = index.cluster.logs.all_lines().map(|(_, line)| line);
-    let errors: Vec<&str> = lines.filter(|line| is_error(line)).collect();
+    let lines = index.cluster.logs.all_lines();
+    let errors: Vec<_> = lines.filter(|(_, line)| is_error(line)).collect();
     let secrets = &index.cluster.secrets;
     let names = secrets.iter().map(|secret| namespaced_name(secret));
     let secrets = secrets.is_known().then(|| names.collect());
@@ -42,7 +42,12 @@ fn is_error(text: &str) -> bool {
 }
 
 /// Checks an Ingress with its events and the errors in all logs.
-fn check_ingress(index: &Index<'_>, ingress: &Ingress, secrets: &Secrets<'_>, errors: &[&str]) -> Option<Finding> {
+fn check_ingress(
+    index: &Index<'_>,
+    ingress: &Ingress,
+    secrets: &Secrets<'_>,
+    errors: &[(&ContainerRef, &str)],
+) -> Option<Finding> {
     let tls = ingress.spec.as_ref()?.tls.iter().flatten();
     let ingress_namespace = namespace(&ingress.metadata);
     let events = index.events("Ingress", ingress_namespace, name(&ingress.metadata));
@@ -61,12 +66,15 @@ fn check_ingress(index: &Index<'_>, ingress: &Ingress, secrets: &Secrets<'_>, er
         // ingress-nginx: `local SSL certificate shop/web-tls was not found`
         let secret_path = format!("{ingress_namespace}/{secret}");
         let log = || {
-            let line = errors.iter().find(|line| line.contains(&secret_path))?;
-            Some(Evidence::new("log of the Ingress controller", *line, None))
+            let (container, line) = errors.iter().find(|(_, line)| line.contains(&secret_path))?;
+            let pod = ResourceRef::new("Pod", &container.namespace, &container.pod);
+            Some(Evidence::log(pod, *line).named("log of the Ingress controller"))
         };
         // Contour reads `namespace/name` as a Secret of another namespace.
         let is_absent = exists.is_some() && !is_new && !secret.contains('/');
-        let absence = || is_absent.then(|| Evidence::new("list of Secrets", phrase!("no Secret {secret_path}"), None));
+        let object = ResourceRef::new("Secret", ingress_namespace, secret);
+        let absence =
+            || is_absent.then(|| Evidence::spec(object, "list of Secrets", phrase!("no Secret {secret_path}")));
         Some((
             secret,
             event.map(|event| event_evidence(event)).or_else(log).or_else(absence)?,

@@ -9,7 +9,7 @@ use super::{
     runtime::raise_memory_limit,
 };
 use crate::{
-    Cause, Evidence, Finding,
+    Cause, Finding,
     event::{event_evidence, event_message},
     pod::{ContainerView, node_name},
     pod_context::PodContext,
@@ -69,7 +69,7 @@ fn check_container(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> O
         "" => event_message(pod.event(&["Failed"])?),
         message => message,
     };
-    let evidence = Evidence::new(phrase!("status of container {}", container.status.name), message, None);
+    let evidence = container.status_evidence(message);
     // Older runtimes quote each other's messages.
     let message = message.replace('\\', "");
     let finding = references::check(pod, &message).or_else(|| {

@@ -101,11 +101,9 @@ fn evidence(index: &Index<'_>, objects: &Objects<'_>, object: &Object<'_>, probl
 }
 
 fn quotes(object: &Object<'_>, problem: &Problem) -> Vec<Evidence> {
-    let (kind, _, name) = object.key();
-    let source = phrase!("status of {} {name}", kind.to_lowercase());
     let quotes = problem.quotes.iter();
     quotes
-        .map(|quote| Evidence::new(&source, &quote.text, quote.time))
+        .map(|quote| Evidence::status(object.resource(), &quote.text).at(quote.time))
         .collect()
 }
 
@@ -118,7 +116,8 @@ fn check_renewal(index: &Index<'_>, object: &Object<'_>) -> Option<Finding> {
     }
     let (cause, severity, validity) = advice::validity(index, expires);
     let detail = phrase!("cert-manager has not started to renew the certificate. {validity}");
-    let evidence = Evidence::new("status of the certificate", phrase!("renewalTime is {renews}"), None);
+    let evidence =
+        Evidence::status(object.resource(), phrase!("renewalTime is {renews}")).named("status of the certificate");
     let fix =
         Fix::new("Check that cert-manager runs.").inspect("kubectl get pods -A -l app.kubernetes.io/name=cert-manager");
     let finding = Finding::new(cause, object.resource(), severity, detail).since(Some(renews));

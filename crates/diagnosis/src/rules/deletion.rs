@@ -175,7 +175,7 @@ fn check_namespace(index: &Index<'_>, namespace: &Namespace, content: &[StuckObj
     };
     let detail = phrase!("The namespace cannot be deleted, because {reason}.");
     let finding = stuck(resource, Severity::Medium, detail, since)
-        .evidence(messages().map(|message| Evidence::new("status of the namespace", message, None)))
+        .evidence(messages().map(|message| Evidence::status(ResourceRef::of(namespace), message)))
         .affects(content.iter().map(|object| object.resource.clone()))
         .fix(fix);
     Some(finding.consequence_of(api_services))

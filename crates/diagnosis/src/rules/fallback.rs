@@ -4,6 +4,7 @@ mod explain;
 mod shortfall;
 
 use foldhash::{HashMap, HashSet};
+use opsdeck_api::diagnosis::EvidenceOrigin;
 
 use self::shortfall::Subject;
 pub(super) use self::{explain::evidence, shortfall::Shortfall};
@@ -38,7 +39,8 @@ pub(crate) fn add(index: &Index<'_>, findings: &mut Vec<Finding>) -> Vec<Resourc
             continue;
         }
         let guess = guesses.get(&workload.resource);
-        let guess = guess.map(|guess| Evidence::new("possible cause", &guess.detail, None));
+        let object = workload.resource.clone();
+        let guess = guess.map(|guess| Evidence::new(EvidenceOrigin::Other, object, "possible cause", &guess.detail));
         let mut finding = explain::finding(index, workload, &shortfall).evidence(guess);
         if is_overdue {
             finding.is_overdue = true;

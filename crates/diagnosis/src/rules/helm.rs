@@ -170,7 +170,8 @@ impl Release<'_> {
             Finding::new(Cause::HelmReleaseFailed, resource, severity, detail).consequence_of(members)
         };
         let source = phrase!("labels of {} {}", latest.kind.to_lowercase(), name(latest.metadata));
-        let evidence = Evidence::new(source, format!("status={status}, version={number}"), latest.since());
+        let object = ResourceRef::new(latest.kind, &finding.resource.namespace, name(latest.metadata));
+        let evidence = Evidence::spec(object, source, format!("status={status}, version={number}")).at(latest.since());
         finding.since(latest.since()).evidence([evidence]).fix(self.fix())
     }
 

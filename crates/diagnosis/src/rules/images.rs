@@ -92,7 +92,7 @@ fn status_evidence(container: &ContainerView<'_>) -> Evidence {
         "" => container.waiting_reason(),
         message => message,
     };
-    Evidence::new(phrase!("status of container {}", container.status.name), text, None)
+    container.status_evidence(text)
 }
 
 /// An attempt of a node to pull an image.

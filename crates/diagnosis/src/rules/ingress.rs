@@ -193,9 +193,9 @@ struct RouteStats {
 /// Finds routes of a gateway that only answer 404 although their path names a running Service.
 fn check_access_logs(index: &Index<'_>) -> Vec<Finding> {
     let mut routes: BTreeMap<(&str, &str), RouteStats> = BTreeMap::new();
-    for (log_namespace, line) in index.cluster.logs.all_lines() {
+    for (container, line) in index.cluster.logs.all_lines() {
         if let Some((segment, status)) = parse_access_log(line) {
-            let stats = routes.entry((log_namespace, segment)).or_default();
+            let stats = routes.entry((&container.namespace, segment)).or_default();
             stats.total += 1;
             stats.not_found += u32::from(status == 404);
         }
@@ -221,7 +221,7 @@ fn check_access_logs(index: &Index<'_>) -> Vec<Finding> {
         Some(
             finding
                 .confidence(0.6)
-                .evidence([Evidence::new("access log", requests, None)])
+                .evidence([Evidence::signal(ResourceRef::of(&**service), requests).named("access log")])
                 .fix(fix),
         )
     });

@@ -164,7 +164,7 @@ fn explain(index: &Index<'_>, failure: &Failure<'_>) -> Finding {
     finding.severity = Severity::Medium;
     let status = failure
         .message
-        .map(|message| Evidence::new("status of the Job", message, failure.time));
+        .map(|message| Evidence::status(ResourceRef::of(job), message).at(failure.time));
     finding.since(failure.time).evidence(status)
 }
 
@@ -184,7 +184,7 @@ fn explain_container(
         let detail = phrase!("{problem} Its container {name} ran out of memory{limit}.");
         let fix = Fix::new(phrase!("Raise the memory limit of {name}."));
         return Finding::new(Cause::OutOfMemory, resource.clone(), Severity::Medium, detail)
-            .evidence([Evidence::new(phrase!("status of container {name}"), "OOMKilled", None)])
+            .evidence([container.status_evidence("OOMKilled")])
             .evidence(log)
             .fix(fix.edit(&resource));
     }
@@ -192,8 +192,9 @@ fn explain_container(
     let detail = phrase!("{problem} Its container {name} ended with exit code {exit_code}.");
     logs::explain(pod, container, &detail).unwrap_or_else(|| {
         let advice = match log {
-            Some(_) => "Correct the error in the log, then run it again.",
-            None => "Find the reason in the log, then run it again.",
+            Some(_) => "Correct the error in the log, then run it again.".into(),
+            None => (pod.index.cluster.log_state(&container.reference()))
+                .note_on_log("Find the reason in the log, then run it again."),
         };
         let known = log
             .as_ref()

@@ -45,19 +45,13 @@ use self::{
 };
 use super::{hosts, services};
 use crate::{
-    Cause, Evidence, Finding, Fix, index::Index, pod::ContainerView, pod_context::PodContext, workload::Workload,
+    Cause, Evidence, Finding, Fix, ResourceRef, index::Index, pod::ContainerView, pod_context::PodContext,
+    sources::is_output, workload::Workload,
 };
 
 /// An error of a running container is over if so many other lines follow.
 const MAX_LATER_LINES: usize = 50;
 const MAX_EVIDENCE_CHARS: usize = 1000;
-/// Starts of the answers that take the place of a log that cannot be read.
-const READ_ERRORS: &[&str] = &[
-    "unable to retrieve container logs",
-    "failed to try resolving symlinks",
-    "Error from server (BadRequest)",
-    "Error: Error from server (BadRequest)",
-];
 
 /// A run of a container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,9 +79,12 @@ fn log<'a>(index: &Index<'a>, container: &ContainerView<'_>, run: Run) -> Vec<&'
         Run::Ended if container.is_running() => [previous, current],
         _ => [current, previous],
     };
-    let is_output = |line: &String| !line.trim().is_empty() && !READ_ERRORS.iter().any(|error| line.starts_with(error));
     let [first, second] = runs.map(|lines| {
-        let lines = if lines.iter().any(is_output) { lines } else { &[] };
+        let lines = if lines.iter().any(|line| is_output(line)) {
+            lines
+        } else {
+            &[]
+        };
         lines.iter().map(String::as_str).collect::<Vec<_>>()
     });
     let has_error = |lines: &[&str]| deciding::find(lines).is_some_and(|found| found.weight > Weight::None);
@@ -102,11 +99,6 @@ fn termination_message<'a>(container: &ContainerView<'a>, run: Run) -> Vec<&'a s
     let ended = container.terminated().filter(|_| run == Run::Ended);
     let message = ended.and_then(|ended| ended.message.as_deref());
     message.unwrap_or_default().lines().collect()
-}
-
-/// Returns whether the log of a container was read. It can be empty.
-pub(crate) fn was_read(index: &Index<'_>, container: &ContainerView<'_>) -> bool {
-    index.cluster.logs.runs(&container.reference()).is_some()
 }
 
 /// The line that tells most about a failure.
@@ -131,7 +123,7 @@ pub(crate) fn deciding_quote(index: &Index<'_>, container: &ContainerView<'_>, r
         } else {
             found.weight
         };
-        (weight, Evidence::new(source, shorten(&found.text), None))
+        (weight, container.status_evidence(shorten(&found.text)).named(source))
     });
     let (weight, evidence) = from_log
         .into_iter()
@@ -341,8 +333,8 @@ pub(crate) fn command(container: &ContainerView<'_>) -> String {
 
 /// Returns `text` as evidence, with the time of its line.
 fn quote(container: &ContainerView<'_>, line: &str, text: &str) -> Evidence {
-    let source = phrase!("log of container {}", container.status.name);
-    Evidence::new(source, shorten(text), split_time(line).0)
+    let evidence = Evidence::log(ResourceRef::of(container.pod), shorten(text));
+    evidence.in_container(&container.status.name).at(split_time(line).0)
 }
 
 /// Cuts a text off. Replaces tabs, which separate the fields in the logs of zap and Envoy.

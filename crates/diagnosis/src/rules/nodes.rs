@@ -138,7 +138,7 @@ fn check_node(index: &Index<'_>, node: &Node) -> Option<Finding> {
     Some(
         Finding::new(cause, ResourceRef::of(node), severity, detail)
             .since(condition.last_transition_time.as_ref().map(|time| time.0))
-            .evidence([evidence(condition)])
+            .evidence([evidence(node, condition)])
             .affects(affected)
             .fix(Fix::new(fix).inspect(format!("kubectl describe node {node_name}"))),
     )
@@ -154,7 +154,7 @@ fn check_agents(node: &Node) -> Option<Finding> {
         let fix = Fix::new("Drain the node, then restart or replace it.").describe(&resource);
         let finding = Finding::new(*cause, resource, Severity::Medium, detail)
             .since(condition.last_transition_time.as_ref().map(|time| time.0))
-            .evidence([Evidence::new("status of the node", message, None)]);
+            .evidence([Evidence::status(ResourceRef::of(node), message)]);
         Some(finding.fix(fix))
     })
 }
@@ -188,7 +188,7 @@ fn check_removal(index: &Index<'_>, node: &Node) -> Option<Finding> {
     Some(
         finding
             .since(since)
-            .evidence([evidence(ready)])
+            .evidence([evidence(node, ready)])
             .affects(affected)
             .fix(fix),
     )
@@ -199,11 +199,11 @@ fn belongs_to_node(workload: &ResourceRef) -> bool {
     matches!(workload.kind.as_str(), "DaemonSet" | "Pod")
 }
 
-fn evidence(condition: &NodeCondition) -> Evidence {
+fn evidence(node: &Node, condition: &NodeCondition) -> Evidence {
     let reason = condition.reason.as_deref().unwrap_or_default();
     let message = condition.message.as_deref().unwrap_or_default();
     let source = phrase!("condition {} of the node", condition.type_);
-    Evidence::new(source, format!("{reason}: {message}"), None)
+    Evidence::status(ResourceRef::of(node), format!("{reason}: {message}")).named(source)
 }
 
 /// Returns whether the kubelet of a new node reports that parts of it do not run yet.
@@ -280,7 +280,7 @@ pub(super) fn blame_kube_proxy(index: &Index<'_>, findings: &mut [Finding]) {
     }
     for finding in findings.iter_mut().filter(|finding| !is_root_cause(finding.cause)) {
         let is_cut_off = |workload: &&Workload<'_>| {
-            let mut quotes = finding.evidence.iter().filter(|quote| quote.source.starts_with("log"));
+            let mut quotes = finding.evidence.iter().filter(|quote| quote.is_from_log());
             quotes.any(|quote| {
                 let target = hosts::look_up(index, workload, &quote.text);
                 // kube-proxy serves only the addresses of Services.

@@ -18,7 +18,7 @@ use super::{
     patch,
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
     event::{event_message, event_time, first_time},
     metadata::{name, namespace},
     pod::{ContainerView, condition, finished_at, gate_evidence, is_ready, not_ready_since, run_time},
@@ -249,12 +249,11 @@ fn check_readiness_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
         name(&pod.pod.metadata)
     );
     let finding = pod.finding(Cause::ProbeFailed, detail);
-    let source = phrase!("status of pod {}", name(&pod.pod.metadata));
     let fix = Fix::new("Check the controller that sets this condition, for example that of the load balancer.");
     Some(
         finding
             .evidence(gate_evidence(pod.pod))
-            .evidence([Evidence::new(source, message, None)])
+            .evidence([Evidence::status(ResourceRef::of(pod.pod), message)])
             .fix(fix.inspect(command)),
     )
 }
@@ -293,7 +292,11 @@ fn not_ready(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, age: Signe
                 [field],
                 "The delay keeps a running container from serving.",
             ));
-        let setting = Evidence::new("readiness probe", format!("initialDelaySeconds: {seconds}"), None);
+        let setting = Evidence::spec(
+            ResourceRef::of(pod.pod),
+            "readiness probe",
+            format!("initialDelaySeconds: {seconds}"),
+        );
         let finding = pod.finding(Cause::ReadinessProbeTiming, detail);
         return finding.confidence(CERTAIN).evidence([setting]).fix(fix);
     }

@@ -64,7 +64,7 @@ fn check_progress(index: &Index<'_>, deployment: &Deployment) -> Option<Finding>
         Finding::new(Cause::RolloutStuck, resource, workload.severity(), detail)
             .since(progress.last_transition_time.as_ref().map(|time| time.0))
             .evidence(quotes.unwrap_or_default())
-            .evidence([Evidence::new("status of the Deployment", message, None)])
+            .evidence([Evidence::status(ResourceRef::of(deployment), message)])
             .fix(fix),
     )
 }

@@ -18,7 +18,7 @@ use super::{
     probes, services,
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef,
+    Cause, Evidence, Finding, Fix, ResourceRef, SourceState,
     changes::first_failure,
     event::event_evidence,
     pod::{ContainerView, containers, finished_at, is_ready, ready_since, run_time},
@@ -161,10 +161,8 @@ fn explain_exit(
     let has_error = quote.as_ref().is_some_and(|quote| quote.is_error);
     let hook = pod.event(&["FailedPostStartHook"]);
     let hook = hook.filter(|event| pod.index.is_recent(event));
-    let hook_status = (container.waiting_reason() == HOOK_ERROR).then(|| {
-        let source = phrase!("status of container {}", container.status.name);
-        Evidence::new(source, container.waiting_message(), None)
-    });
+    let hook_status =
+        (container.waiting_reason() == HOOK_ERROR).then(|| container.status_evidence(container.waiting_message()));
     let edit = |text: &str| Fix::new(text).edit(&pod.workload.resource);
     let general = if container.is_init {
         Cause::InitContainerFailed
@@ -241,15 +239,19 @@ fn explain_exit(
 
 /// Returns the fix for an error that no rule knows.
 fn correct_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, has_error: bool) -> Fix {
-    let inspect = |text: &str| Fix::new(text).inspect(logs::command(container));
     let fix = if has_error {
         logs::fix_for_error(pod, container, Run::Ended)
     } else if let Some(fix) = logs::fix_for_warning(pod, container, Run::Ended) {
         fix
-    } else if logs::was_read(pod.index, container) {
-        inspect("The log names no error. Check the command and the configuration of the container.")
     } else {
-        inspect("Read the log of the last run.")
+        let text = match pod.index.cluster.log_state(&container.reference()) {
+            SourceState::Read => {
+                "The log names no error. Check the command and the configuration of the container.".into()
+            }
+            SourceState::Empty => "The log is empty. Check the command and the configuration of the container.".into(),
+            unread @ SourceState::NotRead(_) => unread.note_on_log("Read the log of the last run."),
+        };
+        Fix::new(text).inspect(logs::command(container))
     };
     let text = match config_maps(pod, &container.status.name).as_slice() {
         [name] if !fix.rules_out_rollback => phrase!("{} It uses the ConfigMap {name}.", fix.text),
@@ -284,11 +286,8 @@ fn config_maps<'a>(pod: &PodContext<'_, 'a>, name: &str) -> Vec<&'a str> {
 fn end_evidence(container: &ContainerView<'_>) -> Option<Evidence> {
     let ended = container.terminated()?;
     let reason = ended.reason.as_deref().unwrap_or("Terminated");
-    Some(Evidence::new(
-        phrase!("status of container {}", container.status.name),
-        phrase!("{reason}, exit code {}", ended.exit_code),
-        finished_at(ended),
-    ))
+    let text = phrase!("{reason}, exit code {}", ended.exit_code);
+    Some(container.status_evidence(text).at(finished_at(ended)))
 }
 
 /// Describes how often a container has ended, and how.

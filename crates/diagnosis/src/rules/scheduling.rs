@@ -27,9 +27,9 @@ use super::{
     storage,
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
     event::{event_evidence, event_message},
-    metadata::{name, namespace},
+    metadata::namespace,
     node::is_cordoned,
     pod::{condition, node_name, scheduler_name},
     pod_context::PodContext,
@@ -55,8 +55,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
 /// Returns the latest answer of the scheduler about a pod.
 fn scheduler_message(pod: &PodContext<'_, '_>) -> Option<Evidence> {
     let in_status = condition(pod.pod, "PodScheduled").and_then(|condition| condition.message.as_deref());
-    let source = || phrase!("status of pod {}", name(&pod.pod.metadata));
-    let in_status = in_status.map(|message| Evidence::new(source(), message, None));
+    let in_status = in_status.map(|message| Evidence::status(ResourceRef::of(pod.pod), message));
     in_status.or_else(|| {
         let mut events = pod.events();
         let event = events.find(|event| {

@@ -88,7 +88,7 @@ fn measured_start(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, known: &Findin
     let workload = trace.index.workload(&known.resource)?;
     let mut all = workload.pods.iter().copied().flat_map(containers);
     let is_steady = workload.has_all_replicas() && all.all(|container| container.status.restart_count == 0);
-    let is_from_log = known.signals.is_empty() && known.evidence.first()?.source.starts_with("log of");
+    let is_from_log = known.signals.is_empty() && known.evidence.first()?.is_from_log();
     let witnesses = origin.victims.iter().chain([&origin.workload.resource]);
     let mut levels = witnesses.filter_map(|it| trace.symptoms(it)).flat_map(|it| it.levels());
     let has_risen = levels.any(|level| level.has_risen() && level.start == origin.start);
@@ -161,7 +161,7 @@ fn full_volumes<'i>(index: &'i Index<'_>) -> impl Iterator<Item = Finding> + 'i 
             true => Severity::Low,
             false => Severity::Medium,
         };
-        let evidence = Evidence::new(phrase!("signals of {claim}"), phrase!("volume usage: {usage}"), None);
+        let evidence = Evidence::signal(claim.clone(), phrase!("volume usage: {usage}"));
         let mut finding = Finding::new(Cause::DiskFull, claim.clone(), severity, "The volume is full.")
             .since(Some(since))
             .evidence([evidence])

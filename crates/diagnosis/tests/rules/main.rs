@@ -19,6 +19,7 @@ mod deletion;
 mod distributions;
 mod edits;
 mod evictions;
+mod evidence;
 mod fallback;
 mod files;
 mod fixtures;

@@ -16,7 +16,7 @@ pub(super) fn status(finding: &Finding, now: Timestamp) -> Value {
         .evidence
         .iter()
         .filter(|evidence| !evidence.text.trim().is_empty())
-        .partition(|evidence| evidence.source.starts_with("log"));
+        .partition(|evidence| evidence.is_from_log());
     let texts = |evidence: Vec<&opsdeck_diagnosis::Evidence>| {
         let facts = evidence.into_iter().map(|evidence| QuotedEvidence {
             source: evidence.source.to_string(),

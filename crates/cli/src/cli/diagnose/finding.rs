@@ -192,6 +192,9 @@ mod tests {
             source: "log of container app".into(),
             text: text.into(),
             time: None,
+            origin: opsdeck_api::diagnosis::EvidenceOrigin::Log,
+            object: finding.resource.clone(),
+            container: Some("app".into()),
         });
         finding
     }

@@ -94,9 +94,8 @@ pub(crate) fn evidence<'a>(index: &Index<'a>, workload: &Workload<'a>, shortfall
 
 fn pod_evidence(pod: &PodContext<'_, '_>) -> Vec<Evidence> {
     let waiting = pod.containers().find(waits_with_error).map(|container| {
-        let source = phrase!("status of container {}", container.status.name);
         let text = format!("{}: {}", container.waiting_reason(), container.waiting_message());
-        Evidence::new(source, text.trim_end_matches([':', ' ']), None)
+        container.status_evidence(text.trim_end_matches([':', ' ']))
     });
     let warning = present_warnings(pod).next().map(event_evidence);
     let mut unready = pod.containers().filter(|container| !container.status.ready);
@@ -129,7 +128,7 @@ fn workload_evidence(index: &Index<'_>, workload: &Workload<'_>) -> Vec<Evidence
     warning
         .into_iter()
         .chain(newest.and_then(status_evidence))
-        .chain(messages.map(|message| Evidence::new("status of the Deployment", message, None)))
+        .chain(messages.map(|message| Evidence::status(workload.resource.clone(), message)))
         .collect()
 }
 

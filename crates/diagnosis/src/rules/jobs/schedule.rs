@@ -100,7 +100,9 @@ fn check_invalid(index: &Index<'_>, cron_job: &CronJob, spec: &CronJobSpec) -> O
     };
     let evidence = match event {
         Some(event) => event_evidence(event),
-        None if unknown_zone.is_some() && last_start.is_none() => Evidence::new("timeZone of the CronJob", value, None),
+        None if unknown_zone.is_some() && last_start.is_none() => {
+            Evidence::spec(resource.clone(), "timeZone of the CronJob", value)
+        }
         None => return None,
     };
     let detail = phrase!("The controller starts no Job, because it cannot use the {field} \"{value}\".");

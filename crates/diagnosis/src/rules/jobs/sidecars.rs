@@ -4,9 +4,9 @@ use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Evidence, Finding, Fix, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
     index::Index,
-    metadata::{name, owner},
+    metadata::owner,
     pod::{ContainerView, containers, phase},
     workload::Workload,
 };
@@ -66,11 +66,7 @@ fn check_pod(workload: &Workload<'_>, pod: &Pod) -> Option<Finding> {
         detail,
     )
     .since(since)
-    .evidence([Evidence::new(
-        phrase!("status of pod {}", name(&pod.metadata)),
-        status,
-        since,
-    )]);
+    .evidence([Evidence::status(ResourceRef::of(pod), status).at(since)]);
     Some(finding.fix(fix.command(format!("kubectl delete -n {namespace} job/{job}"))))
 }
 

@@ -67,7 +67,9 @@ pub fn diagnose_log(resource: ResourceRef, lines: &[String], rules: &LogRules) -
             (finding.titled("error in the log"), quote.evidence, advice)
         }
     };
-    let evidence = Evidence::new("log", quote.text, quote.time);
+    let evidence = Evidence::log(finding.resource.clone(), quote.text)
+        .named("log")
+        .at(quote.time);
     Some(finding.evidence([evidence]).fix(Fix::new(advice)))
 }
 
@@ -76,11 +78,8 @@ fn failed_requests(resource: ResourceRef, lines: &[String]) -> Option<Finding> {
     let failed: Vec<_> = last.iter().filter(|line| is_failed_request(line)).collect();
     let example = failed.last().filter(|_| failed.len() * 5 >= last.len())?;
     let detail = phrase!("{} of the last {} lines are failed requests.", failed.len(), last.len());
+    let evidence = Evidence::log(resource.clone(), example.as_str()).named("log");
     let finding = Finding::new(Cause::RequestsFail, resource, Severity::Medium, detail);
     let fix = Fix::new("Read the error log of this program, and the logs of the services that it calls.");
-    Some(
-        finding
-            .evidence([Evidence::new("log", example.as_str(), None)])
-            .fix(fix),
-    )
+    Some(finding.evidence([evidence]).fix(fix))
 }

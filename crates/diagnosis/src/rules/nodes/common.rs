@@ -1,9 +1,6 @@
 //! Faults that several nodes have for one reason.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    mem,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use opsdeck_api::phrase;
 
@@ -24,9 +21,8 @@ pub(crate) fn join_common_faults(index: &Index<'_>, findings: &mut [Finding]) {
             .as_ref()
             .filter(|_| finding.cause == Cause::TaintNotTolerated)
         {
-            finding.summary = format!("{node}: {}", finding.title());
             finding.detail = phrase!("All nodes have the taint {UNINITIALIZED}, so pods cannot be scheduled.");
-            finding.affected.push(mem::replace(&mut finding.resource, node.clone()));
+            finding.move_to(node.clone());
         } else if let Some(error) = plugin_error(finding) {
             by_error.entry(error).or_default().push(finding);
         }

@@ -4,7 +4,7 @@ use foldhash::{HashMap, HashSet};
 use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::phrase;
 
-use super::CHECK_NETWORK;
+use super::sandbox::lacks_specific_fix;
 use crate::{
     Cause, Finding, Fix, ResourceRef,
     index::Index,
@@ -52,13 +52,14 @@ pub(crate) fn blame_network_plugin(index: &Index<'_>, findings: &mut [Finding]) 
             finding.affected.retain(|affected| *affected != plugin.resource);
             finding.consequence_of.push(plugin.resource.clone());
         }
-        if let Some(fix) = finding.fix.as_mut().filter(|fix| fix.text == CHECK_NETWORK) {
+        if lacks_specific_fix(finding) {
             let (namespace, pod) = (namespace(&pod.metadata), name(&pod.metadata));
-            *fix = Fix::new(phrase!(
+            let fix = Fix::new(phrase!(
                 "Check {pod}, the pod of the network plugin on the node. A restart of it renews the plugin's \
                  configuration and credentials there."
             ))
             .inspect(format!("kubectl -n {namespace} logs {pod} --all-containers"));
+            finding.fix = Some(fix);
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Pods for which the container runtime or the network plugin cannot create a sandbox.
 
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, diagnosis::EvidenceOrigin, phrase};
 
 use super::{CHECK_NETWORK, FREE_DISK, RESTART_RUNTIME};
 use crate::{
@@ -107,6 +107,16 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
             .affects([pod.workload.resource.clone()])
             .fix(fix),
     )
+}
+
+/// Returns whether a finding has no better advice than to check the network plugin.
+pub(super) fn lacks_specific_fix(finding: &Finding) -> bool {
+    let message = finding
+        .evidence
+        .first()
+        .filter(|fact| fact.origin == EvidenceOrigin::Event);
+    let message = message.map(|event| event.text.to_lowercase()).unwrap_or_default();
+    look_up(PLUGIN_ERRORS, &message).is_none() && !NO_FREE_ADDRESS.iter().any(|error| message.contains(error))
 }
 
 /// Names the subnet from which the pods of a node get their addresses.

@@ -10,7 +10,7 @@ use super::{
     spec::{self, ProbeKind, budget, failure_threshold, path, port_text, protocol, timeout_seconds},
 };
 use crate::{
-    Cause, Finding, Fix,
+    Cause, Finding, Fix, SourceState,
     event::{event_evidence, event_message},
     pod::{ContainerView, run_time},
     pod_context::PodContext,
@@ -129,11 +129,19 @@ impl Failure<'_, '_, '_> {
             Mistake::NotListening => {
                 phrase!("The container does not listen on port {port}, which the {name} probe checks.")
             }
-            Mistake::Unrecorded => phrase!(
-                "The container is killed at the time when its {name} probe gives up: {} s after its start, plus the \
-                 grace period. No events tell why the probe fails.",
-                budget(probe).as_secs()
-            ),
+            Mistake::Unrecorded => {
+                let events = self
+                    .pod
+                    .index
+                    .cluster
+                    .events
+                    .state_in(&self.pod.workload.resource.namespace);
+                events.note_on_events(phrase!(
+                    "The container is killed at the time when its {name} probe gives up: {} s after its start, plus \
+                     the grace period. No events tell why the probe fails.",
+                    budget(probe).as_secs()
+                ))
+            }
             Mistake::Unknown => phrase!("The {name} probe fails."),
         }
     }
@@ -300,10 +308,14 @@ pub(super) fn correct_application(
     if let Some(fix) = logs::fix_for_warning(pod, container, run) {
         return fix;
     }
-    let text = if logs::was_read(pod.index, container) {
-        "The log names no error. Check the configuration of the application and what it waits for."
-    } else {
-        "Read the log of the container."
+    let text = match pod.index.cluster.log_state(&container.reference()) {
+        SourceState::Read => {
+            "The log names no error. Check the configuration of the application and what it waits for.".into()
+        }
+        SourceState::Empty => {
+            "The log is empty. Check the configuration of the application and what it waits for.".into()
+        }
+        unread @ SourceState::NotRead(_) => unread.note_on_log("Read the log of the container."),
     };
     Fix::new(text).inspect(logs::command(container))
 }

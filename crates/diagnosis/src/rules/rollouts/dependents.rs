@@ -109,8 +109,8 @@ impl<'i, 'a> Dependents<'i, 'a> {
     fn is_missed_in_logs(&self, service: &Service) -> bool {
         let service_name = name(&service.metadata);
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '-';
-        self.index.cluster.logs.all_lines().any(|(log_namespace, line)| {
-            log_namespace == namespace(&service.metadata)
+        self.index.cluster.logs.all_lines().any(|(container, line)| {
+            container.namespace == namespace(&service.metadata)
                 && line.contains(service_name)
                 && line.split(is_separator).any(|word| word == service_name)
                 && PROBLEM_WORDS.iter().any(|word| line.to_lowercase().contains(word))

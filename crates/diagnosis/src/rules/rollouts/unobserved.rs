@@ -47,14 +47,13 @@ fn check_object<K: BuiltInKind>(index: &Index<'_>, object: &K, observed: i64) ->
         "The controller has not read the last change, so the pods stay as they are. {}",
         workload.replicas()
     );
-    let source = phrase!("status of the {}", K::KIND);
     let text = format!("generation {generation}, observedGeneration {observed}");
     let fix = Fix::new("Check the kube-controller-manager, and the admission webhooks that can refuse its writes.")
         .inspect("kubectl -n kube-system get lease kube-controller-manager -o yaml");
     let resource = workload.resource.clone();
     let mut finding = Finding::new(Cause::ChangeNotObserved, resource, workload.severity(), detail)
         .since(since)
-        .evidence([Evidence::new(source, text, None)])
+        .evidence([Evidence::status(workload.resource.clone(), text)])
         .fix(fix);
     let system = index.workloads_in("kube-system").map(|workload| &workload.resource);
     let managers = system.filter(|resource| resource.name.starts_with("kube-controller-manager"));

@@ -13,7 +13,7 @@ use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Severity,
     event::{event_evidence, event_time, first_time},
     index::Index,
-    metadata::{name, namespaced_name},
+    metadata::namespaced_name,
     pod::{containers, failure_reason, finished_at, is_finished, node_name, not_ready_since, revision},
     pod_context::PodContext,
     rules::patch,
@@ -97,7 +97,6 @@ impl<'a> Eviction<'a> {
     fn of_pod(pod: &'a Pod) -> Option<Self> {
         let status = pod.status.as_ref().filter(|_| failure_reason(pod) == Some("Evicted"))?;
         let message = status.message.as_deref().unwrap_or_default();
-        let source = phrase!("status of pod {}", name(&pod.metadata));
         // An evicted pod can lack its conditions.
         let ends = containers(pod).filter_map(|container| finished_at(container.terminated()?));
         let time = ends.chain(not_ready_since(pod)).max();
@@ -106,7 +105,7 @@ impl<'a> Eviction<'a> {
             first: time,
             reason: Reason::parse(message),
             pod: Some(pod),
-            evidence: Evidence::new(source, message.trim_end(), time),
+            evidence: Evidence::status(ResourceRef::of(pod), message.trim_end()).at(time),
         })
     }
 

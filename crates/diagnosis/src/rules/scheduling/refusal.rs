@@ -6,8 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Cause, Evidence, Finding, Fix,
-    metadata::name,
+    Cause, Evidence, Finding, Fix, ResourceRef,
     pod::{failure_reason, node_name, not_ready_since, phase},
     pod_context::PodContext,
     rules::{
@@ -85,7 +84,7 @@ pub(crate) fn check_refusal(pod: &PodContext<'_, '_>) -> Option<Finding> {
         (*cause, *because, fix)
     };
     let detail = phrase!("The node {node} refuses to run the pod, because {because:tr}.");
-    let evidence = Evidence::new(phrase!("status of pod {}", name(&pod.pod.metadata)), message, None);
+    let evidence = Evidence::status(ResourceRef::of(pod.pod), message);
     let finding = Explanation::new(cause, detail, fix).report(pod);
     Some(finding.since(first_refusal(pod, reason)).evidence([evidence]))
 }

@@ -101,14 +101,15 @@ pub(super) fn check(index: &Index<'_>, service: &Service) -> Option<Finding> {
             };
             let advice = "Check that the cluster has a controller for load balancers, such as that of the cloud \
                           provider or MetalLB. Without one, use the type NodePort.";
-            (Severity::Medium, reason, advice)
+            let events = index.cluster.events.state_in(namespace);
+            (Severity::Medium, events.note_on_events(reason), advice)
         }
     };
     let resource = ResourceRef::of(service);
     let detail = phrase!("{NO_ADDRESS:tr} {reason}");
     let fix = Fix::new(advice).describe(&resource);
     let newest = || events.first().map(|event| event_evidence(event));
-    let pending = || Evidence::new("status of the Service", phrase!("loadBalancer.ingress is empty"), None);
+    let pending = || Evidence::status(ResourceRef::of(service), phrase!("loadBalancer.ingress is empty"));
     let finding = Finding::new(Cause::LoadBalancerPending, resource, severity, detail)
         .since(since)
         .evidence([error.or_else(newest).unwrap_or_else(pending)])
@@ -155,7 +156,7 @@ fn error(service: &Service, events: &[&Event]) -> Option<Evidence> {
         let mut conditions = service.status.as_ref()?.conditions.iter().flatten();
         let failed = conditions.find(|condition| condition.status == "False" && !condition.message.is_empty())?;
         let time = Some(failed.last_transition_time.0);
-        Some(Evidence::new("status of the Service", &failed.message, time))
+        Some(Evidence::status(ResourceRef::of(service), &failed.message).at(time))
     })
 }
 

@@ -198,7 +198,8 @@ impl Client<'_, '_> {
 
     pub(super) fn evidence(&self) -> Evidence {
         let source = phrase!("environment of {}", self.workload.resource);
-        Evidence::new(source, format!("{}={}", self.variable.name, self.value()), None)
+        let text = format!("{}={}", self.variable.name, self.value());
+        Evidence::spec(self.workload.resource.clone(), source, text)
     }
 
     /// Returns the value with one part replaced. Returns None if the part is ambiguous, or if the

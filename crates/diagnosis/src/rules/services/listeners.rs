@@ -66,7 +66,7 @@ pub(super) enum Listener {
     /// Another port, with the sources that name it.
     Other(i32, Vec<(Source, Evidence)>),
     /// The right port, but only for connections from the same pod.
-    Loopback(Evidence),
+    Loopback(Box<Evidence>),
 }
 
 /// Returns the only container of a workload. With several, any of them can serve a port.
@@ -90,7 +90,7 @@ pub(super) fn find(
     let container = only_container(workload).filter(|container| !is_probed(container, target))?;
     let from_log = match in_log(index, workload, container, target) {
         Listening::Expected => return None,
-        Listening::Loopback(line) => return Some(Listener::Loopback(line)),
+        Listening::Loopback(line) => return Some(Listener::Loopback(line.into())),
         Listening::Other(port, line) => Some((port, Source::Log, line)),
         Listening::Unknown => None,
     };
@@ -99,7 +99,7 @@ pub(super) fn find(
     }
     let probed = probes::all(container).filter_map(|probe| Some((probes::port_number(container, probe)?, probe)));
     let mut probed = probed.filter(|_| workload.ready > 0);
-    let from_settings = in_settings(container).map(|(port, setting)| (port, Source::Settings, setting));
+    let from_settings = in_settings(workload, container).map(|(port, setting)| (port, Source::Settings, setting));
     let mut sources: Vec<_> = from_log.into_iter().chain(from_settings).collect();
     let from_probe = probed.find(|(number, probe)| {
         sources.iter().any(|(known, ..)| known == number)
@@ -108,11 +108,8 @@ pub(super) fn find(
     });
     sources.extend(from_probe.map(|(number, _)| {
         let source = phrase!("probe of container {}", container.name);
-        (
-            number,
-            Source::Probe,
-            Evidence::new(source, phrase!("succeeds on port {number}"), None),
-        )
+        let evidence = Evidence::spec(workload.resource.clone(), source, phrase!("succeeds on port {number}"));
+        (number, Source::Probe, evidence.in_container(&container.name))
     }));
     let actual = sources.first()?.0;
     let agreeing = sources.into_iter().filter(|(number, ..)| *number == actual);
@@ -141,7 +138,7 @@ pub(super) fn in_log(index: &Index<'_>, workload: &Workload<'_>, container: &Con
 }
 
 /// Returns the port in the arguments or variables of a container.
-fn in_settings(container: &Container) -> Option<(i32, Evidence)> {
+fn in_settings(workload: &Workload<'_>, container: &Container) -> Option<(i32, Evidence)> {
     // In a script with several commands, an argument can be that of a client.
     let is_script = |text: &&String| text.contains([';', '&', '|']) || text.trim().contains('\n');
     let texts = || container.command.iter().chain(&container.args).flatten();
@@ -160,10 +157,8 @@ fn in_settings(container: &Container) -> Option<(i32, Evidence)> {
     arguments.chain(variables).find_map(|(place, name, separator, value)| {
         let address = ListenAddress::parse(value).filter(|address| !address.is_loopback)?;
         let source = phrase!("{place:tr} of container {}", container.name);
-        Some((
-            address.port,
-            Evidence::new(source, format!("{name}{separator}{value}"), None),
-        ))
+        let evidence = Evidence::spec(workload.resource.clone(), source, format!("{name}{separator}{value}"));
+        Some((address.port, evidence.in_container(&container.name)))
     })
 }
 

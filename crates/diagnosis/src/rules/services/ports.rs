@@ -138,7 +138,9 @@ impl<'a> Route<'_, 'a> {
             [] => phrase!("no ports declared"),
             ports => ports.join(", ").into(),
         };
-        Evidence::new("ports of the containers", text, None)
+        let object = self.workloads.first().map(|workload| workload.resource.clone());
+        let object = object.unwrap_or_else(|| ResourceRef::of(self.service));
+        Evidence::spec(object, "ports of the containers", text)
     }
 
     /// Returns the containers that the workloads specify.
@@ -231,11 +233,8 @@ impl<'a> Route<'_, 'a> {
             added.find(|port| mentions_port(new, *port) && !keeps_both)
         })?;
         let is_declared = declared_ports(self.workloads).any(|port| port.container_port == actual);
-        let evidence = Evidence::new(
-            "revisions of the pod template",
-            phrase!("port {number} became {actual}"),
-            None,
-        );
+        let text = phrase!("port {number} became {actual}");
+        let evidence = Evidence::spec(workload.resource.clone(), "revisions of the pod template", text);
         let finding = self.other_port(number, actual, Certainty::at_least_likely(is_declared));
         Some(finding.evidence([self.declarations(), evidence]))
     }
@@ -275,7 +274,7 @@ impl<'a> Route<'_, 'a> {
             return None;
         };
         let (actual, sources) = match listeners::find(self.index, self.service, self.port, number, workload)? {
-            Listener::Loopback(line) => return Some(self.loopback(workload, number, line)),
+            Listener::Loopback(line) => return Some(self.loopback(workload, number, *line)),
             Listener::Other(actual, sources) => (actual, sources),
         };
         // An application can have a second server. Then a Service or the container names both.

@@ -56,7 +56,7 @@ pub(super) fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Findin
         spec.dns_policy.as_deref().unwrap_or("ClusterFirst"),
         spec.host_network.unwrap_or(false)
     );
-    let evidence = Evidence::new("pod template", settings, None);
+    let evidence = Evidence::spec(resource.clone(), "pod template", settings);
     let finding = Finding::new(Cause::DNSResolutionFailed, resource, Severity::Medium, detail);
     Some(finding.confidence(0.7).evidence([evidence]).fix(fix))
 }

@@ -68,13 +68,10 @@ fn selector_mismatch(index: &Index<'_>, service: &Service, selector: &Labels) ->
     );
     let resource = ResourceRef::of(service);
     let fix = select(index, &resource, selector, workload, has_name || candidates.len() == 1)?;
+    let part = phrase!("pod labels of {}", workload.resource);
     let evidence = [
-        Evidence::new(
-            phrase!("pod labels of {}", workload.resource),
-            text(labels(workload)?),
-            None,
-        ),
-        Evidence::new("selector of the Service", text(selector), None),
+        Evidence::spec(workload.resource.clone(), part, text(labels(workload)?)),
+        Evidence::spec(resource.clone(), "selector of the Service", text(selector)),
     ];
     let finding = Finding::new(Cause::ServiceSelectorMismatch, resource, severity, detail);
     Some(finding.evidence(evidence).fix(fix))
@@ -115,7 +112,7 @@ fn no_pods(index: &Index<'_>, service: &Service, selector: &Labels, has_clients:
     }
     let selector = text(selector);
     let detail = phrase!("The Service selects {selector}, but no pod has these labels.");
-    let evidence = Evidence::new("selector of the Service", selector, None);
+    let evidence = Evidence::spec(ResourceRef::of(service), "selector of the Service", selector);
     let resource = ResourceRef::of(service);
     let fix = Fix::new("Correct the selector of the Service, or start the workload that it is for.")
         .inspect(format!("kubectl get pods -n {} --show-labels", resource.namespace));

@@ -100,14 +100,14 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
 
 /// Adds the symptoms of an origin and of its victims to a finding.
 pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, finding: &mut Finding) {
-    let has_quote = finding.evidence.iter().any(|known| known.source.starts_with("log of"));
+    let has_quote = finding.evidence.iter().any(Evidence::is_from_log);
     let mut errors = witnesses(trace, origin).filter_map(|(workload, symptoms)| {
         let error = symptoms.error.as_ref().filter(|error| !error.predates(origin.start))?;
-        let source = match *workload == finding.resource {
-            true => phrase!("log of container {}", error.container),
-            false => phrase!("log of {workload}"),
-        };
-        Some(Evidence::new(source, &error.pattern.example, Some(error.pattern.time)))
+        let quote = Evidence::log(workload.clone(), &error.pattern.example).at(Some(error.pattern.time));
+        Some(match *workload == finding.resource {
+            true => quote.in_container(error.container),
+            false => quote,
+        })
     });
     // A finding about a node is visible to those who may not read the logs of its pods.
     let quote = errors.next().filter(|_| !has_quote && finding.resource.kind != "Node");

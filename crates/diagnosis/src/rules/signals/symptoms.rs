@@ -5,7 +5,7 @@ use opsdeck_api::phrase;
 
 use super::shift::{Rise, Shift};
 use crate::{
-    Evidence, Point, SIGNAL_WINDOW, Series, Severity, Signal,
+    Evidence, Point, ResourceRef, SIGNAL_WINDOW, Series, Severity, Signal,
     index::Index,
     metadata::{created, name},
     quantity,
@@ -130,7 +130,7 @@ impl Level {
     }
 
     /// Returns for example "p90 latency: 5 s, before 12 ms".
-    pub(super) fn evidence(&self, source: impl std::fmt::Display) -> Evidence {
+    pub(super) fn evidence(&self, object: &ResourceRef) -> Evidence {
         let format = |value: f64| match self.signal {
             Signal::SuccessRatio => self.signal.unit().format(1.0 - value),
             signal => signal.unit().format(value),
@@ -138,7 +138,7 @@ impl Level {
         let before = self.shift.map(|shift| phrase!(", before {}", format(shift.before)));
         let (title, now) = (self.signal.title(), format(self.now));
         let text = phrase!("{title:tr}: {now}{}", before.unwrap_or_default());
-        Evidence::new(phrase!("signals of {source}"), text, self.shift.map(|s| s.start))
+        Evidence::signal(object.clone(), text).at(self.shift.map(|shift| shift.start))
     }
 }
 

@@ -31,7 +31,7 @@ fn check_claim(index: &Index<'_>, claim: &PersistentVolumeClaim) -> Option<Findi
         let is_error = ERROR_CONDITIONS.contains(&condition.type_.as_str()) && condition.status == "True";
         let message = condition.message.as_deref().filter(|_| is_error)?;
         let since = condition.last_transition_time.as_ref().map(|time| time.0);
-        Some((Evidence::new("status of the claim", message, since), since))
+        Some((Evidence::status(resource.clone(), message).at(since), since))
     });
     let (evidence, since) = from_status.or_else(|| {
         let mut events = index.events(&resource.kind, &resource.namespace, &resource.name).iter();

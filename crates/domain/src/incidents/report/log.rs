@@ -37,7 +37,7 @@ pub(super) fn excerpt(finding: &Finding, cluster: &Cluster) -> Option<IncidentLo
 
 /// Returns the start of the first evidence that is from a log.
 fn quote(finding: &Finding) -> Option<String> {
-    let fact = finding.evidence.iter().find(|fact| fact.source.starts_with("log"))?;
+    let fact = finding.evidence.iter().find(|fact| fact.is_from_log())?;
     let first = fact.text.lines().map(str::trim).find(|line| !line.is_empty())?;
     Some(first.chars().take(QUOTE_CHARS).collect())
 }
