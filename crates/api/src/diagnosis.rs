@@ -172,6 +172,19 @@ pub struct IncidentDiagnosis {
     /// callers who see the whole cluster.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failed_elsewhere: Vec<FailureElsewhere>,
+    /// Only stored, and never part of a response.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(ignore, value_type = Option<Object>)]
+    pub mentions: Option<Mentions>,
+}
+
+/// The objects that the cause, the fix and the evidence of a report name.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Mentions {
+    /// The time of the report whose texts were searched.
+    pub checked_at: Option<String>,
+    pub objects: Vec<ResourceRef>,
 }
 
 /// A commit in the repository from which Argo CD or Flux applies an object.
@@ -265,13 +278,19 @@ pub enum EvidenceOrigin {
     Other,
 }
 
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct IncidentEvidence {
     /// Place of the fact, such as `event of pod checkout-7d4b`.
     pub source: String,
     pub text: String,
     #[schema(format = DateTime)]
     pub time: Option<String>,
+    /// Absent in the reports of SLOs and of earlier releases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub origin: Option<EvidenceOrigin>,
+    /// The object from which the fact was read. Absent if `origin` is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub object: Option<ResourceRef>,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

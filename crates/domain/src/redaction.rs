@@ -13,38 +13,37 @@ pub use self::{
     postmortem::postmortem,
     responses::{diagnosis_status, fix, fix_settings},
 };
-use crate::incidents::ending::{self, Ending};
-use crate::{masking::MASK, visibility::Visibility};
-use opsdeck_api::access::Scope;
+use crate::{
+    incidents::{
+        ending::{self, Ending},
+        report::mentions,
+    },
+    masking::MASK,
+    visibility::Visibility,
+};
+use opsdeck_api::{ResourceRef, access::Scope};
 use opsdeck_resources::{ApprovalRequest, AuditEvent, Issue, RemediationPlan, Typed};
-use regex::{Captures, Regex};
-use std::{borrow::Cow, sync::LazyLock};
+use std::borrow::Cow;
 
-/// The form in which Opsdeck names an object in a sentence: `Deployment shop/checkout`.
-static NAMESPACED_OBJECT: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r"(?-u:\b)([A-Z][A-Za-z0-9]*|claim) ([a-z0-9][a-z0-9-]*)/[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?";
-    Regex::new(pattern).expect("a valid pattern")
-});
-/// The start of the summary of a finding: `Node worker-1: not ready`.
-static CLUSTER_OBJECT: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(?-u:\b)(Node|Namespace) ([a-z0-9][a-z0-9.-]*): ").expect("a valid pattern"));
-
-/// Masks the names of the objects outside the scope: `Deployment ***`.
+/// Masks all that looks like an object outside the scope: `Deployment ***`. For texts whose objects
+/// are not stored with them.
 pub fn text<'a>(text: &'a str, scope: &Scope) -> Cow<'a, str> {
-    if !names_foreign_object(text, scope) {
-        return text.into();
-    }
-    let masked = NAMESPACED_OBJECT.replace_all(text, |found: &Captures<'_>| match scope.contains(&found[2]) {
-        true => found[0].to_owned(),
-        false => format!("{} {MASK}", &found[1]),
-    });
-    let masked = CLUSTER_OBJECT.replace_all(&masked, |found: &Captures<'_>| {
-        match contains(scope, &found[1], "", &found[2]) {
-            true => found[0].to_owned(),
-            false => format!("{} {MASK}: ", &found[1]),
+    mask_objects(text, None, scope)
+}
+
+/// Masks the objects outside the scope. `known` has the objects of the text, if they are stored.
+fn mask_objects<'a>(text: &'a str, known: Option<&[ResourceRef]>, scope: &Scope) -> Cow<'a, str> {
+    let (mut masked, mut end) = (String::new(), 0);
+    for (object, place) in mentions::candidates(text) {
+        if !includes(scope, &object) && known.is_none_or(|known| known.contains(&object)) {
+            masked.extend([&text[end..place.start], MASK]);
+            end = place.end;
         }
-    });
-    masked.into_owned().into()
+    }
+    match end {
+        0 => text.into(),
+        _ => (masked + &text[end..]).into(),
+    }
 }
 
 /// Masks the problem that has superseded an incident.
@@ -112,9 +111,12 @@ fn contains(scope: &Scope, kind: &str, namespace: &str, name: &str) -> bool {
     Visibility::of_object(kind, namespace, name).is_in(scope)
 }
 
+fn includes(scope: &Scope, object: &ResourceRef) -> bool {
+    contains(scope, &object.kind, &object.namespace, &object.name)
+}
+
 fn names_foreign_object(text: &str, scope: &Scope) -> bool {
-    (NAMESPACED_OBJECT.captures_iter(text)).any(|found| !scope.contains(&found[2]))
-        || (CLUSTER_OBJECT.captures_iter(text)).any(|found| !contains(scope, &found[1], "", &found[2]))
+    mentions::candidates(text).any(|(object, _)| !includes(scope, &object))
 }
 
 fn mask<'a>(texts: impl IntoIterator<Item = &'a mut String>, scope: &Scope) {

@@ -2,7 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use opsdeck_api::{access::Scope, fix::FixSettings, request::EditBody};
+use opsdeck_api::{access::Scope, diagnosis::EvidenceOrigin, fix::FixSettings, request::EditBody};
+use opsdeck_diagnosis::{Cluster, ContainerRef, Evidence, Finding, ResourceRef, diagnose};
 use opsdeck_domain::{
     incidents::report,
     postmortem::{
@@ -103,6 +104,143 @@ fn report_follows_scope_of_caller() {
     assert_eq!(counts(Scope::Cluster), (2, 4, 2, true));
     assert_eq!(counts(scope(&["shop", "bank"])), (2, 3, 2, true));
     assert_eq!(counts(scope(&["shop"])), (1, 2, 0, false));
+}
+
+const REQUEST: &str = "Content-Type text/html from GET api/v1/points";
+
+/// Returns a cluster whose pod shop/checkout crashes after a line of its log, and its finding.
+fn crash(line: &str) -> (Cluster, Finding) {
+    let status = json!({
+        "name": "app", "ready": false, "restartCount": 9, "state": {"waiting": {"reason": "CrashLoopBackOff"}},
+        "lastState": {"terminated": {"exitCode": 1, "finishedAt": noon()}},
+    });
+    let pod = json!({
+        "metadata": {"name": "checkout", "namespace": "shop", "creationTimestamp": "2020-01-01T00:00:00Z"},
+        "spec": {"nodeName": "one", "containers": [{"name": "app"}]},
+        "status": {"phase": "Running", "containerStatuses": [status]},
+    });
+    let mut cluster = Cluster::default();
+    cluster.add("Pod", vec![pod]).unwrap();
+    let namespaces = ["api", "bank", "shop"].map(|name| json!({"metadata": {"name": name}}));
+    cluster.add("Namespace", namespaces.to_vec()).unwrap();
+    let container = ContainerRef {
+        namespace: "shop".into(),
+        pod: "checkout".into(),
+        container: "app".into(),
+    };
+    cluster.logs.add(container, [line.to_owned()], true);
+    let finding = diagnose(&cluster, noon()).findings.remove(0);
+    (cluster, finding)
+}
+
+fn fact(origin: EvidenceOrigin, (kind, namespace, name): (&str, &str, &str), text: &str) -> Evidence {
+    Evidence {
+        source: format!("place in {name}").into(),
+        text: text.into(),
+        time: None,
+        origin,
+        object: ResourceRef::new(kind, namespace, name),
+        container: None,
+    }
+}
+
+/// Returns an insight with the report of a finding. Its status quotes all facts.
+fn insight_of(finding: &Finding, cluster: &Cluster) -> AIInsight {
+    let affected: Vec<_> = finding.affected.iter().map(ToString::to_string).collect();
+    let mut insight = old_insight(&affected.join("\n"));
+    let quotes = finding
+        .evidence
+        .iter()
+        .map(|fact| format!("\n\n{}:\n  {}", fact.source, fact.text));
+    insight.status.as_mut().unwrap().analysis = finding.detail.to_string() + &String::from_iter(quotes);
+    let report = json!(report::of_finding(finding, cluster, noon())).to_string();
+    let annotations = insight.metadata.annotations.get_or_insert_default();
+    annotations.insert(keys::REPORT.into(), report);
+    insight
+}
+
+fn facts_for(namespaces: &[&str], insight: &AIInsight) -> Vec<String> {
+    let report = redaction::report(&issue(), Some(insight), &scope(namespaces));
+    assert_eq!(report.mentions, None);
+    report.evidence.into_iter().map(|fact| fact.text).collect()
+}
+
+#[test]
+fn own_evidence_arrives_undamaged() {
+    let (cluster, mut finding) = crash(REQUEST);
+    finding.detail = format!("The probe gets {REQUEST}.").into();
+    (finding.evidence).push(fact(EvidenceOrigin::Event, ("Pod", "shop", "checkout"), REQUEST));
+    let insight = insight_of(&finding, &cluster);
+    assert_eq!(
+        facts_for(&["shop"], &insight),
+        [REQUEST, "Terminated, exit code 1", REQUEST]
+    );
+    let report = redaction::report(&issue(), Some(&insight), &scope(&["shop"]));
+    assert_eq!(finding.detail, report.cause);
+    let status = redaction::insight(&insight).unwrap().status.unwrap();
+    assert_eq!(status.analysis.matches(REQUEST).count(), 2, "{status:?}");
+    assert_eq!(status.log_analysis, format!("log of container app:\n  {REQUEST}"));
+}
+
+#[test]
+fn limited_caller_loses_only_foreign_facts() {
+    use EvidenceOrigin::{Log, Status};
+    let (cluster, mut finding) = crash("panic: no key");
+    finding.affected.push(ResourceRef::new("Deployment", "bank", "teller"));
+    finding.evidence.extend([
+        fact(Log, ("Pod", "bank", "teller-0"), "refused"),
+        fact(Status, ("Node", "", "worker"), "it is full"),
+        fact(Status, ("Application", "shop", "all"), "waiting for teller-0."),
+    ]);
+    let insight = insight_of(&finding, &cluster);
+    let own = ["panic: no key", "Terminated, exit code 1"];
+    assert_eq!(facts_for(&["shop"], &insight), own);
+    assert_eq!(
+        facts_for(&["shop", "bank"], &insight)[2..],
+        ["refused", "waiting for teller-0."]
+    );
+    let redacted = redaction::insight(&insight).unwrap();
+    let text = json!(redacted).to_string();
+    assert!(own.iter().all(|fact| text.contains(fact)), "{text}");
+    assert!(
+        ["teller", "worker", "refused", "full"]
+            .iter()
+            .all(|word| !text.contains(word)),
+        "{text}"
+    );
+    assert_eq!(redaction::insight(&redacted), None);
+}
+
+#[test]
+fn foreign_object_in_own_fact_is_masked() {
+    let (cluster, mut finding) = crash("panic: Pod bank/teller-0 has the lock");
+    finding.detail = "It belongs to the claim deleted/teller.".into();
+    let route = ("HTTPRoute", "shop", "web");
+    (finding.evidence).push(fact(
+        EvidenceOrigin::Status,
+        route,
+        "Gateway bank/teller refuses Route shop/web",
+    ));
+    let insight = insight_of(&finding, &cluster);
+    let facts = facts_for(&["shop"], &insight);
+    assert_eq!(
+        [&facts[0], &facts[2]],
+        ["panic: Pod *** has the lock", "Gateway *** refuses Route shop/web"]
+    );
+    let text = json!(redaction::insight(&insight)).to_string();
+    assert!(text.contains("the claim ***.") && !text.contains("teller"), "{text}");
+}
+
+#[test]
+fn texts_of_earlier_release_ignore_stored_objects() {
+    let (cluster, finding) = crash("panic: no key");
+    let mut insight = insight_of(&finding, &cluster);
+    let mut stored = json!(report::stored(&insight));
+    (stored["cause"], stored["checkedAt"]) = ("Pod bank/teller-0 has the port.".into(), "2030-01-01T00:00:00Z".into());
+    let annotations = insight.metadata.annotations.get_or_insert_default();
+    annotations.insert(keys::REPORT.into(), stored.to_string());
+    let report = redaction::report(&issue(), Some(&insight), &scope(&["shop"]));
+    assert_eq!(report.cause, "Pod *** has the port.");
 }
 
 #[test]

@@ -1,8 +1,9 @@
 //! The AIInsight of an incident: the explanation, the evidence and the suggested action.
 
+use super::report;
 use crate::masking;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::insight::QuotedEvidence;
+use opsdeck_api::{diagnosis::IncidentEvidence, insight::QuotedEvidence};
 use opsdeck_diagnosis::Finding;
 use opsdeck_resources::{AIInsightStatus, moment};
 use serde_json::{Value, json};
@@ -12,19 +13,12 @@ const MIN_UPDATE_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
 
 /// Returns the status of the insight.
 pub(super) fn status(finding: &Finding, now: Timestamp) -> Value {
-    let (logs, other): (Vec<_>, Vec<_>) = finding
-        .evidence
-        .iter()
-        .filter(|evidence| !evidence.text.trim().is_empty())
-        .partition(|evidence| evidence.is_from_log());
-    let texts = |evidence: Vec<&opsdeck_diagnosis::Evidence>| {
-        let facts = evidence.into_iter().map(|evidence| QuotedEvidence {
-            source: evidence.source.to_string(),
-            time: evidence.time.map(moment::format),
-            text: masking::text(&evidence.text).into_owned(),
-        });
-        facts.map(|fact| format!("\n\n{fact}")).collect::<String>()
-    };
+    let facts = finding.evidence.iter().filter(|fact| !fact.text.trim().is_empty());
+    let facts = facts.map(|fact| IncidentEvidence {
+        text: masking::text(&fact.text).into_owned(),
+        ..report::evidence(fact)
+    });
+    let (logs, others) = report::quotes(&Vec::from_iter(facts));
     let affected: Vec<_> = finding.affected.iter().map(ToString::to_string).collect();
     let fixes = finding.fix.iter();
     let recommendations = fixes.clone().map(|fix| match &fix.command {
@@ -36,11 +30,11 @@ pub(super) fn status(finding: &Finding, now: Timestamp) -> Value {
         Some(json!({"name": fix.text, "action": action, "description": fix.text, "params": fix.params}))
     });
     json!({
-        "analysis": format!("{}{}", finding.detail.trim(), texts(other)),
+        "analysis": format!("{}{others}", finding.detail.trim()),
         "confidence": (f64::from(finding.confidence) * 100.0).round() / 100.0,
         "recommendations": recommendations.collect::<Vec<_>>(),
         "suggestedActions": actions.collect::<Vec<_>>(),
-        "logAnalysis": texts(logs).trim_start(),
+        "logAnalysis": logs,
         "blastRadiusPrediction": affected.join("\n"),
         "generatedAt": moment::format(now),
     })

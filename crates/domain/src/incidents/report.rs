@@ -5,6 +5,7 @@
 
 mod legacy;
 mod log;
+pub(crate) mod mentions;
 mod phrases;
 
 pub use self::phrases::phrases;
@@ -21,9 +22,11 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     ResourceRef,
     diagnosis::{
-        IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentEvidence, IncidentPod, ReplicaCount, SuggestedFix,
+        EvidenceOrigin, IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentEvidence, IncidentPod, ReplicaCount,
+        SuggestedFix,
     },
     graph::IncidentGraph,
+    insight::QuotedEvidence,
 };
 use opsdeck_diagnosis::{Change, Cluster, EventSummary, Evidence, Finding, PodState, Situation};
 use opsdeck_resources::{AIInsight, Issue, Typed as _, moment};
@@ -53,7 +56,7 @@ pub fn of(issue: &Issue, insight: Option<&AIInsight>) -> IncidentDiagnosis {
     let mut report = insight.map(stored).unwrap_or_default();
     // An alert without a workload has no insight.
     if origin::is_from_alert(issue) {
-        report.cause = stored::text(issue);
+        (report.cause, report.mentions) = (stored::text(issue), None);
     }
     let in_git = insight.and_then(commits::stored).unwrap_or_default();
     IncidentDiagnosis {
@@ -72,6 +75,27 @@ pub fn of(issue: &Issue, insight: Option<&AIInsight>) -> IncidentDiagnosis {
 pub fn deciding_line(report: &IncidentDiagnosis) -> &str {
     let line = report.log.as_ref().and_then(|log| log.lines.get(log.deciding_line?));
     (line.or(report.evidence.first().map(|fact| &fact.text))).map_or("", |line| line.trim())
+}
+
+/// Returns the facts from logs and the other facts, as the status of an insight quotes them.
+pub(crate) fn quotes(facts: &[IncidentEvidence]) -> (String, String) {
+    let (mut logs, mut others) = (String::new(), String::new());
+    for IncidentEvidence {
+        source,
+        time,
+        text,
+        origin,
+        ..
+    } in facts.iter().cloned()
+    {
+        let quotes = if origin == Some(EvidenceOrigin::Log) {
+            &mut logs
+        } else {
+            &mut others
+        };
+        *quotes += &format!("\n\n{}", QuotedEvidence { source, time, text });
+    }
+    (logs.trim_start().to_owned(), others)
 }
 
 /// Returns the report of a finding that has no incident, with its changes.
@@ -199,7 +223,7 @@ fn facts(finding: &Finding) -> impl Iterator<Item = &Evidence> {
 }
 
 fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagnosis {
-    IncidentDiagnosis {
+    let mut report = IncidentDiagnosis {
         cause: shorten(finding.detail.trim(), MAX_TEXT_CHARS),
         confidence: ((f64::from(finding.confidence) * 100.0).round() / 100.0).into(),
         revision: finding.revision,
@@ -215,7 +239,9 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
         affected_count: finding.affected.len(),
         log: log::excerpt(finding, cluster),
         ..of_situation(&finding.situation, now)
-    }
+    };
+    report.mentions = mentions::find(&report, cluster);
+    report
 }
 
 fn change(change: &Change) -> IncidentChange {
@@ -238,11 +264,13 @@ pub(crate) fn resource(resource: &opsdeck_diagnosis::ResourceRef) -> ResourceRef
     }
 }
 
-fn evidence(fact: &Evidence) -> IncidentEvidence {
+pub(super) fn evidence(fact: &Evidence) -> IncidentEvidence {
     IncidentEvidence {
         source: line(&fact.source),
         text: shorten(&clean(&fact.text), MAX_TEXT_CHARS),
         time: fact.time.map(moment::format),
+        origin: Some(fact.origin),
+        object: Some(resource(&fact.object)),
     }
 }
 

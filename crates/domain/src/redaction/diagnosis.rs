@@ -1,14 +1,14 @@
 //! The report of an incident, and the insight that repeats it as text.
 
-use super::{contains, mask, scope_of};
+use super::{includes, mask_objects, scope_of};
 use crate::{
-    incidents::report::{self as stored, MAX_AFFECTED},
+    incidents::report::{self as stored, MAX_AFFECTED, mentions},
     stored::keys::REPORT,
 };
 use opsdeck_api::{
     ResourceRef,
     access::Scope,
-    diagnosis::{IncidentDiagnosis, IncidentEvent},
+    diagnosis::{EvidenceOrigin, IncidentDiagnosis, IncidentEvent, IncidentEvidence},
     insight::{QuotedEvidence, RULES_PROVIDER},
 };
 use opsdeck_resources::{AIInsight, AIInsightStatus, Issue, Typed as _};
@@ -22,10 +22,12 @@ const RUNBOOK_ANNOTATIONS: [&str; 2] = [
 /// Returns the report of an incident without what it says about objects outside the scope.
 pub fn report(issue: &Issue, insight: Option<&AIInsight>, scope: &Scope) -> IncidentDiagnosis {
     let report = stored::of(issue, insight);
-    match scope {
+    let mut report = match scope {
         Scope::Cluster => report,
         Scope::Namespaces(_) => limit_report(report, insight, scope),
-    }
+    };
+    report.mentions = None;
+    report
 }
 
 /// Limits the texts and the report of an insight.
@@ -37,7 +39,7 @@ pub fn insight(insight: &AIInsight) -> Option<AIInsight> {
     let limited = limit_report(full.clone(), Some(insight), &scope);
     let mut status = insight.status.clone();
     if let Some(status) = &mut status {
-        limit_status(status, &affected(&full, Some(insight)), &scope);
+        limit_status(status, &full, &limited, &affected(&full, Some(insight)), &scope);
     }
     (limited != full || status != insight.status).then(|| {
         let mut copy = AIInsight {
@@ -70,9 +72,9 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     let (mut own, foreign): (Vec<_>, Vec<_>) = affected(&report, insight)
         .into_iter()
         .partition(|object| includes(scope, object));
-    // Rules quote the logs and events of affected objects, and a fact does not tell its namespace.
-    if !foreign.is_empty() || own.len() < report.affected_count {
-        report.evidence.clear();
+    let is_complete = own.len() + foreign.len() >= report.affected_count;
+    (report.evidence).retain(|fact| is_own_fact(fact, is_complete.then_some(&foreign), scope));
+    if !foreign.is_empty() || !is_complete {
         report.affected_count = own.len();
         own.truncate(MAX_AFFECTED);
         report.affected = own;
@@ -95,33 +97,81 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     report.graph.take_if(|graph| graph.series.is_empty());
     if let Some(fix) = &mut report.fix {
         fix.command = fix.command.take().filter(|command| is_own_command(command, scope));
-        mask([&mut fix.text], scope);
     }
+    let known = mentions::stored(&report).map(<[_]>::to_vec);
     let facts = report.evidence.iter_mut().map(|fact| &mut fact.text);
-    mask(facts.chain([&mut report.cause]), scope);
+    let advice = report.fix.iter_mut().map(|fix| &mut fix.text);
+    for text in facts.chain(advice).chain([&mut report.cause]) {
+        *text = mask_objects(text, known.as_deref(), scope).into_owned();
+    }
+    if let Some(mentions) = &mut report.mentions {
+        mentions.objects.retain(|object| includes(scope, object));
+    }
     report
 }
 
-fn limit_status(status: &mut AIInsightStatus, affected: &[ResourceRef], scope: &Scope) {
-    let is_foreign = |object: &ResourceRef| !includes(scope, object);
-    if affected.iter().any(is_foreign) {
-        status.analysis = QuotedEvidence::split(&status.analysis).0;
-        status.log_analysis.clear();
-        let is_own = |line: &&str| stored::parse_resource(line).is_some_and(|object| !is_foreign(&object));
+/// Returns whether a fact stays. `foreign` has the affected objects outside the scope, and is None
+/// if some of them are unknown.
+fn is_own_fact(fact: &IncidentEvidence, foreign: Option<&Vec<ResourceRef>>, scope: &Scope) -> bool {
+    let Some(object) = &fact.object else {
+        // Earlier releases quoted affected objects without telling which.
+        return foreign.is_some_and(Vec::is_empty);
+    };
+    // A controller can report on the objects of other namespaces, in any form. Pods have the name
+    // of their workload as a prefix.
+    let names = |other: &ResourceRef| {
+        let is_name = |word: &str| {
+            word.strip_prefix(&other.name)
+                .is_some_and(|end| end.is_empty() || end.starts_with('-'))
+        };
+        let words = fact
+            .text
+            .split(|c: char| !c.is_ascii_alphanumeric() && !"-.".contains(c));
+        let mut words = words.flat_map(|word| word.split('.').chain([word.trim_end_matches('.')]));
+        words.any(|word| is_name(word) || (!word.is_empty() && word == other.namespace))
+    };
+    // The caller can read the whole log of its own pod.
+    let is_log = fact.origin == Some(EvidenceOrigin::Log);
+    includes(scope, object) && (is_log || foreign.is_some_and(|foreign| !foreign.iter().any(names)))
+}
+
+/// Limits the texts that repeat a report. They can be older or newer than the report.
+fn limit_status(
+    status: &mut AIInsightStatus,
+    full: &IncidentDiagnosis,
+    limited: &IncidentDiagnosis,
+    affected: &[ResourceRef],
+    scope: &Scope,
+) {
+    let known = mentions::stored(full);
+    let mask = |text: &str| {
+        let is_in_report = text == full.cause || full.fix.as_ref().is_some_and(|fix| fix.text == text);
+        mask_objects(text, known.filter(|_| is_in_report), scope).into_owned()
+    };
+    let has_foreign = !affected.iter().all(|object| includes(scope, object));
+    if has_foreign {
+        let is_own = |line: &&str| stored::parse_resource(line).is_some_and(|object| includes(scope, &object));
         let own: Vec<_> = status.blast_radius_prediction.lines().filter(is_own).collect();
         status.blast_radius_prediction = own.join("\n");
     }
-    for recommendation in &mut status.recommendations {
-        if let Some((text, command)) = recommendation.split_once('\n')
-            && !is_own_command(command, scope)
-        {
-            *recommendation = text.to_owned();
-        }
+    // The quotes in the texts do not tell their objects, so those of the report replace them.
+    if has_foreign || full.evidence.iter().any(|fact| fact.object.is_some()) {
+        let (logs, others) = stored::quotes(&limited.evidence);
+        status.analysis = mask(&QuotedEvidence::split(&status.analysis).0) + &others;
+        status.log_analysis = logs;
+    } else {
+        status.analysis = mask(&status.analysis);
     }
-    let actions = status.suggested_actions.iter_mut();
-    let texts = actions.flat_map(|action| [&mut action.name, &mut action.description]);
-    mask(texts.chain(&mut status.recommendations), scope);
-    mask([&mut status.analysis], scope);
+    for recommendation in &mut status.recommendations {
+        *recommendation = match recommendation.split_once('\n') {
+            Some((text, command)) if is_own_command(command, scope) => format!("{}\n{}", mask(text), mask(command)),
+            Some((text, _)) => mask(text),
+            None => mask(recommendation),
+        };
+    }
+    for action in &mut status.suggested_actions {
+        (action.name, action.description) = (mask(&action.name), mask(&action.description));
+    }
 }
 
 /// Returns all affected objects. The report has only the first ones, and is written after the
@@ -135,10 +185,6 @@ fn affected(report: &IncidentDiagnosis, insight: Option<&AIInsight>) -> Vec<Reso
     let others = lines.filter_map(stored::parse_resource);
     let others = others.filter(|object| !report.affected.contains(object));
     report.affected.iter().cloned().chain(others).collect()
-}
-
-fn includes(scope: &Scope, object: &ResourceRef) -> bool {
-    contains(scope, &object.kind, &object.namespace, &object.name)
 }
 
 /// Returns whether each `-n NAMESPACE` of a command is within the scope.

@@ -54,6 +54,7 @@ pub(super) fn new(
         source: source.to_owned(),
         text: clean(text),
         time: Some(moment::format(now)),
+        ..IncidentEvidence::default()
     };
     let windows = rule.map_or(vec![plan.window], |rule| rule.windows.into());
     let readings = windows.into_iter().map(|window| {

@@ -139,7 +139,7 @@ fn huge_incident_is_cut_and_says_so() {
     let fact = IncidentEvidence {
         source: "log".into(),
         text: long,
-        time: None,
+        ..IncidentEvidence::default()
     };
     diagnosis.evidence = vec![fact; 5];
     let log = diagnosis.log.as_mut().unwrap();

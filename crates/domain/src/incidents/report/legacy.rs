@@ -17,7 +17,12 @@ pub(super) fn report(insight: &AIInsight) -> IncidentDiagnosis {
     let (cause, others) = QuotedEvidence::split(&status.analysis);
     let (_, logs) = QuotedEvidence::split(&format!("\n\n{}", status.log_analysis));
     let evidence = logs.into_iter().chain(others);
-    let evidence = evidence.map(|QuotedEvidence { source, time, text }| IncidentEvidence { source, text, time });
+    let evidence = evidence.map(|QuotedEvidence { source, time, text }| IncidentEvidence {
+        source,
+        text,
+        time,
+        ..IncidentEvidence::default()
+    });
     let lines = status.blast_radius_prediction.lines();
     let affected: Vec<_> = lines.filter_map(parse_resource).collect();
     IncidentDiagnosis {
