@@ -128,6 +128,8 @@ embed() {
 
 rust() {
   scripts/tools.sh rust
+  # The browser tests run at the same time. They have one worker, so a wait for a core delays them all.
+  nice cargo test --workspace --locked --no-run
   INSTA_SNAPSHOT_REFERENCES_FILE=$log/snapshots cargo test --workspace --locked --no-fail-fast 2>&1 | tee "$log/rust.log"
   find "$ROOT"/{app,crates,server} -name '*.snap' ! -path '*/tests/cluster/*' | sort >"$log/stored"
   [ -s "$log/stored" ] || return 0
