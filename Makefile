@@ -63,8 +63,8 @@ conformance: ## Compare the REST API with recorded responses of the ChatCLI oper
 contract: ## Fuzz the REST API from its OpenAPI document and test a generated client
 	@scripts/test.sh build contract
 
-generate: ## Rewrite the generated docs and the compatibility snapshot
-	@OPSDECK_UPDATE=1 $(CARGO_TEST) --test it -- generated_docs compatibility
+generate: ## Rewrite the generated docs, and the snapshots of the interface and the causes
+	@OPSDECK_UPDATE=1 INSTA_UPDATE=always $(CARGO_TEST) --test it --test rules -- generated_docs compatibility each_cause
 
 cluster: ## Start a real Kubernetes API server with the sample objects
 	@scripts/tools.sh cluster

@@ -34,7 +34,7 @@ pub(super) struct Comparison<'a> {
 }
 
 /// The prospect that the earlier revision ends a problem.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Verdict {
     Unlikely,
     /// The pods were replaced again after the change, and have read their configuration anew.

@@ -163,7 +163,7 @@ impl<'r, 'a> Recall<'r, 'a> {
     }
 
     fn configuration(&self, workload: &Workload<'a>) -> Vec<Suspect> {
-        let is_relevant = depends_on_config(self.finding.cause);
+        let is_relevant = depends_on_config(self.finding);
         let suspect = |config_map: &ResourceRef, difference: &Difference<'_>| {
             let restarts = self.readers(config_map, workload, difference.time());
             if let Some(deletion) = difference.deletion() {

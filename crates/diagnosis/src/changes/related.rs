@@ -12,7 +12,7 @@ use super::{
     objects::ObjectChanges,
     period::{MAX_DELAY, Onset},
     recall::{Recall, Suspect},
-    relevance::{Relevance, depends_on_config, has_direct_fields, mentions, related_kinds, relevance},
+    relevance::{Relevance, depends_on_config, has_direct_fields, logging_pod, mentions, related_kinds, relevance},
     restore::Revisions,
     restrictions, revert, rollback,
 };
@@ -107,7 +107,6 @@ impl<'s, 'a> Search<'s, 'a> {
         }
         let others: Vec<_> = self
             .other_workloads()
-            .filter(|_| has_direct_fields(self.finding.cause))
             .filter_map(|workload| self.other_changes(workload))
             .collect();
         if let ([other], None, false) = (others.as_slice(), &fix, is_object_changed) {
@@ -240,7 +239,7 @@ impl<'s, 'a> Search<'s, 'a> {
     fn own_changes(&self, workload: &Workload<'a>) -> Found<Rated> {
         let comparison = history::compare(self.index, workload, self.finding, self.onset);
         let mut config = UsedConfig::default();
-        if depends_on_config(self.finding.cause) {
+        if depends_on_config(self.finding) {
             config = UsedConfig::of(self.index, workload, self.finding.cause);
             config.changes.retain(|change| {
                 change
@@ -284,12 +283,22 @@ impl<'s, 'a> Search<'s, 'a> {
             .collect()
     }
 
+    /// Returns whether the finding is about a workload, and rests on the log of this client.
+    fn rests_on_client(&self, client: &Workload<'a>) -> bool {
+        let is_own = |pod: &ResourceRef| client.pods.iter().any(|own| ResourceRef::of(*own) == *pod);
+        self.index.workload(&self.finding.resource).is_some() && logging_pod(self.finding).is_some_and(is_own)
+    }
+
     /// Returns the changes of another workload's template on which the cause depends.
     fn other_changes(&self, workload: &Workload<'a>) -> Option<Found<Rated>> {
-        let comparison = history::compare(self.index, workload, self.finding, self.onset)?;
-        if comparison.verdict != Verdict::Certain {
-            return None;
-        }
+        // A client with a larger pool can use up the connections of its database.
+        let (least_verdict, least_fit) = match self.rests_on_client(workload) {
+            true => (Verdict::Likely, Relevance::Possible),
+            false if has_direct_fields(self.finding.cause) => (Verdict::Certain, Relevance::Direct),
+            false => return None,
+        };
+        let comparison = history::compare(self.index, workload, self.finding, self.onset);
+        let comparison = comparison.filter(|comparison| comparison.verdict >= least_verdict)?;
         let fix = rollback::advise(
             self.index,
             self.finding,
@@ -302,7 +311,7 @@ impl<'s, 'a> Search<'s, 'a> {
             _ => self.rollbacks(workload, Some(&comparison), &UsedConfig::default()),
         };
         let rated = comparison.changes.into_iter().map(|change| self.rate(change));
-        let changes = rated.filter(|(relevance, _)| *relevance == Relevance::Direct).collect();
+        let changes = rated.filter(|(relevance, _)| *relevance >= least_fit).collect();
         Some(Found { changes, fix, remedies })
     }
 
@@ -372,7 +381,7 @@ impl<'s, 'a> Search<'s, 'a> {
                 .of(affected)
                 .for_each(|change| add(change, Relevance::Unrelated));
         }
-        let client = workload.filter(|_| depends_on_config(finding.cause));
+        let client = workload.filter(|_| depends_on_config(finding));
         for dependency in client
             .map(|client| rules::dependencies(self.index, client))
             .unwrap_or_default()

@@ -2,7 +2,7 @@
 
 use super::{Change, config::DATA};
 use crate::{
-    Cause, Finding,
+    Cause, Finding, ResourceRef,
     cause::{
         Lack,
         dependencies::{CONTAINERS, NODE_LABELS, REGISTRY, Rollout},
@@ -50,10 +50,24 @@ pub(super) fn has_direct_fields(cause: Cause) -> bool {
     !cause.info().changes.direct.is_empty()
 }
 
-/// Returns whether the content of a ConfigMap or a Secret can lead to a cause.
-pub(super) fn depends_on_config(cause: Cause) -> bool {
-    let fields = cause.info().changes;
-    fields.is_general || fields.direct.contains(&DATA) || fields.possible.contains(&DATA)
+/// Returns whether anything that the application notices can lead to a finding.
+///
+/// That holds for each error that the program itself reports, so recognizing a line of its log
+/// never costs the rollback that an unknown line gets.
+fn is_general(finding: &Finding) -> bool {
+    finding.cause.info().changes.is_general || logging_pod(finding).is_some()
+}
+
+/// Returns the pod in whose log the deciding fact of a finding is.
+pub(super) fn logging_pod(finding: &Finding) -> Option<&ResourceRef> {
+    let fact = finding.evidence.first()?;
+    (fact.is_from_log() && fact.container.is_some() && fact.object.kind == "Pod").then_some(&fact.object)
+}
+
+/// Returns whether the content of a ConfigMap or a Secret can lead to a finding.
+pub(super) fn depends_on_config(finding: &Finding) -> bool {
+    let fields = finding.cause.info().changes;
+    is_general(finding) || fields.direct.contains(&DATA) || fields.possible.contains(&DATA)
 }
 
 pub(super) fn relevance(finding: &Finding, change: &Change) -> Relevance {
@@ -66,7 +80,7 @@ pub(super) fn relevance(finding: &Finding, change: &Change) -> Relevance {
     let is_noticed = || change.field == DATA || (names.contains(".template.spec.") && !touches(PLACEMENT));
     if touches(dependencies.direct) {
         Relevance::Direct
-    } else if !(touches(dependencies.possible) || (dependencies.is_general && is_noticed())) {
+    } else if !(touches(dependencies.possible) || (is_general(finding) && is_noticed())) {
         Relevance::Unrelated
     } else if is_in_evidence(finding, change) {
         Relevance::Direct

@@ -1,0 +1,107 @@
+//! An error that Opsdeck recognizes must not lose the rollback that an unknown one gets.
+
+use opsdeck_diagnosis::{Cause, ContainerRef, Finding, Remedy};
+use serde_json::{Value, json};
+
+use super::{
+    cluster, first_finding,
+    workload::{DAY, State, deployment},
+};
+
+const EXHAUSTED: &str = "FATAL: sorry, too many clients already";
+
+/// Returns the finding for a rollout whose new pod crashes with a line, while the old one serves.
+fn after_rollout(field: &str, value: Value, line: &str, others: &[Value]) -> Finding {
+    let old = deployment().pod(DAY, State::Ready);
+    let new = old.set(6, field, value).pod(6, State::Crashing);
+    let mut cluster = cluster(&[&new.objects(), others].concat());
+    let container = ContainerRef {
+        namespace: "shop".into(),
+        pod: "web-1".into(),
+        container: "app".into(),
+    };
+    cluster.logs.add(container, [line.to_owned()], true);
+    first_finding(&cluster)
+}
+
+fn variable(name: &str, value: &str) -> Value {
+    json!([{"name": name, "value": value}])
+}
+
+#[track_caller]
+fn assert_rolls_back(finding: &Finding) {
+    let is_rollback =
+        |it: &Remedy| matches!(it, Remedy::Rollback { workload, revision: 1, .. } if workload.name == "web");
+    assert!(finding.remedies.first().is_some_and(is_rollback), "{finding:#?}");
+    assert!(!finding.changes.is_empty());
+    assert!(finding.fix.as_ref().unwrap().text.starts_with("Return to revision 1"));
+}
+
+#[test]
+fn recognized_error_keeps_the_rollback() {
+    use Cause::*;
+    for (field, value, line, cause) in [
+        (
+            "env",
+            variable("DB_POOL_SIZE", "500"),
+            "error: no luck",
+            ApplicationCrash,
+        ),
+        (
+            "env",
+            variable("DB_POOL_SIZE", "500"),
+            EXHAUSTED,
+            DatabaseConnectionsExhausted,
+        ),
+        ("image", json!("shop/web:2"), EXHAUSTED, DatabaseConnectionsExhausted),
+        (
+            "env",
+            variable("DB_POOL_SIZE", "1"),
+            "TimeoutError: QueuePool limit of size 1 overflow 0 reached, connection timed out",
+            DatabaseConnectionsExhausted,
+        ),
+        (
+            "env",
+            variable("TLS_CERT", "/certs/2019.pem"),
+            "fatal: x509: certificate has expired or is not yet valid",
+            CertificateExpired,
+        ),
+        (
+            "image",
+            json!("shop/web:2"),
+            "fatal: dial tcp 127.0.0.1:5432: connect: connection refused",
+            DatabaseUnreachable,
+        ),
+    ] {
+        let finding = after_rollout(field, value, line, &[]);
+        assert_eq!(finding.cause, cause, "{line}");
+        assert_rolls_back(&finding);
+    }
+}
+
+#[test]
+fn finding_of_database_rolls_client_back() {
+    let spec = json!({"containers": [{"name": "db", "image": "postgres:17", "ports": [{"containerPort": 5432}]}]});
+    let database = json!({
+        "kind": "StatefulSet",
+        "metadata": {"name": "db", "namespace": "shop"},
+        "spec": {"replicas": 1, "selector": {}, "template": {"spec": spec}},
+        "status": {"replicas": 1, "readyReplicas": 1},
+    });
+    let finding = after_rollout("env", variable("DB_POOL_SIZE", "500"), EXHAUSTED, &[database]);
+    assert_eq!(finding.resource.name, "db");
+    assert_rolls_back(&finding);
+}
+
+#[test]
+fn placement_does_not_explain_logged_error() {
+    let moved = deployment().revise(6, |template| template["spec"]["priorityClassName"] = "high".into());
+    let mut cluster = cluster(&moved.pod(6, State::Crashing).objects());
+    let container = ContainerRef {
+        namespace: "shop".into(),
+        pod: "web-0".into(),
+        container: "app".into(),
+    };
+    cluster.logs.add(container, [EXHAUSTED.to_owned()], true);
+    assert_eq!(first_finding(&cluster).remedies, []);
+}
