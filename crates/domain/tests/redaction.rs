@@ -227,7 +227,14 @@ fn foreign_object_in_own_fact_is_masked() {
         [&facts[0], &facts[2]],
         ["panic: Pod *** has the lock", "Gateway *** refuses Route shop/web"]
     );
-    let text = json!(redaction::insight(&insight)).to_string();
+    let redacted = redaction::insight(&insight).unwrap();
+    let mut stored = report::stored(&redacted);
+    // The excerpt of an own log is shown as it is.
+    assert_eq!(
+        stored.log.take().unwrap().lines,
+        ["panic: Pod bank/teller-0 has the lock"]
+    );
+    let text = json!([json!(stored), json!(redacted.status)]).to_string();
     assert!(text.contains("the claim ***.") && !text.contains("teller"), "{text}");
 }
 
