@@ -18,6 +18,7 @@ use opsdeck_controllers::{
     alerts::Intake, explanations::Explainer, notifications::Directory, remediation::Latest, retention,
     runtime::Statuses,
 };
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_store::{
     catalog::Catalog,
     fixes::FixStore,
@@ -26,13 +27,13 @@ use opsdeck_store::{
     writer::Writer,
 };
 use std::{
-    fmt,
     sync::{Arc, Mutex, OnceLock},
     time::Duration,
 };
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+#[derive(OpaqueDebug)]
 pub struct App {
     /// Index of all objects, for reads.
     pub catalog: Arc<Catalog>,
@@ -55,9 +56,11 @@ pub struct App {
     pub events: EventRelay,
     pub load_limits: LoadLimits,
     pub shutdown: Shutdown,
+    #[shown]
     pub about: About,
     pub cluster_name: Option<String>,
     /// Empty or a path without a slash at the end.
+    #[shown]
     pub base_path: String,
     /// The latest result of the diagnosis.
     pub diagnosis: watch::Receiver<DiagnosisStatus>,
@@ -223,15 +226,6 @@ impl App {
                 }
             }
         }
-    }
-}
-
-impl fmt::Debug for App {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("App")
-            .field("about", &self.about)
-            .field("base_path", &self.base_path)
-            .finish_non_exhaustive()
     }
 }
 

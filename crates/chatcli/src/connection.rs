@@ -17,9 +17,9 @@ use hyper::{
 };
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use jiff::Timestamp;
+use opsdeck_macros::OpaqueDebug;
 use prost::Message;
 use std::{
-    fmt,
     task::{Context, Poll},
     time::Duration,
 };
@@ -184,6 +184,7 @@ impl Connection {
     }
 }
 
+#[derive(OpaqueDebug)]
 pub struct AlertStream {
     messages: Streaming<StreamAlertsResponse>,
     token: Token,
@@ -202,12 +203,6 @@ impl AlertStream {
             }
         })
         .await
-    }
-}
-
-impl fmt::Debug for AlertStream {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("AlertStream").finish_non_exhaustive()
     }
 }
 

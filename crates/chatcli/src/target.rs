@@ -4,6 +4,7 @@ use crate::Error;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use jiff::Timestamp;
+use opsdeck_macros::OpaqueDebug;
 use serde_json::json;
 use sha2::Sha256;
 use std::fmt;
@@ -37,7 +38,7 @@ pub enum Bearer {
 }
 
 /// A client certificate and its key, both as PEM.
-#[derive(Clone, Eq, PartialEq)]
+#[derive(Clone, Eq, OpaqueDebug, PartialEq)]
 pub struct Identity {
     pub certificate: Vec<u8>,
     pub key: Vec<u8>,
@@ -49,12 +50,6 @@ impl fmt::Debug for Bearer {
             Self::Token(_) => "Token(..)",
             Self::Jwt { .. } => "Jwt { .. }",
         })
-    }
-}
-
-impl fmt::Debug for Identity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Identity").finish_non_exhaustive()
     }
 }
 

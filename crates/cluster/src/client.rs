@@ -17,8 +17,9 @@ pub use opsdeck_outgoing::root_cause;
 
 use self::{kubeconfig::UserEntry, renewal::CredentialSource};
 use kube::{Client, Config, config::KubeconfigError};
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_outgoing::{proxy::InvalidProxy, trust::ExtraCaError};
-use std::{fmt, path::PathBuf, time::Duration};
+use std::{path::PathBuf, time::Duration};
 use tokio::time::timeout;
 use tower::BoxError;
 
@@ -30,8 +31,11 @@ const READ_TIMEOUT: Duration = Duration::from_secs(5 + WATCH_TIMEOUT as u64);
 pub const PROBE_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// The address of an API server, and the credentials for it.
+/// `Debug` leaves out the credentials.
+#[derive(OpaqueDebug)]
 pub struct ClusterConfig {
     /// The name of the context. None in a pod.
+    #[shown]
     pub context: Option<String>,
     api: Config,
     user: Option<UserEntry>,
@@ -85,15 +89,6 @@ impl ClusterConfig {
     /// Returns the host and port of the proxy.
     pub(crate) fn proxy(&self) -> Option<&str> {
         self.api.proxy_url.as_ref()?.authority()?.as_str().rsplit('@').next()
-    }
-}
-
-/// Leaves out the credentials.
-impl fmt::Debug for ClusterConfig {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ClusterConfig")
-            .field("context", &self.context)
-            .finish_non_exhaustive()
     }
 }
 

@@ -3,11 +3,13 @@
 use crate::client::root_cause;
 use k8s_openapi::api::core::v1::Event;
 use kube::{Api, Client, api::PostParams};
-use std::{fmt, time::Duration};
+use opsdeck_macros::OpaqueDebug;
+use std::time::Duration;
 use tokio::time::timeout;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
+#[derive(OpaqueDebug)]
 pub struct Events(pub Client);
 
 impl Events {
@@ -24,11 +26,5 @@ impl Events {
             Err(elapsed) => return Err(elapsed.to_string()),
         }
         Ok(())
-    }
-}
-
-impl fmt::Debug for Events {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Events").finish_non_exhaustive()
     }
 }

@@ -11,6 +11,7 @@ use async_trait::async_trait;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client};
 use opsdeck_diagnosis::ResourceRef;
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_masking::Credentials;
 use opsdeck_remediation::{
     Draft, DryRun, ObjectRef, Objects, Operation, Phrase, PreparedFix, Progress, Query, Refusal, Request, State, Step,
@@ -25,7 +26,7 @@ const MAX_CONFLICTS: usize = 50;
 /// Limits how often a fix is prepared again because the spec of an object has changed meanwhile.
 const MAX_PREPARATIONS: usize = 5;
 
-#[derive(Clone)]
+#[derive(Clone, OpaqueDebug)]
 pub struct Executor {
     pub client: Client,
 }
@@ -325,11 +326,5 @@ impl Executor {
                 outcome => return Ok(outcome.map(Some)),
             }
         }
-    }
-}
-
-impl fmt::Debug for Executor {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Executor").finish_non_exhaustive()
     }
 }

@@ -15,9 +15,10 @@ use kube::{
     core::{ObjectList, PartialObjectMeta},
 };
 use opsdeck_instances::{InstanceName, ObjectKind, binding_names};
+use opsdeck_macros::OpaqueDebug;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use std::{collections::BTreeSet, fmt, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 use tokio::time::timeout;
 
 /// Differs from the field manager of fixes, whose changes are drift.
@@ -27,7 +28,7 @@ const JSON: &str = "application/json";
 const APPLY: &str = "application/apply-patch+yaml";
 const MERGE_PATCH: &str = "application/merge-patch+json";
 
-#[derive(Clone)]
+#[derive(Clone, OpaqueDebug)]
 pub struct InstanceCluster {
     client: Client,
 }
@@ -141,12 +142,6 @@ impl InstanceCluster {
         let text = timeout(REQUEST_TIMEOUT, self.client.request_text(request)).await;
         let text = text.map_err(|_| RequestError::Unavailable("the API server does not respond".into()))??;
         serde_json::from_str(&text).map_err(|_| RequestError::Unavailable(format!("invalid response to {url}")))
-    }
-}
-
-impl fmt::Debug for InstanceCluster {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("InstanceCluster").finish_non_exhaustive()
     }
 }
 

@@ -14,15 +14,13 @@ use self::state::State;
 use crate::Clock;
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Change, Cluster, ObjectVersion, ResourceRef, Standings};
+use opsdeck_macros::OpaqueDebug;
 use serde_json::{Value, json};
-use std::{
-    fmt,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::watch;
 
 /// The memory of one cluster. Clones share it. Its values are not masked.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, OpaqueDebug)]
 pub struct Journal {
     state: Arc<Mutex<State>>,
     changed: watch::Sender<()>,
@@ -142,11 +140,5 @@ impl Journal {
 
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl fmt::Debug for Journal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Journal").finish_non_exhaustive()
     }
 }

@@ -13,8 +13,9 @@ use kube::{
     Api, ResourceExt as _,
     api::{ListParams, Patch, PatchParams, PostParams},
 };
+use opsdeck_macros::OpaqueDebug;
 use serde_json::{Value, json};
-use std::{fmt, time::Duration};
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// Another replica takes over after this time, as with the controllers of Kubernetes.
@@ -46,9 +47,11 @@ pub enum Leader {
 }
 
 /// One replica in the election.
+#[derive(OpaqueDebug)]
 pub struct Candidate {
     leases: Api<Lease>,
     name: String,
+    #[shown]
     identity: String,
     /// The Lease as last read, and since when it is unchanged. Its `renewTime` cannot tell that,
     /// because the clocks of two nodes can differ.
@@ -159,14 +162,6 @@ impl Candidate {
             .patch(&self.name, &PatchParams::default(), &patch)
             .await
             .map(drop)
-    }
-}
-
-impl fmt::Debug for Candidate {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Candidate")
-            .field("identity", &self.identity)
-            .finish_non_exhaustive()
     }
 }
 

@@ -6,15 +6,16 @@ use crate::{
 };
 use http::StatusCode;
 use kube::Client;
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_masking::Credentials;
 use serde_json::Value;
-use std::{fmt, time::Duration};
+use std::time::Duration;
 use tokio::time::timeout;
 
 const MAX_BYTES: usize = 1 << 20;
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
-#[derive(Clone)]
+#[derive(Clone, OpaqueDebug)]
 pub struct LogReader {
     client: Client,
 }
@@ -83,12 +84,6 @@ impl LogReader {
             }
             _ => Err(LogError::Unavailable(message(status, &body))),
         }
-    }
-}
-
-impl fmt::Debug for LogReader {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("LogReader").finish_non_exhaustive()
     }
 }
 

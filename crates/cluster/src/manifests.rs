@@ -15,10 +15,10 @@ use kube::{
     discovery::pinned_kind,
 };
 use opsdeck_diagnosis::{Cause, Cluster, DNS_NAMESPACE, Diagnosis, Drift, LiveObjects, NamespacedKind, ObjectVersion};
+use opsdeck_macros::OpaqueDebug;
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt,
     hash::{DefaultHasher, Hash as _, Hasher as _},
     time::Duration,
 };
@@ -47,6 +47,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The differences between the selected objects and their manifests.
+#[derive(OpaqueDebug)]
 pub struct Manifests {
     client: Client,
     selected: BTreeSet<NamespacedKind>,
@@ -131,12 +132,6 @@ impl Manifests {
         self.compared.extend(read);
         let drifts = self.compared.values().filter_map(|compared| compared.drifts.clone());
         drifts.flatten().collect()
-    }
-}
-
-impl fmt::Debug for Manifests {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Manifests").finish_non_exhaustive()
     }
 }
 

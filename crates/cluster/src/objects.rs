@@ -24,6 +24,7 @@ use crate::{
 use http::{Request, StatusCode};
 use kube::{Client, client::Body};
 use opsdeck_diagnosis::{Cluster, DNS_NAMESPACE};
+use opsdeck_macros::OpaqueDebug;
 use std::{fmt, sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
@@ -37,7 +38,9 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(5);
 const LOGS: &str = "pods/log";
 
 /// Watches of the objects of a cluster. They end on drop.
+#[derive(OpaqueDebug)]
 pub struct ObjectWatches {
+    #[shown]
     pub context: Option<String>,
     server: String,
     reader: Arc<Reader>,
@@ -328,13 +331,5 @@ impl ObjectWatches {
     /// Reads the pods whose logs were added, with the variables that the watches drop.
     pub async fn logged_pods(&self) -> Vec<serde_json::Value> {
         self.logs.pods().await
-    }
-}
-
-impl fmt::Debug for ObjectWatches {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ObjectWatches")
-            .field("context", &self.context)
-            .finish_non_exhaustive()
     }
 }

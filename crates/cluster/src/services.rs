@@ -7,13 +7,14 @@ use http_body_util::{BodyExt as _, Limited};
 use hyper::body::Bytes;
 use k8s_openapi::api::core::v1::Service;
 use kube::{Api, Client, api::ListParams, client::Body};
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_outgoing::Limits;
-use std::{fmt, time::Duration};
+use std::time::Duration;
 use tokio::time::timeout;
 
 const LIST_TIMEOUT: Duration = Duration::from_secs(2);
 
-#[derive(Clone)]
+#[derive(Clone, OpaqueDebug)]
 pub struct ServiceProxy(pub(crate) Client);
 
 impl ServiceProxy {
@@ -53,11 +54,5 @@ impl ServiceProxy {
         let body = Limited::new(body, max_bytes).collect().await;
         let body = body.map_err(|error| error.to_string())?;
         Ok(Response::from_parts(head, body.to_bytes()))
-    }
-}
-
-impl fmt::Debug for ServiceProxy {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ServiceProxy").finish_non_exhaustive()
     }
 }

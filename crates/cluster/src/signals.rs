@@ -19,10 +19,11 @@ use opsdeck_diagnosis::{
     Cluster, Diagnosis, LogTarget, MetricsSource, ResourceRef, Retention, Signals, add_workload_states, logs_to_sample,
     nodes_to_sample,
 };
+use opsdeck_macros::OpaqueDebug;
 use serde::de::DeserializeOwned;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt, mem,
+    mem,
     time::Duration,
 };
 use tokio::{
@@ -52,10 +53,12 @@ pub enum Pace {
     Server { requests_per_second: u16 },
 }
 
+#[derive(OpaqueDebug)]
 pub struct Sampler {
     client: Client,
     /// An empty list stands for all.
     namespaces: Vec<String>,
+    #[shown]
     pace: Pace,
     signals: Signals,
     logs: LogSampler,
@@ -227,14 +230,6 @@ impl Sampler {
                     .merge(&readings::to_signals(source, &readings, cluster, time));
             }
         }
-    }
-}
-
-impl fmt::Debug for Sampler {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Sampler")
-            .field("pace", &self.pace)
-            .finish_non_exhaustive()
     }
 }
 

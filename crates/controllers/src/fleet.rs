@@ -12,13 +12,14 @@ use opsdeck_domain::{
     fleet::{registration, silence},
     planned_write::PlannedWrite,
 };
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{Address, ClusterRegistration, Issue, Kind, Typed as _};
 use opsdeck_store::{
     catalog::{Selection, Snapshot},
     fleet::Fleet,
     source::{SyncState, WriteError},
 };
-use std::{collections::HashMap, convert::Infallible, fmt, sync::Arc, time::Duration};
+use std::{collections::HashMap, convert::Infallible, sync::Arc, time::Duration};
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -29,6 +30,7 @@ const NOT_STORED: &str = "The status or the incident of a registered cluster can
     the permissions that Opsdeck needs, and the log of the server has the reason.";
 
 /// The controller `fleet`.
+#[derive(OpaqueDebug)]
 pub struct Hub {
     pub fleet: Arc<Fleet>,
     /// The client of the hub's own cluster.
@@ -77,12 +79,6 @@ impl Hub {
             self.fleet.publish(context.now());
             sleep(PUBLISH_INTERVAL).await;
         }
-    }
-}
-
-impl fmt::Debug for Hub {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Hub").finish_non_exhaustive()
     }
 }
 

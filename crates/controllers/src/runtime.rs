@@ -33,13 +33,14 @@ use futures_util::{
     future::{BoxFuture, join_all},
 };
 use opsdeck_cluster::lease::Candidate;
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_store::{
     catalog::Catalog,
     set_aside::SetAside,
     source::{BoxError, Source},
     writer::Writer,
 };
-use std::{convert::Infallible, fmt, panic::AssertUnwindSafe, sync::Arc, time::Duration};
+use std::{convert::Infallible, panic::AssertUnwindSafe, sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
     task::{JoinHandle, JoinSet},
@@ -72,10 +73,12 @@ pub trait Controller: Send {
 }
 
 /// The things that all controllers of a server share.
+#[derive(OpaqueDebug)]
 pub struct Environment {
     pub catalog: Arc<Catalog>,
     pub source: Arc<dyn Source>,
     /// None if no other replica writes to the source.
+    #[shown]
     pub candidate: Option<Candidate>,
     pub clock: Clock,
     pub metrics: OperatorMetrics,
@@ -168,14 +171,6 @@ impl Runtime {
 impl Drop for Runtime {
     fn drop(&mut self) {
         self.election.iter().for_each(JoinHandle::abort);
-    }
-}
-
-impl fmt::Debug for Environment {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Environment")
-            .field("candidate", &self.candidate)
-            .finish_non_exhaustive()
     }
 }
 

@@ -5,6 +5,7 @@ use k8s_openapi::api::{
     apps::v1::Deployment,
     core::v1::{ConfigMap, PersistentVolumeClaim, Secret},
 };
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{Instance, SecretKeyRef};
 use std::collections::BTreeSet;
 
@@ -23,13 +24,15 @@ pub struct References {
 ///
 /// A missing entry means that the object does not exist. After a failed read, do not reconcile:
 /// the hashes would change and restart the pods.
-#[derive(Clone, Default)]
+/// `Debug` leaves out the data of the Secrets.
+#[derive(Clone, Default, OpaqueDebug)]
 pub struct Observed<'a> {
     pub secrets: Vec<&'a Secret>,
     pub config_maps: Vec<&'a ConfigMap>,
     pub deployment: Option<&'a Deployment>,
     pub claim: Option<&'a PersistentVolumeClaim>,
     /// A HorizontalPodAutoscaler targets the Deployment.
+    #[shown]
     pub is_autoscaled: bool,
     /// `--aiops-instance` names the Instance.
     pub drives_aiops: bool,
@@ -125,15 +128,6 @@ impl<'a> Observed<'a> {
             (_, None | Some([])) => Some(format!("Secret {secret} has no value for the key {key}. Add it.")),
             _ => None,
         }
-    }
-}
-
-/// Leaves out the data of the Secrets.
-impl std::fmt::Debug for Observed<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Observed")
-            .field("is_autoscaled", &self.is_autoscaled)
-            .finish_non_exhaustive()
     }
 }
 

@@ -1,12 +1,31 @@
-//! The part of `opsdeck_api::phrase!` that reads the template, which `macro_rules!` cannot do.
+//! The macros that `macro_rules!` cannot express.
 
 use proc_macro::TokenStream;
 use quote::{ToTokens as _, quote};
 use syn::{
-    Error, Expr, Ident, LitStr, Token,
+    Error, Expr, Field, Ident, ItemStruct, LitStr, Token,
     parse::{ParseStream, Parser as _},
 };
 
+/// Derives a `Debug` that prints only the fields marked `#[shown]`, for structs with credentials or
+/// with fields that lack `Debug`.
+#[proc_macro_derive(OpaqueDebug, attributes(shown))]
+pub fn opaque_debug(input: TokenStream) -> TokenStream {
+    let item = syn::parse_macro_input!(input as ItemStruct);
+    let is_shown = |field: &&Field| field.attrs.iter().any(|attribute| attribute.path().is_ident("shown"));
+    let shown = item.fields.iter().filter(is_shown).map(|field| &field.ident);
+    let name = &item.ident;
+    let (parameters, arguments, bounds) = item.generics.split_for_impl();
+    TokenStream::from(quote! {
+        impl #parameters ::core::fmt::Debug for #name #arguments #bounds {
+            fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+                f.debug_struct(stringify!(#name)) #(.field(stringify!(#shown), &self.#shown))* .finish_non_exhaustive()
+            }
+        }
+    })
+}
+
+/// The part of `opsdeck_api::phrase!` that reads the template.
 /// Turns `"{name} has {}", count` into `("{} has {}", vec![name.to_argument(), …])`.
 #[proc_macro]
 pub fn split_template(input: TokenStream) -> TokenStream {

@@ -18,15 +18,16 @@ use opsdeck_chatcli::{
         self, AgenticHistoryEntry, AgenticStepRequest, AgenticStepResponse, AnalyzeIssueRequest, AnalyzeIssueResponse,
     },
 };
+use opsdeck_macros::OpaqueDebug;
 use serde_json::json;
-use std::{fmt, sync::Arc};
+use std::sync::Arc;
 
 const MAX_MESSAGE_BYTES: usize = 500;
 const MAX_NAME_BYTES: usize = 100;
 const MAX_REASONING_BYTES: usize = 1500;
 
 /// Finds the address and the credentials of the Instance.
-#[derive(Clone)]
+#[derive(Clone, OpaqueDebug)]
 pub(crate) struct Instance(pub(crate) Arc<dyn Fn() -> BoxFuture<'static, Result<Target, String>> + Send + Sync>);
 
 impl Instance {
@@ -43,12 +44,6 @@ impl Instance {
     async fn target(&self) -> Result<Target, Error> {
         let target = self.0().await;
         target.map_err(|message| Error::Instance(shown_line(&message, MAX_MESSAGE_BYTES)))
-    }
-}
-
-impl fmt::Debug for Instance {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Instance").finish_non_exhaustive()
     }
 }
 

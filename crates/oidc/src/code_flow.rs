@@ -17,9 +17,9 @@ use openidconnect::{
         CoreRequestTokenError, CoreTokenResponse,
     },
 };
+use opsdeck_macros::OpaqueDebug;
 use secrecy::ExposeSecret as _;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 const GOOGLE: &str = "https://accounts.google.com";
 
@@ -27,7 +27,7 @@ type Client =
     CoreClient<EndpointSet, EndpointNotSet, EndpointNotSet, EndpointNotSet, EndpointMaybeSet, EndpointMaybeSet>;
 
 /// The secrets of one sign-in, which the browser keeps until it returns from the provider.
-#[derive(Clone, Deserialize, Serialize)]
+#[derive(Clone, Deserialize, OpaqueDebug, Serialize)]
 pub struct PendingSignIn {
     pub state: String,
     pub nonce: String,
@@ -178,14 +178,6 @@ fn explain(error: CoreRequestTokenError<Error>) -> Error {
         )),
         RequestTokenError::Parse(cause, _) => unusable(detail(cause)),
         RequestTokenError::Other(cause) => unusable(detail(cause)),
-    }
-}
-
-// === impl PendingSignIn ===
-
-impl fmt::Debug for PendingSignIn {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("PendingSignIn").finish_non_exhaustive()
     }
 }
 

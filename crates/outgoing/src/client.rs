@@ -16,12 +16,13 @@ use hyper_util::{
     rt::{TokioExecutor, TokioIo},
 };
 use ipnet::IpNet;
+use opsdeck_macros::OpaqueDebug;
 use rustls::{
     ClientConfig, RootCertStore,
     crypto::ring,
     pki_types::{CertificateDer, ServerName},
 };
-use std::{fmt, io, net::IpAddr, sync::Arc, time::Duration};
+use std::{io, net::IpAddr, sync::Arc, time::Duration};
 use tokio::{net::TcpStream, time::timeout};
 use tokio_rustls::{TlsConnector, client::TlsStream};
 use tower::{BoxError, Service as _, service_fn};
@@ -33,7 +34,7 @@ const USER_AGENT: &str = concat!("opsdeck/", env!("CARGO_PKG_VERSION"));
 pub type Connection = TokioIo<MaybeHttpsStream<proxy::Stream>>;
 
 /// Clones share their connections.
-#[derive(Clone)]
+#[derive(Clone, OpaqueDebug)]
 pub struct Client {
     pool: legacy::Client<HttpsConnector<Connector>, Full<Bytes>>,
     connector: HttpsConnector<Connector>,
@@ -185,12 +186,6 @@ impl Client {
         let (head, body) = self.pool.request(request.map(Full::new)).await?.into_parts();
         let body = Limited::new(body, limits.max_response_bytes).collect().await?;
         Ok(Response::from_parts(head, body.to_bytes()))
-    }
-}
-
-impl fmt::Debug for Client {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Client").finish_non_exhaustive()
     }
 }
 

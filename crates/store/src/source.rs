@@ -12,9 +12,10 @@ pub use sync_state::{SyncState, UnavailableReason};
 
 use crate::catalog::Catalog;
 use jiff::Timestamp;
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{Address, Change, Invalid, Kind, Object, manifest::Rejection};
 use serde_json::{Map, Value};
-use std::{collections::BTreeMap, fmt, future::Future, pin::Pin};
+use std::{collections::BTreeMap, future::Future, pin::Pin};
 
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
@@ -22,7 +23,9 @@ pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
 /// A change and the changes that belong to it, such as its audit event.
+#[derive(OpaqueDebug)]
 pub struct Batch {
+    #[shown]
     pub first: Change,
     /// Returns the other changes, given the stored object of the first one.
     pub then: FollowUps,
@@ -171,12 +174,6 @@ impl Batch {
 impl From<Change> for Batch {
     fn from(change: Change) -> Self {
         Self::new(change, Vec::new())
-    }
-}
-
-impl fmt::Debug for Batch {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        (formatter.debug_struct("Batch").field("first", &self.first)).finish_non_exhaustive()
     }
 }
 

@@ -9,6 +9,7 @@ use crate::metrics::OperatorMetrics;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_domain::{duration::later, object::whole_second};
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{Change, Kind, Verb};
 use opsdeck_store::{
     catalog::Catalog,
@@ -17,7 +18,6 @@ use opsdeck_store::{
     writer::Writer,
 };
 use std::{
-    fmt,
     sync::{Arc, Mutex, Once},
     time::Duration,
 };
@@ -31,6 +31,7 @@ pub struct Problem {
     pub detail: String,
 }
 
+#[derive(OpaqueDebug)]
 pub struct Context {
     pub catalog: Arc<Catalog>,
     /// Refuses writes while [`Context::may_write`] is false.
@@ -39,6 +40,7 @@ pub struct Context {
     /// Wraps the work on each stored object.
     pub isolation: Isolation,
     pub clock: Clock,
+    #[shown]
     name: &'static str,
     source: Arc<dyn Source>,
     health: Health,
@@ -190,13 +192,5 @@ impl Context {
 
     pub(super) fn health(&self) -> Health {
         self.health.clone()
-    }
-}
-
-impl fmt::Debug for Context {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Context")
-            .field("name", &self.name)
-            .finish_non_exhaustive()
     }
 }

@@ -11,10 +11,10 @@ use opsdeck_domain::{
     masking::cut,
     records::signature::RecordKey,
 };
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{Change, Verb};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use std::fmt;
 
 const KEY_BYTES: usize = 32;
 /// These limits keep the control far below the 1 MiB of a Secret, so that a freeze always fits. The
@@ -22,10 +22,11 @@ const KEY_BYTES: usize = 32;
 const MAX_FREEZE_TEXT_BYTES: usize = 512;
 const MAX_PENDING_EVENTS_BYTES: usize = 256 * 1024;
 
-#[derive(Clone, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[derive(Clone, Default, Deserialize, Eq, OpaqueDebug, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Control {
     signing_key: ByteString,
+    #[shown]
     pub freezes: Vec<Freeze>,
     #[serde(skip_serializing_if = "AutomaticFixes::is_empty")]
     pub automatic: AutomaticFixes,
@@ -96,14 +97,6 @@ impl Control {
 
 impl Document for Control {
     const ENTRY: &str = "control.json";
-}
-
-impl fmt::Debug for Control {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Control")
-            .field("freezes", &self.freezes)
-            .finish_non_exhaustive()
-    }
 }
 
 #[cfg(test)]

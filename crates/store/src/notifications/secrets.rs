@@ -4,10 +4,10 @@
 use crate::lock;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client};
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::StringMap;
 use std::{
     collections::BTreeMap,
-    fmt,
     sync::{Arc, Mutex},
     time::Duration,
 };
@@ -23,7 +23,8 @@ const MAX_UNUSED_TIME: Duration = Duration::from_secs(60);
 type Content = Result<StringMap, SecretError>;
 
 /// The default has no cluster.
-#[derive(Default)]
+/// `Debug` leaves out the content of the Secrets.
+#[derive(Default, OpaqueDebug)]
 pub struct SecretCache {
     client: Option<Client>,
     /// Namespace and name of Opsdeck's own Secrets.
@@ -131,13 +132,6 @@ impl SecretCache {
         tokio::spawn(refresh(api, key.1.clone(), entry.cached.clone(), self.changed.clone()));
         entries.insert(key, entry.clone());
         entry
-    }
-}
-
-/// Leaves out the content of the Secrets.
-impl fmt::Debug for SecretCache {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SecretCache").finish_non_exhaustive()
     }
 }
 

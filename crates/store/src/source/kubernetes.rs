@@ -25,16 +25,19 @@ use kube::{
 };
 use opsdeck_cluster::{ClusterAccess, ClusterConfigError};
 use opsdeck_domain::restore::apply_creation_time;
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{Address, Kind};
 use serde_json::{Value, json};
-use std::{fmt, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 use tokio::{task::JoinSet, time::timeout};
 use watch::Watch;
 use watch_status::WatchStatus;
 
 /// A connected cluster.
+#[derive(OpaqueDebug)]
 pub struct Kubernetes {
     client: Client,
+    #[shown]
     context: Option<String>,
     /// The watched namespaces, or all if empty.
     namespaces: Vec<String>,
@@ -104,14 +107,6 @@ impl Kubernetes {
     /// Returns the name of the kubeconfig context, if there is one.
     pub fn context(&self) -> Option<&str> {
         self.context.as_deref()
-    }
-}
-
-impl fmt::Debug for Kubernetes {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Kubernetes")
-            .field("context", &self.context)
-            .finish_non_exhaustive()
     }
 }
 

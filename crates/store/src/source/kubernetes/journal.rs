@@ -18,11 +18,12 @@ use kube::{
     Api, Client,
     api::{Patch, PatchParams, PostParams},
 };
+use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::Change;
 use serde_json::{Map, Value, json};
 use std::{
     collections::BTreeMap,
-    fmt, mem,
+    mem,
     sync::{
         Arc, Mutex,
         atomic::{AtomicBool, Ordering},
@@ -34,9 +35,11 @@ use uuid::Uuid;
 /// UID of the object.
 const STORED: &str = ".stored";
 
+#[derive(OpaqueDebug)]
 pub struct Journal {
     client: Client,
     secrets: Api<Secret>,
+    #[shown]
     name: String,
     catalog: Arc<Catalog>,
     /// The keys that the next write of the Secret sets or removes.
@@ -162,14 +165,6 @@ impl Journal {
                  the permissions"
             );
         }
-    }
-}
-
-impl fmt::Debug for Journal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Journal")
-            .field("name", &self.name)
-            .finish_non_exhaustive()
     }
 }
 
