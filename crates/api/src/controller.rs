@@ -30,41 +30,21 @@ pub struct ControllerStatus {
     pub namespaces: Vec<String>,
 }
 
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum ControllerState {
-    /// Acts in this replica.
-    Running,
-    /// Another replica is the leader, or the first election is in progress.
-    Standby,
-    /// The ChatCLI operator does this work.
-    Paused,
-    /// The Lease cannot be used, or the controller is off or failing in the leader.
-    Blocked,
-    /// Cannot do all of its work, or waits for its restart.
-    Failing,
-    /// Not selected, or not needed for this source.
-    Off,
-}
-
-impl ControllerState {
-    pub const ALL: [Self; 6] = [
-        Self::Running,
-        Self::Standby,
-        Self::Paused,
-        Self::Blocked,
-        Self::Failing,
-        Self::Off,
-    ];
-
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Running => "running",
-            Self::Standby => "standby",
-            Self::Paused => "paused",
-            Self::Blocked => "blocked",
-            Self::Failing => "failing",
-            Self::Off => "off",
-        }
+crate::words! {
+    #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+    #[serde(rename_all = "lowercase")]
+    pub enum ControllerState {
+        /// Acts in this replica.
+        Running = "running",
+        /// Another replica is the leader, or the first election is in progress.
+        Standby = "standby",
+        /// The ChatCLI operator does this work.
+        Paused = "paused",
+        /// The Lease cannot be used, or the controller is off or failing in the leader.
+        Blocked = "blocked",
+        /// Cannot do all of its work, or waits for its restart.
+        Failing = "failing",
+        /// Not selected, or not needed for this source.
+        Off = "off",
     }
 }

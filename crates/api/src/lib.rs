@@ -6,6 +6,7 @@ mod kind_info;
 mod number;
 mod query;
 mod role;
+mod words;
 
 pub mod access;
 pub mod alert;

@@ -39,26 +39,28 @@ use opsdeck_store::{catalog::Catalog, source::embedded::Embedded};
 use runtime::{Clock, Controller, Statuses};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// The list of all controllers.
-#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Name {
-    Incidents,
-    Approvals,
-    Remediation,
-    PostMortems,
-    Notifications,
-    Alerts,
-    Escalations,
-    Slos,
-    Instances,
-    InstanceAlerts,
-    Explanations,
-    Investigations,
-    Drills,
-    Retention,
-    Fleet,
-    Takeover,
-    Simulator,
+opsdeck_api::words! {
+    /// The list of all controllers.
+    #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+    pub enum Name {
+        Incidents = "incidents",
+        Approvals = "approvals",
+        Remediation = "remediation",
+        PostMortems = "postmortems",
+        Notifications = "notifications",
+        Alerts = "alerts",
+        Escalations = "escalations",
+        Slos = "slos",
+        Instances = "instances",
+        InstanceAlerts = "instance-alerts",
+        Explanations = "explanations",
+        Investigations = "investigations",
+        Drills = "drills",
+        Retention = "retention",
+        Fleet = "fleet",
+        Takeover = "takeover",
+        Simulator = "simulator",
+    }
 }
 
 /// The inputs from which the controllers of one server are built.
@@ -103,48 +105,6 @@ pub struct Setup {
 }
 
 impl Name {
-    pub const ALL: [Self; 17] = [
-        Self::Incidents,
-        Self::Approvals,
-        Self::Remediation,
-        Self::PostMortems,
-        Self::Notifications,
-        Self::Alerts,
-        Self::Escalations,
-        Self::Slos,
-        Self::Instances,
-        Self::InstanceAlerts,
-        Self::Explanations,
-        Self::Investigations,
-        Self::Drills,
-        Self::Retention,
-        Self::Fleet,
-        Self::Takeover,
-        Self::Simulator,
-    ];
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Incidents => "incidents",
-            Self::Approvals => "approvals",
-            Self::Remediation => "remediation",
-            Self::PostMortems => "postmortems",
-            Self::Notifications => "notifications",
-            Self::Alerts => "alerts",
-            Self::Escalations => "escalations",
-            Self::Slos => "slos",
-            Self::Instances => "instances",
-            Self::InstanceAlerts => "instance-alerts",
-            Self::Explanations => "explanations",
-            Self::Investigations => "investigations",
-            Self::Drills => "drills",
-            Self::Retention => "retention",
-            Self::Fleet => "fleet",
-            Self::Takeover => "takeover",
-            Self::Simulator => "simulator",
-        }
-    }
-
     pub fn status(self, statuses: &Statuses) -> Option<ControllerStatus> {
         let mut all = statuses.report().controllers.into_iter();
         all.find(|status| status.name == self.as_str())

@@ -19,15 +19,17 @@ pub struct Settings {
     pub git_secrets: Vec<String>,
 }
 
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub enum Mode {
-    /// Fixes are only suggested.
-    Observe,
-    /// A person or a policy approves each fix.
-    #[default]
-    Approve,
-    /// The proposals of the rules run without a person, unless the change needs one.
-    Auto,
+opsdeck_api::words! {
+    #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+    pub enum Mode {
+        /// Fixes are only suggested.
+        Observe = "observe",
+        /// A person or a policy approves each fix.
+        #[default]
+        Approve = "approve",
+        /// The proposals of the rules run without a person, unless the change needs one.
+        Auto = "auto",
+    }
 }
 
 // === impl Settings ===
@@ -112,20 +114,6 @@ impl Default for Settings {
             },
             max_automatic_per_hour: 5,
             git_secrets: Vec::new(),
-        }
-    }
-}
-
-// === impl Mode ===
-
-impl Mode {
-    pub const ALL: [Self; 3] = [Self::Observe, Self::Approve, Self::Auto];
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Observe => "observe",
-            Self::Approve => "approve",
-            Self::Auto => "auto",
         }
     }
 }

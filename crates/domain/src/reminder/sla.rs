@@ -41,11 +41,13 @@ const VIOLATIONS_CLOSED: &str = "platform.chatcli.io/sla-violations-closed";
 /// If an SLA first meets an older incident, the deadlines that have passed cause no message.
 const MAX_NEW_INCIDENT_AGE: SignedDuration = SignedDuration::from_mins(1);
 
-/// A time that an SLA limits.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Promise {
-    Response,
-    Resolution,
+opsdeck_api::words! {
+    /// A time that an SLA limits.
+    #[derive(Clone, Copy, Debug, Eq, PartialEq)]
+    pub enum Promise {
+        Response = "response",
+        Resolution = "resolution",
+    }
 }
 
 /// The state of one incident under its SLA.
@@ -92,15 +94,6 @@ struct Case<'a> {
 // === impl Promise ===
 
 impl Promise {
-    pub const ALL: [Self; 2] = [Self::Response, Self::Resolution];
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Response => "response",
-            Self::Resolution => "resolution",
-        }
-    }
-
     /// Returns whether Opsdeck or the ChatCLI operator has marked the promise as broken.
     pub fn is_violated_by(self, issue: &Issue) -> bool {
         let marks = issue.annotation(VIOLATED).unwrap_or_default();
