@@ -134,52 +134,42 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
     },
 };
 
+#[serde_with::apply(String => #[serde(default, skip_serializing_if = "String::is_empty")])]
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AuditEventItem {
+    #[serde_with(skip_apply)]
     pub name: String,
+    #[serde_with(skip_apply)]
     pub namespace: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub event_type: String,
     /// `info`, `warning` or `critical`.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub severity: String,
     /// Name of the related incident.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub correlation_id: String,
     /// The title of the incident, in lists, if Opsdeck has opened it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issue_title: Option<String>,
     /// `system`, `user` or `controller`.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub actor_type: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub actor_name: String,
     /// The OpenID provider of a person. Absent for an API key or a controller.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub actor_issuer: String,
     /// Identifies the person at that provider.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub actor_subject: String,
     /// The id of the person, as in their votes. It derives from issuer and subject.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub actor_id: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub resource_kind: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub resource_name: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub resource_namespace: String,
     /// Details as `key=value` pairs, separated by `; `. Secrets are masked as `***`.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub detail: String,
     /// The resolution, reason or assignee that a person has entered for an incident, or the report
     /// of `opsdeck fix`.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub note: String,
     /// Time as stored, which may not be valid RFC 3339.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub timestamp: String,
     #[schema(format = DateTime)]
+    #[serde_with(skip_apply)]
     pub creation_timestamp: String,
 }

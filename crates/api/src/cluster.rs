@@ -66,6 +66,7 @@ pub static CLUSTERS: KindInfo = KindInfo {
     },
 };
 
+#[serde_with::apply(i32 => #[serde(default, skip_serializing_if = "is_zero")])]
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterItem {
@@ -87,13 +88,9 @@ pub struct ClusterItem {
     /// Kubernetes version.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub version: String,
-    #[serde(default, skip_serializing_if = "is_zero")]
     pub node_count: i32,
-    #[serde(default, skip_serializing_if = "is_zero")]
     pub namespace_count: i32,
-    #[serde(default, skip_serializing_if = "is_zero")]
     pub active_issues: i32,
-    #[serde(default, skip_serializing_if = "is_zero")]
     pub active_remediations: i32,
     /// Time as stored, which may not be valid RFC 3339.
     #[serde(default, skip_serializing_if = "String::is_empty")]

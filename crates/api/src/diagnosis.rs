@@ -5,17 +5,16 @@ use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt};
 use utoipa::ToSchema;
 
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct DiagnosisStatus {
     #[serde(default)]
     pub origin: Origin,
     /// Context of the cluster, or file name of the recording. Absent for a server in a pod.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// Time of the last check, or of the recording. Absent if no cluster is diagnosed, or before
     /// the first check.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub checked_at: Option<String>,
     /// The last check of a cluster is more than two minutes old.
@@ -29,7 +28,6 @@ pub struct DiagnosisStatus {
     /// Number of checked objects by kind, such as `pods`.
     pub checked: BTreeMap<String, usize>,
     /// The data on which the result rests. Absent before the first check.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub basis: Option<Basis>,
     /// Kinds that the server could not read, or that the recording lacks. Their problems are not
     /// found.

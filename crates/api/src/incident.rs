@@ -201,6 +201,7 @@ pub struct IncidentItem {
 }
 
 /// The stage of an incident and the times of its outage.
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct IncidentStatus {
@@ -208,15 +209,12 @@ pub struct IncidentStatus {
     #[schema(format = DateTime)]
     pub began_at: String,
     /// The start of the latest relapse. Absent if there was none.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub relapsed_at: Option<String>,
     /// The time at which the workload served again, or else the incident was closed.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub ended_at: Option<String>,
     /// The length of an outage that has ended, without the time between relapses.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub duration_seconds: Option<i64>,
 }
 

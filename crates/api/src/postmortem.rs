@@ -78,6 +78,11 @@ pub static POSTMORTEMS: KindInfo = KindInfo {
     },
 };
 
+#[serde_with::apply(
+    Vec => #[serde(default, skip_serializing_if = "Vec::is_empty")],
+    Option => #[serde(skip_serializing_if = "Option::is_none")],
+    bool => #[serde(default, skip_serializing_if = "std::ops::Not::not")],
+)]
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PostMortemItem {
@@ -111,41 +116,29 @@ pub struct PostMortemItem {
     /// Text such as `12m34s`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub duration: String,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lessons_learned: Vec<String>,
     /// The follow-ups.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub prevention_actions: Vec<String>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub timeline: Vec<TimelineItem>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub actions_executed: Vec<ExecutedAction>,
     /// Sequence of failures, the first cause first.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cascade_chain: Vec<String>,
     /// Other resources that were affected.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub blast_radius: Vec<AffectedResource>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub feedback: Option<Feedback>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub generated_at: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub reviewed_at: Option<String>,
     #[schema(format = DateTime)]
     pub creation_timestamp: String,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub requires_human_action: bool,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub required_action: String,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub chaos_induced: bool,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub chaos_experiment: String,
     /// The incident has reopened, and its next resolution updates the post-mortem.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reopened: bool,
 }
 

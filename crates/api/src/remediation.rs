@@ -68,6 +68,7 @@ pub static REMEDIATIONS: KindInfo = KindInfo {
     },
 };
 
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RemediationItem {
@@ -75,25 +76,19 @@ pub struct RemediationItem {
     pub namespace: String,
     pub issue_ref: String,
     /// The title of the incident, in lists, if Opsdeck has opened it.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub issue_title: Option<String>,
     pub attempt: i32,
     pub strategy: String,
     /// `Failed` also stands for a fix that never ran.
     pub state: String,
     /// The exact state of a fix that Opsdeck runs.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub fix_state: Option<FixState>,
     /// The title of a fix that Opsdeck runs.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
     /// The name of the plan that this one undoes.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub undoes: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub started_at: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub completed_at: Option<String>,
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -106,19 +101,17 @@ pub struct RemediationItem {
     pub creation_timestamp: String,
 }
 
+#[serde_with::apply(Vec => #[serde(default, skip_serializing_if = "Vec::is_empty")])]
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase", try_from = "Value")]
 pub struct RemediationDetail {
     #[serde(flatten)]
     pub item: RemediationItem,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub safety_constraints: Vec<String>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evidence: Vec<EvidenceItem>,
     pub rollback_performed: bool,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub rollback_result: String,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub agentic_history: Vec<AgenticStep>,
 }
 

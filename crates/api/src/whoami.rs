@@ -30,21 +30,19 @@ pub struct WhoAmI {
     pub server: ServerInfo,
 }
 
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ServerInfo {
     pub version: String,
     /// `kubernetes`, `embedded`, `preview`, or `contexts` for the list of `opsdeck diagnose --web`.
     pub source: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub context: Option<String>,
     /// The value of `--cluster-name`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster_name: Option<String>,
     #[serde(default)]
     pub origin: Origin,
     /// File name of the recording, if that is the origin.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub recording: Option<String>,
     #[schema(format = DateTime)]
     pub time: String,
@@ -54,7 +52,6 @@ pub struct ServerInfo {
     #[serde(default)]
     pub kinds_in_use: Vec<String>,
     /// Time of the last successful read from the cluster. Absent while the data is current.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub data_as_of: Option<String>,
     /// The server has the endpoint `/mcp` for agents.

@@ -45,19 +45,17 @@ pub struct Incident<'a> {
 }
 
 /// The state of an incident for which all events are recorded.
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Seen {
     pub phase: Phase,
     severity: Severity,
     /// The last time at which the incident was opened or became more severe.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) worsened_at: Option<Timestamp>,
     is_acknowledged: bool,
     /// `Escalated` or `Contained`: the automatic repair has ended, and a person must act.
-    #[serde(skip_serializing_if = "Option::is_none")]
     needs_person: Option<IssueState>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     operator_state: Option<String>,
     /// The events of plans, approval requests and reminders, which happen once each.
     #[serde(skip_serializing_if = "Vec::is_empty")]

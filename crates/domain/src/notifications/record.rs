@@ -36,6 +36,7 @@ pub struct DeliveryRecord {
 }
 
 /// One message to one channel. Its text is rendered when it is sent.
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Entry {
@@ -55,13 +56,10 @@ pub struct Entry {
     pub state: DeliveryState,
     #[serde(default)]
     pub attempts: u32,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub attempted_at: Option<Timestamp>,
     /// Earliest time of the next attempt. A skipped entry has one if it is only deferred.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_at: Option<Timestamp>,
     /// The entry waits until this time for an event that belongs into the same message.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub held_until: Option<Timestamp>,
     /// The last error, or the reason why the message was skipped.
     #[serde(default, skip_serializing_if = "String::is_empty")]

@@ -46,13 +46,11 @@ pub(crate) struct Details {
     available_actions: Vec<String>,
 }
 
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Debug, JsonSchema, Serialize)]
 struct Facts {
-    #[serde(skip_serializing_if = "Option::is_none")]
     explanation: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     advice: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     replicas: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     signals: Vec<String>,

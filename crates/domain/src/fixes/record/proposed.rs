@@ -21,6 +21,7 @@ pub struct IncidentRef {
     pub cause: Option<String>,
 }
 
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
 pub struct Proposed {
     pub origin: Origin,
@@ -30,20 +31,16 @@ pub struct Proposed {
     #[serde(default, skip_serializing_if = "Phrases::is_empty")]
     pub phrases: Phrases,
     /// Name of the plan that this one undoes.
+    #[serde_with(skip_apply)]
     pub undoes: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub suggested_by: Option<Suggester>,
     /// Identifies the step of an investigation that has made the proposal.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub run: Option<String>,
     /// The runbook that Opsdeck has proposed by itself, as `IncidentFixes` names it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub runbook: Option<String>,
     /// The name of the runbook that has the actions, whoever has proposed it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub steps_of: Option<String>,
     /// Present instead of actions.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revert: Option<Revert>,
 }
 
