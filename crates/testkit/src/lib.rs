@@ -30,6 +30,8 @@ pub mod pty;
 #[cfg(feature = "system")]
 pub mod receivers;
 #[cfg(feature = "system")]
+mod serving;
+#[cfg(feature = "system")]
 pub mod testbed;
 #[cfg(feature = "system")]
 pub mod wait;

@@ -4,7 +4,7 @@
 mod tools;
 
 pub use self::tools::Scripted;
-use crate::wait::wait_until;
+use crate::{serving, wait::wait_until};
 use axum::{Router, body::Bytes, extract::State, routing::post};
 use http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
@@ -12,13 +12,9 @@ use std::{
     fs,
     net::{SocketAddr, TcpListener},
     sync::{Arc, Mutex},
-    thread,
 };
 use tempfile::TempDir;
-use tokio::{
-    runtime,
-    sync::{oneshot, watch},
-};
+use tokio::sync::watch;
 
 pub const NAME: &str = "test-model";
 pub const KEY: &str = "s3cret0of0the0model0123456789";
@@ -49,7 +45,7 @@ pub enum Mode {
 pub struct ModelStandIn {
     address: SocketAddr,
     server: Arc<Server>,
-    _stop: oneshot::Sender<()>,
+    _stop: serving::Stop,
 }
 
 #[derive(Debug, Default)]
@@ -65,20 +61,12 @@ impl ModelStandIn {
     /// Listens on a free port. The server has its own thread, so a test may block.
     pub fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        listener.set_nonblocking(true).unwrap();
         let address = listener.local_addr().unwrap();
         let server = Arc::<Server>::default();
         let router = Router::new().route("/v1/chat/completions", post(complete));
         let router = router.with_state(server.clone());
-        let (_stop, stopped) = oneshot::channel();
-        thread::spawn(move || {
-            let runtime = runtime::Builder::new_current_thread().enable_all().build().unwrap();
-            runtime.block_on(async {
-                let listener = tokio::net::TcpListener::from_std(listener).unwrap();
-                tokio::spawn(axum::serve(listener, router).into_future());
-                stopped.await.ok();
-            });
-        });
+        let (_stop, serve) = serving::serve(listener, router);
+        serving::run_in_thread(serve);
         Self { address, server, _stop }
     }
 

@@ -5,6 +5,7 @@ mod endpoints;
 mod signing;
 
 use self::{endpoints::Grant, signing::Key};
+use crate::serving;
 use axum::Router;
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -12,9 +13,7 @@ use std::{
     collections::HashMap,
     net::TcpListener,
     sync::{Arc, Mutex, MutexGuard},
-    thread,
 };
-use tokio::{runtime, sync::oneshot};
 
 pub const CLIENT_ID: &str = "opsdeck";
 /// Contains characters that a client must encode.
@@ -43,7 +42,7 @@ pub enum Endpoint {
 #[derive(Debug)]
 pub struct Provider {
     server: Arc<Mutex<Server>>,
-    _stop: oneshot::Sender<()>,
+    _stop: serving::Stop,
 }
 
 #[derive(Debug)]
@@ -69,7 +68,6 @@ impl Provider {
     /// Listens on a free port. The server has its own thread, so a test may block.
     pub fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        listener.set_nonblocking(true).unwrap();
         let issuer = format!("http://{}{}", listener.local_addr().unwrap(), endpoints::BASE_PATH);
         let server = Arc::new(Mutex::new(Server {
             metadata: endpoints::metadata(&issuer),
@@ -85,15 +83,8 @@ impl Provider {
             requests: Vec::new(),
         }));
         let router = Router::new().fallback(endpoints::respond).with_state(server.clone());
-        let (_stop, stopped) = oneshot::channel();
-        thread::spawn(move || {
-            let runtime = runtime::Builder::new_current_thread().enable_all().build().unwrap();
-            runtime.block_on(async {
-                let listener = tokio::net::TcpListener::from_std(listener).unwrap();
-                tokio::spawn(axum::serve(listener, router).into_future());
-                stopped.await.ok();
-            });
-        });
+        let (_stop, serve) = serving::serve(listener, router);
+        serving::run_in_thread(serve);
         Self { server, _stop }
     }
 

@@ -6,7 +6,7 @@ mod slack;
 mod slack_socket;
 mod teams;
 
-use crate::wait::wait_until;
+use crate::{serving, wait::wait_until};
 use axum::{Router, body::Bytes, extract::State, response::IntoResponse};
 use http::{HeaderMap, Method, StatusCode, Uri};
 use opsdeck_resources::StringMap;
@@ -15,10 +15,8 @@ use std::{
     future,
     net::{SocketAddr, TcpListener},
     sync::{Arc, Mutex, MutexGuard},
-    thread,
     time::{Duration, Instant},
 };
-use tokio::{runtime, sync::oneshot};
 
 pub use pagers::{Alert, AlertState};
 pub use slack::SlackMessage;
@@ -72,7 +70,7 @@ pub struct Received {
 pub struct Receiver {
     address: SocketAddr,
     server: Arc<Mutex<Server>>,
-    _stop: oneshot::Sender<()>,
+    _stop: serving::Stop,
 }
 
 #[derive(Debug)]
@@ -102,10 +100,7 @@ impl Receiver {
     /// Listens on a free port. The server has its own thread, so a test may block.
     pub fn start(vendor: Vendor) -> Self {
         let (receiver, serve) = Self::bind(vendor);
-        thread::spawn(move || {
-            let runtime = runtime::Builder::new_current_thread().enable_all().build().unwrap();
-            runtime.block_on(serve);
-        });
+        serving::run_in_thread(serve);
         receiver
     }
 
@@ -118,7 +113,6 @@ impl Receiver {
 
     fn bind(vendor: Vendor) -> (Self, impl Future<Output = ()> + Send) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        listener.set_nonblocking(true).unwrap();
         let address = listener.local_addr().unwrap();
         let server = Arc::new(Mutex::new(Server {
             vendor,
@@ -130,13 +124,7 @@ impl Receiver {
             sockets: slack_socket::Sockets::default(),
         }));
         let router = Router::new().fallback(respond).with_state(server.clone());
-        let (_stop, stopped) = oneshot::channel();
-        let serve = async move {
-            let listener = tokio::net::TcpListener::from_std(listener).unwrap();
-            let serving = tokio::spawn(axum::serve(listener, router).into_future());
-            stopped.await.ok();
-            serving.abort();
-        };
+        let (_stop, serve) = serving::serve(listener, router);
         (Self { address, server, _stop }, serve)
     }
 
