@@ -7,6 +7,30 @@ use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
+/// The items of a `Resource` whose kind is known only at run time.
+macro_rules! described_by_api_resource {
+    () => {
+        type DynamicType = ApiResource;
+        type Scope = DynamicResourceScope;
+
+        fn kind(resource: &ApiResource) -> Cow<'_, str> {
+            resource.kind.as_str().into()
+        }
+
+        fn group(resource: &ApiResource) -> Cow<'_, str> {
+            resource.group.as_str().into()
+        }
+
+        fn version(resource: &ApiResource) -> Cow<'_, str> {
+            resource.version.as_str().into()
+        }
+
+        fn plural(resource: &ApiResource) -> Cow<'_, str> {
+            resource.plural.as_str().into()
+        }
+    };
+}
+
 /// An object that is trimmed as soon as it is parsed. A page of complete pods takes ten times the
 /// memory.
 #[derive(Clone, Debug)]
@@ -43,24 +67,7 @@ impl<'de, K: BuiltInKind> Deserialize<'de> for Trimmed<K> {
 }
 
 impl<K: BuiltInKind> Resource for Trimmed<K> {
-    type DynamicType = ApiResource;
-    type Scope = DynamicResourceScope;
-
-    fn kind(resource: &ApiResource) -> Cow<'_, str> {
-        resource.kind.as_str().into()
-    }
-
-    fn group(resource: &ApiResource) -> Cow<'_, str> {
-        resource.group.as_str().into()
-    }
-
-    fn version(resource: &ApiResource) -> Cow<'_, str> {
-        resource.version.as_str().into()
-    }
-
-    fn plural(resource: &ApiResource) -> Cow<'_, str> {
-        resource.plural.as_str().into()
-    }
+    described_by_api_resource!();
 
     fn meta(&self) -> &ObjectMeta {
         self.0.metadata()
@@ -92,24 +99,7 @@ impl<K: BuiltInKind> Kept<K> {
 pub(super) struct AnyObject(pub(super) DynamicObject);
 
 impl Resource for AnyObject {
-    type DynamicType = ApiResource;
-    type Scope = DynamicResourceScope;
-
-    fn kind(resource: &ApiResource) -> Cow<'_, str> {
-        resource.kind.as_str().into()
-    }
-
-    fn group(resource: &ApiResource) -> Cow<'_, str> {
-        resource.group.as_str().into()
-    }
-
-    fn version(resource: &ApiResource) -> Cow<'_, str> {
-        resource.version.as_str().into()
-    }
-
-    fn plural(resource: &ApiResource) -> Cow<'_, str> {
-        resource.plural.as_str().into()
-    }
+    described_by_api_resource!();
 
     fn meta(&self) -> &ObjectMeta {
         &self.0.metadata
