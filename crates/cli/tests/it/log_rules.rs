@@ -61,7 +61,7 @@ fn invalid_file_stops_each_command() {
     for (path, expected) in [
         (invalid.path(), "line 7: unknown key \"action\""),
         (folder.path(), "regular file"),
-        (&folder.path().join("missing"), "cannot read it"),
+        (folder.path().join("missing").as_path(), "cannot read it"),
     ] {
         for command in [&["diagnose"][..], &["fix", "--dry-run"], &["config", "check"]] {
             let (status, text) = run(command, path);

@@ -1,6 +1,7 @@
 //! Tests of the changes before a problem, and of the rollback as its fix.
 
 mod inspection;
+mod log_samples;
 mod logged;
 mod objects;
 mod revisions;

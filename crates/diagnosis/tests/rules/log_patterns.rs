@@ -11,16 +11,16 @@ use serde_json::{Value, json};
 use crate::{assert_says, logs::crash};
 
 /// The path of the volume that sample lines can name.
-const VOLUME: &str = "/data/";
+pub(crate) const VOLUME: &str = "/data/";
 
-fn entries() -> Vec<Value> {
+pub(crate) fn entries() -> Vec<Value> {
     let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/log-patterns")).unwrap();
     let texts = files.map(|file| fs::read_to_string(file.unwrap().path()).unwrap());
     let lists = texts.map(|text| serde_saphyr::from_str::<Value>(&text).unwrap());
     lists.flat_map(|list| list.as_array().unwrap().clone()).collect()
 }
 
-fn texts(list: &Value) -> impl Iterator<Item = &str> {
+pub(crate) fn texts(list: &Value) -> impl Iterator<Item = &str> {
     list.as_array().into_iter().flatten().map(|text| text.as_str().unwrap())
 }
 
