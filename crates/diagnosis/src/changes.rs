@@ -3,6 +3,7 @@
 //! Pod templates are compared between revisions, which also works in recordings. Other objects keep
 //! no history: their changes come from watches, or without values from `managedFields`.
 
+mod advice;
 mod config;
 mod declared;
 mod defaults;

@@ -1,4 +1,4 @@
-//! Gives each fix the command of its first remedy, and replaces what cannot work on its object.
+//! Replaces the commands and drops the remedies that cannot work on their object.
 //!
 //! Rules suggest remedies and `kubectl edit` for any workload. This step knows the exceptions.
 
@@ -8,23 +8,12 @@ mod kubectl;
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Cause, Finding, Fix, Remedy, ResourceRef,
+    Cause, Command, Finding, Fix, Remedy, ResourceRef, Verb,
     index::Index,
     metadata::controller,
     pod::{containers, is_finished, node_name},
     workload::Workload,
 };
-
-const WORKLOAD_KINDS: &[&str] = &[
-    "CronJob",
-    "DaemonSet",
-    "Deployment",
-    "Job",
-    "Pod",
-    "ReplicaSet",
-    "ReplicationController",
-    "StatefulSet",
-];
 
 /// Containers that admission webhooks add, and the annotations that set their resources.
 const INJECTED_CONTAINERS: &[(&str, &str)] = &[
@@ -43,55 +32,12 @@ const INJECTED_CONTAINERS: &[(&str, &str)] = &[
     ("daprd", "dapr.io/sidecar-cpu-request and dapr.io/sidecar-memory-limit"),
 ];
 
-/// A kubectl command that changes a workload or a custom resource.
-#[derive(Debug)]
-struct Command<'c> {
-    /// The words after `kubectl`, without the namespace.
-    words: Vec<&'c str>,
-    target: ResourceRef,
-}
-
-impl<'c> Command<'c> {
-    /// Parses a command whose object has the form of [`ResourceRef::kubectl`].
-    fn parse(command: &'c str) -> Option<Self> {
-        let mut words: Vec<&str> = command.strip_prefix("kubectl ")?.split(' ').collect();
-        let flag = words.iter().position(|word| *word == "-n")?;
-        let namespace = *words.get(flag + 1)?;
-        words.drain(flag..=flag + 1);
-        let (type_, name) = words.iter().copied().find_map(|word| word.split_once('/'))?;
-        let target = match type_.split_once('.') {
-            Some((kind, group)) => ResourceRef {
-                group: group.into(),
-                ..ResourceRef::new(kind, namespace, name)
-            },
-            None => {
-                let kind = WORKLOAD_KINDS.iter().find(|kind| kind.eq_ignore_ascii_case(type_))?;
-                ResourceRef::new(kind, namespace, name)
-            }
-        };
-        matches!(words.first(), Some(&("edit" | "set" | "patch" | "rollout"))).then_some(Self { words, target })
-    }
-
-    fn starts_with(&self, words: &[&str]) -> bool {
-        self.words.starts_with(words)
-    }
-}
-
 /// Makes the command of each finding fit its object.
 pub(crate) fn adapt(index: &Index<'_>, findings: &mut [Finding]) {
     for finding in findings {
         let best = finding.remedies.first().cloned();
         finding.remedies.retain(|remedy| can_work(index, remedy));
-        // Deleting an outdated pod comes before all remedies.
-        if finding.fix.as_ref().is_some_and(|fix| fix.params.contains_key("pod")) {
-            continue;
-        }
-        if let Some(remedy) = finding.remedies.first() {
-            let command = remedy.command(index).unwrap_or_else(|| fix_command(finding));
-            finding.fix = finding.fix.take().map(|fix| fix.command(command));
-        } else if let Some(remedy) = &best {
-            finding.fix = finding.fix.take().map(|fix| fix.edit(remedy.resource()));
-        }
+
         let dropped = best.as_ref().filter(|_| finding.remedies.is_empty());
         if let Some(fix) = creation::replacement(index, finding) {
             finding.remedies.clear();
@@ -102,21 +48,14 @@ pub(crate) fn adapt(index: &Index<'_>, findings: &mut [Finding]) {
     }
 }
 
-fn fix_command(finding: &Finding) -> String {
-    let mut objects = [&finding.resource].into_iter().chain(&finding.affected);
-    match objects.find(|object| !object.namespace.is_empty()) {
-        Some(object) => format!("opsdeck fix -n {}", object.namespace),
-        None => "opsdeck fix".into(),
-    }
-}
-
 /// Returns false if the API server would refuse a remedy, or a controller would undo it.
-fn can_work(index: &Index<'_>, remedy: &Remedy) -> bool {
+pub(crate) fn can_work(index: &Index<'_>, remedy: &Remedy) -> bool {
     let resource = remedy.resource();
     if !resource.group.is_empty() {
         return matches!(remedy, Remedy::Revert { .. });
     }
-    let Some(workload) = index.workload(resource) else {
+    let needs_no_edit = matches!(remedy, Remedy::DeleteOutdatedPod { .. } | Remedy::RetryJob { .. });
+    let Some(workload) = index.workload(resource).filter(|_| !needs_no_edit) else {
         return true;
     };
     let is_mutable = match remedy {
@@ -154,20 +93,19 @@ fn is_injected(workload: &Workload<'_>, name: &str) -> bool {
 
 /// Returns another fix if the command of a finding would fail or have no effect.
 fn replacement(index: &Index<'_>, finding: &Finding, dropped: Option<&Remedy>) -> Option<Fix> {
-    let fix = finding.fix.as_ref().filter(|fix| !fix.is_read_only)?;
-    let command = Command::parse(fix.command.as_deref()?)?;
-    let target = &command.target;
+    let fix = finding.fix.as_ref()?;
+    let is_edit = |command: &&Command| matches!(command.verb, Verb::Edit | Verb::Set(_) | Verb::Patch);
+    let Command { verb, target, .. } = fix.command.as_ref().filter(is_edit)?;
+    let target = target.as_ref()?;
     let workload = index.workload(target);
     let advise = |advice: &Phrase| Fix::new(phrase!("{} {advice}", fix.text));
-    let edit = |resource: &ResourceRef| format!("kubectl edit {}", resource.kubectl());
-    let show = format!("kubectl get {} -o yaml", target.kubectl());
+    let show = Verb::Get.of(target).with(&["-o", "yaml"]);
 
     if !target.group.is_empty() {
-        let is_supported = command.starts_with(&["edit"]) || command.starts_with(&["patch"]);
-        return (!is_supported).then(|| Fix::new(&fix.text).command(edit(target)));
+        return matches!(verb, Verb::Set(_)).then(|| Fix::new(&fix.text).edit(target));
     }
     // A rollback also restores the annotations that configure the container.
-    let edited = workload.filter(|_| command.starts_with(&["edit"]));
+    let edited = workload.filter(|_| *verb == Verb::Edit);
     if let Some(container) = edited.and_then(|workload| injected_container(workload, dropped, finding)) {
         let origin = phrase!("The container {container} is not in the pod template: a webhook injects it.");
         let known = INJECTED_CONTAINERS.iter().find(|(name, _)| container.starts_with(name));
@@ -177,26 +115,25 @@ fn replacement(index: &Index<'_>, finding: &Finding, dropped: Option<&Remedy>) -
             Some((_, annotations)) => {
                 let advice =
                     phrase!("{origin} Annotations of the template set its resources, such as {annotations:tr}.");
-                advise(&advice).command(edit(target))
+                advise(&advice).edit(target)
             }
             None => advise(&phrase!("{origin} Make the change in the settings of that webhook."))
-                .inspect("kubectl get mutatingwebhookconfigurations"),
+                .list("", &["mutatingwebhookconfigurations"]),
         });
     }
-    if command.starts_with(&["rollout", "restart"]) && target.has_rollouts() {
-        return None;
-    }
+
     if let Some(owner) = workload.and_then(operator_resource) {
         let advice = phrase!(
             "Make the change in {owner}, whose controller manages the {}.",
             target.kind
         );
-        return Some(advise(&advice).command(edit(&owner)));
+        return Some(advise(&advice).edit(&owner));
     }
     match target.kind.as_str() {
-        "Job" if finding.remedies.is_empty() => {
+        // Only a remedy that can work has a patch.
+        "Job" if *verb != Verb::Patch => {
             let advice = "The pod template of a Job cannot be changed: delete the Job and create it again.";
-            Some(advise(&advice.into()).inspect(show))
+            Some(advise(&advice.into()).command(show))
         }
         "Pod" => match workload.and_then(static_pod_node) {
             Some(node) => Some(advise(&phrase!(
@@ -206,12 +143,10 @@ fn replacement(index: &Index<'_>, finding: &Finding, dropped: Option<&Remedy>) -
             None if matches!(finding.cause, Cause::ImageNotFound | Cause::InvalidImageName) => None,
             None => {
                 let advice = "These fields of a pod cannot be changed: delete the pod and create it again.";
-                Some(advise(&advice.into()).inspect(show))
+                Some(advise(&advice.into()).command(show))
             }
         },
-        _ if command.starts_with(&["rollout"]) && !target.has_rollouts() => {
-            Some(Fix::new(&fix.text).command(edit(target)))
-        }
+
         "CronJob" if workload?.pods.iter().any(|pod| !is_finished(pod)) => Some(Fix {
             text: phrase!("{} Then delete the active Job, which keeps the old template.", fix.text),
             ..fix.clone()

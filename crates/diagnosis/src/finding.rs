@@ -6,10 +6,10 @@ use jiff::Timestamp;
 use k8s_openapi::{Metadata, Resource, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 use opsdeck_api::Phrase;
 use opsdeck_fields::WorkloadKind;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer, ser::SerializeStruct};
 
 use crate::{
-    Cause, Change, Evidence, Remedy, Signal, Situation,
+    Cause, Change, Command, Evidence, Remedy, Signal, Situation, Verb,
     metadata::{name, namespace},
 };
 
@@ -200,18 +200,6 @@ impl ResourceRef {
     pub(crate) fn key(&self) -> (&str, &str, &str) {
         (&self.kind, &self.namespace, &self.name)
     }
-
-    /// Returns the object as an argument of kubectl: `-n shop deployment/checkout`. Custom
-    /// resources get their API group, because several groups can have the same kind.
-    pub fn kubectl(&self) -> String {
-        let separator = if self.group.is_empty() { "" } else { "." };
-        let object = format!("{}{separator}{}/{}", self.kind.to_lowercase(), self.group, self.name);
-        if self.namespace.is_empty() {
-            object
-        } else {
-            format!("-n {} {object}", self.namespace)
-        }
-    }
 }
 
 impl std::fmt::Display for ResourceRef {
@@ -250,23 +238,30 @@ impl Severity {
 }
 
 /// A suggestion to solve the problem.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Fix {
     pub text: Phrase,
-    /// A command to copy.
-    pub command: Option<String>,
-    /// True if the command only shows something.
-    #[serde(rename = "readOnly")]
-    pub is_read_only: bool,
-    /// An action type of a RemediationPlan, with its parameters.
+    pub command: Option<Command>,
+    /// The action type of a RemediationPlan for the first remedy, with its parameters. Only for
+    /// readers: proposals come from [`Finding::remedies`].
     pub action: Option<String>,
     pub params: BTreeMap<String, String>,
     /// The changes that the rule suggests, best first. They move to [`Finding::remedies`].
-    #[serde(skip)]
     pub(crate) remedies: Vec<Remedy>,
     /// True if the fault is in stored state, which an earlier pod template would also find.
-    #[serde(skip)]
     pub(crate) rules_out_rollback: bool,
+}
+
+impl Serialize for Fix {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut fix = serializer.serialize_struct("Fix", 5)?;
+        fix.serialize_field("text", &self.text)?;
+        fix.serialize_field("command", &self.command)?;
+        fix.serialize_field("readOnly", &self.is_read_only())?;
+        fix.serialize_field("action", &self.action)?;
+        fix.serialize_field("params", &self.params)?;
+        fix.end()
+    }
 }
 
 impl Fix {
@@ -277,28 +272,30 @@ impl Fix {
         }
     }
 
-    pub(crate) fn command(mut self, command: impl Into<String>) -> Self {
-        self.command = Some(command.into());
-        self.is_read_only = false;
+    /// Returns whether the fix has a command that only shows something.
+    pub fn is_read_only(&self) -> bool {
+        self.command.as_ref().is_some_and(Command::is_read_only)
+    }
+
+    pub(crate) fn command(mut self, command: Command) -> Self {
+        self.command = Some(command);
         self
     }
 
-    /// Sets a command that only reads.
-    pub(crate) fn inspect(mut self, command: impl Into<String>) -> Self {
-        self.command = Some(command.into());
-        self.is_read_only = true;
-        self
+    /// Sets a `kubectl get`. The namespace can be empty.
+    pub(crate) fn list(self, namespace: &str, arguments: &[&str]) -> Self {
+        self.command(Verb::Get.within(namespace, arguments))
     }
 
     pub(crate) fn edit(self, object: &ResourceRef) -> Self {
-        self.command(format!("kubectl edit {}", object.kubectl()))
+        self.command(Verb::Edit.of(object))
     }
 
     pub(crate) fn describe(self, object: &ResourceRef) -> Self {
-        self.inspect(format!("kubectl describe {}", object.kubectl()))
+        self.command(Verb::Describe.of(object))
     }
 
-    /// Adds alternatives. The first one that can work replaces the command.
+    /// Adds alternatives that the text describes. The first one that can work gives the command.
     pub(crate) fn remedies(mut self, remedies: impl IntoIterator<Item = Remedy>) -> Self {
         self.remedies.extend(remedies);
         self
@@ -306,12 +303,6 @@ impl Fix {
 
     pub(crate) fn without_rollback(mut self) -> Self {
         self.rules_out_rollback = true;
-        self
-    }
-
-    pub(crate) fn action<const N: usize>(mut self, action: &str, params: [(&str, &str); N]) -> Self {
-        self.action = Some(action.into());
-        self.params = params.map(|(key, value)| (key.into(), value.into())).into();
         self
     }
 }

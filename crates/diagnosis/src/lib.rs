@@ -11,6 +11,7 @@ mod calls;
 mod cause;
 mod changes;
 mod cluster;
+mod command;
 mod commands;
 mod dependents;
 mod dynamic;
@@ -60,6 +61,7 @@ pub use crate::{
         clean_manifest, list_changes, manifest_changes, tracked_fields,
     },
     cluster::{BuiltInKind, Cluster, ContainerRef, Logs, MetadataList, ObjectList, Visitor, visit_kinds},
+    command::{Command, Verb, quote},
     dependents::dependents,
     dynamic::{DynamicObject, SummarizedObject, WELL_KNOWN_GROUPS},
     evidence::Evidence,

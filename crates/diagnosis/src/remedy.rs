@@ -69,6 +69,21 @@ pub enum Remedy {
         container: String,
         limit: String,
     },
+    /// Deletes a pod of a StatefulSet that blocks the rollout of a corrected template.
+    DeleteOutdatedPod {
+        workload: ResourceRef,
+        pod: String,
+    },
+    Uncordon {
+        node: ResourceRef,
+    },
+    RaiseMaximum {
+        autoscaler: ResourceRef,
+        maximum: i32,
+    },
+    RetryJob {
+        job: ResourceRef,
+    },
 }
 
 impl Remedy {
@@ -86,16 +101,30 @@ impl Remedy {
         })
     }
 
+    /// Returns whether the remedy only treats a state, so that any other one replaces it.
+    pub(crate) fn is_last_resort(&self) -> bool {
+        matches!(
+            self,
+            Self::Uncordon { .. } | Self::RaiseMaximum { .. } | Self::RetryJob { .. }
+        )
+    }
+
     /// Returns the object that the remedy changes.
     pub(crate) fn resource(&self) -> &ResourceRef {
         match self {
             Self::Rollback { workload, .. }
             | Self::Scale { workload, .. }
+            | Self::DeleteOutdatedPod { workload, .. }
             | Self::RaiseMemoryLimit { workload, .. } => workload,
             Self::RestoreJob { cron_job, .. } => cron_job,
             Self::Revert { resource, .. }
             | Self::Recreate { resource, .. }
             | Self::Delete { resource }
+            | Self::Uncordon { node: resource }
+            | Self::RaiseMaximum {
+                autoscaler: resource, ..
+            }
+            | Self::RetryJob { job: resource }
             | Self::Correct { resource, .. } => resource,
         }
     }

@@ -4,16 +4,8 @@ use crate::{
     ObjectRef, fields,
     object::{Object as _, RESTARTED_AT, writable},
 };
+pub use opsdeck_diagnosis::quote;
 use serde_json::Value;
-
-/// Quotes a word for a POSIX shell, if it needs quotes.
-pub fn quote(word: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=:,".contains(c);
-    match !word.is_empty() && word.chars().all(is_plain) {
-        true => word.to_owned(),
-        false => format!("'{}'", word.replace('\'', r"'\''")),
-    }
-}
 
 /// Returns for example `kubectl scale -n shop deployment/web`.
 pub fn kubectl(verb: &str, object: &ObjectRef) -> String {

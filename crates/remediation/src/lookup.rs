@@ -36,10 +36,6 @@ pub(crate) fn in_namespace<'c, K: BuiltInKind>(
     objects.filter(move |object| object.metadata().namespace.as_deref().unwrap_or_default() == namespace)
 }
 
-pub(crate) fn has_controller<K: BuiltInKind>(object: &K) -> bool {
-    controller(object).is_some()
-}
-
 fn controller<K: BuiltInKind>(object: &K) -> Option<&OwnerReference> {
     let mut owners = object.metadata().owner_references.iter().flatten();
     owners.find(|owner| owner.controller == Some(true))

@@ -1,12 +1,6 @@
-//! Chooses the remedy for a finding.
-//!
-//! The diagnosis knows which change has caused a problem, and which values fit. This module turns
-//! those remedies into actions, and adds the ones that only need the state of one object.
+//! Turns the remedies of a finding into actions.
 
-use crate::{
-    actions::WHOLE_OBJECT,
-    lookup::{find, has_controller},
-};
+use crate::{actions::WHOLE_OBJECT, lookup::find};
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Cause, Cluster, Finding, Remedy, ResourceRef};
 use opsdeck_fields::FieldPath;
@@ -36,10 +30,6 @@ const WORKLOAD_ACTIONS: &[(&str, [Option<ActionType>; 3])] = {
         ("CronJob", [None, None, Some(AdjustCronJobResources)]),
     ]
 };
-/// A Job that has failed more often has had its retries.
-const MAX_FAILED_TRIES: i32 = 2;
-/// Part of the name of a Job that is a retry itself.
-const RETRY_INFIX: &str = "-retry-";
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Proposal {
@@ -63,19 +53,9 @@ impl Proposal {
 /// Returns the remedies for a finding, best first. Empty if any remedy would be a guess.
 pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
     let remedies = finding.remedies.iter();
-    let mut proposals: Vec<Proposal> = delete_outdated_pod(finding).into_iter().collect();
-    proposals.extend(remedies.filter_map(|remedy| of_remedy(remedy, finding, cluster)));
-    if proposals.is_empty() {
-        proposals.extend(match finding.cause {
-            Cause::NodeCordoned => uncordon(finding, cluster),
-            Cause::AutoscalerAtMaximum => raise_maximum(finding, cluster),
-            Cause::JobFailed | Cause::DatabaseUnreachable | Cause::DatabaseConnectionsExhausted => {
-                retry(finding, cluster)
-            }
-            _ => None,
-        });
-    }
-    proposals
+    remedies
+        .filter_map(|remedy| of_remedy(remedy, finding, cluster))
+        .collect()
 }
 
 /// Returns the proposal to restore a revision. None if the kind of the workload has no rollback.
@@ -147,6 +127,33 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
             let params = [("container", container.as_str()), ("memory_limit", limit)];
             Proposal::new(workload, set_resources?, params, reason)
         }
+        Remedy::DeleteOutdatedPod { workload, pod } => {
+            let reason = "The template has changed, but the StatefulSet does not replace a pod that is not ready.";
+            Proposal::new(
+                workload,
+                ActionType::DeleteStatefulSetPod,
+                [("pod", pod)],
+                reason.into(),
+            )
+        }
+        Remedy::Uncordon { node } => {
+            let reason = "Pods wait for a node, and this one only refuses them because it is cordoned.";
+            Proposal::new(node, ActionType::UncordonNode, [("node", &node.name)], reason.into())
+        }
+        Remedy::RaiseMaximum { autoscaler, maximum } => {
+            let reason = "All replicas are ready, and the load needs more of them.";
+            let maximum = maximum.to_string();
+            Proposal::new(
+                autoscaler,
+                ActionType::AdjustHpa,
+                [("maxReplicas", &maximum)],
+                reason.into(),
+            )
+        }
+        Remedy::RetryJob { job } => {
+            let reason = "The Job has given up after a failure that can be temporary.";
+            Proposal::new(job, ActionType::RetryJob, [], reason.into())
+        }
     })
 }
 
@@ -185,65 +192,6 @@ fn scale(workload: &ResourceRef, replicas: &str, finding: &Finding) -> Option<Pr
         _ => "The replicas were raised beyond what the cluster has room for.",
     };
     Some(Proposal::new(workload, scale?, [("replicas", replicas)], reason.into()))
-}
-
-fn delete_outdated_pod(finding: &Finding) -> Option<Proposal> {
-    let params = [("pod", suggested(finding, "pod")?)];
-    let reason = "The template has changed, but the StatefulSet does not replace a pod that is not ready.";
-    let action = ActionType::DeleteStatefulSetPod;
-    Some(Proposal::new(&finding.resource, action, params, reason.into()))
-}
-
-fn uncordon(finding: &Finding, cluster: &Cluster) -> Option<Proposal> {
-    let node = find(&cluster.nodes, &finding.resource)?;
-    // Autoscalers cordon and taint the nodes that they remove.
-    let mut taints = node.spec.as_ref()?.taints.iter().flatten();
-    let is_usable =
-        taints.all(|taint| taint.key == "node.kubernetes.io/unschedulable" || taint.effect == "PreferNoSchedule");
-    let reason = "Pods wait for a node, and this one only refuses them because it is cordoned.";
-    let params = [("node", finding.resource.name.as_str())];
-    is_usable.then(|| Proposal::new(&finding.resource, ActionType::UncordonNode, params, reason.into()))
-}
-
-fn raise_maximum(finding: &Finding, cluster: &Cluster) -> Option<Proposal> {
-    let autoscaler = find(&cluster.autoscalers, &finding.resource)?;
-    let spec = autoscaler.spec.as_ref().filter(|_| !has_controller(autoscaler))?;
-    let workload = ResourceRef {
-        kind: spec.scale_target_ref.kind.clone(),
-        name: spec.scale_target_ref.name.clone(),
-        ..finding.resource.clone()
-    };
-    // More replicas do not help while the present ones find no room or fail.
-    let ready = match workload.kind.as_str() {
-        "Deployment" => find(&cluster.deployments, &workload)?.status.as_ref()?.ready_replicas,
-        _ => find(&cluster.stateful_sets, &workload)?.status.as_ref()?.ready_replicas,
-    };
-    let maximum = spec
-        .max_replicas
-        .saturating_add((spec.max_replicas / 2).max(1))
-        .to_string();
-    let reason = "All replicas are ready, and the load needs more of them.";
-    let params = [("maxReplicas", maximum.as_str())];
-    (ready >= Some(spec.max_replicas))
-        .then(|| Proposal::new(&finding.resource, ActionType::AdjustHpa, params, reason.into()))
-}
-
-fn retry(finding: &Finding, cluster: &Cluster) -> Option<Proposal> {
-    let job = find(&cluster.jobs, &finding.resource)?;
-    let status = job.status.as_ref()?;
-    let mut conditions = status.conditions.iter().flatten();
-    let failure = conditions.find(|condition| condition.type_ == "Failed" && condition.status == "True")?;
-    let can_be_transient = finding.cause != Cause::JobFailed || status.failed.unwrap_or(0) <= MAX_FAILED_TRIES;
-    let is_worth_retry = can_be_transient
-        && failure.reason.as_deref() == Some("BackoffLimitExceeded")
-        && !finding.resource.name.contains(RETRY_INFIX);
-    let reason = "The Job has given up after a failure that can be temporary.";
-    is_worth_retry.then(|| Proposal::new(&finding.resource, ActionType::RetryJob, [], reason.into()))
-}
-
-/// Returns a parameter of the action that the rule of a finding names.
-fn suggested<'f>(finding: &'f Finding, param: &str) -> Option<&'f str> {
-    Some(finding.fix.as_ref()?.params.get(param)?)
 }
 
 fn workload_actions(workload: &ResourceRef) -> Option<[Option<ActionType>; 3]> {

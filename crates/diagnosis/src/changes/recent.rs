@@ -68,7 +68,7 @@ impl<'r, 'a> RecentChanges<'r, 'a> {
             .take_while(|step| !step.rollout.time.is_some_and(is_too_old))
             .collect();
         let last = steps.iter().find(|step| !step.changes.iter().all(Change::is_restart));
-        let suspect = last.filter(|_| can_roll_back(self.index, workload));
+        let suspect = last.filter(|_| can_roll_back(self.index, &workload.resource));
         let suspect = suspect.and_then(|step| step.suspect(since));
 
         let is_recent = |change: &Change| change.time.is_some_and(|time| time <= since && !is_too_old(time));

@@ -2,10 +2,12 @@
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
+use opsdeck_api::Phrase;
 use opsdeck_fields::WorkloadKind;
 
 use super::{
     Change,
+    advice::Advisor,
     config::{DATA, UsedConfig},
     differences::Differences,
     history::{self, Comparison, Verdict},
@@ -14,9 +16,13 @@ use super::{
     recall::{Recall, Suspect},
     relevance::{Relevance, depends_on_config, has_direct_fields, logging_pod, mentions, related_kinds, relevance},
     restore::Revisions,
-    restrictions, revert, rollback,
+    restrictions, revert,
+    rollback::{self, Suspicion},
 };
-use crate::{Cause, Finding, Fix, Remedy, ResourceRef, index::Index, rules, workload::Workload};
+use crate::{
+    Cause, Finding, Fix, Remedy, ResourceRef, commands::can_work, index::Index, metadata::name, rules,
+    workload::Workload,
+};
 
 const MAX_CHANGES: usize = 5;
 const MAX_REMEDIES: usize = 6;
@@ -55,7 +61,7 @@ pub(crate) fn attach(index: &Index<'_>, findings: &mut [Finding]) {
             objects: &objects,
             differences: &differences,
         };
-        let Found { changes, fix, remedies } = search.run(suggested.unwrap_or_default());
+        let (changes, fix, remedies) = search.run(suggested.unwrap_or_default());
         finding.changes = changes;
         finding.fix = fix.or(finding.fix.take());
         finding.remedies = remedies;
@@ -73,12 +79,11 @@ fn namespaces(finding: &Finding) -> BTreeSet<&str> {
 /// A change with its fit to a finding.
 type Rated = (Relevance, Change);
 
-/// The result of a search.
-struct Found<C> {
-    /// Most likely first.
-    changes: Vec<C>,
-    /// A better fix than that of the rule.
-    fix: Option<Fix>,
+/// The result of the search in one workload.
+struct Found {
+    changes: Vec<Rated>,
+    suspicion: Option<Suspicion>,
+    leftovers: Phrase,
     remedies: Vec<Remedy>,
 }
 
@@ -91,26 +96,27 @@ struct Search<'s, 'a> {
 }
 
 impl<'s, 'a> Search<'s, 'a> {
+    /// Returns the changes, most likely first, a better fix than that of the rule, and the remedies.
+    ///
     /// `suggested` has the remedies of the rule. Undoing a change comes before them.
-    fn run(&self, mut suggested: Vec<Remedy>) -> Found<Change> {
+    fn run(&self, mut suggested: Vec<Remedy>) -> (Vec<Change>, Option<Fix>, Vec<Remedy>) {
         suggested.retain(|_| !self.awaits_new_labels());
         let mut rated = self.object_changes();
         let revert = revert::of_update(self.index, self.finding, &rated);
         let mut remedies = self.service_rollbacks();
         let is_object_changed = rated.iter().any(|(relevance, _)| *relevance == Relevance::Direct);
-        let mut fix = None;
+        let (mut suspicion, mut leftovers) = (None, Phrase::default());
         if let Some(workload) = self.index.workload(&self.finding.resource) {
             let own = self.own_changes(workload);
             rated.extend(own.changes);
-            fix = own.fix;
-            remedies = own.remedies;
+            (suspicion, leftovers, remedies) = (own.suspicion, own.leftovers, own.remedies);
         }
         let others: Vec<_> = self
             .other_workloads()
             .filter_map(|workload| self.other_changes(workload))
             .collect();
-        if let ([other], None, false) = (others.as_slice(), &fix, is_object_changed) {
-            fix.clone_from(&other.fix);
+        if let ([other], None, false) = (others.as_slice(), &suspicion, is_object_changed) {
+            (suspicion, leftovers) = (other.suspicion.clone(), other.leftovers.clone());
             remedies.extend(other.remedies.iter().cloned());
         }
         let has_rollback = !remedies.is_empty();
@@ -134,7 +140,7 @@ impl<'s, 'a> Search<'s, 'a> {
             rated.extend(suspect.changes.into_iter().map(|change| (suspect.relevance, change)));
         }
         if self.finding.fix.as_ref().is_some_and(|fix| fix.rules_out_rollback) {
-            fix = None;
+            suspicion = None;
             let is_of_dns = |remedy: &Remedy| {
                 self.finding.cause == Cause::DNSResolutionFailed
                     && matches!(remedy, Remedy::Revert { resource, .. } if resource.kind == "ConfigMap")
@@ -147,11 +153,23 @@ impl<'s, 'a> Search<'s, 'a> {
                 distinct.push(remedy);
             }
         }
-        Found {
-            changes: self.shown(rated),
-            fix: rollback::describe(self.finding, distinct.first().filter(|it| !suggested.contains(it)), fix),
-            remedies: distinct,
+        if let Some(Suspicion::OutdatedPod(deletion)) = &suspicion {
+            distinct.insert(0, deletion.clone());
         }
+        if distinct
+            .iter()
+            .any(|it| !it.is_last_resort() && can_work(self.index, it))
+        {
+            distinct.retain(|it| !it.is_last_resort());
+        }
+        let advisor = Advisor {
+            index: self.index,
+            finding: self.finding,
+            suggested: &suggested,
+            suspicion,
+            leftovers,
+        };
+        (self.shown(rated), advisor.fix(&distinct), distinct)
     }
 
     /// Returns the most likely changes, without the values that a finding must not have.
@@ -236,7 +254,7 @@ impl<'s, 'a> Search<'s, 'a> {
     }
 
     /// Returns the changes of the template and the configuration of the finding's own workload.
-    fn own_changes(&self, workload: &Workload<'a>) -> Found<Rated> {
+    fn own_changes(&self, workload: &Workload<'a>) -> Found {
         let comparison = history::compare(self.index, workload, self.finding, self.onset);
         let mut config = UsedConfig::default();
         if depends_on_config(self.finding) {
@@ -248,10 +266,14 @@ impl<'s, 'a> Search<'s, 'a> {
             });
             config.changes.sort_by_key(|change| Reverse(change.time));
         }
-        let fix = match history::outdated_pod(self.index, workload, self.finding) {
-            Some(pod) => Some(rollback::replace_pod(pod)),
-            None => rollback::advise(self.index, self.finding, workload, comparison.as_ref(), &config),
+        let suspicion = match history::outdated_pod(self.index, workload, self.finding) {
+            Some(pod) => Some(Suspicion::OutdatedPod(Remedy::DeleteOutdatedPod {
+                workload: workload.resource.clone(),
+                pod: name(&pod.metadata).into(),
+            })),
+            None => Suspicion::of(self.finding, workload, comparison.as_ref(), &config),
         };
+        let leftovers = rollback::leftovers(self.index, workload, comparison.as_ref(), &config);
         let is_suspected =
             |comparison: &&Comparison<'_>| rollback::suspect(self.finding, comparison, &config).is_some();
         let suspected = comparison.as_ref().filter(is_suspected);
@@ -263,7 +285,12 @@ impl<'s, 'a> Search<'s, 'a> {
             comparison.changes.into_iter().filter(is_earlier)
         });
         let changes = template.chain(config.changes).map(|change| self.rate(change)).collect();
-        Found { changes, fix, remedies }
+        Found {
+            changes,
+            suspicion,
+            leftovers,
+            remedies,
+        }
     }
 
     fn rollbacks(
@@ -290,7 +317,7 @@ impl<'s, 'a> Search<'s, 'a> {
     }
 
     /// Returns the changes of another workload's template on which the cause depends.
-    fn other_changes(&self, workload: &Workload<'a>) -> Option<Found<Rated>> {
+    fn other_changes(&self, workload: &Workload<'a>) -> Option<Found> {
         // A client with a larger pool can use up the connections of its database.
         let (least_verdict, least_fit) = match self.rests_on_client(workload) {
             true => (Verdict::Likely, Relevance::Possible),
@@ -299,20 +326,21 @@ impl<'s, 'a> Search<'s, 'a> {
         };
         let comparison = history::compare(self.index, workload, self.finding, self.onset);
         let comparison = comparison.filter(|comparison| comparison.verdict >= least_verdict)?;
-        let fix = rollback::advise(
-            self.index,
-            self.finding,
-            workload,
-            Some(&comparison),
-            &UsedConfig::default(),
-        );
+        let config = UsedConfig::default();
+        let suspicion = Suspicion::of(self.finding, workload, Some(&comparison), &config);
+        let leftovers = rollback::leftovers(self.index, workload, Some(&comparison), &config);
         let remedies = match self.finding.resource.kind.as_str() {
             "Service" | "Node" => Vec::new(),
-            _ => self.rollbacks(workload, Some(&comparison), &UsedConfig::default()),
+            _ => self.rollbacks(workload, Some(&comparison), &config),
         };
         let rated = comparison.changes.into_iter().map(|change| self.rate(change));
         let changes = rated.filter(|(relevance, _)| *relevance >= least_fit).collect();
-        Some(Found { changes, fix, remedies })
+        Some(Found {
+            changes,
+            suspicion,
+            leftovers,
+            remedies,
+        })
     }
 
     /// Returns the affected workloads, and those that the finding's Service selects or selected.

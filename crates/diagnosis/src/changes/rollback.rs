@@ -1,6 +1,5 @@
-//! Adds to the fix of a finding how to undo the change that caused it.
+//! Decides whether the change of a pod template is worth undoing.
 
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
 use super::{
@@ -11,7 +10,7 @@ use super::{
     relevance::relevance,
 };
 use crate::{
-    Finding, Fix, Remedy, ResourceRef,
+    Finding, Remedy, ResourceRef,
     index::Index,
     metadata::{controller, name, namespaced_name},
     workload::Workload,
@@ -20,111 +19,56 @@ use crate::{
 /// The most objects that a sentence lists.
 const MAX_NAMED_OBJECTS: usize = 3;
 
-/// Offers the earlier revision if it can end the problem. Otherwise names the configuration that
-/// can have changed. The advice of the rule stays in the text.
-pub(super) fn advise(
+/// The part of a workload whose change can explain a finding.
+#[derive(Clone)]
+pub(super) enum Suspicion {
+    /// A field of the pod template, and the revision from before its change.
+    Template {
+        workload: ResourceRef,
+        revision: Option<i64>,
+        subject: Phrase,
+    },
+    /// The configuration that the pods read, with the advice on it.
+    Config(Phrase),
+    /// The template is correct again, but a pod keeps the earlier one.
+    OutdatedPod(Remedy),
+}
+
+impl Suspicion {
+    pub(super) fn of(
+        finding: &Finding,
+        workload: &Workload<'_>,
+        comparison: Option<&Comparison<'_>>,
+        config: &UsedConfig,
+    ) -> Option<Self> {
+        match comparison.and_then(|comparison| Some((comparison, suspect(finding, comparison, config)?))) {
+            Some((comparison, change)) => Some(Self::Template {
+                workload: workload.resource.clone(),
+                revision: comparison.revision,
+                subject: change.subject(),
+            }),
+            None => config_advice(config, comparison.is_some_and(|it| it.is_restart)).map(Self::Config),
+        }
+    }
+}
+
+/// Returns the sentences about the pod and the configuration that an earlier template leaves.
+pub(super) fn leftovers(
     index: &Index<'_>,
-    finding: &Finding,
     workload: &Workload<'_>,
     comparison: Option<&Comparison<'_>>,
     config: &UsedConfig,
-) -> Option<Fix> {
-    let own = finding.fix.clone().unwrap_or_default();
-    let Some((comparison, change)) =
-        comparison.and_then(|comparison| Some((comparison, suspect(finding, comparison, config)?)))
-    else {
-        let is_restart = comparison.is_some_and(|comparison| comparison.is_restart);
-        let text = join([config_advice(config, is_restart)?, own.text]);
-        return Some(Fix { text, ..own });
-    };
+) -> Phrase {
     let resource = &workload.resource;
-    let subject = change.subject();
-    let object = if *resource == finding.resource {
-        Phrase::default()
-    } else {
-        phrase!(" of {resource}")
-    };
+    let pod = comparison.and_then(|comparison| comparison.failing_pod);
+    let pod = pod.filter(|_| keeps_failing_pods(index, resource) && can_roll_back(index, resource));
+    let deletion = pod.map(|pod| {
+        let (pod, kind) = (name(&pod.metadata), &resource.kind);
+        phrase!("Then delete the pod {pod}, because the {kind} does not replace it.")
+    });
     let changed_config = config.changes.first();
     let warning = changed_config.map(|change| phrase!("{} has also changed, and stays as it is.", change.resource));
-    let warning = warning.unwrap_or_default();
-    let alternative = if own.text.is_empty() {
-        Phrase::default()
-    } else {
-        phrase!("Otherwise: {}", own.text)
-    };
-    let Some(revision) = comparison.revision.filter(|_| can_roll_back(index, workload)) else {
-        let text = join([
-            phrase!("Undo the change of the {subject}{object}."),
-            warning,
-            alternative,
-        ]);
-        return Some(Fix { text, ..own });
-    };
-    let advice = phrase!("Return to revision {revision}{object}, from before the change of the {subject}.");
-    let stuck_pod = comparison.failing_pod.filter(|_| keeps_failing_pods(index, resource));
-    let deletion = stuck_pod.map(|pod| {
-        let pod = name(&pod.metadata);
-        phrase!(
-            "Then delete the pod {pod}, because the {} does not replace it.",
-            resource.kind
-        )
-    });
-    let fix = Fix::new(join([advice, deletion.unwrap_or_default(), warning, alternative])).command(format!(
-        "kubectl rollout undo {} --to-revision={revision}",
-        resource.kubectl()
-    ));
-    // An action applies to the object of its incident.
-    if *resource != finding.resource {
-        return Some(fix);
-    }
-    Some(fix.action(
-        &format!("Rollback{}", resource.kind),
-        [("toRevision", &revision.to_string())],
-    ))
-}
-
-/// Returns the fix that says what the first remedy does. `advised` is the result of [`advise`].
-pub(super) fn describe(finding: &Finding, remedy: Option<&Remedy>, advised: Option<Fix>) -> Option<Fix> {
-    let (advice, restarts) = match remedy {
-        _ if advised.as_ref().is_some_and(|fix| fix.params.contains_key("pod")) => return advised,
-        Some(Remedy::Revert {
-            resource,
-            subject,
-            restarts,
-            ..
-        }) => {
-            let object = (*resource != finding.resource).then(|| phrase!(" of {resource}"));
-            let advice = phrase!("Undo the change of the {subject}{}.", object.unwrap_or_default());
-            let keeps_pod = resource.kind == "StatefulSet";
-            let deletion =
-                keeps_pod.then(|| "Then delete pods that are not ready, which the StatefulSet keeps.".into());
-            let advice = join([advice, deletion.unwrap_or_default()]);
-            (advice, restarts.as_slice())
-        }
-        Some(Remedy::Recreate { resource, restarts, .. }) => (
-            phrase!("Create {resource} again, which was deleted."),
-            restarts.as_slice(),
-        ),
-        Some(Remedy::Delete { resource }) => {
-            let advice = phrase!("Delete {resource}, unless it is intended. The problem began after its creation.");
-            (advice, &[][..])
-        }
-        _ => return advised,
-    };
-    let restart = names(restarts.iter()).map(|names| phrase!("Then restart {names}."));
-    let alternative = finding.fix.as_ref().map(|own| phrase!("Otherwise: {}", own.text));
-    let sentences = [advice, restart.unwrap_or_default(), alternative.unwrap_or_default()];
-    Some(Fix::new(join(sentences)))
-}
-
-/// Returns the fix for a pod of a StatefulSet that blocks the rollout of a corrected template.
-pub(super) fn replace_pod(pod: &Pod) -> Fix {
-    let pod = ResourceRef::of(pod);
-    Fix::new(
-        "Delete the pod. It has an earlier template, and the StatefulSet does not replace a pod that is not ready.",
-    )
-    .command(format!("kubectl delete {}", pod.kubectl()))
-    .action("DeleteStatefulSetPod", [("pod", &pod.name)])
+    join([deletion.unwrap_or_default(), warning.unwrap_or_default()])
 }
 
 /// Returns the change that is worth undoing.
@@ -165,21 +109,24 @@ fn config_advice(config: &UsedConfig, is_restart: bool) -> Option<Phrase> {
     }
 }
 
-fn names<'r>(objects: impl Iterator<Item = &'r ResourceRef>) -> Option<String> {
+pub(super) fn names<'r>(objects: impl Iterator<Item = &'r ResourceRef>) -> Option<String> {
     let names: Vec<String> = objects.take(MAX_NAMED_OBJECTS).map(ToString::to_string).collect();
     (!names.is_empty()).then(|| names.join(", "))
 }
 
-fn join<const N: usize>(sentences: [Phrase; N]) -> Phrase {
+pub(super) fn join<const N: usize>(sentences: [Phrase; N]) -> Phrase {
     Phrase::join(sentences.into_iter().filter(|sentence| !sentence.is_empty()), " ")
 }
 
 /// Returns whether `kubectl rollout undo` works and lasts. An operator would write its own template
 /// again, and kubectl refuses a paused Deployment.
-pub(super) fn can_roll_back(index: &Index<'_>, workload: &Workload<'_>) -> bool {
-    let deployment = index.deployment(&workload.resource);
-    workload.resource.has_rollouts()
-        && workload.metadata.and_then(controller).is_none()
+pub(super) fn can_roll_back(index: &Index<'_>, resource: &ResourceRef) -> bool {
+    let deployment = index.deployment(resource);
+    resource.has_rollouts()
+        && index
+            .workload(resource)
+            .and_then(|it| controller(it.metadata?))
+            .is_none()
         && deployment.and_then(|deployment| deployment.spec.as_ref()?.paused) != Some(true)
 }
 

@@ -4,7 +4,7 @@ use opsdeck_api::phrase;
 
 use super::operator_resource;
 use crate::{
-    Finding, Fix, ResourceRef,
+    Finding, Fix, ResourceRef, Verb,
     index::Index,
     metadata::{HOOK_ANNOTATIONS, annotation, label, namespace},
 };
@@ -26,7 +26,7 @@ pub(super) fn replacement(index: &Index<'_>, finding: &Finding) -> Option<Fix> {
         ("ServiceAccount", "default") | ("ConfigMap", "kube-root-ca.crt")
     ) {
         let text = "The controller manager creates it in each namespace. Check that the controller manager runs.";
-        return Some(Fix::new(text).inspect("kubectl -n kube-system get pods"));
+        return Some(Fix::new(text).list("kube-system", &["pods"]));
     }
     let workload = match kind {
         "Service" => index.workload(&ResourceRef::new("Deployment", &object.namespace, object_name))?,
@@ -59,23 +59,17 @@ pub(super) fn replacement(index: &Index<'_>, finding: &Finding) -> Option<Fix> {
     } else {
         return None;
     };
-    Some(Fix::new(text).inspect(format!(
-        "kubectl -n {} get jobs,{}s",
-        object.namespace,
-        kind.to_lowercase()
-    )))
+    let kinds = format!("jobs,{}s", kind.to_lowercase());
+    Some(Fix::new(text).list(&object.namespace, &[&kinds]))
 }
 
 fn created_object(finding: &Finding) -> Option<ResourceRef> {
-    let words: Vec<&str> = finding.fix.as_ref()?.command.as_deref()?.split(' ').collect();
-    let (kind, namespace, name) = match *words.as_slice() {
-        ["kubectl", "expose", ..] => return Some(finding.resource.clone()),
-        ["kubectl", "-n", namespace, "create", "serviceaccount", name, ..] => ("ServiceAccount", namespace, name),
-        ["kubectl", "-n", namespace, "create", "configmap", name, ..] => ("ConfigMap", namespace, name),
-        ["kubectl", "-n", namespace, "create", "secret", _, name, ..] => ("Secret", namespace, name),
-        _ => return None,
-    };
-    Some(ResourceRef::new(kind, namespace, name))
+    let command = finding.fix.as_ref()?.command.as_ref()?;
+    match command.verb {
+        Verb::Expose => Some(finding.resource.clone()),
+        Verb::Create(_) => command.target.clone(),
+        _ => None,
+    }
 }
 
 /// Returns the custom resource from which a controller writes a Secret.

@@ -10,7 +10,7 @@ use opsdeck_api::phrase;
 
 use super::explanation::{between, look_up};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef,
+    Cause, Evidence, Finding, Fix, ResourceRef, Verb,
     event::{event_evidence, event_time, first_time},
     index::Index,
     job::wants_pods,
@@ -300,7 +300,7 @@ fn explain_scopes(workload: &Workload<'_>, scopes: &str) -> Finding {
         workload.replicas()
     );
     let fix = Fix::new("Create a ResourceQuota for pods with this scopeSelector, or use another priority class.")
-        .inspect(format!("kubectl -n {} describe resourcequotas", resource.namespace));
+        .command(Verb::Describe.within(&resource.namespace, &["resourcequotas"]));
     Finding::new(Cause::AdmissionDenied, resource, workload.severity(), detail.trim_end()).fix(fix)
 }
 
@@ -329,7 +329,7 @@ fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Fin
         workload.replicas()
     );
     let quota_namespace = &workload.resource.namespace;
-    let command = format!("kubectl -n {quota_namespace} describe resourcequota {quota_name}");
+    let command = Verb::Describe.within(quota_namespace, &["resourcequota", quota_name]);
     Finding::new(
         cause.map_or(Cause::AdmissionDenied, |(_, cause)| *cause),
         ResourceRef::new("Namespace", "", quota_namespace),
@@ -339,7 +339,7 @@ fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Fin
     .affects([workload.resource.clone()])
     .fix(
         Fix::new("Raise the quota, or lower the requests of the workloads.")
-            .inspect(command)
+            .command(command)
             .remedies(resources::lower(index, workload, resource, limit)),
     )
 }
@@ -354,13 +354,13 @@ fn explain_webhook(index: &Index<'_>, workload: &Workload<'_>, message: &str) ->
     });
     let fix = |general| Fix::new(known.map_or(general, |error| error.fix));
     let detail = phrase!("The API server must ask the admission webhook {webhook} about new pods, but {problem:tr}.");
-    let list = "kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations";
+    let list = Verb::Get.with(&["validatingwebhookconfigurations,mutatingwebhookconfigurations"]);
     let host = message.split("https://").nth(1);
     let host = host.and_then(|url| url.split([':', '/']).next()).unwrap_or_default();
     let mut labels = host.split('.');
     let (Some(service_name), Some(service_namespace), Some("svc")) = (labels.next(), labels.next(), labels.next())
     else {
-        let fix = fix("Repair the server behind the webhook, or delete its configuration.").inspect(list);
+        let fix = fix("Repair the server behind the webhook, or delete its configuration.").command(list);
         return Finding::new(cause, workload.resource.clone(), workload.severity(), detail).fix(fix);
     };
     let resource = ResourceRef::new("Service", service_namespace, service_name);
@@ -376,5 +376,5 @@ fn explain_webhook(index: &Index<'_>, workload: &Workload<'_>, message: &str) ->
     Finding::new(cause, resource, workload.severity(), detail)
         .affects([workload.resource.clone()])
         .consequence_of(service.map_or_else(Vec::new, |service| index.with_workloads(service)))
-        .fix(fix.inspect(list))
+        .fix(fix.command(list))
 }

@@ -70,6 +70,7 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
         }
         let detail = phrase!("The load needs more than the maximum of {maximum} replicas.");
         let fix = Fix::new("Raise the maximum, if the nodes have room.").edit(&resource);
+        let fix = fix.remedies(raise_maximum(index, autoscaler));
         (Cause::AutoscalerAtMaximum, condition, detail, fix)
     };
     // The object from which KEDA or an operator creates the autoscaler has the error.
@@ -85,14 +86,26 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
     Some(finding.consequence_of(consequence_of))
 }
 
+/// Raises the maximum by half, unless an operator would set it back.
+fn raise_maximum(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> Option<Remedy> {
+    let spec = autoscaler.spec.as_ref()?;
+    let (target, present) = (&spec.scale_target_ref, spec.max_replicas);
+    let target = ResourceRef::new(&target.kind, namespace(&autoscaler.metadata), &target.name);
+    // More replicas do not help while the present ones find no room or fail.
+    let is_ready = target.has_rollouts() && index.workload(&target)?.ready >= present;
+    (is_ready && controller(&autoscaler.metadata).is_none()).then(|| Remedy::RaiseMaximum {
+        autoscaler: ResourceRef::of(autoscaler),
+        maximum: present.saturating_add((present / 2).max(1)),
+    })
+}
+
 /// Returns the reason of a condition as the end of a sentence, and a fix.
 fn explain_inactivity(reason: &str, autoscaler: &ResourceRef) -> (Phrase, Fix) {
     match reason {
         "AmbiguousSelector" => (
             "another autoscaler selects the same pods".into(),
-            Fix::new("Delete one of the autoscalers, or give their targets selectors that do not overlap.").inspect(
-                format!("kubectl -n {} get horizontalpodautoscalers", autoscaler.namespace),
-            ),
+            Fix::new("Delete one of the autoscalers, or give their targets selectors that do not overlap.")
+                .list(&autoscaler.namespace, &["horizontalpodautoscalers"]),
         ),
         "InvalidSelector" => (
             "the target reports no valid selector for its pods".into(),
@@ -140,8 +153,7 @@ fn explain_missing_metrics(index: &Index<'_>, message: &str, target: ResourceRef
     if message.contains("pods.metrics.k8s.io") {
         let server = index.service("kube-system", "metrics-server");
         let server = server.map(|service| index.with_workloads(service));
-        let fix =
-            Fix::new("Install or repair the metrics server.").inspect("kubectl get apiservice v1beta1.metrics.k8s.io");
+        let fix = Fix::new("Install or repair the metrics server.").list("", &["apiservice", "v1beta1.metrics.k8s.io"]);
         let mut root_causes = server.unwrap_or_default();
         root_causes.push(ResourceRef::new("APIService", "", "v1beta1.metrics.k8s.io"));
         return ("the metrics API does not respond".into(), fix, root_causes);
@@ -150,8 +162,8 @@ fn explain_missing_metrics(index: &Index<'_>, message: &str, target: ResourceRef
         let fix = Fix::new("Check that the pods are ready.").describe(&target);
         return (phrase!("the pods of {target} have no metrics"), fix, vec![target]);
     }
-    let fix = Fix::new("Check the metric in the autoscaler, and the adapter that provides it.")
-        .inspect("kubectl get apiservices | grep metrics");
+    let fix =
+        Fix::new("Check the metric in the autoscaler, and the adapter that provides it.").list("", &["apiservices"]);
     ("it gets no metrics".into(), fix, Vec::new())
 }
 

@@ -84,9 +84,10 @@ fn check_ingress(
     let fix = Fix::new(phrase!(
         "Create the Secret {secret}, or correct its name in the Ingress."
     ))
-    .inspect(format!(
-        "kubectl -n {ingress_namespace} get secrets --field-selector type=kubernetes.io/tls"
-    ));
+    .list(
+        ingress_namespace,
+        &["secrets", "--field-selector", "type=kubernetes.io/tls"],
+    );
     let resource = ResourceRef::of(ingress);
     let finding = Finding::new(Cause::TLSSecretMissing, resource, Severity::Medium, detail)
         .consequence_of([ResourceRef::new("Secret", ingress_namespace, secret)]);

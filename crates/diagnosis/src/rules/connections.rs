@@ -10,7 +10,7 @@ use super::{
     services::{blocking_policy, named_service, offered_ports, target_number},
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     index::Index,
     pod::node_name,
     pod_context::{PodContext, needs_check},
@@ -123,8 +123,9 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
         ConnectionProblem::NoAnswer if same_service().all(|other| other.client_node() == error.client_node()) => {
             let node = error.client_node()?;
             let detail = phrase!("Pods on the node {node} cannot connect to {resource}, although its pods are ready.");
-            let fix = Fix::new("Check kube-proxy on the node. It can be a pod or a service of the machine.").inspect(
-                format!("kubectl -n kube-system get pods --field-selector spec.nodeName={node}"),
+            let fix = Fix::new("Check kube-proxy on the node. It can be a pod or a service of the machine.").list(
+                "kube-system",
+                &["pods", "--field-selector", &format!("spec.nodeName={node}")],
             );
             let node = ResourceRef::new("Node", "", node);
             Finding::new(Cause::KubeProxyUnavailable, node, Severity::Medium, detail).fix(fix)
@@ -150,7 +151,7 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
 fn unreliable_node(node: &str) -> Finding {
     let detail = phrase!("Several Services answer too slowly or not at all. All of their pods run on the node {node}.");
     let fix = Fix::new("Check the network and the load of the node, or move its pods to another one.")
-        .inspect(format!("kubectl describe node {node}"));
+        .command(Verb::Describe.with(&["node", node]));
     let node = ResourceRef::new("Node", "", node);
     Finding::new(Cause::NodeNetworkDegraded, node, Severity::Medium, detail).fix(fix)
 }
@@ -159,6 +160,6 @@ fn slow_service(index: &Index<'_>, resource: &ResourceRef, service: &Service) ->
     let workload = &index.selected_by(service).next()?.resource;
     let detail = phrase!("Clients of {resource} get no answer in time, although its pods are ready.");
     let fix = Fix::new("Check the load of the pods, and the network between them and their clients.")
-        .inspect(format!("kubectl top pods -n {}", workload.namespace));
+        .command(Verb::Top.with(&["pods", "-n", &workload.namespace]));
     Some(Finding::new(Cause::NetworkLatency, workload.clone(), Severity::Medium, detail).fix(fix))
 }

@@ -118,8 +118,8 @@ fn check_renewal(index: &Index<'_>, object: &Object<'_>) -> Option<Finding> {
     let detail = phrase!("cert-manager has not started to renew the certificate. {validity}");
     let evidence =
         Evidence::status(object.resource(), phrase!("renewalTime is {renews}")).named("status of the certificate");
-    let fix =
-        Fix::new("Check that cert-manager runs.").inspect("kubectl get pods -A -l app.kubernetes.io/name=cert-manager");
+    let fix = Fix::new("Check that cert-manager runs.")
+        .list("", &["pods", "-A", "-l", "app.kubernetes.io/name=cert-manager"]);
     let finding = Finding::new(cause, object.resource(), severity, detail).since(Some(renews));
     Some(finding.evidence([evidence]).affects(links.secret.clone()).fix(fix))
 }

@@ -10,7 +10,7 @@ use k8s_openapi::{
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     event::{event_evidence, is_warning},
     index::Index,
     metadata::name,
@@ -158,8 +158,8 @@ fn check_namespace(index: &Index<'_>, namespace: &Namespace, content: &[StuckObj
     let api_services: Vec<_> = messages().flat_map(failing_api_services).collect();
     let (reason, fix) = if let Some(api_service) = api_services.first() {
         let fix = Fix::new("Repair the server behind the APIService. If it was removed, delete the APIService.");
-        let command = format!("kubectl get {}", api_service.kubectl());
-        (phrase!("the {api_service} does not respond"), fix.inspect(command))
+        let command = Verb::Get.of(api_service);
+        (phrase!("the {api_service} does not respond"), fix.command(command))
     } else if let Some(StuckObject {
         resource, finalizer, ..
     }) = content.first()

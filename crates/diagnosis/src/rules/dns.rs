@@ -109,7 +109,7 @@ pub(crate) fn merge(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
     // If names of the cluster fail too, the upstream is not the cause.
     let fix = upstream.reduce(Option::and).flatten().unwrap_or_else(|| {
         Fix::new("Check the pods of the cluster DNS, and the network between them and the other pods.")
-            .inspect(format!("kubectl -n {} get pods -o wide", server.namespace))
+            .list(&server.namespace, &["pods", "-o", "wide"])
     });
     let severity = failed
         .iter()
@@ -144,7 +144,7 @@ pub(crate) fn fix_upstream(index: &Index<'_>, own_namespace: &str, error: &str) 
     let text = "Check the upstream servers of the cluster DNS: forward in the Corefile of CoreDNS, or else \
                 /etc/resolv.conf of the nodes. The DNS pods must reach them on port 53, and log those that fail.";
     let place = service(index).map_or("kube-system", |service| namespace(&service.metadata));
-    let fix = Fix::new(text).inspect(format!("kubectl -n {place} get pods,configmaps"));
+    let fix = Fix::new(text).list(place, &["pods,configmaps"]);
     Some(fix.without_rollback())
 }
 

@@ -9,7 +9,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Cluster, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Cluster, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     dynamic::HelmRelease,
     index::Index,
     metadata::{created, label, name, namespace},
@@ -177,32 +177,25 @@ impl Release<'_> {
 
     fn fix(&self) -> Fix {
         let latest = &self.latest;
-        let driver = if latest.kind == "ConfigMap" {
-            "HELM_DRIVER=configmap "
-        } else {
-            ""
-        };
-        let helm = |verb: &str| {
-            format!(
-                "{driver}helm -n {} {verb} {}",
-                namespace(latest.metadata),
-                latest.release
-            )
+        let helm = |verb: Verb| {
+            let mut command = verb.within(namespace(latest.metadata), &[latest.release]);
+            command.variable = (latest.kind == "ConfigMap").then_some("HELM_DRIVER=configmap");
+            command
         };
         match (latest.status, self.last_good) {
-            ("uninstalling", _) => Fix::new("Uninstall the release again.").command(helm("uninstall")),
+            ("uninstalling", _) => Fix::new("Uninstall the release again.").command(helm(Verb::HelmUninstall)),
             ("failed", Some(good)) => Fix::new(phrase!(
                 "Correct the error that `helm history` shows, or roll back to revision {good}."
             ))
-            .command(format!("{} {good}", helm("rollback"))),
+            .command(helm(Verb::HelmRollback).with(&[&good.to_string()])),
             (_, Some(good)) => Fix::new(phrase!("If no Helm command still runs, roll back to revision {good}."))
-                .command(format!("{} {good}", helm("rollback"))),
+                .command(helm(Verb::HelmRollback).with(&[&good.to_string()])),
             ("pending-install", None) => {
                 Fix::new("If no Helm command still runs, uninstall the release and install it again.")
-                    .command(helm("uninstall"))
+                    .command(helm(Verb::HelmUninstall))
             }
             (_, None) => Fix::new("No revision has been deployed. Correct the error, and install the release again.")
-                .inspect(helm("history")),
+                .command(helm(Verb::HelmHistory)),
         }
     }
 }

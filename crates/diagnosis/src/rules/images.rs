@@ -9,7 +9,7 @@ use opsdeck_api::{Phrase, phrase};
 use self::{error::PullError, reference::Image};
 use super::explanation::{Explanation, between, edit_workload, inspect_pod, list};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef,
+    Cause, Evidence, Finding, Fix, ResourceRef, Verb,
     event::{event_evidence, event_message},
     metadata::{label, name, namespace},
     pod::{ContainerView, containers, node_name},
@@ -361,11 +361,13 @@ impl Pull<'_, '_, '_> {
 }
 
 fn create_pull_secret(secret: &ResourceRef, registry: &str) -> Fix {
-    let ResourceRef { namespace, name, .. } = secret;
+    let name = &secret.name;
     Fix::new(phrase!(
         "Create the pull secret {name} from a Docker config.json with a login for {registry}."
     ))
-    .command(format!(
-        "kubectl -n {namespace} create secret docker-registry {name} --from-file=.dockerconfigjson=config.json"
-    ))
+    .command(
+        Verb::Create("secret docker-registry")
+            .of(secret)
+            .with(&["--from-file=.dockerconfigjson=config.json"]),
+    )
 }

@@ -16,7 +16,7 @@ use opsdeck_api::{Phrase, phrase};
 pub use self::schedule::next_run;
 use super::logs;
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
     event::{event_evidence, event_message, event_time},
     index::Index,
     job::{condition, has_ended, wants_pods},
@@ -32,6 +32,10 @@ const FAILED_JOB_TTL: SignedDuration = SignedDuration::from_hours(24);
 const FAILED_POD_TTL: SignedDuration = SignedDuration::from_hours(1);
 /// The default of `backoffLimit`. Some Jobs allow thousands of tries, so more are not waited for.
 const MAX_RETRIES: i32 = 6;
+/// A Job that has failed more often has had its retries.
+const MAX_FAILED_TRIES: i32 = 2;
+/// Part of the name of a Job that is a retry itself.
+const RETRY_INFIX: &str = "-retry-";
 
 /// The failure of a Job, as its status tells it.
 struct Failure<'a> {
@@ -162,10 +166,24 @@ fn explain(index: &Index<'_>, failure: &Failure<'_>) -> Finding {
         }
     };
     finding.severity = Severity::Medium;
+    let retry = retry(job, &finding);
+    finding.fix = finding.fix.map(|fix| fix.remedies(retry));
     let status = failure
         .message
         .map(|message| Evidence::status(ResourceRef::of(job), message).at(failure.time));
     finding.since(failure.time).evidence(status)
+}
+
+/// Runs a Job without an owner again, if it has given up after a failure that can be temporary.
+fn retry(job: &Job, finding: &Finding) -> Option<Remedy> {
+    let can_be_transient = match finding.cause {
+        Cause::JobFailed => job.status.as_ref()?.failed.unwrap_or(0) <= MAX_FAILED_TRIES,
+        cause => matches!(cause, Cause::DatabaseUnreachable | Cause::DatabaseConnectionsExhausted),
+    };
+    let has_given_up = condition(job, "Failed")?.reason.as_deref() == Some("BackoffLimitExceeded");
+    let job = ResourceRef::of(job);
+    (can_be_transient && has_given_up && finding.resource == job && !job.name.contains(RETRY_INFIX))
+        .then_some(Remedy::RetryJob { job })
 }
 
 /// Explains a failed container. `cause` applies if neither status nor log tell a better one.
@@ -199,7 +217,7 @@ fn explain_container(
         let known = log
             .as_ref()
             .and_then(|log| logs::fix_for_line(pod, container, &log.text));
-        let fix = known.unwrap_or_else(|| Fix::new(advice).inspect(logs::command(container)));
+        let fix = known.unwrap_or_else(|| Fix::new(advice).command(logs::command(container)));
         Finding::new(cause, resource, Severity::Medium, detail)
             .evidence(log)
             .fix(fix)

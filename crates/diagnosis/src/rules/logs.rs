@@ -45,8 +45,8 @@ use self::{
 };
 use super::{hosts, services};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, index::Index, pod::ContainerView, pod_context::PodContext,
-    sources::is_output, workload::Workload,
+    Cause, Command, Evidence, Finding, Fix, ResourceRef, Verb, index::Index, pod::ContainerView,
+    pod_context::PodContext, sources::is_output, workload::Workload,
 };
 
 /// An error of a running container is over if so many other lines follow.
@@ -152,12 +152,12 @@ pub(crate) fn fix_for_warning(pod: &PodContext<'_, '_>, container: &ContainerVie
 pub(crate) fn fix_for_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, run: Run) -> Fix {
     let quote = deciding_quote(pod.index, container, run);
     let fix = quote.and_then(|quote| fix_for_line(pod, container, &quote.evidence.text));
-    fix.unwrap_or_else(|| Fix::new("Correct the error that the container reports.").inspect(command(container)))
+    fix.unwrap_or_else(|| Fix::new("Correct the error that the container reports.").command(command(container)))
 }
 
 /// Returns the fix for a known error in the output of a command that ran in a container.
 pub(crate) fn remedy_for_output(container: &ContainerView<'_>, output: &str) -> Option<Fix> {
-    Some(Fix::new(remedy(output)?).inspect(command(container)))
+    Some(Fix::new(remedy(output)?).command(command(container)))
 }
 
 /// Returns whether an error tells that a host cannot be resolved, reached or trusted, or names
@@ -316,19 +316,15 @@ fn volume_paths<'a>(workload: &Workload<'a>, container: &ContainerView<'_>) -> V
 }
 
 /// Returns the command that shows the log of the last run that has ended, or of the only run.
-pub(crate) fn command(container: &ContainerView<'_>) -> String {
+pub(crate) fn command(container: &ContainerView<'_>) -> Command {
     let reference = container.reference();
     // The node can have removed the previous run.
     let has_only_this_run = container.is_running() && container.terminated().is_none();
-    let previous = if container.status.restart_count > 0 && !has_only_this_run {
-        " --previous"
-    } else {
-        ""
-    };
-    format!(
-        "kubectl -n {} logs {} -c {}{previous}",
-        reference.namespace, reference.pod, reference.container
-    )
+    let command = Verb::Logs.within(&reference.namespace, &[&reference.pod, "-c", &reference.container]);
+    match container.status.restart_count > 0 && !has_only_this_run {
+        true => command.with(&["--previous"]),
+        false => command,
+    }
 }
 
 /// Returns `text` as evidence, with the time of its line.

@@ -14,7 +14,7 @@ pub(super) use self::{
 };
 use super::{dns, hosts, logs};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     index::Index,
     metadata::{created, name, namespace},
     node::{MAX_REMOVAL_TIME, NO_NETWORK, START_TIME, condition, is_being_removed, is_cordoned, is_ready},
@@ -140,7 +140,7 @@ fn check_node(index: &Index<'_>, node: &Node) -> Option<Finding> {
             .since(condition.last_transition_time.as_ref().map(|time| time.0))
             .evidence([evidence(node, condition)])
             .affects(affected)
-            .fix(Fix::new(fix).inspect(format!("kubectl describe node {node_name}"))),
+            .fix(Fix::new(fix).command(Verb::Describe.with(&["node", node_name]))),
     )
 }
 
@@ -180,9 +180,11 @@ fn check_removal(index: &Index<'_>, node: &Node) -> Option<Finding> {
     let detail = "The node is being removed, but it has stopped before its pods were gone. Pods with a fixed name or \
                   a volume are not replaced until then.";
     let fix = Fix::new("Make sure that the machine is off. Then mark the node as out of service to release its pods.")
-        .command(format!(
-            "kubectl taint node {node_name} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
-        ));
+        .command(Verb::Taint.with(&[
+            "node",
+            node_name,
+            "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute",
+        ]));
     let severity = worst.unwrap_or(Severity::Medium);
     let finding = Finding::new(not_ready_cause(ready), ResourceRef::of(node), severity, detail);
     Some(
@@ -246,13 +248,13 @@ fn check_kube_proxy(index: &Index<'_>) -> Vec<Finding> {
             let node = index.node(node_name(pod)?).filter(|node| is_ready(node))?;
             let pod_name = name(&pod.metadata);
             let detail = "kube-proxy does not run on the node. Its pods do not notice changes of Services.";
-            let logs = format!("kubectl -n {} logs {pod_name} --previous", namespace(&pod.metadata));
+            let logs = Verb::Logs.within(namespace(&pod.metadata), &[pod_name, "--previous"]);
             let line = logs::deciding_line(index, &container);
             let context = PodContext { index, workload, pod };
             let known = line
                 .as_ref()
                 .and_then(|line| logs::fix_for_line(&context, &container, &line.text));
-            let fix = known.unwrap_or_else(|| Fix::new("Correct the configuration of kube-proxy.").inspect(logs));
+            let fix = known.unwrap_or_else(|| Fix::new("Correct the configuration of kube-proxy.").command(logs));
             let finding = Finding::new(
                 Cause::KubeProxyUnavailable,
                 ResourceRef::of(node),

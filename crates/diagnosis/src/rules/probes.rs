@@ -18,7 +18,7 @@ use super::{
     patch,
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     event::{event_message, event_time, first_time},
     metadata::{name, namespace},
     pod::{ContainerView, condition, finished_at, gate_evidence, is_ready, not_ready_since, run_time},
@@ -243,18 +243,14 @@ fn check_readiness_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
         "The containers are ready, but the readiness gate {gate} of the pod is not. {}",
         pod.workload.replicas()
     );
-    let command = format!(
-        "kubectl describe -n {} pod {}",
-        namespace(&pod.pod.metadata),
-        name(&pod.pod.metadata)
-    );
+    let command = Verb::Describe.with(&["-n", namespace(&pod.pod.metadata), "pod", name(&pod.pod.metadata)]);
     let finding = pod.finding(Cause::ProbeFailed, detail);
     let fix = Fix::new("Check the controller that sets this condition, for example that of the load balancer.");
     Some(
         finding
             .evidence(gate_evidence(pod.pod))
             .evidence([Evidence::status(ResourceRef::of(pod.pod), message)])
-            .fix(fix.inspect(command)),
+            .fix(fix.command(command)),
     )
 }
 

@@ -107,15 +107,10 @@ fn check_scale<'i, 'a>(
         "{} has no pods, because the replicas were set to 0. {usage}",
         ResourceRef::of(**service)
     );
-    let fix = Fix::new("Scale up, if this is not deliberate.")
-        .remedies([Remedy::Scale {
-            workload: resource.clone(),
-            replicas,
-        }])
-        .action(
-            &format!("Scale{}", resource.kind),
-            [("replicas", &replicas.to_string())],
-        );
+    let fix = Fix::new("Scale up, if this is not deliberate.").remedies([Remedy::Scale {
+        workload: resource.clone(),
+        replicas,
+    }]);
     Some(
         Finding::new(Cause::ScaledToZero, resource, severity, detail)
             .since(event.and_then(event_time))

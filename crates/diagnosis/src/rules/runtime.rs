@@ -251,7 +251,7 @@ fn correct_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, has_er
             SourceState::Empty => "The log is empty. Check the command and the configuration of the container.".into(),
             unread @ SourceState::NotRead(_) => unread.note_on_log("Read the log of the last run."),
         };
-        Fix::new(text).inspect(logs::command(container))
+        Fix::new(text).command(logs::command(container))
     };
     let text = match config_maps(pod, &container.status.name).as_slice() {
         [name] if !fix.rules_out_rollback => phrase!("{} It uses the ConfigMap {name}.", fix.text),

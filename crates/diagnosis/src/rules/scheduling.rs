@@ -27,7 +27,7 @@ use super::{
     storage,
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     event::{event_evidence, event_message},
     metadata::namespace,
     node::is_cordoned,
@@ -146,13 +146,13 @@ fn explain_reason(pod: &PodContext<'_, '_>, reason: Reason<'_>, reasons: &[Reaso
             Cause::InsufficientResource,
             "The nodes that the pod can use have attached their maximum number of volumes.",
             Fix::new("Add a node, or use a machine type that can attach more volumes.")
-                .inspect("kubectl describe csinodes"),
+                .command(Verb::Describe.with(&["csinodes"])),
         ),
         Filter::StorageCapacity => Explanation::new(
             Cause::InsufficientResource,
             "The storage driver has too little free space for the volume of the pod.",
             Fix::new("Request a smaller volume, or add space to the storage system.")
-                .inspect("kubectl get csistoragecapacities --all-namespaces -o yaml"),
+                .list("", &["csistoragecapacities", "--all-namespaces", "-o", "yaml"]),
         ),
         Filter::Devices => devices(pod, reason),
         Filter::NodeFeatures => Explanation::new(
@@ -163,7 +163,7 @@ fn explain_reason(pod: &PodContext<'_, '_>, reason: Reason<'_>, reasons: &[Reaso
         Filter::NoNodes => Explanation::new(
             Cause::InsufficientResource,
             "The cluster has no nodes.",
-            Fix::new("Add a node, or find out why the nodes do not join.").inspect("kubectl get nodes"),
+            Fix::new("Add a node, or find out why the nodes do not join.").list("", &["nodes"]),
         ),
         Filter::Cordon | Filter::Taint | Filter::Labels | Filter::Unknown => unknown(pod, reason.text),
     }
@@ -206,16 +206,12 @@ fn devices(pod: &PodContext<'_, '_>, reason: Reason<'_>) -> Explanation {
             Fix::new(phrase!(
                 "Install the driver that provides {class}, or correct deviceClassName in the resource claim."
             ))
-            .inspect("kubectl get deviceclasses"),
+            .list("", &["deviceclasses"]),
         ),
         None => (
             phrase!("The resource claims of the pod get no devices: {}.", reason.text),
-            Fix::new("Free a matching device, check that its driver runs, or correct the resource claim.").inspect(
-                format!(
-                    "kubectl -n {} get resourceclaims,resourceslices",
-                    namespace(&pod.pod.metadata)
-                ),
-            ),
+            Fix::new("Free a matching device, check that its driver runs, or correct the resource claim.")
+                .list(namespace(&pod.pod.metadata), &["resourceclaims,resourceslices"]),
         ),
     };
     Explanation::new(Cause::DeviceUnavailable, detail, fix)

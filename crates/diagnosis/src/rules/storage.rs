@@ -13,7 +13,7 @@ use opsdeck_api::{Phrase, phrase};
 pub(crate) use self::{mounts::check_mounts, resizing::check_sizes};
 use super::explanation::{Explanation, contains_any, list};
 use crate::{
-    Cause, Finding, Fix, ResourceRef, Severity,
+    Cause, Finding, Fix, ResourceRef, Severity, Verb,
     event::event_evidence,
     index::Index,
     metadata::{name, namespace, namespaced_name},
@@ -81,8 +81,11 @@ fn missing_claim(pod: &PodContext<'_, '_>, claim: &ResourceRef) -> Finding {
     {
         let detail = phrase!("{detail} The quota {quota} allows no more storage.");
         let resource = ResourceRef::new("Namespace", "", namespace);
-        let fix = Fix::new(phrase!("Raise the quota {quota}, and create the claim {name}."))
-            .command(format!("kubectl edit -n {namespace} resourcequota/{quota}"));
+        let fix = Fix::new(phrase!("Raise the quota {quota}, and create the claim {name}.")).edit(&ResourceRef::new(
+            "ResourceQuota",
+            namespace,
+            quota,
+        ));
         return Finding::new(Cause::StorageQuotaExceeded, resource, pod.workload.severity(), detail)
             .affects([pod.workload.resource.clone()])
             .fix(fix);
@@ -90,7 +93,7 @@ fn missing_claim(pod: &PodContext<'_, '_>, claim: &ResourceRef) -> Finding {
     let fix = Fix::new(phrase!(
         "Create the claim {name}, or correct claimName in the workload."
     ))
-    .inspect(format!("kubectl -n {namespace} get persistentvolumeclaims"))
+    .list(namespace, &["persistentvolumeclaims"])
     .remedies(renames);
     Explanation::new(Cause::VolumeMountFailed, detail, fix).report(pod)
 }
@@ -119,10 +122,7 @@ pub(super) fn explain_unbound(pod: &PodContext<'_, '_>) -> Explanation {
         ),
         _ => (
             "The pod waits for the volume of one of its claims.".into(),
-            Fix::new(text).inspect(format!(
-                "kubectl -n {} get persistentvolumeclaims",
-                namespace(&pod.pod.metadata)
-            )),
+            Fix::new(text).list(namespace(&pod.pod.metadata), &["persistentvolumeclaims"]),
         ),
     };
     Explanation::new(Cause::VolumePending, detail, fix)
@@ -158,14 +158,14 @@ pub(super) fn explain_location(pod: &PodContext<'_, '_>) -> Explanation {
         return explanation(
             phrase!("The volume of {subject} is tied to a zone or node where no node can run the pod."),
             Fix::new("Provide a node in the zone of the volume, or restore the data to a new volume.")
-                .inspect("kubectl describe persistentvolumes"),
+                .command(Verb::Describe.with(&["persistentvolumes"])),
         );
     };
     if let Some((other, _, elsewhere)) = rules.iter().find(|other| other.1 == *key && other.2 != *values) {
         return explanation(
             phrase!("The volume {volume} needs {key}={values}, but the volume {other} needs {elsewhere}."),
             Fix::new("Move the data of one volume to a new volume next to the other one.")
-                .inspect(format!("kubectl describe persistentvolumes {volume} {other}")),
+                .command(Verb::Describe.with(&["persistentvolumes", volume, other])),
         );
     }
     explanation(
@@ -173,7 +173,7 @@ pub(super) fn explain_location(pod: &PodContext<'_, '_>) -> Explanation {
         Fix::new(phrase!(
             "Provide a node with {key}={values} that the pod may use, or restore the data to a new volume."
         ))
-        .inspect(format!("kubectl get nodes -L {key}")),
+        .list("", &["nodes", "-L", key]),
     )
 }
 

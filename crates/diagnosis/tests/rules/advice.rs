@@ -173,7 +173,7 @@ fn owned_object_is_not_created_by_hand() {
             checkout("{name: app}", &status).replace("namespace: shop}", &format!("namespace: shop, {metadata}}}"));
         let finding = findings(&(yaml + others), &[]).remove(0);
         assert_says(&finding, &[advice]);
-        assert_eq!(finding.fix.unwrap().is_read_only, !advice.starts_with("create"));
+        assert_eq!(finding.fix.unwrap().is_read_only(), !advice.starts_with("create"));
     }
 }
 
@@ -509,4 +509,23 @@ fn only_failing_node_is_named() {
 fn placeholder_in_image_is_named() {
     let yaml = checkout("{name: app, image: 'shop:${TAG}'}", &waiting("InvalidImageName", ""));
     assert_says(&findings(&yaml, &[])[0], &["Replace the placeholder"]);
+}
+
+#[test]
+fn rollback_command_comes_with_its_advice() {
+    let new = "{name: app, image: 'shop:2'}";
+    let yaml = checkout(new, &crashing("exitCode: 1")) + &revisions("{name: app, image: 'shop:1'}", new);
+    let finding = findings(&yaml, &["write /tmp/cache: no space left on device"]).remove(0);
+    let fix = serde_json::to_value(finding.fix).unwrap();
+    let text = fix["text"].as_str().unwrap();
+    let start = "Return to revision 1, from before the change of the image. Otherwise: Free disk space on the node";
+    assert!(text.starts_with(start), "{text}");
+    let expected = json!({
+        "text": text,
+        "command": "kubectl rollout undo -n shop deployment/checkout --to-revision=1",
+        "readOnly": false,
+        "action": "RollbackDeployment",
+        "params": {"toRevision": "1"},
+    });
+    assert_eq!(fix, expected);
 }

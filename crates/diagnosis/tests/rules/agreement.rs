@@ -1,6 +1,6 @@
 //! `opsdeck diagnose` and `opsdeck fix` must agree. Every test of a rule passes through this check.
 
-use opsdeck_diagnosis::{Cause, Cluster, Finding};
+use opsdeck_diagnosis::{Cluster, Finding, Remedy, Verb};
 use opsdeck_remediation::{actions::validate, propose::proposals};
 
 /// Parts of the complete commands that Opsdeck only prints.
@@ -18,30 +18,57 @@ const MANUAL: &[&str] = &[
     "helm -n ",
     "kubectl argo ",
 ];
-/// The proposals for these causes need no remedy: they depend on the state of the object.
-const WITHOUT_REMEDY: &[Cause] = &[Cause::AutoscalerAtMaximum, Cause::NodeCordoned];
 
 #[track_caller]
 pub(crate) fn check(finding: &Finding, cluster: &Cluster) {
-    let fix = finding.fix.as_ref().filter(|fix| !fix.is_read_only);
-    let command = fix
-        .and_then(|fix| fix.command.as_deref())
-        .filter(|it| !it.starts_with("kubectl edit "));
+    check_advice(finding);
+    let command = finding.fix.as_ref().and_then(|fix| fix.command.as_ref());
+    let command = command
+        .filter(|it| !it.is_read_only() && it.verb != Verb::Edit)
+        .map(ToString::to_string);
     let proposals = proposals(finding, cluster);
     for action in proposals.iter().flat_map(|proposal| &proposal.actions) {
         validate(action).unwrap();
     }
-    let agrees = match (command, proposals.first()) {
+    let agrees = match (&command, proposals.first()) {
         (Some(command), Some(first)) => command.contains(&first.target.name) || command.starts_with("opsdeck fix"),
         (Some(command), None) => MANUAL.iter().any(|part| command.contains(part)),
         // kubectl has no command that runs a Job again.
         (None, Some(first)) => first.target.kind == "Job",
         (None, None) => true,
     };
-    assert!(
-        agrees || WITHOUT_REMEDY.contains(&finding.cause),
-        "{command:?} against {proposals:?}"
+    assert!(agrees, "{command:?} against {proposals:?}");
+}
+
+/// Checks that the text of a fix describes the remedy of its command.
+#[track_caller]
+fn check_advice(finding: &Finding) {
+    let Some((text, command)) = finding
+        .fix
+        .as_ref()
+        .and_then(|fix| Some((&fix.text, fix.command.as_ref()?)))
+    else {
+        return;
+    };
+    let is_undo = command.verb == Verb::Undo;
+    assert_eq!(
+        text.starts_with("Return to revision "),
+        is_undo,
+        "{text} beside {command}"
     );
+    let words = match finding.remedies.first() {
+        Some(Remedy::Rollback { revision, .. }) if is_undo => format!("Return to revision {revision}"),
+        Some(Remedy::Rollback { .. } | Remedy::RestoreJob { .. } | Remedy::Revert { .. }) => "Undo the change".into(),
+        Some(Remedy::Recreate { .. }) => "Create ".into(),
+        Some(Remedy::Delete { .. } | Remedy::DeleteOutdatedPod { .. }) => "Delete ".into(),
+        Some(Remedy::Scale { .. }) if text.contains("Scale up") => return,
+        Some(Remedy::Scale { replicas, .. }) => format!("back to {replicas}."),
+        Some(Remedy::RaiseMemoryLimit { limit, .. }) => format!("to {limit}"),
+        Some(Remedy::Uncordon { node }) => format!("Uncordon the node {}", node.name),
+        Some(Remedy::RaiseMaximum { .. }) => "Raise the maximum".into(),
+        Some(Remedy::Correct { .. } | Remedy::RetryJob { .. }) | None => return,
+    };
+    assert!(text.contains(&words), "{text} beside {command}");
 }
 
 #[test]

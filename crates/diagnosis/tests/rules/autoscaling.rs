@@ -52,7 +52,7 @@ fn missing_metrics_are_reported() {
         let yaml = autoscaler(REPLICAS, &no_metrics(error), "11:00:00") + TARGET;
         let finding = assert_cause(&yaml, "web", Cause::AutoscalerMetricsUnavailable);
         assert_eq!(finding.severity, Severity::Medium);
-        assert_eq!(finding.fix.unwrap().command.unwrap(), command);
+        assert_eq!(finding.fix.unwrap().command.unwrap().to_string(), command);
     }
 }
 

@@ -1,7 +1,7 @@
 //! Tests that the command of a fix works on its object.
 
 use crate::{assert_says, findings};
-use opsdeck_diagnosis::Finding;
+use opsdeck_diagnosis::{Finding, ResourceRef, Verb};
 
 const NO_USER: &str = "state: {waiting: {reason: CreateContainerConfigError, message: 'container has runAsNonRoot and \
                        image will run as root'}}";
@@ -31,9 +31,12 @@ fn workload(kind: &str, metadata: &str) -> String {
 }
 
 /// Returns the command of a finding, unless it only reads.
-fn change(finding: &Finding) -> Option<&str> {
+fn change(finding: &Finding) -> Option<String> {
     let fix = finding.fix.as_ref().unwrap();
-    fix.command.as_deref().filter(|_| !fix.is_read_only)
+    fix.command
+        .as_ref()
+        .filter(|it| !it.is_read_only())
+        .map(ToString::to_string)
 }
 
 #[test]
@@ -74,7 +77,7 @@ fn static_pod_is_changed_on_node() {
 fn custom_owner_is_edited_with_group() {
     let finding = finding(&owner("apps.kruise.io/v1beta1", "StatefulSet"), "app", NO_MEMORY, "");
     assert_eq!(
-        change(&finding),
+        change(&finding).as_deref(),
         Some("kubectl edit -n shop statefulset.apps.kruise.io/web")
     );
 }
@@ -84,7 +87,7 @@ fn workload_of_operator_is_not_edited() {
     let managed = workload("StatefulSet", &owner("monitoring.coreos.com/v1", "Prometheus"));
     let finding = finding(&owner("apps/v1", "StatefulSet"), "app", NO_MEMORY, &managed);
     assert_eq!(
-        change(&finding),
+        change(&finding).as_deref(),
         Some("kubectl edit -n shop prometheus.monitoring.coreos.com/web")
     );
 }
@@ -100,9 +103,45 @@ fn injected_container_is_not_set() {
         )
     };
     let istio = injected("istio-proxy");
-    assert_eq!(change(&istio), Some("kubectl edit -n shop statefulset/web"));
+    assert_eq!(change(&istio).as_deref(), Some("kubectl edit -n shop statefulset/web"));
     assert_says(&istio, &["sidecar.istio.io/proxyMemoryLimit"]);
     let other = injected("tracer");
     assert_eq!(change(&other), None);
     assert_says(&other, &["a webhook injects it"]);
+}
+
+#[test]
+fn each_argument_stays_one_word() {
+    let name = "a b'; $(echo c) | d\n";
+    let pod = ResourceRef::new("Pod", "x;y", name);
+    let command = Verb::Logs.of(&pod).with(&["", name]);
+    let script = format!("kubectl() {{ printf '<%s>' \"$@\"; }}; {command}");
+    let output = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
+    assert_eq!(
+        String::from_utf8(output.stdout).unwrap(),
+        format!("<logs><-n><x;y><pod/{name}><><{name}>")
+    );
+}
+
+#[test]
+fn forged_names_are_not_plausible() {
+    for (verb, word, expected) in [
+        (Verb::Patch, r#"{"spec":{"selector":{"app":"a; b"}}}"#, true),
+        (Verb::Patch, r#"{"app":"a'; echo; '"}"#, false),
+        (Verb::Get, "web-0", true),
+        (Verb::Get, "{a,b}", false),
+        (Verb::Get, "'a", false),
+        (Verb::Get, "a\n", false),
+        (Verb::Get, "$(echo)", false),
+        (Verb::Get, "pods | sh", false),
+    ] {
+        assert_eq!(verb.with(&[word]).is_plausible(), expected, "{word}");
+    }
+}
+
+#[test]
+fn context_flag_fits_the_program() {
+    let in_eu = |verb: Verb| verb.with(&["web"]).in_context("prod eu").to_string();
+    assert_eq!(in_eu(Verb::HelmHistory), "helm history web --kube-context 'prod eu'");
+    assert_eq!(in_eu(Verb::Get), "kubectl get web --context 'prod eu'");
 }

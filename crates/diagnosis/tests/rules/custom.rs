@@ -83,10 +83,10 @@ fn failed_condition_is_quoted() {
     assert_eq!(finding.severity, Severity::Medium);
     let fix = finding.fix.unwrap();
     assert_eq!(
-        fix.command.unwrap(),
+        fix.command.as_ref().unwrap().to_string(),
         "kubectl describe -n shop queue.example.com/orders"
     );
-    assert!(fix.is_read_only);
+    assert!(fix.is_read_only());
 }
 
 #[test]

@@ -86,7 +86,7 @@ fn exceeded_storage_limit_is_raised() {
     ] {
         let finding = assert_cause(&(serving() + &evicted("11:58:00", message)), "checkout", Cause::Evicted);
         assert_eq!(
-            finding.fix.unwrap().command.unwrap(),
+            finding.fix.unwrap().command.unwrap().to_string(),
             "kubectl set resources -n shop deployment/checkout -c app --limits=ephemeral-storage=2Gi"
         );
     }

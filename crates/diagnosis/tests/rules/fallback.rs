@@ -36,7 +36,7 @@ fn unknown_warning_is_quoted() {
     assert_eq!(finding.severity, Severity::Critical);
     assert_eq!(finding.evidence[0].text, SANDBOX_TIMEOUT);
     assert_says(&finding, &["node one", "describe -n shop pod/checkout-7d4b-x2x7p"]);
-    assert!(finding.fix.unwrap().is_read_only);
+    assert!(finding.fix.unwrap().is_read_only());
     assert_healthy(&(creating("11:59:00") + &warning));
 }
 

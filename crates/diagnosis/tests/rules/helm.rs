@@ -31,7 +31,12 @@ metadata:
 
 #[track_caller]
 fn command(yaml: &str, cause: Cause) -> String {
-    assert_cause(yaml, LATEST, cause).fix.unwrap().command.unwrap()
+    assert_cause(yaml, LATEST, cause)
+        .fix
+        .unwrap()
+        .command
+        .unwrap()
+        .to_string()
 }
 
 #[test]

@@ -413,7 +413,7 @@ fn login_fix_names_secret() {
         );
         assert_says(&finding, &["the Secret shop-db"]);
         assert_eq!(
-            finding.fix.unwrap().command.unwrap(),
+            finding.fix.unwrap().command.unwrap().to_string(),
             "kubectl edit -n shop secret/shop-db"
         );
     }

@@ -99,7 +99,8 @@ fn assert_healthy(yaml: &str) {
 #[track_caller]
 fn assert_says(finding: &Finding, texts: &[&str]) {
     let fix = finding.fix.clone().unwrap_or_default();
-    let all = format!("{} {} {}", finding.detail, fix.text, fix.command.unwrap_or_default());
+    let command = fix.command.map(|it| it.to_string()).unwrap_or_default();
+    let all = format!("{} {} {command}", finding.detail, fix.text);
     for text in texts {
         assert!(all.contains(text), "{text:?} is not in {all:?}");
     }
@@ -115,7 +116,7 @@ fn assert_not_cause(yaml: &str, cause: Cause) {
 /// Returns the fields of the `spec` that the command of a finding patches.
 #[track_caller]
 fn patch_of(finding: &Finding) -> Value {
-    let command = finding.fix.as_ref().and_then(|fix| fix.command.as_deref()).unwrap();
+    let command = finding.fix.clone().unwrap().command.unwrap().to_string();
     let (_, patch) = command
         .split_once(" -p ")
         .unwrap_or_else(|| panic!("no patch: {command}"));

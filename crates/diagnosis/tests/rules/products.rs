@@ -80,7 +80,7 @@ fn aborted_rollout_quotes_its_analysis() {
     let finding = assert_one(&(aborted + &analysis), "web", Cause::ResourceFailed, &[]);
     assert!(finding.evidence[0].text.contains("Metric errors"));
     assert_eq!(
-        finding.fix.unwrap().command.unwrap(),
+        finding.fix.unwrap().command.unwrap().to_string(),
         "kubectl argo rollouts undo web -n shop"
     );
     assert_healthy(&(rollout(condition("Healthy", "False", "RolloutHealthy", "")) + &analysis));
@@ -304,7 +304,7 @@ status:
     let yaml = api_service("False", "ServiceNotFound") + namespace;
     let finding = assert_one(&yaml, "v1.metrics.example.com", Cause::APIServiceUnavailable, &["old"]);
     assert_eq!(
-        finding.fix.unwrap().command.unwrap(),
+        finding.fix.unwrap().command.unwrap().to_string(),
         "kubectl delete apiservice/v1.metrics.example.com"
     );
     assert_healthy(&api_service("True", "Passed"));

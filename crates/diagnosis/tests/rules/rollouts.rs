@@ -64,7 +64,7 @@ fn service_without_replicas_is_reported() {
             .replace("checkout-7d4b-x2x7p", "cart");
         let finding = assert_cause(&(deployment(0, "", "") + CLIENT + &event), "cart", Cause::ScaledToZero);
         assert_eq!(finding.severity, Severity::Medium);
-        assert_eq!(finding.fix.unwrap().command.unwrap(), command);
+        assert_eq!(finding.fix.unwrap().command.unwrap().to_string(), command);
     }
 }
 

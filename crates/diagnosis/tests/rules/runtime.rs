@@ -26,7 +26,7 @@ fn crash_loop_is_critical() {
         finding.detail,
         "The container app ends with exit code 1. It was restarted 12 times. No replica serves."
     );
-    let command = finding.fix.unwrap().command.unwrap();
+    let command = finding.fix.unwrap().command.unwrap().to_string();
     assert_eq!(command, "kubectl -n shop logs checkout-7d4b-x2x7p -c app --previous");
 }
 
@@ -58,7 +58,7 @@ fn exceeded_memory_limit_is_named() {
     let status = crashing("exitCode: 137, reason: OOMKilled");
     let finding = assert_cause(&checkout(container, &status), "checkout", Cause::OutOfMemory);
     assert!(finding.detail.contains("limit of 128Mi"), "{}", finding.detail);
-    let command = finding.fix.unwrap().command.unwrap();
+    let command = finding.fix.unwrap().command.unwrap().to_string();
     assert_eq!(
         command,
         "kubectl set resources -n shop deployment/checkout -c app --limits=memory=256Mi"

@@ -157,7 +157,10 @@ fn cordoned_workers_are_reported() {
                    1 node(s) were unschedulable.";
     let nodes = node("main", CONTROL_PLANE, CONTROL_PLANE_TAINT) + &node("one", "", CORDONED);
     let finding = assert_cause(&(pending("", message) + &nodes), "one", Cause::NodeCordoned);
-    assert_eq!(finding.fix.unwrap().command.unwrap(), "kubectl uncordon one");
+    assert_eq!(
+        finding.fix.unwrap().command.unwrap().to_string(),
+        "kubectl uncordon one"
+    );
 }
 
 #[test]

@@ -383,6 +383,7 @@ fn address_fix_has_no_credentials() {
             .unwrap()
             .command
             .unwrap()
+            .to_string()
     };
     assert_eq!(
         command("cartt:8080"),

@@ -211,7 +211,7 @@ fn failures_lead_to_rollout_of_callee() {
         (Some(ago(FAULT)), Severity::Critical)
     );
     assert_eq!(finding.affected, [workload("web")]);
-    let command = finding.fix.unwrap().command.unwrap();
+    let command = finding.fix.unwrap().command.unwrap().to_string();
     assert_eq!(
         command,
         "kubectl rollout undo -n shop deployment/orders --to-revision=1"

@@ -10,14 +10,8 @@ use opsdeck_api::{
 };
 use opsdeck_diagnosis::{Change, Cluster, Diagnosis, Finding, ResourceRef, diagnose};
 use opsdeck_resources::moment;
-use regex::Regex;
-use std::{collections::BTreeMap, sync::LazyLock};
 
-/// Commands without characters that start another command in a shell, except in single quotes.
-static SAFE_COMMAND: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r"^([A-Za-z0-9 ._/:=@,+%-]|'[ -&(-~]*'|\| grep )+$";
-    Regex::new(pattern).expect("a valid pattern")
-});
+use std::collections::BTreeMap;
 
 /// Diagnoses a cluster. The findings are free of credentials, control characters and unsafe
 /// commands.
@@ -46,8 +40,10 @@ fn sanitize(finding: &mut Finding, cluster: &Cluster) {
     if let Some(fix) = &mut finding.fix {
         mask(&mut fix.text);
         // With a masked value, the command would do harm.
-        let is_usable = |command: &String| SAFE_COMMAND.is_match(command) && credentials.mask(command) == **command;
-        fix.command = fix.command.take().filter(is_usable);
+        fix.command.take_if(|command| {
+            let text = command.to_string();
+            !command.is_plausible() || credentials.mask(&text) != text
+        });
     }
 }
 
@@ -158,26 +154,8 @@ fn results_by_namespace(diagnosis: &Diagnosis) -> BTreeMap<String, NamespaceCoun
 
 #[cfg(test)]
 mod tests {
-    use super::{SAFE_COMMAND, mask_change};
+    use super::mask_change;
     use serde_json::json;
-
-    #[test]
-    fn quotes_cannot_hide_second_command() {
-        for (command, is_safe) in [
-            (
-                r#"kubectl patch service/a -p '{"spec":{"selector":{"app":"a; b"}}}'"#,
-                true,
-            ),
-            ("kubectl get pods | grep 'a b'", true),
-            (r#"kubectl patch service/a -p '{"app":"a'; reboot; '"}'"#, false),
-            ("kubectl get pod 'a", false),
-            ("kubectl get pod 'a\n'", false),
-            ("kubectl get pod $(reboot)", false),
-            ("kubectl get pods | sh", false),
-        ] {
-            assert_eq!(SAFE_COMMAND.is_match(command), is_safe, "{command}");
-        }
-    }
 
     #[test]
     fn renamed_variable_stays_masked() {

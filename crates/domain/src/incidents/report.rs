@@ -230,8 +230,12 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
         fix: finding.fix.as_ref().map(|fix| SuggestedFix {
             text: shorten(&fix.text, MAX_TEXT_CHARS),
             // A part of a command is of no use.
-            command: fix.command.clone().filter(|command| command.len() <= MAX_TEXT_CHARS),
-            read_only: fix.is_read_only,
+            command: fix
+                .command
+                .as_ref()
+                .map(ToString::to_string)
+                .filter(|command| command.len() <= MAX_TEXT_CHARS),
+            read_only: fix.is_read_only(),
         }),
         link: finding.link.clone(),
         evidence: facts(finding).map(evidence).collect(),

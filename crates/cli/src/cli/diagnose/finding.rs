@@ -42,14 +42,21 @@ pub(crate) fn write_advice(text: &mut Text, finding: &Finding) {
     let (advice, commands) = split_advice(&fix.text);
     text.entry("Fix: ", [advice]);
     text.verbatim("     ", commands);
-    text.verbatim(if fix.is_read_only { "Inspect: " } else { "     " }, &fix.command);
+    let label = if fix.is_read_only() { "Inspect: " } else { "     " };
+    text.verbatim(label, fix.command.as_ref().map(ToString::to_string));
 }
 
 pub(crate) fn add_context_to_advice(access: &ClusterAccess, finding: &mut Finding) {
-    if let Some(fix) = &mut finding.fix {
+    if let (Some(fix), Some(context)) = (&mut finding.fix, &access.context) {
         let mut text = fix.text.to_string();
-        add_context(access, &mut text, fix.command.as_mut(), fix.is_read_only);
+        add_context(access, &mut text, None, false);
         fix.text = text.into();
+        fix.command = fix.command.take().map(|command| match &access.kubeconfig {
+            Some(file) => command
+                .in_context(context)
+                .with(&["--kubeconfig", &file.to_string_lossy()]),
+            None => command.in_context(context),
+        });
     }
 }
 
@@ -149,7 +156,7 @@ mod tests {
         terminal::Text,
     };
     use jiff::{SignedDuration, Timestamp};
-    use opsdeck_diagnosis::{Cluster, Evidence, Finding, Fix, Point, Signal, Trend, diagnose};
+    use opsdeck_diagnosis::{Cluster, Evidence, Finding, Fix, Point, Signal, Trend, Verb, diagnose};
     use serde_json::json;
 
     const NOW: &str = "2026-01-01T12:00:00Z";
@@ -258,12 +265,14 @@ mod tests {
 
     #[test]
     fn reading_command_is_labelled_inspect() {
-        for (is_read_only, second) in [(true, "Inspect: kubectl"), (false, "     kubectl")] {
+        for (verb, second) in [
+            (Verb::Get, "Inspect: kubectl get a"),
+            (Verb::Edit, "     kubectl edit a"),
+        ] {
             let mut finding = finding();
             let fix = finding.fix.insert(Fix::default());
             fix.text = "Start it.".into();
-            fix.command = Some("kubectl".into());
-            fix.is_read_only = is_read_only;
+            fix.command = Some(verb.with(&["a"]));
             assert_eq!(lines(finding), ["Fix: Start it.", second]);
         }
     }

@@ -3,7 +3,7 @@
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Fix, ResourceRef,
+    Fix, ResourceRef, Verb,
     address::is_similar,
     index::Index,
     metadata::{name, namespace},
@@ -19,12 +19,13 @@ pub(super) fn explain(index: &Index<'_>, resource: &ResourceRef, message: &str) 
     let similar = accounts
         .find(|other| namespace(other) == resource.namespace && is_similar(name(other), account))
         .map(name);
-    let create = format!("kubectl -n {} create serviceaccount {account}", resource.namespace);
+    let missing = ResourceRef::new("ServiceAccount", &resource.namespace, account);
+    let create = Verb::Create("serviceaccount").of(&missing);
     match similar {
         Some(similar) => (
             phrase!("{detail} {similar} has a similar name."),
             Fix::new("Correct serviceAccountName in the workload.")
-                .command(format!("kubectl set serviceaccount {} {similar}", resource.kubectl())),
+                .command(Verb::Set("serviceaccount").of(resource).with(&[similar])),
         ),
         None => (detail, Fix::new("Create the service account.").command(create)),
     }

@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{EnvVarSource, PodSpec, Volume};
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Finding, Fix, ResourceRef,
+    Cause, Finding, Fix, ResourceRef, Verb,
     address::is_similar,
     metadata::{name, namespace},
     pod_context::PodContext,
@@ -111,26 +111,24 @@ fn missing_object(pod: &PodContext<'_, '_>, message: &str) -> Option<(Explanatio
 /// Suggests creating an object. The command reads the values from files, so it fails instead of
 /// storing a placeholder.
 fn create(pod: &PodContext<'_, '_>, kind: Kind, object: &ResourceRef, message: &str) -> Fix {
-    let ResourceRef { namespace, name, .. } = object;
+    let name = &object.name;
     let is_volume = message.contains("MountVolume");
     let keys = used_keys(pod, kind, name, is_volume);
     let (source, options) = match keys.len() {
         0 if is_volume => (
             phrase!("from the files in the folder {name}"),
-            format!("--from-file={name}/"),
+            vec![format!("--from-file={name}/")],
         ),
         0 => (
             phrase!("from the variables in the file {name}.env"),
-            format!("--from-env-file={name}.env"),
+            vec![format!("--from-env-file={name}.env")],
         ),
-        _ => {
-            let options: Vec<String> = keys.iter().map(|key| format!("--from-file={key}")).collect();
-            (
-                phrase!("with one file for each key ({})", list(&keys)),
-                options.join(" "),
-            )
-        }
+        _ => (
+            phrase!("with one file for each key ({})", list(&keys)),
+            keys.iter().map(|key| format!("--from-file={key}")).collect(),
+        ),
     };
+    let options: Vec<_> = options.iter().map(String::as_str).collect();
     let subcommand = match kind {
         Kind::Secret => "secret generic",
         Kind::ConfigMap => "configmap",
@@ -139,7 +137,7 @@ fn create(pod: &PodContext<'_, '_>, kind: Kind, object: &ResourceRef, message: &
         "Create the {} {name} {source}, or correct its name in the workload.",
         kind.name()
     ))
-    .command(format!("kubectl -n {namespace} create {subcommand} {name} {options}"))
+    .command(Verb::Create(subcommand).of(object).with(&options))
 }
 
 /// Returns the keys of an object that the workload names.

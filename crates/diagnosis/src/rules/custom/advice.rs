@@ -5,7 +5,7 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{default_severity, objects::Object};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     dynamic::{Level, Problem, Product},
     index::Index,
     rules::{dns, hosts, logs, removed_apis},
@@ -371,15 +371,15 @@ fn command(product: Option<Product>, resource: &ResourceRef, problem: &Problem) 
     Some(match product? {
         Product::ApiService if problem.mentions(&["ServiceNotFound"]) => {
             Fix::new("Install the server of this API again. If it was removed on purpose, delete the APIService.")
-                .command(format!("kubectl delete {}", resource.kubectl()))
+                .command(Verb::Delete.of(resource))
         }
         Product::ArgoRollout if problem.mentions(&["RolloutAborted", "ProgressDeadlineExceeded"]) => {
             Fix::new("Correct the new revision, or return to the previous one.")
-                .command(format!("kubectl argo rollouts undo {name} -n {namespace}"))
+                .command(Verb::ArgoUndo.with(&[name, "-n", namespace]))
         }
         Product::FluxHelmRelease if problem.mentions(&["RetriesExceeded", "retries exhausted"]) => {
             Fix::new("Flux has stopped trying. Correct the error, then reset its count of failures.")
-                .command(format!("flux -n {namespace} reconcile helmrelease {name} --reset"))
+                .command(Verb::FluxReconcile.within(namespace, &["helmrelease", name, "--reset"]))
         }
         _ => return None,
     })

@@ -6,7 +6,7 @@ use k8s_openapi::api::batch::v1::{CronJob, CronJobSpec};
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     event::{event_evidence, event_time, has_reason, is_warning},
     index::Index,
     waiting::after,
@@ -70,7 +70,7 @@ pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
             "The Job {job} does not end, and the policy Forbid allows no other. Delete it, or set \
              activeDeadlineSeconds."
         ))
-        .inspect(format!("kubectl -n {} logs job/{job}", resource.namespace)),
+        .command(Verb::Logs.within(&resource.namespace, &[&format!("job/{job}")])),
         None => Fix::new("Check startingDeadlineSeconds and the controller manager. Start a Job by hand if needed.")
             .describe(&resource),
     };

@@ -4,7 +4,7 @@ use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     index::Index,
     metadata::owner,
     pod::{ContainerView, containers, phase},
@@ -67,7 +67,7 @@ fn check_pod(workload: &Workload<'_>, pod: &Pod) -> Option<Finding> {
     )
     .since(since)
     .evidence([Evidence::status(ResourceRef::of(pod), status).at(since)]);
-    Some(finding.fix(fix.command(format!("kubectl delete -n {namespace} job/{job}"))))
+    Some(finding.fix(fix.command(Verb::Delete.of(&ResourceRef::new("Job", namespace, job)))))
 }
 
 /// Returns whether a container was injected or has the name of a sidecar. Other containers can

@@ -11,7 +11,7 @@ use super::{
     rights, sidecars, state, variables,
 };
 use crate::{
-    Fix,
+    Fix, ResourceRef, Verb,
     metadata::label,
     pod::{ContainerView, is_ready, node_name},
     pod_context::PodContext,
@@ -40,7 +40,7 @@ const DATABASE_WORDS: &[&str] = &[
 /// a pattern without a cause.
 pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, pattern: &Pattern, line: &str) -> Advice {
     let fix = |text: Phrase| match pattern.command {
-        Tool::Logs => Fix::new(text).inspect(command(container)),
+        Tool::Logs => Fix::new(text).command(command(container)),
         Tool::Edit => edit_workload(pod, text),
     };
     if pattern.is_of_team() {
@@ -100,14 +100,14 @@ fn failed_lookup(pod: &PodContext<'_, '_>, line: &str) -> Advice {
             "It cannot resolve a host name.",
             resolver.or_else(|| network::unknown_name(pod, line)),
             Fix::new("Correct the host name. If it is outside of the cluster, check the upstream DNS servers.")
-                .inspect(format!("kubectl -n {namespace} get services")),
+                .list(namespace, &["services"]),
         );
     }
     fitted(
         "It gets no answer from the DNS.",
         resolver.or_else(|| network::blocked_lookup(pod).or_else(|| network::outside_name(pod, line))),
         Fix::new("Check the pods of the cluster DNS, and that network policies and the node admit requests to them.")
-            .inspect(format!("kubectl -n {namespace} get networkpolicies")),
+            .list(namespace, &["networkpolicies"]),
     )
 }
 
@@ -179,17 +179,17 @@ fn old_password(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &
     let fix = Fix::new(phrase!(
         "Put the earlier password into the Secret {secret}, or change the password inside the database."
     ));
-    Some((fact, fix.inspect(command(container)).without_rollback()))
+    Some((fact, fix.command(command(container)).without_rollback()))
 }
 
 fn correct_login(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix {
     let resource = &pod.workload.resource;
     let Some((place, secret)) = template(pod, container).and_then(password_source) else {
-        return Fix::new("Correct the user or password in the configuration.").inspect(command(container));
+        return Fix::new("Correct the user or password in the configuration.").command(command(container));
     };
     match secret {
         Some(secret) => Fix::new(phrase!("Correct the login in {place}, then restart the pods."))
-            .command(format!("kubectl edit -n {} secret/{secret}", resource.namespace)),
+            .edit(&ResourceRef::new("Secret", &resource.namespace, secret)),
         None => Fix::new(phrase!("Correct the login in {place}.")).edit(resource),
     }
 }
@@ -275,10 +275,7 @@ fn free_disk(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix {
             Phrase::join(volumes, ", ")
         ),
     };
-    Fix::new(text).inspect(format!(
-        "kubectl -n {} describe pod {}",
-        reference.namespace, reference.pod
-    ))
+    Fix::new(text).command(Verb::Describe.within(&reference.namespace, &["pod", &reference.pod]))
 }
 
 fn wrong_architecture(pod: &PodContext<'_, '_>) -> Advice {

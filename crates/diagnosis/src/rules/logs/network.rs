@@ -42,7 +42,7 @@ pub(super) fn connection(pod: &PodContext<'_, '_>, container: &ContainerView<'_>
         let fix = Fix::new("Set advertised.listeners of the broker to an address that its clients can reach.");
         return Some((
             "The broker advertises a loopback address.".into(),
-            fix.inspect(command(container)),
+            fix.command(command(container)),
         ));
     }
     let port = target.and_then(|target| target.port).map(i32::from);
@@ -70,7 +70,7 @@ pub(super) fn connection(pod: &PodContext<'_, '_>, container: &ContainerView<'_>
         Host::Pod(server) => (
             phrase!("The address belongs to {}.", ResourceRef::of(server)),
             Fix::new("Check that this pod listens on the port, and that network policies admit the client.")
-                .inspect(command(container)),
+                .command(command(container)),
         ),
     })
 }
@@ -79,7 +79,7 @@ fn unassigned(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, address: 
     let source = source(pod, container, |_, value| value.contains(address));
     let fact = phrase!("No pod has the address {address}. It is in the pod range, and a replaced pod gets a new one.");
     let fix = Fix::new("Connect by the name of a Service, and replace the old address in settings and stored data.")
-        .inspect(format!("kubectl -n {} get services", pod.workload.resource.namespace));
+        .list(&pod.workload.resource.namespace, &["services"]);
     // An earlier template can only help if the address is in the template.
     let fix = if source.is_empty() { fix.without_rollback() } else { fix };
     (phrase!("{fact}{source}"), fix)
@@ -159,8 +159,7 @@ fn broken_service(pod: &PodContext<'_, '_>, service: &Service, port: Option<i32>
         .peek()
         .filter(|server| server.resource != pod.workload.resource)?
         .resource;
-    let fix = Fix::new(phrase!("Start or repair {server}."))
-        .inspect(format!("kubectl -n {} get pods", pod.workload.resource.namespace));
+    let fix = Fix::new(phrase!("Start or repair {server}.")).list(&pod.workload.resource.namespace, &["pods"]);
     let is_down = servers.all(|server| server.ready == 0);
     is_down.then(|| (phrase!("{resource} has no ready pod."), fix))
 }
@@ -177,12 +176,12 @@ fn ready_service(
     let has_policies =
         policies.any(|policy| [own_namespace, namespace(&service.metadata)].contains(&namespace(&policy.metadata)));
     let lower = line.to_lowercase();
-    let inspect = |text: &str| Fix::new(text).inspect(command(container));
+    let inspect = |text: &str| Fix::new(text).command(command(container));
     let fix = if lower.contains("refused") {
         inspect("Check that the server listens on the targetPort of the Service, and on 0.0.0.0, not on 127.0.0.1.")
     } else if has_policies {
         Fix::new("Check that the network policies of both sides allow this connection.")
-            .inspect(format!("kubectl -n {own_namespace} get networkpolicies"))
+            .list(own_namespace, &["networkpolicies"])
     } else if contains_any(
         &lower,
         &["i/o timeout", "no route", "connect timed", "connection timed"],
@@ -246,7 +245,7 @@ pub(super) fn ready_database(pod: &PodContext<'_, '_>, container: &ContainerView
     let fix = Fix::new("Compare host, port and TLS settings of the client with those of the database.");
     Some((
         phrase!("{} is ready.", database.resource),
-        fix.inspect(command(container)),
+        fix.command(command(container)),
     ))
 }
 
@@ -287,7 +286,7 @@ pub(super) fn unknown_name(pod: &PodContext<'_, '_>, line: &str) -> Option<Advic
         None => (
             missing,
             Fix::new("Correct the host name, or install the component that has this Service.")
-                .inspect(format!("kubectl -n {wanted_namespace} get services")),
+                .list(wanted_namespace, &["services"]),
         ),
     })
 }
@@ -313,7 +312,7 @@ fn existing_name(pod: &PodContext<'_, '_>, service: &Service) -> Advice {
             "Compare the end of the name with the domain of the cluster, and check the pods of the cluster DNS.",
         )
     };
-    let fix = Fix::new(text).inspect(format!("kubectl -n {} get services", pod.workload.resource.namespace));
+    let fix = Fix::new(text).list(&pod.workload.resource.namespace, &["services"]);
     (phrase!("{resource} {fact:tr}."), fix)
 }
 

@@ -4,7 +4,7 @@ use opsdeck_api::phrase;
 
 use super::{Run, deciding_quote};
 use crate::{
-    Finding, Fix,
+    Finding, Fix, Verb,
     metadata::{name, namespaced_name},
     pod_context::PodContext,
     rank::is_root_cause,
@@ -30,10 +30,10 @@ pub(crate) fn explain_missing_peer(pod: &PodContext<'_, '_>, finding: Finding) -
         "Set podManagementPolicy to Parallel. The field cannot be changed: delete the StatefulSet with \
          --cascade=orphan, which keeps pods and claims, and create it again.",
     );
-    let show = format!("kubectl get {} -o yaml", finding.resource.kubectl());
+    let show = Verb::Get.of(&finding.resource).with(&["-o", "yaml"]);
     Finding { detail, ..finding }
         .titled("pod waits for members that start after it")
-        .fix(fix.inspect(show).without_rollback())
+        .fix(fix.command(show).without_rollback())
 }
 
 fn waits_for_peer(pod: &PodContext<'_, '_>) -> Option<bool> {

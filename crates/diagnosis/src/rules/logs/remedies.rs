@@ -18,7 +18,7 @@ pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'
         return Some(fix(pattern));
     }
     if let Some(text) = removed_apis::advise(error) {
-        return Some(Fix::new(text).inspect(command(container)));
+        return Some(Fix::new(text).command(command(container)));
     }
     // The objects can tell what blocks the way to the API server.
     let is_blocked = |pattern: &Pattern| {

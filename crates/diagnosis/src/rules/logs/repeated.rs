@@ -126,7 +126,7 @@ fn check_proxy(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Optio
         .finding(Cause::RequestsFail, detail)
         .evidence([quote(container, line, split_time(line).1)])
         .consequence_of(callees(pod.index, pod.workload));
-    Some(finding.fix(Fix::new(remedy).inspect(command(container))))
+    Some(finding.fix(Fix::new(remedy).command(command(container))))
 }
 
 /// Returns the ready pods that have logs.

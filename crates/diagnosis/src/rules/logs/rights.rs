@@ -3,7 +3,7 @@
 use opsdeck_api::{Phrase, phrase};
 
 use super::network::Advice;
-use crate::{Fix, pod_context::PodContext};
+use crate::{Fix, Verb, pod_context::PodContext};
 
 /// Reads `User "system:serviceaccount:shop:web" cannot list resource "pods" in API group ""`.
 pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
@@ -43,27 +43,41 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
     ));
     (
         phrase!("Its service account {account} may not {verb} {resource}."),
-        fix.inspect(format!(
-            "kubectl auth can-i --list -n {scope} --as=system:serviceaccount:{namespace}:{account}"
-        )),
+        fix.command(Verb::CanI.with(&[
+            "--list",
+            "-n",
+            scope,
+            &format!("--as=system:serviceaccount:{namespace}:{account}"),
+        ])),
     )
 }
 
 /// Returns the commands that allow one request in the namespace `target`, or in all.
 fn commands((namespace, account): (&str, &str), request: [&str; 3], target: Option<&str>) -> Option<Phrase> {
-    let mut characters = request.into_iter().chain(target).flat_map(str::chars);
-    if !characters.all(|c| c.is_ascii_alphanumeric() || "./-".contains(c)) {
-        return None;
-    }
     let [verb, resource, group] = request;
     let name = format!("{account}-{verb}-{}", resource.replace('/', "-"));
     let (plural, subresource) = resource.split_at(resource.find('/').unwrap_or(resource.len()));
     let dot = if group.is_empty() { "" } else { "." };
-    let (role, scope) = target.map_or(("clusterrole", String::new()), |it| ("role", format!(" -n {it}")));
-    let commands = format!(
-        "kubectl create {role} {name}{scope} --verb={verb} \
-         --resource={plural}{dot}{group}{subresource} && kubectl create {role}binding {name}{scope} --{role}={name} \
-         --serviceaccount={namespace}:{account}"
-    );
-    Some(phrase!(" If it should have this right: {commands}"))
+    let [role, binding] = target.map_or(["clusterrole", "clusterrolebinding"], |_| ["role", "rolebinding"]);
+    let scope = target.map_or(Vec::new(), |target| vec!["-n", target]);
+    let create = |kind, options: [String; 2]| {
+        Verb::Create(kind)
+            .with(&[&name])
+            .with(&scope)
+            .with(&[&options[0], &options[1]])
+    };
+    let rights = [
+        format!("--verb={verb}"),
+        format!("--resource={plural}{dot}{group}{subresource}"),
+    ];
+    let subject = [
+        format!("--{role}={name}"),
+        format!("--serviceaccount={namespace}:{account}"),
+    ];
+    let (role, binding) = (create(role, rights), create(binding, subject));
+    let commands = format!("{role} && {binding}");
+    // With a comma, a forged line would add rights.
+    let is_single = !commands.contains(',');
+    (is_single && role.is_plausible() && binding.is_plausible())
+        .then(|| phrase!(" If it should have this right: {commands}"))
 }

@@ -2,16 +2,16 @@
 
 use opsdeck_api::phrase;
 
-use crate::{Cause, Finding, ResourceRef};
+use crate::{Cause, Finding};
 
-/// Moves a finding about cordoned nodes from the workload to the node that its fix uncordons.
+/// Moves a finding about cordoned nodes from the workload to the node of its fix.
 pub(crate) fn blame_cordoned_node(mut finding: Finding) -> Finding {
     let is_on_workload = finding.cause == Cause::NodeCordoned && finding.resource.kind != "Node";
     let fix = finding.fix.as_ref().filter(|_| is_on_workload);
-    let Some(node) = fix.and_then(|fix| fix.params.get("node")) else {
+    let Some(resource) = fix.and_then(|fix| fix.command.as_ref()?.target.clone()) else {
         return finding;
     };
-    let resource = ResourceRef::new("Node", "", node);
+
     finding.detail = phrase!("{} waits for a node. {}", finding.resource, finding.detail);
     finding.move_to(resource);
     finding

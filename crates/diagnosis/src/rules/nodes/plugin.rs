@@ -6,7 +6,7 @@ use opsdeck_api::phrase;
 
 use super::sandbox::lacks_specific_fix;
 use crate::{
-    Cause, Finding, Fix, ResourceRef,
+    Cause, Finding, Fix, ResourceRef, Verb,
     index::Index,
     metadata::{name, namespace},
     node::lacks_network,
@@ -58,7 +58,7 @@ pub(crate) fn blame_network_plugin(index: &Index<'_>, findings: &mut [Finding]) 
                 "Check {pod}, the pod of the network plugin on the node. A restart of it renews the plugin's \
                  configuration and credentials there."
             ))
-            .inspect(format!("kubectl -n {namespace} logs {pod} --all-containers"));
+            .command(Verb::Logs.within(namespace, &[pod, "--all-containers"]));
             finding.fix = Some(fix);
         }
     }
@@ -90,7 +90,7 @@ fn explain_absence(index: &Index<'_>, findings: &mut [Finding]) {
         None => "Install a network plugin, such as Calico, Cilium or Flannel.".into(),
     };
     first.detail = "No node has a pod network, and no known network plugin runs in the cluster.".into();
-    first.fix = Some(Fix::new(advice).inspect("kubectl get daemonsets --all-namespaces"));
+    first.fix = Some(Fix::new(advice).list("", &["daemonsets", "--all-namespaces"]));
 }
 
 /// Returns the pod of a network plugin for each node. Prefers a pod that is not ready.

@@ -57,7 +57,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
         let detail = phrase!("The node {node} does not have the container runtime that the RuntimeClass names.");
         let finding = pod.finding(Cause::ContainerRuntimeUnavailable, detail);
         let fix = Fix::new("Correct runtimeClassName in the workload, or install the runtime on the node.")
-            .inspect("kubectl get runtimeclasses");
+            .list("", &["runtimeclasses"]);
         return Some(finding.evidence([event_evidence(event)]).fix(fix));
     }
     let has_own_users = pod.pod.spec.as_ref().and_then(|spec| spec.host_users) == Some(false);

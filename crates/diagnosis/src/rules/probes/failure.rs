@@ -10,7 +10,7 @@ use super::{
     spec::{self, ProbeKind, budget, failure_threshold, path, port_text, protocol, timeout_seconds},
 };
 use crate::{
-    Cause, Finding, Fix, SourceState,
+    Cause, Finding, Fix, SourceState, Verb,
     event::{event_evidence, event_message},
     pod::{ContainerView, run_time},
     pod_context::PodContext,
@@ -249,7 +249,7 @@ impl Failure<'_, '_, '_> {
             let (_, printed) = output.split_once("probe failed: ")?;
             let log_tells_more = has_error || logs::fix_for_warning(self.pod, &self.container, self.run).is_some();
             let text = "Correct what the command of the probe reports. The log can tell how it came about.";
-            (printed.contains(' ') && !log_tells_more).then(|| Fix::new(text).inspect(logs::command(&self.container)))
+            (printed.contains(' ') && !log_tells_more).then(|| Fix::new(text).command(logs::command(&self.container)))
         })
     }
 
@@ -282,10 +282,12 @@ impl Failure<'_, '_, '_> {
         let Some((limit, millicores)) = limit.zip(limit.and_then(quantity::millicores)) else {
             let text = "Compare the CPU use of the pods with their request. Raise it, or add replicas. If the CPU \
                         suffices, raise timeoutSeconds of the probe.";
-            return Fix::new(text).inspect(format!(
-                "kubectl top pods -n {} --containers",
-                workload.resource.namespace
-            ));
+            return Fix::new(text).command(Verb::Top.with(&[
+                "pods",
+                "-n",
+                &workload.resource.namespace,
+                "--containers",
+            ]));
         };
         let raised = format!("{}m", millicores.saturating_mul(2));
         Fix::new(phrase!(
@@ -317,7 +319,7 @@ pub(super) fn correct_application(
         }
         unread @ SourceState::NotRead(_) => unread.note_on_log("Read the log of the container."),
     };
-    Fix::new(text).inspect(logs::command(container))
+    Fix::new(text).command(logs::command(container))
 }
 
 fn list(ports: &[i32]) -> String {

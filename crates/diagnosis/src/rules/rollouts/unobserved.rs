@@ -49,7 +49,7 @@ fn check_object<K: BuiltInKind>(index: &Index<'_>, object: &K, observed: i64) ->
     );
     let text = format!("generation {generation}, observedGeneration {observed}");
     let fix = Fix::new("Check the kube-controller-manager, and the admission webhooks that can refuse its writes.")
-        .inspect("kubectl -n kube-system get lease kube-controller-manager -o yaml");
+        .list("kube-system", &["lease", "kube-controller-manager", "-o", "yaml"]);
     let resource = workload.resource.clone();
     let mut finding = Finding::new(Cause::ChangeNotObserved, resource, workload.severity(), detail)
         .since(since)

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::memory::doubled;
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     event::{event_evidence, event_time, first_time},
     index::Index,
     metadata::namespaced_name,
@@ -127,10 +127,7 @@ impl<'a> Eviction<'a> {
 
 fn describe(reason: Reason<'_>, workload: &Workload<'_>, node: Option<&str>) -> (Phrase, Fix) {
     let the_node = node.map_or("The node".into(), |node| phrase!("The node {node}"));
-    let describe_node = format!(
-        "kubectl describe {}",
-        node.map_or("nodes".into(), |node| format!("node {node}"))
-    );
+    let describe_node = Verb::Describe.with(&node.map_or(vec!["nodes"], |node| vec!["node", node]));
     let double = |container: &str, limit| patch::limit(workload, container, "ephemeral-storage", &doubled(limit));
     let raise = |what: &str, limit: &str| {
         Fix::new(phrase!(
@@ -167,15 +164,15 @@ fn describe(reason: Reason<'_>, workload: &Workload<'_>, node: Option<&str>) -> 
         ),
         Reason::Shortage { resource } => (
             phrase!("{the_node} stopped a pod because the node was low on {resource}."),
-            Fix::new(relieve(resource)).inspect(describe_node),
+            Fix::new(relieve(resource)).command(describe_node),
         ),
         Reason::Pressure { conditions } => (
             phrase!("{the_node} refused a new pod because the node has {conditions}."),
-            Fix::new(relieve(conditions)).inspect(describe_node),
+            Fix::new(relieve(conditions)).command(describe_node),
         ),
         Reason::Unknown => (
             phrase!("{the_node} evicted a pod."),
-            Fix::new("Check the conditions and events of the node.").inspect(describe_node),
+            Fix::new("Check the conditions and events of the node.").command(describe_node),
         ),
     }
 }

@@ -61,7 +61,7 @@ pub(crate) fn raise_memory_limit(pod: &PodContext<'_, '_>, container: &Container
     let advice = phrase!("{option} allows a heap of {size}Mi, and the runtime needs memory beside it.");
     let advice = phrase!("{advice} Lower the heap to about {proposed}Mi");
     if fits(heap, limit.saturating_mul(2)) {
-        let text = phrase!("{advice}. Otherwise: {}", fix.text);
+        let text = Phrase::join([fix.text, phrase!("Otherwise: {}", advice.into_sentence())], " ");
         return Fix { text, ..fix };
     }
     Fix::new(phrase!("{advice}, or raise the memory limit well above it.")).edit(&pod.workload.resource)

@@ -60,10 +60,7 @@ fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding> {
         );
         let fix =
             Fix::new("Find out what removes them: a descheduler, an autoscaler, preemption or a NoExecute taint.")
-                .inspect(format!(
-                    "kubectl -n {} get events --sort-by=lastTimestamp",
-                    resource.namespace
-                ));
+                .list(&resource.namespace, &["events", "--sort-by=lastTimestamp"]);
         Finding::new(Cause::Evicted, resource.clone(), Severity::Medium, detail)
             .titled("pods are replaced again and again")
             .since(Some(first))

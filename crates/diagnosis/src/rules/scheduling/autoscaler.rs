@@ -5,7 +5,7 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::fit::node_selector;
 use crate::{
-    Cause, Evidence, Finding, Fix,
+    Cause, Evidence, Finding, Fix, Verb,
     event::{event_evidence, event_message},
     pod_context::PodContext,
     rules::explanation::{Explanation, contains_any, inspect_pod, look_up},
@@ -95,7 +95,7 @@ pub(super) fn report(pod: &PodContext<'_, '_>, explanation: Explanation, message
             cause_of_refusal,
             "No machine type that the node pools allow fits the pod.".into(),
             Fix::new("Allow more machine types in a node pool, or relax the requests and selectors of the pod.")
-                .inspect("kubectl describe nodepools.karpenter.sh"),
+                .command(Verb::Describe.with(&["nodepools.karpenter.sh"])),
         ),
     };
     let finding = Explanation::new(cause, phrase!("{} {addition}", explanation.detail), fix).report(pod);
@@ -142,7 +142,7 @@ fn limit(pod: &PodContext<'_, '_>, message: &str) -> (Phrase, Fix) {
         Some(pool) => (
             phrase!("The node pool {pool} has reached its limits, so Karpenter adds no node."),
             Fix::new(phrase!("Raise spec.limits of the node pool {pool}."))
-                .command(format!("kubectl edit nodepools.karpenter.sh/{pool}")),
+                .command(Verb::Edit.with(&[&format!("nodepools.karpenter.sh/{pool}")])),
         ),
         None => (
             "The autoscaler adds no node, because a node pool or the cluster has reached its maximum size.".into(),
@@ -156,7 +156,7 @@ fn limit(pod: &PodContext<'_, '_>, message: &str) -> (Phrase, Fix) {
 
 fn inspect_launch(pod: &PodContext<'_, '_>, event: &Event, text: &str) -> Fix {
     if event.reason.as_deref() == Some("Nominated") {
-        Fix::new(text).inspect("kubectl describe nodeclaims.karpenter.sh")
+        Fix::new(text).command(Verb::Describe.with(&["nodeclaims.karpenter.sh"]))
     } else {
         inspect_pod(pod, text)
     }

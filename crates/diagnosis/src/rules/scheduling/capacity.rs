@@ -9,7 +9,7 @@ use super::{
     message::{Filter, Reason},
 };
 use crate::{
-    Cause, Fix,
+    Cause, Fix, Verb,
     metadata::name,
     pod_context::PodContext,
     rules::explanation::{Explanation, edit_workload, list},
@@ -65,7 +65,7 @@ fn shortage(pod: &PodContext<'_, '_>, nodes: &[&Node], resource: &str) -> Explan
             phrase!("Add a node with {resource}. If a node has the device, check the pods of its device plugin.")
         };
         let detail = phrase!("No node that the pod can use offers {resource}.");
-        return Explanation::new(cause, detail, Fix::new(fix).inspect("kubectl describe nodes"));
+        return Explanation::new(cause, detail, Fix::new(fix).command(Verb::Describe.with(&["nodes"])));
     }
     let amount = format_amount(requested, resource);
     let request = phrase!("The pod requests {amount} {unit:tr}{}", shares(pod, resource));
@@ -123,17 +123,17 @@ fn pod_limit(pod: &PodContext<'_, '_>, nodes: &[&Node]) -> Explanation {
 fn make_room(pod: &PodContext<'_, '_>, nodes: &[&Node], alternative: &Phrase) -> Fix {
     // The pod of a DaemonSet is tied to its node, so a new node does not help it.
     if pod.workload.resource.kind != "DaemonSet" {
-        return Fix::new(phrase!("Add a node, or {alternative}.")).inspect("kubectl describe nodes");
+        return Fix::new(phrase!("Add a node, or {alternative}.")).command(Verb::Describe.with(&["nodes"]));
     }
     let (node, command) = match nodes {
         [node] => {
             let node = name(&node.metadata);
-            (phrase!("the node {node}"), format!("kubectl describe node {node}"))
+            (phrase!("the node {node}"), Verb::Describe.with(&["node", node]))
         }
-        _ => ("its node".into(), "kubectl describe nodes".into()),
+        _ => ("its node".into(), Verb::Describe.with(&["nodes"])),
     };
     let text = phrase!("Move other pods away from {node}, give the DaemonSet a higher priority, or {alternative}.");
-    Fix::new(text).inspect(command)
+    Fix::new(text).command(command)
 }
 
 fn format_amount(amount: i64, resource: &str) -> String {

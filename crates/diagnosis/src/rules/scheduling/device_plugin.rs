@@ -3,7 +3,7 @@
 use opsdeck_api::phrase;
 
 use crate::{
-    Finding, Fix,
+    Finding, Fix, Verb,
     pod::containers,
     pod_context::PodContext,
     rules::logs::{self, Run},
@@ -39,7 +39,7 @@ pub(super) fn explain(pod: &PodContext<'_, '_>, resource: &str, finding: &mut Fi
         finding.detail.trim_end(),
         plugin.resource
     );
-    finding.fix = Some(Fix::new(advice).inspect("kubectl describe nodes"));
+    finding.fix = Some(Fix::new(advice).command(Verb::Describe.with(&["nodes"])));
     if plugin.ready == 0 {
         finding.consequence_of.push(plugin.resource.clone());
         return Some(());

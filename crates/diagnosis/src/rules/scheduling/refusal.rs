@@ -6,7 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef,
+    Cause, Evidence, Finding, Fix, ResourceRef, Verb,
     pod::{failure_reason, node_name, not_ready_since, phase},
     pod_context::PodContext,
     rules::{
@@ -68,7 +68,7 @@ pub(crate) fn check_refusal(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let node = node_name(pod.pod).unwrap_or_default();
     let message = pod.pod.status.as_ref().and_then(|status| status.message.as_deref());
     let message = message.unwrap_or(reason);
-    let inspect_node = |text: Phrase| Fix::new(text).inspect(format!("kubectl describe node {node}"));
+    let inspect_node = |text: Phrase| Fix::new(text).command(Verb::Describe.with(&["node", node]));
     let (cause, because, fix) = if reason == "UnexpectedAdmissionError" && message.contains("Allocate failed") {
         let fix = inspect_node(phrase!("Check the device plugin on the node {node}."));
         (Cause::InsufficientResource, "it cannot allocate the devices", fix)

@@ -10,7 +10,7 @@ use super::{
     message::{Filter, Reason},
 };
 use crate::{
-    Cause, Fix,
+    Cause, Fix, Remedy, ResourceRef, Verb,
     metadata::name,
     node::is_cordoned,
     pod_context::PodContext,
@@ -33,7 +33,7 @@ const STATE_TAINTS: &[&str] = &[
     "ClusterAutoscaler",
 ];
 
-const SHOW_TAINTS: &str = "kubectl get nodes -o custom-columns=NAME:.metadata.name,TAINTS:.spec.taints";
+const SHOW_TAINTS: &[&str] = &["nodes", "-o", "custom-columns=NAME:.metadata.name,TAINTS:.spec.taints"];
 
 /// Finds out whether the nodes of the pod are cordoned or have a taint.
 pub(super) fn explain_nodes(pod: &PodContext<'_, '_>, nodes: &[&Node]) -> Option<Explanation> {
@@ -52,14 +52,18 @@ pub(super) fn explain_nodes(pod: &PodContext<'_, '_>, nodes: &[&Node]) -> Option
         let taint = format!("{}:{}", pair(&taint.key, value), taint.effect);
         return Some(not_tolerated(pod, &taint, Some(name(&node.metadata))));
     }
-    let first = name(&cordoned.first()?.metadata);
+    let first = *cordoned.first()?;
+    let node = ResourceRef::of(first);
+    let fix = Fix::new(phrase!("Uncordon the node {} when its maintenance is over.", node.name)).describe(&node);
+    // Autoscalers cordon and taint the nodes that they remove.
+    let mut taints = first.spec.iter().flat_map(|spec| spec.taints.iter().flatten());
+    let is_usable =
+        taints.all(|taint| taint.key == "node.kubernetes.io/unschedulable" || taint.effect == "PreferNoSchedule");
     let names = list(cordoned.iter().map(|node| name(&node.metadata)));
     Some(Explanation::new(
         Cause::NodeCordoned,
         phrase!("The nodes that the pod could use are cordoned: {names}."),
-        Fix::new(phrase!("Uncordon the node {first} when its maintenance is over."))
-            .command(format!("kubectl uncordon {first}"))
-            .action("UncordonNode", [("node", first)]),
+        fix.remedies(is_usable.then_some(Remedy::Uncordon { node })),
     ))
 }
 
@@ -73,7 +77,7 @@ pub(super) fn explain_reasons(pod: &PodContext<'_, '_>, reasons: &[Reason<'_>]) 
         return Some(Explanation::new(
             Cause::NodeCordoned,
             "The nodes that the pod could use are cordoned.",
-            Fix::new("Uncordon a node when its maintenance is over.").inspect("kubectl get nodes"),
+            Fix::new("Uncordon a node when its maintenance is over.").list("", &["nodes"]),
         ));
     }
     // Newer schedulers do not name the taint.
@@ -83,7 +87,7 @@ pub(super) fn explain_reasons(pod: &PodContext<'_, '_>, reasons: &[Reason<'_>]) 
         None => Explanation::new(
             Cause::TaintNotTolerated,
             "The pod does not tolerate the taints of the nodes.",
-            Fix::new("Add a toleration to the workload, or remove the taint from a node.").inspect(SHOW_TAINTS),
+            Fix::new("Add a toleration to the workload, or remove the taint from a node.").list("", SHOW_TAINTS),
         ),
     })
 }
@@ -104,7 +108,8 @@ fn not_tolerated(pod: &PodContext<'_, '_>, taint: &str, node: Option<&str>) -> E
         } else {
             phrase!("Repair or replace {place}. A controller sets this taint while a node cannot run pods.")
         };
-        Fix::new(text).inspect(node.map_or_else(|| SHOW_TAINTS.into(), |node| format!("kubectl describe node {node}")))
+        let describe = node.map(|node| Verb::Describe.with(&["node", node]));
+        Fix::new(text).command(describe.unwrap_or_else(|| Verb::Get.with(SHOW_TAINTS)))
     } else if contains_any(taint, CONTROL_PLANE_TAINTS) {
         let text = phrase!("Provide a worker node for the pod, or let the pod tolerate {taint}.");
         edit_workload(pod, text)

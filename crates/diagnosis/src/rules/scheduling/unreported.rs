@@ -55,10 +55,7 @@ fn resource_claims(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let fix = Fix::new(phrase!(
         "Create the {kind} {claim_name}, or correct its name in the workload."
     ))
-    .inspect(format!(
-        "kubectl -n {} get resourceclaims,resourceclaimtemplates",
-        namespace(&pod.pod.metadata)
-    ));
+    .list(namespace(&pod.pod.metadata), &["resourceclaims,resourceclaimtemplates"]);
     let event = pod.event(&["FailedResourceClaimCreation"]);
     let finding = Explanation::new(Cause::DeviceUnavailable, detail, fix).report(pod);
     let confidence = if event.is_some() { 0.9 } else { 0.6 };
@@ -72,10 +69,8 @@ fn unread_claims(pod: &PodContext<'_, '_>) -> Option<Finding> {
         return None;
     }
     let detail = phrase!("The scheduler reports nothing about the pod. It may wait for a volume for {claims}.");
-    let fix = Fix::new("Check the claims of the pod. If they are bound, check the scheduler.").inspect(format!(
-        "kubectl -n {} get persistentvolumeclaims",
-        namespace(&pod.pod.metadata)
-    ));
+    let fix = Fix::new("Check the claims of the pod. If they are bound, check the scheduler.")
+        .list(namespace(&pod.pod.metadata), &["persistentvolumeclaims"]);
     Some(
         Explanation::new(Cause::Unschedulable, detail, fix)
             .report(pod)
@@ -106,7 +101,7 @@ fn scheduler_unavailable(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let control_plane = pod.index.cluster.nodes.iter().find(|node| is_control_plane(node));
     let resource = control_plane.map_or_else(|| workload.clone(), |node| ResourceRef::of(&**node));
     let fix = Fix::new("Check the kube-scheduler on the control plane. It can be a pod or a service of the machine.")
-        .inspect("kubectl -n kube-system get pods -l component=kube-scheduler");
+        .list("kube-system", &["pods", "-l", "component=kube-scheduler"]);
     Some(
         Finding::new(Cause::SchedulerUnavailable, resource, Severity::Critical, detail)
             .since(created)

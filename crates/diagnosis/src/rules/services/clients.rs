@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::{containers, is_headless, offered_ports};
 use crate::{
-    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
+    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity, Verb,
     address::{NetworkAddress, is_auxiliary, is_similar, variable_addresses},
     changes::last_write,
     index::Index,
@@ -83,7 +83,7 @@ fn refused_service(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding
     );
     let resource = ResourceRef::new("Namespace", "", namespace);
     let fix = Fix::new("Raise the quota, and create the Service.")
-        .inspect(format!("kubectl -n {namespace} describe resourcequota {quota}"));
+        .command(Verb::Describe.within(namespace, &["resourcequota", quota]));
     let finding = Finding::new(Cause::ServiceQuotaExceeded, resource, Severity::Medium, detail);
     Some(finding.affects([workload.resource.clone()]).fix(fix))
 }

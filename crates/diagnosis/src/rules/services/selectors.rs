@@ -115,7 +115,7 @@ fn no_pods(index: &Index<'_>, service: &Service, selector: &Labels, has_clients:
     let evidence = Evidence::spec(ResourceRef::of(service), "selector of the Service", selector);
     let resource = ResourceRef::of(service);
     let fix = Fix::new("Correct the selector of the Service, or start the workload that it is for.")
-        .inspect(format!("kubectl get pods -n {} --show-labels", resource.namespace));
+        .list("", &["pods", "-n", &resource.namespace, "--show-labels"]);
     let (severity, confidence) = if has_clients {
         (Severity::Medium, 0.6)
     } else {

@@ -7,7 +7,7 @@ use super::{
     symptoms::{LoggedError, Symptoms, memory_shortage},
 };
 use crate::{
-    Cause, Change, Evidence, Finding, Fix, ResourceRef, Signal, Unit,
+    Cause, Change, Evidence, Finding, Fix, ResourceRef, Signal, Unit, Verb,
     metadata::name,
     pod::{ContainerView, containers, is_ready},
     pod_context::PodContext,
@@ -34,7 +34,7 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
     // Callers that stop waiting count as failures, and an error often takes a little longer.
     let is_slow = delays.clone().any(|delay| delay.amount() >= 1.0) || (delays.count() > 0 && !is_failing);
     let has_lower_limit = origin.change.as_ref().is_some_and(Change::is_of_cpu_limit);
-    let inspect = |text: &str| Fix::new(text).inspect(format!("kubectl logs {} --since=5m", resource.kubectl()));
+    let inspect = |text: &str| Fix::new(text).command(Verb::Logs.of(resource).with(&["--since=5m"]));
     let general = |cause, reason: Phrase, fix| {
         let detail = phrase!("{effect} {reason}");
         Finding::new(cause, resource.clone(), origin.severity, detail.trim_end()).fix(fix)

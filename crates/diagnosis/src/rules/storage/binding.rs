@@ -10,7 +10,7 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::claim_event;
 use crate::{
-    Cause, Fix, ResourceRef,
+    Cause, Fix, ResourceRef, Verb,
     event::event_message,
     index::Index,
     metadata::{name, namespaced_name},
@@ -111,7 +111,7 @@ pub(super) fn match_volumes(index: &Index<'_>, claim: &PersistentVolumeClaim, cl
 }
 
 fn show_volumes(text: impl Into<Phrase>) -> Fix {
-    Fix::new(text).inspect("kubectl get persistentvolumes --show-labels")
+    Fix::new(text).list("", &["persistentvolumes", "--show-labels"])
 }
 
 fn is_released(volume: &PersistentVolume) -> bool {
@@ -141,9 +141,11 @@ fn taken(claim: &PersistentVolumeClaim, volume: &PersistentVolume, subject: &Phr
         let fix = Fix::new(phrase!(
             "Free the volume {volume_name}, if the new claim may have its data."
         ))
-        .command(format!(
-            "kubectl patch persistentvolume/{volume_name} --type=merge -p '{RELEASE}'"
-        ));
+        .command(
+            Verb::Patch
+                .of(&ResourceRef::of(volume))
+                .with(&["--type=merge", "-p", RELEASE]),
+        );
         ("deleted claim", fix)
     } else {
         (
@@ -197,9 +199,11 @@ fn mismatches(claim: &PersistentVolumeClaim, volume: &PersistentVolume) -> Vec<E
             Cause::VolumeSelectorMismatch,
             phrase!("The claim {claim_name} selects {key}={value}, but the volume {volume_name} has no such label."),
             Fix::new("Label the volume if it is meant for this claim, or recreate the claim with another selector.")
-                .command(format!(
-                    "kubectl label persistentvolume/{volume_name} {key}={value} --overwrite"
-                )),
+                .command(
+                    Verb::Label
+                        .of(&ResourceRef::of(volume))
+                        .with(&[&format!("{key}={value}"), "--overwrite"]),
+                ),
         ));
     }
     let requests = wanted

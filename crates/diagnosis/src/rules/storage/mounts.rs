@@ -5,7 +5,7 @@ use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use crate::{
-    Cause, Finding, Fix, Remedy, ResourceRef,
+    Cause, Finding, Fix, Remedy, ResourceRef, Verb,
     event::{event_evidence, event_message},
     metadata::{name, namespace},
     node::is_ready,
@@ -183,9 +183,15 @@ fn explain(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Explanat
         let fix = Fix::new(phrase!(
             "Install {driver}, or check why its DaemonSet has no ready pod on {node}."
         ))
-        .inspect(format!(
-            "kubectl get pods --all-namespaces --field-selector spec.nodeName={node}"
-        ));
+        .list(
+            "",
+            &[
+                "pods",
+                "--all-namespaces",
+                "--field-selector",
+                &format!("spec.nodeName={node}"),
+            ],
+        );
         return explanation(
             phrase!("The storage driver {driver} does not run on the node {node}."),
             fix,
@@ -200,17 +206,16 @@ fn explain(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Explanat
         let fix = Fix::new(phrase!(
             "Create the SecretProviderClass {class} in the namespace of the pod."
         ))
-        .inspect("kubectl get secretproviderclasses --all-namespaces");
+        .list("", &["secretproviderclasses", "--all-namespaces"]);
         return explanation(
             phrase!("{failure}, because the SecretProviderClass {class} does not exist."),
             fix,
         );
     }
     if let Some(account) = between(message, "serviceaccounts \"", "\" not found") {
-        let fix = Fix::new(phrase!("Create the service account {account}.")).command(format!(
-            "kubectl -n {} create serviceaccount {account}",
-            namespace(&pod.pod.metadata)
-        ));
+        let missing = ResourceRef::new("ServiceAccount", namespace(&pod.pod.metadata), account);
+        let fix = Fix::new(phrase!("Create the service account {account}."))
+            .command(Verb::Create("serviceaccount").of(&missing));
         let detail = phrase!("The pod gets no token, because the service account {account} does not exist.");
         return Explanation::new(Cause::ServiceAccountMissing, detail, fix);
     }
@@ -241,7 +246,7 @@ fn in_use(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Finding {
             Some(user) => phrase!("Stop the pod {user} that uses the volume, or run both pods on one node."),
             None => "Check the other node. If it is shut down, delete it to release the volume.".into(),
         };
-        Fix::new(text).inspect("kubectl get volumeattachments")
+        Fix::new(text).list("", &["volumeattachments"])
     });
     let detail = phrase!("The node {node} cannot attach {volume}, because another node still uses it.");
     let finding = Explanation::new(Cause::VolumeMountFailed, detail, fix).report(pod);

@@ -5,7 +5,7 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{binding, claim_event};
 use crate::{
-    Cause, Fix, ResourceRef,
+    Cause, Fix, ResourceRef, Verb,
     event::event_message,
     index::Index,
     metadata::name,
@@ -177,7 +177,7 @@ fn unanswered(claim: &ResourceRef, provisioner: &str) -> Explanation {
         Fix::new(phrase!(
             "Install the storage driver {provisioner}, or check that its controller runs."
         ))
-        .inspect("kubectl get csidrivers"),
+        .list("", &["csidrivers"]),
     )
 }
 
@@ -188,8 +188,7 @@ fn no_free_volume(claim: &ResourceRef) -> Explanation {
             "The claim {} has found no free volume, and its storage class creates none.",
             claim.name
         ),
-        Fix::new("Create a PersistentVolume of this class that fits the claim.")
-            .inspect("kubectl get persistentvolumes"),
+        Fix::new("Create a PersistentVolume of this class that fits the claim.").list("", &["persistentvolumes"]),
     )
 }
 
@@ -205,12 +204,15 @@ fn missing_class(index: &Index<'_>, claim: &ResourceRef, class: Option<&str>) ->
         Some(class) => phrase!("uses the storage class {class}, which does not exist"),
         None => "names no storage class, and has found no free volume".into(),
     };
-    let show_classes = |text: Phrase| Fix::new(text).inspect("kubectl get storageclass");
+    let show_classes = |text: Phrase| Fix::new(text).list("", &["storageclass"]);
     let fix = match (class, &**classes) {
         // Kubernetes gives a new default class to the claims that wait without a class.
-        (None, [_]) => Fix::new(phrase!("Make {names} the default storage class.")).command(format!(
-            "kubectl annotate storageclass {names} storageclass.kubernetes.io/is-default-class=true --overwrite"
-        )),
+        (None, [_]) => Fix::new(phrase!("Make {names} the default storage class.")).command(Verb::Annotate.with(&[
+            "storageclass",
+            &names,
+            "storageclass.kubernetes.io/is-default-class=true",
+            "--overwrite",
+        ])),
         (None, _) => show_classes("Provide a default storage class, or a volume that fits the claim.".into()),
         (Some(""), _) => show_classes("Create a volume that fits, or recreate the claim with a storage class.".into()),
         (Some(class), _) => show_classes(phrase!(

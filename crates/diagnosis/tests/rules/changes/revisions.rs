@@ -11,9 +11,9 @@ fn data_write(name: &str, minutes_ago: i64) -> Value {
 }
 
 /// Returns the revision that the fix returns to.
-fn offered(finding: &Finding) -> Option<&str> {
-    let (_, revision) = finding.fix.as_ref()?.command.as_ref()?.split_once("--to-revision=")?;
-    Some(revision)
+fn offered(finding: &Finding) -> Option<String> {
+    let command = finding.fix.as_ref()?.command.as_ref()?.to_string();
+    Some(command.split_once("--to-revision=")?.1.into())
 }
 
 fn fix_text(finding: &Finding) -> &str {
@@ -39,7 +39,7 @@ fn lowered_limit_has_values_time_and_manager() {
     );
     let fix = finding.fix.unwrap();
     assert_eq!(
-        fix.command.unwrap(),
+        fix.command.unwrap().to_string(),
         "kubectl rollout undo -n shop deployment/web --to-revision=1"
     );
     assert_eq!(
@@ -105,7 +105,7 @@ fn old_crash_loop_finds_its_change() {
         descriptions(&finding),
         ["container app: args set to --mode fast, 24 h ago"]
     );
-    assert_eq!(offered(&finding), Some("1"));
+    assert_eq!(offered(&finding).as_deref(), Some("1"));
 }
 
 #[test]
@@ -116,9 +116,12 @@ fn revision_that_ran_well_is_kept() {
             .pod(4, State::Crashing)
             .finding()
     };
-    assert_eq!(offered(&finding(5)), Some("1"));
-    assert_eq!((offered(&finding(40)), finding(40).changes.len()), (None, 1));
-    assert_eq!((offered(&finding(DAY)), finding(DAY).changes.len()), (None, 0));
+    assert_eq!(offered(&finding(5)).as_deref(), Some("1"));
+    assert_eq!((offered(&finding(40)).as_deref(), finding(40).changes.len()), (None, 1));
+    assert_eq!(
+        (offered(&finding(DAY)).as_deref(), finding(DAY).changes.len()),
+        (None, 0)
+    );
 }
 
 #[test]
@@ -138,7 +141,7 @@ fn failed_repair_is_skipped() {
         descriptions(&finding),
         ["container app: memory limit 128Mi → 30Mi, 3 min ago"]
     );
-    assert_eq!(offered(&finding), Some("1"));
+    assert_eq!(offered(&finding).as_deref(), Some("1"));
 }
 
 #[test]
@@ -154,7 +157,7 @@ fn revision_that_still_serves_is_preferred() {
         descriptions(&finding),
         ["container app: image shop/web:1 → shop/web:3, 5 h ago"]
     );
-    assert_eq!(offered(&finding), Some("1"));
+    assert_eq!(offered(&finding).as_deref(), Some("1"));
 }
 
 #[test]
@@ -167,11 +170,11 @@ fn restart_is_never_rolled_back() {
             descriptions(&finding),
             ["data changed, 4 min ago, by kubectl-edit", "pods restarted, 3 min ago"]
         );
-        assert_eq!(offered(&finding), None);
+        assert_eq!(offered(&finding).as_deref(), None);
         assert!(fix_text(&finding).starts_with("Undo the change of ConfigMap shop/settings."));
 
         let finding = workload.finding();
-        assert_eq!(offered(&finding), None);
+        assert_eq!(offered(&finding).as_deref(), None);
         assert!(fix_text(&finding).contains("at their start: ConfigMap shop/settings."));
     }
 }
@@ -183,11 +186,11 @@ fn restart_is_skipped_if_config_is_unchanged() {
         .restart(3)
         .pod(3, State::Crashing);
     let finding = |write| first_finding(&workload.with_settings(&[write]));
-    assert_eq!(offered(&finding(data_write("helm", 3 * DAY))), Some("1"));
-    assert_eq!(offered(&finding(data_write("kubectl-edit", 4))), None);
-    assert_eq!(offered(&workload.finding()), None);
+    assert_eq!(offered(&finding(data_write("helm", 3 * DAY))).as_deref(), Some("1"));
+    assert_eq!(offered(&finding(data_write("kubectl-edit", 4))).as_deref(), None);
+    assert_eq!(offered(&workload.finding()).as_deref(), None);
     let out_of_memory = deployment().limit(8, "20Mi").restart(3).pod(3, State::OutOfMemory);
-    assert_eq!(offered(&out_of_memory.finding()), Some("1"));
+    assert_eq!(offered(&out_of_memory.finding()).as_deref(), Some("1"));
 }
 
 #[test]
@@ -229,7 +232,7 @@ fn repeated_change_has_latest_rollout() {
         let by = if has_manager { ", by kubectl-set" } else { "" };
         let expected = format!("container app: image shop/web:1 → shop/web:2, 2 min ago{by}");
         assert_eq!(descriptions(&finding), [expected]);
-        assert_eq!(offered(&finding), Some("1"));
+        assert_eq!(offered(&finding).as_deref(), Some("1"));
     }
 }
 
@@ -252,7 +255,7 @@ fn crash_loop_has_its_first_failure() {
 #[test]
 fn abandoned_revision_is_not_offered() {
     let workload = deployment().set(9, "image", "shop/web:2".into()).undo();
-    assert_eq!(offered(&workload.pod(5, State::Crashing).finding()), None);
+    assert_eq!(offered(&workload.pod(5, State::Crashing).finding()).as_deref(), None);
 }
 
 #[test]
@@ -266,7 +269,7 @@ fn controller_revisions_are_rolled_back() {
             descriptions(&finding),
             ["container app: image shop/web:1 → shop/web:2, 6 min ago"]
         );
-        assert_eq!(offered(&finding), Some("1"));
+        assert_eq!(offered(&finding).as_deref(), Some("1"));
         assert_eq!(fix_text(&finding).contains("Then delete the pod web-0"), keeps_pod);
         assert_eq!(finding.fix.unwrap().action, Some(format!("Rollback{kind}")));
     }
@@ -276,7 +279,7 @@ fn controller_revisions_are_rolled_back() {
 fn stuck_pod_is_deleted_after_rollback() {
     let workload = Workload::new("StatefulSet").set(6, "image", "shop/web:2".into());
     let fix = workload.pod(6, State::NoImage).undo().finding().fix.unwrap();
-    assert_eq!(fix.command.unwrap(), "kubectl delete -n shop pod/web-0");
+    assert_eq!(fix.command.unwrap().to_string(), "kubectl delete -n shop pod/web-0");
 }
 
 #[test]
@@ -289,7 +292,7 @@ fn custom_owner_gets_no_rollout_command() {
         descriptions(&finding),
         ["container app: memory limit 128Mi → 20Mi, 6 min ago"]
     );
-    assert_eq!(offered(&finding), None);
+    assert_eq!(offered(&finding).as_deref(), None);
     assert!(fix_text(&finding).starts_with("Undo the change of the memory limit."));
 }
 
@@ -318,7 +321,7 @@ fn raised_request_explains_exceeded_quota() {
         descriptions(&finding),
         ["container app: memory request set to 4Gi, 6 min ago"]
     );
-    assert_eq!(offered(&finding), Some("1"));
+    assert_eq!(offered(&finding).as_deref(), Some("1"));
 }
 
 #[test]
@@ -333,7 +336,7 @@ fn changed_pod_label_explains_empty_service() {
     assert_eq!(descriptions(&finding), ["label app web → webs, 6 min ago"]);
     // An action would apply to the Service.
     assert_eq!(
-        (offered(&finding), &finding.fix.as_ref().unwrap().action),
+        (offered(&finding).as_deref(), &finding.fix.as_ref().unwrap().action),
         (Some("1"), &None)
     );
 }

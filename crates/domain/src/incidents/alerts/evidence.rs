@@ -23,7 +23,7 @@ use opsdeck_api::{
     diagnosis::{IncidentDiagnosis, SuggestedFix},
     phrase,
 };
-use opsdeck_diagnosis::{Cluster, Inspection, inspect};
+use opsdeck_diagnosis::{Cluster, Command, Inspection, inspect};
 use opsdeck_remediation::propose::{self, Proposal};
 use opsdeck_resources::{AIInsight, Address, Change, Issue, Typed as _, Verb, moment};
 use serde_json::json;
@@ -176,14 +176,15 @@ impl AlertedWorkload {
             suspect,
             ..
         } = &self.inspection;
-        let fix = self.rollback.as_ref().zip(suspect.as_ref()).map(|(rollback, suspect)| {
-            let (object, revision) = (rollback.target.kubectl(), suspect.earlier_revision);
-            SuggestedFix {
+        let fix = self
+            .rollback
+            .as_ref()
+            .zip(suspect.as_ref())
+            .map(|(rollback, suspect)| SuggestedFix {
                 text: self.advice().unwrap_or_default().into(),
-                command: Some(format!("kubectl rollout undo {object} --to-revision={revision}")),
+                command: Some(Command::rollback(&rollback.target, suspect.earlier_revision).to_string()),
                 read_only: false,
-            }
-        });
+            });
         IncidentDiagnosis {
             cause: self.cause(issue).into(),
             revision: *revision,
