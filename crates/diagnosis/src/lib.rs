@@ -76,7 +76,7 @@ pub use crate::{
     rules::{
         LogRules, diagnose_log,
         helm::{ReleaseState, release_state},
-        is_log, log_translations, next_run,
+        is_log, log_translations, matching_message_ids, next_run,
     },
     selection::{DNS_LABEL, DNS_NAMESPACE, is_of_cluster_dns, workloads_of_services},
     selector::matches as selects,

@@ -35,7 +35,7 @@ pub use self::{
     logs::{
         LogRules,
         bare::{diagnose_log, is_log},
-        log_translations,
+        log_translations, matching_message_ids,
     },
 };
 pub(crate) use self::{

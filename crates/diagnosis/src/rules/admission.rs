@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::{batch::v1::Job, core::v1::Event};
 use opsdeck_api::phrase;
 
-use super::explanation::{between, look_up};
+use super::{explanation::between, logs::Messages};
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Verb,
     event::{event_evidence, event_time, first_time},
@@ -18,22 +18,6 @@ use crate::{
     workload::Workload,
 };
 
-/// Texts in the errors of the API server, and the cause that each one stands for. The first match
-/// wins.
-const ERRORS: &[(&str, Cause)] = &[
-    ("violates PodSecurity", Cause::PodSecurityViolation),
-    ("security context constraint", Cause::PodSecurityViolation),
-    ("PodSecurityPolicy", Cause::PodSecurityViolation),
-    ("pod security policy", Cause::PodSecurityViolation),
-    ("error looking up service account", Cause::ServiceAccountMissing),
-    ("failed calling ", Cause::AdmissionWebhookUnavailable),
-    (" usage per ", Cause::LimitRangeViolation),
-    ("limit to request ratio per ", Cause::LimitRangeViolation),
-    ("denied the request", Cause::AdmissionDenied),
-    ("is forbidden", Cause::AdmissionDenied),
-    ("is invalid", Cause::AdmissionDenied),
-];
-
 /// Resources of a quota, and the cause that each one stands for.
 const QUOTAS: &[(&str, Cause)] = &[
     ("cpu", Cause::CPUQuotaExceeded),
@@ -42,44 +26,6 @@ const QUOTAS: &[(&str, Cause)] = &[
     ("persistentvolumeclaims", Cause::StorageQuotaExceeded),
     ("services", Cause::ServiceQuotaExceeded),
     ("pods", Cause::PodQuotaExceeded),
-];
-
-/// An error in the call of an admission webhook.
-struct WebhookError {
-    cause: Cause,
-    /// The end of the sentence that describes the error.
-    problem: &'static str,
-    fix: &'static str,
-}
-
-/// Errors of webhooks whose pods can be healthy. The first match wins.
-const WEBHOOK_ERRORS: &[(WebhookError, &[&str])] = &[
-    (
-        WebhookError {
-            cause: Cause::CertificateExpired,
-            problem: "its certificate has expired",
-            fix: "Renew the certificate of the webhook, then restart its pods.",
-        },
-        &["certificate has expired"],
-    ),
-    (
-        WebhookError {
-            cause: Cause::AdmissionWebhookUnavailable,
-            problem: "it does not trust its certificate",
-            fix: "Set caBundle in the webhook configuration to the issuer of the certificate, which must name the \
-                  host in the error. Many webhooks renew both when their pods restart.",
-        },
-        &["x509:"],
-    ),
-    (
-        WebhookError {
-            cause: Cause::AdmissionWebhookUnavailable,
-            problem: "it gets no answer in time",
-            fix: "Check the server of the webhook, and that firewalls and network policies admit the API server to \
-                  its port.",
-        },
-        &["deadline exceeded", "i/o timeout", "Client.Timeout"],
-    ),
 ];
 
 /// If a namespace refuses this many workloads, its rules are the problem, not the workloads.
@@ -201,10 +147,10 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<
     if let Some((_, scopes)) = message.split_once("insufficient quota to match these scopes: ") {
         return Some(explain_scopes(workload, scopes));
     }
-    let Some((_, cause)) = ERRORS.iter().find(|(text, _)| message.contains(text)) else {
+    let Some(cause) = Messages::Admission.cause(message) else {
         return Some(explain_unknown(workload));
     };
-    if *cause == Cause::AdmissionWebhookUnavailable {
+    if cause == Cause::AdmissionWebhookUnavailable {
         return Some(explain_webhook(index, workload, message));
     }
     let resource = &workload.resource;
@@ -244,7 +190,7 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<
         ),
     };
     let detail = phrase!("{detail} {}", workload.replicas());
-    Some(Finding::new(*cause, resource.clone(), workload.severity(), detail).fix(fix))
+    Some(Finding::new(cause, resource.clone(), workload.severity(), detail).fix(fix))
 }
 
 /// Returns the fix for a refusal that has no cause of its own.
@@ -348,11 +294,9 @@ fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Fin
 /// "https://service.namespace.svc:443/"`.
 fn explain_webhook(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Finding {
     let webhook = message.split('"').nth(1).unwrap_or_default();
-    let known = look_up(WEBHOOK_ERRORS, message);
-    let (cause, problem) = known.map_or((Cause::AdmissionWebhookUnavailable, "it gets no answer"), |error| {
-        (error.cause, error.problem)
-    });
-    let fix = |general| Fix::new(known.map_or(general, |error| error.fix));
+    let known = Messages::Webhooks.explain(message);
+    let (cause, problem, _) = known.unwrap_or((Cause::AdmissionWebhookUnavailable, "it gets no answer", ""));
+    let fix = |general| Fix::new(known.map_or(general, |(_, _, advice)| advice));
     let detail = phrase!("The API server must ask the admission webhook {webhook} about new pods, but {problem:tr}.");
     let list = Verb::Get.with(&["validatingwebhookconfigurations,mutatingwebhookconfigurations"]);
     let host = message.split("https://").nth(1);

@@ -5,7 +5,8 @@ mod references;
 use opsdeck_api::{Phrase, phrase};
 
 use super::{
-    explanation::{Explanation, between, edit_workload, inspect_pod, look_up},
+    explanation::{Explanation, between, edit_workload, inspect_pod},
+    logs::Messages,
     runtime::raise_memory_limit,
 };
 use crate::{
@@ -16,7 +17,7 @@ use crate::{
 };
 
 /// The reason why the kubelet or the container runtime does not start a container.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
 enum StartError {
     MemoryLimit,
     RootUser,
@@ -31,28 +32,6 @@ enum StartError {
     Command,
     NoCommand,
 }
-
-/// Texts in the errors of the kubelet and the container runtimes. The first match wins.
-const ERRORS: &[(StartError, &[&str])] = &[
-    (
-        StartError::MemoryLimit,
-        &["OOM-killed", "read init-p: connection reset", "set memory limit"],
-    ),
-    (StartError::GpuDriver, &["nvidia-container-cli"]),
-    (
-        StartError::WindowsVersion,
-        &["does not match the host operating system", "0xc0370101"],
-    ),
-    (StartError::NamedUser, &["non-numeric user"]),
-    (StartError::RootUser, &["runAsNonRoot", "non-root policy"]),
-    (StartError::UnknownUser, &["unable to find user", "no users found"]),
-    (StartError::SecurityProfile, &["seccomp profile", "apparmor"]),
-    (StartError::WorkingDirectory, &["chdir to cwd"]),
-    (StartError::Mount, &["subPath", "volume-subpaths", "error mounting"]),
-    (StartError::Platform, &["exec format error", "Exec format error"]),
-    (StartError::Command, &["exec: ", "executable file"]),
-    (StartError::NoCommand, &["no command specified", "No command specified"]),
-];
 
 pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let mut containers = pod.containers();
@@ -73,8 +52,8 @@ fn check_container(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> O
     // Older runtimes quote each other's messages.
     let message = message.replace('\\', "");
     let finding = references::check(pod, &message).or_else(|| {
-        let explanation = match look_up(ERRORS, &message) {
-            Some(error) => explain(pod, container, *error, &message),
+        let explanation = match Messages::ContainerStarts.class(&message) {
+            Some(error) => explain(pod, container, error, &message),
             None if has_reached_runtime => unknown(pod, container),
             // The kubelet often only waits for its own caches.
             None => return None,
@@ -105,7 +84,7 @@ fn check_events(pod: &PodContext<'_, '_>) -> Option<Finding> {
     events.find_map(|event| {
         let message = event_message(event);
         // The other errors of the table concern programs and folders of the node here.
-        let is_out_of_memory = look_up(ERRORS, message) == Some(&StartError::MemoryLimit);
+        let is_out_of_memory = Messages::ContainerStarts.class(message) == Some(StartError::MemoryLimit);
         let finding = references::check(pod, message)
             .or_else(|| is_out_of_memory.then(|| memory_limit(pod, &container).report(pod)))?;
         Some(finding.evidence([event_evidence(event)]))

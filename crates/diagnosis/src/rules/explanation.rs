@@ -45,12 +45,6 @@ pub(super) fn inspect_pod(pod: &PodContext<'_, '_>, text: impl Into<Phrase>) -> 
     Fix::new(text).describe(&ResourceRef::of(pod.pod))
 }
 
-/// Returns the value of the first row with a text that the message contains.
-pub(super) fn look_up<'t, T>(table: &'t [(T, &[&str])], message: &str) -> Option<&'t T> {
-    let (value, _) = table.iter().find(|(_, texts)| contains_any(message, texts))?;
-    Some(value)
-}
-
 pub(super) fn contains_any(message: &str, texts: &[&str]) -> bool {
     texts.iter().any(|text| message.contains(text))
 }

@@ -9,6 +9,7 @@ mod files;
 mod lines;
 mod listeners;
 mod matcher;
+mod messages;
 mod network;
 mod pattern;
 mod pattern_file;
@@ -31,12 +32,13 @@ pub(crate) use self::{
     files::hidden_file,
     lines::{split_time, without_colors},
     listeners::{Listening, listening, logged_ports},
+    messages::Messages,
     peers::explain_missing_peer,
     remedies::fix_for_line,
     repeated::{check, connection_errors},
     sampled::{error_text, error_weight, is_fatal_to_requests, team_error},
 };
-pub use self::{built_in::log_translations, team::LogRules};
+pub use self::{built_in::log_translations, messages::matching_message_ids, team::LogRules};
 use self::{
     built_in::{is_connection_error, is_known},
     deciding::Weight,

@@ -1,11 +1,11 @@
-//! Tests of all built-in log patterns, with the sample lines of their entries.
+//! Tests of all built-in log and message patterns, with the sample lines of their entries.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
 };
 
-use opsdeck_diagnosis::{Cause, LogRules};
+use opsdeck_diagnosis::{Cause, LogRules, matching_message_ids};
 use serde_json::{Value, json};
 
 use crate::{assert_says, logs::crash};
@@ -13,11 +13,18 @@ use crate::{assert_says, logs::crash};
 /// The path of the volume that sample lines can name.
 pub(crate) const VOLUME: &str = "/data/";
 
+/// Returns the stem and the entries of each file in a folder of the crate.
+fn files(folder: &str) -> impl Iterator<Item = (String, Vec<Value>)> {
+    let files = fs::read_dir(format!("{}/{folder}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+    files.map(|file| {
+        let path = file.unwrap().path();
+        let entries = serde_saphyr::from_str(&fs::read_to_string(&path).unwrap()).unwrap();
+        (path.file_stem().unwrap().to_str().unwrap().to_owned(), entries)
+    })
+}
+
 pub(crate) fn entries() -> Vec<Value> {
-    let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/log-patterns")).unwrap();
-    let texts = files.map(|file| fs::read_to_string(file.unwrap().path()).unwrap());
-    let lists = texts.map(|text| serde_saphyr::from_str::<Value>(&text).unwrap());
-    lists.flat_map(|list| list.as_array().unwrap().clone()).collect()
+    files("log-patterns").flat_map(|(_, entries)| entries).collect()
 }
 
 pub(crate) fn texts(list: &Value) -> impl Iterator<Item = &str> {
@@ -34,21 +41,49 @@ fn has_phrase(phrase: &str, lines: &[&str]) -> bool {
 
 #[test]
 fn samples_select_their_pattern() {
-    let (entries, rules) = (entries(), LogRules::default());
+    let rules = LogRules::default();
+    let mut mistakes = check_samples(&entries(), |line| rules.matching_ids(line, &[VOLUME]));
+    for (stem, entries) in files("message-patterns") {
+        let found = check_samples(&entries, |message| matching_message_ids(&stem, message));
+        mistakes.extend(found.iter().map(|mistake| format!("{stem}: {mistake}")));
+    }
+    assert!(mistakes.is_empty(), "{mistakes:#?}");
+}
+
+#[test]
+fn entries_of_a_message_file_have_the_same_translated_keys() {
+    for (stem, entries) in files("message-patterns") {
+        for entry in &entries {
+            for key in ["class", "cause", "reason", "advice"] {
+                assert_eq!(entry[key].is_string(), entries[0][key].is_string(), "{stem}: {entry}");
+            }
+            for key in ["reason", "advice"] {
+                assert_eq!(
+                    entry[key].is_string(),
+                    entry["pt-BR"][key].is_string(),
+                    "{stem}: {entry}"
+                );
+            }
+        }
+    }
+}
+
+/// Returns the mistakes in the samples of entries that compete for a line.
+fn check_samples<'r>(entries: &[Value], matching_ids: impl Fn(&str) -> Vec<&'r str>) -> Vec<String> {
     let (mut ids, mut mistakes) = (BTreeSet::new(), Vec::new());
     // Entries can share a list of phrases, and then also its samples.
     let mut samples = BTreeMap::<&str, Vec<&str>>::new();
-    for entry in &entries {
+    for entry in entries {
         let id = entry["id"].as_str().unwrap();
         assert!(ids.insert(id), "two patterns have the id {id}");
         assert!(texts(&entry["matches"]).count() > 0, "{id} has no sample");
         for line in texts(&entry["matches"]) {
-            let found = rules.matching_ids(line, &[VOLUME]);
+            let found = matching_ids(line);
             if found.first() != Some(&id) {
                 mistakes.push(format!("{line:?} selects {found:?}, not {id}"));
             }
         }
-        let wrong = texts(&entry["misses"]).filter(|line| rules.matching_ids(line, &[VOLUME]).contains(&id));
+        let wrong = texts(&entry["misses"]).filter(|line| matching_ids(line).contains(&id));
         mistakes.extend(wrong.map(|line| format!("{id} matches {line:?}")));
         for phrase in texts(&entry["any"]).chain(texts(&entry["with"])) {
             samples.entry(phrase).or_default().extend(texts(&entry["matches"]));
@@ -56,7 +91,7 @@ fn samples_select_their_pattern() {
     }
     let uncovered = samples.iter().filter(|(phrase, lines)| !has_phrase(phrase, lines));
     mistakes.extend(uncovered.map(|(phrase, _)| format!("no sample has {phrase:?}")));
-    assert!(mistakes.is_empty(), "{mistakes:#?}");
+    mistakes
 }
 
 #[test]

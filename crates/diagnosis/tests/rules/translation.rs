@@ -10,7 +10,7 @@ const FILES: [&str; 2] = [
 ];
 static CATALOGS: LazyLock<[StringMap; 2]> = LazyLock::new(|| {
     let [app, mut server]: [StringMap; 2] = FILES.map(|json| serde_json::from_str(json).unwrap());
-    server.extend(log_translations().map(|(english, portuguese)| (english.into(), portuguese.into())));
+    server.extend(log_translations());
     [app, server]
 });
 

@@ -24,7 +24,7 @@ static TEXTS: LazyLock<StringMap> = LazyLock::new(|| {
     let json = include_str!("../../../locales/pt-BR.json");
     let mut texts = Language::portuguese_texts().clone();
     texts.extend(serde_json::from_str::<StringMap>(json).expect("the translations are valid JSON"));
-    texts.extend(log_translations().map(|(english, portuguese)| (english.into(), portuguese.into())));
+    texts.extend(log_translations());
     texts
 });
 static PLACEHOLDER: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\{(tr|quote)?\}").expect("a valid pattern"));

@@ -8,232 +8,100 @@ use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
     dynamic::{Level, Problem, Product},
     index::Index,
-    rules::{dns, hosts, logs, removed_apis},
+    rules::{
+        dns, hosts,
+        logs::{self, Messages},
+        removed_apis,
+    },
 };
-
-/// Lowercase texts in the deciding line, and the fix for them. The first match wins.
-type Fixes = &'static [(&'static [&'static str], &'static str)];
-
-/// Errors of controllers that call another system.
-const CONNECTION_FIXES: Fixes = &[
-    (
-        &["x509:"],
-        "Give the controller the CA of the server, or renew the server's certificate.",
-    ),
-    (
-        &["no such host", "connection refused", "i/o timeout"],
-        "Correct the address in the error, or let the controller reach it.",
-    ),
-    (
-        &[
-            "authentication required",
-            "unable to authenticate",
-            "unauthorized",
-            "accessdenied",
-            "access denied",
-            "permission denied",
-            "forbidden",
-            "iam role",
-        ],
-        "Correct the credentials that the controller uses for this object, or grant them the right.",
-    ),
-];
-
-const APPLICATION_FIXES: Fixes = &[
-    (
-        &["path does not exist"],
-        "Correct spec.source.path, or add the folder to the repository.",
-    ),
-    (
-        &["unable to resolve"],
-        "Correct spec.source.targetRevision, or push the branch or tag.",
-    ),
-    (
-        &["not permitted in project"],
-        "Allow the source, destination or kind in the AppProject.",
-    ),
-    (
-        &["field is immutable"],
-        "Revert the change of the immutable field, or sync with Replace.",
-    ),
-    (
-        &["health is"],
-        "Repair the objects of the Application that are not healthy.",
-    ),
-];
-
-const CERTIFICATE_FIXES: Fixes = &[
-    (
-        &["ratelimited"],
-        "Wait until the rate limit of the CA ends. New requests do not help.",
-    ),
-    (
-        &["http-01"],
-        "Make /.well-known/acme-challenge/ of the domain reachable on port 80.",
-    ),
-    (
-        &["dns-01"],
-        "Check that the TXT record _acme-challenge appears on the domain's name servers.",
-    ),
-    (
-        &["issuer\" does not exist"],
-        "Correct kind and name in spec.issuerRef, or create the issuer.",
-    ),
-];
-
-const EXTERNAL_SECRET_FIXES: Fixes = &[
-    (
-        &["secretstore"],
-        "Correct kind and name in spec.secretStoreRef, or repair the store.",
-    ),
-    (
-        &["does not exist", "notfound", "not found"],
-        "Create the secret at the provider, or correct its key in the ExternalSecret.",
-    ),
-];
-
-const FLUX_FIXES: Fixes = &[
-    (
-        &["another operation"],
-        "Roll back the pending revision of the Helm release.",
-    ),
-    (
-        &["path not found"],
-        "Correct spec.path, or add the folder to the source.",
-    ),
-    (
-        &["couldn't find remote ref"],
-        "Correct spec.ref, or push the branch or tag.",
-    ),
-    (
-        &["dependencynotready"],
-        "Repair the object in spec.dependsOn that is not ready.",
-    ),
-    (&["healthcheckfailed"], "Repair the objects that do not become ready."),
-];
-
-const GATEWAY_FIXES: Fixes = &[
-    (
-        &["backendnotfound"],
-        "Create the Service, or correct its name and port in backendRefs.",
-    ),
-    (
-        &["refnotpermitted"],
-        "Create a ReferenceGrant in the namespace of the referenced object.",
-    ),
-    (
-        &["notallowedbylisteners"],
-        "Allow the namespace of the route in allowedRoutes of the Gateway.",
-    ),
-    (
-        &["nomatchinglistenerhostname"],
-        "Give the route a host name that a listener of the Gateway has.",
-    ),
-    (&["nomatchingparent"], "Correct sectionName and port in parentRefs."),
-    (
-        &["invalidcertificateref"],
-        "Create the TLS Secret, or correct its name in certificateRefs.",
-    ),
-    (
-        &["addressnot"],
-        "Check why the load balancer of the Gateway gets no address.",
-    ),
-    (
-        &["waiting for controller"],
-        "Correct gatewayClassName, or start the controller of the class.",
-    ),
-];
 
 /// The texts for the problems of a kind.
 struct Advice {
     cause: Cause,
     effect: &'static str,
-    fixes: Fixes,
+    messages: Option<Messages>,
     default_fix: &'static str,
 }
 
 fn advice(product: Product) -> Advice {
-    let (cause, effect, fixes, default_fix): (_, _, Fixes, _) = match product {
+    let (cause, effect, messages, default_fix) = match product {
         Product::ApiService => (
             Cause::APIServiceUnavailable,
             "Requests to this API fail, and so do API discovery and the deletion of namespaces.",
-            &[],
+            None,
             "Repair the pods behind the Service, and let the API server reach their port.",
         ),
         Product::ArgoApplication => (
             Cause::GitOpsSyncFailed,
             "Argo CD cannot bring the Application to its desired state.",
-            APPLICATION_FIXES,
+            Some(Messages::ArgoApplications),
             "Correct the error in the manifests or in the Application, then sync it.",
         ),
         Product::ArgoRollout => (
             Cause::ResourceFailed,
             "Argo Rollouts does not release the new revision.",
-            &[],
+            None,
             "Correct the new revision, or return to the previous one.",
         ),
         Product::Certificate => (
             Cause::CertificateNotIssued,
             "cert-manager cannot issue the certificate.",
-            CERTIFICATE_FIXES,
+            Some(Messages::Certificates),
             "Correct the error in the Certificate or at its issuer.",
         ),
         Product::Issuer => (
             Cause::CertificateNotIssued,
             "The issuer can neither issue nor renew certificates.",
-            &[(
-                &["not found"],
-                "Create the Secret that the issuer refers to, or correct its name.",
-            )],
+            Some(Messages::Issuers),
             "Correct the settings of the issuer.",
         ),
         Product::ExternalSecret => (
             Cause::SecretSyncFailed,
             "External Secrets can neither create nor update the Secret.",
-            EXTERNAL_SECRET_FIXES,
+            Some(Messages::ExternalSecrets),
             "Correct the ExternalSecret, or its access to the provider.",
         ),
         Product::SecretStore => (
             Cause::SecretSyncFailed,
             "The ExternalSecrets of this store cannot read from the provider.",
-            &[],
+            None,
             "Correct the address or the credentials of the provider in the store.",
         ),
         Product::FluxSource => (
             Cause::GitOpsSyncFailed,
             "Flux cannot fetch the source, so changes in it are not applied.",
-            FLUX_FIXES,
+            Some(Messages::Flux),
             "Correct the address, version or credentials of the source.",
         ),
         Product::FluxKustomization => (
             Cause::GitOpsSyncFailed,
             "Flux cannot bring the Kustomization to its desired state.",
-            FLUX_FIXES,
+            Some(Messages::Flux),
             "Correct the error in the manifests. Flux tries again by itself.",
         ),
         Product::FluxHelmRelease => (
             Cause::HelmReleaseFailed,
             "Flux cannot install or upgrade the release.",
-            FLUX_FIXES,
+            Some(Messages::Flux),
             "Correct the error in the chart or its values.",
         ),
         Product::Gateway => (
             Cause::GatewayNotReady,
             "Requests to the affected listeners do not reach their routes.",
-            GATEWAY_FIXES,
+            Some(Messages::Gateways),
             "Correct the Gateway.",
         ),
         Product::Route => (
             Cause::RouteNotAccepted,
             "Requests for the affected rules do not reach their backends.",
-            GATEWAY_FIXES,
+            Some(Messages::Gateways),
             "Correct the route.",
         ),
     };
     Advice {
         cause,
         effect,
-        fixes,
+        messages,
         default_fix,
     }
 }
@@ -270,7 +138,7 @@ fn general_advice(level: Level) -> Advice {
     Advice {
         cause,
         effect,
-        fixes: &[],
+        messages: None,
         default_fix,
     }
 }
@@ -285,18 +153,14 @@ pub(super) fn finding(
     let product = Product::of(object.object);
     let general = general_advice(problem.level);
     let specific = product.map(advice);
-    let fixes = specific.as_ref().unwrap_or(&general).fixes;
+    let messages = specific.as_ref().and_then(|advice| advice.messages);
     // Work in progress gets a longer time to settle.
     let advice = specific.filter(|_| problem.level >= Level::NotReady).unwrap_or(general);
 
     let known = evidence.iter().enumerate().find_map(|(position, quote)| {
-        let line = quote.text.to_lowercase();
-        let mut known = fixes.iter().chain(CONNECTION_FIXES);
-        let text = known.find(|(errors, _)| errors.iter().any(|error| line.contains(error)));
-        Some((
-            position,
-            text.map(|(_, text)| *text).or_else(|| logs::remedy(&quote.text))?,
-        ))
+        let mut tables = messages.into_iter().chain([Messages::ControllerConnections]);
+        let text = tables.find_map(|table| table.advice(&quote.text));
+        Some((position, text.or_else(|| logs::remedy(&quote.text))?))
     });
     // For an unknown kind, a later quote can be about something else, such as a backup.
     let known = known.filter(|(position, _)| *position == 0 || product.is_some());

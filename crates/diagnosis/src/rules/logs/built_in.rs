@@ -6,6 +6,7 @@ use aho_corasick::AhoCorasickKind;
 
 use super::{
     matcher::Matcher,
+    messages,
     pattern::{Kind, Pattern},
     pattern_file,
 };
@@ -31,16 +32,28 @@ pub(super) static BUILT_IN: LazyLock<Matcher> = LazyLock::new(|| {
     Matcher::new(patterns, Some(AhoCorasickKind::DFA)).expect("the phrases are few and short")
 });
 
-/// Returns the English texts of the built-in log patterns, each with its Portuguese translation.
-pub fn log_translations() -> impl Iterator<Item = (&'static str, &'static str)> {
-    let pairs = BUILT_IN.patterns.iter().flat_map(|pattern| {
-        let portuguese = &pattern.portuguese;
-        [
-            (&*pattern.reason, &*portuguese.reason),
-            (&*pattern.advice, &*portuguese.advice),
-        ]
-    });
-    pairs.filter(|(_, translation)| !translation.is_empty())
+/// Returns the English texts of the built-in log and message patterns, each with its Portuguese
+/// translation. Both have a capital first letter, like the texts of the other catalogs.
+pub fn log_translations() -> impl Iterator<Item = (String, String)> {
+    let pairs = BUILT_IN
+        .patterns
+        .iter()
+        .chain(messages::patterns())
+        .flat_map(|pattern| {
+            let portuguese = &pattern.portuguese;
+            [
+                (&*pattern.reason, &*portuguese.reason),
+                (&*pattern.advice, &*portuguese.advice),
+            ]
+        });
+    let translated = pairs.filter(|(_, translation)| !translation.is_empty());
+    translated.map(|(english, portuguese)| (capitalize(english), capitalize(portuguese)))
+}
+
+fn capitalize(text: &str) -> String {
+    let mut letters = text.chars();
+    let first = letters.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(letters).collect()
 }
 
 /// Returns the first pattern without a cause that a line matches, among those of some kinds.

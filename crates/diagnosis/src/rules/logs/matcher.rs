@@ -24,6 +24,8 @@ struct Phrase {
     has_open_start: bool,
     /// The phrase ends with `*`.
     has_open_end: bool,
+    /// The words, if their case matters.
+    spelling: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,6 +49,7 @@ impl Matcher {
                     starts_line: phrase.starts_with('^'),
                     has_open_start: phrase.starts_with('*'),
                     has_open_end: phrase.ends_with('*'),
+                    spelling: pattern.match_case.then(|| fold(words_of(phrase)).into_owned()),
                 }));
             }
         }
@@ -70,7 +73,8 @@ impl Matcher {
             let phrase = &self.phrases[hit.pattern().as_usize()];
             let is_whole = (!phrase.starts_line || hit.start() == 0)
                 && (phrase.has_open_start || is_boundary(text, hit.start()))
-                && (phrase.has_open_end || is_boundary(text, hit.end()));
+                && (phrase.has_open_end || is_boundary(text, hit.end()))
+                && phrase.spelling.as_ref().is_none_or(|words| *words == text[hit.range()]);
             is_whole.then_some((phrase.pattern, phrase.list))
         });
         let mut found = BTreeSet::new();

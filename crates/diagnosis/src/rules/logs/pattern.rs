@@ -1,4 +1,4 @@
-//! One entry of a file of log patterns. CONTRIBUTING.md describes the keys.
+//! One entry of a file of log or message patterns. CONTRIBUTING.md describes the keys.
 
 use serde::Deserialize;
 
@@ -14,8 +14,12 @@ pub(super) struct Pattern {
     /// Unless the list is empty, a line also needs one of these phrases.
     pub with: Vec<String>,
     pub unless: Vec<String>,
+    /// True if the phrases match only in the case in which they are written.
+    pub match_case: bool,
     pub when: Option<Condition>,
     pub cause: Option<Cause>,
+    /// For a message: the variant of the enum that its rule tells apart.
+    pub class: serde_json::Value,
     pub kind: Kind,
     /// True if applications repeat the message at any level while they cannot start.
     pub waits: bool,

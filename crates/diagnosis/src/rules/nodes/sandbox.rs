@@ -9,41 +9,9 @@ use crate::{
     index::Index,
     pod::{node_name, not_ready_since},
     pod_context::PodContext,
-    rules::explanation::{edit_workload, look_up},
+    rules::{explanation::edit_workload, logs::Messages},
     waiting::START_TIME,
 };
-
-/// Errors of network plugins without a free IP address, in lower case.
-const NO_FREE_ADDRESS: &[&str] = &[
-    // AWS VPC CNI
-    "failed to assign an ip address",
-    // host-local, which Flannel, kubenet and GKE use
-    "no ip addresses available",
-    // Azure CNI
-    "no available address",
-    "not enough ips available",
-    // Calico
-    "assigned 0 out of",
-    "no ips available",
-    // Cilium
-    "range is full",
-    "cidr ranges are exhausted",
-    "no more ips available",
-    // Whereabouts
-    "could not allocate ip in range",
-];
-
-/// Fixes for errors that a restart of the network plugin does not end, in lower case.
-const PLUGIN_ERRORS: &[(&str, &[&str])] = &[
-    (
-        "The node has kept the bridge of an earlier pod network. Drain it, then delete the bridge or reboot.",
-        &["already has an ip address different"],
-    ),
-    (
-        "Install the CNI program that the error names on the node, or remove its configuration from /etc/cni/net.d.",
-        &["failed to find plugin"],
-    ),
-];
 
 /// Finds pods that wait because the container runtime or the network plugin of their node fails.
 pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
@@ -69,7 +37,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     }
     // containerd says "failed to setup network for sandbox", CRI-O "failed to create pod network
     // sandbox". The kubelet gets the status Unavailable if nobody answers on the runtime's socket.
-    let (cause, detail, fix) = if contains(NO_FREE_ADDRESS) {
+    let (cause, detail, fix) = if Messages::AddressShortage.matches(event_message(event)) {
         let subnet = subnet(pod.index, node, &message);
         let detail = phrase!("New pods on the node {node} get no IP address, because none is free in {subnet}.");
         let fix = "Enlarge the subnet or add another one, or run fewer pods there. If it has free addresses, check \
@@ -90,8 +58,8 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
         (Cause::ContainerRuntimeUnavailable, detail, fix)
     } else if contains(&["network"]) {
         let detail = phrase!("New pods on the node {node} get no network.");
-        let fix = look_up(PLUGIN_ERRORS, &message).unwrap_or(&CHECK_NETWORK);
-        (Cause::NodeNetworkUnavailable, detail, *fix)
+        let fix = Messages::NetworkPlugins.advice(event_message(event));
+        (Cause::NodeNetworkUnavailable, detail, fix.unwrap_or(CHECK_NETWORK))
     } else if contains(&["code = unavailable"]) {
         let detail = phrase!("The container runtime of the node {node} does not respond, so no pod can start there.");
         (Cause::ContainerRuntimeUnavailable, detail, RESTART_RUNTIME)
@@ -115,8 +83,9 @@ pub(super) fn lacks_specific_fix(finding: &Finding) -> bool {
         .evidence
         .first()
         .filter(|fact| fact.origin == EvidenceOrigin::Event);
-    let message = message.map(|event| event.text.to_lowercase()).unwrap_or_default();
-    look_up(PLUGIN_ERRORS, &message).is_none() && !NO_FREE_ADDRESS.iter().any(|error| message.contains(error))
+    message.is_none_or(|event| {
+        !Messages::NetworkPlugins.matches(&event.text) && !Messages::AddressShortage.matches(&event.text)
+    })
 }
 
 /// Names the subnet from which the pods of a node get their addresses.

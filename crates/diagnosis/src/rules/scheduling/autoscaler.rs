@@ -8,13 +8,16 @@ use crate::{
     Cause, Evidence, Finding, Fix, Verb,
     event::{event_evidence, event_message},
     pod_context::PodContext,
-    rules::explanation::{Explanation, contains_any, inspect_pod, look_up},
+    rules::{
+        explanation::{Explanation, contains_any, inspect_pod},
+        logs::Messages,
+    },
 };
 
 const NODE_POOL_LABEL: &str = "karpenter.sh/nodepool";
 
 /// The decision of an autoscaler about a pod.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
 enum Decision {
     AddsNode,
     AtLimit,
@@ -23,25 +26,6 @@ enum Decision {
     NoMachineType,
     NoPoolFits,
 }
-
-/// Reasons of autoscalers to add no node. The first match wins.
-const REFUSALS: &[(Decision, &[&str])] = &[
-    (
-        Decision::LaunchFailed,
-        &["after failed scale-up", "not ready for scale-up"],
-    ),
-    (
-        Decision::AtLimit,
-        &[
-            "exceed limits for",
-            "limits have been exhausted",
-            "max node group size reached",
-            "limit reached",
-            "max total nodes",
-        ],
-    ),
-    (Decision::NoMachineType, &["no instance type"]),
-];
 
 /// Returns whether Karpenter wrote a `FailedScheduling` event. The scheduler uses the same reason.
 pub(super) fn is_karpenter(message: &str) -> bool {
@@ -104,7 +88,7 @@ pub(super) fn report(pod: &PodContext<'_, '_>, explanation: Explanation, message
 
 fn decision(pod: &PodContext<'_, '_>, event: &Event) -> Option<Decision> {
     let message = event_message(event);
-    let refusal = || look_up(REFUSALS, message).copied().unwrap_or(Decision::NoPoolFits);
+    let refusal = || Messages::NodeAutoscalers.class(message).unwrap_or(Decision::NoPoolFits);
     match event.reason.as_deref()? {
         "TriggeredScaleUp" | "Nominated" => Some(Decision::AddsNode),
         "FailedScaleUp" => Some(Decision::LaunchFailed),

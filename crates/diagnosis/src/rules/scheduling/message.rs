@@ -1,9 +1,9 @@
 //! Reads the messages of the scheduler.
 
-use crate::rules::explanation::look_up;
+use crate::rules::logs::Messages;
 
 /// The check of the scheduler that has excluded nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
 pub(super) enum Filter {
     Cordon,
     Taint,
@@ -29,59 +29,6 @@ pub(super) enum Filter {
     Unknown,
 }
 
-/// Texts of the plugins in `pkg/scheduler/framework/plugins` of Kubernetes. The first match wins.
-const FILTERS: &[(Filter, &[&str])] = &[
-    (Filter::Cordon, &["were unschedulable"]),
-    (Filter::Taint, &["had taint", "had untolerated taint"]),
-    (
-        Filter::Labels,
-        &[
-            "match Pod's node affinity",
-            "match node selector",
-            "match scheduler-enforced node affinity",
-            "match the requested node name",
-            "satisfy plugin(s) [NodeAffinity]",
-            "filtered out by the prefilter result",
-            "pod affinity terms conflict",
-        ],
-    ),
-    (Filter::NodeFeatures, &["match Pod's required features"]),
-    (Filter::PodCount, &["Too many pods", "Insufficient pods"]),
-    (Filter::Resources, &["Insufficient "]),
-    (Filter::HostPorts, &["have free ports"]),
-    (Filter::PodAntiAffinity, &["anti-affinity rules"]),
-    (Filter::PodAffinity, &["pod affinity rules"]),
-    (Filter::TopologySpread, &["topology spread"]),
-    (Filter::ExclusiveVolume, &["ReadWriteOncePod", "had no available disk"]),
-    (Filter::VolumeCount, &["exceed max volume count"]),
-    (Filter::StorageCapacity, &["enough free storage"]),
-    (Filter::FreeVolume, &["available persistent volumes to bind"]),
-    (
-        Filter::VolumeLocation,
-        &[
-            "volume node affinity conflict",
-            "PersistentVolume's node affinity",
-            "no available volume zone",
-            "satisfy plugin(s) [VolumeBinding]",
-        ],
-    ),
-    (
-        Filter::Claim,
-        &[
-            "PersistentVolumeClaim",
-            "persistentvolumeclaim",
-            "persistentvolume \"",
-            "non-existent pv",
-            "binding volumes",
-        ],
-    ),
-    (
-        Filter::Devices,
-        &["allocate all claims", "resourceclaim", "ResourceClaim", "device class"],
-    ),
-    (Filter::NoNodes, &["no nodes available to schedule"]),
-];
-
 /// Up to Kubernetes 1.20, the scheduler added this reason to the exact one.
 const REDUNDANT_REASON: &str = "pod affinity/anti-affinity";
 
@@ -96,7 +43,7 @@ pub(super) struct Reason<'m> {
 
 impl<'m> Reason<'m> {
     fn new(nodes: usize, text: &'m str) -> Self {
-        let filter = look_up(FILTERS, text).copied().unwrap_or(Filter::Unknown);
+        let filter = Messages::Scheduler.class(text).unwrap_or(Filter::Unknown);
         Self { filter, nodes, text }
     }
 

@@ -10,7 +10,7 @@ use crate::{
     event::{event_evidence, event_time, first_time, has_reason, is_warning},
     index::Index,
     metadata::{name, namespaced_name},
-    rules::explanation::look_up,
+    rules::logs::Messages,
 };
 
 /// Cloud providers need a few minutes to create a load balancer.
@@ -33,32 +33,6 @@ const SYNC_SUCCESSES: &[&str] = &["EnsuredLoadBalancer", "SuccessfullyReconciled
 /// Label of the pods with which k3s implements the load balancer of a Service.
 const K3S_SERVICE_LABEL: &str = "svccontroller.k3s.cattle.io/svcname";
 const NO_ADDRESS: &str = "The load balancer has no address, so clients outside the cluster cannot use it.";
-
-/// Advice, and its texts in the errors of load balancer controllers, in lower case.
-const ADVICE: &[(&str, &[&str])] = &[
-    (
-        "Add free addresses to the address pool of the load balancer, or release one.",
-        &["no available ips", "no ips available", "pool"],
-    ),
-    (
-        "Raise the quota at the cloud provider, or delete load balancers that are not used.",
-        &["quota", "toomanyloadbalancers", "limitreached", "limit exceeded"],
-    ),
-    (
-        "Give the controller of the load balancer the permission at the cloud provider that the error names.",
-        &[
-            "accessdenied",
-            "not authorized",
-            "authorizationfailed",
-            "permission",
-            "forbidden",
-        ],
-    ),
-    (
-        "Tag the subnets for load balancers, or name them in the annotations of the Service.",
-        &["subnet"],
-    ),
-];
 
 pub(super) fn check(index: &Index<'_>, service: &Service) -> Option<Finding> {
     let spec = service.spec.as_ref()?;
@@ -161,7 +135,7 @@ fn error(service: &Service, events: &[&Event]) -> Option<Evidence> {
 }
 
 fn advise(error: &str) -> &'static str {
-    let known = look_up(ADVICE, &error.to_lowercase()).copied();
+    let known = Messages::LoadBalancers.advice(error);
     known.unwrap_or("Correct the error that the controller reports.")
 }
 

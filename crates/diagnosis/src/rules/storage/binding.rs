@@ -15,15 +15,8 @@ use crate::{
     index::Index,
     metadata::{name, namespaced_name},
     quantity,
-    rules::explanation::{Explanation, look_up},
+    rules::{explanation::Explanation, logs::Messages},
 };
-
-/// Errors of the controller about the volume that a claim names.
-const NAMED_VOLUME_ERRORS: &[(Cause, &[&str])] = &[
-    (Cause::VolumeTooSmall, &["too small"]),
-    (Cause::VolumeAccessModeMismatch, &["accessMode", "volumeMode"]),
-    (Cause::StorageClassMissing, &["storageClassName"]),
-];
 
 /// The result of comparing a claim with the volumes of its class.
 #[derive(Debug)]
@@ -47,7 +40,7 @@ pub(super) fn explain_named(
         let (_, reason) = message
             .strip_prefix("Cannot bind to requested volume ")?
             .split_once(": ")?;
-        let cause = *look_up(NAMED_VOLUME_ERRORS, reason)?;
+        let cause = Messages::NamedVolumes.cause(reason)?;
         let fix = show_volumes(phrase!("Recreate the claim so that it fits the volume {volume_name}."));
         Some(Explanation::new(
             cause,

@@ -12,124 +12,10 @@ use crate::{
     pod::node_name,
     pod_context::PodContext,
     rules::{
-        explanation::{Explanation, between, contains_any, edit_workload, inspect_pod, look_up},
-        logs,
+        explanation::{Explanation, between, contains_any, edit_workload, inspect_pod},
+        logs::{self, Messages},
     },
 };
-
-/// A known error of a storage driver.
-struct MountError {
-    cause: Cause,
-    /// Completes "The node cannot mount the volume, because".
-    because: &'static str,
-    fix: &'static str,
-}
-
-const fn failed(because: &'static str, fix: &'static str) -> MountError {
-    let cause = Cause::VolumeMountFailed;
-    MountError { cause, because, fix }
-}
-
-/// Texts in the errors of storage drivers and of `mount`, in lower case. The first match wins.
-const ERRORS: &[(MountError, &[&str])] = &[
-    (
-        MountError {
-            cause: Cause::VolumePermissionDenied,
-            because: "the storage system denies access",
-            fix: "Allow the node in the exports or rules of the storage system, or correct the driver's credentials.",
-        },
-        &[
-            "permission denied",
-            "access denied",
-            "accessdenied",
-            "permissiondenied",
-            "unauthorized",
-            "not authorized",
-            "authorizationfailed",
-        ],
-    ),
-    (
-        failed(
-            "it lacks the mount program for this file system",
-            "Install the client on the node, for example nfs-common, cifs-utils or open-iscsi.",
-        ),
-        &[
-            "/sbin/mount.<type>",
-            "unknown filesystem type",
-            "executable file not found",
-        ],
-    ),
-    (
-        failed(
-            "something else on the node uses the device",
-            "Look for an old mount of the device. If multipathd has claimed it, exclude it in /etc/multipath.conf.",
-        ),
-        &["already mounted or", "apparently in use by the system"],
-    ),
-    (
-        failed(
-            "its file system is damaged or has another type",
-            "Compare fsType and mountOptions with the disk. If they are right, take a snapshot and run fsck.",
-        ),
-        &["bad superblock", "fsck", "structure needs cleaning", "read superblock"],
-    ),
-    (
-        failed(
-            "it has attached its maximum number of volumes",
-            "Move the pod to another node, or lower the attach limit that the driver reports.",
-        ),
-        &[
-            "attachmentlimitexceeded",
-            "attachment limit",
-            "maximum number of data disks",
-            "maximum_persistent_disks",
-        ],
-    ),
-    (
-        failed(
-            "the name of the storage server does not resolve",
-            "Correct the server in the volume. The node resolves this name, and usually cannot resolve Services.",
-        ),
-        &["failed to resolve", "could not resolve", "name or service not known"],
-    ),
-    (
-        failed(
-            "the storage server does not answer",
-            "Check that the storage server runs, and that its firewall admits the node.",
-        ),
-        &[
-            "connection timed out",
-            "no route to host",
-            "host is down",
-            "nfs: connection refused",
-        ],
-    ),
-    (
-        failed(
-            "the disk or the exported path does not exist",
-            "Correct the path or the ID in the PersistentVolume, or restore the data to a new volume.",
-        ),
-        &[
-            "invalidvolume.notfound",
-            "resourcenotfound",
-            "could not find disk",
-            "given by server: no such file",
-            "\" does not exist",
-        ],
-    ),
-    (
-        failed(
-            "the storage driver does not answer in time",
-            "Check the pods of the storage driver, and their connection to the storage system.",
-        ),
-        &[
-            "deadline exceeded",
-            "deadlineexceeded",
-            "timed out waiting for external-attacher",
-            "csi.sock",
-        ],
-    ),
-];
 
 /// Errors that say that a volume is attached elsewhere. Kubernetes 1.35 replaced the first text
 /// with the second one.
@@ -219,11 +105,11 @@ fn explain(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Explanat
         let detail = phrase!("The pod gets no token, because the service account {account} does not exist.");
         return Explanation::new(Cause::ServiceAccountMissing, detail, fix);
     }
-    match look_up(ERRORS, &message.to_lowercase()) {
-        Some(MountError { cause, because, fix }) => Explanation::new(
-            *cause,
+    match Messages::Mounts.explain(message) {
+        Some((cause, because, fix)) => Explanation::new(
+            cause,
             phrase!("{failure}, because {because:tr}."),
-            inspect_pod(pod, *fix),
+            inspect_pod(pod, fix),
         ),
         None => {
             let fix = phrase!("Check {volume}, and the log of its storage driver on the node {node}.");

@@ -9,59 +9,14 @@ use crate::{
     event::event_message,
     index::Index,
     metadata::name,
-    rules::explanation::{Explanation, between, list, look_up},
+    rules::{
+        explanation::{Explanation, between, list},
+        logs::Messages,
+    },
 };
 
 /// The provisioner of storage classes whose volumes are created by hand.
 const NO_PROVISIONER: &str = "kubernetes.io/no-provisioner";
-
-/// Fixes for texts in the errors of storage drivers, in lower case. The first match wins.
-const ERRORS: &[(&str, &[&str])] = &[
-    (
-        "Check that the IAM role of the storage driver trusts its service account and the cluster's OIDC provider.",
-        &["assumerolewithwebidentity"],
-    ),
-    (
-        "Give the storage driver valid credentials with the right to create volumes.",
-        &[
-            "unauthorized",
-            "not authorized",
-            "accessdenied",
-            "permissiondenied",
-            "authorizationfailed",
-            "unauthenticated",
-            "credential",
-        ],
-    ),
-    (
-        "Recreate the claim with an access mode that the driver supports, usually ReadWriteOnce.",
-        &[
-            "access mode",
-            "accessmode",
-            "capabilities not supported",
-            "multi_node",
-            "only supports readwriteonce",
-        ],
-    ),
-    (
-        "Raise the quota or free space in the storage system, or recreate the claim with a smaller size.",
-        &[
-            "quota",
-            "resourceexhausted",
-            "limitexceeded",
-            "insufficient",
-            "not enough",
-        ],
-    ),
-    (
-        "Check that the data source of the claim exists and is ready to use.",
-        &["datasource", "data source", "snapshot"],
-    ),
-    (
-        "Check that the storage driver runs on a node in a zone that the storage class allows.",
-        &["topology", "accessibility requirements"],
-    ),
-];
 
 /// Returns the reason why a claim that names no volume gets none.
 pub(super) fn explain(index: &Index<'_>, claim: &PersistentVolumeClaim, is_needed: bool) -> Option<Explanation> {
@@ -155,7 +110,7 @@ fn external_provisioner(message: &str) -> Option<&str> {
 
 fn failed(claim: &ResourceRef, provisioner: Option<&str>, error: &str) -> Explanation {
     let provisioner = provisioner.map(|name| format!(" {name}")).unwrap_or_default();
-    let fix = look_up(ERRORS, &error.to_lowercase()).copied();
+    let fix = Messages::Provisioning.advice(error);
     let fix = fix.unwrap_or("Check the parameters of the storage class, and the log of the provisioner.");
     Explanation::new(
         Cause::ProvisioningFailed,

@@ -1,0 +1,41 @@
+# Problems of the Applications of Argo CD.
+
+- id: missing-path
+  any: ["path does not exist"]
+  advice: Correct spec.source.path, or add the folder to the repository.
+  pt-BR:
+    advice: Corrija spec.source.path ou adicione a pasta ao repositório.
+  matches:
+    - "Manifest generation error (cached): apps/shop: app path does not exist"
+
+- id: unknown-revision
+  any: ["unable to resolve"]
+  advice: Correct spec.source.targetRevision, or push the branch or tag.
+  pt-BR:
+    advice: Corrija spec.source.targetRevision ou envie a branch ou a tag.
+  matches:
+    - "Unable to resolve 'release-2' to a commit SHA"
+
+- id: outside-project
+  any: ["not permitted in project"]
+  advice: Allow the source, destination or kind in the AppProject.
+  pt-BR:
+    advice: Permita a origem, o destino ou o tipo no AppProject.
+  matches:
+    - "application repo https://git.example.com/shop.git is not permitted in project 'team'"
+
+- id: immutable-field
+  any: ["field is immutable"]
+  advice: Revert the change of the immutable field, or sync with Replace.
+  pt-BR:
+    advice: Reverta a alteração do campo imutável ou sincronize com Replace.
+  matches:
+    - 'Deployment.apps "shop" is invalid: spec.selector: Invalid value: field is immutable'
+
+- id: unhealthy-objects
+  any: ["health is"]
+  advice: Repair the objects of the Application that are not healthy.
+  pt-BR:
+    advice: Repare os objetos da Application que não estão saudáveis.
+  matches:
+    - "health is Degraded"

@@ -1,0 +1,42 @@
+# Errors of controllers that call another system. They apply after those of the product.
+
+- id: untrusted-server
+  any: ["x509:"]
+  advice: Give the controller the CA of the server, or renew the server's certificate.
+  pt-BR:
+    advice: Forneça ao controlador a CA do servidor ou renove o certificado do servidor.
+  matches:
+    - 'Get "https://git.example.com/info/refs": tls: failed to verify certificate: x509: certificate signed by unknown authority'
+
+- id: unreachable-server
+  any: ["no such host", "connection refused", "i/o timeout"]
+  advice: Correct the address in the error, or let the controller reach it.
+  pt-BR:
+    advice: Corrija o endereço citado no erro ou permita que o controlador o acesse.
+  matches:
+    - "dial tcp: lookup git.example.com on 10.96.0.10:53: no such host"
+    - "dial tcp 10.0.3.7:8200: connect: connection refused"
+    - "dial tcp 10.0.3.7:443: i/o timeout"
+
+- id: refused-credentials
+  any:
+    - "authentication required"
+    - "unable to authenticate"
+    - "unauthorized"
+    - "accessdenied"
+    - "access denied"
+    - "permission denied"
+    - "forbidden"
+    - "iam role*"
+  advice: Correct the credentials that the controller uses for this object, or grant them the right.
+  pt-BR:
+    advice: Corrija as credenciais que o controlador usa para este objeto ou conceda a elas a permissão.
+  matches:
+    - "failed to list refs: authentication required"
+    - "ssh: handshake failed: ssh: unable to authenticate, attempted methods [none publickey]"
+    - "failed to fetch index.yaml: 401 Unauthorized"
+    - "api error AccessDeniedException: no identity-based policy allows the action"
+    - "remote: HTTP Basic: Access denied"
+    - "Code: 403. Errors: * permission denied"
+    - "unexpected status code 403 Forbidden"
+    - "an IAM role must be associated with service account reader"
