@@ -58,10 +58,12 @@ fn is_general(finding: &Finding) -> bool {
     finding.cause.info().changes.is_general || logging_pod(finding).is_some()
 }
 
-/// Returns the pod in whose log the deciding fact of a finding is.
+/// Returns the pod in whose log the deciding fact of a finding is. A line in the log of one
+/// namespace must not blame a change in another.
 pub(super) fn logging_pod(finding: &Finding) -> Option<&ResourceRef> {
     let fact = finding.evidence.first()?;
-    (fact.is_from_log() && fact.container.is_some() && fact.object.kind == "Pod").then_some(&fact.object)
+    let is_own_pod = fact.object.kind == "Pod" && fact.object.namespace == finding.resource.namespace;
+    (fact.is_from_log() && is_own_pod).then_some(&fact.object)
 }
 
 /// Returns whether the content of a ConfigMap or a Secret can lead to a finding.

@@ -5,7 +5,7 @@ use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use super::{
-    command, databases,
+    built_in, command, databases,
     network::{self, Advice},
     pattern::{Adviser, Pattern, Tool},
     rights, sidecars, state, variables,
@@ -45,7 +45,12 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, pa
     };
     if pattern.is_of_team() {
         let reason = phrase!("Its log matches the rule {}.", pattern.id);
-        return (reason, fix(Phrase::verbatim(&pattern.advice)));
+        let mut fix = fix(Phrase::verbatim(&pattern.advice));
+        // Other words for a failed migration do not make its rollback safe.
+        if built_in::known(line).is_some_and(|known| known.no_rollback.is_some()) {
+            fix = fix.without_rollback();
+        }
+        return (reason, fix);
     }
     let reason = || Phrase::from(&pattern.reason);
     let written_or = |specific: Option<Phrase>| fix(specific.unwrap_or_else(|| Phrase::from(&pattern.advice)));

@@ -41,6 +41,7 @@ fn known_lines_keep_the_rollback() {
         let mut rollout = cluster(&serving.set(6, field, value).pod(6, State::Crashing).objects());
         rollout.log_rules = LogRules::parse(RULES.as_bytes()).unwrap();
         assert!(is_undone(&rollout, "panic: no shards") && is_undone(&rollout, EXPIRED));
+        assert!(!is_undone(&rollout, &format!("{EXPIRED}: Dirty database version 7")));
         for entry in entries() {
             let wrong =
                 texts(&entry["matches"]).find(|line| is_undone(&rollout, line) != entry["noRollback"].is_null());

@@ -105,3 +105,29 @@ fn placement_does_not_explain_logged_error() {
     cluster.logs.add(container, [EXHAUSTED.to_owned()], true);
     assert_eq!(first_finding(&cluster).remedies, []);
 }
+
+#[test]
+fn foreign_log_blames_no_rollout() {
+    let server = deployment()
+        .set(6, "env", variable("MODE", "items"))
+        .pod(6, State::Ready);
+    let mut objects = server.objects();
+    let mut client = objects.last().unwrap().clone();
+    client["metadata"] = json!({"name": "client", "namespace": "other"});
+    let service = json!({
+        "kind": "Service",
+        "metadata": {"name": "web", "namespace": "shop"},
+        "spec": {"clusterIP": "10.96.0.3", "ports": [{"port": 80}], "selector": {"app": "web"}},
+    });
+    objects.extend([client, service]);
+    let mut cluster = cluster(&objects);
+    let container = ContainerRef {
+        namespace: "other".into(),
+        pod: "client".into(),
+        container: "app".into(),
+    };
+    let line = "java.net.SocketTimeoutException: Read timed out executing GET http://web.shop/items";
+    cluster.logs.add(container, vec![line.to_owned(); 10], false);
+    let finding = first_finding(&cluster);
+    assert_eq!((finding.cause, finding.remedies), (Cause::NetworkLatency, Vec::new()));
+}
