@@ -96,7 +96,7 @@ impl Finding {
     }
 
     /// Replaces the title of the cause by one that fits the case better.
-    pub(crate) fn titled(mut self, title: &str) -> Self {
+    pub fn titled(mut self, title: &str) -> Self {
         self.summary = format!("{}: {title}", self.resource);
         self.title = title.into();
         self

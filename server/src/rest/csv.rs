@@ -51,6 +51,7 @@ const INCIDENT_COLUMNS: &[Column] = &[
     ("stage", |item| item["status"]["stage"].clone()),
     ("endedAt", |item| item["status"]["endedAt"].clone()),
     ("durationSeconds", |item| item["status"]["durationSeconds"].clone()),
+    ("ending", |item| item["ending"].clone()),
 ];
 
 /// Responds with a file that has one line per row and the columns of the kind.

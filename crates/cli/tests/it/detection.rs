@@ -218,7 +218,7 @@ fn two_causes(since: Timestamp) -> (Vec<Finding>, Vec<Finding>) {
     let image = missing_image("checkout", since);
     let mut memory = image.clone();
     memory[0].cause = Cause::OutOfMemory;
-    memory[0].summary = "out of memory".into();
+    memory[0] = memory[0].clone().titled("out of memory");
     memory[0].detail = "The limit is too low.".into();
     (image, memory)
 }

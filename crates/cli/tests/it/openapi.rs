@@ -138,8 +138,8 @@ async fn csv_has_a_column_per_member() {
             let repeated = ["action", "decisions", "reason", "requiredApprovers", "resource"];
             members.retain(|member| !repeated.contains(member));
         }
-        // The derived columns have the parts of the status.
-        members.retain(|member| (*kind, *member) != ("Issue", "status"));
+        // The derived columns have the parts of the status, and the ending.
+        members.retain(|member| !matches!((*kind, *member), ("Issue", "status" | "ending")));
         // Exports are English.
         members.retain(|member| (*kind, *member) != ("PostMortem", "translations"));
         members.sort_unstable();

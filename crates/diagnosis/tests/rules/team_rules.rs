@@ -198,7 +198,12 @@ fn mistakes_name_their_line() {
         ),
         (added("- licence"), 7, "one YAML list"),
         (added("  with: [a]]"), 7, "one YAML list"),
-        (added(RULES), 7, "an earlier rule has this id"),
+        (added(RULES), 7, "an earlier rule has the id licence-expired"),
+        (
+            added("- {id: b, any: [a], title: a\u{202e}b, advice: b}"),
+            7,
+            "printable",
+        ),
         (link("javascript:alert(1)"), 6, "http:// or https://"),
         (link("https://user:word@wiki.example.com"), 6, "http:// or https://"),
         (link("https://wiki.example.com/a b"), 6, "http:// or https://"),

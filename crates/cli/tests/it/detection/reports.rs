@@ -195,7 +195,9 @@ async fn insight_of_older_release_gives_report() {
     let app = TestApp::with_objects([test.objects::<Issue>(), insights].concat()).await;
     let old = get(&app, &format!("/incidents/{}/diagnosis", test.incidents()[0].name())).await;
     let new = test.report().await;
-    for pointer in ["/cause", "/fix", "/confidence", "/evidence/0"] {
+    // The text of an insight has neither the origin nor the object of a fact.
+    let fact = ["/evidence/0/source", "/evidence/0/text", "/evidence/0/time"];
+    for pointer in ["/cause", "/fix", "/confidence"].into_iter().chain(fact) {
         assert_eq!(old["spec"].pointer(pointer), new.pointer(pointer), "{pointer}");
     }
 }

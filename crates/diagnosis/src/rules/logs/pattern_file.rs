@@ -31,7 +31,8 @@ pub(super) fn read(yaml: &str, check_key: fn(&str) -> Result<(), String>) -> Res
     let options = serde_saphyr::options! { with_snippet: false };
     let list: Option<Vec<Spanned<Keys>>> = serde_saphyr::from_str_with_options(yaml, options).map_err(|error| {
         let message = error.render_with_formatter(&UserMessageFormatter);
-        format!("{message}. The file must be one YAML list, whose rules each begin with \"- id:\"")
+        let syntax = "Indent with spaces, and quote a text that has \": \" or begins with *";
+        format!("{message}. The file must be one YAML list, whose rules each begin with \"- id:\". {syntax}")
     })?;
     let entries = list.into_iter().flatten().map(|keys| {
         let lines = keys.value.keys().map(|key| (key.referenced.line(), key.value.clone()));

@@ -52,7 +52,8 @@ impl LogRules {
             complete(&mut entry.pattern);
             check(&entry.pattern).map_err(|(key, message)| entry.error(key, &format!("{key} {message}")))?;
             if !ids.insert(entry.pattern.id.clone()) {
-                return Err(entry.error("id", "an earlier rule has this id. Choose another one"));
+                let message = format!("an earlier rule has the id {}. Choose another one", entry.pattern.id);
+                return Err(entry.error("id", &message));
             }
         }
         let patterns = entries.iter_mut().map(|entry| std::mem::take(&mut entry.pattern));
@@ -105,12 +106,14 @@ fn complete(pattern: &mut Pattern) {
 /// Returns the key with a mistake, and the rest of the message.
 fn check(pattern: &Pattern) -> Result<(), (&'static str, String)> {
     let fits = |text: &str, limit| !text.trim().is_empty() && text.chars().count() <= limit;
+    // These characters change the direction of the text that follows them.
+    let is_hidden = |c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     for (key, text, limit) in [
         ("id", pattern.id.as_str(), MAX_ID_CHARS),
         ("title", pattern.title.as_deref().unwrap_or_default(), MAX_TITLE_CHARS),
         ("advice", pattern.advice.as_str(), MAX_TEXT_CHARS),
     ] {
-        if !fits(text, limit) || text.contains(char::is_control) {
+        if !fits(text, limit) || text.contains(is_hidden) {
             return Err((key, format!("must be set, and have 1 to {limit} printable characters")));
         }
     }

@@ -112,6 +112,8 @@ fn foreign_log_blames_no_rollout() {
         .set(6, "env", variable("MODE", "items"))
         .pod(6, State::Ready);
     let mut objects = server.objects();
+    let workload = objects.iter_mut().find(|object| object["kind"] == "Deployment");
+    workload.unwrap()["status"] = json!({"replicas": 1, "readyReplicas": 1});
     let mut client = objects.last().unwrap().clone();
     client["metadata"] = json!({"name": "client", "namespace": "other"});
     let service = json!({
@@ -126,7 +128,7 @@ fn foreign_log_blames_no_rollout() {
         pod: "client".into(),
         container: "app".into(),
     };
-    let line = "java.net.SocketTimeoutException: Read timed out executing GET http://web.shop/items";
+    let line = "java.net.SocketTimeoutException: Read timed out executing GET http://web.shop.svc:80/items";
     cluster.logs.add(container, vec![line.to_owned(); 10], false);
     let finding = first_finding(&cluster);
     assert_eq!((finding.cause, finding.remedies), (Cause::NetworkLatency, Vec::new()));
