@@ -28,6 +28,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use crate::{
     Change, Drift, DynamicObject, LogCounts, LogRules, ResourceRef, Signals, SourceState, Unread,
     changes::{old_revision, trim_controller_revision},
+    metadata::{name, namespace},
     trim::{trim_event, trim_metadata_of, trim_node, trim_pod, trim_replica_set},
 };
 
@@ -178,6 +179,16 @@ kinds! {
     }
 }
 
+impl Cluster {
+    /// Returns the autoscalers that have a workload as their target.
+    pub(crate) fn autoscalers_of(&self, workload: &ResourceRef) -> impl Iterator<Item = &HorizontalPodAutoscaler> {
+        self.autoscalers.in_namespace(&workload.namespace).filter(|autoscaler| {
+            let target = autoscaler.spec.as_ref().map(|spec| &spec.scale_target_ref);
+            target.is_some_and(|target| target.kind == workload.kind && target.name == workload.name)
+        })
+    }
+}
+
 /// The objects of one kind. Rules that need a complete list check [`ObjectList::is_known`].
 #[derive(Clone, Debug)]
 pub struct ObjectList<K> {
@@ -228,6 +239,22 @@ impl<K> ObjectList<K> {
     pub fn extend(&mut self, objects: impl IntoIterator<Item = Arc<K>>) {
         self.unread = None;
         self.objects.extend(objects);
+    }
+}
+
+impl<K: BuiltInKind> ObjectList<K> {
+    pub fn in_namespace(&self, wanted: &str) -> impl Iterator<Item = &K> {
+        let objects = self.iter().map(|object| &**object);
+        objects.filter(move |object| namespace(object.metadata()) == wanted)
+    }
+
+    /// Returns None if the list is of another kind than the resource.
+    pub fn find(&self, resource: &ResourceRef) -> Option<&K> {
+        if resource.kind != K::KIND || !resource.group.is_empty() {
+            return None;
+        }
+        let mut objects = self.in_namespace(&resource.namespace);
+        objects.find(|object| name(object.metadata()) == resource.name)
     }
 }
 

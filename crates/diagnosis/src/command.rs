@@ -19,6 +19,7 @@ pub enum Verb {
     Patch,
     Scale,
     Undo,
+    Restart,
     /// Has the subcommand for the kind, such as `secret generic`.
     Create(&'static str),
     Expose,
@@ -26,7 +27,10 @@ pub enum Verb {
     Label,
     Annotate,
     Taint,
+    Cordon,
     Uncordon,
+    Drain,
+    Exec,
     ArgoUndo,
     FluxReconcile,
     HelmHistory,
@@ -73,13 +77,17 @@ impl Verb {
             Self::Patch => ("kubectl", "patch", None),
             Self::Scale => ("kubectl", "scale", None),
             Self::Undo => ("kubectl", "rollout", Some("undo")),
+            Self::Restart => ("kubectl", "rollout", Some("restart")),
             Self::Create(kind) => ("kubectl", "create", Some(kind)),
             Self::Expose => ("kubectl", "expose", None),
             Self::Delete => ("kubectl", "delete", None),
             Self::Label => ("kubectl", "label", None),
             Self::Annotate => ("kubectl", "annotate", None),
             Self::Taint => ("kubectl", "taint", None),
+            Self::Cordon => ("kubectl", "cordon", None),
             Self::Uncordon => ("kubectl", "uncordon", None),
+            Self::Drain => ("kubectl", "drain", None),
+            Self::Exec => ("kubectl", "exec", None),
             Self::ArgoUndo => ("kubectl", "argo", Some("rollouts undo")),
             Self::FluxReconcile => ("flux", "reconcile", None),
             Self::HelmHistory => ("helm", "history", None),
@@ -140,7 +148,7 @@ impl Command {
         let namespace = if self.namespace.is_empty() { &[][..] } else { &namespace };
         let (start, object) = match (&self.target, self.verb) {
             (None, _) => ([namespace, &verb], None),
-            (Some(object), Verb::Create(_) | Verb::Uncordon) => ([namespace, &verb], Some(object.name.clone())),
+            (Some(object), Verb::Create(_)) => ([namespace, &verb], Some(object.name.clone())),
             // Several API groups can have the same kind.
             (Some(ResourceRef { kind, group, name, .. }), _) => {
                 let dot = if group.is_empty() { "" } else { "." };

@@ -65,7 +65,7 @@ pub(crate) fn can_work(index: &Index<'_>, remedy: &Remedy) -> bool {
         _ => resource.has_rollouts() || resource.kind == "CronJob",
     };
     is_mutable
-        && workload.metadata.and_then(controller).is_none()
+        && workload.controller().is_none()
         && !changed_containers(remedy)
             .iter()
             .any(|name| is_injected(workload, name))
@@ -169,9 +169,7 @@ fn injected_container<'c>(workload: &Workload<'c>, dropped: Option<&'c Remedy>, 
 
 /// Returns the custom resource whose operator would undo a change of the workload.
 fn operator_resource(workload: &Workload<'_>) -> Option<ResourceRef> {
-    let owner = controller(workload.metadata?)?;
-    let resource = ResourceRef::new(&owner.kind, &workload.resource.namespace, &owner.name).in_api(&owner.api_version);
-    (!resource.group.is_empty()).then_some(resource)
+    workload.controller().filter(|owner| !owner.group.is_empty())
 }
 
 fn static_pod_node<'a>(workload: &Workload<'a>) -> Option<&'a str> {

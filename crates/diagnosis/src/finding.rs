@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
-use k8s_openapi::{Metadata, Resource, apimachinery::pkg::apis::meta::v1::ObjectMeta};
+use k8s_openapi::{
+    Metadata, Resource,
+    apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference},
+};
 use opsdeck_api::Phrase;
 use opsdeck_fields::WorkloadKind;
 use serde::{Deserialize, Serialize, Serializer, ser::SerializeStruct};
@@ -191,13 +194,17 @@ impl ResourceRef {
         Self::new(K::KIND, namespace(metadata), name(metadata))
     }
 
+    pub(crate) fn of_owner(owner: &OwnerReference, namespace: &str) -> Self {
+        Self::new(&owner.kind, namespace, &owner.name).in_api(&owner.api_version)
+    }
+
     /// Returns whether the object has a pod template that `kubectl rollout` manages.
     pub(crate) fn has_rollouts(&self) -> bool {
         self.group.is_empty() && WorkloadKind::has_rollouts(&self.kind)
     }
 
     /// Returns kind, namespace and name.
-    pub(crate) fn key(&self) -> (&str, &str, &str) {
+    pub fn key(&self) -> (&str, &str, &str) {
         (&self.kind, &self.namespace, &self.name)
     }
 }

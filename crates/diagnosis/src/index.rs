@@ -9,7 +9,6 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::{
     api::{
         apps::v1::{ControllerRevision, Deployment, DeploymentCondition, ReplicaSet},
-        autoscaling::v2::HorizontalPodAutoscaler,
         batch::v1::Job,
         core::v1::{Event, Node, Pod, Service},
     },
@@ -18,10 +17,10 @@ use k8s_openapi::{
 
 use crate::{
     BuiltInKind, Cluster, ResourceRef,
-    event::event_time,
+    event::{event_time, has_reason, is_warning},
     groups::Groups,
     metadata::{ObjectKey, created, name, namespace, namespaced_name, owner},
-    quantity,
+    node, quantity,
     selection::{ServiceBackends, select_workloads},
     workload::{Workload, workloads},
 };
@@ -109,6 +108,21 @@ impl<'a> Index<'a> {
         self.events.get(&(kind, namespace, name))
     }
 
+    pub(crate) fn events_of<'i>(&'i self, object: &'i ResourceRef) -> &'i [&'a Event] {
+        self.events.get(&object.key())
+    }
+
+    /// Returns the newest event of an object with a reason.
+    pub(crate) fn event(&self, object: &ResourceRef, reason: &str) -> Option<&'a Event> {
+        let mut events = self.events_of(object).iter().copied();
+        events.find(|event| has_reason(event, &[reason]))
+    }
+
+    /// Returns the newest warning about an object.
+    pub(crate) fn warning(&self, object: &ResourceRef) -> Option<&'a Event> {
+        self.events_of(object).iter().copied().find(|event| is_warning(event))
+    }
+
     pub(crate) fn pod_events<'i>(&'i self, pod: &'i Pod) -> &'i [&'a Event] {
         self.events("Pod", namespace(&pod.metadata), name(&pod.metadata))
     }
@@ -156,15 +170,6 @@ impl<'a> Index<'a> {
     /// Returns the Jobs of a CronJob, or a Job without owner.
     pub(crate) fn jobs<'i>(&'i self, workload: &'i ResourceRef) -> &'i [&'a Job] {
         self.jobs.get(&workload.key())
-    }
-
-    /// Returns the autoscalers that have a workload as their target.
-    pub(crate) fn autoscalers(&self, workload: &ResourceRef) -> impl Iterator<Item = &Arc<HorizontalPodAutoscaler>> {
-        self.cluster.autoscalers.iter().filter(move |autoscaler| {
-            let target = autoscaler.spec.as_ref().map(|spec| &spec.scale_target_ref);
-            autoscaler.metadata.namespace.as_ref() == Some(&workload.namespace)
-                && target.is_some_and(|target| target.kind == workload.kind && target.name == workload.name)
-        })
     }
 
     /// Returns the time since `time`. Times in the future count as now.
@@ -226,14 +231,11 @@ impl<'a> Index<'a> {
     /// Returns the name of a quota that has no room for the needed amount of a resource, such as
     /// one of `services`.
     pub(crate) fn exhausted_quota(&self, quota_namespace: &str, resource: &str, needed: i64) -> Option<&'a str> {
-        let mut quotas = self.cluster.resource_quotas.iter();
+        let mut quotas = self.cluster.resource_quotas.in_namespace(quota_namespace);
         let quota = quotas.find(|quota| {
             let amount =
                 |amounts: &Option<BTreeMap<String, Quantity>>| quantity::bytes(&amounts.as_ref()?.get(resource)?.0);
-            let status = quota
-                .status
-                .as_ref()
-                .filter(|_| namespace(&quota.metadata) == quota_namespace);
+            let status = quota.status.as_ref();
             let room = status.and_then(|status| Some(amount(&status.hard)?.saturating_sub(amount(&status.used)?)));
             room.is_some_and(|room| room < needed)
         })?;
@@ -243,11 +245,7 @@ impl<'a> Index<'a> {
     /// Returns the least that a quota of a namespace has left of a resource, such as `limits.cpu`.
     pub(crate) fn quota_room(&self, place: &str, resource: &str, parse: impl Fn(&str) -> Option<i64>) -> Option<i64> {
         let amount = |amounts: &Option<BTreeMap<String, Quantity>>| parse(&amounts.as_ref()?.get(resource)?.0);
-        let quotas = self
-            .cluster
-            .resource_quotas
-            .iter()
-            .filter(|quota| namespace(&quota.metadata) == place);
+        let quotas = self.cluster.resource_quotas.in_namespace(place);
         let statuses = quotas.filter_map(|quota| quota.status.as_ref());
         statuses
             .filter_map(|status| Some(amount(&status.hard)?.saturating_sub(amount(&status.used).unwrap_or(0))))
@@ -263,7 +261,7 @@ impl<'a> Index<'a> {
 
 fn last_report(cluster: &Cluster) -> Option<Timestamp> {
     let heartbeats = cluster.nodes.iter().filter_map(|node| {
-        let ready = crate::node::condition(node, "Ready")?;
+        let ready = node::condition(node, "Ready")?;
         Some(ready.last_heartbeat_time.as_ref()?.0)
     });
     let events = cluster.events.iter().filter_map(|event| event_time(event));

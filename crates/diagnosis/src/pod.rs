@@ -163,6 +163,15 @@ pub(crate) fn is_finished(pod: &Pod) -> bool {
     matches!(phase(pod), "Succeeded" | "Failed")
 }
 
+/// Returns whether a pod has neither ended nor been deleted.
+pub(crate) fn is_active(pod: &Pod) -> bool {
+    !is_finished(pod) && pod.metadata.deletion_timestamp.is_none()
+}
+
+pub(crate) fn newest<'a>(pods: impl Iterator<Item = &'a Pod>) -> Option<&'a Pod> {
+    pods.max_by_key(|&pod| (&pod.metadata.creation_timestamp, name(&pod.metadata)))
+}
+
 /// Returns the reason if the node has stopped or refused the whole pod, for example "Evicted".
 pub(crate) fn failure_reason(pod: &Pod) -> Option<&str> {
     pod.status

@@ -33,7 +33,7 @@ pub fn profile(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> Opt
     let index = Index::new(cluster, now);
     let workload = index.workload(resource)?;
     let services = workload.services.iter().map(|service| ResourceRef::of(*service));
-    let autoscalers = index.autoscalers(resource).map(|it| ResourceRef::of(&**it));
+    let autoscalers = cluster.autoscalers_of(resource).map(ResourceRef::of);
     let callers = (index.workloads.iter()).filter(|other| calls::callees(&index, other).contains(resource));
     Some(Profile {
         situation: situation::of(&index, resource, &[]),

@@ -21,12 +21,8 @@ use crate::{
 /// Explains why workloads that call nothing are affected.
 const BLOCKING_WEBHOOK: &str = " As a result, an admission webhook does not answer, and new pods are refused.";
 
-fn depth(cause: Cause) -> Depth {
-    cause.info().depth
-}
-
 pub(crate) fn is_root_cause(cause: Cause) -> bool {
-    depth(cause) == Depth::Root
+    cause.info().depth == Depth::Root
 }
 
 pub(crate) fn rank(index: &Index<'_>, mut findings: Vec<Finding>) -> Vec<Finding> {
@@ -56,7 +52,7 @@ fn order(finding: &Finding) -> impl Ord + use<> {
     (
         !finding.is_relevant(),
         Reverse(finding.severity),
-        Reverse(depth(finding.cause)),
+        Reverse(finding.cause.info().depth),
         Reverse(finding.affected.len()),
         Reverse((finding.confidence * 100.0) as u8),
         finding.since,
@@ -132,7 +128,7 @@ fn fold(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
             return None;
         }
         let others = with_effect_on.get(&finding.resource).into_iter().flatten().copied();
-        let explains = |other: &usize| match depth(findings[*other].cause).cmp(&depth(finding.cause)) {
+        let explains = |other: &usize| match findings[*other].cause.info().depth.cmp(&finding.cause.info().depth) {
             Ordering::Greater => true,
             // The runs of a CronJob can fail in different ways. They are one problem.
             Ordering::Equal => {
@@ -152,7 +148,7 @@ fn fold(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
         })
     };
     let explanations: Vec<Option<usize>> = findings.iter().enumerate().map(explanation).collect();
-    let depths: Vec<Depth> = findings.iter().map(|finding| depth(finding.cause)).collect();
+    let depths: Vec<Depth> = findings.iter().map(|finding| finding.cause.info().depth).collect();
     let roots = (0..findings.len()).map(|position| (position, root_of(&explanations, &depths, position)));
     let mut blocks_webhook = vec![false; findings.len()];
     let mut kept: Vec<Option<Finding>> = findings.into_iter().map(Some).collect();
@@ -184,7 +180,7 @@ fn fold(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
 /// Returns the objects that a failing workload needs. Leaves out workloads with ready pods.
 fn failed_dependencies(index: &Index<'_>, finding: &Finding) -> Vec<ResourceRef> {
     let workload = index.workload(&finding.resource).filter(|_| {
-        matches!(depth(finding.cause), Depth::Effect | Depth::Symptom) && finding.cause != Cause::DeletionStuck
+        matches!(finding.cause.info().depth, Depth::Effect | Depth::Symptom) && finding.cause != Cause::DeletionStuck
     });
     let mut dependencies = workload
         .map(|workload| rules::dependencies(index, workload))

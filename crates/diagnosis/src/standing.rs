@@ -6,7 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use crate::{
     Cluster, Diagnosis, ResourceRef,
     changes::config_maps,
-    metadata::{controller, namespace},
+    metadata::namespace,
     pod::{containers, is_ready, phase},
     rules::ingress_backends,
     selection::select_workloads,
@@ -104,11 +104,10 @@ impl Standings {
                 let pods = policy.spec.as_ref().and_then(|spec| spec.pod_selector.as_ref());
                 pods.is_none_or(|pods| labels.is_some_and(|labels| selector::matches(pods, labels)))
             });
-            let owner = workload.metadata.and_then(controller);
             config_maps(workload)
                 .chain(workload.services.iter().map(|service| ResourceRef::of(*service)))
                 .chain(policies.map(|policy| ResourceRef::of(*policy)))
-                .chain(owner.map(|it| ResourceRef::new(&it.kind, &own.namespace, &it.name).in_api(&it.api_version)))
+                .chain(workload.controller())
                 .for_each(|object| self.inherit(object, own));
         }
     }

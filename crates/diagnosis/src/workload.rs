@@ -63,6 +63,17 @@ impl<'a> Workload<'a> {
         matches!(self.resource.kind.as_str(), "Job" | "CronJob")
     }
 
+    /// Returns whether the workload is meant to have pods at all times.
+    pub(crate) fn is_running(&self) -> bool {
+        self.desired > 0 && !self.is_batch()
+    }
+
+    /// Returns the object whose controller manages the workload.
+    pub(crate) fn controller(&self) -> Option<ResourceRef> {
+        let owner = controller(self.metadata?)?;
+        Some(ResourceRef::of_owner(owner, &self.resource.namespace))
+    }
+
     /// Returns whether enough pods are ready. The status of a workload can lag behind its pods.
     pub(crate) fn has_all_replicas(&self) -> bool {
         let pods = self.pods.iter();

@@ -75,7 +75,7 @@ impl<'a> Patch<'a> {
     /// Returns the patch as YAML, below a comment with the command that applies it.
     pub fn file(&self, patch: &Value) -> String {
         let format = if patch.is_array() { " --type json" } else { "" };
-        let command = commands::kubectl("patch", self.object).replace(char::is_control, " ");
+        let command = commands::kubectl(commands::Verb::Patch, self.object, &[]).replace(char::is_control, " ");
         let lines = render::block(patch).join("\n");
         format!("# {command}{format} --patch-file {}\n{lines}\n", self.file_name())
     }

@@ -3,7 +3,7 @@
 //! The object must name the Application, and be listed by it. A tenant can write either alone.
 
 use crate::{
-    ObjectRef, Query, Selector, manager,
+    ObjectRef, Selector, manager,
     object::Object as _,
     reads::{Objects, Stop},
 };
@@ -49,12 +49,9 @@ pub(crate) fn of<'a>(object: &Value, objects: &'a Objects) -> Result<Option<&'a 
         return Ok(None);
     };
     let name = manager.name.rsplit('_').next().unwrap_or_default();
-    let applications = objects.query(Query::List {
-        kind: "Application.argoproj.io",
-        namespace: String::new(),
-        selector: Selector::Fields(format!("metadata.name={name}")),
-    })?;
-    let own = ObjectRef::new(object.kind(), object.text("/metadata/namespace"), object.name());
+    let by_name = Selector::Fields(format!("metadata.name={name}"));
+    let applications = objects.list("Application.argoproj.io", "", by_name)?;
+    let own = ObjectRef::new(object.kind(), object.namespace(), object.name());
     let mut owners = (applications.iter()).filter(|it| names(object, &ObjectRef::of(it)) && members(it).contains(&own));
     Ok(owners.next().filter(|_| owners.next().is_none()))
 }

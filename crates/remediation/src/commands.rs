@@ -4,28 +4,23 @@ use crate::{
     ObjectRef, fields,
     object::{Object as _, RESTARTED_AT, writable},
 };
-pub use opsdeck_diagnosis::quote;
+use opsdeck_diagnosis::ResourceRef;
+pub use opsdeck_diagnosis::{Verb, quote};
 use serde_json::Value;
 
 /// Returns for example `kubectl scale -n shop deployment/web`.
-pub fn kubectl(verb: &str, object: &ObjectRef) -> String {
-    let group = object
-        .custom_api()
-        .map(|(group, _)| format!(".{group}"))
-        .unwrap_or_default();
-    let name = quote(&format!("{}{group}/{}", object.kind.to_lowercase(), object.name));
-    match &*object.namespace {
-        "" => format!("kubectl {verb} {name}"),
-        namespace => format!("kubectl {verb} -n {} {name}", quote(namespace)),
-    }
+pub fn kubectl(verb: Verb, object: &ObjectRef, arguments: &[&str]) -> String {
+    let mut resource = ResourceRef::new(&object.kind, &object.namespace, &object.name);
+    resource.group = object.custom_api().map_or("", |(group, _)| group).into();
+    verb.of(&resource).with(arguments).to_string()
 }
 
 pub fn rollback(workload: &ObjectRef, revision: i64) -> String {
-    format!("{} --to-revision={revision}", kubectl("rollout undo", workload))
+    kubectl(Verb::Undo, workload, &[&format!("--to-revision={revision}")])
 }
 
 pub fn scale(workload: &ObjectRef, replicas: i64) -> String {
-    format!("{} --replicas={replicas}", kubectl("scale", workload))
+    kubectl(Verb::Scale, workload, &[&format!("--replicas={replicas}")])
 }
 
 /// Returns the command that turns one version of an object into another.
@@ -36,9 +31,9 @@ pub(crate) fn patch(before: &Value, after: &Value) -> String {
     if let [change] = &changes[..] {
         match (&fields::names(&change.path).collect::<Vec<_>>()[..], &change.to) {
             (["spec", "replicas"], _) => return scale(&object, after.replicas()),
-            (["spec", "unschedulable"], Some(Value::Bool(true))) => return kubectl("cordon", &object),
-            (["spec", "unschedulable"], _) => return kubectl("uncordon", &object),
-            ([.., RESTARTED_AT], Some(_)) => return kubectl("rollout restart", &object),
+            (["spec", "unschedulable"], Some(Value::Bool(true))) => return kubectl(Verb::Cordon, &object, &[]),
+            (["spec", "unschedulable"], _) => return kubectl(Verb::Uncordon, &object, &[]),
+            ([.., RESTARTED_AT], Some(_)) => return kubectl(Verb::Restart, &object, &[]),
             _ => {}
         }
     }
@@ -47,14 +42,10 @@ pub(crate) fn patch(before: &Value, after: &Value) -> String {
         .iter()
         .any(|change| fields::names(&change.path).count() < change.path.len());
     let (format, patch) = match is_in_list {
-        true => ("json", fields::json_patch(&before, &after)),
-        false => ("merge", fields::merge_patch(&before, &after)),
+        true => ("--type=json", fields::json_patch(&before, &after)),
+        false => ("--type=merge", fields::merge_patch(&before, &after)),
     };
-    format!(
-        "{} --type={format} -p {}",
-        kubectl("patch", &object),
-        quote(&patch.to_string())
-    )
+    kubectl(Verb::Patch, &object, &[format, "-p", &patch.to_string()])
 }
 
 /// `arguments` follow `kubectl create`.
@@ -66,24 +57,19 @@ pub(crate) fn create(manifest: &Value, arguments: &str) -> String {
 }
 
 pub(crate) fn delete(object: &ObjectRef, force: bool) -> String {
-    kubectl("delete", object) + if force { " --force --grace-period=0" } else { "" }
+    let flags: &[&str] = if force { &["--force", "--grace-period=0"] } else { &[] };
+    kubectl(Verb::Delete, object, flags)
 }
 
 pub(crate) fn exec(pod: &ObjectRef, container: &str, command: &[String]) -> String {
-    let words: Vec<_> = command.iter().map(|word| quote(word)).collect();
-    format!(
-        "{} -c {} -- {}",
-        kubectl("exec", pod),
-        quote(container),
-        words.join(" ")
-    )
+    let mut arguments = vec!["-c", container, "--"];
+    arguments.extend(command.iter().map(String::as_str));
+    kubectl(Verb::Exec, pod, &arguments)
 }
 
 /// Passes the values through a pipe, so that they appear in no command line.
 pub(crate) fn copy_secret(source: &ObjectRef, secret: &ObjectRef) -> String {
-    format!(
-        "{} -o json | jq '{{data}}' | {} --type=merge --patch-file=/dev/stdin",
-        kubectl("get", source),
-        kubectl("patch", secret)
-    )
+    let get = kubectl(Verb::Get, source, &["-o", "json"]);
+    let patch = kubectl(Verb::Patch, secret, &["--type=merge", "--patch-file=/dev/stdin"]);
+    format!("{get} | jq '{{data}}' | {patch}")
 }

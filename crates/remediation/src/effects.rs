@@ -94,6 +94,17 @@ impl PreparedFix {
     }
 }
 
+/// Returns the action that sets a field of a kind, such as `spec.replicas`.
+pub(crate) fn setter(kind: &str, field: &str) -> Option<ActionType> {
+    let (.., action) = FIELDS.iter().find(|row| row.0 == kind && row.1.contains(&field))?;
+    Some(action.clone())
+}
+
+pub(crate) fn rollback(kind: &str) -> Option<ActionType> {
+    let (_, [_, rollback]) = ROLLOUTS.iter().find(|(other, _)| *other == kind)?;
+    Some(rollback.clone())
+}
+
 fn same_actions(operation: &Operation, target_kind: &str, is_free: bool) -> Vec<ActionType> {
     let kind = operation.object.kind.as_str();
     match (&operation.request, kind) {

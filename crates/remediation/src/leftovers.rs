@@ -4,7 +4,7 @@
 
 use crate::{
     ObjectRef, PathSegment,
-    commands::{kubectl, quote},
+    commands::{Verb, kubectl},
     fields, handover, manager,
     object::{LAST_APPLIED, Object as _, RESTARTED_AT, content},
 };
@@ -48,16 +48,16 @@ fn removal(object: &ObjectRef, added: &[Place]) -> String {
     // Removing from the end keeps the positions of the other items.
     for place in added.iter().rev() {
         if let Some((container, name)) = place.variable().filter(|_| object.custom_api().is_none()) {
-            let (container, name) = (quote(container), quote(&format!("{name}-")));
-            commands.push(format!("{} -c {container} -- {name}", kubectl("set env", object)));
+            let arguments = ["-c", container, "--", &format!("{name}-")];
+            commands.push(kubectl(Verb::Set("env"), object, &arguments));
         } else {
             patch.extend(place.tests.iter().cloned());
             patch.push(json!({"op": "remove", "path": place.pointer}));
         }
     }
     if !patch.is_empty() {
-        let patch = quote(&json!(patch).to_string());
-        commands.insert(0, format!("{} --type=json -p {patch}", kubectl("patch", object)));
+        let patch = json!(patch).to_string();
+        commands.insert(0, kubectl(Verb::Patch, object, &["--type=json", "-p", &patch]));
     }
     commands.join(" && ")
 }

@@ -23,7 +23,7 @@ pub(crate) fn owner(object: &Value) -> Option<&'static str> {
         || object.controller().is_some_and(is_rollout)
         || label(metadata, "rollouts-pod-template-hash").is_some()
         || annotation(metadata, "argo-rollouts.argoproj.io/managed-by-rollouts").is_some()
-        || (metadata.items("/managedFields").iter()).any(|entry| entry["manager"] == "rollouts-controller");
+        || metadata.has_item("/managedFields", "manager", "rollouts-controller");
     (of(metadata).map(|manager| manager.tool.name())).or(is_of_rollout.then_some("Argo Rollouts"))
 }
 

@@ -103,7 +103,7 @@ impl ObjectRef {
         Self {
             api_version: object.text("/apiVersion").into(),
             kind: object.kind().into(),
-            namespace: object.text("/metadata/namespace").into(),
+            namespace: object.namespace().into(),
             name: object.name().into(),
         }
     }
@@ -171,8 +171,17 @@ pub(crate) trait Object {
         self.text("/kind")
     }
 
+    /// Returns whether a list has an item with a text in one of its fields.
+    fn has_item(&self, list: &str, field: &str, text: &str) -> bool {
+        self.items(list).iter().any(|item| item[field] == text)
+    }
+
     fn name(&self) -> &str {
         self.text("/metadata/name")
+    }
+
+    fn namespace(&self) -> &str {
+        self.text("/metadata/namespace")
     }
 
     fn uid(&self) -> &str {
@@ -186,6 +195,11 @@ pub(crate) trait Object {
 
     fn replicas(&self) -> i64 {
         self.at("/spec/replicas").as_i64().unwrap_or(1)
+    }
+
+    /// Returns the minimum and the maximum of an autoscaler.
+    fn replica_range(&self) -> (i64, i64) {
+        (self.number("/spec/minReplicas"), self.number("/spec/maxReplicas"))
     }
 
     fn is_terminating(&self) -> bool {

@@ -46,7 +46,7 @@ pub(crate) fn warn_of_pruning(builder: &mut Builder<'_>, live: &Value, restored:
         return Ok(());
     }
     for name in required_config_maps(&restored["spec"]).difference(&required_config_maps(&live["spec"])) {
-        let config_map = ObjectRef::new("ConfigMap", live.text("/metadata/namespace"), name);
+        let config_map = ObjectRef::new("ConfigMap", live.namespace(), name);
         let state = match builder.objects.find(&config_map) {
             Ok(None) => "no longer exists",
             Err(Stop::Refused(_)) if manager::of(&live["metadata"]).is_some() => {

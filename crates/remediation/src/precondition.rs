@@ -233,7 +233,7 @@ pub(crate) fn eviction(pod: &Value) -> Value {
     json!({
         "apiVersion": "policy/v1",
         "kind": "Eviction",
-        "metadata": {"name": pod.name(), "namespace": pod.text("/metadata/namespace")},
+        "metadata": {"name": pod.name(), "namespace": pod.namespace()},
         "deleteOptions": {"preconditions": {"uid": pod.uid()}},
     })
 }

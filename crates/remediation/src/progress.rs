@@ -167,10 +167,7 @@ fn job(job: &Value, is_done: bool, otherwise: Phrase) -> Progress {
 }
 
 fn autoscaler(autoscaler: &Value) -> Progress {
-    let (min, max) = (
-        autoscaler.number("/spec/minReplicas"),
-        autoscaler.number("/spec/maxReplicas"),
-    );
+    let (min, max) = autoscaler.replica_range();
     let current = autoscaler.number("/status/currentReplicas");
     done_if(
         (min..=max).contains(&current),

@@ -16,10 +16,7 @@ use self::{
     scope::Scope,
     sightings::INTERVAL,
 };
-use crate::{
-    PreparedFix, Progress, Request,
-    lookup::{find, is_stopped},
-};
+use crate::{PreparedFix, Progress, Request, lookup::is_stopped};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, Phrases, phrase};
 use opsdeck_diagnosis::{Cluster, Diagnosis, ResourceRef, next_run};
@@ -259,7 +256,7 @@ impl Proof {
     /// Returns the reason why waiting cannot tell whether the problem is gone.
     fn unprovable(&self, progress: &Progress, cluster: &Cluster, deadline: Timestamp) -> Option<Phrase> {
         let problem = &self.scope.problem;
-        if let Some(cron_job) = find(&cluster.cron_jobs, problem) {
+        if let Some(cron_job) = cluster.cron_jobs.find(problem) {
             let status = cron_job.status.as_ref();
             let is_running = status.is_some_and(|status| status.active.iter().flatten().next().is_some());
             return match next_run(cron_job, self.started_at) {

@@ -1,35 +1,11 @@
 //! Turns the remedies of a finding into actions.
 
-use crate::{actions::WHOLE_OBJECT, lookup::find};
+use crate::{actions::WHOLE_OBJECT, effects};
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Cause, Cluster, Finding, Remedy, ResourceRef};
-use opsdeck_fields::FieldPath;
+use opsdeck_fields::{FieldPath, WorkloadKind};
 use opsdeck_resources::{shared::Action, vocabulary::ActionType};
 use serde_json::Value;
-
-/// The actions for each kind of workload: roll back, scale, and set resources.
-const WORKLOAD_ACTIONS: &[(&str, [Option<ActionType>; 3])] = {
-    use ActionType::*;
-    &[
-        (
-            "Deployment",
-            [Some(RollbackDeployment), Some(ScaleDeployment), Some(AdjustResources)],
-        ),
-        (
-            "StatefulSet",
-            [
-                Some(RollbackStatefulSet),
-                Some(ScaleStatefulSet),
-                Some(AdjustStatefulSetResources),
-            ],
-        ),
-        (
-            "DaemonSet",
-            [Some(RollbackDaemonSet), None, Some(AdjustDaemonSetResources)],
-        ),
-        ("CronJob", [None, None, Some(AdjustCronJobResources)]),
-    ]
-};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Proposal {
@@ -60,7 +36,7 @@ pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
 
 /// Returns the proposal to restore a revision. None if the kind of the workload has no rollback.
 pub fn rollback(workload: &ResourceRef, revision: i64, reason: Phrase) -> Option<Proposal> {
-    let [action, ..] = workload_actions(workload)?;
+    let action = effects::rollback(built_in_kind(workload)?);
     let revision = revision.to_string();
     Some(Proposal::new(workload, action?, [("toRevision", &revision)], reason))
 }
@@ -117,8 +93,9 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
             container,
             limit,
         } => {
-            let [.., set_resources] = workload_actions(workload)?;
-
+            let template = WorkloadKind::template_path(&workload.kind);
+            let field = format!("{template}.spec.containers.resources");
+            let set_resources = effects::setter(built_in_kind(workload)?, &field);
             let reason = phrase!(
                 "The container {} needs more memory, and there is room for {}.",
                 container,
@@ -186,7 +163,7 @@ fn set_fields(
 }
 
 fn scale(workload: &ResourceRef, replicas: &str, finding: &Finding) -> Option<Proposal> {
-    let [_, scale, _] = workload_actions(workload)?;
+    let scale = effects::setter(built_in_kind(workload)?, "spec.replicas");
     let reason = match finding.cause {
         Cause::ScaledToZero => "The replicas were set to 0, so the Service has no pods.",
         _ => "The replicas were raised beyond what the cluster has room for.",
@@ -194,14 +171,12 @@ fn scale(workload: &ResourceRef, replicas: &str, finding: &Finding) -> Option<Pr
     Some(Proposal::new(workload, scale?, [("replicas", replicas)], reason.into()))
 }
 
-fn workload_actions(workload: &ResourceRef) -> Option<[Option<ActionType>; 3]> {
-    let mut rows = WORKLOAD_ACTIONS.iter();
-    let (_, actions) = rows.find(|(kind, _)| *kind == workload.kind && workload.group.is_empty())?;
-    Some(actions.clone())
+fn built_in_kind(workload: &ResourceRef) -> Option<&str> {
+    workload.group.is_empty().then_some(&workload.kind)
 }
 
 fn is_paused(workload: &ResourceRef, cluster: &Cluster) -> bool {
-    let deployment = find(&cluster.deployments, workload);
+    let deployment = cluster.deployments.find(workload);
     deployment.and_then(|deployment| deployment.spec.as_ref()?.paused) == Some(true)
 }
 

@@ -65,7 +65,7 @@ impl Objects {
         Credentials::of(self.0.values().flatten().flatten())
     }
 
-    pub(crate) fn query(&self, query: Query) -> Result<&[Value], Stop> {
+    fn query(&self, query: Query) -> Result<&[Value], Stop> {
         match self.0.get(&query) {
             Some(Ok(objects)) => Ok(objects),
             Some(Err(refusal)) => Err(refusal.clone().into()),
@@ -80,6 +80,14 @@ impl Objects {
         Ok(self.query(Query::Get(object.clone()))?.first())
     }
 
+    pub(crate) fn list(&self, kind: &'static str, namespace: &str, selector: Selector) -> Result<&[Value], Stop> {
+        self.query(Query::List {
+            kind,
+            namespace: namespace.into(),
+            selector,
+        })
+    }
+
     /// Lists a kind in the namespace of `owner`. The labels of its selector shorten the list.
     pub(crate) fn near(&self, owner: &Value, kind: &'static str) -> Result<&[Value], Stop> {
         let labels = owner.at("/spec/selector/matchLabels").as_object();
@@ -87,11 +95,7 @@ impl Objects {
         let labels: Vec<_> = labels
             .map(|(name, value)| format!("{name}={}", value.text("")))
             .collect();
-        self.query(Query::List {
-            kind,
-            namespace: owner.text("/metadata/namespace").into(),
-            selector: Selector::Labels(labels.join(",")),
-        })
+        self.list(kind, owner.namespace(), Selector::Labels(labels.join(",")))
     }
 
     pub(crate) fn owned(&self, owner: &Value, kind: &'static str) -> Result<Vec<&Value>, Stop> {

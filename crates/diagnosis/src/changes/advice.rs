@@ -137,12 +137,7 @@ impl Advisor<'_, '_> {
 
     /// Returns the advice of the rule, after that on a changed configuration.
     fn own_advice(&self) -> Phrase {
-        let own = self
-            .finding
-            .fix
-            .as_ref()
-            .map(|own| own.text.clone())
-            .unwrap_or_default();
+        let own = self.finding.fix.clone().unwrap_or_default().text;
         match &self.suspicion {
             Some(Suspicion::Config(advice)) => join([advice.clone(), own]),
             _ => own,

@@ -10,7 +10,7 @@ use super::{
     managers::{self, Manager},
     manifest_changes,
 };
-use crate::{Cluster, ResourceRef, metadata::namespace};
+use crate::Cluster;
 
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 /// Also a part of the managers of Flux and Terraform.
@@ -58,7 +58,7 @@ impl LiveObjects<'_> {
             }
         }
         drifts.retain_mut(|Drift { changes, .. }| {
-            changes.retain(|change| change.field != "spec.replicas" || !is_autoscaled(cluster, &change.resource));
+            changes.retain(|it| it.field != "spec.replicas" || cluster.autoscalers_of(&it.resource).next().is_none());
             !changes.is_empty()
         });
         drifts
@@ -176,11 +176,4 @@ fn edits(declared: &ObjectVersion, live: &ObjectVersion, author: &str) -> Vec<Ch
             || owner.is_some_and(|owner| is_no_default || (has_author && !is_author(owner)))
     });
     changes
-}
-
-fn is_autoscaled(cluster: &Cluster, object: &ResourceRef) -> bool {
-    cluster.autoscalers.iter().any(|autoscaler| {
-        let target = autoscaler.spec.as_ref().map(|spec| &spec.scale_target_ref);
-        target.is_some_and(|target| object.key() == (&*target.kind, namespace(&autoscaler.metadata), &*target.name))
-    })
 }

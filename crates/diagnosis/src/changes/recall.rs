@@ -8,15 +8,14 @@ use super::{
     Change,
     config::config_maps,
     created,
-    differences::{Difference, Differences},
+    differences::Difference,
     history::PROVEN_AFTER,
-    period::{Onset, TIME_TOLERANCE},
+    period::TIME_TOLERANCE,
+    related::Search,
     relevance::{Relevance, can_explain, depends_on_config, mentions, relevance},
     smallest,
 };
-use crate::{
-    Cause, Finding, Remedy, ResourceRef, calls, index::Index, metadata::controller, rules, workload::Workload,
-};
+use crate::{Cause, Remedy, ResourceRef, calls, rules, workload::Workload};
 
 /// Requests fail from the deletion of an object on, before it is created anew.
 const REPLACEMENT_TIME: SignedDuration = SignedDuration::from_mins(2);
@@ -32,25 +31,17 @@ pub(super) struct Suspect {
     pub remedies: Vec<Remedy>,
 }
 
-pub(super) struct Recall<'r, 'a> {
-    pub index: &'r Index<'a>,
-    pub finding: &'r Finding,
-    pub onset: Onset,
-    pub differences: &'r Differences<'a>,
-}
-
-impl<'r, 'a> Recall<'r, 'a> {
+impl<'a> Search<'_, 'a> {
     /// Returns the suspects among some workloads and what they need, most likely first.
     pub(super) fn suspects(&self, workloads: &[&Workload<'a>]) -> Vec<Suspect> {
         let own = &self.finding.resource;
         let mut suspects = self.deleted_services(workloads);
         let mut custom = BTreeSet::from_iter((!own.group.is_empty()).then(|| own.clone()));
         for workload in workloads {
-            match workload.metadata.and_then(controller) {
+            match workload.controller() {
                 // An operator would write its own template and configuration again.
                 Some(owner) => {
-                    let resource = ResourceRef::new(&owner.kind, &workload.resource.namespace, &owner.name);
-                    custom.insert(resource.in_api(&owner.api_version));
+                    custom.insert(owner);
                 }
                 None => suspects.extend(self.templates(workload).into_iter().chain(self.configuration(workload))),
             }

@@ -2,6 +2,7 @@
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
+use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::Phrase;
 use opsdeck_fields::WorkloadKind;
 
@@ -13,8 +14,8 @@ use super::{
     history::{self, Comparison, Verdict},
     objects::ObjectChanges,
     period::{MAX_DELAY, Onset},
-    recall::{Recall, Suspect},
-    relevance::{Relevance, depends_on_config, has_direct_fields, logging_pod, mentions, related_kinds, relevance},
+    recall::Suspect,
+    relevance::{Relevance, depends_on_config, logging_pod, mentions, relevance},
     restore::Revisions,
     restrictions, revert,
     rollback::{self, Suspicion},
@@ -87,12 +88,12 @@ struct Found {
     remedies: Vec<Remedy>,
 }
 
-struct Search<'s, 'a> {
-    index: &'s Index<'a>,
-    finding: &'s Finding,
-    onset: Onset,
-    objects: &'s ObjectChanges,
-    differences: &'s Differences<'a>,
+pub(super) struct Search<'s, 'a> {
+    pub index: &'s Index<'a>,
+    pub finding: &'s Finding,
+    pub onset: Onset,
+    pub objects: &'s ObjectChanges,
+    pub differences: &'s Differences<'a>,
 }
 
 impl<'s, 'a> Search<'s, 'a> {
@@ -106,7 +107,7 @@ impl<'s, 'a> Search<'s, 'a> {
         let mut remedies = self.service_rollbacks();
         let is_object_changed = rated.iter().any(|(relevance, _)| *relevance == Relevance::Direct);
         let (mut suspicion, mut leftovers) = (None, Phrase::default());
-        if let Some(workload) = self.index.workload(&self.finding.resource) {
+        if let Some(workload) = self.workload() {
             let own = self.own_changes(workload);
             rated.extend(own.changes);
             (suspicion, leftovers, remedies) = (own.suspicion, own.leftovers, own.remedies);
@@ -122,14 +123,11 @@ impl<'s, 'a> Search<'s, 'a> {
         let has_rollback = !remedies.is_empty();
         // The finding about a quota is of its namespace.
         let only_affected = self.affected().first().filter(|_| self.affected().len() == 1);
-        let scaled = self
-            .index
-            .workload(&self.finding.resource)
-            .or_else(|| self.index.workload(only_affected?));
+        let scaled = self.workload().or_else(|| self.index.workload(only_affected?));
         remedies
             .extend(scaled.and_then(|workload| revert::of_replicas(self.index, self.finding, workload, self.onset)));
         rated.extend(others.into_iter().flat_map(|other| other.changes));
-        let [likely, possible] = self.suspects(has_rollback, !remedies.is_empty() || revert.is_some());
+        let [likely, possible] = self.graded_suspects(has_rollback, !remedies.is_empty() || revert.is_some());
         let (doubtful, certain): (Vec<_>, _) = revert.into_iter().partition(|revert| revert.is_doubtful);
         remedies.extend(certain.into_iter().map(|revert| revert.remedy));
         remedies.extend(likely.iter().flat_map(|suspect| suspect.remedies.clone()));
@@ -193,28 +191,28 @@ impl<'s, 'a> Search<'s, 'a> {
         shown
     }
 
-    fn recall(&self) -> Recall<'s, 'a> {
-        Recall {
-            index: self.index,
-            finding: self.finding,
-            onset: self.onset,
-            differences: self.differences,
-        }
+    fn workload(&self) -> Option<&'s Workload<'a>> {
+        self.index.workload(&self.finding.resource)
+    }
+
+    fn service(&self) -> Option<&'a Service> {
+        let (kind, namespace, name) = self.finding.resource.key();
+        self.index.service(namespace, name).filter(|_| kind == "Service")
     }
 
     /// Returns the suspects of the failing workloads. If nothing of them has changed, it returns
     /// those around them as the second list.
-    fn suspects(&self, has_rollback: bool, is_explained: bool) -> [Vec<Suspect>; 2] {
-        let (recall, own) = (self.recall(), self.index.workload(&self.finding.resource));
+    fn graded_suspects(&self, has_rollback: bool, is_explained: bool) -> [Vec<Suspect>; 2] {
+        let own = self.workload();
         let workloads: Vec<_> = own.map_or_else(|| self.other_workloads().collect(), |own| vec![own]);
-        let mut likely = recall.suspects(&workloads);
+        let mut likely = self.suspects(&workloads);
         likely.retain(|suspect| !has_rollback || !suspect.changes.iter().any(Change::is_of_template));
         if is_explained || !likely.is_empty() {
             return [likely, Vec::new()];
         }
         let victim = own.or_else(|| self.finding.affected.iter().find_map(|it| self.index.workload(it)));
-        let mut around = victim.map_or_else(Vec::new, |it| restrictions::suspects(&recall, self.objects, it));
-        around.extend(own.into_iter().flat_map(|own| recall.neighbors(own)));
+        let mut around = victim.map_or_else(Vec::new, |it| restrictions::suspects(self, it));
+        around.extend(own.into_iter().flat_map(|own| self.neighbors(own)));
         [likely, around]
     }
 
@@ -231,9 +229,8 @@ impl<'s, 'a> Search<'s, 'a> {
     fn service_rollbacks(&self) -> Vec<Remedy> {
         let (index, finding) = (self.index, self.finding);
         let resource = &finding.resource;
-        let service = index.service(&resource.namespace, &resource.name);
         let is_mismatch = finding.is_relevant() && SERVICE_MISMATCHES.contains(&finding.cause);
-        let Some(service) = service.filter(|_| resource.kind == "Service" && is_mismatch) else {
+        let Some(service) = self.service().filter(|_| is_mismatch) else {
             return Vec::new();
         };
         let workloads = index.workloads_in(&resource.namespace);
@@ -303,7 +300,7 @@ impl<'s, 'a> Search<'s, 'a> {
         let Some(revisions) = Revisions::of(self.index, self.finding, workload) else {
             return Vec::new();
         };
-        let strategy = self.recall().strategy(workload);
+        let strategy = self.strategy(workload);
         let rollbacks = revisions.rollbacks(position, self.onset, config).into_iter();
         rollbacks
             .flat_map(|rollback| revisions.narrow(rollback, &strategy))
@@ -313,7 +310,7 @@ impl<'s, 'a> Search<'s, 'a> {
     /// Returns whether the finding is about a workload, and rests on the log of this client.
     fn rests_on_client(&self, client: &Workload<'a>) -> bool {
         let is_own = |pod: &ResourceRef| client.pods.iter().any(|own| ResourceRef::of(*own) == *pod);
-        self.index.workload(&self.finding.resource).is_some() && logging_pod(self.finding).is_some_and(is_own)
+        self.workload().is_some() && logging_pod(self.finding).is_some_and(is_own)
     }
 
     /// Returns the changes of another workload's template on which the cause depends.
@@ -321,7 +318,7 @@ impl<'s, 'a> Search<'s, 'a> {
         // A client with a larger pool can use up the connections of its database.
         let (least_verdict, least_fit) = match self.rests_on_client(workload) {
             true => (Verdict::Likely, Relevance::Possible),
-            false if has_direct_fields(self.finding.cause) => (Verdict::Certain, Relevance::Direct),
+            false if !self.finding.cause.info().changes.direct.is_empty() => (Verdict::Certain, Relevance::Direct),
             false => return None,
         };
         let comparison = history::compare(self.index, workload, self.finding, self.onset);
@@ -347,9 +344,7 @@ impl<'s, 'a> Search<'s, 'a> {
     fn other_workloads(&self) -> impl Iterator<Item = &'s Workload<'a>> {
         let (index, finding) = (self.index, self.finding);
         let resource = &finding.resource;
-        let service = index
-            .service(&resource.namespace, &resource.name)
-            .filter(|_| resource.kind == "Service");
+        let service = self.service();
         let mut related: BTreeSet<ResourceRef> = service
             .into_iter()
             .flat_map(|service| index.with_workloads(service))
@@ -379,7 +374,7 @@ impl<'s, 'a> Search<'s, 'a> {
     /// Returns the changes of objects that have no revisions.
     fn object_changes(&self) -> Vec<Rated> {
         let finding = self.finding;
-        let workload = self.index.workload(&finding.resource);
+        let workload = self.workload();
         let mut rated = Vec::new();
         let mut add = |change: &Change, least: Relevance| {
             let is_timely = change.time.is_none_or(|time| self.onset.follows(time, MAX_DELAY));
@@ -419,7 +414,7 @@ impl<'s, 'a> Search<'s, 'a> {
             harmful.for_each(|change| add(change, Relevance::Possible));
         }
         for namespace in namespaces(finding) {
-            for kind in related_kinds(finding.cause) {
+            for kind in finding.cause.info().changes.kinds {
                 // Most changes of a node do not concern the pod.
                 let least = if *kind == "Node" {
                     Relevance::Unrelated

@@ -40,16 +40,6 @@ const PLACEMENT: &[&str] = &[
 /// Shorter names and values appear in a text by chance.
 const MIN_MENTION_LENGTH: usize = 4;
 
-/// Returns the kinds of which any object in the namespace can lead to a cause.
-pub(super) fn related_kinds(cause: Cause) -> &'static [&'static str] {
-    cause.info().changes.kinds
-}
-
-/// Returns whether a change of a known field leads to a cause.
-pub(super) fn has_direct_fields(cause: Cause) -> bool {
-    !cause.info().changes.direct.is_empty()
-}
-
 /// Returns whether anything that the application notices can lead to a finding.
 ///
 /// That holds for each error that the program itself reports, so recognizing a line of its log
@@ -95,18 +85,14 @@ pub(super) fn relevance(finding: &Finding, change: &Change) -> Relevance {
 pub(super) fn can_explain(finding: &Finding, change: &Change) -> bool {
     let touches = |names: &[&str]| change.field.touches(names);
     let last = change.field.last_name();
+    let rollout = finding.cause.info().changes.rollout;
     relevance(finding, change) > Relevance::Unrelated
-        || finding
-            .cause
-            .info()
-            .changes
-            .rollout
-            .is_some_and(|rollout| match rollout {
-                Rollout::Anything => true,
-                Rollout::Image => matches!(last, "image" | "imagePullPolicy" | "containers" | "initContainers"),
-                Rollout::Container => touches(&["containers", "initContainers", "securityContext"]),
-                Rollout::Volumes => touches(&["volumes"]),
-            })
+        || rollout.is_some_and(|rollout| match rollout {
+            Rollout::Anything => true,
+            Rollout::Image => matches!(last, "image" | "imagePullPolicy" | "containers" | "initContainers"),
+            Rollout::Container => touches(&["containers", "initContainers", "securityContext"]),
+            Rollout::Volumes => touches(&["volumes"]),
+        })
 }
 
 /// Returns whether a change concerns a part of a path. `names` is the path without list items.

@@ -22,7 +22,7 @@ use crate::{
     Cause, Finding, Remedy,
     event::{event_message, event_time, has_reason, is_warning},
     index::Index,
-    metadata::{controller, name, namespaced_name},
+    metadata::{controller, name},
     workload::Workload,
 };
 
@@ -142,10 +142,7 @@ impl<'r, 'a> Revisions<'r, 'a> {
     /// Returns the position of the newest revision that is known to work, unless it is the current
     /// one.
     fn last_good(&self) -> Option<usize> {
-        let resource = &self.workload.resource;
-        let key = (resource.namespace.as_str(), resource.name.as_str());
-        let mut sets = self.index.cluster.stateful_sets.iter();
-        let set = sets.find(|set| resource.kind == "StatefulSet" && namespaced_name(&set.metadata) == key);
+        let set = self.index.cluster.stateful_sets.find(&self.workload.resource);
         // All replicas were ready with this revision.
         let completed = set.and_then(|set| set.status.as_ref()?.current_revision.as_deref());
         let is_good = |revision: &Revision<'_>| revision.works || completed == Some(revision.name);
@@ -239,17 +236,9 @@ impl<'r, 'a> Revisions<'r, 'a> {
             let job = jobs.find(|job| name(&job.metadata) == revision.name)?;
             Some(job.spec.as_ref()?.active_deadline_seconds.unwrap_or(i64::MAX))
         };
-        let key = (resource.namespace.as_str(), resource.name.as_str());
         let now = deadline(&self.list[0])?;
-        let mut cron_jobs = self.index.cluster.cron_jobs.iter();
-        let cron_job = cron_jobs.find(|cron_job| namespaced_name(&cron_job.metadata) == key)?;
-        let desired = cron_job
-            .spec
-            .as_ref()?
-            .job_template
-            .spec
-            .as_ref()?
-            .active_deadline_seconds;
+        let cron_job = self.index.cluster.cron_jobs.find(resource)?.spec.as_ref()?;
+        let desired = cron_job.job_template.spec.as_ref()?.active_deadline_seconds;
         let is_lowered = desired == Some(now) && now < deadline(&self.list[position])?;
         (is_lowered && self.finding.cause == Cause::JobFailed).then(|| Remedy::RestoreJob {
             cron_job: resource.clone(),

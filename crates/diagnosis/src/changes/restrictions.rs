@@ -3,10 +3,10 @@
 use super::{
     CREATED, Change, created,
     history::PROVEN_AFTER,
-    objects::ObjectChanges,
     period::{MAX_DELAY, TIME_TOLERANCE},
-    recall::{Recall, Suspect},
-    relevance::{Relevance, mentions, related_kinds},
+    recall::Suspect,
+    related::Search,
+    relevance::{Relevance, mentions},
 };
 use crate::{Cause, FIELD_MANAGER, Remedy, ResourceRef, workload::Workload};
 
@@ -21,20 +21,20 @@ pub(super) const KINDS: &[&str] = &[
 const POD_SECURITY_LABEL: &str = "pod-security.kubernetes.io/enforce";
 
 /// Returns the restrictions that have stopped an unchanged workload.
-pub(super) fn suspects(recall: &Recall<'_, '_>, objects: &ObjectChanges, workload: &Workload<'_>) -> Vec<Suspect> {
-    let (finding, namespace) = (recall.finding, workload.resource.namespace.as_str());
+pub(super) fn suspects(search: &Search<'_, '_>, workload: &Workload<'_>) -> Vec<Suspect> {
+    let (finding, objects, namespace) = (search.finding, search.objects, workload.resource.namespace.as_str());
     let mut suspects = Vec::new();
     if finding.cause == Cause::PodSecurityViolation {
         let is_level = |change: &Change| change.field.contains(POD_SECURITY_LABEL);
-        suspects.extend(recall.edited(&ResourceRef::new("Namespace", "", namespace), is_level));
+        suspects.extend(search.edited(&ResourceRef::new("Namespace", "", namespace), is_level));
     }
     // A log can name any quota or webhook, so only a refusal of the API server counts.
-    let is_refused = related_kinds(finding.cause).contains(&"ResourceQuota")
+    let is_refused = finding.cause.info().changes.kinds.contains(&"ResourceQuota")
         || matches!(
             finding.cause,
             Cause::AdmissionDenied | Cause::AdmissionWebhookUnavailable | Cause::LimitRangeViolation
         );
-    let is_of_network = related_kinds(finding.cause).contains(&"NetworkPolicy");
+    let is_of_network = finding.cause.info().changes.kinds.contains(&"NetworkPolicy");
     let is_of_named_webhook = |change: &Change| {
         let webhook = change.field.key_after("webhooks");
         webhook.is_some_and(|name| mentions(finding, name))
@@ -62,7 +62,7 @@ pub(super) fn suspects(recall: &Recall<'_, '_>, objects: &ObjectChanges, workloa
                 && change.manager.as_deref() != Some(FIELD_MANAGER)
                 && objects.of(&change.resource).all(|other| other.time == change.time)
                 && times.is_some_and(|(time, installed)| {
-                    time.duration_since(installed) > TIME_TOLERANCE && recall.onset.follows(time, delay)
+                    time.duration_since(installed) > TIME_TOLERANCE && search.onset.follows(time, delay)
                 })
         };
         let creation = (objects.of_kind(kind, namespace).filter(is_new)).find(|change| is_blamed(&change.resource));
@@ -75,10 +75,10 @@ pub(super) fn suspects(recall: &Recall<'_, '_>, objects: &ObjectChanges, workloa
             });
         } else if kind != "ResourceQuota" {
             // `revert` knows which changes of a quota make it stricter.
-            let changed = recall.differences.objects(kind, namespace).into_iter();
+            let changed = search.differences.objects(kind, namespace).into_iter();
             suspects.extend(changed.filter(|object| is_blamed(object)).filter_map(|object| {
-                let edited = recall.edited(object, |change| !is_webhook || is_of_named_webhook(change));
-                edited.or_else(|| recall.deleted(object).filter(|_| kind == "NetworkPolicy"))
+                let edited = search.edited(object, |change| !is_webhook || is_of_named_webhook(change));
+                edited.or_else(|| search.deleted(object).filter(|_| kind == "NetworkPolicy"))
             }));
         }
     }

@@ -1,7 +1,7 @@
 //! Chooses the earlier values of fields that can end a problem.
 
 use super::{
-    CREATED, Change, DELETED,
+    Change, DELETED,
     history::PROVEN_AFTER,
     period::{MAX_DELAY, Onset},
     relevance::{Relevance, mentions},
@@ -55,7 +55,7 @@ fn still_stands(index: &Index<'_>, change: &Change) -> bool {
     let mut observed = index.cluster.observed_changes.iter();
     let last = observed.rfind(|other| other.resource == change.resource);
     change.manager.as_deref() != Some(FIELD_MANAGER)
-        && ![CREATED, DELETED].contains(&change.field.as_str())
+        && !change.is_of_whole_object()
         && last.is_none_or(|last| last.field != DELETED)
         && history(index, change).next().is_none_or(|newest| newest == change)
 }
@@ -114,7 +114,7 @@ pub(super) fn of_replicas(
             if cause.info().lacks == Lack::Room
                 && earlier > 0
                 && onset.follows(time, PROVEN_AFTER)
-                && index.autoscalers(resource).next().is_none() =>
+                && index.cluster.autoscalers_of(resource).next().is_none() =>
         {
             // The pods that have found room keep serving.
             Some(workload.ready.max(earlier)).filter(|replicas| *replicas < workload.desired)?

@@ -9,12 +9,7 @@ use super::{
     period::TIME_TOLERANCE,
     relevance::relevance,
 };
-use crate::{
-    Finding, Remedy, ResourceRef,
-    index::Index,
-    metadata::{controller, name, namespaced_name},
-    workload::Workload,
-};
+use crate::{Finding, Remedy, ResourceRef, index::Index, metadata::name, workload::Workload};
 
 /// The most objects that a sentence lists.
 const MAX_NAMED_OBJECTS: usize = 3;
@@ -123,10 +118,7 @@ pub(super) fn join<const N: usize>(sentences: [Phrase; N]) -> Phrase {
 pub(super) fn can_roll_back(index: &Index<'_>, resource: &ResourceRef) -> bool {
     let deployment = index.deployment(resource);
     resource.has_rollouts()
-        && index
-            .workload(resource)
-            .and_then(|it| controller(it.metadata?))
-            .is_none()
+        && index.workload(resource).and_then(Workload::controller).is_none()
         && deployment.and_then(|deployment| deployment.spec.as_ref()?.paused) != Some(true)
 }
 
@@ -134,11 +126,7 @@ pub(super) fn can_roll_back(index: &Index<'_>, resource: &ResourceRef) -> bool {
 ///
 /// <https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback>
 fn keeps_failing_pods(index: &Index<'_>, resource: &ResourceRef) -> bool {
-    let strategy = || {
-        let mut daemon_sets = index.cluster.daemon_sets.iter();
-        let daemon_set = daemon_sets
-            .find(|other| namespaced_name(&other.metadata) == (resource.namespace.as_str(), resource.name.as_str()))?;
-        daemon_set.spec.as_ref()?.update_strategy.as_ref()?.type_.as_deref()
-    };
-    resource.kind == "StatefulSet" || (resource.kind == "DaemonSet" && strategy() == Some("OnDelete"))
+    let daemon_set = index.cluster.daemon_sets.find(resource);
+    let strategy = daemon_set.and_then(|it| it.spec.as_ref()?.update_strategy.as_ref()?.type_.as_deref());
+    resource.kind == "StatefulSet" || strategy == Some("OnDelete")
 }

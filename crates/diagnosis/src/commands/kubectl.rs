@@ -44,7 +44,7 @@ impl Remedy {
                 let limit = format!("--limits=memory={limit}");
                 Some(Verb::Set("resources").of(resource).with(&["-c", container, &limit]))
             }
-            Self::Uncordon { node } => Some(Verb::Uncordon.of(node)),
+            Self::Uncordon { node } => Some(Verb::Uncordon.with(&[&node.name])),
             Self::RaiseMaximum { maximum, .. } => {
                 let patch = json!({"spec": {"maxReplicas": maximum}}).to_string();
                 Some(Verb::Patch.of(resource).with(&["-p", &patch]))

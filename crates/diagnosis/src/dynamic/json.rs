@@ -1,6 +1,7 @@
 //! Access to JSON values without a schema. A value of an unexpected type counts as absent.
 
 use jiff::Timestamp;
+pub(super) use opsdeck_fields::items;
 use serde_json::Value;
 
 pub(super) fn text(value: &Value) -> &str {
@@ -14,10 +15,6 @@ pub(super) fn text_or<'a>(value: &'a Value, default: &'a str) -> &'a str {
 
 pub(super) fn time(value: &Value) -> Option<Timestamp> {
     value.as_str()?.parse().ok()
-}
-
-pub(super) fn items(value: &Value) -> &[Value] {
-    value.as_array().map(Vec::as_slice).unwrap_or_default()
 }
 
 pub(super) fn members(value: &Value) -> impl Iterator<Item = (&str, &Value)> {

@@ -75,9 +75,7 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
     };
     // The object from which KEDA or an operator creates the autoscaler has the error.
     let owner = controller(&autoscaler.metadata).filter(|_| cause == Cause::AutoscalerMetricsUnavailable);
-    consequence_of.extend(
-        owner.map(|owner| ResourceRef::new(&owner.kind, &resource.namespace, &owner.name).in_api(&owner.api_version)),
-    );
+    consequence_of.extend(owner.map(|owner| ResourceRef::of_owner(owner, &resource.namespace)));
     let message = condition.message.as_deref().unwrap_or_default();
     let finding = Finding::new(cause, resource, Severity::Medium, detail)
         .since(condition.last_transition_time.as_ref().map(|time| time.0))

@@ -68,11 +68,8 @@ fn since(index: &Index<'_>, object: &Object<'_>, problem: &Problem) -> Option<Ti
 /// Returns the facts about a problem. The failed task of an object tells more than the object.
 fn evidence(index: &Index<'_>, objects: &Objects<'_>, object: &Object<'_>, problem: &Problem) -> Vec<Evidence> {
     let mut evidence = quotes(object, problem);
-    let (kind, namespace, name) = object.key();
-    let mut events = index.events(kind, namespace, name).iter();
     // Controllers retry less and less often, so the event can be old.
-    let event = events.find(|event| event.type_.as_deref() == Some("Warning"));
-    let event = event.map(|event| event_evidence(event));
+    let event = index.warning(&object.resource()).map(event_evidence);
     let is_news = |event: &Evidence| {
         let is_current = event.time.is_none_or(|time| Some(time) >= problem.since);
         is_current && !problem.mentions(&[&event.text])

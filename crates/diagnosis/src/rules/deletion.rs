@@ -10,14 +10,8 @@ use k8s_openapi::{
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
-    event::{event_evidence, is_warning},
-    index::Index,
-    metadata::name,
-    node,
-    objects::find_objects,
-    pod::node_name,
-    workload::Workload,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb, event::event_evidence, index::Index, metadata::name,
+    node, objects::find_objects, pod::node_name, workload::Workload,
 };
 
 /// Controllers may need this long to clean up. The time of a pod includes its grace period.
@@ -127,10 +121,8 @@ fn check_group(index: &Index<'_>, group: &[StuckObject<'_>]) -> Option<Finding> 
         "The {} should be deleted, but its finalizer {finalizer} remains.",
         resource.kind
     );
-    let mut events = index.events(&resource.kind, &resource.namespace, &resource.name).iter();
-    let warning = events.find(|event| is_warning(event));
     let finding = stuck(resource.clone(), Severity::Medium, detail, *since)
-        .evidence(warning.map(|event| event_evidence(event)))
+        .evidence(index.warning(resource).map(event_evidence))
         .affects(others.iter().map(|other| other.resource.clone()));
     Some(finding.fix(finalizer_fix(resource, finalizer)))
 }
@@ -220,10 +212,9 @@ fn check_pod(index: &Index<'_>, workload: &Workload<'_>, pod: &Pod) -> Option<Fi
     } else {
         (Severity::Medium, detail)
     };
-    let mut events = index.pod_events(pod).iter();
-    let event = events.find(|event| event.reason.as_deref() == Some("FailedKillPod"));
+    let event = index.event(&resource, "FailedKillPod");
     let finding = stuck(workload.resource.clone(), severity, detail, since);
-    Some(finding.evidence(event.map(|event| event_evidence(event))).fix(fix))
+    Some(finding.evidence(event.map(event_evidence)).fix(fix))
 }
 
 fn stuck(resource: ResourceRef, severity: Severity, detail: Phrase, since: Timestamp) -> Finding {

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use k8s_openapi::{api::core::v1::Service, apimachinery::pkg::util::intstr::IntOrString};
+use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::phrase;
 
 use super::{
     explanation::contains_any,
     hosts,
-    services::{containers, offered_ports, target_number, use_cluster_dns},
+    services::{containers, offered_ports, target_in, use_cluster_dns},
 };
 use crate::{Cause, Finding, Fix, ResourceRef, Severity, index::Index, metadata::namespace, pod, workload::Workload};
 
@@ -64,11 +64,7 @@ pub(crate) fn pod_ports(index: &Index<'_>) -> Vec<i32> {
     let known = service(index).and_then(|service| {
         let port = offered_ports(service).find(|port| port.port == PORT)?;
         let specs = index.selected_by(service).filter_map(|workload| workload.spec());
-        let mut declared = specs
-            .flat_map(containers)
-            .flat_map(|container| container.ports.iter().flatten());
-        let named = declared.find(|declared| declared.name.clone().map(IntOrString::String) == port.target_port);
-        let target = target_number(port).or(named.map(|named| named.container_port))?;
+        let target = target_in(port, specs.flat_map(containers))?;
         Some((namespace(&service.metadata), target))
     });
     match known {

@@ -204,26 +204,15 @@ fn check_access_logs(index: &Index<'_>) -> Vec<Finding> {
     let failing = routes.into_iter().filter(|(_, stats)| is_failing(stats));
     let findings = failing.filter_map(|((log_namespace, segment), stats)| {
         let segment_letters = letters(segment);
-        let mut services = index.cluster.services.iter();
-        let service = services.find(|service| {
-            namespace(&service.metadata) == log_namespace
-                && letters(name(&service.metadata)).ends_with(&segment_letters)
-        })?;
+        let mut services = index.cluster.services.in_namespace(log_namespace);
+        let service = services.find(|service| letters(name(&service.metadata)).ends_with(&segment_letters))?;
+        let service = ResourceRef::of(service);
         let detail = phrase!("The gateway answers 404 to all requests for {segment}.");
         let requests = phrase!("{} requests with status 404", stats.not_found);
-        let finding = Finding::new(
-            Cause::GatewayMisrouted,
-            ResourceRef::of(&**service),
-            Severity::Medium,
-            detail,
-        );
+        let evidence = Evidence::signal(service.clone(), requests).named("access log");
+        let finding = Finding::new(Cause::GatewayMisrouted, service, Severity::Medium, detail);
         let fix = Fix::new("Correct the route in the configuration of the gateway.");
-        Some(
-            finding
-                .confidence(0.6)
-                .evidence([Evidence::signal(ResourceRef::of(&**service), requests).named("access log")])
-                .fix(fix),
-        )
+        Some(finding.confidence(0.6).evidence([evidence]).fix(fix))
     });
     findings.collect()
 }

@@ -21,7 +21,7 @@ use crate::{
     index::Index,
     job::{condition, has_ended, wants_pods},
     metadata::{self, controller, name, namespace},
-    pod::{ContainerView, containers, failure_reason, not_ready_since, phase, status_evidence},
+    pod::{ContainerView, containers, failure_reason, newest, not_ready_since, phase, status_evidence},
     pod_context::PodContext,
     workload::Workload,
 };
@@ -134,7 +134,7 @@ fn failed_tries(job: &Job) -> Option<i32> {
 /// Returns the owner of a Job, or the Job itself.
 fn owner(job: &Job) -> ResourceRef {
     match controller(&job.metadata) {
-        Some(owner) => ResourceRef::new(&owner.kind, namespace(&job.metadata), &owner.name).in_api(&owner.api_version),
+        Some(owner) => ResourceRef::of_owner(owner, namespace(&job.metadata)),
         None => ResourceRef::of(job),
     }
 }
@@ -228,7 +228,7 @@ fn explain_container(
 fn last_failed_pod<'i, 'a>(index: &'i Index<'a>, job: &Job) -> Option<PodContext<'i, 'a>> {
     let workload = index.workload(&owner(job))?;
     let failed = pods(workload, job).filter(|pod| phase(pod) == "Failed" || failed_container(pod).is_some());
-    let pod = failed.max_by_key(|&pod| (&pod.metadata.creation_timestamp, name(&pod.metadata)))?;
+    let pod = newest(failed)?;
     Some(PodContext { index, workload, pod })
 }
 
@@ -255,8 +255,7 @@ fn failed_container(pod: &Pod) -> Option<ContainerView<'_>> {
 /// Reports a CronJob whose last Job has failed and was deleted, by a TTL or a history limit of 0.
 fn check_deleted_job(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
     let resource = ResourceRef::of(cron_job);
-    let mut events = index.events(&resource.kind, &resource.namespace, &resource.name).iter();
-    let event = *events.find(|event| event.reason.as_deref() == Some("SawCompletedJob"))?;
+    let event = index.event(&resource, "SawCompletedJob")?;
     // "Saw completed job: report-2901, condition: Failed"
     let (job_name, result) = event_message(event)
         .strip_prefix("Saw completed job: ")?

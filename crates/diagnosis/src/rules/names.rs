@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::patch;
 use crate::{
     Remedy, ResourceRef,
-    metadata::{name, namespace},
+    metadata::name,
     pod_context::PodContext,
     spelling::{is_misspelling, is_typo},
     workload::Workload,
@@ -68,12 +68,8 @@ impl Uses {
 /// Replaces the name of a missing object by those of existing ones, closest first.
 pub(super) fn of_object(pod: &PodContext<'_, '_>, missing: &ResourceRef) -> Vec<Remedy> {
     let (index, (kind, place, wrong)) = (pod.index, missing.key());
-    let claims = index
-        .cluster
-        .persistent_volume_claims
-        .iter()
-        .map(|claim| &claim.metadata);
-    let claims = claims.filter(|claim| kind == CLAIM && namespace(claim) == place);
+    let claims = index.cluster.persistent_volume_claims.in_namespace(place);
+    let claims = claims.filter(|_| kind == CLAIM).map(|claim| &claim.metadata);
     let is_used = |right: &str| {
         index.workloads_in(place).any(|other| {
             // The claims of a StatefulSet are only in its pods.

@@ -18,7 +18,7 @@ use crate::{
     index::Index,
     metadata::{created, name, namespace},
     node::{MAX_REMOVAL_TIME, NO_NETWORK, START_TIME, condition, is_being_removed, is_cordoned, is_ready},
-    pod::{containers, is_finished, is_ready as is_pod_ready, node_name, not_ready_since},
+    pod::{containers, is_active, is_ready as is_pod_ready, node_name, not_ready_since},
     pod_context::{PodContext, needs_check},
     rank::is_root_cause,
     waiting,
@@ -238,10 +238,7 @@ fn workloads_on<'i>(index: &'i Index<'_>, node: &'i Node) -> impl Iterator<Item 
 fn check_kube_proxy(index: &Index<'_>) -> Vec<Finding> {
     let workloads = index.workloads_in("kube-system");
     let pods = workloads.flat_map(|workload| workload.pods.iter().map(move |pod| (workload, *pod)));
-    let broken = pods.filter(|(_, pod)| {
-        let is_active = pod.metadata.deletion_timestamp.is_none() && !is_finished(pod);
-        is_active && !is_pod_ready(pod)
-    });
+    let broken = pods.filter(|(_, pod)| is_active(pod) && !is_pod_ready(pod));
     broken
         .filter_map(|(workload, pod)| {
             let container = containers(pod).find(|container| container.status.name == "kube-proxy")?;

@@ -122,8 +122,8 @@ fn check_scale<'i, 'a>(
 /// Returns whether another controller sets the replicas: an operator, Knative, KEDA, or an
 /// autoscaler that may scale to zero.
 fn is_scaled_by_controller(index: &Index<'_>, workload: &Workload<'_>) -> bool {
-    let mut autoscalers = index.autoscalers(&workload.resource);
-    workload.metadata.is_some_and(|metadata| controller(metadata).is_some())
+    let mut autoscalers = index.cluster.autoscalers_of(&workload.resource);
+    workload.controller().is_some()
         || autoscalers.any(|autoscaler| {
             let minimum = autoscaler.spec.as_ref().and_then(|spec| spec.min_replicas);
             controller(&autoscaler.metadata).is_some() || minimum == Some(0)
@@ -144,11 +144,8 @@ fn stopped_ordinals(index: &Index<'_>, resource: &ResourceRef) -> Option<u32> {
 /// Returns the event of the last change of the replicas, if its message has the given start. Only
 /// Deployments have one.
 pub(crate) fn scale_event<'a>(index: &Index<'a>, resource: &ResourceRef, start: &str) -> Option<&'a Event> {
-    let events = index.events(&resource.kind, &resource.namespace, &resource.name);
-    let event = events
-        .iter()
-        .find(|event| event.reason.as_deref() == Some("ScalingReplicaSet"))?;
-    event.message.as_deref()?.starts_with(start).then_some(*event)
+    let event = index.event(resource, "ScalingReplicaSet")?;
+    event.message.as_deref()?.starts_with(start).then_some(event)
 }
 
 /// Parses the previous number from "Scaled down replica set cart-7d4b to 0 from 3". Older versions

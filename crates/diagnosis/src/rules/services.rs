@@ -92,6 +92,15 @@ pub(crate) fn target_number(port: &ServicePort) -> Option<i32> {
     }
 }
 
+/// Returns the port to which a Service sends, also if it names a port of one of the containers.
+pub(crate) fn target_in<'c>(port: &ServicePort, containers: impl IntoIterator<Item = &'c Container>) -> Option<i32> {
+    let Some(IntOrString::String(name)) = &port.target_port else {
+        return target_number(port);
+    };
+    let mut declared = containers.into_iter().flat_map(|it| it.ports.iter().flatten());
+    Some(declared.find(|it| it.name.as_ref() == Some(name))?.container_port)
+}
+
 /// Returns the labels of the pods that a workload creates.
 fn labels<'a>(workload: &Workload<'a>) -> Option<&'a Labels> {
     match workload.template {

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     Cause, Finding, Fix, Severity,
     index::Index,
-    pod::{ContainerView, containers, is_finished, is_ready, revision},
+    pod::{ContainerView, containers, is_active, is_ready, revision},
     pod_context::restarted_recently,
     workload::Workload,
 };
@@ -52,10 +52,7 @@ pub(crate) fn lower(index: &Index<'_>, findings: &mut [Finding]) {
 }
 
 fn has_only_standbys(index: &Index<'_>, workload: &Workload<'_>) -> bool {
-    let pods = workload.pods.iter().copied();
-    let active: Vec<&Pod> = pods
-        .filter(|pod| !is_finished(pod) && pod.metadata.deletion_timestamp.is_none())
-        .collect();
+    let active: Vec<&Pod> = workload.pods.iter().copied().filter(|pod| is_active(pod)).collect();
     let Some(leader) = active.iter().find(|pod| is_ready(pod)) else {
         return false;
     };

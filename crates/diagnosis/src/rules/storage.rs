@@ -287,7 +287,5 @@ fn claim_problem(index: &Index<'_>, claim: &PersistentVolumeClaim, is_needed: bo
 
 /// Returns the newest warning about a claim, or its newest event.
 fn claim_event<'a>(index: &Index<'a>, claim: &ResourceRef) -> Option<&'a Event> {
-    let events = index.events(&claim.kind, &claim.namespace, &claim.name);
-    let warning = events.iter().find(|event| event.type_.as_deref() == Some("Warning"));
-    warning.or(events.first()).copied()
+    index.warning(claim).or(index.events_of(claim).first().copied())
 }

@@ -13,7 +13,7 @@ use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{
     ObjectRef, Rights, Tool,
     actions::{self, ActionSpec, is_own_configuration, used_objects},
-    commands,
+    commands::{Verb, kubectl},
     diff::starts_private_key,
     manager,
 };
@@ -43,7 +43,7 @@ pub fn of(target: &ResourceRef, object: &Value, settings: &Settings) -> FixOptio
         .into_iter()
         .map(|name| ConfigMapFiles {
             name: name.to_owned(),
-            command: commands::kubectl("edit", &ObjectRef::new("ConfigMap", &target.namespace, name)),
+            command: kubectl(Verb::Edit, &ObjectRef::new("ConfigMap", &target.namespace, name), &[]),
             files: Vec::new(),
         });
     FixOptions {

@@ -1,7 +1,7 @@
 //! Disruption budgets. The API server enforces them for evictions, but not for deletions.
 
 use crate::{
-    Query, Selector,
+    Selector,
     object::Object as _,
     reads::{Objects, Stop, if_readable, refuse},
 };
@@ -15,12 +15,8 @@ pub(super) fn protects(pod: &Value, objects: &Objects) -> Result<bool, Stop> {
     if pod.condition("Ready").is_none() {
         return Ok(false);
     }
-    let namespace = pod.text("/metadata/namespace");
-    let listed = objects.query(Query::List {
-        kind: "PodDisruptionBudget",
-        namespace: namespace.into(),
-        selector: Selector::Labels(String::new()),
-    });
+    let namespace = pod.namespace();
+    let listed = objects.list("PodDisruptionBudget", namespace, Selector::Labels(String::new()));
     let Some(budgets) = if_readable(listed.map(Some))? else {
         return Ok(true);
     };

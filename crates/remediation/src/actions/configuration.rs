@@ -2,7 +2,8 @@
 
 use super::{Input, privileges, workloads};
 use crate::{
-    ObjectRef, Refusal, Wait, commands,
+    ObjectRef, Refusal, Wait,
+    commands::{Verb, kubectl},
     draft::Builder,
     object::{Object as _, put_entry},
     progress::has_rollout,
@@ -39,7 +40,7 @@ pub(super) fn rotate_secret(builder: &mut Builder<'_>, input: Input<'_>) -> Resu
             reason: "A fix never stores the values of a Secret. Put the new values into another Secret, and name only \
                      that one in sourceSecret."
                 .into(),
-            command: Some(commands::kubectl("edit", &secret)),
+            command: Some(kubectl(Verb::Edit, &secret, &[])),
             is_needless: false,
         }));
     };

@@ -132,15 +132,10 @@ pub(super) fn delete_stuck(builder: &mut Builder<'_>, cron_job: &Value) -> Resul
 
 fn cannot_start(pod: &Value) -> bool {
     const STARTING: [&str; 3] = ["", "ContainerCreating", "PodInitializing"];
-    let mut statuses = pod
-        .items("/status/initContainerStatuses")
-        .iter()
-        .chain(pod.items("/status/containerStatuses"));
-    let is_unschedulable = pod
-        .items("/status/conditions")
-        .iter()
-        .any(|condition| condition["reason"] == "Unschedulable");
-    is_unschedulable || statuses.any(|status| !STARTING.contains(&status.text("/state/waiting/reason")))
+    let lists = ["/status/initContainerStatuses", "/status/containerStatuses"];
+    let mut statuses = lists.into_iter().flat_map(|list| pod.items(list));
+    pod.has_item("/status/conditions", "reason", "Unschedulable")
+        || statuses.any(|status| !STARTING.contains(&status.text("/state/waiting/reason")))
 }
 
 pub(super) fn delete_active(builder: &mut Builder<'_>, _: Input<'_>) -> Result<(), Stop> {

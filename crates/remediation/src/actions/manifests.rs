@@ -3,7 +3,7 @@
 use super::{Input, allowed::is_extra_kind, jobs, privileges};
 use crate::{
     Caution, ObjectRef, Rights, Risk,
-    commands::quote,
+    commands::Verb,
     draft::Builder,
     manager,
     object::{Object as _, content, is_guard, put},
@@ -130,13 +130,9 @@ pub(super) fn replace_job_template(builder: &mut Builder<'_>, input: Input<'_>) 
 }
 
 pub(super) fn helm_rollback(metadata: &Value, input: Input<'_>) -> Option<String> {
-    let release = manager::helm(metadata).map_or_else(|| "RELEASE".into(), |release| quote(&release.name));
-    let revision = input.get("revision").map(|revision| format!(" {}", quote(revision)));
+    let release = manager::helm(metadata).map_or_else(|| "RELEASE".into(), |release| release.name);
     let namespace = metadata["annotations"]["meta.helm.sh/release-namespace"].as_str();
     let namespace = namespace.or(metadata["namespace"].as_str()).unwrap_or("NAMESPACE");
-    Some(format!(
-        "helm rollback -n {} {release}{}",
-        quote(namespace),
-        revision.unwrap_or_default()
-    ))
+    let command = Verb::HelmRollback.with(&["-n", namespace, &release]);
+    Some(command.with(input.get("revision").as_slice()).to_string())
 }

@@ -2,7 +2,8 @@
 
 use super::{Input, budgets, pods};
 use crate::{
-    ObjectRef, Query, Request, Selector, commands,
+    ObjectRef, Selector,
+    commands::{Verb, kubectl},
     draft::Builder,
     object::{Object as _, put},
     reads::Stop,
@@ -39,16 +40,13 @@ pub(super) fn drain(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
     let first_step = builder.steps.len();
     cordon(builder, input)?;
     builder.no_undo = Some("evicted pods do not return to the node");
-    let hosted = builder.objects.query(Query::List {
-        kind: "Pod",
-        namespace: namespace.into(),
-        selector: Selector::Fields(format!("spec.nodeName={}", node.name)),
-    })?;
+    let on_node = Selector::Fields(format!("spec.nodeName={}", node.name));
+    let hosted = builder.objects.list("Pod", namespace, on_node)?;
     for pod in hosted
         .iter()
         .filter(|pod| !pod.is_terminating() && !pods::has_ended(pod))
     {
-        let name = format!("{}/{}", pod.text("/metadata/namespace"), pod.name());
+        let name = format!("{}/{}", pod.namespace(), pod.name());
         match pod.controller().map(|owner| owner.kind()) {
             // The owner of a static pod is its node.
             Some("DaemonSet" | "Node") => {}
@@ -61,19 +59,13 @@ pub(super) fn drain(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
                 {
                     builder.warn("Evicted pods lose the data of their emptyDir volumes.");
                 }
-                builder.add(
-                    phrase!("Evict Pod {}", name),
-                    pod,
-                    Request::Evict,
-                    pods::replacement(pod),
-                    false,
-                );
+                pods::evict(builder, phrase!("Evict Pod {}", name), pod);
             }
             None => builder.warn(phrase!("Pod {} stays, because no controller would replace it.", name)),
         }
     }
     if namespace.is_empty() {
-        let command = commands::kubectl("drain", &node) + " --ignore-daemonsets --delete-emptydir-data";
+        let command = kubectl(Verb::Drain, &node, &["--ignore-daemonsets", "--delete-emptydir-data"]);
         for step in builder.steps.iter_mut().skip(first_step) {
             step.command = Some(command.clone());
         }

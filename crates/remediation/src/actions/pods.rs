@@ -7,7 +7,7 @@ use crate::{
     object::Object as _,
     reads::{Stop, if_readable, refuse},
 };
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_fields::WorkloadKind;
 use serde_json::Value;
 
@@ -38,18 +38,18 @@ fn ill_health(pod: &Value) -> (bool, bool, i64) {
 }
 
 /// Returns the check that the controller of a pod has replaced it.
-pub(super) fn replacement(pod: &Value) -> Check {
+fn replacement(pod: &Value) -> Check {
     let is_known = |owner: &&Value| {
         let api_version = WorkloadKind::of(owner.kind()).map(WorkloadKind::api_version);
         WorkloadKind::owns_pods(owner.kind()) && api_version == Some(owner.text("/apiVersion"))
     };
     pod.controller().filter(is_known).map_or(Check::Gone, |owner| {
-        Check::Replaced(ObjectRef::new(
-            owner.kind(),
-            pod.text("/metadata/namespace"),
-            owner.text("/name"),
-        ))
+        Check::Replaced(ObjectRef::new(owner.kind(), pod.namespace(), owner.text("/name")))
     })
+}
+
+pub(super) fn evict(builder: &mut Builder<'_>, title: Phrase, pod: &Value) {
+    builder.add(title, pod, Request::Evict, replacement(pod), false);
 }
 
 fn delete_selected<'a>(builder: &mut Builder<'a>, input: Input<'_>, force: bool) -> Result<&'a Value, Stop> {
@@ -73,13 +73,7 @@ fn delete_selected<'a>(builder: &mut Builder<'a>, input: Input<'_>, force: bool)
     builder.fix.availability =
         (target.kind() != "Pod").then(|| builder.fix.phrases.add(availability::without_pods(&pods, &[pod])));
     if !force && budgets::protects(pod, builder.objects)? {
-        builder.add(
-            phrase!("Evict {}", pod.label()),
-            pod,
-            Request::Evict,
-            replacement(pod),
-            false,
-        );
+        evict(builder, phrase!("Evict {}", pod.label()), pod);
     } else {
         builder.delete(pod, force, replacement(pod));
     }
@@ -102,12 +96,7 @@ pub(super) fn force_delete(builder: &mut Builder<'_>, input: Input<'_>) -> Resul
     let node = ObjectRef::new("Node", "", pod.text("/spec/nodeName"));
     // A node that cannot be read counts as running.
     let may_run = match builder.objects.find(&node) {
-        Ok(found) => found.is_some_and(|node| {
-            !node
-                .items("/spec/taints")
-                .iter()
-                .any(|taint| taint["key"] == OUT_OF_SERVICE)
-        }),
+        Ok(found) => found.is_some_and(|node| !node.has_item("/spec/taints", "key", OUT_OF_SERVICE)),
         Err(stop) => if_readable(Err::<(), _>(stop)).map(|()| !node.name.is_empty())?,
     };
     if may_run {

@@ -204,10 +204,7 @@ pub(super) fn adjust_autoscaler(builder: &mut Builder<'_>, input: Input<'_>) -> 
         put(&mut autoscaler, "spec.metrics", metrics);
         values.push(phrase!("the CPU target to {} %", percent));
     }
-    let (min, max) = (
-        autoscaler.number("/spec/minReplicas"),
-        autoscaler.number("/spec/maxReplicas"),
-    );
+    let (min, max) = autoscaler.replica_range();
     if min > max {
         return refuse(format!(
             "minReplicas would be {min}, above maxReplicas {max}. Set both."

@@ -2,7 +2,7 @@
 
 use super::{Draft, FixContext, Step, changes, is_restart, push_new};
 use crate::{
-    Caution, Check, ObjectRef, Operation, PreparedFix, Query, Request, Rights, Risk, Selector, Version, Wait, fields,
+    Caution, Check, ObjectRef, Operation, PreparedFix, Request, Rights, Risk, Selector, Version, Wait, fields,
     object::{Object as _, api_group, known_kind},
     precondition::fingerprint,
     prepared::digest,
@@ -81,11 +81,8 @@ impl<'a> Builder<'a> {
 
     /// Returns the live objects of a kind in the namespace of the fix.
     pub(crate) fn list(&self, kind: &'static str) -> Result<&'a [Value], Stop> {
-        self.objects.query(Query::List {
-            kind,
-            namespace: self.context.namespace.into(),
-            selector: Selector::Labels(String::new()),
-        })
+        let all = Selector::Labels(String::new());
+        self.objects.list(kind, self.context.namespace, all)
     }
 
     pub(crate) fn current(&self, object: &ObjectRef) -> Result<Value, Stop> {

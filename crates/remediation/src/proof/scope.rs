@@ -3,7 +3,7 @@
 use super::Diagnosed;
 use crate::{
     PreparedFix,
-    lookup::{find, pods_of},
+    lookup::pods_of,
     object::{is_guard, restricts_admission},
 };
 use jiff::{SignedDuration, Timestamp};
@@ -225,11 +225,8 @@ impl Scope {
 
     /// Returns whether only workloads that the problem has affected still recover.
     pub(super) fn awaits_callers(&self, diagnosis: &Diagnosis) -> bool {
-        let ResourceRef {
-            kind, namespace, name, ..
-        } = &self.problem;
         // `recovering` has no API groups.
-        let is_problem = |other: &ResourceRef| (&other.kind, &other.namespace, &other.name) == (kind, namespace, name);
+        let is_problem = |other: &ResourceRef| other.key() == self.problem.key();
         diagnosis.recovering.iter().any(is_problem) && !diagnosis.starting.iter().any(is_problem)
     }
 
@@ -282,7 +279,7 @@ pub(super) fn findings(diagnosis: &Diagnosis) -> impl Iterator<Item = &Finding> 
 }
 
 fn last_success(cluster: &Cluster, cron_job: &ResourceRef) -> Option<Timestamp> {
-    let status = find(&cluster.cron_jobs, cron_job)?.status.as_ref()?;
+    let status = cluster.cron_jobs.find(cron_job)?.status.as_ref()?;
     Some(status.last_successful_time.as_ref()?.0)
 }
 

@@ -2,12 +2,7 @@
 
 use opsdeck_api::{Phrase, phrase};
 
-use crate::{
-    Fix, ResourceRef, Verb,
-    address::is_similar,
-    index::Index,
-    metadata::{name, namespace},
-};
+use crate::{Fix, ResourceRef, Verb, address::is_similar, index::Index, metadata::name};
 
 /// Returns the detail and the fix for the error of a workload.
 pub(super) fn explain(index: &Index<'_>, resource: &ResourceRef, message: &str) -> (Phrase, Fix) {
@@ -15,10 +10,9 @@ pub(super) fn explain(index: &Index<'_>, resource: &ResourceRef, message: &str) 
     let account = account.split(':').next().unwrap_or_default();
     let account = account.rsplit('/').next().unwrap_or_default();
     let detail = phrase!("The pods use the service account {account}, which does not exist.");
-    let mut accounts = index.cluster.service_accounts.iter().map(|account| &account.metadata);
-    let similar = accounts
-        .find(|other| namespace(other) == resource.namespace && is_similar(name(other), account))
-        .map(name);
+    let accounts = index.cluster.service_accounts.in_namespace(&resource.namespace);
+    let mut names = accounts.map(|it| name(&it.metadata));
+    let similar = names.find(|other| is_similar(other, account));
     let missing = ResourceRef::new("ServiceAccount", &resource.namespace, account);
     let create = Verb::Create("serviceaccount").of(&missing);
     match similar {

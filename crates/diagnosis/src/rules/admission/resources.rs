@@ -6,7 +6,7 @@ use crate::{
     Remedy,
     changes::last_write,
     index::Index,
-    metadata::{created, namespace},
+    metadata::created,
     quantity,
     rules::{explanation::between, patch, services::containers},
     workload::Workload,
@@ -132,10 +132,8 @@ pub(super) fn lower(index: &Index<'_>, workload: &Workload<'_>, key: &str, hard:
     let (resource, unit, request, _) = DEFAULTS
         .into_iter()
         .find(|row| row.0 == key.trim_start_matches("requests."))?;
-    let quotas = index.cluster.resource_quotas.iter().map(|quota| &quota.metadata);
-    let updates = quotas
-        .filter(|quota| namespace(quota) == workload.resource.namespace)
-        .filter_map(|quota| last_write("ResourceQuota", quota).max(created(quota)));
+    let quotas = index.cluster.resource_quotas.in_namespace(&workload.resource.namespace);
+    let updates = quotas.filter_map(|quota| last_write("ResourceQuota", &quota.metadata).max(created(&quota.metadata)));
     if updates.max()? > created(workload.metadata?)? {
         return None;
     }

@@ -97,7 +97,7 @@ fn check_run(index: &Index<'_>, objects: &Objects<'_>, run: &Object<'_>) -> Opti
     let (kind, namespace, name) = run.key();
     // The finding stays the same while one run after the other fails.
     let resource = match owner(&run.object.metadata) {
-        Some(owner) => ResourceRef::new(&owner.kind, namespace, &owner.name).in_api(&owner.api_version),
+        Some(owner) => ResourceRef::of_owner(owner, namespace),
         None => run.resource(),
     };
     let (cause, state, fix) = if is_waiting(problem) {

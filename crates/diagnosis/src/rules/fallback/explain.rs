@@ -9,7 +9,7 @@ use crate::{
     event::{event_evidence, event_time, is_warning},
     index::Index,
     metadata::name,
-    pod::{containers, gate_evidence, node_name, status_evidence, unmet_condition},
+    pod::{containers, gate_evidence, newest, node_name, status_evidence, unmet_condition},
     pod_context::PodContext,
     rules::logs,
     waiting::{present_warnings, waits_with_error},
@@ -120,14 +120,12 @@ fn pod_evidence(pod: &PodContext<'_, '_>) -> Vec<Evidence> {
 
 fn workload_evidence(index: &Index<'_>, workload: &Workload<'_>) -> Vec<Evidence> {
     let warning = newest_warning(&controller_events(index, workload));
-    let pods = workload.pods.iter().copied();
-    let newest = pods.max_by_key(|&pod| (&pod.metadata.creation_timestamp, name(&pod.metadata)));
     let conditions = index.deployment_conditions(&workload.resource).iter();
     let unavailable = conditions.filter(|condition| condition.type_ == "Available" && condition.status != "True");
     let messages = unavailable.filter_map(|condition| condition.message.as_deref());
     warning
         .into_iter()
-        .chain(newest.and_then(status_evidence))
+        .chain(newest(workload.pods.iter().copied()).and_then(status_evidence))
         .chain(messages.map(|message| Evidence::status(workload.resource.clone(), message)))
         .collect()
 }

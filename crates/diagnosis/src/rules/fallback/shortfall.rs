@@ -7,11 +7,15 @@ use k8s_openapi::api::{
 };
 
 use crate::{
+    ResourceRef,
     event::{event_time, first_time},
     index::Index,
     job::awaits_first_pod,
     metadata::name,
-    pod::{condition, containers, failure_reason, is_finished, is_ready, is_working, not_ready_since, ready_since},
+    pod::{
+        condition, containers, failure_reason, is_active, is_finished, is_ready, is_working, newest, not_ready_since,
+        ready_since,
+    },
     pod_context::PodContext,
     rules::jobs,
     waiting::{self, START_TIME, after},
@@ -91,7 +95,7 @@ fn rejected_pod<'a>(workload: &Workload<'a>) -> Option<Shortfall<'a>> {
     // The controller replaces a rejected pod at once, so the newest pod often has no status yet.
     let pods = workload.pods.iter().copied();
     let handled = pods.filter(|pod| is_rejected(pod) || containers(pod).next().is_some());
-    let pod = handled.max_by_key(|&pod| (&pod.metadata.creation_timestamp, name(&pod.metadata)))?;
+    let pod = newest(handled)?;
     is_rejected(pod).then(|| Shortfall {
         subject: Subject::RejectedPod(pod),
         since: not_ready_since(pod),
@@ -101,9 +105,7 @@ fn rejected_pod<'a>(workload: &Workload<'a>) -> Option<Shortfall<'a>> {
 
 fn unready_pod<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Shortfall<'a>> {
     let pods = workload.pods.iter().copied();
-    let unready = pods.filter(|pod| {
-        !is_ready(pod) && !is_finished(pod) && pod.metadata.deletion_timestamp.is_none() && !is_working(pod)
-    });
+    let unready = pods.filter(|pod| is_active(pod) && !is_ready(pod) && !is_working(pod));
     let deadlines = unready.map(|pod| (waiting::deadline(&PodContext { index, workload, pod }), pod));
     let (deadline, pod) = deadlines.min_by_key(|&(deadline, pod)| (deadline, name(&pod.metadata)))?;
     let shortfall = Shortfall {
@@ -190,9 +192,8 @@ fn last_activity(index: &Index<'_>, workload: &Workload<'_>) -> Option<Timestamp
 fn last_stop(index: &Index<'_>, workload: &Workload<'_>) -> Option<Timestamp> {
     let resource = Some(&workload.resource).filter(|resource| resource.kind == "StatefulSet")?;
     let stops = (0..workload.desired.min(MAX_ORDINAL)).filter_map(|ordinal| {
-        let pod_name = format!("{}-{ordinal}", resource.name);
-        let mut events = index.events("Pod", &resource.namespace, &pod_name).iter();
-        event_time(events.find(|event| event.reason.as_deref() == Some("Killing"))?)
+        let pod = ResourceRef::new("Pod", &resource.namespace, &format!("{}-{ordinal}", resource.name));
+        event_time(index.event(&pod, "Killing")?)
     });
     stops.max()
 }
@@ -215,9 +216,7 @@ fn job_without_pods<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Sh
 /// Returns the events of a workload and of its ReplicaSets.
 pub(super) fn controller_events<'a>(index: &Index<'a>, workload: &Workload<'_>) -> Vec<&'a Event> {
     let resource = &workload.resource;
-    let mut events = index
-        .events(&resource.kind, &resource.namespace, &resource.name)
-        .to_vec();
+    let mut events = index.events_of(resource).to_vec();
     if resource.kind != "ReplicaSet" {
         for replica_set in index.replica_sets(resource) {
             events.extend(index.events("ReplicaSet", &resource.namespace, name(&replica_set.metadata)));

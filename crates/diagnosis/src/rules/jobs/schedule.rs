@@ -7,7 +7,7 @@ use opsdeck_api::phrase;
 
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
-    event::{event_evidence, event_time, has_reason, is_warning},
+    event::{event_evidence, event_time, has_reason},
     index::Index,
     waiting::after,
 };
@@ -42,9 +42,7 @@ pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
     let is_running = status.is_some_and(|status| status.active.iter().flatten().next().is_some());
     let is_blocked = is_running && spec.concurrency_policy.as_deref() == Some("Forbid");
     let created = cron_job.metadata.creation_timestamp.as_ref()?.0;
-    let last = status
-        .and_then(|status| status.last_schedule_time.as_ref())
-        .map_or(created, |time| time.0);
+    let last = last_start(cron_job).unwrap_or(created);
     let Some(schedule) = parse_schedule(&spec.schedule, spec.time_zone.as_deref()) else {
         return check_invalid(index, cron_job, spec);
     };
@@ -61,9 +59,7 @@ pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
         due.strftime("%Y-%m-%d %H:%M UTC"),
         second.strftime("%Y-%m-%d %H:%M UTC")
     );
-    let events = index.events(&resource.kind, &resource.namespace, &resource.name);
-    let warning = events.iter().find(|event| is_warning(event));
-    let evidence = warning.map(|event| event_evidence(event));
+    let evidence = index.warning(&resource).map(event_evidence);
     let active = status.and_then(|status| status.active.as_ref()?.first()?.name.as_deref());
     let fix = match active.filter(|_| is_blocked) {
         Some(job) => Fix::new(phrase!(
@@ -78,16 +74,16 @@ pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
     Some(finding.since(Some(due)).evidence(evidence).fix(fix))
 }
 
+fn last_start(cron_job: &CronJob) -> Option<Timestamp> {
+    Some(cron_job.status.as_ref()?.last_schedule_time.as_ref()?.0)
+}
+
 /// Reports a schedule that the controller cannot use. It accepts more forms than the parser here,
 /// such as `@every 1h`, and can know other time zones.
 fn check_invalid(index: &Index<'_>, cron_job: &CronJob, spec: &CronJobSpec) -> Option<Finding> {
     let resource = ResourceRef::of(cron_job);
-    let last_start = cron_job
-        .status
-        .as_ref()
-        .and_then(|status| status.last_schedule_time.as_ref());
-    let last_start = last_start.map(|time| time.0);
-    let mut events = index.events(&resource.kind, &resource.namespace, &resource.name).iter();
+    let last_start = last_start(cron_job);
+    let mut events = index.events_of(&resource).iter();
     let event = events.find(|event| has_reason(event, SCHEDULE_ERRORS) && event_time(event) > last_start);
     let is_known = |zone| parse_schedule("@daily", Some(zone)).is_some();
     let unknown_zone = spec

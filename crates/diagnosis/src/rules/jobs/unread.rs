@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 
 use jiff::SignedDuration;
-use k8s_openapi::api::core::v1::Pod;
 
 use super::{FAILED_JOB_TTL, explain_container, failed_container};
 use crate::{
     Cause, Finding, Severity,
     index::Index,
     metadata::created,
-    pod::{finished_at, not_ready_since, phase},
+    pod::{finished_at, newest, not_ready_since, phase},
     pod_context::PodContext,
     settle::mark_undated,
     workload::Workload,
@@ -25,7 +24,7 @@ pub(super) fn check(index: &Index<'_>) -> Vec<Finding> {
         is_job && !index.cluster.jobs.is_known_in(&workload.resource.namespace)
     });
     // Only the last Job of a CronJob matters. The names of its Jobs end with their time.
-    let last_creation = |job: &Workload<'_>| created(&newest_pod(job)?.metadata);
+    let last_creation = |job: &Workload<'_>| created(&newest(job.pods.iter().copied())?.metadata);
     let mut last: BTreeMap<(&str, &str), &Workload<'_>> = BTreeMap::new();
     for job in workloads {
         let series = job.resource.name.trim_end_matches(|c: char| c.is_ascii_digit());
@@ -39,7 +38,7 @@ pub(super) fn check(index: &Index<'_>) -> Vec<Finding> {
 
 fn check_job<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Finding> {
     let has_only_failures = workload.pods.iter().all(|pod| phase(pod) == "Failed");
-    let pod = newest_pod(workload).filter(|_| has_only_failures)?;
+    let pod = newest(workload.pods.iter().copied()).filter(|_| has_only_failures)?;
     let container = failed_container(pod)?;
     let ended = finished_at(container.terminated()?).or_else(|| not_ready_since(pod))?;
     let may_retry = index.age(ended) < MAX_BACK_OFF;
@@ -54,9 +53,4 @@ fn check_job<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Finding> 
         mark_undated(&mut finding);
     }
     Some(finding)
-}
-
-fn newest_pod<'a>(workload: &Workload<'a>) -> Option<&'a Pod> {
-    let pods = workload.pods.iter().copied();
-    pods.max_by_key(|&pod| (created(&pod.metadata), &pod.metadata.name))
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use opsdeck_api::phrase;
 
-use crate::{Cause, Finding, ResourceRef, index::Index};
+use crate::{Cause, Finding, ResourceRef, index::Index, node::taints};
 
 const UNINITIALIZED: &str = "node.cloudprovider.kubernetes.io/uninitialized";
 
@@ -38,10 +38,8 @@ pub(crate) fn join_common_faults(index: &Index<'_>, findings: &mut [Finding]) {
 
 fn first_if_all_uninitialized(index: &Index<'_>) -> Option<ResourceRef> {
     let nodes = index.cluster.nodes.iter().map(|node| {
-        let mut taints = node.spec.as_ref()?.taints.iter().flatten();
-        taints
-            .any(|taint| taint.key == UNINITIALIZED)
-            .then(|| ResourceRef::of(&**node))
+        let is_uninitialized = taints(node).iter().any(|taint| taint.key == UNINITIALIZED);
+        is_uninitialized.then(|| ResourceRef::of(&**node))
     });
     nodes.collect::<Option<Vec<_>>>()?.into_iter().min()
 }

@@ -19,7 +19,7 @@ use crate::{
         explanation::contains_any,
         logs::{self, Listening},
         patch,
-        services::{offered_ports, target_number},
+        services::{offered_ports, target_in, target_number},
     },
 };
 
@@ -238,11 +238,7 @@ pub(super) fn speaks_http(pod: &PodContext<'_, '_>, container: &Container, port:
 /// Returns the ports of a container to which Services send.
 pub(super) fn service_ports(pod: &PodContext<'_, '_>, container: &Container) -> Vec<i32> {
     let offered = pod.workload.services.iter().flat_map(|service| offered_ports(service));
-    let ports = offered.filter_map(|offered| {
-        let mut declared = container.ports.iter().flatten();
-        let named = declared.find(|it| it.name.clone().map(IntOrString::String) == offered.target_port);
-        target_number(offered).or(named.map(|named| named.container_port))
-    });
+    let ports = offered.filter_map(|offered| target_in(offered, [container]));
     Vec::from_iter(ports.collect::<BTreeSet<_>>())
 }
 

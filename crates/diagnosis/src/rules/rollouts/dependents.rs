@@ -67,7 +67,7 @@ impl<'i, 'a> Dependents<'i, 'a> {
 
     fn running(&self) -> impl Iterator<Item = &'i Workload<'a>> + use<'i, 'a> {
         let workloads = self.index.workloads.iter();
-        workloads.filter(|workload| workload.desired > 0 && !workload.is_batch())
+        workloads.filter(|workload| workload.is_running())
     }
 
     fn users(&self) -> &HashMap<ResourceRef, ResourceRef> {

@@ -280,7 +280,7 @@ fn recent_evictions<'i, 'a>(index: &'i Index<'a>) -> BTreeMap<&'i ResourceRef, V
         first: first_time(event),
     };
     let mut evictions: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    let has_replicas = |workload: &&Workload<'_>| workload.desired > 0 && !workload.is_batch();
+    let has_replicas = |workload: &&Workload<'_>| workload.is_running();
     for workload in index.workloads.iter().filter(has_replicas) {
         for &pod in &workload.pods {
             let reported = (!events.is_empty()).then(|| events.remove(&namespaced_name(&pod.metadata)));

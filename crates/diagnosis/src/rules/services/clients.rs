@@ -35,7 +35,7 @@ pub(super) type Clients<'i, 'a> = BTreeMap<ServiceKey<'i>, Vec<Client<'i, 'a>>>;
 pub(super) fn by_service<'i, 'a>(index: &'i Index<'a>) -> Clients<'i, 'a> {
     let is_new = |workload: &Workload<'_>| workload.metadata.is_some_and(|metadata| index.is_new(metadata));
     // Jobs that have ended no longer need their addresses.
-    let is_running = |workload: &&Workload<'_>| workload.desired > 0 && !workload.is_batch() && !is_new(workload);
+    let is_running = |workload: &&Workload<'_>| workload.is_running() && !is_new(workload);
     let mut clients = Clients::new();
     for workload in index.workloads.iter().filter(is_running) {
         for (service, client) in used_services(index, workload) {
@@ -65,9 +65,8 @@ pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Finding
         let mut containers = workload.spec().into_iter().flat_map(containers);
         containers.any(|container| container.ports.iter().flatten().next().is_some())
     };
-    let servers = index.workloads.iter().filter(|workload| {
-        workload.services.is_empty() && workload.desired > 0 && !workload.is_batch() && has_port(workload)
-    });
+    let running = index.workloads.iter().filter(|workload| workload.is_running());
+    let servers = running.filter(|workload| workload.services.is_empty() && has_port(workload));
     let servers = servers.filter(|workload| index.cluster.services.is_known_in(&workload.resource.namespace));
     findings.extend(servers.filter_map(|workload| refused_service(index, workload)));
     findings
@@ -298,11 +297,10 @@ fn expose(index: &Index<'_>, workload: &Workload<'_>, clients: &[Client<'_, '_>]
 
 /// Returns a Service whose name is close to that of a missing one.
 pub(crate) fn similar_service<'a>(index: &Index<'a>, (namespace, name): ServiceKey<'_>) -> Option<&'a str> {
-    let services = index.cluster.services.iter().map(|service| (service, key(service)));
-    let similar = services
-        .filter(|(_, (other, similar))| *other == namespace && (is_similar(similar, name) || is_typo(name, similar)));
+    let services = index.cluster.services.in_namespace(namespace).map(|it| (it, key(it).1));
+    let similar = services.filter(|(_, other)| is_similar(other, name) || is_typo(name, other));
     // Charts add Services for peers and metrics beside the one for clients.
-    let ranks = similar.map(|(service, (_, name))| (is_auxiliary(name), is_headless(service), name.len(), name));
+    let ranks = similar.map(|(service, name)| (is_auxiliary(name), is_headless(service), name.len(), name));
     ranks.min().map(|(.., name)| name)
 }
 

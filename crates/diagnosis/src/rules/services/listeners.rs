@@ -11,7 +11,7 @@ use crate::{
     Cluster, ContainerRef, Evidence, ResourceRef,
     address::{ListenAddress, addresses, has_number, is_auxiliary},
     index::Index,
-    metadata::{name, namespace},
+    metadata::name,
     pod::{containers, is_ready},
     rules::{
         logs::{self, Listening},
@@ -219,13 +219,10 @@ pub(crate) fn containers_to_confirm(cluster: &Cluster, now: Timestamp) -> Vec<Co
     let found = workloads.into_iter().take(MAX_UNCONFIRMED).filter_map(|workload| {
         let (wanted, container) = (labels(workload)?, only_container(workload)?);
         let has_labels = |own: &Labels| wanted.iter().all(|(key, value)| own.get(key) == Some(value));
-        let pods = cluster.pods.iter().filter(|pod| {
-            namespace(&pod.metadata) == workload.resource.namespace
-                && pod.metadata.labels.as_ref().is_some_and(has_labels)
-                && is_ready(pod)
-        });
+        let pods = cluster.pods.in_namespace(&workload.resource.namespace);
+        let pods = pods.filter(|pod| pod.metadata.labels.as_ref().is_some_and(has_labels) && is_ready(pod));
         let views = pods
-            .flat_map(|pod| containers(pod))
+            .flat_map(containers)
             .filter(|view| view.status.name == container.name);
         views.map(|view| view.reference()).min()
     });

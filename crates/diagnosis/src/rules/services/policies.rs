@@ -3,20 +3,15 @@
 use k8s_openapi::{
     api::{
         core::v1::{Service, ServicePort},
-        networking::v1::{NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort},
+        networking::v1::{NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec},
     },
     apimachinery::pkg::util::intstr::IntOrString,
 };
 use opsdeck_api::{Phrase, phrase};
 
-use super::{clients::Clients, containers, labels, offered_ports, target_number};
+use super::{clients::Clients, containers, labels, offered_ports, target_in, target_number};
 use crate::{
-    Cause, Finding, Fix, ResourceRef, Severity,
-    index::Index,
-    metadata::{name, namespace},
-    rules::dns,
-    selection::Labels,
-    selector,
+    Cause, Finding, Fix, ResourceRef, Severity, index::Index, metadata::name, rules::dns, selection::Labels, selector,
     workload::Workload,
 };
 
@@ -36,7 +31,9 @@ pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Finding
     let findings = connections.filter_map(|(client, service)| {
         let server = index.selected_by(service).next()?;
         blocked_dns(index, client.workload, &dns_ports).or_else(|| {
-            let finding = blocked_ingress(index, client.workload, server, target_port(service, client.port)?)?;
+            // Named ports are not resolved.
+            let port = target_number(offered_port(service, client.port)?)?;
+            let finding = blocked_ingress(index, client.workload, server, port)?;
             Some(finding.evidence([client.evidence()]))
         })
     });
@@ -55,16 +52,10 @@ pub(crate) fn blocking_policy(
         return None;
     }
     let server = index.selected_by(service).next();
-    let port = target_port(service, port).or_else(|| {
-        let name = offered_port(service, port)?.target_port.as_ref()?;
-        let mut declared = containers(server?.spec()?).flat_map(|container| container.ports.iter().flatten());
-        let named = declared.find(|declared| declared.name.clone().map(IntOrString::String).as_ref() == Some(name));
-        Some(named?.container_port)
-    })?;
+    let serving = server.and_then(Workload::spec).into_iter().flat_map(containers);
+    let port = target_in(offered_port(service, port)?, serving)?;
     let policies = policies(index, client, "Egress");
-    let mut rules = policies
-        .iter()
-        .flat_map(|policy| policy.spec.iter().flat_map(|spec| spec.egress.iter().flatten()));
+    let mut rules = specs(&policies).flat_map(|spec| spec.egress.iter().flatten());
     let is_allowed = rules.any(|rule| {
         let peers = rule.to.as_deref().unwrap_or_default();
         let is_server = |peer| server.is_none_or(|server| includes(index, peer, client, server));
@@ -87,8 +78,7 @@ fn policies<'a>(index: &Index<'a>, workload: &Workload<'_>, direction: &str) -> 
     let Some(labels) = labels(workload) else {
         return Vec::new();
     };
-    let policies = index.cluster.network_policies.iter().map(|policy| &**policy);
-    let policies = policies.filter(|policy| namespace(&policy.metadata) == workload.resource.namespace);
+    let (all, namespace) = (&index.cluster.network_policies, &workload.resource.namespace);
     let selects = |policy: &&NetworkPolicy| {
         let Some(spec) = &policy.spec else { return false };
         let has_direction = match &spec.policy_types {
@@ -101,15 +91,13 @@ fn policies<'a>(index: &Index<'a>, workload: &Workload<'_>, direction: &str) -> 
             .is_none_or(|pods| selector::matches(pods, labels));
         has_direction && matches
     };
-    policies.filter(selects).collect()
+    all.in_namespace(namespace).filter(selects).collect()
 }
 
 /// Reports a workload whose policies allow no requests to the cluster DNS.
 pub(crate) fn blocked_dns(index: &Index<'_>, client: &Workload<'_>, ports: &[i32]) -> Option<Finding> {
     let policies = policies(index, client, "Egress");
-    let mut rules = policies
-        .iter()
-        .flat_map(|policy| policy.spec.iter().flat_map(|spec| spec.egress.iter().flatten()));
+    let mut rules = specs(&policies).flat_map(|spec| spec.egress.iter().flatten());
     if rules.any(|rule| ports.iter().any(|port| allows_port(rule.ports.as_deref(), *port))) {
         return None;
     }
@@ -128,11 +116,7 @@ pub(crate) fn blocked_dns(index: &Index<'_>, client: &Workload<'_>, ports: &[i32
 fn blocked_ingress(index: &Index<'_>, client: &Workload<'_>, server: &Workload<'_>, port: i32) -> Option<Finding> {
     let policies = policies(index, server, "Ingress");
     let first = policies.first()?;
-    let rules = || {
-        policies
-            .iter()
-            .flat_map(|policy| policy.spec.iter().flat_map(|spec| spec.ingress.iter().flatten()))
-    };
+    let rules = || specs(&policies).flat_map(|spec| spec.ingress.iter().flatten());
     let from_client = || {
         rules().filter(|rule| {
             let peers = rule.from.as_deref().unwrap_or_default();
@@ -157,6 +141,10 @@ fn blocked_ingress(index: &Index<'_>, client: &Workload<'_>, server: &Workload<'
     };
     let advice = phrase!("Allow ingress from the pods of {client_name} to port {port}.");
     Some(blocked(cause, ResourceRef::of(*first), client, detail, advice))
+}
+
+fn specs<'a>(policies: &[&'a NetworkPolicy]) -> impl Iterator<Item = &'a NetworkPolicySpec> {
+    policies.iter().filter_map(|policy| policy.spec.as_ref())
 }
 
 fn blocked(cause: Cause, policy: ResourceRef, client: &Workload<'_>, detail: Phrase, advice: Phrase) -> Finding {
@@ -194,11 +182,6 @@ fn includes(index: &Index<'_>, peer: &NetworkPolicyPeer, own: &Workload<'_>, oth
     };
     let has_labels = |pods| labels(other).is_none_or(|labels| selector::matches(pods, labels));
     has_namespace && peer.pod_selector.as_ref().is_none_or(has_labels)
-}
-
-/// Returns the port of the container behind a port of a Service. Named ports are not resolved.
-fn target_port(service: &Service, port: Option<u16>) -> Option<i32> {
-    target_number(offered_port(service, port)?)
 }
 
 fn offered_port(service: &Service, port: Option<u16>) -> Option<&ServicePort> {

@@ -17,7 +17,7 @@ use crate::{
     address::is_auxiliary,
     changes::earlier_specs,
     index::Index,
-    pod::is_finished,
+    pod::is_active,
     rules::{logs::Listening, patch, probes::spec as probes},
     workload::Workload,
 };
@@ -333,8 +333,7 @@ fn declared_ports<'a>(workloads: &[&Workload<'a>]) -> impl Iterator<Item = &'a C
     let specs = workloads.iter().flat_map(|workload| {
         let template = workload.template.and_then(|template| template.spec.as_ref());
         // Admission webhooks add containers to pods, for example those of a service mesh.
-        let pods = workload.pods.iter();
-        let active = pods.filter(|pod| !is_finished(pod) && pod.metadata.deletion_timestamp.is_none());
+        let active = workload.pods.iter().filter(|pod| is_active(pod));
         template.into_iter().chain(active.filter_map(|pod| pod.spec.as_ref()))
     });
     specs

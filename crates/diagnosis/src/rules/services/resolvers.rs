@@ -41,8 +41,7 @@ pub(crate) fn use_cluster_dns(index: &Index<'_>, workload: &Workload<'_>) -> Opt
 
 /// Reports pods that use Services, but ask a DNS server that does not know them.
 pub(super) fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding> {
-    let is_running = workload.desired > 0 && !workload.is_batch();
-    let spec = workload.template?.spec.as_ref().filter(|_| is_running)?;
+    let spec = workload.template?.spec.as_ref().filter(|_| workload.is_running())?;
     let fix = use_cluster_dns(index, workload)?;
     let (service, _) =
         used_services(index, workload).find(|((place, name), _)| index.service(place, name).is_some())?;

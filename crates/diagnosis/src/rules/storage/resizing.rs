@@ -34,8 +34,7 @@ fn check_claim(index: &Index<'_>, claim: &PersistentVolumeClaim) -> Option<Findi
         Some((Evidence::status(resource.clone(), message).at(since), since))
     });
     let (evidence, since) = from_status.or_else(|| {
-        let mut events = index.events(&resource.kind, &resource.namespace, &resource.name).iter();
-        let event = events.find(|event| event.reason.as_deref() == Some("VolumeResizeFailed"))?;
+        let event = index.event(&resource, "VolumeResizeFailed")?;
         index
             .is_recent(event)
             .then(|| (event_evidence(event), first_time(event)))
