@@ -86,20 +86,13 @@ pub struct Fix {
     pub phrases: Phrases,
 }
 
-/// A program that suggests fixes, and that text from the cluster can mislead.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Suggester {
-    Model,
-    Agent,
-}
-
-impl Suggester {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Model => "model",
-            Self::Agent => "agent",
-        }
+crate::words! {
+    /// A program that suggests fixes, and that text from the cluster can mislead.
+    #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+    #[serde(rename_all = "lowercase")]
+    pub enum Suggester {
+        Model = "model",
+        Agent = "agent",
     }
 }
 

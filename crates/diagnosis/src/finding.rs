@@ -219,28 +219,19 @@ impl std::fmt::Display for ResourceRef {
     }
 }
 
-/// Effect of a problem.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Severity {
-    /// No present effect.
-    Low,
-    /// Redundancy is lost, or a deadline is near.
-    Medium,
-    /// Fewer replicas serve than desired.
-    High,
-    /// No replica serves.
-    Critical,
-}
-
-impl Severity {
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Low => "low",
-            Self::Medium => "medium",
-            Self::High => "high",
-            Self::Critical => "critical",
-        }
+opsdeck_api::words! {
+    /// Effect of a problem.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+    #[serde(rename_all = "lowercase")]
+    pub enum Severity: name {
+        /// No present effect.
+        Low = "low",
+        /// Redundancy is lost, or a deadline is near.
+        Medium = "medium",
+        /// Fewer replicas serve than desired.
+        High = "high",
+        /// No replica serves.
+        Critical = "critical",
     }
 }
 

@@ -161,15 +161,17 @@ pub struct ObjectRef {
     pub name: String,
 }
 
-#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Risk {
-    #[default]
-    Low,
-    /// Users can notice it for a moment.
-    Medium,
-    /// It can lose capacity or data, or reaches beyond the workload.
-    High,
+opsdeck_api::words! {
+    #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+    #[serde(rename_all = "lowercase")]
+    pub enum Risk: name {
+        #[default]
+        Low = "low",
+        /// Users can notice it for a moment.
+        Medium = "medium",
+        /// It can lose capacity or data, or reaches beyond the workload.
+        High = "high",
+    }
 }
 
 /// A reason why a fix needs a person.
@@ -183,16 +185,18 @@ pub enum Caution {
     Migration,
 }
 
-/// The objects that Opsdeck may change. Each level includes the ones before it.
-#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Rights {
-    #[default]
-    None,
-    /// Workloads with their pods, Services and autoscalers.
-    Workloads,
-    /// Also nodes, configuration, and commands in containers.
-    All,
+opsdeck_api::words! {
+    /// The objects that Opsdeck may change. Each level includes the ones before it.
+    #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+    #[serde(rename_all = "lowercase")]
+    pub enum Rights: name {
+        #[default]
+        None = "none",
+        /// Workloads with their pods, Services and autoscalers.
+        Workloads = "workloads",
+        /// Also nodes, configuration, and commands in containers.
+        All = "all",
+    }
 }
 
 /// The tool that applies an object from a source of its own.
@@ -207,11 +211,13 @@ pub struct Manager {
     pub phrases: Phrases,
 }
 
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub enum Tool {
-    ArgoCd,
-    Flux,
-    Helm,
+opsdeck_api::words! {
+    #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+    pub enum Tool: name {
+        ArgoCd = "Argo CD",
+        Flux = "Flux",
+        Helm = "Helm",
+    }
 }
 
 /// The Helm release of a changed object.
@@ -247,16 +253,6 @@ pub enum Progress {
     Failed(Phrase),
     /// Somebody else has changed a written field or deleted the object.
     Overwritten(Phrase),
-}
-
-impl Tool {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::ArgoCd => "Argo CD",
-            Self::Flux => "Flux",
-            Self::Helm => "Helm",
-        }
-    }
 }
 
 impl PreparedFix {
@@ -300,26 +296,6 @@ impl PreparedFix {
         let unescaped = lines.map(|line| &line.text).chain(params).chain(commands);
         texts.extend(unescaped.flat_map(|text| ["\n", text.as_str()]));
         self.credentials = of_objects.within(&texts);
-    }
-}
-
-impl Risk {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Low => "low",
-            Self::Medium => "medium",
-            Self::High => "high",
-        }
-    }
-}
-
-impl Rights {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::Workloads => "workloads",
-            Self::All => "all",
-        }
     }
 }
 

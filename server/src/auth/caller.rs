@@ -32,17 +32,19 @@ pub struct Caller {
     pub session: Option<SessionId>,
 }
 
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum AuthMethod {
-    Key,
-    /// A bearer token of the OpenID provider or of `opsdeck login`.
-    Token,
-    /// The cookie of an API key or of a person.
-    Session,
-    Dev,
-    /// A click in Slack, a signed webhook of PagerDuty, or a tool of an investigation. The caller
-    /// lasts for one request.
-    Reply,
+opsdeck_api::words! {
+    #[derive(Clone, Copy, Debug, Eq, PartialEq)]
+    pub enum AuthMethod {
+        Key = "key",
+        /// A bearer token of the OpenID provider or of `opsdeck login`.
+        Token = "token",
+        /// The cookie of an API key or of a person.
+        Session = "session",
+        Dev = "dev",
+        /// A click in Slack, a signed webhook of PagerDuty, or a tool of an investigation. The
+        /// caller lasts for one request.
+        Reply = "reply",
+    }
 }
 
 // === impl AuthResult ===
@@ -144,20 +146,6 @@ impl Caller {
         match self.principal.person {
             Some(_) => AuthError::AccessChanged,
             None => AuthError::Invalid,
-        }
-    }
-}
-
-// === impl AuthMethod ===
-
-impl AuthMethod {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Key => "key",
-            Self::Token => "token",
-            Self::Session => "session",
-            Self::Dev => "dev",
-            Self::Reply => "reply",
         }
     }
 }
