@@ -88,12 +88,14 @@ chart() {
   helm lint --strict --quiet deploy/chart
 }
 
-# Two commands, because the features of the server build and the browser build exclude each other.
+# The features of the server build and the browser build exclude each other.
 # With a low priority, because `make test-system` runs tests with deadlines at the same time.
 clippy() {
   need lint_rust || return 0
   # The build script would otherwise build the bundle once more.
-  OPSDECK_EMBED_BUNDLE=false nice cargo clippy --workspace --all-targets --test cluster --locked -- -D warnings
+  OPSDECK_EMBED_BUNDLE=false nice cargo clippy --workspace --all-targets --locked -- -D warnings
+  # --all-targets leaves out a target with `test = false`.
+  OPSDECK_EMBED_BUNDLE=false nice cargo clippy --workspace --test cluster --locked -- -D warnings
   nice cargo clippy --package opsdeck-app --features hydrate --target wasm32-unknown-unknown --profile wasm-dev \
     --locked -- -D warnings
 }
