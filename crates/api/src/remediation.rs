@@ -60,6 +60,7 @@ pub static REMEDIATIONS: KindInfo = KindInfo {
         "fixState",
         "title",
         "issueTitle",
+        "undoes",
     ],
     search: SearchFields {
         title: "/strategy",
