@@ -151,7 +151,7 @@ cluster_tests() {
 }
 
 # More threads than cores, because most of these tests wait for timers.
-cluster() { cluster_tests cluster 6; }
+cluster() { cluster_tests cluster 4; }
 
 # All at once, because scenarios that run at the same time share their API server.
 scenarios() { cluster_tests scenarios 64; }
