@@ -216,7 +216,7 @@ size() (
 node_tests() {
   { can scripts/node.sh --check && need node && need contract && need agents && need browser; } || return 0
   PYTHONPATH=$(python_packages contract/requirements.txt):$(python_packages contract/agents-requirements.txt) \
-    CHROMIUM=$(find_chromium) PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 \
+    CHROMIUM=$(find_chromium) OPSDECK_BIN=${OPSDECK_BIN:-$TARGET/debug/opsdeck} PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 \
     scripts/node.sh python3 -m pytest -p no:cacheprovider --verbose --exitfirst --tb=short \
     --durations=0 "$@" ${arguments[@]+"${arguments[@]}"} 2>&1 | tee "$log/$stage.log"
 }
