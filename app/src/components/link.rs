@@ -78,7 +78,8 @@ pub(crate) fn encode_segment(text: &str) -> String {
     utf8_percent_encode(text, PATH_SEGMENT).to_string()
 }
 
-/// Returns None unless the URL is that of a web page. Whoever can write an object can store any URL.
+/// Returns None unless the URL is that of a web page. Whoever can write an object can store any
+/// URL.
 pub(crate) fn external_link(url: &str, label: &'static str) -> Option<AnyView> {
     let url = Some(url).filter(|url| url.starts_with("https://") || url.starts_with("http://"))?;
     Some(view! { <a class="go" href=url.to_owned() rel="external noreferrer">{label}</a> })

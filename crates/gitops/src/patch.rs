@@ -81,7 +81,8 @@ impl<'a> Patch<'a> {
     }
 }
 
-/// Returns whether a strategic merge patch could leave a list with other items, or in another order.
+/// Returns whether a strategic merge patch could leave a list with other items, or in another
+/// order.
 fn is_merged_differently(field: &FieldChange) -> bool {
     // A new item would come first, before the variables that it refers to.
     let is_item = !matches!(field.path.last(), Some(PathSegment::Key(_)));

@@ -97,7 +97,8 @@ pub(super) struct Search<'s, 'a> {
 }
 
 impl<'s, 'a> Search<'s, 'a> {
-    /// Returns the changes, most likely first, a better fix than that of the rule, and the remedies.
+    /// Returns the changes, most likely first, a better fix than that of the rule, and the
+    /// remedies.
     ///
     /// `suggested` has the remedies of the rule. Undoing a change comes before them.
     fn run(&self, mut suggested: Vec<Remedy>) -> (Vec<Change>, Option<Fix>, Vec<Remedy>) {

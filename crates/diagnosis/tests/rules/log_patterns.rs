@@ -51,7 +51,7 @@ fn samples_select_their_pattern() {
 }
 
 #[test]
-fn entries_of_a_message_file_have_the_same_translated_keys() {
+fn message_entries_share_translated_keys() {
     for (stem, entries) in files("message-patterns") {
         for entry in &entries {
             for key in ["class", "cause", "reason", "advice"] {

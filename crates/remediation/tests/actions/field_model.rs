@@ -88,7 +88,7 @@ fn reported_name_with_equals_sign_resolves() {
 }
 
 #[test]
-fn arguments_of_custom_resource_may_be_a_map() {
+fn custom_arguments_may_be_a_map() {
     let object = |spec| json!({"apiVersion": "example.com/v1", "kind": "Task", "spec": spec});
     let after = object(json!({"command": true, "step": {"args": {"size": 1}}}));
     let changes = manifest_changes(&object(json!({})), Some(&after));

@@ -90,7 +90,8 @@ pub(super) fn patterns() -> impl Iterator<Item = &'static Pattern> {
     FILES.iter().flat_map(|(_, matcher)| &matcher.patterns)
 }
 
-/// Returns the ids of the entries in a file of `message-patterns` that match, the deciding one first.
+/// Returns the ids of the entries in a file of `message-patterns` that match, the deciding one
+/// first.
 pub fn matching_message_ids(file_stem: &str, message: &str) -> Vec<&'static str> {
     let files = FILES.iter().filter(|(name, _)| *name == file_stem);
     let matching = files.flat_map(|(_, matcher)| matcher.find(message, &[]));
