@@ -4,9 +4,10 @@ use crate::{
     changes::{change_list, gaps, object_filters},
     client::{Api, ApiError},
     components::{
-        badge::{State, StateLabel},
+        badge::{State, StateLabel, Tone},
         field::{list, parse},
         format::resource_label,
+        icon::Icon,
         incident_summary::headline,
         link::{encode_segment, href, object_href, resource_link, use_query, workload_href},
         notice::EmptyNotice,
@@ -27,7 +28,7 @@ use opsdeck_api::{
     List, Query, ResourceRef,
     diagnosis::ReplicaCount,
     incident::IncidentItem,
-    workload::{WorkloadDetail, WorkloadItem},
+    workload::{WorkloadDetail, WorkloadHealth, WorkloadItem},
 };
 use serde_json::{Value, json};
 
@@ -59,18 +60,29 @@ fn page(list: List<WorkloadItem>) -> AnyView {
              namespace,
              name,
              replicas,
+             health,
          }| {
             let resource = ResourceRef { kind, name, namespace };
-            let lacks_replicas = replicas.is_some_and(|count| count.ready < count.desired);
+            let has_problem = health <= WorkloadHealth::Affected;
             view! {
-                <li class=if lacks_replicas { "marked bad" } else { "marked" }>
+                <li class=if has_problem { "marked bad" } else { "marked" }>
                     <a class="go" href=workload_href(&resource)>{resource_label(&resource)}</a>
-                    <p>{replicas.map(readiness)}</p>
+                    <p><State label=health_label(health) /> " " {replicas.map(readiness)}</p>
                 </li>
             }
         },
     );
     view! { <div class="body stack">{items(rows.collect())} <Pager path=PATH meta=meta shown=shown /></div> }
+}
+
+fn health_label(health: WorkloadHealth) -> StateLabel {
+    match health {
+        WorkloadHealth::Failing => StateLabel::new(Tone::Bad, Icon::Alert, "Failing"),
+        WorkloadHealth::Affected => StateLabel::new(Tone::Waiting, Icon::Alert, "Affected by another problem"),
+        WorkloadHealth::Unknown => StateLabel::new(Tone::Neutral, Icon::Question, "Unknown"),
+        WorkloadHealth::RollingOut => StateLabel::new(Tone::Busy, Icon::Spin, "Rolling out"),
+        WorkloadHealth::Healthy => StateLabel::new(Tone::Good, Icon::Check, "Healthy"),
+    }
 }
 
 fn readiness(count: ReplicaCount) -> String {
@@ -153,7 +165,7 @@ fn details(detail: WorkloadDetail, incidents: &List<IncidentItem>, all_changes: 
     };
     let no_calls = tr("None found in variables, arguments and configuration files.");
     view! {
-        <p><b>{detail.replicas.map(readiness)}</b> " " <span class="dim">{tr("as of ")} <DateTime at=detail.checked_at /></span></p>
+        <p><State label=health_label(detail.health) /> " " <b>{detail.replicas.map(readiness)}</b> " " <span class="dim">{tr("as of ")} <DateTime at=detail.checked_at /></span></p>
         <div class="two">
             <div class="stack">
                 {graph(&json, &Value::Null, true)}

@@ -67,6 +67,10 @@ oidc:
   # Ports of the provider's pods, or of its proxy. The NetworkPolicy opens these and the port of the issuer.
   ports: [443]
 
+incidents:
+  # Also open incidents for single Jobs and pods that nothing is known to need, such as those of CI.
+  singleRuns: false
+
 signals:
   # Rate at which each replica samples the logs of ready pods. 0 turns the sampling off.
   logRequestsPerSecond: 4

@@ -152,10 +152,14 @@ fn logs_and_metrics(basis: &Basis) -> String {
     if basis.logs_forbidden {
         text += tr(" (permission denied)");
     }
-    match basis.metrics.is_empty() {
+    text = match basis.metrics.is_empty() {
         true => text + tr(", no metrics"),
         false => tr_format!("{}, metrics from {}", text, basis.metrics.join(", ")),
+    };
+    if basis.metrics_failed {
+        text += tr(" (queries to Prometheus failed)");
     }
+    text
 }
 
 /// Tells which problems cannot be found, because objects are missing or cannot be read.

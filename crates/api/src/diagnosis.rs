@@ -1,6 +1,8 @@
 //! The diagnosis: its state, and what it knows about an incident.
 
-use crate::{Number, ResourceRef, alert::IncidentAlert, fleet::FailureElsewhere, graph::IncidentGraph};
+use crate::{
+    Number, ResourceRef, alert::IncidentAlert, dependency::PathStep, fleet::FailureElsewhere, graph::IncidentGraph,
+};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt};
 use utoipa::ToSchema;
@@ -65,6 +67,9 @@ pub struct Basis {
     pub logs_forbidden: bool,
     /// The sources of metrics: `metrics-server`, `kubelet`, `Prometheus` or `signals.csv`.
     pub metrics: Vec<String>,
+    /// Some or all of the last queries to Prometheus have failed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub metrics_failed: bool,
 }
 
 impl Basis {
@@ -75,6 +80,7 @@ impl Basis {
         self.workloads += other.workloads;
         self.workloads_with_logs += other.workloads_with_logs;
         self.logs_forbidden |= other.logs_forbidden;
+        self.metrics_failed |= other.metrics_failed;
         // All namespaces with metrics have the same sources.
         if self.metrics.is_empty() {
             self.metrics.clone_from(&other.metrics);
@@ -96,9 +102,13 @@ impl fmt::Display for Basis {
             f.write_str(" (permission denied)")?;
         }
         match self.metrics.as_slice() {
-            [] => f.write_str(", no metrics."),
-            sources => write!(f, ", metrics from {}.", sources.join(", ")),
+            [] => f.write_str(", no metrics")?,
+            sources => write!(f, ", metrics from {}", sources.join(", "))?,
         }
+        if self.metrics_failed {
+            f.write_str(" (queries to Prometheus failed)")?;
+        }
+        f.write_str(".")
     }
 }
 
@@ -151,6 +161,9 @@ pub struct IncidentDiagnosis {
     pub affected: Vec<ResourceRef>,
     /// Number of all affected objects.
     pub affected_count: usize,
+    /// The change, the cause, and then each object after the one that it needs. At most 100.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub path: Vec<PathStep>,
     /// Failing pods come first. At most 10.
     pub pods: Vec<IncidentPod>,
     /// Newest first. At most 10.
@@ -183,6 +196,9 @@ pub struct Mentions {
     /// The time of the report whose texts were searched.
     pub checked_at: Option<String>,
     pub objects: Vec<ResourceRef>,
+    /// The namespace of the command of the fix. Empty for a cluster-wide command.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command_namespace: Option<String>,
 }
 
 /// A commit in the repository from which Argo CD or Flux applies an object.

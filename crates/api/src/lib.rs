@@ -17,6 +17,7 @@ pub mod bulk;
 pub mod change;
 pub mod cluster;
 pub mod controller;
+pub mod dependency;
 pub mod diagnosis;
 pub mod drill;
 pub mod explanation;

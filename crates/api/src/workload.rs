@@ -16,6 +16,22 @@ pub struct WorkloadItem {
     pub name: String,
     /// Null for Jobs and CronJobs.
     pub replicas: Option<ReplicaCount>,
+    pub health: WorkloadHealth,
+}
+
+/// The state of a workload in the latest diagnosis, worst first.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
+pub enum WorkloadHealth {
+    /// The cause of a problem is in this workload.
+    Failing,
+    /// The problem of another object affects it. That object can be in another namespace.
+    Affected,
+    /// A problem is too new to judge, or replicas are missing without a reported problem.
+    Unknown,
+    /// Pods are starting or being replaced, and still have time.
+    RollingOut,
+    /// It has its replicas, and the logs and metrics that were read show no problem.
+    Healthy,
 }
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
@@ -26,6 +42,7 @@ pub struct WorkloadDetail {
     pub checked_at: String,
     /// Null for Jobs and CronJobs.
     pub replicas: Option<ReplicaCount>,
+    pub health: WorkloadHealth,
     /// The last 15 minutes. Null if no signal was measured.
     pub graph: Option<IncidentGraph>,
     /// Failing pods come first. At most 10.

@@ -90,6 +90,7 @@ pub struct Config {
     /// None if the diagnosis reads no signals from Prometheus.
     pub prometheus_signals: Option<SignalSettings>,
     pub rules: Rules,
+    pub single_run_incidents: bool,
     /// None if no model is configured.
     pub explanations: Option<ExplanationConfig>,
     pub instances: instances::Settings,
@@ -214,6 +215,7 @@ impl Config {
             prometheus: None,
             prometheus_signals: None,
             rules: Rules::default(),
+            single_run_incidents: false,
             retention: retention::Settings::default(),
             explanations: None,
             controllers: BTreeSet::new(),
@@ -305,6 +307,7 @@ impl TryFrom<ServeArgs> for Config {
             prometheus,
             prometheus_signals,
             rules,
+            single_run_incidents: args.single_run_incidents,
             explanations: args.explanations.config()?,
             instances,
             aiops_instance,

@@ -19,6 +19,12 @@ const LOG_LINES: usize = 200;
 const MAX_LOG_BYTES: usize = 512 * 1024;
 /// Containers whose logs are read for one diagnosis.
 const MAX_LOGS: usize = 50;
+/// Later diagnoses read the ends of further logs, because a shared cause can fail many workloads.
+const MAX_KEPT_LOGS: usize = 250;
+const FURTHER_LOG_LINES: usize = 50;
+const MAX_FURTHER_LOG_BYTES: usize = 32 * 1024;
+/// A failed read is repeated before its incident opens.
+const RETRY_INTERVAL: Duration = Duration::from_secs(3);
 /// The kubelet of a broken node does not respond, and the other problems cannot wait for it.
 const LOG_TIMEOUT: Duration = Duration::from_secs(2);
 const POD_TIMEOUT: Duration = Duration::from_secs(10);
@@ -36,6 +42,7 @@ pub(crate) struct LogCache {
 struct CachedLog {
     pod_version: Option<String>,
     read_at: Instant,
+    is_first_read: bool,
     /// The reason why the latest read has brought nothing. Cached lines still count.
     failure: Option<Unread>,
     previous: Vec<String>,
@@ -54,31 +61,35 @@ impl LogCache {
     /// Adds the logs of unhealthy containers. Notes why the other ones are missing.
     pub(crate) async fn add_to(&mut self, cluster: &mut Cluster, now: jiff::Timestamp) {
         let mut containers = containers_to_explain(cluster, now);
-        let others = containers.split_off(containers.len().min(MAX_LOGS));
+        let others = containers.split_off(containers.len().min(MAX_KEPT_LOGS));
         cluster
             .logs
             .unread
             .extend(others.into_iter().map(|container| (container, Unread::OverBudget)));
         let versions = pod_versions(cluster, &containers);
         let deadline = Instant::now() + LOG_TIMEOUT;
-        let reads = containers
-            .iter()
-            .zip(&versions)
-            .filter(|(container, version)| self.logs.get(container).is_none_or(|log| log.is_outdated(version)));
-        let reads = reads.map(|(container, version)| async {
-            let (previous, current) = tokio::join!(
-                self.read_log(container, true, deadline),
-                self.read_log(container, false, deadline)
-            );
-            let log = CachedLog {
-                pod_version: version.clone(),
-                read_at: Instant::now(),
-                failure: current.as_ref().and(previous.as_ref()).err().copied(),
-                previous: previous.unwrap_or_default(),
-                current: current.unwrap_or_default(),
-            };
-            (container.clone(), log)
-        });
+        let mut due = Vec::from_iter(containers.iter().zip(&versions).enumerate());
+        due.retain(|(_, (container, version))| self.logs.get(container).is_none_or(|log| log.is_outdated(version)));
+        due.sort_by_key(|(_, (container, _))| self.logs.get(container).map(|log| log.read_at));
+        let cache = &*self;
+        let reads = due
+            .into_iter()
+            .take(MAX_LOGS)
+            .map(|(rank, (container, version))| async move {
+                let (previous, current) = tokio::join!(
+                    cache.read_log(container, rank, true, deadline),
+                    cache.read_log(container, rank, false, deadline)
+                );
+                let log = CachedLog {
+                    pod_version: version.clone(),
+                    read_at: Instant::now(),
+                    is_first_read: true,
+                    failure: current.as_ref().and(previous.as_ref()).err().copied(),
+                    previous: previous.unwrap_or_default(),
+                    current: current.unwrap_or_default(),
+                };
+                (container.clone(), log)
+            });
         let read = join_all(reads).await;
         if !read.is_empty() {
             self.is_forbidden = read.iter().any(|(_, log)| log.failure == Some(Unread::Forbidden));
@@ -88,6 +99,13 @@ impl LogCache {
             self.logs.insert(container, log);
         }
         self.logs.retain(|container, _| containers.contains(container));
+        let waiting = containers
+            .into_iter()
+            .filter(|container| !self.logs.contains_key(container));
+        cluster
+            .logs
+            .unread
+            .extend(waiting.map(|container| (container, Unread::OverBudget)));
         for (container, log) in &self.logs {
             if let Some(why) = log.unread() {
                 cluster.logs.unread.insert(container.clone(), why);
@@ -110,6 +128,7 @@ impl LogCache {
     async fn read_log(
         &self,
         container: &ContainerRef,
+        rank: usize,
         previous: bool,
         deadline: Instant,
     ) -> Result<Vec<String>, Unread> {
@@ -118,8 +137,11 @@ impl LogCache {
             pod,
             container,
         } = container;
-        let query =
-            format!("container={container}&previous={previous}&tailLines={LOG_LINES}&limitBytes={MAX_LOG_BYTES}");
+        let (lines, bytes) = match rank < MAX_LOGS {
+            true => (LOG_LINES, MAX_LOG_BYTES),
+            false => (FURTHER_LOG_LINES, MAX_FURTHER_LOG_BYTES),
+        };
+        let query = format!("container={container}&previous={previous}&tailLines={lines}&limitBytes={bytes}");
         let response = request_log(&self.client, namespace, pod, &query);
         match timeout_at(deadline, response).await {
             Ok(Some((StatusCode::FORBIDDEN, _))) => Err(Unread::Forbidden),
@@ -137,6 +159,7 @@ impl CachedLog {
     /// a second incident would open.
     fn or_cached(mut self, cached: Option<Self>) -> Self {
         if let Some(cached) = cached {
+            self.is_first_read = false;
             if self.previous.is_empty() {
                 self.previous = cached.previous;
             }
@@ -154,7 +177,12 @@ impl CachedLog {
     }
 
     fn is_outdated(&self, pod_version: &Option<String>) -> bool {
-        self.pod_version != *pod_version || self.read_at.elapsed() >= LOG_REFRESH_INTERVAL
+        let interval = if self.is_first_read && self.unread() == Some(Unread::Failed) {
+            RETRY_INTERVAL
+        } else {
+            LOG_REFRESH_INTERVAL
+        };
+        self.pod_version != *pod_version || self.read_at.elapsed() >= interval
     }
 }
 
@@ -206,6 +234,7 @@ mod tests {
             pod_version: None,
             failure: Some(Unread::Forbidden),
             read_at: Instant::now(),
+            is_first_read: true,
             previous: previous.lines().map(str::to_owned).collect(),
             current: current.lines().map(str::to_owned).collect(),
         }

@@ -54,7 +54,7 @@ pub struct ObjectWatches {
     lacks_other_namespaces: bool,
     logs: LogCache,
     changes: watch::Receiver<()>,
-    _journal_only: Vec<WatchedKind>,
+    server_only: Vec<WatchedKind>,
     _tasks: JoinSet<()>,
 }
 
@@ -112,7 +112,7 @@ impl ObjectWatches {
             required,
             selected_namespaces,
             optional: kinds::optional(&reader),
-            _journal_only: kinds::journal_only(&reader),
+            server_only: kinds::server_only(&reader),
             cluster_dns: Vec::new(),
             custom,
             reader,
@@ -259,7 +259,7 @@ impl ObjectWatches {
             cluster.use_dns_as_context();
         }
         let custom = self.custom.borrow();
-        for kind in self.built_in().chain(custom.kinds.values()) {
+        for kind in self.built_in().chain(custom.kinds.values()).chain(&self.server_only) {
             kind.copy_to(&mut cluster);
         }
         if !cluster.namespaces.is_known() {

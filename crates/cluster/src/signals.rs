@@ -148,7 +148,8 @@ impl Sampler {
         self.recent_problems.retain(|_, seen| seen.elapsed() < PROBLEM_MEMORY);
         for finding in diagnosis.findings.iter().chain(&diagnosis.unsettled) {
             let measured = finding.signals.iter().map(|(resource, _)| resource);
-            for resource in finding.affected.iter().chain([&finding.resource]).chain(measured) {
+            // The other users of a blamed thing tell whether it has failed.
+            for resource in finding.concerns().chain(measured).chain(&finding.blames) {
                 let start = self.problems.entry(resource.clone()).or_default();
                 *start = finding.since.into_iter().chain(*start).min();
                 if finding.is_relevant() {

@@ -8,9 +8,9 @@ use opsdeck_cluster::{
     manifests::Manifests,
     signals::{Pace, Sampler},
 };
-use opsdeck_diagnosis::{Cluster, Diagnosis, LogRules, MetricsSource, Recoveries, Standings};
+use opsdeck_diagnosis::{Cluster, Diagnosis, LogRules, MetricsSource, Past, Recoveries, Standings, Unread};
 use opsdeck_domain::incidents::findings::find_problems;
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
     task::{JoinError, spawn_blocking},
@@ -29,6 +29,12 @@ pub struct Diagnoser {
     pub watches: ObjectWatches,
     sampler: Sampler,
     pub(crate) recoveries: Recoveries,
+    past: Arc<Past>,
+    /// The terminal shows expected states, and a server opens no incidents for them.
+    shows_expected: bool,
+    reports_single_runs: bool,
+    /// The first end of an expected state.
+    expected_until: Option<Instant>,
     /// The time that the last diagnosis has taken.
     pub(crate) took: Duration,
     checked_at: Instant,
@@ -58,6 +64,10 @@ impl Diagnoser {
             manifests: (pace == Pace::Terminal && !watches.remembers()).then(|| Manifests::new(&watches)),
             watches,
             recoveries: Recoveries::default(),
+            past: Arc::default(),
+            shows_expected: pace == Pace::Terminal,
+            reports_single_runs: false,
+            expected_until: None,
             took: Duration::ZERO,
             checked_at: Instant::now(),
             prometheus: None,
@@ -73,6 +83,11 @@ impl Diagnoser {
     /// Each diagnosis uses the latest rules of the channel.
     pub fn with_rules(mut self, rules: watch::Receiver<LogRules>) -> Self {
         self.rules = rules;
+        self
+    }
+
+    pub fn reporting_single_runs(mut self, is_on: bool) -> Self {
+        self.reports_single_runs = is_on;
         self
     }
 
@@ -93,11 +108,14 @@ impl Diagnoser {
 
     /// Returns the objects with their logs and signals, and their problems. Fails if a rule panics.
     pub async fn diagnose(&mut self, now: Timestamp) -> Result<(Cluster, Diagnosis), JoinError> {
+        let started = Instant::now();
         let mut cluster = self.watches.cluster();
         cluster.log_rules = self.rules.borrow().clone();
+        cluster.past = self.past.clone();
         self.watches.add_logs(&mut cluster, now).await;
         if let Some(prometheus) = &mut self.prometheus {
             let signals = prometheus.read(&cluster, self.sampler.has_problems(), now).await;
+            cluster.unread_metrics = prometheus.warning().map(|_| Unread::Failed);
             self.sampler.merge(MetricsSource::Prometheus, &signals);
         }
         self.sampler.add_to(&mut cluster, now).await;
@@ -110,7 +128,12 @@ impl Diagnoser {
         {
             (diagnosis, cluster) = self.find_problems(cluster, now).await?;
         }
+        if !self.shows_expected {
+            let until = diagnosis.withhold_expected(self.reports_single_runs);
+            self.expected_until = until.and_then(|until| started.checked_add(until.duration_since(now).unsigned_abs()));
+        }
         self.recoveries.apply(&mut diagnosis, now);
+        self.past = Arc::new(Past::after(&cluster, &diagnosis, now));
         self.sampler.follow(&diagnosis);
         Ok((cluster, diagnosis))
     }
@@ -146,9 +169,14 @@ impl Diagnoser {
     pub async fn wait(&mut self) {
         // A round stays due while the cluster cannot be read.
         let next_round = self.sampler.next_round().filter(|next| *next > self.checked_at);
+        let next = next_round.unwrap_or(self.checked_at + RESYNC_INTERVAL);
+        let expected_until = self
+            .expected_until
+            .take()
+            .map(|until| until.max(Instant::now() + self.pause()));
         tokio::select! {
             () = self.watches.changed() => sleep(self.pause()).await,
-            () = sleep_until(next_round.unwrap_or(self.checked_at + RESYNC_INTERVAL)) => {}
+            () = sleep_until(expected_until.map_or(next, |until| until.min(next))) => {}
         }
     }
 }

@@ -34,7 +34,7 @@ use opsdeck_fields::FieldPath;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
-    config::{DATA, config_maps, last_config_change, writes_data},
+    config::{DATA, config_maps, last_config_change, used_config, writes_data},
     managers::last_write,
     observed::trim_managers,
     period::first_failure,

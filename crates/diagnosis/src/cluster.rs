@@ -26,7 +26,7 @@ use k8s_openapi::{
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
-    Change, Drift, DynamicObject, LogCounts, LogRules, ResourceRef, Signals, SourceState, Unread,
+    Change, Drift, DynamicObject, LogCounts, LogRules, Past, ResourceRef, Signals, SourceState, Unread, Webhooks,
     changes::{old_revision, trim_controller_revision},
     metadata::{name, namespace},
     trim::{trim_event, trim_metadata_of, trim_node, trim_pod, trim_replica_set},
@@ -107,9 +107,14 @@ macro_rules! kinds {
             pub time_is_lower_limit: bool,
             /// True if kube-system is not selected, and only its DNS was read.
             pub dns_is_context: bool,
+            /// Only a server reads the webhook configurations.
+            pub webhooks: Vec<Arc<Webhooks>>,
+            pub past: Arc<Past>,
             pub logs: Logs,
             pub log_rules: LogRules,
             pub signals: Signals,
+            /// The reason why series of Prometheus are missing.
+            pub unread_metrics: Option<Unread>,
             pub log_counts: LogCounts,
             /// The hosts that each ConfigMap names. Nothing else of its values is kept.
             pub config_hosts: BTreeMap<ResourceRef, Vec<String>>,

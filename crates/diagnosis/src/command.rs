@@ -102,7 +102,8 @@ impl Verb {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Command {
     pub verb: Verb,
-    namespace: String,
+    /// Empty for a cluster-wide command.
+    pub namespace: String,
     pub target: Option<ResourceRef>,
     arguments: Vec<String>,
     /// An environment variable with its value.

@@ -7,12 +7,12 @@ use k8s_openapi::{
     Metadata, Resource,
     apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference},
 };
-use opsdeck_api::Phrase;
+use opsdeck_api::{Phrase, dependency::PathStep};
 use opsdeck_fields::WorkloadKind;
 use serde::{Deserialize, Serialize, Serializer, ser::SerializeStruct};
 
 use crate::{
-    Cause, Change, Command, Evidence, Remedy, Signal, Situation, Verb,
+    Cause, Change, Command, Evidence, Expectation, Remedy, Signal, Situation, Verb,
     metadata::{name, namespace},
 };
 
@@ -40,6 +40,11 @@ pub struct Finding {
     pub changes: Vec<Change>,
     /// Workloads that have problems because of this one.
     pub affected: Vec<ResourceRef>,
+    /// Empty unless the finding is relevant.
+    pub path: Vec<PathStep>,
+    /// The reason why the problem is no incident.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expected: Option<Expectation>,
     pub fix: Option<Fix>,
     /// The web page that a team's rule names.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -63,6 +68,9 @@ pub struct Finding {
     /// Resources whose problems explain this one.
     #[serde(skip)]
     pub(crate) consequence_of: Vec<ResourceRef>,
+    /// The Service, outside host or registry that the error names.
+    #[serde(skip)]
+    pub blames: Option<ResourceRef>,
     /// True if the problem is reported before the settle time of its cause has passed.
     #[serde(skip)]
     pub(crate) is_overdue: bool,
@@ -85,6 +93,9 @@ impl Finding {
             evidence: Vec::new(),
             changes: Vec::new(),
             affected: Vec::new(),
+            path: Vec::new(),
+            expected: None,
+            blames: None,
             fix: None,
             link: None,
             remedies: Vec::new(),
@@ -139,6 +150,19 @@ impl Finding {
     pub(crate) fn fix(mut self, fix: Fix) -> Self {
         self.fix = Some(fix);
         self
+    }
+
+    /// Returns the start of the problem, which for a crash loop is before the last crash.
+    pub(crate) fn start(&self) -> Option<Timestamp> {
+        self.since.into_iter().chain(self.first_failure).min()
+    }
+
+    /// Returns the objects whose owners the problem concerns. Those of a cluster-wide object
+    /// include the Service behind it.
+    pub fn concerns(&self) -> impl Iterator<Item = &ResourceRef> {
+        let needed = self.consequence_of.iter();
+        let behind = needed.filter(|_| self.cause == Cause::APIServiceUnavailable);
+        self.affected.iter().chain([&self.resource]).chain(behind)
     }
 
     /// Returns the summary without the object: "image not found".

@@ -18,6 +18,7 @@ use k8s_openapi::{
 use crate::{
     BuiltInKind, Cluster, ResourceRef,
     event::{event_time, has_reason, is_warning},
+    graph,
     groups::Groups,
     metadata::{ObjectKey, created, name, namespace, namespaced_name, owner},
     node, quantity,
@@ -47,6 +48,7 @@ pub(crate) struct Index<'a> {
     /// The time of the newest event or heartbeat, if `now` is only a lower limit.
     last_report: Option<Timestamp>,
     start: start::Lookups<'a>,
+    pub users: graph::Users,
 }
 
 impl<'a> Index<'a> {
@@ -100,6 +102,7 @@ impl<'a> Index<'a> {
                 .collect(),
             last_report: cluster.time_is_lower_limit.then(|| last_report(cluster)).flatten(),
             start: start::Lookups::new(cluster),
+            users: graph::Users::default(),
         }
     }
 

@@ -7,18 +7,20 @@
 #![forbid(unsafe_code)]
 
 mod address;
-mod calls;
 mod cause;
 mod changes;
+mod claims;
 mod cluster;
 mod command;
 mod commands;
-mod dependents;
 mod dynamic;
 mod event;
 mod evidence;
+mod expected;
 mod finding;
+mod graph;
 mod groups;
+mod health;
 mod index;
 mod inspection;
 mod job;
@@ -26,6 +28,7 @@ mod load;
 mod metadata;
 mod node;
 mod objects;
+mod past;
 mod pod;
 mod pod_context;
 mod profile;
@@ -54,7 +57,6 @@ use std::collections::{BTreeMap, HashSet};
 use jiff::Timestamp;
 
 pub use crate::{
-    calls::{callers, named_hosts},
     cause::{Cause, CauseInfo, Sight},
     changes::{
         Change, Drift, GoodState, LiveObjects, NamespacedKind, ObjectVersion, Release, SuspectRollout, changes_between,
@@ -62,14 +64,16 @@ pub use crate::{
     },
     cluster::{BuiltInKind, Cluster, ContainerRef, Logs, MetadataList, ObjectList, Visitor, visit_kinds},
     command::{Command, Verb, quote},
-    dependents::dependents,
     dynamic::{DynamicObject, SummarizedObject, WELL_KNOWN_GROUPS},
     evidence::Evidence,
+    expected::{Expectation, Reason},
     finding::{Finding, Fix, ResourceRef, Severity},
+    graph::{Infrastructure, Webhooks, callers, dependents, named_hosts},
     inspection::{Inspection, inspect},
     load::InvalidField,
     metadata::{IGNORE_ANNOTATION, REVISION_ANNOTATION},
-    profile::{Profile, list_workloads, profile},
+    past::Past,
+    profile::{ListedWorkload, Profile, list_workloads, profile},
     readings::{add_workload_states, log_coverage, nodes_to_sample},
     recoveries::Recoveries,
     remedy::{FIELD_MANAGER, HANDED_OVER, Remedy, written_fields},
@@ -99,7 +103,7 @@ use crate::{index::Index, workload::Workload};
 pub struct Diagnosis {
     /// The problems, most likely root cause first.
     pub findings: Vec<Finding>,
-    /// Problems that are younger than their settle time. They often end by themselves.
+    /// Problems that are younger than their settle time, and in a server those that are expected.
     pub unsettled: Vec<Finding>,
     /// Workloads that lack replicas, but show no problem and still have time to start.
     pub starting: Vec<ResourceRef>,
@@ -119,6 +123,7 @@ pub fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     settle::reveal_undated(&index, &mut findings);
     let mut starting = rules::fallback::add(&index, &mut findings);
     rules::standby::lower(&index, &mut findings);
+    expected::mark(&index, &mut findings);
     let mut ranked = rank::rank(&index, findings);
     let is_selected = |resource: &ResourceRef| cluster.is_selected(resource);
     ranked.retain(|finding| is_selected(&finding.resource) || finding.affected.iter().any(is_selected));
@@ -126,11 +131,12 @@ pub fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     changes::attach(&index, &mut ranked);
     commands::adapt(&index, &mut ranked);
     situation::attach(&index, &mut ranked);
+    graph::path::attach(&index, &mut ranked);
     let ranked = ranked.into_iter();
     let (mut findings, unsettled): (Vec<_>, _) = ranked.partition(|finding| settle::has_settled(&index, finding));
     // The first failure is an estimate, so it decides neither the cause nor the changes.
     for finding in &mut findings {
-        finding.since = finding.since.into_iter().chain(finding.first_failure).min();
+        finding.since = finding.start();
     }
     let relevant = findings.iter().filter(|finding| finding.is_relevant());
     let unhealthy: HashSet<&ResourceRef> = relevant

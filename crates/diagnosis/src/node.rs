@@ -3,6 +3,8 @@
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::{Node, NodeCondition, Taint};
 
+use crate::metadata::label;
+
 /// A new node needs this long until its network and its runtime work.
 pub(crate) const START_TIME: SignedDuration = SignedDuration::from_mins(5);
 /// A node that is removed can stay this long after its machine has stopped.
@@ -16,6 +18,28 @@ const REMOVAL_TAINTS: &[&str] = &[
     "karpenter.sh/disrupted",
     "karpenter.sh/disruption",
 ];
+
+/// Labels of machines that the cloud can take back at any time.
+const SPOT_LABELS: &[(&str, &str)] = &[
+    ("karpenter.sh/capacity-type", "spot"),
+    ("eks.amazonaws.com/capacityType", "spot"),
+    ("node.kubernetes.io/lifecycle", "spot"),
+    ("cloud.google.com/gke-spot", "true"),
+    ("cloud.google.com/gke-preemptible", "true"),
+    ("kubernetes.azure.com/scalesetpriority", "spot"),
+];
+/// Starts of the taints that announce the end of a machine.
+const TERMINATION_TAINTS: &[&str] = &[
+    "aws-node-termination-handler/",
+    "cloud.google.com/impending-node-termination",
+];
+
+/// Returns whether the cloud can take the machine back, or has announced that.
+pub(crate) fn is_spot(node: &Node) -> bool {
+    let has = |(key, value): &(&str, &str)| label(&node.metadata, key).is_some_and(|it| it.eq_ignore_ascii_case(value));
+    let is_notice = |taint: &Taint| TERMINATION_TAINTS.iter().any(|start| taint.key.starts_with(start));
+    SPOT_LABELS.iter().any(has) || taints(node).iter().any(is_notice)
+}
 
 pub(crate) fn is_ready(node: &Node) -> bool {
     condition(node, "Ready").is_none_or(|condition| condition.status == "True")

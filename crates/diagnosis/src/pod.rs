@@ -247,6 +247,25 @@ pub(crate) fn ready_since(pod: &Pod) -> Option<Timestamp> {
     Some(ready.last_transition_time.as_ref()?.0)
 }
 
+/// Returns the start of the container that has started last.
+pub(crate) fn started_at(pod: &Pod) -> Option<Timestamp> {
+    containers(pod).filter_map(|container| container.started_at()).max()
+}
+
+/// Returns whether a pod has never been ready, and no container of it has failed.
+pub(crate) fn is_starting(pod: &Pod) -> bool {
+    let was_ready = started_at(pod).is_some_and(|started| not_ready_since(pod) > Some(started));
+    let is_on_its_way = |it: ContainerView<'_>| it.is_running() || it.is_creating() || it.has_completed();
+    !is_ready(pod) && !was_ready && !has_restarted(pod) && containers(pod).all(is_on_its_way)
+}
+
+/// Returns the time that the containers of a ready pod have needed to become ready.
+pub(crate) fn start_duration(pod: &Pod) -> Option<SignedDuration> {
+    // The condition tells only the last change, which can follow a later failure of the probe.
+    const MAX: SignedDuration = SignedDuration::from_mins(15);
+    Some(ready_since(pod)?.duration_since(started_at(pod)?)).filter(|time| !time.is_negative() && *time <= MAX)
+}
+
 pub(crate) fn scheduler_name(pod: &Pod) -> &str {
     let name = pod.spec.as_ref().and_then(|spec| spec.scheduler_name.as_deref());
     name.unwrap_or(DEFAULT_SCHEDULER)

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
+use opsdeck_api::workload::WorkloadHealth;
 
 use crate::{
-    Cluster, ResourceRef, Situation, calls, changes::config_maps, index::Index, situation, workload::workloads,
+    Cluster, Diagnosis, ResourceRef, Situation, changes::config_maps, health::Healths, index::Index, situation,
 };
 
 /// One workload. The related objects can be in any namespace.
@@ -19,13 +20,24 @@ pub struct Profile {
     pub callers: BTreeSet<ResourceRef>,
 }
 
-/// Returns all workloads, with the ready and desired replicas of those that serve.
-pub fn list_workloads(cluster: &Cluster) -> Vec<(ResourceRef, Option<(i32, i32)>)> {
-    let listed = workloads(cluster).into_iter().map(|workload| {
-        let replicas = (!workload.is_batch()).then_some((workload.ready, workload.desired));
-        (workload.resource, replicas)
+#[derive(Clone, Debug, PartialEq)]
+pub struct ListedWorkload {
+    pub resource: ResourceRef,
+    /// Ready and desired replicas. None for Jobs and CronJobs.
+    pub replicas: Option<(i32, i32)>,
+    pub health: WorkloadHealth,
+}
+
+pub fn list_workloads(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp) -> Vec<ListedWorkload> {
+    let index = Index::new(cluster, now);
+    let healths = Healths::new(&index, diagnosis);
+    let selected = index.workloads.iter().filter(|it| cluster.is_selected(&it.resource));
+    let listed = selected.map(|workload| ListedWorkload {
+        resource: workload.resource.clone(),
+        replicas: (!workload.is_batch()).then_some((workload.ready, workload.desired)),
+        health: healths.of(workload),
     });
-    listed.filter(|(resource, _)| cluster.is_selected(resource)).collect()
+    listed.collect()
 }
 
 /// Returns None if the object is no workload of the cluster.
@@ -34,12 +46,11 @@ pub fn profile(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> Opt
     let workload = index.workload(resource)?;
     let services = workload.services.iter().map(|service| ResourceRef::of(*service));
     let autoscalers = cluster.autoscalers_of(resource).map(ResourceRef::of);
-    let callers = (index.workloads.iter()).filter(|other| calls::callees(&index, other).contains(resource));
     Some(Profile {
         situation: situation::of(&index, resource, &[]),
         pod_count: workload.pods.len(),
         parts: services.chain(config_maps(workload)).chain(autoscalers).collect(),
-        callees: calls::callees(&index, workload),
-        callers: callers.map(|caller| caller.resource.clone()).collect(),
+        callees: index.callees(workload),
+        callers: index.callers(resource).into_iter().cloned().collect(),
     })
 }

@@ -1,25 +1,26 @@
 //! Reduces the findings of all rules to the root causes, most likely first.
 
+mod fold;
+mod shared;
+mod shared_root;
+mod witnesses;
+
 use std::{
-    cmp::{Ordering, Reverse},
-    collections::HashMap,
+    cmp::Reverse,
+    collections::{HashMap, HashSet},
 };
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use opsdeck_api::{Phrase, phrase};
 
+use self::fold::fold;
 use crate::{
     Cause, Finding, ResourceRef,
-    cause::{Basis, Depth},
+    cause::Depth,
+    graph::errors::may_be_of_callee,
     index::Index,
     metadata::{self, IGNORE_ANNOTATION, annotation},
     objects::find_objects,
-    rules,
-    settle::has_settled,
 };
-
-/// Explains why workloads that call nothing are affected.
-const BLOCKING_WEBHOOK: &str = " As a result, an admission webhook does not answer, and new pods are refused.";
 
 pub(crate) fn is_root_cause(cause: Cause) -> bool {
     cause.info().depth == Depth::Root
@@ -27,9 +28,19 @@ pub(crate) fn is_root_cause(cause: Cause) -> bool {
 
 pub(crate) fn rank(index: &Index<'_>, mut findings: Vec<Finding>) -> Vec<Finding> {
     let exclusions = Exclusions::new(index);
-    findings.retain(|finding| !exclusions.contain(finding) && !ends_with_deletion(index, finding));
+    findings.retain(|finding| !exclusions.contain(&finding.resource, finding.cause));
     findings.sort_by_cached_key(order);
     let mut findings = fold(index, merge(findings));
+    if shared::join(index, &mut findings, |root, cause| exclusions.contain(root, cause)) {
+        findings.sort_by_cached_key(order);
+        findings = fold(index, merge(findings));
+    }
+    shared::await_others(index, &mut findings);
+    // An object that has kept a finding of its own must not merge into another one's incident.
+    let failing = findings
+        .iter()
+        .filter(|it| it.is_relevant() && it.expected.is_none() && may_be_of_callee(it.cause));
+    let separate: HashSet<ResourceRef> = failing.map(|it| it.resource.clone()).collect();
     for Finding {
         affected,
         resource,
@@ -42,7 +53,9 @@ pub(crate) fn rank(index: &Index<'_>, mut findings: Vec<Finding>) -> Vec<Finding
             .and_then(|workload| metadata::revision(workload.metadata?));
         affected.sort_unstable();
         affected.dedup();
-        affected.retain(|affected| affected != resource);
+        affected.retain(|affected| {
+            affected != resource && (affected.namespace == resource.namespace || !separate.contains(affected))
+        });
     }
     findings.sort_by_cached_key(order);
     findings
@@ -61,15 +74,6 @@ fn order(finding: &Finding) -> impl Ord + use<> {
     )
 }
 
-/// Returns whether a problem concerns only an object that somebody has deleted.
-fn ends_with_deletion(index: &Index<'_>, finding: &Finding) -> bool {
-    finding.cause != Cause::DeletionStuck
-        && match index.workload(&finding.resource) {
-            Some(workload) => index.is_being_deleted(workload),
-            None => finding.affected.is_empty() && index.is_terminating(&finding.resource.namespace),
-        }
-}
-
 /// The values of [`IGNORE_ANNOTATION`] by object.
 struct Exclusions<'a>(HashMap<ResourceRef, &'a str>);
 
@@ -81,14 +85,14 @@ impl<'a> Exclusions<'a> {
         Self(values.collect())
     }
 
-    /// Returns whether the object of a finding, or its namespace, excludes the cause.
-    fn contain(&self, finding: &Finding) -> bool {
-        let namespace = ResourceRef::new("Namespace", "", &finding.resource.namespace);
-        let mut causes = [&finding.resource, &namespace]
+    /// Returns whether an object, or its namespace, excludes a cause.
+    fn contain(&self, object: &ResourceRef, cause: Cause) -> bool {
+        let namespace = ResourceRef::new("Namespace", "", &object.namespace);
+        let mut causes = [object, &namespace]
             .into_iter()
             .filter_map(|resource| self.0.get(resource))
             .flat_map(|value| value.split(',').map(str::trim));
-        causes.any(|cause| cause == "true" || cause == finding.cause.name())
+        causes.any(|name| name == "true" || name == cause.name())
     }
 }
 
@@ -102,6 +106,7 @@ fn merge(findings: Vec<Finding>) -> Vec<Finding> {
         match merged.get_mut(position) {
             Some(same) => {
                 same.since = [same.since, finding.since].into_iter().flatten().min();
+                same.expected = finding.expected.and(same.expected);
                 same.is_overdue |= finding.is_overdue;
                 same.affected.extend(finding.affected);
                 same.consequence_of.extend(finding.consequence_of);
@@ -110,103 +115,4 @@ fn merge(findings: Vec<Finding>) -> Vec<Finding> {
         }
     }
     merged
-}
-
-/// Moves the findings that another one explains to its affected resources. Expects the most likely
-/// root cause first.
-fn fold(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
-    let mut with_effect_on: HashMap<&ResourceRef, Vec<usize>> = HashMap::new();
-    // A finding that is not shown must not hide another one.
-    let relevant = findings.iter().enumerate().filter(|(_, finding)| finding.is_relevant());
-    for (position, finding) in relevant {
-        for resource in [&finding.resource].into_iter().chain(&finding.affected) {
-            with_effect_on.entry(resource).or_default().push(position);
-        }
-    }
-    let explanation = |(position, finding): (usize, &Finding)| {
-        if !finding.is_relevant() {
-            return None;
-        }
-        let others = with_effect_on.get(&finding.resource).into_iter().flatten().copied();
-        let explains = |other: &usize| match findings[*other].cause.info().depth.cmp(&finding.cause.info().depth) {
-            Ordering::Greater => true,
-            // The runs of a CronJob can fail in different ways. They are one problem.
-            Ordering::Equal => {
-                finding.resource.kind == "CronJob" && findings[*other].resource == finding.resource && *other < position
-            }
-            Ordering::Less => false,
-        };
-        let deeper = others.filter(explains).min();
-        deeper.or_else(|| {
-            let dependencies = failed_dependencies(index, finding);
-            let others = dependencies
-                .iter()
-                .filter_map(|resource| with_effect_on.get(resource))
-                .flatten()
-                .copied();
-            others.filter(|other| *other != position).min()
-        })
-    };
-    let explanations: Vec<Option<usize>> = findings.iter().enumerate().map(explanation).collect();
-    let depths: Vec<Depth> = findings.iter().map(|finding| finding.cause.info().depth).collect();
-    let roots = (0..findings.len()).map(|position| (position, root_of(&explanations, &depths, position)));
-    let mut blocks_webhook = vec![false; findings.len()];
-    let mut kept: Vec<Option<Finding>> = findings.into_iter().map(Some).collect();
-    for (position, root) in roots.filter(|(position, root)| position != root) {
-        let symptom = kept[position].take();
-        if let (Some(cause), Some(symptom)) = (&mut kept[root], symptom) {
-            // The severity is that of the worst effect.
-            cause.severity = cause.severity.max(symptom.severity);
-            // A cause that seems new must not hide an effect that has lasted.
-            cause.is_overdue |= has_settled(index, &symptom);
-            if cause.resource == symptom.resource {
-                let known: Vec<Phrase> = cause.evidence.iter().map(|evidence| evidence.text.clone()).collect();
-                let others = symptom.evidence.into_iter();
-                cause
-                    .evidence
-                    .extend(others.filter(|other| !known.contains(&other.text)));
-            }
-            let is_webhook = symptom.cause == Cause::AdmissionWebhookUnavailable && cause.cause != symptom.cause;
-            if is_webhook && !std::mem::replace(&mut blocks_webhook[root], true) {
-                cause.detail = phrase!("{}{BLOCKING_WEBHOOK:tr}", cause.detail);
-            }
-            cause.affected.push(symptom.resource);
-            cause.affected.extend(symptom.affected);
-        }
-    }
-    kept.into_iter().flatten().collect()
-}
-
-/// Returns the objects that a failing workload needs. Leaves out workloads with ready pods.
-fn failed_dependencies(index: &Index<'_>, finding: &Finding) -> Vec<ResourceRef> {
-    let workload = index.workload(&finding.resource).filter(|_| {
-        matches!(finding.cause.info().depth, Depth::Effect | Depth::Symptom) && finding.cause != Cause::DeletionStuck
-    });
-    let mut dependencies = workload
-        .map(|workload| rules::dependencies(index, workload))
-        .unwrap_or_default();
-    dependencies.extend(finding.consequence_of.iter().cloned());
-    // One pod of the network plugin serves each node.
-    if finding.cause.info().basis != Basis::Verdict && finding.cause != Cause::NodeNetworkUnavailable {
-        dependencies.retain(|resource| index.workload(resource).is_none_or(|workload| workload.ready == 0));
-    }
-    dependencies
-}
-
-/// Follows the explanations of a finding to the last one.
-fn root_of(explanations: &[Option<usize>], depths: &[Depth], position: usize) -> usize {
-    let mut path = vec![position];
-    let mut last = position;
-    while let Some(next) = explanations[last] {
-        // Workloads that need each other fail together. The most likely root cause stays.
-        if let Some(start) = path.iter().position(|known| *known == next) {
-            let cycle = path[start..].iter().copied();
-            return cycle
-                .min_by_key(|other| (Reverse(depths[*other]), *other))
-                .unwrap_or(next);
-        }
-        path.push(next);
-        last = next;
-    }
-    last
 }

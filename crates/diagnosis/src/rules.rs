@@ -11,7 +11,7 @@ pub(crate) mod dns;
 mod explanation;
 pub(crate) mod fallback;
 pub(crate) mod helm;
-mod hosts;
+pub(crate) mod hosts;
 mod images;
 mod ingress;
 mod jobs;
@@ -30,6 +30,16 @@ mod signals;
 pub(crate) mod standby;
 mod storage;
 
+pub(crate) use self::{
+    images::registry_of,
+    logs::{error_text, names_cause, split_time, team_error, without_colors},
+    pods::containers_to_explain,
+    probes::{CERTAIN, spec::budget as probe_budget},
+    rollouts::{previous_replicas, scale_event},
+    runtime::{MAX_BACK_OFF, retry_deadline},
+    scheduling::usable_nodes,
+    services::containers_to_confirm,
+};
 pub use self::{
     jobs::next_run,
     logs::{
@@ -38,15 +48,7 @@ pub use self::{
         log_translations, matching_message_ids,
     },
 };
-pub(crate) use self::{
-    logs::{error_text, split_time, team_error, without_colors},
-    pods::containers_to_explain,
-    probes::spec::budget as probe_budget,
-    rollouts::{ingress_backends, previous_replicas, scale_event},
-    runtime::{MAX_BACK_OFF, retry_deadline},
-    services::{containers_to_confirm, dependencies},
-};
-use crate::{Finding, index::Index};
+use crate::{Cause, Finding, graph, index::Index};
 
 /// Returns the findings of all rules.
 pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
@@ -74,8 +76,14 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
     nodes::blame_network_plugin(index, &mut findings);
     nodes::join_common_faults(index, &mut findings);
     nodes::blame_kube_proxy(index, &mut findings);
-    let stopped = rollouts::check_stopped(index, &findings);
+    let stopped = rollouts::check_stopped(index, &index.workloads, &findings);
     findings.extend(stopped);
     signals::add(index, &mut findings);
+    graph::errors::link(index, &mut findings);
+    // The errors of ready pods can show that a workload without replicas is needed.
+    let unused = findings.extract_if(.., |it| it.cause == Cause::ScaledToZero && !it.is_relevant());
+    let unused = Vec::from_iter(unused.filter_map(|it| index.workload(&it.resource)));
+    let stopped = rollouts::check_stopped(index, unused, &findings);
+    findings.extend(stopped);
     dns::merge(index, findings)
 }

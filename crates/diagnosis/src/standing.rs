@@ -6,9 +6,9 @@ use jiff::{SignedDuration, Timestamp};
 use crate::{
     Cluster, Diagnosis, ResourceRef,
     changes::config_maps,
+    graph::ingress_backends,
     metadata::namespace,
     pod::{containers, is_ready, phase},
-    rules::ingress_backends,
     selection::select_workloads,
     selector,
     workload::{Workload, workloads},
@@ -139,7 +139,7 @@ fn last_start(workload: &Workload<'_>) -> Option<Timestamp> {
 }
 
 /// Returns the workloads that can have pods of an earlier template.
-fn unfinished_rollouts(cluster: &Cluster) -> HashSet<ResourceRef> {
+pub(crate) fn unfinished_rollouts(cluster: &Cluster) -> HashSet<ResourceRef> {
     let deployments = cluster.deployments.iter().filter_map(|it| {
         let status = it.status.as_ref()?;
         (status.observed_generation < it.metadata.generation || status.updated_replicas < status.replicas)

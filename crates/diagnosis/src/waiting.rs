@@ -9,6 +9,7 @@ use k8s_openapi::api::core::v1::{Container, Event, Probe};
 
 use crate::{
     event::{event_message, event_time, first_time, has_reason, is_warning},
+    expected::move_deadline,
     node,
     pod::{ContainerView, condition, node_name, not_ready_since, runs_to_completion},
     pod_context::PodContext,
@@ -52,7 +53,7 @@ pub(crate) fn deadline(pod: &PodContext<'_, '_>) -> Option<Timestamp> {
     let scheduled = scheduled.and_then(|scheduled| Some(scheduled.last_transition_time.as_ref()?.0));
     let limit = if has_start_error(pod) { RETRY_TIME } else { START_TIME };
     let normal = not_ready_since(pod.pod).max(scheduled).map(|since| after(since, limit));
-    REASONS.iter().filter_map(|reason| reason(pod)).chain(normal).max()
+    move_deadline(pod).or_else(|| REASONS.iter().filter_map(|reason| reason(pod)).chain(normal).max())
 }
 
 /// Adds a duration to a time. Saturates instead of overflowing.

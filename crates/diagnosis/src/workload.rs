@@ -6,7 +6,7 @@ use k8s_openapi::{
     api::{
         apps::v1::{DaemonSet, Deployment, ReplicaSet, StatefulSet},
         batch::v1::{CronJob, Job},
-        core::v1::{Pod, PodSpec, PodTemplateSpec, ReplicationController, Service},
+        core::v1::{Container, Pod, PodSpec, PodTemplateSpec, ReplicationController, Service},
     },
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
@@ -89,6 +89,12 @@ impl<'a> Workload<'a> {
             (0, _) => "No replica serves.".into(),
             (ready, desired) => phrase!("{ready} of {desired} replicas serve."),
         }
+    }
+
+    /// Returns the containers and init containers of the pods.
+    pub(crate) fn containers(&self) -> impl Iterator<Item = &'a Container> + use<'a> {
+        let spec = self.spec().into_iter();
+        spec.flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()))
     }
 
     /// Returns the specification of the pods.

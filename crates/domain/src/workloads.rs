@@ -17,29 +17,31 @@ use opsdeck_diagnosis::{ResourceRef, list_workloads, profile};
 use opsdeck_resources::moment;
 use std::collections::BTreeSet;
 
-/// Returns the workloads by namespace and name, each with the reference that [`detail`] takes.
+/// Returns the workloads by namespace and name, in the form that [`detail`] takes.
 pub fn list(observed: &Observed, scope: &Scope) -> Vec<(ResourceRef, WorkloadItem)> {
-    let mut all = list_workloads(&observed.cluster);
-    all.retain(|(workload, _)| scope.contains(&workload.namespace));
-    all.sort_by(|(a, _), (b, _)| (&a.namespace, &a.name, &a.kind).cmp(&(&b.namespace, &b.name, &b.kind)));
-    let items = all.into_iter().map(|(workload, replicas)| {
-        let opsdeck_api::ResourceRef { kind, namespace, name } = resource(&workload);
-        let replicas = replicas.map(replica_count);
-        (
-            workload,
-            WorkloadItem {
-                kind,
-                namespace,
-                name,
-                replicas,
-            },
-        )
+    let mut all = list_workloads(&observed.cluster, &observed.diagnosis, observed.time);
+    all.retain(|workload| scope.contains(&workload.resource.namespace));
+    all.sort_by(|a, b| order(&a.resource).cmp(&order(&b.resource)));
+    let items = all.into_iter().map(|workload| {
+        let opsdeck_api::ResourceRef { kind, namespace, name } = resource(&workload.resource);
+        let item = WorkloadItem {
+            kind,
+            namespace,
+            name,
+            replicas: workload.replicas.map(replica_count),
+            health: workload.health,
+        };
+        (workload.resource, item)
     });
     items.collect()
 }
 
 /// Returns a workload without its changes, which are in the journal.
-pub fn detail(workload: &ResourceRef, observed: &Observed, scope: &Scope) -> Option<WorkloadDetail> {
+pub fn detail(
+    (workload, item): &(ResourceRef, WorkloadItem),
+    observed: &Observed,
+    scope: &Scope,
+) -> Option<WorkloadDetail> {
     let profile = profile(&observed.cluster, workload, observed.time)?;
     let visible = |objects: &BTreeSet<ResourceRef>| {
         let objects = objects.iter().filter(|object| scope.contains(&object.namespace));
@@ -49,6 +51,7 @@ pub fn detail(workload: &ResourceRef, observed: &Observed, scope: &Scope) -> Opt
         resource: resource(workload),
         checked_at: moment::format(observed.time),
         replicas: profile.situation.replicas.map(replica_count),
+        health: item.health,
         graph: graph::of_workload(workload, &observed.cluster, observed.time),
         pods: profile.situation.pods.iter().map(pod).collect(),
         pod_count: profile.pod_count,
@@ -58,6 +61,10 @@ pub fn detail(workload: &ResourceRef, observed: &Observed, scope: &Scope) -> Opt
         changes: Vec::new(),
         coverage: ChangeCoverage::default(),
     })
+}
+
+fn order(workload: &ResourceRef) -> [&str; 3] {
+    [&workload.namespace, &workload.name, &workload.kind]
 }
 
 fn replica_count((ready, desired): (i32, i32)) -> ReplicaCount {

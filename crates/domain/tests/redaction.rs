@@ -212,6 +212,24 @@ fn limited_caller_loses_only_foreign_facts() {
 }
 
 #[test]
+fn path_and_command_lose_foreign_objects() {
+    let (cluster, mut finding) = crash("panic: nil map");
+    let [own, foreign] = ["shop", "bank"].map(|namespace| object("Deployment", namespace, "web"));
+    let steps =
+        json!([{"role": "Affected", "resource": foreign}, {"role": "Affected", "resource": own, "dependsOn": foreign}]);
+    finding.path = serde_json::from_value(steps).unwrap();
+    finding.fix.as_mut().unwrap().command.as_mut().unwrap().namespace = "bank".into();
+    let insight = insight_of(&finding, &cluster);
+    let report = redaction::report(&issue(), Some(&insight), &scope(&["shop"]));
+    assert_eq!(json!(report.path), json!([{"role": "Affected", "resource": own}]));
+    assert!(
+        !json!((report, redaction::insight(&insight)))
+            .to_string()
+            .contains("bank")
+    );
+}
+
+#[test]
 fn foreign_object_in_own_fact_is_masked() {
     let (cluster, mut finding) = crash("panic: Pod bank/teller-0 has the lock");
     finding.detail = "It belongs to the claim deleted/teller.".into();

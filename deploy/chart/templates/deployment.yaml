@@ -89,6 +89,7 @@ spec:
               "OPSDECK_API_KEYS_SECRET" (include "opsdeck.keySecret" .)
               "OPSDECK_CREATE_ADMIN_KEY" (empty .Values.apiKeys.existingSecret)
               "OPSDECK_DETECT" (.Values.permissions.diagnosis | ternary "auto" "off")
+              "OPSDECK_SINGLE_RUN_INCIDENTS" (get (.Values.incidents | default dict) "singleRuns" | empty | ternary "" "true")
               "OPSDECK_LOG_REQUESTS_PER_SECOND" (get (.Values.signals | default dict) "logRequestsPerSecond")
               "OPSDECK_NO_APPROVAL_CONTROLLER" (and .Values.permissions.console .Values.permissions.approvals | empty | ternary "true" "")
               "OPSDECK_LEASE" (printf "%s-diagnosis" (include "opsdeck.name" .))

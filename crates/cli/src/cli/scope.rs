@@ -173,7 +173,7 @@ impl Scope {
 
     /// Also checks the failing pods, because the finding of a pod names only its workload.
     pub(super) fn is_affected_by(&self, finding: &Finding) -> bool {
-        let mut objects = finding.affected.iter().chain([&finding.resource]);
+        let mut objects = finding.concerns();
         let mut failing = finding.situation.pods.iter().filter(|pod| !pod.is_ready);
         objects.any(|object| self.contains(object))
             || failing.any(|pod| self.object() == Some(&ResourceRef::new("Pod", &pod.namespace, &pod.name)))
@@ -204,7 +204,7 @@ impl Scope {
             let proposals = proposals(finding, cluster);
             proposals.iter().any(|proposal| proposal.target == *object)
         };
-        let mut objects = finding.affected.iter().chain([&finding.resource]);
+        let mut objects = finding.concerns();
         (finding.is_relevant() && objects.any(|object| self.contains(object))) || self.object().is_some_and(is_named)
     }
 }

@@ -53,6 +53,9 @@ pub struct ServeArgs {
     /// Open incidents for the problems of the cluster.
     #[arg(long, env = "OPSDECK_DETECT", value_enum, default_value_t = DetectMode::Auto)]
     pub detect: DetectMode,
+    /// Also open incidents for single Jobs and pods that nothing is known to need, such as those of CI.
+    #[arg(long, env = "OPSDECK_SINGLE_RUN_INCIDENTS", value_parser = BoolishValueParser::new())]
+    pub single_run_incidents: bool,
     /// Rate at which each replica samples the logs of ready pods. 0 turns the sampling off.
     #[arg(
         long,

@@ -194,7 +194,8 @@ async fn detector(
     Ok(Some(Detector {
         diagnoser: Diagnoser::with_pace(watches, pace)
             .with_prometheus(config.prometheus_signals.clone())
-            .with_rules(config.rules.subscribe()),
+            .with_rules(config.rules.subscribe())
+            .reporting_single_runs(config.single_run_incidents),
         beside_operator,
         adopts: opened.embedded.is_none() && config.controllers.contains(&Name::Takeover),
         relocation,

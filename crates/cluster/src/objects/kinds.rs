@@ -19,8 +19,8 @@ use kube::{
     core::{DynamicResourceScope, PartialObjectMeta},
 };
 use opsdeck_diagnosis::{
-    BuiltInKind, Cluster, DNS_LABEL, DNS_NAMESPACE, ObjectList, ObjectVersion, Unread, Visitor, trim_config_metadata,
-    visit_kinds,
+    BuiltInKind, Cluster, DNS_LABEL, DNS_NAMESPACE, ObjectList, ObjectVersion, Unread, Visitor, Webhooks,
+    trim_config_metadata, visit_kinds,
 };
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -59,7 +59,7 @@ pub(super) fn required(reader: &Arc<Reader>) -> Vec<WatchedKind> {
 /// Starts the lists of the other built-in kinds.
 pub(super) fn optional(reader: &Arc<Reader>) -> Vec<WatchedKind> {
     let config_maps = match reader.mode {
-        ReadMode::Remember => whole::<ConfigMap>(reader, true, |cluster, objects, unread| {
+        ReadMode::Remember => whole::<ConfigMap>(reader, |cluster, objects, unread| {
             add_to(&mut cluster.config_maps, objects, unread);
         }),
         _ => metadata_only::<ConfigMap>(reader, |cluster| &mut cluster.config_maps),
@@ -71,22 +71,46 @@ pub(super) fn optional(reader: &Arc<Reader>) -> Vec<WatchedKind> {
     ]
 }
 
-/// Starts the lists of the kinds that no rule reads, but whose changes can explain a problem.
-pub(super) fn journal_only(reader: &Arc<Reader>) -> Vec<WatchedKind> {
+/// Starts the lists of the kinds that only a server reads. Their changes can explain a problem.
+pub(super) fn server_only(reader: &Arc<Reader>) -> Vec<WatchedKind> {
     if reader.mode != ReadMode::Remember {
         return Vec::new();
     }
     vec![
-        whole::<LimitRange>(reader, true, |_, _, _| {}),
-        whole::<MutatingWebhookConfiguration>(reader, false, |_, _, _| {}),
-        whole::<ValidatingWebhookConfiguration>(reader, false, |_, _, _| {}),
+        whole::<LimitRange>(reader, |_, _, _| {}),
+        webhooks::<MutatingWebhookConfiguration>(reader),
+        webhooks::<ValidatingWebhookConfiguration>(reader),
     ]
+}
+
+fn webhooks<K: Resource<DynamicType = ()>>(reader: &Arc<Reader>) -> WatchedKind {
+    let kind = K::kind(&()).into_owned();
+    let handling = Handling {
+        is_optional: true,
+        page_size: WHOLE_PAGE_SIZE,
+        convert: Box::new(move |object: DynamicObject| {
+            Webhooks::new(
+                &kind,
+                &object.metadata.name.unwrap_or_default(),
+                &object.data["webhooks"],
+            )
+        }),
+        for_journal: |object| serde_json::to_value(object).ok(),
+    };
+    WatchedKind::start(
+        reader,
+        &ApiResource::erase::<K>(&()),
+        false,
+        handling,
+        |cluster, objects, _| {
+            cluster.webhooks.extend(objects);
+        },
+    )
 }
 
 /// Reads whole objects for the journal, and keeps their metadata.
 fn whole<K: Resource<DynamicType = ()>>(
     reader: &Arc<Reader>,
-    is_namespaced: bool,
     add: fn(&mut Cluster, Vec<Arc<ObjectMeta>>, Option<Unread>),
 ) -> WatchedKind {
     let handling = Handling {
@@ -98,7 +122,7 @@ fn whole<K: Resource<DynamicType = ()>>(
         }),
         for_journal: |object| serde_json::to_value(object).ok(),
     };
-    WatchedKind::start(reader, &ApiResource::erase::<K>(&()), is_namespaced, handling, add)
+    WatchedKind::start(reader, &ApiResource::erase::<K>(&()), true, handling, add)
 }
 
 /// Starts the lists of the objects of the cluster DNS. Its ConfigMaps often have no label.

@@ -344,6 +344,10 @@ causes! {
     DatabaseUnreachable: "database unreachable", pt: "banco de dados inacessível", seen: [Crashing, Errors],
         signal: "crashloop_backoff", settle: 0, depth: Symptom, basis: RepeatedError, lacks: Nothing, graph: RESTARTS,
         changes: possibly(SETTINGS).or_any(&["NetworkPolicy"]).or_callee();
+    /// Workloads have failed together, and their errors name this Service or outside host.
+    DependencyUnavailable: "unavailable to its clients", pt: "indisponível para seus clientes", seen: [Crashing, Errors],
+        signal: "network_unavailable", settle: 0, depth: Effect, basis: State, lacks: Nothing, graph: REQUESTS,
+        changes: NO_FIELD;
     /// The log says that a database refuses writes.
     DatabaseReadOnly: "database is read-only", pt: "banco de dados somente leitura", seen: [Crashing, Errors],
         signal: "error_rate", settle: 0, depth: Root, basis: RepeatedError, lacks: Nothing, graph: REQUESTS,
@@ -465,6 +469,10 @@ causes! {
     /// The kubelet has stopped reporting, or reports that it is not ready.
     KubeletUnavailable: "node does not respond", pt: "nó não responde", seen: [Node],
         signal: "node_not_ready", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: NODE_LOAD,
+        changes: NO_FIELD;
+    /// Several nodes of one zone or node pool have stopped together.
+    NodeGroupUnavailable: "nodes are not ready", pt: "nós não estão prontos", seen: [Node],
+        signal: "node_not_ready", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
     /// The kubelet reports that the container runtime is down.
     ContainerRuntimeUnavailable: "container runtime unavailable", pt: "runtime de contêineres indisponível",

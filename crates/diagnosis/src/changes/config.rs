@@ -62,10 +62,14 @@ pub(crate) fn last_config_change(index: &Index<'_>, workload: &Workload<'_>) -> 
     changes.iter().filter_map(|change| change.time).max()
 }
 
-pub(crate) fn config_maps<'w>(workload: &'w Workload<'_>) -> impl Iterator<Item = ResourceRef> + 'w {
+/// Returns the ConfigMaps and Secrets that the containers of a workload read.
+pub(crate) fn used_config<'w>(workload: &'w Workload<'_>) -> impl Iterator<Item = ResourceRef> + 'w {
     let used = workload.spec().into_iter().flat_map(references);
-    let config_maps = used.filter(|(kind, _)| *kind == CONFIG_MAP);
-    config_maps.map(|(kind, name)| ResourceRef::new(kind, &workload.resource.namespace, name))
+    used.map(|(kind, name)| ResourceRef::new(kind, &workload.resource.namespace, name))
+}
+
+pub(crate) fn config_maps<'w>(workload: &'w Workload<'_>) -> impl Iterator<Item = ResourceRef> + 'w {
+    used_config(workload).filter(|object| object.kind == CONFIG_MAP)
 }
 
 fn is_after(time: Timestamp, other: Option<Timestamp>) -> bool {

@@ -15,7 +15,7 @@ use super::{
     relevance::{Relevance, can_explain, depends_on_config, mentions, relevance},
     smallest,
 };
-use crate::{Cause, Remedy, ResourceRef, calls, rules, workload::Workload};
+use crate::{Cause, Remedy, ResourceRef, graph, rules, workload::Workload};
 
 /// Requests fail from the deletion of an object on, before it is created anew.
 const REPLACEMENT_TIME: SignedDuration = SignedDuration::from_mins(2);
@@ -60,7 +60,7 @@ impl<'a> Search<'_, 'a> {
         if !finding.cause.info().changes.has_callee {
             return Vec::new();
         }
-        let mut objects = calls::callees(index, workload);
+        let mut objects = index.callees(workload);
         objects.extend(workload.services.iter().map(|service| ResourceRef::of(*service)));
         objects.extend(finding.affected.iter().take(MAX_RESTARTS).cloned());
         // A tenant could otherwise have any workload reverted, by writing its address in a
@@ -187,7 +187,7 @@ impl<'a> Search<'_, 'a> {
         let suspects = services.into_iter().filter_map(|service| {
             let deletion = self.differences.of(service).first()?.deletion()?;
             let callers = workloads.iter().copied();
-            let callers = callers.filter(|caller| calls::names_host(self.index, caller, &service.name));
+            let callers = callers.filter(|caller| graph::names_host(self.index, caller, &service.name));
             let proxies = restartable(callers.clone().filter(|caller| keeps_addresses(caller)));
             let callers = restartable(callers);
             let is_named = *service == finding.resource

@@ -21,7 +21,7 @@ use super::{
     rollback::{self, Suspicion},
 };
 use crate::{
-    Cause, Finding, Fix, Remedy, ResourceRef, commands::can_work, index::Index, metadata::name, rules,
+    Cause, Finding, Fix, Infrastructure, Reason, Remedy, ResourceRef, commands::can_work, index::Index, metadata::name,
     workload::Workload,
 };
 
@@ -55,6 +55,16 @@ pub(crate) fn attach(index: &Index<'_>, findings: &mut [Finding]) {
     let differences = Differences::new(index.cluster);
     for (finding, onset) in findings.iter_mut().zip(onsets) {
         let suggested = finding.fix.as_mut().map(|fix| std::mem::take(&mut fix.remedies));
+        // An uncordon would send the pods back to a node shortly before its reboot.
+        if finding.cause == Cause::NodeCordoned && finding.expected.is_some_and(|it| it.reason == Reason::Maintenance) {
+            let text = "Wait for the end of the maintenance. If there is none, uncordon the node.";
+            finding.fix = Some(Fix::new(text).describe(&finding.resource));
+            continue;
+        }
+        // The change of one user does not explain the failure of a shared thing.
+        if Infrastructure::of(&finding.resource).is_some() {
+            continue;
+        }
         let search = Search {
             index,
             finding,
@@ -406,10 +416,7 @@ impl<'s, 'a> Search<'s, 'a> {
                 .for_each(|change| add(change, Relevance::Unrelated));
         }
         let client = workload.filter(|_| depends_on_config(finding));
-        for dependency in client
-            .map(|client| rules::dependencies(self.index, client))
-            .unwrap_or_default()
-        {
+        for dependency in client.map(|client| self.index.callees(client)).unwrap_or_default() {
             let changes = self.objects.of(&dependency);
             let harmful = changes.filter(|change| dependency.kind == "Service" || change.to.as_deref() == Some("0"));
             harmful.for_each(|change| add(change, Relevance::Possible));

@@ -10,7 +10,7 @@ use super::{
     services::{blocking_policy, named_service, offered_ports, target_number},
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
+    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb, claims,
     index::Index,
     pod::node_name,
     pod_context::{PodContext, needs_check},
@@ -108,7 +108,19 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
     }
     let similar = || all.iter().filter(|other| other.problem == error.problem);
     let same_service = || similar().filter(|other| std::ptr::eq(other.service, error.service));
+    let clients = same_service().map(|other| &other.client.workload.resource);
     let finding = match error.problem {
+        _ if !claims::are_enough(clients, &resource) => {
+            let detail = phrase!("The log repeats that connections to {resource} fail, although its pods are ready.");
+            let fix = Fix::new("Check the address in the configuration, and the network policies of both sides.");
+            Finding::new(
+                Cause::RequestsFail,
+                error.client.workload.resource.clone(),
+                Severity::Medium,
+                detail,
+            )
+            .fix(fix)
+        }
         ConnectionProblem::Refused => {
             let targets = offered_ports(error.service).map(target_number);
             let port = match targets.collect::<Vec<_>>().as_slice() {

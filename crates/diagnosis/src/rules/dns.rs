@@ -8,9 +8,17 @@ use opsdeck_api::phrase;
 use super::{
     explanation::contains_any,
     hosts,
-    services::{containers, offered_ports, target_in, use_cluster_dns},
+    services::{containers, is_headless, offered_ports, target_in, use_cluster_dns},
 };
-use crate::{Cause, Finding, Fix, ResourceRef, Severity, index::Index, metadata::namespace, pod, workload::Workload};
+use crate::{
+    Cause, Finding, Fix, ResourceRef, Severity,
+    changes::{config_maps, last_config_change},
+    claims,
+    index::Index,
+    metadata::namespace,
+    pod,
+    workload::Workload,
+};
 
 /// Namespace and name of the Service of the cluster DNS in Kubernetes, OpenShift, RKE2 and
 /// Kubespray.
@@ -48,6 +56,23 @@ pub(crate) fn service<'a>(index: &Index<'a>) -> Option<&'a Service> {
         .find_map(|(namespace, name)| index.service(namespace, name))
 }
 
+/// Returns the Service of the cluster DNS, or its usual name if it was not read.
+pub(crate) fn reference(index: &Index<'_>) -> ResourceRef {
+    service(index).map_or_else(
+        || ResourceRef::new("Service", "kube-system", "kube-dns"),
+        ResourceRef::of,
+    )
+}
+
+/// Returns whether the DNS server shows a failure of its own, or has been changed.
+fn is_suspect(index: &Index<'_>, server: &Workload<'_>) -> bool {
+    let mut objects = config_maps(server).chain([server.resource.clone(), reference(index)]);
+    server.ready < server.desired.max(1)
+        || logs_upstream_errors(index)
+        || last_config_change(index, server).is_some_and(|time| index.age(time) <= claims::RECENT)
+        || objects.any(|object| claims::changes_of(index, &object).any(|it| it.field != "spec.replicas"))
+}
+
 /// Returns the Service of the cluster DNS, unless the pods of a workload ask another server.
 pub(crate) fn service_of<'a>(index: &Index<'a>, workload: &Workload<'_>) -> Option<&'a Service> {
     service(index).filter(|_| use_cluster_dns(index, workload).is_none())
@@ -83,17 +108,15 @@ pub(crate) fn merge(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
     // The problem of a DNS server without ready pods explains those of its clients.
     let causes = || workload.map(|workload| workload.resource.clone());
     let affected: BTreeSet<&ResourceRef> = failed.iter().map(|finding| &finding.resource).collect();
-    if affected.len() < MIN_WORKLOADS {
+    let is_confirmed = || {
+        claims::are_enough(affected.iter().copied(), &reference(index))
+            || workload.map_or(service.is_some(), |it| is_suspect(index, it))
+    };
+    if affected.len() < MIN_WORKLOADS || !is_confirmed() {
         others.extend(failed.into_iter().map(|finding| finding.consequence_of(causes())));
         return others;
     }
-    let server = match workload {
-        Some(workload) => workload.resource.clone(),
-        None => service.map_or_else(
-            || ResourceRef::new("Service", "kube-system", "kube-dns"),
-            ResourceRef::of,
-        ),
-    };
+    let server = causes().unwrap_or_else(|| reference(index));
     let detail = phrase!(
         "{} workloads get no answer from the DNS of the cluster.",
         affected.len()
@@ -158,12 +181,19 @@ fn logs_upstream_errors(index: &Index<'_>) -> bool {
     })
 }
 
-fn gets_no_answer(index: &Index<'_>, finding: &Finding) -> bool {
+/// Returns whether the cluster DNS does not answer a client, or does not know an existing Service.
+pub(crate) fn gets_no_answer(index: &Index<'_>, finding: &Finding) -> bool {
     let mut evidence = finding.evidence.iter();
+    let is_wrong_answer = |error: &str| {
+        let service =
+            hosts::unresolved_name(error).and_then(|host| hosts::by_name(index, &finding.resource.namespace, &host));
+        // A headless Service has no records without ready pods.
+        service.is_some_and(|service| !is_headless(service))
+    };
     let is_of_node = finding.consequence_of.iter().any(|cause| cause.kind == "Node");
     finding.cause == Cause::DNSResolutionFailed
         && !is_of_node
-        && evidence.any(|evidence| is_unanswered(&evidence.text))
+        && evidence.any(|evidence| is_unanswered(&evidence.text) || is_wrong_answer(&evidence.text))
         && (index.workload(&finding.resource)).is_none_or(|client| use_cluster_dns(index, client).is_none())
 }
 

@@ -7,6 +7,7 @@ use foldhash::{HashMap, HashSet};
 use opsdeck_api::diagnosis::EvidenceOrigin;
 
 use self::shortfall::Subject;
+pub(crate) use self::shortfall::controller_events;
 pub(super) use self::{explain::evidence, shortfall::Shortfall};
 use crate::{
     Evidence, Finding, ResourceRef,

@@ -36,6 +36,11 @@ const HOST_STARTS: &[&str] = &[
     "connecting to ",
     "connection to ",
 ];
+/// With the number of a line, such a file looks like an address.
+const SOURCE_FILES: &[&str] = &[
+    ".go", ".py", ".js", ".mjs", ".ts", ".java", ".kt", ".scala", ".rb", ".rs", ".c", ".cc", ".cpp", ".cs", ".php",
+    ".ex",
+];
 const DNS_PORT: u16 = 53;
 
 #[derive(Clone, Copy, Debug)]
@@ -146,7 +151,6 @@ fn is_in_pod_range(node: &Node, address: IpAddr) -> Option<bool> {
 
 /// Returns whether a line names a server, in the cluster or outside of it.
 pub(super) fn has_address(line: &str) -> bool {
-    const SOURCE_FILES: &[&str] = &[".go", ".py", ".js", ".java", ".rb", ".rs", ".c", ".cc"];
     let mut words = line.split(|c| !is_host_character(c) && c != ':');
     let is_address = |word: &str| {
         let (host, port) = word.trim_matches([':', '.']).split_once(':').unwrap_or((word, ""));
@@ -157,8 +161,36 @@ pub(super) fn has_address(line: &str) -> bool {
     contains_any(line, &["://", "host=", " port ", "[::1]"]) || words.any(is_address)
 }
 
+/// Returns the full names and the IPv4 addresses of the servers in a line, with their ports.
+pub(crate) fn servers(line: &str) -> Vec<(String, Option<u16>)> {
+    let line = line.to_lowercase().replace(['"', '\'', '\\'], "");
+    let line = line.split(", host: ").next().unwrap_or_default();
+    let stated_port = after(line, " port ").or_else(|| after(line, "port="));
+    let starts = HOST_STARTS
+        .iter()
+        .chain(UNRESOLVED_STARTS)
+        .chain(&["host ", "hostname: "]);
+    let names: Vec<_> = starts.filter_map(|start| after(line, start)).collect();
+    let words = line.split(|c| !is_host_character(c) && c != ':');
+    let servers = words.filter(|word| !word.ends_with('-')).filter_map(|word| {
+        let word = word.trim_matches([':', '.']);
+        let (name, port) = word
+            .split_once(':')
+            .map_or((word, None), |(name, port)| (name, Some(port)));
+        let is_address = name.parse::<Ipv4Addr>().is_ok();
+        let is_name = name.rsplit_once('.')?.1.starts_with(|c: char| c.is_ascii_lowercase())
+            && !SOURCE_FILES.iter().any(|end| name.ends_with(end));
+        // Clients write `db.example.com/10.1.2.3:5432` and `db.example.com (10.1.2.3)`.
+        let is_resolved = after(line, &format!("{name}/")).is_some_and(|it| it.parse::<Ipv4Addr>().is_ok());
+        let is_server = port.is_some() || names.contains(&name) || is_resolved || (is_address && stated_port.is_some());
+        let port = port.or(stated_port).map(str::parse).transpose().ok()?;
+        ((is_name || is_address) && is_server && port != Some(DNS_PORT)).then(|| (name.to_owned(), port))
+    });
+    servers.collect()
+}
+
 /// Returns the Service that a name stands for in the pods of a namespace.
-pub(super) fn by_name<'a>(index: &Index<'a>, own_namespace: &str, host: &str) -> Option<&'a Service> {
+pub(crate) fn by_name<'a>(index: &Index<'a>, own_namespace: &str, host: &str) -> Option<&'a Service> {
     let (name, namespace) = NetworkAddress { host, port: None }.service(own_namespace)?;
     // `mysql-0.mysql` is a pod of the headless Service mysql.
     let of_pod = || index.service(own_namespace, namespace).filter(|_| host.contains('.'));

@@ -9,7 +9,7 @@ use opsdeck_api::{Phrase, phrase};
 use self::{error::PullError, reference::Image};
 use super::explanation::{Explanation, between, edit_workload, inspect_pod, list};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Verb,
+    Cause, Evidence, Finding, Fix, Infrastructure, ResourceRef, Verb,
     event::{event_evidence, event_message},
     metadata::{label, name, namespace},
     pod::{ContainerView, containers, node_name},
@@ -55,12 +55,21 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     ) {
         finding.consequence_of.extend(pull.missing_secret());
     }
+    let is_of_registry = matches!(error, PullError::RateLimit | PullError::WebPage | PullError::Unknown);
+    if is_of_registry || finding.cause == Cause::RegistryUnreachable {
+        finding.blames = Some(registry_of(pull.image.0));
+    }
     let evidence = evidence.unwrap_or_else(|| status_evidence(&container));
     Some(
         finding
             .evidence([evidence])
             .confidence(if is_certain { 0.9 } else { 0.6 }),
     )
+}
+
+pub(crate) fn registry_of(image: &str) -> ResourceRef {
+    let address = Image(image).registry();
+    Infrastructure::Registry.named(address.split_once(':').map_or(address, |(host, _)| host))
 }
 
 fn has_image_error(container: &ContainerView<'_>) -> bool {

@@ -134,7 +134,11 @@ fn check_node(index: &Index<'_>, node: &Node) -> Option<Finding> {
     };
     // The failure of a drained node affects no application.
     let is_drained = is_cordoned(node) && affected.iter().all(belongs_to_node);
-    let severity = if is_drained { Severity::Medium } else { severity };
+    let severity = match is_drained {
+        true => Severity::Medium,
+        false if is_ready(node) || is_service_lost(index, &affected) => severity,
+        false => Severity::High,
+    };
     Some(
         Finding::new(cause, ResourceRef::of(node), severity, detail)
             .since(condition.last_transition_time.as_ref().map(|time| time.0))
@@ -142,6 +146,15 @@ fn check_node(index: &Index<'_>, node: &Node) -> Option<Finding> {
             .affects(affected)
             .fix(Fix::new(fix).command(Verb::Describe.with(&["node", node_name]))),
     )
+}
+
+/// Returns whether a node that is not ready leaves an application without a replica, or may do so.
+fn is_service_lost(index: &Index<'_>, affected: &[ResourceRef]) -> bool {
+    let workloads = affected.iter().filter_map(|resource| index.workload(resource));
+    let mut applications = workloads.filter(|it| !belongs_to_node(&it.resource) || !it.services.is_empty());
+    applications.any(|it| it.severity() == Severity::Critical)
+        || !index.cluster.pods.is_known()
+        || !index.cluster.nodes.iter().any(|node| is_ready(node))
 }
 
 /// Reports problems of a node that still runs pods.

@@ -35,7 +35,7 @@ const MIN_UNREADY_TIME: SignedDuration = SignedDuration::from_secs(30);
 const MIN_UNCERTAIN_TIME: SignedDuration = SignedDuration::from_mins(1);
 
 /// Confidence in a probe that cannot succeed.
-const CERTAIN: f32 = 0.9;
+pub(crate) const CERTAIN: f32 = 0.9;
 /// Confidence in a probe that probably checks the wrong port.
 const LIKELY: f32 = 0.7;
 /// Confidence in a probe that fails because of the probe or of the application.

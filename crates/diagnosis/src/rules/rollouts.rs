@@ -7,7 +7,6 @@ use k8s_openapi::api::{apps::v1::Deployment, core::v1::Event};
 use opsdeck_api::phrase;
 
 use self::dependents::Dependents;
-pub(crate) use self::dependents::ingress_backends;
 use super::fallback::{self, Shortfall};
 use crate::{
     Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
@@ -29,10 +28,14 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
 }
 
 /// Reports the workloads without replicas. The findings of other rules can tell who needs them.
-pub(crate) fn check_stopped(index: &Index<'_>, findings: &[Finding]) -> Vec<Finding> {
+pub(crate) fn check_stopped<'i, 'a>(
+    index: &'i Index<'a>,
+    workloads: impl IntoIterator<Item = &'i Workload<'a>>,
+    findings: &'i [Finding],
+) -> Vec<Finding> {
     let dependents = Dependents::new(index, findings);
-    let workloads = index.workloads.iter();
     workloads
+        .into_iter()
         .filter_map(|workload| check_scale(index, workload, &dependents))
         .collect()
 }

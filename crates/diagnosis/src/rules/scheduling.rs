@@ -17,7 +17,7 @@ use std::cmp::Reverse;
 use k8s_openapi::api::core::v1::Node;
 use opsdeck_api::phrase;
 
-pub(crate) use self::refusal::check_refusal;
+pub(crate) use self::{fit::usable_nodes, refusal::check_refusal};
 use self::{
     fit::{failed_nodes, fits, is_control_plane, is_open, matching_nodes},
     message::{Filter, Reason},

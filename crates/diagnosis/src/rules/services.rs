@@ -17,13 +17,14 @@ use k8s_openapi::{
 
 pub(crate) use self::{
     balancers::check_sync,
-    clients::{dependencies, explain_address, meant_service, named_service, similar_service},
+    clients::{explain_address, meant_service, named_service, similar_service},
     listeners::{containers_to_confirm, mentions_port},
     policies::{blocked_dns, blocking_policy},
     resolvers::use_cluster_dns,
 };
 use crate::{
-    Finding, Severity,
+    Finding, ResourceRef, Severity, claims,
+    graph::Relation,
     index::Index,
     metadata::controller,
     selection::{Labels, key, selector},
@@ -39,7 +40,13 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
     let mut findings: Vec<Finding> = services
         .filter_map(|service| {
             let clients = clients.get(&key(service)).map(Vec::as_slice).unwrap_or_default();
-            let finding = check_service(index, service, !clients.is_empty())?;
+            let is_needed = || {
+                let resource = ResourceRef::of(&**service);
+                let mut routes = index.users(&resource, Relation::RoutesTo).iter();
+                routes.any(|route| route.namespace.is_empty())
+                    || claims::are_enough(clients.iter().map(|it| &it.workload.resource), &resource)
+            };
+            let finding = check_service(index, service, is_needed)?;
             Some(finding.affects(clients.iter().map(|client| client.workload.resource.clone())))
         })
         .collect();
@@ -50,11 +57,11 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
     findings
 }
 
-fn check_service(index: &Index<'_>, service: &Service, has_clients: bool) -> Option<Finding> {
+fn check_service(index: &Index<'_>, service: &Service, is_needed: impl Fn() -> bool) -> Option<Finding> {
     let selector = selector(service)?;
     let selected: Vec<_> = index.selected_by(service).collect();
     if selected.is_empty() {
-        return selectors::check(index, service, selector, has_clients);
+        return selectors::check(index, service, selector, is_needed());
     }
     if is_headless(service) {
         return None;

@@ -20,7 +20,6 @@ use self::{
 };
 use crate::{
     Cause, Evidence, Finding, Fix, MAX_SIGNAL_AGE, ResourceRef, SIGNAL_WINDOW, Severity, Signal,
-    calls::callees,
     index::Index,
     pod::{containers, node_name},
     workload::Workload,
@@ -43,7 +42,7 @@ pub(super) fn add(index: &Index<'_>, findings: &mut Vec<Finding>) {
 /// Adds the symptoms to a recent problem of their origin, or of something that it calls.
 fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, findings: &mut [Finding]) -> bool {
     let own = &origin.workload.resource;
-    let mut related = callees(trace.index, origin.workload);
+    let mut related = trace.index.callees(origin.workload);
     related.extend(origin.workload.services.iter().map(|service| ResourceRef::of(*service)));
     let explains = |finding: &&mut Finding| {
         let is_related = finding.resource == *own || related.contains(&finding.resource);
@@ -56,12 +55,12 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, findings:
             && finding.since.is_some_and(is_same_start);
         let is_related = is_related || is_concurrent;
         let is_recent = |since| origin.start.duration_since(since) <= SIGNAL_WINDOW;
-        // A tenant's log must not raise the severity of a finding in another namespace.
+        // The ranking weighs what a log says about another namespace.
         let is_foreign = ![own.namespace.as_str(), ""].contains(&finding.resource.namespace.as_str());
         finding.is_relevant()
             && (is_related || finding.affected.contains(own))
             && finding.since.is_none_or(is_recent)
-            && (!is_foreign || finding.severity >= origin.severity)
+            && !is_foreign
     };
     let Some(known) = findings.iter_mut().filter(explains).max_by_key(|known| known.severity) else {
         return false;

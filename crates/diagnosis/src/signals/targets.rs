@@ -8,7 +8,6 @@ use k8s_openapi::api::core::v1::Pod;
 use super::SIGNAL_WINDOW;
 use crate::{
     Cluster, ContainerRef, ResourceRef,
-    calls::{all_callers, callees},
     changes::{config_maps, last_config_change},
     index::Index,
     metadata::{created, name, namespaced_name},
@@ -64,9 +63,9 @@ pub fn logs_to_sample(
     };
     suspects.extend(serving().filter(has_changed).map(|workload| workload.resource.clone()));
     let [of_problems, of_suspects] = [problems, &suspects].map(|objects| {
-        let mut related = all_callers(&index, objects);
+        let mut related = index.all_callers(objects);
         let workloads = objects.iter().filter_map(|resource| index.workload(resource));
-        related.extend(workloads.flat_map(|workload| callees(&index, workload)));
+        related.extend(workloads.flat_map(|workload| index.callees(workload)));
         related.extend(objects.iter().cloned());
         related
     });

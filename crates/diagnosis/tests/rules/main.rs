@@ -23,6 +23,7 @@ mod evidence;
 mod fallback;
 mod files;
 mod fixtures;
+mod graph;
 mod healthy;
 mod helm;
 mod hosts;

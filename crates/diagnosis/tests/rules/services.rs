@@ -318,6 +318,7 @@ fn other_resolver_does_not_blame_cluster_dns() {
     let blames_dns = |policy: &str| {
         let second = first
             .replace("checkout", "mailer")
+            .replace("shop", "mail")
             .replace("containers:", &format!("dnsPolicy: {policy}, containers:"));
         let found = crate::findings(&format!("{first}\n---\n{second}"));
         found.iter().any(|finding| finding.resource.name == "kube-dns")

@@ -540,8 +540,14 @@ fn errors_of_successful_requests_are_quiet() {
         .only("mail", Cause::RequestsFail);
     assert_eq!(
         (finding.title(), finding.severity),
-        ("new errors in the log", Severity::Medium)
+        ("new errors in the log", Severity::Critical)
     );
+}
+
+#[test]
+fn errors_beside_usual_lines_are_medium() {
+    let shop = Shop::unchanged().breaks("mail", "sent", "ERROR cache is unavailable\nsent");
+    assert_eq!(shop.only("mail", Cause::RequestsFail).severity, Severity::Medium);
 }
 
 #[test]

@@ -20,6 +20,7 @@ pub(super) fn by_namespace(cluster: &Cluster) -> BTreeMap<String, Basis> {
     for (workload, has_logs) in &coverage {
         let basis = all.entry(&workload.namespace).or_default();
         basis.workloads += 1;
+        basis.metrics_failed = cluster.unread_metrics.is_some();
         basis.workloads_with_logs += usize::from(*has_logs);
         basis.logs_forbidden = cluster.refused_logs.contains(&workload.namespace);
     }
@@ -92,6 +93,12 @@ mod tests {
         assert_eq!(
             line(None),
             "Checked: 3 pods, logs of 1 of 3 workloads (permission denied), metrics from Prometheus."
+        );
+        cluster.unread_metrics = Some(opsdeck_diagnosis::Unread::Failed);
+        assert!(
+            basis(&cluster, Some("bank"))
+                .to_string()
+                .ends_with("no metrics (queries to Prometheus failed).")
         );
     }
 }

@@ -21,6 +21,7 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     ResourceRef,
+    dependency::PathStep,
     diagnosis::{
         EvidenceOrigin, IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentEvidence, IncidentPod, ReplicaCount,
         SuggestedFix,
@@ -44,6 +45,7 @@ const MIN_UPDATE_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
 const MAX_EVIDENCE: usize = 5;
 pub(crate) const MAX_AFFECTED: usize = 20;
 const MAX_TEXT_CHARS: usize = 1500;
+const MAX_NAME_CHARS: usize = 253;
 const MAX_LINE_CHARS: usize = 400;
 
 /// Returns the name of the AIInsight that has the report of an incident.
@@ -241,11 +243,22 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
         evidence: facts(finding).map(evidence).collect(),
         affected: finding.affected.iter().take(MAX_AFFECTED).map(resource).collect(),
         affected_count: finding.affected.len(),
+        path: finding.path.iter().cloned().map(step).collect(),
         log: log::excerpt(finding, cluster),
         ..of_situation(&finding.situation, now)
     };
-    report.mentions = mentions::find(&report, cluster);
+    let command = finding.fix.as_ref().and_then(|fix| fix.command.as_ref());
+    report.mentions = mentions::find(&report, command, cluster);
     report
+}
+
+fn step(mut step: PathStep) -> PathStep {
+    let objects = step.depends_on.iter_mut().chain([&mut step.resource]);
+    let names = objects.flat_map(|it| [&mut it.kind, &mut it.namespace, &mut it.name]);
+    names
+        .chain(&mut step.field)
+        .for_each(|text| *text = shorten(&clean(text), MAX_NAME_CHARS));
+    step
 }
 
 fn change(change: &Change) -> IncidentChange {

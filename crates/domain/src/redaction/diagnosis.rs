@@ -89,22 +89,34 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     report.events.retain(|event| !is_foreign(event));
     report.log = report.log.filter(|log| scope.contains(&log.namespace));
     report.changes.retain(|change| includes(scope, &change.resource));
+    report.path.retain(|step| includes(scope, &step.resource));
+    for step in &mut report.path {
+        step.depends_on.take_if(|needed| !includes(scope, needed));
+    }
     // The notice names Secrets and repositories of the installation.
     report.commit_notice = None;
     if let Some(graph) = &mut report.graph {
         graph.series.retain(|series| includes(scope, &series.resource));
     }
     report.graph.take_if(|graph| graph.series.is_empty());
-    if let Some(fix) = &mut report.fix {
-        fix.command = fix.command.take().filter(|command| is_own_command(command, scope));
-    }
     let known = mentions::stored(&report).map(<[_]>::to_vec);
+    let namespace = (report.mentions.as_ref()).and_then(|it| it.command_namespace.as_ref());
+    let is_own = namespace
+        .filter(|it| known.is_some() && !it.is_empty())
+        .map(|it| scope.contains(it));
+    if let Some(fix) = &mut report.fix {
+        fix.command
+            .take_if(|command| !is_own.unwrap_or_else(|| is_own_command(command, scope)));
+    }
     let facts = report.evidence.iter_mut().map(|fact| &mut fact.text);
     let advice = report.fix.iter_mut().map(|fix| &mut fix.text);
     for text in facts.chain(advice).chain([&mut report.cause]) {
         *text = mask_objects(text, known.as_deref(), scope).into_owned();
     }
     if let Some(mentions) = &mut report.mentions {
+        mentions
+            .command_namespace
+            .take_if(|it| !it.is_empty() && !scope.contains(it));
         mentions.objects.retain(|object| includes(scope, object));
     }
     report
@@ -187,7 +199,8 @@ fn affected(report: &IncidentDiagnosis, insight: Option<&AIInsight>) -> Vec<Reso
     report.affected.iter().cloned().chain(others).collect()
 }
 
-/// Returns whether each `-n NAMESPACE` of a command is within the scope.
+/// Returns whether each `-n NAMESPACE` of a command is within the scope. For commands that are
+/// stored without their namespace.
 fn is_own_command(command: &str, scope: &Scope) -> bool {
     let words = || command.split_whitespace();
     (words().zip(words().skip(1))).all(|(flag, namespace)| flag != "-n" || scope.contains(namespace))

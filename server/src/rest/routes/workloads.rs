@@ -69,7 +69,7 @@ fn find(request: &ApiRequest, name: &str) -> Result<WorkloadDetail, Error> {
     found.retain(|(it, _)| it.name == name && matches(&it.kind, &it.namespace, name));
     match found.as_slice() {
         [] => Err(not_found()),
-        [(workload, _)] => workloads::detail(workload, &observed, &scope).ok_or_else(not_found),
+        [workload] => workloads::detail(workload, &observed, &scope).ok_or_else(not_found),
         [(first, _), .., (last, _)] if first.namespace == last.namespace => {
             let message = format!(
                 "several workloads have this name; add a kind, such as ?kind={}",

@@ -34,6 +34,15 @@ pub(crate) fn write_problem(text: &mut Text, finding: &Finding, now: Timestamp) 
     if !finding.affected.is_empty() {
         text.entry("Affected: ", [join(finding.affected.iter())]);
     }
+    let expected = finding.expected.map(|expected| match expected.until {
+        Some(until) => format!(
+            "for another {}, because {}.",
+            format_age(until.duration_since(now)),
+            expected.reason.text()
+        ),
+        None => format!("{}.", expected.reason.text()),
+    });
+    text.entry("No incident: ", expected);
     text.verbatim("Link: ", &finding.link);
 }
 

@@ -3,6 +3,7 @@ start:
   - {node: "node-{1..2}", zone: a}
   - {node: node-3, zone: b}
   - {deployment: shop/checkout, replicas: 2, nodes: "node-1, node-3"}
+  - {deployment: shop/search, nodes: node-3}
 at 1m:
   - drain: node-1
 at 3m:

@@ -214,7 +214,7 @@ fn job_without_pods<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Sh
 }
 
 /// Returns the events of a workload and of its ReplicaSets.
-pub(super) fn controller_events<'a>(index: &Index<'a>, workload: &Workload<'_>) -> Vec<&'a Event> {
+pub(crate) fn controller_events<'a>(index: &Index<'a>, workload: &Workload<'_>) -> Vec<&'a Event> {
     let resource = &workload.resource;
     let mut events = index.events_of(resource).to_vec();
     if resource.kind != "ReplicaSet" {

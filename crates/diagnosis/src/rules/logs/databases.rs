@@ -4,6 +4,7 @@ use jiff::SignedDuration;
 
 use crate::{
     address::has_number,
+    claims,
     index::Index,
     metadata::{created, name},
     pod_context::PodContext,
@@ -127,10 +128,14 @@ pub(super) fn find<'i, 'a>(pod: &PodContext<'i, 'a>, error: &str) -> Option<&'i 
     }
     let addressed = hosts::look_up(index, client, error).and_then(hosts::Target::service);
     // A line in a log must not open a finding in another namespace.
-    let addressed = addressed.filter(|service| service.metadata.namespace.as_ref() == Some(&client.resource.namespace));
+    if addressed.is_some_and(|service| service.metadata.namespace.as_ref() != Some(&client.resource.namespace)) {
+        return None;
+    }
     let named = addressed.or_else(|| services::named_service(index, client, error));
     let named = named.map(|service| index.with_workloads(service));
-    let used = named.into_iter().flatten().chain(services::dependencies(index, client));
+    let callees = index.callees(client).into_iter();
+    let callees = callees.filter(|callee| claims::has_say(&client.resource, callee));
+    let used = named.into_iter().flatten().chain(callees);
     let known = used.filter_map(|resource| index.workload(&resource)).find(fits);
     known.or_else(|| guess(index, client, fits))
 }

@@ -16,7 +16,6 @@ use super::{
 };
 use crate::{
     Cause, Evidence, Finding, Fix,
-    calls::callees,
     cause::Basis,
     index::Index,
     metadata::{name, namespaced_name},
@@ -125,7 +124,7 @@ fn check_proxy(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Optio
     let finding = pod
         .finding(Cause::RequestsFail, detail)
         .evidence([quote(container, line, split_time(line).1)])
-        .consequence_of(callees(pod.index, pod.workload));
+        .consequence_of(pod.index.callees(pod.workload));
     Some(finding.fix(Fix::new(remedy).command(command(container))))
 }
 

@@ -43,3 +43,9 @@ pub(crate) fn is_fatal_to_requests(line: &str) -> bool {
     let is_fatal = |cause: Cause| cause.info().basis == Basis::RepeatedError || cause == Cause::DNSResolutionFailed;
     cause(line).is_some_and(|cause| is_fatal(cause) && cause != Cause::CertificateExpiring)
 }
+
+/// Returns whether a line tells that the program has lost its data store. A name that cannot be
+/// resolved can be that of an optional service.
+pub(crate) fn ends_service(line: &str) -> bool {
+    cause(line).is_some_and(|cause| super::is_about_database(cause) || cause == Cause::DiskFull)
+}

@@ -2,15 +2,15 @@
 
 use std::cell::OnceCell;
 
-use foldhash::{HashMap, HashMapExt as _};
-use k8s_openapi::api::{core::v1::Service, networking::v1::Ingress};
+use foldhash::HashMap;
+use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Finding, ResourceRef,
+    Cause, Finding, ResourceRef, SIGNAL_WINDOW, claims,
+    graph::Relation,
     index::Index,
     metadata::{name, namespace},
-    rules::services,
     workload::Workload,
 };
 
@@ -29,8 +29,6 @@ const PROBLEM_WORDS: &[&str] = &[
 pub(super) struct Dependents<'i, 'a> {
     index: &'i Index<'a>,
     findings: &'i [Finding],
-    /// A user of each Service or workload that has one.
-    users: OnceCell<HashMap<ResourceRef, ResourceRef>>,
     /// A running workload for each ConfigMap with variables, by namespace and name.
     readers: OnceCell<HashMap<(&'i str, &'i str), &'i ResourceRef>>,
 }
@@ -40,15 +38,13 @@ impl<'i, 'a> Dependents<'i, 'a> {
         Self {
             index,
             findings,
-            users: OnceCell::new(),
             readers: OnceCell::new(),
         }
     }
 
     /// Returns a sentence about the use of a workload and its Service, or None if there is none.
     pub(super) fn describe(&self, workload: &'i Workload<'a>, service: &Service) -> Option<Phrase> {
-        let users = self.users();
-        if let Some(user) = users.get(&ResourceRef::of(service)).or(users.get(&workload.resource)) {
+        if let Some(user) = self.user(workload, &ResourceRef::of(service)) {
             return Some(phrase!("{user} uses it."));
         }
         let type_ = service.spec.as_ref().and_then(|spec| spec.type_.as_deref());
@@ -70,30 +66,29 @@ impl<'i, 'a> Dependents<'i, 'a> {
         workloads.filter(|workload| workload.is_running())
     }
 
-    fn users(&self) -> &HashMap<ResourceRef, ResourceRef> {
-        self.users.get_or_init(|| {
-            let mut users = HashMap::new();
-            let mut add = |services: Vec<ResourceRef>, user: &dyn Fn() -> ResourceRef| {
-                for service in services {
-                    users.entry(service).or_insert_with(user);
-                }
-            };
-            for finding in self.findings.iter().filter(|finding| finding.is_relevant()) {
-                add(finding.consequence_of.clone(), &|| finding.resource.clone());
-            }
-            for ingress in self.index.cluster.ingresses.iter() {
-                add(ingress_backends(ingress), &|| ResourceRef::of(&**ingress));
-            }
-            for object in &self.index.cluster.dynamic_objects {
-                let links = object.summary().links.clone().unwrap_or_default();
-                add(links.backends, &|| object.resource());
-            }
-            for workload in self.running() {
-                add(services::dependencies(self.index, workload), &|| {
-                    workload.resource.clone()
+    /// Returns a user of a Service. One of another namespace counts only if it fails, and either
+    /// others fail too, or the workload has just been stopped.
+    fn user(&self, workload: &Workload<'_>, service: &ResourceRef) -> Option<&'i ResourceRef> {
+        let index = self.index;
+        let failing = self.findings.iter().filter(|finding| {
+            let mut named = finding.consequence_of.iter().chain(&finding.blames);
+            finding.is_relevant() && named.any(|it| it == service || *it == workload.resource)
+        });
+        let mut failing = failing.map(|finding| &finding.resource);
+        let callers = index.users(service, Relation::Calls).iter();
+        let callers = callers.filter(|caller| index.workload(caller).is_some_and(Workload::is_running));
+        let mut users = failing
+            .clone()
+            .chain(index.users(service, Relation::RoutesTo))
+            .chain(callers);
+        users.find(|user| claims::has_say(user, service)).or_else(|| {
+            let is_confirmed = claims::are_enough(failing.clone(), service)
+                || index.cluster.past.has_reported(&workload.resource, Cause::ScaledToZero)
+                || super::scale_event(index, &workload.resource, "Scaled down").is_some_and(|it| index.is_recent(it))
+                || claims::changes_of(index, &workload.resource).any(|it| {
+                    it.field == "spec.replicas" && it.time.is_some_and(|time| index.age(time) <= SIGNAL_WINDOW)
                 });
-            }
-            users
+            failing.next().filter(|_| is_confirmed)
         })
     }
 
@@ -125,15 +120,4 @@ fn config_maps<'i>(workload: &'i Workload<'i>) -> impl Iterator<Item = (&'i str,
     let sources = containers.flat_map(|container| container.env_from.iter().flatten());
     let names = sources.filter_map(|source| Some(source.config_map_ref.as_ref()?.name.as_str()));
     names.map(move |name| (workload.resource.namespace.as_str(), name))
-}
-
-pub(crate) fn ingress_backends(ingress: &Ingress) -> Vec<ResourceRef> {
-    let rules = ingress.spec.iter().flat_map(|spec| &spec.rules).flatten();
-    let paths = rules.flat_map(|rule| &rule.http).flat_map(|http| &http.paths);
-    let default = ingress.spec.iter().flat_map(|spec| &spec.default_backend);
-    let backends = paths.map(|path| &path.backend).chain(default);
-    let services = backends.flat_map(|backend| &backend.service);
-    services
-        .map(|service| ResourceRef::new("Service", namespace(&ingress.metadata), &service.name))
-        .collect()
 }

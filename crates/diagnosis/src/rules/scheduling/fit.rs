@@ -122,11 +122,17 @@ pub(super) fn failed_nodes(pod: &PodContext<'_, '_>) -> Vec<ResourceRef> {
         let mut taints = untolerated_taints(pod.pod, node);
         !is_ready(node) || taints.any(|taint| taint.key.starts_with(PROBLEM_TAINT_PREFIX))
     };
-    let nodes = matching_nodes(pod).into_iter();
+    let nodes = usable_nodes(pod).into_iter();
     nodes
-        .filter(|node| has_problem(node) && !is_cordoned(node) && fits(pod.pod, node))
+        .filter(|node| has_problem(node) && !is_cordoned(node))
         .map(ResourceRef::of)
         .collect()
+}
+
+/// Returns the nodes that could run the pod, if they were empty and had no problems.
+pub(crate) fn usable_nodes<'a>(pod: &PodContext<'_, 'a>) -> Vec<&'a Node> {
+    let nodes = matching_nodes(pod).into_iter();
+    nodes.filter(|node| fits(pod.pod, node)).collect()
 }
 
 /// Returns whether an empty node without problems could run the pod.

@@ -9,8 +9,9 @@ use serde_json::json;
 use super::{containers, is_headless, offered_ports};
 use crate::{
     Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity, Verb,
-    address::{NetworkAddress, is_auxiliary, is_similar, variable_addresses},
+    address::{NetworkAddress, has_number, is_auxiliary, is_similar, variable_addresses},
     changes::last_write,
+    claims,
     index::Index,
     metadata::created,
     pod_context::PodContext,
@@ -50,7 +51,7 @@ pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Finding
     let mut findings: Vec<Finding> = clients
         .iter()
         .flat_map(|(service, clients)| match index.service(service.0, service.1) {
-            Some(service) => check_ports(service, clients),
+            Some(service) => check_ports(index, service, clients),
             None => missing_service(index, *service, clients),
         })
         .collect();
@@ -136,7 +137,7 @@ fn resolve<'i>(index: &Index<'_>, workload: &'i Workload<'_>, address: NetworkAd
 }
 
 /// Reports clients that use a port that the Service does not have.
-fn check_ports(service: &Service, clients: &[Client<'_, '_>]) -> Vec<Finding> {
+fn check_ports(index: &Index<'_>, service: &Service, clients: &[Client<'_, '_>]) -> Vec<Finding> {
     let ports: Vec<_> = offered_ports(service).map(|port| port.port).collect();
     if is_headless(service) || ports.is_empty() {
         return Vec::new();
@@ -150,15 +151,20 @@ fn check_ports(service: &Service, clients: &[Client<'_, '_>]) -> Vec<Finding> {
     };
     let numbers: Vec<_> = ports.iter().map(i32::to_string).collect();
     let ports = numbers.join(", ");
-    let has_several = clients
+    let resource = ResourceRef::of(service);
+    let mut own = clients
         .iter()
-        .any(|client| client.workload.resource != first.workload.resource);
-    let starts = first.workload.pods.iter().filter_map(|pod| created(&pod.metadata));
-    let is_changed = starts
-        .max()
-        .is_some_and(|start| last_write("Service", &service.metadata) > created(&service.metadata).max(Some(start)));
-    if (has_several || is_changed) && clients.iter().all(|client| client.port == Some(*port)) {
-        let resource = ResourceRef::of(service);
+        .map(|client| client.workload)
+        .filter(|it| claims::has_say(&it.resource, &resource));
+    let is_shown = own.next().is_some_and(|first| {
+        let start = first.pods.iter().filter_map(|pod| created(&pod.metadata)).max();
+        own.any(|other| other.resource != first.resource)
+            || (start.is_some() && last_write("Service", &service.metadata) > created(&service.metadata).max(start))
+    });
+    let had_port = claims::changes_of(index, &resource).any(|it| {
+        it.field.starts_with("spec.ports") && it.from.as_ref().is_some_and(|from| has_number(from, (*port).into()))
+    });
+    if (is_shown || had_port) && clients.iter().all(|client| client.port == Some(*port)) {
         let detail = phrase!("All clients use port {port} of the Service, but it has port {ports}.");
         let field = (numbers.len() == 1).then(|| ("spec.ports[0].port", json!(port)));
         let fix = Fix::new(phrase!("Set the port of the Service to {port}."))
@@ -251,12 +257,21 @@ fn missing_service(index: &Index<'_>, service: ServiceKey<'_>, clients: &[Client
         let findings = clients.map(|client| unknown_service(index, client, service));
         return findings.map(|finding| finding.confidence(confidence)).collect();
     };
+    let resource = ResourceRef::new("Service", namespace, name);
+    let has_existed = claims::changes_of(index, &resource).next().is_some();
+    if !has_existed
+        && !clients
+            .iter()
+            .any(|it| claims::has_say(&it.workload.resource, &resource))
+    {
+        let findings = clients.iter().map(|client| unknown_service(index, client, service));
+        return findings.map(|finding| finding.confidence(0.7)).collect();
+    }
     let finding = refused_service(index, target).unwrap_or_else(|| {
         let detail = phrase!(
             "{} has no Service, but other workloads use its address.",
             target.resource
         );
-        let resource = ResourceRef::new("Service", namespace, name);
         let fix = Fix::new("Create the Service.").remedies(expose(index, target, clients));
         Finding::new(Cause::ServiceAddressWrong, resource, Severity::Medium, detail)
             .titled("service does not exist")
@@ -278,6 +293,7 @@ fn expose(index: &Index<'_>, workload: &Workload<'_>, clients: &[Client<'_, '_>]
     let only = declared.first().copied().filter(|_| declared.len() == 1);
     let called = clients
         .iter()
+        .filter(|it| claims::has_say(&it.workload.resource, &workload.resource))
         .find_map(|it| it.port.or(it.value().starts_with("http://").then_some(80)));
     let port = called.map(i32::from).or(only)?;
     let target = only.or((declared.is_empty() || declared.contains(&port)).then_some(port))?;
@@ -325,13 +341,6 @@ fn unknown_service(index: &Index<'_>, client: &Client<'_, '_>, service: ServiceK
     wrong_address(client, detail, meant.and_then(|meant| client.corrected(name, meant)))
 }
 
-/// Returns the Services in the environment of a workload, and the workloads behind them.
-pub(crate) fn dependencies(index: &Index<'_>, workload: &Workload<'_>) -> Vec<ResourceRef> {
-    let services = used_services(index, workload).map(|(service, _)| service);
-    let services = services.filter_map(|(namespace, name)| index.service(namespace, name));
-    services.flat_map(|service| index.with_workloads(service)).collect()
-}
-
 /// Returns the words of a text that can be host names.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-')
@@ -354,12 +363,8 @@ pub(crate) fn explain_address(pod: &PodContext<'_, '_>, finding: &mut Finding) {
     let texts: Vec<_> = finding.evidence.iter().map(|evidence| evidence.text.as_str()).collect();
     let log = texts.join(" ");
     let is_unknown_host = finding.cause == Cause::DNSResolutionFailed;
-    let addressed = || {
-        let service = hosts::look_up(index, workload, &log)?.service();
-        // A line in a log must not raise the severity of a finding in another namespace.
-        service.filter(|service| key(service).0 == workload.resource.namespace)
-    };
-    if let Some(service) = named_service(index, workload, &log).or_else(addressed) {
+    let addressed = || hosts::look_up(index, workload, &log)?.service();
+    if let Some(service) = addressed().or_else(|| named_service(index, workload, &log)) {
         let cluster_dns = dns::service_of(index, workload).filter(|_| is_unknown_host);
         let services = [service].into_iter().chain(cluster_dns);
         finding

@@ -11,8 +11,8 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{clients::Clients, containers, labels, offered_ports, target_in, target_number};
 use crate::{
-    Cause, Finding, Fix, ResourceRef, Severity, index::Index, metadata::name, rules::dns, selection::Labels, selector,
-    workload::Workload,
+    Cause, Finding, Fix, ResourceRef, Severity, claims, index::Index, metadata::name, rules::dns, selection::Labels,
+    selector, workload::Workload,
 };
 
 /// Each namespace has its name as this label.
@@ -33,7 +33,17 @@ pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Finding
         blocked_dns(index, client.workload, &dns_ports).or_else(|| {
             // Named ports are not resolved.
             let port = target_number(offered_port(service, client.port)?)?;
-            let finding = blocked_ingress(index, client.workload, server, port)?;
+            let mut finding = blocked_ingress(index, client.workload, server, port)?;
+            // A policy is meant to keep other namespaces out.
+            let is_changed = claims::changes_of(index, &finding.resource).next().is_some();
+            if !is_changed && !claims::has_say(&client.workload.resource, &finding.resource) {
+                let fix = Fix::new("Correct the address, or ask the owner of the policy to admit this workload.");
+                let detail = phrase!("{} blocks the connection. {}", finding.resource, finding.detail);
+                let resource = client.workload.resource.clone();
+                finding = Finding::new(Cause::ServiceAddressWrong, resource, finding.severity, detail)
+                    .confidence(finding.confidence)
+                    .fix(fix);
+            }
             Some(finding.evidence([client.evidence()]))
         })
     });

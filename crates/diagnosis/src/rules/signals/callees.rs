@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::origins::Trace;
 use crate::{
     Cause, ResourceRef,
-    calls::{callees, named_hosts},
+    graph::named_hosts,
     rules::{dns, logs, services::named_service},
     workload::Workload,
 };
@@ -47,7 +47,7 @@ impl<'i, 'a> Trace<'i, 'a> {
     /// its address into a variable.
     pub(super) fn called_by(&self, workload: &Workload<'a>) -> Vec<&'i Workload<'a>> {
         let index = self.index;
-        let mut called = callees(index, workload);
+        let mut called = index.callees(workload);
         let error = self.symptoms(&workload.resource).and_then(|own| own.error.as_ref());
         let line = error.map(|error| error.pattern.example.as_str());
         // A table or a path can have the name of a Service, so only addresses count.

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::symptoms::{Level, LoggedError, Symptoms};
+use super::symptoms::{Level, LoggedError, OtherLines, Symptoms};
 use crate::{
-    Cause, Change, ResourceRef, Severity, calls::callees, changes::RecentChanges, index::Index, rules::logs,
+    Cause, Change, ResourceRef, Severity, changes::RecentChanges, graph::Relation, index::Index, rules::logs,
     workload::Workload,
 };
 
@@ -127,7 +127,25 @@ impl<'i, 'a> Trace<'i, 'a> {
             slow.any(|(caller, _)| (self.reached_from(caller).iter()).any(|other| other.resource == workload.resource))
         };
         let is_reported = (is_error && !is_harmless) || (is_throttled && (!is_harmless || slows_callers()));
-        is_reported.then_some(Severity::Medium)
+        // Without an access log, only the other lines tell whether the program still does its work.
+        let error = own
+            .error
+            .as_ref()
+            .filter(|_| is_error && !own.has_requests && !workload.services.is_empty());
+        let is_needed = || {
+            let services = self.index.users(&workload.resource, Relation::Selects).iter();
+            let mut routes = services.flat_map(|service| self.index.users(service, Relation::RoutesTo));
+            routes.next().is_some() || !self.index.callers(&workload.resource).is_empty()
+        };
+        is_reported.then(
+            || match error.map(|error| (error.other_lines, &error.pattern.example)) {
+                Some((OtherLines::Ended, _)) => Severity::Critical,
+                Some((OtherLines::None, line)) if logs::ends_service(line) => Severity::Critical,
+                Some((OtherLines::None, _)) if is_needed() => Severity::High,
+                Some((OtherLines::Continue, line)) if logs::ends_service(line) => Severity::High,
+                _ => Severity::Medium,
+            },
+        )
     }
 
     /// A database logs the mistakes of any script. Measured requests tell whether they matter.
@@ -219,7 +237,7 @@ impl<'i, 'a> Trace<'i, 'a> {
         let services = backends
             .flat_map(|backend| &backend.services)
             .map(|service| ResourceRef::of(*service));
-        services.chain(callees(self.index, workload)).find(|object| {
+        services.chain(self.index.callees(workload)).find(|object| {
             object.kind == "Service"
                 && object.namespace == workload.resource.namespace
                 && changes.times(object).any(|time| is_shortly_before(time, start))

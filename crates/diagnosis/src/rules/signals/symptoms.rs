@@ -78,6 +78,17 @@ pub(super) struct LoggedError<'a> {
     pub is_new: bool,
     /// One pod writes the error, and another one does not.
     is_of_one_pod: bool,
+    pub other_lines: OtherLines,
+}
+
+/// The lines of a log that are no errors, since an error has begun.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum OtherLines {
+    Continue,
+    /// The program wrote them steadily before.
+    Ended,
+    /// The program logs hardly anything but errors.
+    None,
 }
 
 #[derive(Debug, Default)]
@@ -301,13 +312,36 @@ fn ongoing<'a>(
         shift.lead >= MIN_QUIET_TIME && busy as i64 * INTERVAL >= 25 && !is_new_traffic
     });
     let is_current = |time: &&Timestamp| now.duration_since(**time).as_secs() <= 60;
+    let is_of_one_pod = pattern.pods.len() == 1 && counts.read_until.values().filter(is_current).count() > 1;
     Some(LoggedError {
         container,
         pattern,
         level,
         is_new,
-        is_of_one_pod: pattern.pods.len() == 1 && counts.read_until.values().filter(is_current).count() > 1,
+        is_of_one_pod,
+        other_lines: if is_of_one_pod {
+            OtherLines::Continue
+        } else {
+            other_lines(counts, level.start)
+        },
     })
+}
+
+fn other_lines(counts: &ContainerCounts, start: Timestamp) -> OtherLines {
+    /// Fewer missing lines can be chance.
+    const MIN_MISSING: f64 = 4.0;
+    let activity = counts.activity();
+    let usual = activity.within(..start).quantile(0.75).unwrap_or_default();
+    // The first interval has lines from before the error.
+    let later = Vec::from_iter(activity.iter().filter(|it| it.time > start).map(|it| it.value));
+    let (written, due) = (later.iter().sum::<f64>(), usual * later.len() as f64);
+    if later.len() < 3 || written > due / 10.0 {
+        OtherLines::Continue
+    } else if due >= MIN_MISSING {
+        OtherLines::Ended
+    } else {
+        OtherLines::None
+    }
 }
 
 /// Returns the throttling, or else the use of CPU if it is at the limit.

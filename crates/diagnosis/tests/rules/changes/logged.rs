@@ -131,5 +131,6 @@ fn foreign_log_blames_no_rollout() {
     let line = "java.net.SocketTimeoutException: Read timed out executing GET http://web.shop.svc:80/items";
     cluster.logs.add(container, vec![line.to_owned(); 10], false);
     let finding = first_finding(&cluster);
-    assert_eq!((finding.cause, finding.remedies), (Cause::NetworkLatency, Vec::new()));
+    assert_eq!(finding.resource.namespace, "other");
+    assert_eq!((finding.cause, finding.remedies), (Cause::RequestsFail, Vec::new()));
 }

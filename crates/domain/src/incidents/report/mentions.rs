@@ -4,7 +4,7 @@ use opsdeck_api::{
     ResourceRef,
     diagnosis::{EvidenceOrigin, IncidentDiagnosis, Mentions},
 };
-use opsdeck_diagnosis::Cluster;
+use opsdeck_diagnosis::{Cluster, Command};
 use regex::Regex;
 use std::{collections::BTreeSet, ops::Range, sync::LazyLock};
 
@@ -36,7 +36,7 @@ pub(crate) fn candidates(text: &str) -> impl Iterator<Item = (ResourceRef, Range
 }
 
 /// Returns the objects in the texts of a new report. The cluster tells them from other words.
-pub(super) fn find(report: &IncidentDiagnosis, cluster: &Cluster) -> Option<Mentions> {
+pub(super) fn find(report: &IncidentDiagnosis, command: Option<&Command>, cluster: &Cluster) -> Option<Mentions> {
     let is_kind = |kind: &str| {
         OTHER_KINDS.contains(&kind)
             || cluster.metadata().any(|list| list.kind == kind)
@@ -62,6 +62,7 @@ pub(super) fn find(report: &IncidentDiagnosis, cluster: &Cluster) -> Option<Ment
     }
     (objects.len() <= MAX_MENTIONS).then(|| Mentions {
         checked_at: report.checked_at.clone(),
+        command_namespace: command.map(|command| command.namespace.clone()),
         objects: objects.into_iter().collect(),
     })
 }

@@ -1,0 +1,111 @@
+//! Nodes that stop, leave and join on purpose, and the pods that wait for them.
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Node;
+
+use super::{Expectation, Reason, starts::MOVE_TIME};
+use crate::{
+    Cause, Finding, ResourceRef, Severity, claims,
+    event::event_time,
+    graph::Relation,
+    index::Index,
+    metadata::created,
+    node::{MAX_REMOVAL_TIME, START_TIME, condition, is_being_removed, is_cordoned, is_ready, is_spot, taints},
+    pod_context::PodContext,
+    rules::usable_nodes,
+};
+
+const MAINTENANCE_TIME: SignedDuration = SignedDuration::from_mins(30);
+/// The cloud's controller deletes the Node of a reclaimed machine within this time.
+const RECLAIM_TIME: SignedDuration = SignedDuration::from_mins(5);
+/// Not all spot nodes have a known label, and a node can miss a few heartbeats.
+const RETURN_TIME: SignedDuration = SignedDuration::from_secs(90);
+/// Nodes that stop at once are marked within this time, because their heartbeats differ.
+pub(crate) const HEARTBEAT_SPREAD: SignedDuration = SignedDuration::from_secs(15);
+/// The agents of a node need this long after the node has become ready.
+const AGENT_START_TIME: SignedDuration = SignedDuration::from_mins(2);
+
+pub(super) fn of_finding(index: &Index<'_>, finding: &Finding) -> Option<Expectation> {
+    let node = (index.node(&finding.resource.name)).filter(|_| finding.resource.kind == "Node")?;
+    match finding.cause {
+        Cause::KubeProxyUnavailable | Cause::NodeNetworkUnavailable if is_ready(node) => just_started(node),
+        Cause::KubeletUnavailable | Cause::ContainerRuntimeUnavailable | Cause::NodeNetworkUnavailable => {
+            stopped(index, node, finding.severity == Severity::Critical)
+        }
+        _ => None,
+    }
+}
+
+/// Returns the reason for a node that is not ready.
+pub(super) fn stopped(index: &Index<'_>, node: &Node, is_service_lost: bool) -> Option<Expectation> {
+    let since = changed_at(node).filter(|_| !is_ready(node))?;
+    let has_peers = || {
+        let groups = index.needs(&ResourceRef::of(node), Relation::BelongsTo);
+        (groups.iter()).any(|group| index.users(&group.to, Relation::BelongsTo).len() > 1)
+    };
+    let (reason, time) = if is_being_removed(node) {
+        (Reason::Maintenance, MAX_REMOVAL_TIME)
+    } else if is_cordoned(node) {
+        (Reason::Maintenance, MAINTENANCE_TIME)
+    } else if is_spot(node) {
+        (Reason::Reclaimed, RECLAIM_TIME)
+    } else if is_service_lost {
+        return has_peers().then(|| Reason::Unconfirmed.lasts(since, HEARTBEAT_SPREAD));
+    } else if is_joining(index, node) {
+        return Some(Reason::NodeStarting.lasts(created(&node.metadata)?, START_TIME));
+    } else {
+        (Reason::Unconfirmed, RETURN_TIME)
+    };
+    Some(reason.lasts(since, if is_service_lost { MOVE_TIME } else { time }))
+}
+
+pub(super) fn just_started(node: &Node) -> Option<Expectation> {
+    Some(Reason::NodeStarting.lasts(changed_at(node)?, AGENT_START_TIME))
+}
+
+/// Returns the reason for a pod without a node, while other replicas serve.
+pub(super) fn awaited_by(pod: &PodContext<'_, '_>) -> Option<Expectation> {
+    let waits_since = created(&pod.pod.metadata)?;
+    let reasons = usable_nodes(pod).into_iter().filter_map(|node| {
+        if is_cordoned(node) {
+            // The nodes of an upgrade are cordoned one after the other, which must not add up.
+            let since = cordoned_at(pod.index, node).map_or(waits_since, |at| at.min(waits_since));
+            return Some(Reason::Maintenance.lasts(since, MAINTENANCE_TIME));
+        }
+        let reason = match is_joining(pod.index, node) {
+            true => Reason::NodeStarting,
+            false => (is_spot(node) && !is_ready(node)).then_some(Reason::Reclaimed)?,
+        };
+        Some(reason.lasts(waits_since, START_TIME))
+    });
+    reasons.max_by_key(|it| it.until)
+}
+
+/// Returns whether an autoscaler has requested a node for a pod, or one is joining.
+pub(super) fn is_coming(pod: &PodContext<'_, '_>) -> bool {
+    let decision = pod.event(&["TriggeredScaleUp", "Nominated", "FailedScaleUp", "NotTriggerScaleUp"]);
+    let reason = decision.and_then(|event| event.reason.as_deref());
+    matches!(reason, Some("TriggeredScaleUp" | "Nominated"))
+        || usable_nodes(pod).iter().any(|node| is_joining(pod.index, node))
+}
+
+fn is_joining(index: &Index<'_>, node: &Node) -> bool {
+    let is_new = created(&node.metadata).is_some_and(|time| index.age(time) < START_TIME);
+    // The taint of a node that is not ready outlasts its condition.
+    is_new && !is_cordoned(node) && (!is_ready(node) || taints(node).iter().any(|it| it.key.ends_with("/not-ready")))
+}
+
+fn changed_at(node: &Node) -> Option<Timestamp> {
+    Some(condition(node, "Ready")?.last_transition_time.as_ref()?.0)
+}
+
+fn cordoned_at(index: &Index<'_>, node: &Node) -> Option<Timestamp> {
+    let resource = ResourceRef::of(node);
+    let changes = claims::changes_of(index, &resource).filter(|change| change.field == "spec.unschedulable");
+    let taint = taints(node)
+        .iter()
+        .find(|it| it.key == "node.kubernetes.io/unschedulable");
+    (changes.filter_map(|change| change.time).max())
+        .or_else(|| Some(taint?.time_added.as_ref()?.0))
+        .or_else(|| event_time(index.event(&resource, "NodeNotSchedulable")?))
+}

@@ -1,0 +1,283 @@
+//! Pods that start: after a move, in a rollout, or as a new application.
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Pod;
+
+use super::{Expectation, Reason, nodes};
+use crate::{
+    Cause, Finding, Sight,
+    event::{event_time, has_reason},
+    graph::errors::{has_own_error, may_be_of_callee},
+    index::Index,
+    metadata::{self, created, name},
+    node,
+    pod::{
+        containers, finished_at, has_restarted, is_active, is_ready, is_starting, node_name, not_ready_since,
+        ready_since, revision, run_time, start_duration, started_at,
+    },
+    pod_context::PodContext,
+    rules::{CERTAIN, MAX_BACK_OFF, fallback::controller_events},
+    waiting::{START_TIME, after},
+    workload::Workload,
+};
+
+/// The time for an only replica to serve again.
+pub(super) const MOVE_TIME: SignedDuration = SignedDuration::from_mins(4);
+/// An autoscaler looks for pods without a node every ten seconds.
+const AUTOSCALER_DELAY: SignedDuration = SignedDuration::from_secs(20);
+/// A start may take half as long again as the earlier ones, and this time more.
+const START_MARGIN: SignedDuration = SignedDuration::from_secs(30);
+const NEW_APPLICATION_TIME: SignedDuration = SignedDuration::from_mins(10);
+const MAX_RESTARTS: i32 = 4;
+/// A container that has run for this long has started.
+const SUCCESSFUL_RUN: SignedDuration = SignedDuration::from_mins(1);
+/// Clients reconnect, and their signals fall, within this time after their server is ready.
+const RECONNECT_TIME: SignedDuration = SignedDuration::from_mins(2);
+/// The longest back-off of a controller that cannot create its pods.
+const MAX_CREATION_BACK_OFF: SignedDuration = SignedDuration::from_secs(1000);
+
+/// Returns the workload whose pods a finding is about.
+pub(super) fn subject<'i, 'a>(index: &'i Index<'a>, finding: &Finding) -> Option<&'i Workload<'a>> {
+    let waiting = finding
+        .affected
+        .first()
+        .filter(|_| finding.cause == Cause::NodeCordoned);
+    index.workload(waiting.unwrap_or(&finding.resource))
+}
+
+/// Returns the reason that ends first, if each pod that is not ready has one.
+pub(super) fn waiting_pods(index: &Index<'_>, finding: &Finding) -> Option<Expectation> {
+    let workload = subject(index, finding)?;
+    let reasons = unready(workload).map(|pod| of_pod(&PodContext { index, workload, pod }, finding));
+    reasons.min_by_key(|reason| reason.map(|it| it.until))?
+}
+
+fn of_pod(context: &PodContext<'_, '_>, finding: &Finding) -> Option<Expectation> {
+    let PodContext { index, workload, pod } = *context;
+    let node = node_name(pod).map(|name| index.node(name));
+    let is_agent = workload.resource.kind == "DaemonSet" && may_be_of_callee(finding.cause);
+    let is_down = workload.ready == 0 && !workload.is_batch();
+    // A volume stays attached to the former node for a while.
+    let is_wait = names_no_error(finding)
+        || finding.cause.info().seen.contains(&Sight::Pending)
+        || (finding.cause == Cause::VolumeMountFailed && context.event(&["FailedAttachVolume"]).is_some());
+    match node {
+        Some(Some(node)) if is_agent && node::is_ready(node) && !is_starting(pod) => nodes::just_started(node),
+        _ if !is_wait => None,
+        Some(Some(node)) if !node::is_ready(node) => nodes::stopped(index, node, is_down),
+        Some(None) if !index.cluster.nodes.is_empty() && !is_starting(pod) => {
+            Some(Reason::Reclaimed.lasts(not_ready_since(pod)?, MOVE_TIME))
+        }
+        _ if !is_starting(pod) => None,
+        _ if is_down && is_replacement(index, workload, pod) => moved(index, workload),
+        None if is_down => None,
+        None => nodes::awaited_by(context),
+        Some(_) => {
+            let of_unknown = || Some(Reason::UsualStart.lasts(created(&pod.metadata)?, MOVE_TIME));
+            usual_start(context).or_else(|| of_unknown().filter(|_| is_replacement(index, workload, pod)))
+        }
+    }
+}
+
+/// Returns whether a finding only says that pods are not ready yet.
+fn names_no_error(finding: &Finding) -> bool {
+    match finding.cause {
+        Cause::UnknownCause | Cause::RolloutStuck => true,
+        Cause::ProbeFailed | Cause::ReadinessProbePort | Cause::ReadinessProbeTiming => finding.confidence < CERTAIN,
+        _ => false,
+    }
+}
+
+fn usual_start(&PodContext { index, workload, pod }: &PodContext<'_, '_>) -> Option<Expectation> {
+    let earlier = index.cluster.past.served.get(&workload.resource);
+    let durations = workload.pods.iter().filter_map(|pod| start_duration(pod));
+    let usual = durations.chain(earlier.and_then(|it| it.start_duration)).max();
+    let usual = usual.filter(|time| time.is_positive())?;
+    Some(Reason::UsualStart.lasts(started_at(pod)?, usual * 3 / 2 + START_MARGIN))
+}
+
+/// Returns the time for a workload that has no ready pod, because all are being replaced by equal
+/// ones.
+fn moved(index: &Index<'_>, workload: &Workload<'_>) -> Option<Expectation> {
+    let is_on_its_way = |pod: &Pod| is_starting(pod) && is_replacement(index, workload, pod);
+    if !workload.is_running() || workload.ready > 0 || !unready(workload).all(is_on_its_way) {
+        return None;
+    }
+    let served_until = index.cluster.past.served.get(&workload.resource).map(|it| it.until);
+    let Some(pod) = unready(workload).min_by_key(|pod| (node_name(pod).is_none(), created(&pod.metadata))) else {
+        // A StatefulSet creates the next pod when the last one is gone.
+        let time = if workload.pods.is_empty() {
+            AUTOSCALER_DELAY
+        } else {
+            MOVE_TIME
+        };
+        return Some(Reason::Moved.lasts(served_until?, time));
+    };
+    let (context, created) = (PodContext { index, workload, pod }, created(&pod.metadata)?);
+    if node_name(pod).is_none() && !nodes::is_coming(&context) {
+        return Some(Reason::Moved.lasts(created, AUTOSCALER_DELAY));
+    }
+    Some(Reason::Moved.lasts(served_until.unwrap_or(created), MOVE_TIME))
+}
+
+/// Returns the time by which the moved only replica of a workload must be ready.
+pub(crate) fn move_deadline(pod: &PodContext<'_, '_>) -> Option<Timestamp> {
+    // The objects alone do not tell a move from a start after scaling to zero.
+    pod.index.cluster.past.served.get(&pod.workload.resource)?;
+    moved(pod.index, pod.workload)?.until
+}
+
+/// Returns whether the revision of a pod has served before the pod was created.
+fn is_replacement(index: &Index<'_>, workload: &Workload<'_>, pod: &Pod) -> bool {
+    let Some((hash, created_at)) = revision(pod).zip(created(&pod.metadata)) else {
+        return false;
+    };
+    if let Some(served) = index.cluster.past.served.get(&workload.resource) {
+        return served.revision.as_deref() == Some(hash) && served.since <= created_at;
+    }
+    let sets = index.replica_sets(&workload.resource).iter().map(|it| &it.metadata);
+    let mut revisions = sets.chain(
+        index
+            .controller_revisions(&workload.resource)
+            .iter()
+            .map(|it| &it.metadata),
+    );
+    let own = revisions.find(|it| name(it).ends_with(hash));
+    own.and_then(created)
+        .is_some_and(|time| created_at.duration_since(time) > START_TIME)
+}
+
+/// Returns whether pods are only slow to start, with a revision that is known to serve.
+pub(super) fn is_of_proven_revision(index: &Index<'_>, finding: &Finding) -> bool {
+    let Some(workload) = index.workload(&finding.resource).filter(|_| names_no_error(finding)) else {
+        return false;
+    };
+    let served = index.cluster.past.served.get(&workload.resource);
+    let ready = workload.pods.iter().filter(|pod| is_ready(pod) && !has_restarted(pod));
+    let proven = ready.filter_map(|pod| revision(pod));
+    let proven: Vec<_> = proven.chain(served.and_then(|it| it.revision.as_deref())).collect();
+    let is_slow = |pod| is_starting(pod) && revision(pod).is_some_and(|hash| proven.contains(&hash));
+    unready(workload).next().is_some() && unready(workload).all(is_slow)
+}
+
+/// Excuses the clients of an only replica while it is moved, and until they have tried again.
+pub(super) fn starting_dependency(index: &Index<'_>, finding: &Finding) -> Option<Expectation> {
+    let is_webhook = finding.cause == Cause::AdmissionWebhookUnavailable;
+    if !is_webhook && (!may_be_of_callee(finding.cause) || has_own_error(finding)) {
+        return None;
+    }
+    let client = index.workload(
+        finding
+            .affected
+            .first()
+            .filter(|_| is_webhook)
+            .unwrap_or(&finding.resource),
+    )?;
+    let began = finding.start()?;
+    let ends = dependencies(index, finding, client).into_iter().filter_map(|server| {
+        let Some((ready, pod)) = first_ready(server) else {
+            let on_stopped_node = |pod| nodes::stopped(index, index.node(node_name(pod)?)?, true);
+            return moved(index, server)
+                .or_else(|| unready(server).find_map(on_stopped_node))?
+                .until;
+        };
+        if is_webhook {
+            return next_creation(index, client, began, ready);
+        }
+        let was_moved = !has_restarted(pod) && is_replacement(index, server, pod) && start_duration(pod).is_some();
+        let is_of_move = began <= after(ready, START_MARGIN) && ready.duration_since(began) <= MOVE_TIME;
+        (was_moved && is_of_move).then(|| next_try(client, ready))
+    });
+    Some(Reason::DependencyStarting.lasts(ends.max()?, SignedDuration::ZERO))
+}
+
+/// Returns when a controller tries again whose last error is from before `ready`. Its back-off
+/// doubles, so it is as long as the outage.
+fn next_creation(index: &Index<'_>, client: &Workload<'_>, began: Timestamp, ready: Timestamp) -> Option<Timestamp> {
+    let events = controller_events(index, client).into_iter();
+    let failures = events
+        .filter(|it| has_reason(it, &["FailedCreate"]))
+        .filter_map(event_time);
+    let is_old = failures
+        .chain([began])
+        .all(|time| time <= after(ready, nodes::HEARTBEAT_SPREAD));
+    is_old.then(|| {
+        after(
+            ready,
+            ready.duration_since(began).min(MAX_CREATION_BACK_OFF) + RECONNECT_TIME,
+        )
+    })
+}
+
+/// Returns the time by which a client must work, whose server is ready since `ready`.
+fn next_try(client: &Workload<'_>, ready: Timestamp) -> Timestamp {
+    let all = client.pods.iter().flat_map(|pod| containers(pod));
+    let last_crash = all
+        .filter_map(|it| finished_at(it.terminated().filter(|ended| ended.exit_code != 0)?))
+        .max();
+    let in_back_off = last_crash.filter(|time| *time <= after(ready, START_MARGIN));
+    let retry = in_back_off.map(|time| after(time, MAX_BACK_OFF));
+    after(retry.map_or(ready, |time| time.max(ready)), RECONNECT_TIME)
+}
+
+/// Excuses a new workload while it starts, or while something that it can need does.
+pub(super) fn new_application(index: &Index<'_>, finding: &Finding) -> Option<Expectation> {
+    let workload = index.workload(&finding.resource).filter(|it| it.is_running())?;
+    let created_at = created(workload.metadata.filter(|it| metadata::revision(it) <= Some(1))?)?;
+    let all = || workload.pods.iter().flat_map(|pod| containers(pod));
+    // A missing image or configuration is a root cause, which no wait ends.
+    let may_end = may_be_of_callee(finding.cause) || names_no_error(finding);
+    let has_given_up = all().any(|it| it.status.restart_count >= MAX_RESTARTS) && finding.serving_since.is_none();
+    let served = index.cluster.past.served.get(&workload.resource);
+    let is_recreated = served.is_some_and(|it| it.since < created_at);
+    if !may_end || has_given_up || is_recreated || index.age(created_at) >= NEW_APPLICATION_TIME {
+        return None;
+    }
+    // The address of a database is usually in a Secret, so each new neighbor counts.
+    let neighbors = index.workloads_in(&workload.resource.namespace).filter(|other| {
+        let time = other
+            .metadata
+            .and_then(created)
+            .filter(|_| other.resource != workload.resource);
+        other.is_running() && time.is_some_and(|time| time.duration_since(created_at).abs() <= RECONNECT_TIME)
+    });
+    let needed = dependencies(index, finding, workload).into_iter().chain(neighbors);
+    let of_needed = needed.filter_map(|server| match first_ready(server) {
+        Some((ready, _)) => (finding.start()? <= ready).then(|| next_try(workload, ready)),
+        None => unready(server).any(is_starting).then_some(Timestamp::MAX),
+    });
+    let has_run = all().any(|it| !it.is_init && it.terminated().and_then(run_time) >= Some(SUCCESSFUL_RUN));
+    let is_first_start = served.is_none()
+        && !has_run
+        && unready(workload).any(|pod| is_starting(pod) || all().any(|it| it.terminated().is_some()));
+    let of_itself = (is_first_start || finding.serving_since.is_some()).then(|| after(created_at, START_TIME));
+    let until = of_needed
+        .chain(of_itself)
+        .max()?
+        .min(after(created_at, NEW_APPLICATION_TIME));
+    Some(Reason::NewApplication.lasts(until, SignedDuration::ZERO))
+}
+
+/// Returns the workloads that the error of a finding names, or else all that the client calls.
+fn dependencies<'i, 'a>(index: &'i Index<'a>, finding: &Finding, client: &Workload<'_>) -> Vec<&'i Workload<'a>> {
+    let mut needed = match &finding.blames {
+        Some(target) => index.with_backends(target),
+        None => index
+            .callees(client)
+            .into_iter()
+            .chain(finding.consequence_of.clone())
+            .collect(),
+    };
+    needed.retain(|other| *other != client.resource);
+    needed.iter().filter_map(|other| index.workload(other)).collect()
+}
+
+fn unready<'a>(workload: &Workload<'a>) -> impl Iterator<Item = &'a Pod> {
+    (workload.pods.iter().copied()).filter(|pod| is_active(pod) && !is_ready(pod))
+}
+
+fn first_ready<'a>(workload: &Workload<'a>) -> Option<(Timestamp, &'a Pod)> {
+    let active = workload.pods.iter().filter(|pod| is_active(pod));
+    let ready = active.filter_map(|pod| Some((ready_since(pod)?, *pod)));
+    ready.min_by_key(|(since, _)| *since)
+}

@@ -1,0 +1,115 @@
+//! The graph of what depends on what.
+//!
+//! The edges of an object are read from its fields when they are needed. The reverse direction is
+//! built once for each relation, because a healthy cluster needs few of them.
+
+mod edges;
+pub(crate) mod errors;
+mod hosts;
+pub(crate) mod path;
+
+use std::{borrow::Cow, cell::OnceCell, collections::BTreeSet};
+
+use jiff::Timestamp;
+pub(crate) use opsdeck_api::dependency::Relation;
+
+pub use self::{edges::Webhooks, hosts::named_hosts};
+pub(crate) use self::{edges::ingress_backends, hosts::names_host};
+use crate::{Cluster, ResourceRef, groups::Groups, index::Index, workload::Workload};
+
+opsdeck_api::words! {
+    /// A thing that workloads depend on, and that is no Kubernetes object.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Infrastructure: kind {
+        Zone = "Zone",
+        NodePool = "NodePool",
+        Registry = "Registry",
+        Host = "Host",
+    }
+}
+
+impl Infrastructure {
+    pub fn of(resource: &ResourceRef) -> Option<Self> {
+        let kind = Self::ALL.into_iter().find(|it| it.kind() == resource.kind);
+        kind.filter(|_| resource.group.is_empty() && resource.namespace.is_empty())
+    }
+
+    pub(crate) fn named(self, name: &str) -> ResourceRef {
+        ResourceRef::new(self.kind(), "", name)
+    }
+}
+
+/// A dependency of an object.
+#[derive(Clone, Debug)]
+pub(crate) struct Edge {
+    pub to: ResourceRef,
+    /// The evidence: the field of the object that shows the dependency.
+    pub field: Cow<'static, str>,
+    /// The port of a call, if the address has one.
+    pub port: Option<u16>,
+}
+
+/// The objects that depend on each object, by relation.
+#[derive(Debug, Default)]
+pub(crate) struct Users([OnceCell<Groups<ResourceRef, ResourceRef>>; Relation::ALL.len()]);
+
+impl Index<'_> {
+    /// Returns the objects on which an object depends in one way.
+    pub(crate) fn needs(&self, object: &ResourceRef, relation: Relation) -> Vec<Edge> {
+        edges::of(self, object, relation)
+    }
+
+    /// Returns the objects that depend on an object in one way.
+    pub(crate) fn users(&self, object: &ResourceRef, relation: Relation) -> &[ResourceRef] {
+        let reverse = || {
+            let all = edges::all(self, relation).into_iter();
+            Groups::new(all.flat_map(|(from, edges)| edges.into_iter().map(move |edge| (edge.to, from.clone()))))
+        };
+        self.users.0[relation as usize].get_or_init(reverse).get(object)
+    }
+
+    /// Returns a Service with the workloads behind it. Any other object stands for itself.
+    pub(crate) fn with_backends(&self, object: &ResourceRef) -> Vec<ResourceRef> {
+        let backends = self.needs(object, Relation::Selects).into_iter().map(|edge| edge.to);
+        [object.clone()].into_iter().chain(backends).collect()
+    }
+
+    /// Returns the Services that a workload calls, and the workloads behind them.
+    pub(crate) fn callees(&self, workload: &Workload<'_>) -> BTreeSet<ResourceRef> {
+        let calls = self.needs(&workload.resource, Relation::Calls);
+        let services = calls.iter().filter(|edge| edge.to.kind == "Service");
+        let callees = services.flat_map(|edge| self.with_backends(&edge.to));
+        callees.filter(|callee| *callee != workload.resource).collect()
+    }
+
+    /// Returns the workloads that call a Service, a host, or a Service of a workload.
+    pub(crate) fn callers(&self, called: &ResourceRef) -> BTreeSet<&ResourceRef> {
+        let addresses = self.users(called, Relation::Selects).iter().chain([called]);
+        let callers = addresses.flat_map(|address| self.users(address, Relation::Calls));
+        callers.filter(|caller| *caller != called).collect()
+    }
+
+    /// Returns the workloads other than Jobs that call one of the objects, also through others.
+    pub(crate) fn all_callers(&self, called: &BTreeSet<ResourceRef>) -> BTreeSet<ResourceRef> {
+        let (mut found, mut open) = (BTreeSet::new(), Vec::from_iter(called));
+        while let Some(callee) = open.pop() {
+            let direct = self.callers(callee).into_iter();
+            let serving = direct.filter(|caller| self.workload(caller).is_some_and(|it| !it.is_batch()));
+            open.extend(serving.filter(|caller| !called.contains(caller) && found.insert((*caller).clone())));
+        }
+        found
+    }
+}
+
+/// Returns the workloads that call one of the objects, directly or through others.
+pub fn callers(cluster: &Cluster, called: &BTreeSet<ResourceRef>, now: Timestamp) -> BTreeSet<ResourceRef> {
+    Index::new(cluster, now).all_callers(called)
+}
+
+/// Returns the Services and the direct callers of the changed objects.
+pub fn dependents(cluster: &Cluster, changed: &BTreeSet<ResourceRef>, now: Timestamp) -> BTreeSet<ResourceRef> {
+    let index = Index::new(cluster, now);
+    let services = changed.iter().flat_map(|object| index.users(object, Relation::Selects));
+    let callers = changed.iter().flat_map(|object| index.callers(object));
+    services.chain(callers).cloned().collect()
+}

@@ -1,0 +1,90 @@
+//! The facts from earlier diagnoses that the objects no longer show.
+
+use std::collections::BTreeMap;
+
+use foldhash::HashMap;
+use jiff::{SignedDuration, Timestamp};
+
+use crate::{
+    Cause, Cluster, Diagnosis, Finding, ResourceRef,
+    pod::{ready_since, revision, start_duration},
+    workload::workloads,
+};
+
+/// A container without a readiness probe is ready for moments before it crashes.
+const MIN_SERVING_TIME: SignedDuration = SignedDuration::from_secs(10);
+/// A workload that is deleted and created again within this time is no new application.
+const RETENTION: SignedDuration = SignedDuration::from_mins(30);
+
+/// Empty in a single diagnosis and after a restart, so each reader has a fallback.
+#[derive(Clone, Debug, Default)]
+pub struct Past {
+    pub(crate) served: HashMap<ResourceRef, Served>,
+    /// The problems of the last diagnosis that were not expected, with their starts.
+    pub(crate) reported: BTreeMap<(ResourceRef, Cause), Option<Timestamp>>,
+    /// The earliest known start of the problems of each object. Each crash gives a loop a new one.
+    starts: HashMap<ResourceRef, Timestamp>,
+}
+
+/// The last time at which a workload had a ready pod.
+#[derive(Clone, Debug)]
+pub(crate) struct Served {
+    pub until: Timestamp,
+    pub revision: Option<String>,
+    /// The time since which that revision has served.
+    pub since: Timestamp,
+    pub start_duration: Option<SignedDuration>,
+}
+
+impl Past {
+    /// Returns the past of the next diagnosis.
+    pub fn after(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp) -> Self {
+        let mut served = cluster.past.served.clone();
+        served.retain(|_, it| now.duration_since(it.until) < RETENTION);
+        for workload in workloads(cluster).into_iter().filter(|it| !it.is_batch()) {
+            let ready = workload.pods.iter().filter_map(|pod| Some((ready_since(pod)?, *pod)));
+            let serving = ready.filter(|(since, _)| now.duration_since(*since) >= MIN_SERVING_TIME);
+            let earlier = served.get_mut(&workload.resource);
+            let Some((since, pod)) = serving.min_by_key(|(since, _)| *since) else {
+                // The time without replicas is no part of an outage.
+                if let Some(earlier) = earlier.filter(|_| workload.desired == 0) {
+                    earlier.until = now;
+                }
+                continue;
+            };
+            let same = earlier.as_ref().filter(|it| it.revision.as_deref() == revision(pod));
+            let durations = workload.pods.iter().filter_map(|pod| start_duration(pod));
+            let present = Served {
+                until: now,
+                revision: revision(pod).map(Into::into),
+                since: same.map_or(since, |it| it.since),
+                start_duration: durations.max().or(earlier.and_then(|it| it.start_duration)),
+            };
+            served.insert(workload.resource, present);
+        }
+        let reported = (diagnosis.findings.iter()).filter(|it| it.is_relevant() && it.expected.is_none());
+        let reported = reported.map(|it| ((it.resource.clone(), it.cause), it.since)).collect();
+        let all = diagnosis
+            .findings
+            .iter()
+            .chain(&diagnosis.unsettled)
+            .filter(|it| it.is_relevant());
+        let starts = all
+            .filter_map(|it| Some((it.resource.clone(), cluster.past.start_of(it)?)))
+            .collect();
+        Self {
+            served,
+            reported,
+            starts,
+        }
+    }
+
+    pub(crate) fn start_of(&self, finding: &Finding) -> Option<Timestamp> {
+        let earlier = self.starts.get(&finding.resource).copied();
+        earlier.into_iter().chain(finding.start()).min()
+    }
+
+    pub(crate) fn has_reported(&self, resource: &ResourceRef, cause: Cause) -> bool {
+        self.reported.contains_key(&(resource.clone(), cause))
+    }
+}
