@@ -38,10 +38,19 @@ pub struct Expectation {
 
 impl Reason {
     pub(crate) fn lasts(self, since: Timestamp, duration: SignedDuration) -> Expectation {
+        self.until(after(since, duration))
+    }
+
+    fn until(self, end: Timestamp) -> Expectation {
         Expectation {
             reason: self,
-            until: Some(after(since, duration)),
+            until: Some(end),
         }
+    }
+
+    /// Returns whether the failures of the workload's clients are expected, too.
+    pub(crate) fn covers_clients(self) -> bool {
+        matches!(self, Self::Moved | Self::DependencyStarting)
     }
 }
 
@@ -89,12 +98,12 @@ pub(crate) fn mark(index: &Index<'_>, findings: &mut Vec<Finding>) {
         if starts::is_of_proven_revision(index, finding) {
             finding.fix = finding.fix.take().map(|fix| fix.without_rollback());
         }
-        expect(index, finding, present);
+        set_expectation(index, finding, present);
     }
 }
 
 /// Sets a reason, unless the problem is an incident already. A cordon after a failure is a repair.
-pub(crate) fn expect(index: &Index<'_>, finding: &mut Finding, expectation: Option<Expectation>) {
+pub(crate) fn set_expectation(index: &Index<'_>, finding: &mut Finding, expectation: Option<Expectation>) {
     let is_reported = index.cluster.past.has_reported(&finding.resource, finding.cause);
     finding.expected = expectation.filter(|it| !is_reported && it.holds(index.now));
 }

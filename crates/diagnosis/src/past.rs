@@ -1,12 +1,14 @@
 //! The facts from earlier diagnoses that the objects no longer show.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::Range};
 
 use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::{
     Cause, Cluster, Diagnosis, Finding, ResourceRef,
+    metadata::{created, name},
+    node,
     pod::{ready_since, revision, start_duration},
     workload::workloads,
 };
@@ -16,12 +18,17 @@ const MIN_SERVING_TIME: SignedDuration = SignedDuration::from_secs(10);
 /// A workload that is deleted and created again within this time is no new application.
 const RETENTION: SignedDuration = SignedDuration::from_mins(30);
 
+/// A node that has been ready for this long has recovered.
+const STABLE_TIME: SignedDuration = SignedDuration::from_mins(5);
+
 /// Empty in a single diagnosis and after a restart, so each reader has a fallback.
 #[derive(Clone, Debug, Default)]
 pub struct Past {
     pub(crate) served: HashMap<ResourceRef, Served>,
     /// The problems of the last diagnosis that were not expected, with their starts.
     pub(crate) reported: BTreeMap<(ResourceRef, Cause), Option<Timestamp>>,
+    /// The period in which each node has been not ready, with short breaks.
+    pub(crate) stops: HashMap<String, Range<Timestamp>>,
     /// The earliest known start of the problems of each object. Each crash gives a loop a new one.
     starts: HashMap<ResourceRef, Timestamp>,
 }
@@ -75,6 +82,7 @@ impl Past {
         Self {
             served,
             reported,
+            stops: stops(cluster, now),
             starts,
         }
     }
@@ -87,4 +95,15 @@ impl Past {
     pub(crate) fn has_reported(&self, resource: &ResourceRef, cause: Cause) -> bool {
         self.reported.contains_key(&(resource.clone(), cause))
     }
+}
+
+fn stops(cluster: &Cluster, now: Timestamp) -> HashMap<String, Range<Timestamp>> {
+    let mut stops = cluster.past.stops.clone();
+    stops.retain(|_, period| now.duration_since(period.end) < STABLE_TIME);
+    for node in cluster.nodes.iter().filter(|node| !node::is_ready(node)) {
+        if created(&node.metadata).is_none_or(|time| now.duration_since(time) >= node::START_TIME) {
+            stops.entry(name(&node.metadata).into()).or_insert(now..now).end = now;
+        }
+    }
+    stops
 }

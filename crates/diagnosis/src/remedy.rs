@@ -110,7 +110,7 @@ impl Remedy {
     }
 
     /// Returns the object that the remedy changes.
-    pub(crate) fn resource(&self) -> &ResourceRef {
+    pub fn resource(&self) -> &ResourceRef {
         match self {
             Self::Rollback { workload, .. }
             | Self::Scale { workload, .. }

@@ -9,7 +9,7 @@ use crate::{
     event::event_time,
     graph::Relation,
     index::Index,
-    metadata::created,
+    metadata::{created, name},
     node::{MAX_REMOVAL_TIME, START_TIME, condition, is_being_removed, is_cordoned, is_ready, is_spot, taints},
     pod_context::PodContext,
     rules::usable_nodes,
@@ -38,7 +38,14 @@ pub(super) fn of_finding(index: &Index<'_>, finding: &Finding) -> Option<Expecta
 
 /// Returns the reason for a node that is not ready.
 pub(super) fn stopped(index: &Index<'_>, node: &Node, is_service_lost: bool) -> Option<Expectation> {
-    let since = changed_at(node).filter(|_| !is_ready(node))?;
+    let last = changed_at(node).filter(|_| !is_ready(node))?;
+    // A node that returns for moments gets no new time.
+    let since = index
+        .cluster
+        .past
+        .stops
+        .get(name(&node.metadata))
+        .map_or(last, |stops| stops.start.min(last));
     let has_peers = || {
         let groups = index.needs(&ResourceRef::of(node), Relation::BelongsTo);
         (groups.iter()).any(|group| index.users(&group.to, Relation::BelongsTo).len() > 1)

@@ -7,13 +7,13 @@ use super::{Expectation, Reason, nodes};
 use crate::{
     Cause, Finding, Sight,
     event::{event_time, has_reason},
-    graph::errors::{has_own_error, may_be_of_callee},
+    graph::errors::{has_own_error, may_be_of_callee, points_elsewhere},
     index::Index,
     metadata::{self, created, name},
     node,
     pod::{
-        containers, finished_at, has_restarted, is_active, is_ready, is_starting, node_name, not_ready_since,
-        ready_since, revision, run_time, start_duration, started_at,
+        condition, containers, finished_at, has_restarted, is_active, is_ready, is_starting, node_name,
+        not_ready_since, ready_since, revision, run_time, start_duration, started_at,
     },
     pod_context::PodContext,
     rules::{CERTAIN, MAX_BACK_OFF, fallback::controller_events},
@@ -27,6 +27,8 @@ pub(super) const MOVE_TIME: SignedDuration = SignedDuration::from_mins(4);
 const AUTOSCALER_DELAY: SignedDuration = SignedDuration::from_secs(20);
 /// A start may take half as long again as the earlier ones, and this time more.
 const START_MARGIN: SignedDuration = SignedDuration::from_secs(30);
+/// The times of a ready pod and of its first requests can differ by this much.
+const ENDPOINT_DELAY: SignedDuration = SignedDuration::from_secs(15);
 const NEW_APPLICATION_TIME: SignedDuration = SignedDuration::from_mins(10);
 const MAX_RESTARTS: i32 = 4;
 /// A container that has run for this long has started.
@@ -55,17 +57,21 @@ pub(super) fn waiting_pods(index: &Index<'_>, finding: &Finding) -> Option<Expec
 fn of_pod(context: &PodContext<'_, '_>, finding: &Finding) -> Option<Expectation> {
     let PodContext { index, workload, pod } = *context;
     let node = node_name(pod).map(|name| index.node(name));
-    let is_agent = workload.resource.kind == "DaemonSet" && may_be_of_callee(finding.cause);
+    // The runtime does not know how a reboot has ended its containers.
+    let is_rebooted = containers(pod)
+        .filter_map(|it| it.terminated())
+        .any(|it| it.reason.as_deref() == Some("Unknown"));
+    let stays_on_node = (workload.resource.kind == "DaemonSet" || is_rebooted) && may_be_of_callee(finding.cause);
     let is_down = workload.ready == 0 && !workload.is_batch();
     // A volume stays attached to the former node for a while.
     let is_wait = names_no_error(finding)
         || finding.cause.info().seen.contains(&Sight::Pending)
         || (finding.cause == Cause::VolumeMountFailed && context.event(&["FailedAttachVolume"]).is_some());
     match node {
-        Some(Some(node)) if is_agent && node::is_ready(node) && !is_starting(pod) => nodes::just_started(node),
+        Some(Some(node)) if stays_on_node && node::is_ready(node) && !is_starting(pod) => nodes::just_started(node),
         _ if !is_wait => None,
         Some(Some(node)) if !node::is_ready(node) => nodes::stopped(index, node, is_down),
-        Some(None) if !index.cluster.nodes.is_empty() && !is_starting(pod) => {
+        Some(None) if !index.cluster.nodes.is_empty() && condition(pod, "PodScheduled").is_some() => {
             Some(Reason::Reclaimed.lasts(not_ready_since(pod)?, MOVE_TIME))
         }
         _ if !is_starting(pod) => None,
@@ -163,7 +169,8 @@ pub(super) fn is_of_proven_revision(index: &Index<'_>, finding: &Finding) -> boo
 /// Excuses the clients of an only replica while it is moved, and until they have tried again.
 pub(super) fn starting_dependency(index: &Index<'_>, finding: &Finding) -> Option<Expectation> {
     let is_webhook = finding.cause == Cause::AdmissionWebhookUnavailable;
-    if !is_webhook && (!may_be_of_callee(finding.cause) || has_own_error(finding)) {
+    let is_own_crash = finding.cause == Cause::ApplicationCrash && !points_elsewhere(finding);
+    if !is_webhook && (!may_be_of_callee(finding.cause) || has_own_error(finding) || is_own_crash) {
         return None;
     }
     let client = index.workload(
@@ -177,18 +184,27 @@ pub(super) fn starting_dependency(index: &Index<'_>, finding: &Finding) -> Optio
     let ends = dependencies(index, finding, client).into_iter().filter_map(|server| {
         let Some((ready, pod)) = first_ready(server) else {
             let on_stopped_node = |pod| nodes::stopped(index, index.node(node_name(pod)?)?, true);
-            return moved(index, server)
-                .or_else(|| unready(server).find_map(on_stopped_node))?
-                .until;
+            let of_update = |pod| {
+                usual_start(&PodContext {
+                    index,
+                    workload: server,
+                    pod,
+                })
+                .filter(|_| is_starting(pod))
+            };
+            let of_pods = || unready(server).find_map(|pod| on_stopped_node(pod).or_else(|| of_update(pod)));
+            return moved(index, server).or_else(of_pods)?.until;
         };
         if is_webhook {
             return next_creation(index, client, began, ready);
         }
-        let was_moved = !has_restarted(pod) && is_replacement(index, server, pod) && start_duration(pod).is_some();
+        // Errors that begin when a new revision is ready can be its fault.
+        let is_innocent = is_replacement(index, server, pod) || after(began, ENDPOINT_DELAY) <= ready;
+        let was_moved = !has_restarted(pod) && is_innocent && start_duration(pod).is_some();
         let is_of_move = began <= after(ready, START_MARGIN) && ready.duration_since(began) <= MOVE_TIME;
         (was_moved && is_of_move).then(|| next_try(client, ready))
     });
-    Some(Reason::DependencyStarting.lasts(ends.max()?, SignedDuration::ZERO))
+    Some(Reason::DependencyStarting.until(ends.max()?))
 }
 
 /// Returns when a controller tries again whose last error is from before `ready`. Its back-off
@@ -198,9 +214,7 @@ fn next_creation(index: &Index<'_>, client: &Workload<'_>, began: Timestamp, rea
     let failures = events
         .filter(|it| has_reason(it, &["FailedCreate"]))
         .filter_map(event_time);
-    let is_old = failures
-        .chain([began])
-        .all(|time| time <= after(ready, nodes::HEARTBEAT_SPREAD));
+    let is_old = failures.chain([began]).all(|time| time <= after(ready, ENDPOINT_DELAY));
     is_old.then(|| {
         after(
             ready,
@@ -239,7 +253,9 @@ pub(super) fn new_application(index: &Index<'_>, finding: &Finding) -> Option<Ex
             .metadata
             .and_then(created)
             .filter(|_| other.resource != workload.resource);
-        other.is_running() && time.is_some_and(|time| time.duration_since(created_at).abs() <= RECONNECT_TIME)
+        served.is_none()
+            && other.is_running()
+            && time.is_some_and(|time| time.duration_since(created_at).abs() <= RECONNECT_TIME)
     });
     let needed = dependencies(index, finding, workload).into_iter().chain(neighbors);
     let of_needed = needed.filter_map(|server| match first_ready(server) {
@@ -255,7 +271,7 @@ pub(super) fn new_application(index: &Index<'_>, finding: &Finding) -> Option<Ex
         .chain(of_itself)
         .max()?
         .min(after(created_at, NEW_APPLICATION_TIME));
-    Some(Reason::NewApplication.lasts(until, SignedDuration::ZERO))
+    Some(Reason::NewApplication.until(until))
 }
 
 /// Returns the workloads that the error of a finding names, or else all that the client calls.

@@ -6,6 +6,7 @@ use super::{Infrastructure, Relation, hosts::resolve};
 use crate::{
     Cause, Finding, ResourceRef,
     cause::{Basis, Depth},
+    claims,
     index::Index,
     rules::{self, dns, hosts},
     workload::Workload,
@@ -13,7 +14,7 @@ use crate::{
 
 /// Notes for each finding the Service or the outside host that its error names.
 pub(crate) fn link(index: &Index<'_>, findings: &mut [Finding]) {
-    let mut names = BTreeMap::new();
+    let mut names = BTreeMap::<String, BTreeMap<ResourceRef, Vec<&ResourceRef>>>::new();
     for finding in findings.iter_mut().filter(|finding| may_be_of_callee(finding.cause)) {
         let Some((workload, line)) = index.workload(&finding.resource).zip(logged_line(finding)) else {
             continue;
@@ -26,14 +27,16 @@ pub(crate) fn link(index: &Index<'_>, findings: &mut [Finding]) {
         // Some clients print the name with its address, and others only the address.
         if let Some(host) = target.as_ref().filter(|it| is_host(it) && !is_address(&it.name)) {
             for (address, _) in hosts::servers(line).into_iter().filter(|(it, _)| is_address(it)) {
-                names.entry(address).or_insert_with(|| host.clone());
+                let witnesses = names.entry(address).or_default().entry(host.clone()).or_default();
+                witnesses.push(&workload.resource);
             }
         }
         finding.blames = target;
     }
     for finding in findings {
         let address = finding.blames.as_ref().filter(|it| is_host(it));
-        if let Some(named) = address.and_then(|it| names.get(&it.name)) {
+        let mut stated = address.and_then(|it| names.get(&it.name)).into_iter().flatten();
+        if let Some((named, _)) = stated.find(|(_, all)| claims::are_enough(all.iter().copied(), &finding.resource)) {
             finding.consequence_of.extend(finding.blames.replace(named.clone()));
         }
     }
@@ -68,8 +71,7 @@ pub(crate) fn target(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> 
 
 /// Returns whether the log of a failing workload names an error that no other server explains.
 pub(crate) fn has_own_error(finding: &Finding) -> bool {
-    let is_own = |line: &str| rules::error_text(line).is_some() && !is_about_connection(line);
-    finding.blames.is_none() && finding.consequence_of.is_empty() && logged_line(finding).is_some_and(is_own)
+    !points_elsewhere(finding) && logged_line(finding).and_then(rules::error_text).is_some()
 }
 
 /// Returns whether the failure of a server can give its clients this cause.
@@ -80,6 +82,19 @@ pub(crate) fn may_be_of_callee(cause: Cause) -> bool {
         Cause::DeletionStuck => false,
         _ => info.depth != Depth::Root && info.basis != Basis::Verdict,
     }
+}
+
+/// Returns the ports of the servers in the error of a finding.
+pub(crate) fn ports(finding: &Finding) -> impl Iterator<Item = u16> + use<> {
+    let servers = hosts::servers(logged_line(finding).unwrap_or_default());
+    servers.into_iter().filter_map(|(_, port)| port)
+}
+
+/// Returns whether the error of a finding points to another server.
+pub(crate) fn points_elsewhere(finding: &Finding) -> bool {
+    finding.blames.is_some()
+        || !finding.consequence_of.is_empty()
+        || logged_line(finding).is_some_and(is_about_connection)
 }
 
 fn is_about_connection(line: &str) -> bool {

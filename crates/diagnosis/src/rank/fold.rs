@@ -9,7 +9,7 @@ use jiff::SignedDuration;
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Cause, Finding, Reason, ResourceRef, Severity,
+    Cause, Finding, ResourceRef, Severity,
     cause::{Basis, Depth},
     claims,
     graph::{
@@ -58,10 +58,10 @@ pub(super) fn absorb(index: &Index<'_>, cause: &mut Finding, symptom: Finding) {
     if has_settled(index, &symptom) {
         cause.is_overdue = true;
         let is_of_client = symptom.resource != cause.resource && may_be_of_callee(symptom.cause);
-        let covers = |reason| is_of_client && matches!(reason, Reason::Moved | Reason::DependencyStarting);
+
         cause
             .expected
-            .take_if(|it| symptom.expected.is_none() && !covers(it.reason));
+            .take_if(|it| symptom.expected.is_none() && !(is_of_client && it.reason.covers_clients()));
     }
     if cause.resource == symptom.resource {
         let known: Vec<Phrase> = cause.evidence.iter().map(|evidence| evidence.text.clone()).collect();
@@ -91,7 +91,9 @@ fn explanations(index: &Index<'_>, findings: &[Finding]) -> Vec<Option<usize>> {
         let first = |objects: &[ResourceRef], fits: &dyn Fn(usize) -> bool| {
             let others = objects.iter().filter_map(|object| with_effect_on.get(object)).flatten();
             let others = others.copied().filter(|other| *other != position && fits(*other));
-            others.filter(|other| !is_independent(finding, &findings[*other])).min()
+            others
+                .filter(|other| !is_independent(index, finding, &findings[*other]))
+                .min()
         };
         let is_deeper = |other: usize| match findings[other].cause.info().depth.cmp(&finding.cause.info().depth) {
             Ordering::Greater => true,
@@ -113,7 +115,15 @@ fn explanations(index: &Index<'_>, findings: &[Finding]) -> Vec<Option<usize>> {
 }
 
 /// Returns whether a finding has a reason of its own, although it is linked to another one.
-fn is_independent(finding: &Finding, other: &Finding) -> bool {
+fn is_independent(index: &Index<'_>, finding: &Finding, other: &Finding) -> bool {
+    // A stuck rollout beside pods that serve does not make their clients fail.
+    let serves = index.workload(&other.resource).is_some_and(|it| it.ready > 0);
+    let is_harmless = serves && other.severity < Severity::High && !may_be_of_callee(other.cause);
+    // The word of one namespace must not end the time that another one has.
+    let has_time = finding.expected.is_none() && other.expected.is_some_and(|it| !it.reason.covers_clients());
+    if (finding.cause == Cause::DependencyUnavailable && is_harmless) || (is_claim(finding, other) && has_time) {
+        return true;
+    }
     let is_foreign = other.resource.namespace != finding.resource.namespace;
     let starts = finding.start().zip(other.start());
     let is_older = starts.is_some_and(|(own, other)| other.duration_since(own) > MAX_LEAD);

@@ -16,10 +16,10 @@ use super::{
 };
 use crate::{
     Cause, Finding, Reason, ResourceRef, Severity, SourceState, Unread, claims,
-    expected::expect,
+    expected::set_expectation,
     graph::{
         Infrastructure, Relation,
-        errors::{has_own_error, is_address, may_be_of_callee},
+        errors::{has_own_error, is_address, may_be_of_callee, ports},
     },
     index::Index,
     node,
@@ -42,6 +42,8 @@ pub(super) struct Group {
     pub witnesses: Witnesses,
     /// False if the failures are only the word of one namespace.
     is_confirmed: bool,
+    /// The ports in the errors that name the thing.
+    ports: BTreeSet<u16>,
 }
 
 /// Returns whether it has joined any findings. The clients of an ignored object keep theirs.
@@ -119,8 +121,9 @@ impl Group {
             Some(workload) => it.expected.is_none() && workload.is_running(),
             None => true,
         };
+        let findings = Vec::from_iter(findings.filter(counts));
         let starts = findings
-            .filter(counts)
+            .iter()
             .map(|it| (it.start().unwrap_or(index.now), &it.resource));
         let starts: BTreeSet<_> = starts.collect();
         let known = index.cluster.past.reported.get(&shared_root::identity(index, &thing));
@@ -138,19 +141,20 @@ impl Group {
             let failing = starts.iter().chain(&logged).filter(|(start, _)| is_timely(*start));
             let witnesses = Witnesses::new(index, &thing, since, failing.map(|(_, it)| (*it).clone()).collect());
             let (count, all) = (witnesses.failing.len(), || witnesses.failing.iter());
-            let is_shared = count >= MANY || (count > 1 && witnesses.most_fail());
+            let is_shared = count >= MANY || ((count > 1 || is_known) && witnesses.most_fail());
             // Within the namespace of a Service, the rules follow the calls themselves.
             let is_local = !thing.namespace.is_empty() && all().all(|it| it.namespace == thing.namespace);
             let is_shown = match is_local {
                 true => is_down && count > 1,
                 false => is_down || is_shared,
             };
-            let is_confirmed = is_down || claims::are_enough(all(), &thing);
+            let is_confirmed = is_down || is_known || claims::are_enough(all(), &thing);
             is_shown.then(|| Self {
                 thing: thing.clone(),
                 since,
                 witnesses,
                 is_confirmed,
+                ports: findings.iter().flat_map(|it| ports(it)).collect(),
             })
         })
     }
@@ -171,12 +175,16 @@ impl Group {
                 .contains(&finding.resource);
         }
         // Many errors name no server, or only its IP address, and a log can be unread.
-        let is_open = finding.blames.as_ref().is_none_or(|other| is_address(&other.name));
+        let has_same_port = || ports(finding).any(|port| self.ports.contains(&port));
+        let names_no_other = finding
+            .blames
+            .as_ref()
+            .is_none_or(|other| is_address(&other.name) && has_same_port());
         let is_client = || {
             self.witnesses.failing.contains(&finding.resource)
                 || index.users(&self.thing, Relation::Calls).contains(&finding.resource)
         };
-        is_open && may_be_of_callee(finding.cause) && !has_own_error(finding) && is_client()
+        names_no_other && may_be_of_callee(finding.cause) && !has_own_error(finding) && is_client()
     }
 }
 
@@ -213,7 +221,14 @@ pub(super) fn await_others(index: &Index<'_>, findings: &mut [Finding]) {
     let size = if unread.len() >= MANY { unread.len() } else { 1 };
     groups.extend(unread.chunks(size).map(Vec::from));
     for mut positions in groups {
-        positions.retain(|position| findings[*position].expected.is_none());
+        let is_new = |it: &Finding| {
+            index
+                .cluster
+                .past
+                .start_of(it)
+                .is_some_and(|start| index.age(start) <= SAME_START)
+        };
+        positions.retain(|position| findings[*position].expected.is_none() && is_new(&findings[*position]));
         positions.sort_by_key(|position| {
             let it = &findings[*position];
             (

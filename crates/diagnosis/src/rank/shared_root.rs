@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     Cause, Finding, Fix, Reason, ResourceRef, Severity,
-    expected::{HEARTBEAT_SPREAD, expect},
+    expected::{HEARTBEAT_SPREAD, set_expectation},
     graph::{Infrastructure, Relation, errors::is_address},
     index::Index,
 };
@@ -109,9 +109,16 @@ pub(super) fn finding(index: &Index<'_>, group: Group, mut members: Vec<Finding>
             .iter_mut()
             .map(|it| it.expected.take().filter(|it| it.reason != Reason::Unconfirmed));
         let planned = reasons.min_by_key(|reason| reason.map(|it| it.until)).flatten();
-        expected = planned.or(Some(Reason::Unconfirmed.lasts(since, HEARTBEAT_SPREAD)));
+        let mut workloads = members
+            .iter()
+            .flat_map(|it| &it.affected)
+            .filter_map(|it| index.workload(it));
+        let has_lost_all = workloads.any(|it| it.is_running() && it.desired > 1 && it.ready == 0);
+        expected = planned
+            .filter(|_| !has_lost_all)
+            .or(Some(Reason::Unconfirmed.lasts(since, HEARTBEAT_SPREAD)));
     }
     members.into_iter().for_each(|member| absorb(index, &mut root, member));
-    expect(index, &mut root, expected);
+    set_expectation(index, &mut root, expected);
     root
 }

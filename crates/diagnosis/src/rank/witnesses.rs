@@ -12,7 +12,7 @@ use crate::{
     index::Index,
     metadata::created,
     node,
-    pod::started_at,
+    pod::{is_starting, started_at},
 };
 
 pub(super) struct Witnesses {
@@ -75,9 +75,10 @@ pub(super) fn in_logs<'i>(index: &'i Index<'_>, thing: &ResourceRef) -> Vec<(Tim
     found.collect()
 }
 
-/// Returns whether a Service should have pods, and has no ready one.
+/// Returns whether a Service should have pods, and has none that is ready or starting.
 pub(super) fn is_down(index: &Index<'_>, thing: &ResourceRef) -> bool {
     let backends = index.needs(thing, Relation::Selects);
     let workloads = || backends.iter().filter_map(|edge| index.workload(&edge.to));
-    workloads().any(|it| it.is_running()) && workloads().all(|it| it.ready == 0)
+    workloads().any(|it| it.is_running())
+        && workloads().all(|it| it.ready == 0 && !it.pods.iter().any(|pod| is_starting(pod)))
 }

@@ -164,7 +164,14 @@ pub(super) fn has_address(line: &str) -> bool {
 /// Returns the full names and the IPv4 addresses of the servers in a line, with their ports.
 pub(crate) fn servers(line: &str) -> Vec<(String, Option<u16>)> {
     let line = line.to_lowercase().replace(['"', '\'', '\\'], "");
-    let line = line.split(", host: ").next().unwrap_or_default();
+    let words = line.split(", host: ").next().unwrap_or_default().split(' ');
+    // A login can look like an address, and must never become the name of a host.
+    let without_logins = words.map(|word| match word.rsplit_once('@') {
+        Some((login, server)) if login.contains("://") => format!("://{server}"),
+        Some((_, server)) => server.to_owned(),
+        None => word.to_owned(),
+    });
+    let line = &Vec::from_iter(without_logins).join(" ");
     let stated_port = after(line, " port ").or_else(|| after(line, "port="));
     let starts = HOST_STARTS
         .iter()

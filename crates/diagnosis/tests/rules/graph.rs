@@ -188,6 +188,10 @@ fn errors_name_their_outside_host() {
         ),
         ("Error: getaddrinfo ENOTFOUND pay.example.com", Some("pay.example.com")),
         ("ERROR connection lost, see https://docs.example.com/errors", None),
+        (
+            "error: could not connect to amqp://app.user:4711@mq.example.com:5672",
+            Some("mq.example.com"),
+        ),
         ("main.go:42: error: connection refused", None),
         ("dial tcp 127.0.0.1:5432: connect: connection refused", None),
     ] {
