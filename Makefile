@@ -2,7 +2,7 @@ SHELL := bash
 .DEFAULT_GOAL := help
 .PHONY: help run build build-static dist test test-system test-all test-rust test-cluster test-e2e test-node test-shops \
 	conformance contract generate cluster soak fuzz measure measure-diagnosis measure-repairs measure-requests \
-	bench lint fmt deny bundle shots
+	measure-busy bench lint fmt deny bundle shots
 
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),$(CURDIR)/target)
 # A selection of packages would change the features of dependencies, and compile them again.
@@ -89,6 +89,10 @@ fuzz: ## Fuzz the parsers with libFuzzer; select some with TARGETS=alerts, and t
 measure: ## Measure memory and start-up time by number of objects; OPSDECK_OBJECTS='1000 10000'
 	@scripts/tools.sh cluster
 	@scripts/ignored-tests.sh cluster measure --nocapture --test-threads 1
+
+measure-busy: ## Count incidents and pages in a simulated cluster of 30 nodes; select rows with OPSDECK_FAULTS=zone,crash
+	@scripts/tools.sh cluster
+	@scripts/ignored-tests.sh cluster busy --nocapture
 
 measure-diagnosis: ## Measure the diagnosis of 10 000 pods and of large recordings; needs OPSDECK_BIN
 	@scripts/tools.sh cluster

@@ -32,6 +32,7 @@ const PORT_RANGE: Range<u16> = 10_000..32_768;
 pub struct TestCluster {
     pub ports: Ports,
     binaries: PathBuf,
+    flags: &'static [&'static str],
     etcd: Process,
     api_server: Process,
     directory: TempDir,
@@ -49,17 +50,22 @@ pub struct Ports {
 impl TestCluster {
     /// Starts a cluster. Panics if its binaries are not installed.
     pub async fn start() -> Self {
+        Self::start_with(&[]).await
+    }
+
+    /// Starts a cluster whose API server has further flags.
+    pub async fn start_with(flags: &'static [&'static str]) -> Self {
         let binaries = tool_directory("cluster", "KUBERNETES");
         // Another process may take a free port before the API server binds it.
         for _ in 0..3 {
-            if let Some(cluster) = Self::try_start(&binaries).await {
+            if let Some(cluster) = Self::try_start(&binaries, flags).await {
                 return cluster;
             }
         }
         panic!("etcd or kube-apiserver exited three times");
     }
 
-    async fn try_start(binaries: &Path) -> Option<Self> {
+    async fn try_start(binaries: &Path, flags: &'static [&'static str]) -> Option<Self> {
         let directory = TempDir::with_prefix("opsdeck-cluster-").unwrap();
         let ports = Ports::free();
         let path = directory.path();
@@ -82,8 +88,9 @@ impl TestCluster {
         let mut cluster = Self {
             ports,
             binaries: binaries.to_owned(),
+            flags,
             etcd: start_etcd(binaries, path, ports),
-            api_server: start_api_server(binaries, path, ports),
+            api_server: start_api_server(binaries, path, ports, flags),
             directory,
         };
         cluster.wait_until_ready().await.then_some(cluster)
@@ -115,13 +122,29 @@ impl TestCluster {
         shell
     }
 
+    /// Starts the controller manager and the scheduler.
+    pub fn start_controllers(&self) -> [Process; 2] {
+        let path = self.directory.path();
+        let plugins = format!("--flex-volume-plugin-dir={}", path.join("plugins").display());
+        [("kube-controller-manager", Some(plugins)), ("kube-scheduler", None)].map(|(name, flag)| {
+            let mut arguments = vec![
+                format!("--kubeconfig={}", self.kubeconfig(ADMIN).display()),
+                "--leader-elect=false".into(),
+                "--secure-port=0".into(),
+                "--kube-api-qps=200".into(),
+            ];
+            arguments.extend(flag);
+            start_process(&self.binaries.join(name), &arguments, &path.join(format!("{name}.log")))
+        })
+    }
+
     pub fn kill_api_server(&mut self) {
         self.api_server.kill();
     }
 
     /// Starts the API server again, on the same port and data.
     pub async fn restart_api_server(&mut self) {
-        self.api_server = start_api_server(&self.binaries, self.directory.path(), self.ports);
+        self.api_server = start_api_server(&self.binaries, self.directory.path(), self.ports, self.flags);
         assert!(self.wait_until_ready().await, "the API server has exited");
     }
 
@@ -166,10 +189,11 @@ impl TestCluster {
     }
 
     /// Calls etcd directly. See <https://etcd.io/docs/v3.5/dev-guide/api_grpc_gateway/>.
-    pub fn post_to_etcd(&self, path: &str, body: &Value) {
+    pub fn post_to_etcd(&self, path: &str, body: &Value) -> Value {
         let address = ([127, 0, 0, 1], self.ports.etcd).into();
         let response = client::send(address, "POST", path, &[], &body.to_string()).unwrap();
         assert_eq!(response.status, 200, "{body}: {response:?}");
+        response.body
     }
 
     /// Returns the end of the API server's log.
@@ -245,9 +269,9 @@ fn start_etcd(binaries: &Path, directory: &Path, ports: Ports) -> Process {
     start_process(&binaries.join("etcd"), &arguments, &directory.join("etcd.log"))
 }
 
-fn start_api_server(binaries: &Path, directory: &Path, ports: Ports) -> Process {
+fn start_api_server(binaries: &Path, directory: &Path, ports: Ports, flags: &[&str]) -> Process {
     let file = |name: &str| directory.join(name).display().to_string();
-    let arguments = [
+    let mut arguments = vec![
         format!("--etcd-servers=http://127.0.0.1:{}", ports.etcd),
         "--bind-address=127.0.0.1".into(),
         format!("--secure-port={}", ports.api),
@@ -264,5 +288,6 @@ fn start_api_server(binaries: &Path, directory: &Path, ports: Ports) -> Process 
         // Otherwise privileged pods are rejected before the pod security standard is checked.
         "--allow-privileged=true".into(),
     ];
+    arguments.extend(flags.iter().map(ToString::to_string));
     start_process(&binaries.join("kube-apiserver"), &arguments, &directory.join("api.log"))
 }

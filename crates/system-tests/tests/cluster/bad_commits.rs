@@ -150,11 +150,11 @@ fn run(command: &mut Command) -> Result<String, String> {
     }
 }
 
-fn text(value: &Value) -> &str {
+pub(crate) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-fn items(value: &Value) -> &[Value] {
+pub(crate) fn items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
@@ -163,11 +163,11 @@ fn group_and_version(object: &Value) -> (&str, &str) {
     version.split_once('/').unwrap_or(("", version))
 }
 
-fn digest(value: &Value) -> String {
+pub(crate) fn digest(value: &Value) -> String {
     format!("sha256:{}", hex::encode(Sha256::digest(value.to_string())))
 }
 
 /// Returns the time in whole seconds, as Kubernetes stores it.
-fn now() -> Value {
+pub(crate) fn now() -> Value {
     format!("{:.0}", Timestamp::now()).into()
 }

@@ -1,18 +1,19 @@
 //! Samples logs through the API server, from a stand-in for the kubelet.
 
 use crate::{
-    connection::tls_acceptor,
     detection::create,
+    kubelet_logs,
     measure::{binary, peak_memory},
     testbed::{ADMIN, TestCluster},
 };
 use futures_util::{StreamExt as _, stream};
+use http::StatusCode;
 use jiff::Timestamp;
 use kube::Client;
 use opsdeck_testkit::process::ServerProcess;
 use serde_json::json;
 use std::{
-    fs, io,
+    fs,
     process::Command,
     sync::{
         Arc,
@@ -21,11 +22,7 @@ use std::{
     time::Duration,
 };
 use tempfile::TempDir;
-use tokio::{
-    io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
-    net::TcpListener,
-    time::sleep,
-};
+use tokio::time::sleep;
 
 /// Long enough for the server to read each of 1000 workloads once.
 const MEASURED_TIME: Duration = Duration::from_secs(520);
@@ -82,34 +79,19 @@ async fn create_workload(client: &Client, name: String) {
 }
 
 async fn start_kubelet(cluster: &TestCluster) -> (u16, Arc<AtomicU32>) {
-    let (acceptor, listener) = (tls_acceptor(cluster), TcpListener::bind("127.0.0.1:0").await.unwrap());
-    let (port, requests) = (listener.local_addr().unwrap().port(), Arc::new(AtomicU32::new(0)));
+    let requests = Arc::new(AtomicU32::new(0));
     let counter = requests.clone();
-    tokio::spawn(async move {
-        while let Ok((connection, _)) = listener.accept().await {
-            let (connection, counter) = (acceptor.accept(connection), counter.clone());
-            tokio::spawn(async move {
-                let (mut connection, mut head) = (BufReader::new(connection.await?), String::new());
-                while connection.read_line(&mut head).await? > "\r\n".len() {}
-                let log = access_log(&head);
-                counter.fetch_add(log.is_some().into(), Ordering::Relaxed);
-                let (status, log) = log.map_or(("404 Not Found", String::new()), |log| ("200 OK", log));
-                let length = log.len();
-                let response =
-                    format!("HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n{log}");
-                connection.write_all(response.as_bytes()).await?;
-                connection.shutdown().await?;
-                io::Result::Ok(())
-            });
-        }
-    });
-    (port, requests)
+    let respond = move |request: &str| {
+        let log = access_log(request);
+        counter.fetch_add(log.is_some().into(), Ordering::Relaxed);
+        log.ok_or((StatusCode::NOT_FOUND, String::new()))
+    };
+    (kubelet_logs::serve(cluster, respond).await, requests)
 }
 
 /// Returns one line for each second since the time that a request names.
 fn access_log(request: &str) -> Option<String> {
-    let since = request.split_once("sinceTime=")?.1.split(['&', ' ']).next()?;
-    let since: Timestamp = since.replace("%3A", ":").parse().ok()?;
+    let since: Timestamp = kubelet_logs::parameter(request, "sinceTime")?;
     let lines = (since.as_second()..Timestamp::now().as_second()).map(|second| {
         let time = Timestamp::from_second(second).unwrap();
         let date = time.strftime("%d/%b/%Y:%T +0000");
