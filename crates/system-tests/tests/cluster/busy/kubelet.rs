@@ -51,9 +51,9 @@ struct Update {
 
 impl Kubelet {
     fn admit(&mut self, pod: &Pod) {
+        let conditions = pod.status.as_ref().unwrap().conditions.as_ref().unwrap();
+        let condition = |kind| conditions.iter().find(|it| it.type_ == kind && it.status == "True");
         let container = self.containers.entry(pod.uid().unwrap()).or_insert_with(|| {
-            let conditions = pod.status.as_ref().unwrap().conditions.as_ref().unwrap();
-            let condition = |kind| conditions.iter().find(|it| it.type_ == kind && it.status == "True");
             let scheduled = condition("PodScheduled").unwrap().last_transition_time.as_ref();
             let workload = &self.world.workloads[&host(&pod.namespace().unwrap(), &pod.labels()["app"])];
             let mut container = Container::new(pod, workload.clone(), scheduled.unwrap().0.as_second());
@@ -65,6 +65,8 @@ impl Kubelet {
             container
         });
         container.is_deleted = pod.metadata.deletion_timestamp.is_some();
+        // The node controller can mark a pod as not ready after its node has returned.
+        container.is_unsent |= container.is_ready && condition("Ready").is_none();
     }
 
     fn advance(&mut self, now: Time) -> Vec<Update> {

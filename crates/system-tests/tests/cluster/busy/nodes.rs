@@ -98,7 +98,7 @@ impl Lab {
     }
 
     pub(super) async fn drain(&self, number: usize) {
-        let flags = "--ignore-daemonsets --force --timeout 5m";
+        let flags = "--ignore-daemonsets --force --timeout 10m";
         self.kubectl(&format!("drain {} {flags}", name(number))).await;
     }
 
@@ -123,7 +123,9 @@ pub(super) async fn renew_leases(client: Client, kubelet: Shared) {
         let renew = |name: String| async move {
             let time = format!("{:.6}", Timestamp::now());
             let spec = json!({"holderIdentity": name, "leaseDurationSeconds": 40, "renewTime": time});
-            let lease = json!({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": name}, "spec": spec});
+            let lease = json!({
+                "apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": name}, "spec": spec,
+            });
             if let Err(error) = leases.patch(&name, params, &Patch::Apply(lease)).await {
                 eprintln!("kubelet: the Lease of {name} is not renewed: {error}");
             }

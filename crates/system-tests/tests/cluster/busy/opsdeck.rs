@@ -1,6 +1,6 @@
 //! The measured server, with a pager for critical incidents and a chat.
 
-use super::lab::Lab;
+use super::{lab::Lab, pause};
 use crate::{
     bad_commits::{items, text},
     fixes::workloads::apply,
@@ -10,7 +10,7 @@ use crate::{
 };
 use opsdeck_testkit::receivers::{Receiver, Vendor};
 use serde_json::{Value, json};
-use std::{process::Command, time::Instant};
+use std::{cell::RefCell, collections::BTreeMap, process::Command, time::Instant};
 
 const FLAGS: &str = "serve --source kubernetes --remediation all --allowed-networks 127.0.0.1/32 \
                      --rate-limit-key 1000000 --public-url https://ops.example.test";
@@ -20,6 +20,8 @@ pub(super) struct Opsdeck {
     pub pager: Receiver,
     pub chat: Receiver,
     pub started: Instant,
+    /// The last version of each listed object, by kind and address.
+    seen: RefCell<BTreeMap<&'static str, BTreeMap<String, Value>>>,
 }
 
 impl Opsdeck {
@@ -57,16 +59,38 @@ impl Opsdeck {
             pager,
             chat,
             started,
+            seen: RefCell::default(),
         }
     }
 
-    pub(super) fn list(&self, kinds: &str) -> Vec<Value> {
+    /// Lists regularly during `work`, because incidents are deleted with their namespace.
+    pub(super) async fn watch(&self, work: impl Future<Output = ()>) {
+        let poll = async {
+            loop {
+                pause(10).await;
+                self.list("incidents");
+                self.list("remediations");
+            }
+        };
+        tokio::select! {
+            () = work => {}
+            () = poll => {}
+        }
+    }
+
+    /// Returns the present objects, and those that an earlier call has listed.
+    pub(super) fn list(&self, kinds: &'static str) -> Vec<Value> {
         let pages = (1..).map(|page| {
             let response = self.server.get(&format!("/api/v1/{kinds}?pageSize=100&page={page}"));
             assert_eq!(response.status, 200, "{response:?}");
             items(&response.body["items"]).to_vec()
         });
-        pages.take_while(|page| !page.is_empty()).flatten().collect()
+        let mut seen = self.seen.borrow_mut();
+        let seen = seen.entry(kinds).or_default();
+        for item in pages.take_while(|page| !page.is_empty()).flatten() {
+            seen.insert(format!("{}/{}", item["namespace"], item["name"]), item);
+        }
+        seen.values().cloned().collect()
     }
 
     /// Returns the incidents with their diagnoses, oldest first.

@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 use std::{collections::BTreeSet, env, fs, path::Path, time::Instant};
 
 pub(super) const HEADER: &str = "\
-| Row               | Incidents | Pages | Proposals | Chat | Root named | First incident | First page | Took   | Wanted |
+| Row               | Incidents | Pages | Proposals | Chat | Root named | First incident | First page | \
+Took   | Wanted |
 |---|---|---|---|---|---|---|---|---|---|";
 
 pub(super) struct Run {

@@ -34,7 +34,7 @@ pub(super) static ROWS: [Row; 13] = [
     row("zone", Zone, 130, &[ZONES[2]], "1 / 1"),
     row("registry", Registry, 110, &[REGISTRY], "1 / 0"),
     row("registry-outage", RegistryOutage, 110, &[REGISTRY], "1 / 1"),
-    row("stuck-drain", StuckDrain, 120, &["finance/ledger|node-01"], "1 / 1"),
+    row("stuck-drain", StuckDrain, 20, &["finance/ledger|node-01"], "1 / 1"),
     row("bad-release", BadRelease, 180, &[ADMIN], "1 / 1"),
     row("bad-application", BadApplication, 180, &["launch/shop"], "1 / 1"),
     row("second-fault", SecondFault, 90, &[EXTERNAL_DATABASE, ADMIN], "2 / 2"),
@@ -94,8 +94,8 @@ impl Row {
             pause(setting("BEFORE", 30)).await;
             began = Instant::now();
         }
-        self.situation.cause(&lab).await;
-        pause(self.seconds).await;
+        opsdeck.watch(self.situation.cause(&lab)).await;
+        opsdeck.watch(pause(self.seconds)).await;
         let (during, pods) = (opsdeck.incidents(), lab.kubectl("get nodes,pods -A -o wide").await);
         if self.situation.repair(&lab).await {
             pause(setting("AFTER", 60)).await;
@@ -146,7 +146,7 @@ impl Situation {
                     tokio::join!(lab.release(&namespace, name, "1.1.0"), pause(1));
                 }
             }
-            StuckDrain => lab.drain(LICENSED).await,
+            StuckDrain => _ = tokio::join!(lab.drain(LICENSED), pause(100)),
             BadRelease => {
                 lab.fail(&admin("2.0.0"), Fault::Hang);
                 lab.release(&team(1), "admin", "2.0.0").await;
