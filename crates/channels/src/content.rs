@@ -15,6 +15,7 @@ const MAX_TEXT_BYTES: usize = 1200;
 const MAX_DETAIL_BYTES: usize = 800;
 const MAX_LINK_BYTES: usize = 1000;
 const MAX_SUMMARY_BYTES: usize = 6000;
+const MAX_SUMMARY_LINE_BYTES: usize = 500;
 const MAX_SUMMARY_LINES: usize = 20;
 
 /// A label and its value, which is never empty.
@@ -67,7 +68,7 @@ impl Content {
             Subject::Summary(summary) => {
                 let lines = summary.lines.iter().map(|given| SummaryLine {
                     severity: given.severity.clone(),
-                    text: line(&format!("[{}] {}", given.severity, given.text), MAX_FACT_BYTES),
+                    text: line(&format!("[{}] {}", given.severity, given.text), MAX_SUMMARY_LINE_BYTES),
                     link: link(given.link.as_deref()),
                 });
                 content.lines = lines_that_fit(lines);

@@ -44,7 +44,7 @@ pub(crate) enum Action {
 }
 
 impl Page<'_> {
-    /// Returns None for a test.
+    /// Returns None for a test or a summary.
     pub(crate) fn incident(&self) -> Option<&IncidentFacts> {
         match &self.message.subject {
             Subject::Incident(_, incident) => Some(incident),
@@ -53,7 +53,11 @@ impl Page<'_> {
     }
 
     pub(crate) fn severity(&self) -> &Severity {
-        self.incident().map_or(&Severity::Low, |incident| &incident.severity)
+        match &self.message.subject {
+            Subject::Incident(_, incident) => &incident.severity,
+            Subject::Summary(summary) => &summary.facts.severity,
+            Subject::Test => &Severity::Low,
+        }
     }
 }
 
@@ -80,7 +84,13 @@ pub(crate) async fn send(pager: &impl Pager, client: &Client, message: &Message,
             }
             Err(reason) => skipped(reason),
         },
-        Subject::Summary(_) => skipped("A pager gets no summaries"),
+        Subject::Summary(summary) => {
+            let (action, key) = (
+                Action::Trigger,
+                key(pager.prefix(), &summary.facts.namespace, &summary.facts.name),
+            );
+            pager.page(client, &Page { action, key, message }, now).await
+        }
         Subject::Test => {
             let opened = pager.page(client, &test_page(Action::Trigger), now).await;
             if !opened.is_accepted() {

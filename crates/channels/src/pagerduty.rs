@@ -99,6 +99,10 @@ fn payload(page: &Page<'_>, content: &Content) -> Value {
     if !content.text.is_empty() {
         details.insert("message".into(), json!(content.text));
     }
+    if !content.lines.is_empty() {
+        let lines = content.lines.iter().map(|line| line.text.clone());
+        details.insert("incidents".into(), lines.chain(content.omitted.clone()).collect());
+    }
     let mut payload = json!({
         "summary": content.title,
         "source": "Opsdeck",

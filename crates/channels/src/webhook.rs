@@ -138,10 +138,24 @@ fn payload(message: &Message) -> Value {
             (json!(event), &**incident, text(&incident.description))
         }
         Subject::Incident(event, incident) => (json!(event), &**incident, content.text.clone()),
-        Subject::Summary(_) => (json!("summary"), &none, content.plain_text()),
+        Subject::Summary(summary) => (json!("summary"), &*summary.facts, content.plain_text()),
         Subject::Test => (json!("test"), &none, content.text.clone()),
     };
-    let changes = incident.changes.iter().take(MAX_CHANGES);
+    // The lines of a summary need the room of the changes and of long texts.
+    let text = |text: &str| {
+        fit(
+            text,
+            if content.lines.is_empty() {
+                MAX_TEXT_BYTES
+            } else {
+                MAX_LINE_BYTES
+            },
+        )
+    };
+    let changes = incident
+        .changes
+        .iter()
+        .take(if content.lines.is_empty() { MAX_CHANGES } else { 0 });
     let mut payload = json!({
         "title": content.title,
         "body": body,
@@ -165,8 +179,10 @@ fn payload(message: &Message) -> Value {
         "outage": name(&incident.outage),
         "approvedBy": name(&incident.approved_by),
     });
-    if let Subject::Incident(event, _) = message.subject {
-        payload["fields"] = fields(event, incident, &content);
+    match message.subject {
+        Subject::Incident(event, _) => payload["fields"] = fields(event, incident, &content),
+        Subject::Summary(_) => payload["fields"] = fields(EventKind::Opened, incident, &content),
+        Subject::Test => {}
     }
     for (member, url) in [("url", &message.link), ("approvalUrl", &incident.approval_link)] {
         if let Some(url) = content::link(url.as_deref()) {

@@ -21,6 +21,8 @@ const MAX_LOG_BYTES: usize = 512 * 1024;
 const MAX_LOGS: usize = 50;
 /// The kubelet of a broken node does not respond, and the other problems cannot wait for it.
 const LOG_TIMEOUT: Duration = Duration::from_secs(2);
+/// The first message about an incident rests on the first read of a log, which gets a second try.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(3);
 const POD_TIMEOUT: Duration = Duration::from_secs(10);
 /// A log is read again after this time, or when the status of its pod has changed.
 const LOG_REFRESH_INTERVAL: Duration = Duration::from_secs(30);
@@ -106,8 +108,22 @@ impl LogCache {
         join_all(reads).await.into_iter().flatten().collect()
     }
 
-    /// Returns no lines for a previous run that does not exist.
     async fn read_log(
+        &self,
+        container: &ContainerRef,
+        previous: bool,
+        deadline: Instant,
+    ) -> Result<Vec<String>, Unread> {
+        match self.read_once(container, previous, deadline).await {
+            Err(Unread::Failed) if !self.logs.contains_key(container) => {
+                self.read_once(container, previous, deadline + RETRY_TIMEOUT).await
+            }
+            result => result,
+        }
+    }
+
+    /// Returns no lines for a previous run that does not exist.
+    async fn read_once(
         &self,
         container: &ContainerRef,
         previous: bool,
@@ -199,7 +215,7 @@ fn pod_versions(cluster: &Cluster, containers: &[ContainerRef]) -> Vec<Option<St
 
 #[cfg(test)]
 mod tests {
-    use super::{CachedLog, Instant, Unread};
+    use super::*;
 
     fn log(previous: &str, current: &str) -> CachedLog {
         CachedLog {
@@ -208,6 +224,27 @@ mod tests {
             read_at: Instant::now(),
             previous: previous.lines().map(str::to_owned).collect(),
             current: current.lines().map(str::to_owned).collect(),
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn slow_log_is_read_again_once() {
+        let slow = tower::service_fn(|_: Request<Body>| async {
+            tokio::time::sleep(LOG_TIMEOUT + Duration::from_millis(500)).await;
+            http::Response::builder().body(Body::from(b"panic".to_vec()))
+        });
+        let mut cache = LogCache::new(Client::new(slow, "shop"));
+        let container = ContainerRef {
+            namespace: "shop".into(),
+            pod: "web".into(),
+            container: "app".into(),
+        };
+        for expected in [Ok(vec!["panic".to_owned()]), Err(Unread::Failed)] {
+            assert_eq!(
+                cache.read_log(&container, true, Instant::now() + LOG_TIMEOUT).await,
+                expected
+            );
+            cache.logs.insert(container.clone(), log("", ""));
         }
     }
 

@@ -11,6 +11,7 @@ pub use writes::{stored_recoveries, write_incidents};
 
 use crate::{
     diagnoser::{AccessError, Diagnoser},
+    notifications::Directory,
     remediation::Latest,
     runtime::{Context, Controller, Problem, Run},
 };
@@ -22,7 +23,7 @@ use opsdeck_domain::{
     incidents::{
         alerts::evidence::AlertEvidence,
         findings::status,
-        lifecycle::{IncidentTracker, Observation},
+        lifecycle::{IncidentTracker, Observation, OldProblems},
     },
 };
 use opsdeck_resources::{Issue, Typed as _};
@@ -51,6 +52,8 @@ pub struct Detector {
     pub adopts: bool,
     /// None for an embedded store.
     pub relocation: Option<Arc<Relocation>>,
+    /// Knows the time of the installation. [`crate::Setup`] sets it.
+    pub directory: Option<Arc<Directory>>,
     pub status: watch::Sender<DiagnosisStatus>,
     /// Shares each diagnosis with the controller `remediation`.
     pub latest: watch::Sender<Latest>,
@@ -112,6 +115,11 @@ impl Detector {
         };
         if let Some(tracker) = tracker {
             tracker.adopts = self.adopts && !context.is_operator_active();
+            if let (None, Some(directory)) = (&tracker.old_problems, &self.directory) {
+                let (installed_at, snapshot) = (directory.installed_at().await, context.catalog.snapshot());
+                let old = installed_at.map(|at| OldProblems::new(at, observation, snapshot.believed_issues()));
+                tracker.old_problems = Some(old.unwrap_or_default());
+            }
         }
         let mut next = |snapshot: &Snapshot| match tracker {
             Some(tracker) => writes::next_isolated_writes(tracker, observation, snapshot, &context.isolation),

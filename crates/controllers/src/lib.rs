@@ -149,7 +149,10 @@ impl Setup {
             return None;
         }
         Some(match name {
-            Name::Incidents => Box::new(self.detector.take()?),
+            Name::Incidents => Box::new(Detector {
+                directory: Some(self.directory.clone()),
+                ..self.detector.take()?
+            }),
             Name::Approvals => Box::new(approvals::Approvals::new(self)),
             Name::Remediation => Box::new(self.remediation.take()?),
             Name::PostMortems => Box::new(postmortems::PostMortems::new(self.directory.cluster.clone())),

@@ -1,17 +1,21 @@
 //! Decides who is told about an incident, with which message, and when.
 
+pub mod batches;
 pub mod channels;
 pub mod events;
 mod filters;
 mod merging;
 pub mod message;
+mod notices;
 pub mod outbox;
 pub mod page_key;
+pub mod paging;
 pub mod record;
 pub mod render;
 pub mod replies;
 pub(crate) mod routing;
 pub mod status;
+pub mod summary;
 mod template;
 pub mod timing;
 mod topic;

@@ -7,7 +7,7 @@ mod tests;
 use crate::{
     alerts,
     explanations::{self, spending},
-    incidents::{changes, drilled, report, triage},
+    incidents::{changes, drilled, impact, report, triage},
     notifications, reminder,
     stored::{Unreadable, keys::SHARED_BYTES},
 };
@@ -28,6 +28,7 @@ pub fn unreadable(issue: &Issue, insight: Option<&AIInsight>) -> Option<Unreadab
         alerts::stored::RECORD.read(issue).err(),
         triage::COMMENTS.read(issue).err(),
         changes::RECORD.read(issue).err(),
+        impact::RECORD.read(issue).err(),
         spending::RECORD.read(issue).err(),
         explanations::unreadable(issue),
         insight.and_then(|insight| report::RECORD.read(insight).err()),

@@ -65,19 +65,23 @@ async fn receive(
         return Ok(StatusCode::ACCEPTED);
     };
     let caller = caller(&event, &id, directory.scope_of(&snapshot, &id)?);
-    let result = match directory.paged_incident(&snapshot, &id, &channel, &event) {
-        Some(issue) => api.acknowledge(&caller, &issue, event.at).await,
-        None => Ok(Some("The channel has paged no open incident with this key or title.")),
-    };
-    let ignored = match result {
-        Err(error) if error.status().is_server_error() || error.reason() == Reason::Conflict => {
-            return Err(error.into_retryable());
-        }
-        Err(ref error) => Some(error.message()),
-        Ok(ignored) => ignored,
-    };
-    if let Some(reason) = ignored {
+    let issues = directory.paged_incidents(&snapshot, &id, &channel, &event);
+    if issues.is_empty() {
+        let reason = "The channel has paged no open incident with this key or title.";
         tracing::info!(channel = id, reason, "acknowledgement in PagerDuty ignored");
+    }
+    for issue in issues {
+        let result = api.acknowledge(&caller, &issue, event.at).await;
+        let ignored = match result {
+            Err(error) if error.status().is_server_error() || error.reason() == Reason::Conflict => {
+                return Err(error.into_retryable());
+            }
+            Err(ref error) => Some(error.message()),
+            Ok(ignored) => ignored,
+        };
+        if let Some(reason) = ignored {
+            tracing::info!(channel = id, reason, "acknowledgement in PagerDuty ignored");
+        }
     }
     Ok(StatusCode::ACCEPTED)
 }

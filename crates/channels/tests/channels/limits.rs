@@ -66,10 +66,11 @@ fn messages(text: &str, link_length: usize, count: usize) -> [Message; 3] {
     };
     let subjects = [
         Subject::Incident(EventKind::Reopened, facts.clone().into()),
-        Subject::Incident(EventKind::Resolved, facts.into()),
+        Subject::Incident(EventKind::Resolved, facts.clone().into()),
         Subject::Summary(Summary {
             lines: vec![line; count],
             omitted: 1,
+            facts: facts.into(),
         }),
     ];
     subjects.map(|subject| Message {

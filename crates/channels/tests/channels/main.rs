@@ -121,7 +121,12 @@ fn summary(text: &str, count: usize, omitted: usize) -> Message {
         link: Some(LINK.into()),
     };
     let lines = vec![line; count];
-    message("Many incidents", Subject::Summary(Summary { lines, omitted }))
+    let facts = Box::new(IncidentFacts {
+        name: "summary-1".into(),
+        severity: Severity::Critical,
+        ..IncidentFacts::default()
+    });
+    message("Many incidents", Subject::Summary(Summary { lines, omitted, facts }))
 }
 
 #[tokio::test]
@@ -150,14 +155,10 @@ async fn summary_counts_the_lines_left_out() {
     for vendor in VENDORS {
         let fixture = Fixture::new(vendor);
         let outcome = fixture.send(&summary("cart: Crash loop", 30, 470)).await;
-        if matches!(vendor, Vendor::PagerDuty | Vendor::Opsgenie) {
-            assert_eq!(outcome.verdict, Verdict::Skipped);
-            assert!(fixture.receiver.requests().is_empty());
-        } else {
-            assert!(outcome.is_accepted(), "{outcome:?}");
-            let body = fixture.last().body;
-            assert_eq!(body.matches("[critical] cart: Crash loop").count(), 20, "{body}");
-            assert!(body.contains("and 480 more"), "{body}");
-        }
+
+        assert!(outcome.is_accepted(), "{outcome:?}");
+        let body = fixture.last().body;
+        assert_eq!(body.matches("[critical] cart: Crash loop").count(), 20, "{body}");
+        assert!(body.contains("and 480 more"), "{body}");
     }
 }

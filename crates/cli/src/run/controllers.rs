@@ -197,6 +197,7 @@ async fn detector(
             .with_rules(config.rules.subscribe()),
         beside_operator,
         adopts: opened.embedded.is_none() && config.controllers.contains(&Name::Takeover),
+        directory: None,
         relocation,
         status,
         latest,

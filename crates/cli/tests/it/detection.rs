@@ -4,6 +4,7 @@ mod adoption;
 mod alerts;
 mod earlier;
 mod held;
+mod impacts;
 mod outages;
 mod reports;
 mod tenants;

@@ -25,9 +25,9 @@ use opsdeck_store::{
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// A new incident needs five writes: the Issue, its status, its changes, the AIInsight and its
-/// status.
-const MAX_WRITE_ROUNDS: usize = 8;
+/// A new incident needs six writes: the Issue, its impact, its status, its changes, the AIInsight
+/// and its status.
+const MAX_WRITE_ROUNDS: usize = 9;
 const PARALLEL_WRITES: usize = 8;
 
 /// Writes until all incidents are up to date. An incident that cannot be written does not stop the

@@ -17,6 +17,7 @@ use opsdeck_domain::{
         channels::{self, Definition, Installation, SharedState},
         message::{Message, Subject},
     },
+    object::whole_second,
     route::Route,
 };
 use opsdeck_outgoing::Client;
@@ -143,6 +144,13 @@ impl Directory {
         self.installation.reconcile(&mut state, &definitions, able_since, now);
         let route = |definition| self.installation.route(definition, &state);
         definitions.into_iter().filter_map(route).collect()
+    }
+
+    /// Returns when Opsdeck first ran in this cluster. None if a restart could pass for that time.
+    pub(crate) async fn installed_at(&self) -> Option<Timestamp> {
+        let (state, failure) = self.store.read().await;
+        let started_at = lock(&self.activity.able_since).map(whole_second);
+        (state.acting_since.or(started_at)).filter(|_| failure.is_none() && !self.installation.is_embedded)
     }
 
     /// Notes that the ChatCLI operator sends. Each channel starts again when Opsdeck takes over.

@@ -10,7 +10,8 @@ use opsdeck_channels::{Channel, Verdict};
 use opsdeck_domain::{
     duration::later,
     notifications::{
-        record::{DeliveryRecord, Entry},
+        batches::PageLimit,
+        record::{Batch, DeliveryRecord, Entry},
         timing::{Next, StormLimit, is_read_by_people, retry_delay, summary_interval},
     },
 };
@@ -27,6 +28,9 @@ pub(super) type Lanes = BTreeMap<String, Lane>;
 #[derive(Debug)]
 pub(super) struct Lane {
     pub destination: Destination,
+    pub pages: PageLimit,
+    /// The jobs whose first entry waits for its summary.
+    batched: BTreeMap<IncidentKey, (Batch, Job)>,
     waiting: BTreeMap<IncidentKey, (Position, Job)>,
     order: BTreeMap<Position, IncidentKey>,
     /// The incidents with a request in progress, or with a result that is not stored. They get no
@@ -60,6 +64,8 @@ pub(super) enum Load {
     Message(Job),
     /// All entries of the jobs.
     Summary(Vec<Job>),
+    /// The first entry of each job.
+    Batch(Vec<Job>),
 }
 
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -79,7 +85,28 @@ struct Retry {
     yields_until: Timestamp,
 }
 
+impl Load {
+    pub(super) fn jobs(&self) -> &[Job] {
+        match self {
+            Self::Message(job) => std::slice::from_ref(job),
+            Self::Summary(jobs) | Self::Batch(jobs) => jobs,
+        }
+    }
+
+    pub(super) fn entries_per_job(&self) -> usize {
+        if matches!(self, Self::Summary(_)) {
+            usize::MAX
+        } else {
+            1
+        }
+    }
+}
+
 impl Job {
+    fn is_critical_news(&self) -> bool {
+        self.severity == Severity::Critical && self.entries.first().is_some_and(Entry::is_worsening)
+    }
+
     fn is_edit(&self) -> bool {
         self.entries.first().is_some_and(Entry::is_edit)
     }
@@ -89,6 +116,8 @@ impl Lane {
     pub(super) fn new(destination: Destination) -> Self {
         Self {
             destination,
+            pages: PageLimit::default(),
+            batched: BTreeMap::new(),
             waiting: BTreeMap::new(),
             order: BTreeMap::new(),
             busy: BTreeSet::new(),
@@ -108,18 +137,21 @@ impl Lane {
     pub(super) fn end_term(&mut self) {
         *self = Self {
             paused_until: self.paused_until,
+            pages: std::mem::take(&mut self.pages),
             storm: std::mem::take(&mut self.storm).without_due_summary(),
             ..Self::new(self.destination.clone())
         };
     }
 
     pub(super) fn has(&self, key: &IncidentKey, id: &str) -> bool {
-        let job = self.waiting.get(key);
-        self.busy.contains(key) || job.is_some_and(|(_, job)| job.entries.iter().any(|entry| entry.id == id))
+        let job = self.waiting.get(key).map(|(_, job)| job);
+        let job = job.or(self.batched.get(key).map(|(_, job)| job));
+        self.busy.contains(key) || job.is_some_and(|job| job.entries.iter().any(|entry| entry.id == id))
     }
 
     /// Takes over the pending entries of a record that has just been stored.
     pub(super) fn set(&mut self, key: &IncidentKey, record: &DeliveryRecord, severity: &Severity) {
+        self.batched.remove(key);
         let former = self.waiting.remove(key).map(|(position, _)| position);
         let former = former.filter(|position| self.order.remove(position).is_some());
         let id = &self.destination.route.id;
@@ -148,17 +180,52 @@ impl Lane {
         let route = &self.destination.route;
         let is_read = is_read_by_people(&route.kind);
         let is_serial = is_read || self.failing_since.is_some();
-        if self.waiting.is_empty() || self.requests >= if is_serial { 1 } else { MAX_PARALLEL_REQUESTS } {
+        let is_empty = self.waiting.is_empty() && self.batched.is_empty();
+        if is_empty || self.requests >= if is_serial { 1 } else { MAX_PARALLEL_REQUESTS } {
             return Err(None);
         }
         if self.paused_until > Some(now) {
             return Err(self.paused_until);
         }
+        let batch = self
+            .batched
+            .values()
+            .map(|(batch, _)| *batch)
+            .min_by_key(|batch| batch.due());
+        // While the channel fails, summaries and messages take turns, so that neither blocks.
+        let has_turn = self.failed_rounds.is_multiple_of(2) || self.waiting.is_empty();
+        let due = batch.map(Batch::due);
+        let load = match batch.filter(|batch| batch.due() <= now) {
+            Some(batch) if has_turn => self.take_batch(batch),
+            Some(batch) => self.take_waiting(now).unwrap_or_else(|_| self.take_batch(batch)),
+            None => self.take_waiting(now).map_err(|at| at.into_iter().chain(due).min())?,
+        };
+        self.requests += 1;
+        Ok(load)
+    }
+
+    fn take_batch(&mut self, batch: Batch) -> Load {
+        let members = self.batched.extract_if(.., |_, (other, _)| *other == batch);
+        let jobs = Vec::from_iter(members.map(|(_, (_, job))| job));
+        self.busy.extend(jobs.iter().map(|job| job.key.clone()));
+        Load::Batch(jobs)
+    }
+
+    fn take_waiting(&mut self, now: Timestamp) -> Result<Load, Option<Timestamp>> {
+        if self.waiting.is_empty() {
+            return Err(None);
+        }
+        let route = &self.destination.route;
+        let is_read = is_read_by_people(&route.kind);
+        let interval = summary_interval(route);
+        if is_read && let Some(job) = self.pop_critical(now) {
+            return Ok(Load::Message(job));
+        }
         let next = match is_read {
-            true => self.storm.next(self.waiting.keys(), summary_interval(route), now),
+            true => self.storm.next(self.waiting.keys(), interval, now),
             false => Next::Message,
         };
-        let load = match next {
+        Ok(match next {
             Next::WaitUntil(at) => Load::Message(self.pop_edit().ok_or(Some(at))?),
             Next::Summary if self.waiting.len() > 1 => {
                 // Keeps the search of `pop` short.
@@ -170,9 +237,7 @@ impl Lane {
                 Load::Message(self.pop(now).ok_or(None)?)
             }
             Next::Message => Load::Message(self.pop(now).ok_or(None)?),
-        };
-        self.requests += 1;
-        Ok(load)
+        })
     }
 
     /// Ends a request. After a failure, returns the time of the next one.
@@ -196,11 +261,15 @@ impl Lane {
         if let Load::Message(job) = load {
             self.retries.remove(&job.key);
         }
+        if !is_read_by_people(&self.destination.route.kind) || matches!(load, Load::Batch(_)) {
+            return None;
+        }
+        let critical = load.jobs().iter().filter(|job| job.is_critical_news());
+        self.storm.sent_critical(critical.count(), now);
         match load {
-            _ if !is_read_by_people(&self.destination.route.kind) => {}
             Load::Message(job) if job.is_edit() => {}
             Load::Message(job) => self.storm.sent_message(job.key.clone(), now),
-            Load::Summary(jobs) => self.storm.sent_summary(jobs.len(), now),
+            Load::Summary(jobs) | Load::Batch(jobs) => self.storm.sent_summary(jobs.len(), now),
         }
         None
     }
@@ -213,6 +282,10 @@ impl Lane {
 
     /// Without a `number`, the job is the last of its severity.
     fn insert(&mut self, job: Job, number: Option<u64>) {
+        if let Some(batch) = job.entries.first().and_then(|entry| entry.batch) {
+            self.batched.insert(job.key.clone(), (batch, job));
+            return;
+        }
         self.added += 1;
         let position = Position {
             severity: job.severity.clone(),
@@ -246,6 +319,14 @@ impl Lane {
             false => (self.order.values().find(|key| !yields(key))).or(self.order.values().next()),
         };
         self.start(&key?.clone())
+    }
+
+    /// Takes a new critical incident past the summaries of a chat, unless there are many.
+    fn pop_critical(&mut self, now: Timestamp) -> Option<Job> {
+        let mut critical = self.waiting.values().filter(|(_, job)| job.is_critical_news());
+        let key = critical.next()?.1.key.clone();
+        let is_admitted = self.storm.admits_critical(1 + critical.count(), now) && !self.retries.contains_key(&key);
+        is_admitted.then(|| self.start(&key))?
     }
 
     /// Takes an edit, which must not wait for a summary, because a summary removes no buttons.

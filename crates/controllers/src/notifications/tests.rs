@@ -1,8 +1,12 @@
 use super::{Activity, Directory, Notifications};
 use crate::testing::{Harness, issue, object};
 use opsdeck_api::controller::ControllerState;
+use opsdeck_domain::{
+    object::{MANAGED_BY_LABEL, MANAGER},
+    stored::keys::FIRST_CAUSE,
+};
 use opsdeck_outgoing::Client;
-use opsdeck_resources::Kind;
+use opsdeck_resources::{Kind, issue::CAUSE_LABEL};
 use opsdeck_testkit::{
     fixtures::noon,
     receivers::{Mode, Receiver, Vendor},
@@ -12,12 +16,22 @@ use std::{collections::BTreeMap, sync::Arc};
 
 /// Starts the controller with one webhook that gets everything.
 async fn start() -> (Harness, Receiver) {
+    start_for(&[]).await
+}
+
+async fn start_for(severities: &[&str]) -> (Harness, Receiver) {
     let hook = Receiver::start_in_runtime(Vendor::Webhook);
     let spec = json!({
-        "enabled": true, "rules": [{"name": "all", "channels": ["hook"]}],
+        "enabled": true, "rules": [{"name": "all", "channels": ["hook"], "severities": severities}],
         "channels": [{"name": "hook", "type": hook.kind(), "config": hook.settings()}],
     });
     let mut harness = Harness::new(vec![object(Kind::NotificationPolicy, "team", spec)]).await;
+    lead(&mut harness).await;
+    (harness, hook)
+}
+
+/// Starts a new leader.
+async fn lead(harness: &mut Harness) {
     let directory = Arc::new(Directory {
         client: Ok(Client::new(Vec::new(), |_| Ok(None)).unwrap()),
         activity: Activity::since(noon()),
@@ -28,7 +42,6 @@ async fn start() -> (Harness, Receiver) {
         git_secrets: Vec::new(),
     });
     harness.run_for(1).await;
-    (harness, hook)
 }
 
 async fn open(harness: &Harness, severity: &str, count: usize) {
@@ -84,4 +97,57 @@ async fn message_waits_until_it_is_stored() {
     (harness.wait_until(6, "the message", || hook.accepted().len() == 1)).await;
     harness.run_for(60).await;
     assert_eq!((hook.requests().len(), harness.state()), (1, ControllerState::Running));
+}
+
+#[tokio::test(start_paused = true)]
+async fn next_leader_sends_and_ends_summary() {
+    let (mut harness, hook) = start_for(&["critical"]).await;
+    open(&harness, "critical", 20).await;
+    harness.run_for(3).await;
+    lead(&mut harness).await;
+    harness.run_for(10).await;
+    let sent = hook.accepted();
+    assert_eq!(sent.len(), 4);
+    let (single, summary) = (&sent[0].json, &sent[3].json);
+    let members =
+        |it: &serde_json::Value| std::collections::BTreeSet::from_iter(it.as_object().unwrap().keys().cloned());
+    assert_eq!(members(single), members(summary));
+    assert_eq!([&summary["event"], &summary["severity"]], ["summary", "critical"]);
+
+    lead(&mut harness).await;
+    let mut names = Vec::from_iter((0..20).map(|number| format!("critical-{number}")));
+    names.retain(|name| sent.iter().all(|request| request.json["issueName"] != **name));
+    for name in names {
+        assert_eq!(hook.accepted().len(), 4);
+        harness.resolve(&name).await;
+        harness.run_for(1).await;
+    }
+    assert_eq!(
+        accepted(&hook)[4..],
+        [[summary["issueName"].as_str().unwrap(), "resolved"]]
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn message_without_report_has_the_cause() {
+    let (harness, hook) = start().await;
+    let mut issue = issue("slow", "critical", harness.clock.now());
+    issue["metadata"]["labels"] = json!({MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: "ApplicationCrash"});
+    issue["metadata"]["annotations"] = json!({FIRST_CAUSE: "The container exits."});
+    issue["status"] = json!({"state": "Detected", "remediationAttempts": 0, "maxRemediationAttempts": 2});
+    harness.store.load(vec![issue]).await.unwrap();
+    harness.run_for(4).await;
+    assert!(hook.accepted().is_empty());
+    harness.run_for(2).await;
+    assert_eq!(hook.accepted()[0].json["cause"], "The container exits.");
+}
+
+#[tokio::test(start_paused = true)]
+async fn restart_keeps_time_of_installation() {
+    let (harness, mut directory) = (Harness::at(noon()), Directory::default());
+    for started_at in [noon(), noon() + jiff::SignedDuration::from_hours(5)] {
+        directory.activity = Activity::since(started_at);
+        assert_eq!(directory.installed_at().await, Some(noon()));
+        directory.destinations(&harness.catalog.snapshot(), started_at).await;
+    }
 }

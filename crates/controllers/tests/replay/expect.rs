@@ -74,6 +74,7 @@ fn matches(expected: &Texts, thing: &Texts) -> Result<bool, String> {
             .ok_or_else(|| format!("unknown field {name}. Use count, {}", names()))?;
         is_match &= match name.as_str() {
             "text" => value.contains(wanted),
+            "without" => wanted.split(", ").all(|word| !value.contains(word)),
             "object" => expand(wanted)?.contains(value),
             "at" | "resolved" if wanted != "never" => {
                 let (first, last) = wanted.split_once("..").unwrap_or((wanted, wanted));

@@ -51,6 +51,20 @@ replays! {
     large_cluster_reports_its_one_fault,
     recovery_resolves_incident_and_page,
     unacknowledged_incident_escalates,
+    storm_pages_once_for_the_rest,
+    four_flaps_page_once,
+    relapse_after_the_alert_pages,
+    known_repair_ends_the_alert,
+    approval_pauses_escalation,
+    failed_fix_resumes_escalation,
+    relapse_resumes_escalation,
+    installation_sends_one_summary,
+    outage_during_restart_pages,
+    old_fault_pages_when_worse,
+    late_root_merges_without_page,
+    root_pages_without_merged_alert,
+    affected_teams_get_one_message,
+    root_of_unpaged_incident_pages,
 }
 
 #[test]

@@ -162,6 +162,7 @@ impl Outcome {
                 self.messages.push(fields([
                     ("at", at),
                     ("channel", channel),
+                    ("without", body.to_string()),
                     ("event", text(&body["event"]).into()),
                     ("object", object),
                     (

@@ -147,6 +147,12 @@ impl Player {
                 Action::Apply(object) if text(&object["apiVersion"]).starts_with(GROUP) => {
                     self.store(object, now).await?
                 }
+                Action::Patch { with } if target.starts_with("Issue/") => {
+                    server::edit_incident(&self.harness, target, Some(with)).await?
+                }
+                Action::Delete {} if target.starts_with("Issue/") => {
+                    server::edit_incident(&self.harness, target, None).await?
+                }
                 Action::Approve {} if !is_setup => self.approve(target, now).await?,
                 action => lock(&self.cluster).apply(action, target, is_setup, now)?,
             }

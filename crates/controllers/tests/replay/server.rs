@@ -16,8 +16,8 @@ use opsdeck_diagnosis::Signal;
 use opsdeck_domain::{fixes::Settings, notifications::channels::Installation, prometheus::queries::Source};
 use opsdeck_outgoing::Client;
 use opsdeck_remediation::Rights;
-use opsdeck_resources::Kind;
-use opsdeck_store::{document::Location, fixes::FixStore};
+use opsdeck_resources::{Change, Issue, Kind, Typed as _, Verb};
+use opsdeck_store::{document::Location, fixes::FixStore, source::Source as _};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -75,6 +75,7 @@ pub(super) fn start(harness: &mut Harness, timeline: &Timeline, api: kube::Clien
             )),
             beside_operator: false,
             adopts: false,
+            directory: None,
             relocation: None,
             status: watch::Sender::default(),
             latest,
@@ -91,7 +92,7 @@ pub(super) fn start(harness: &mut Harness, timeline: &Timeline, api: kube::Clien
                 is_embedded: false,
             },
             fixes: fixes.clone(),
-            activity: Activity::since(timeline.start),
+            activity: Activity::since(timeline.start - timeline.installed),
             ..Directory::default()
         }),
         clock: harness.clock.clone(),
@@ -112,6 +113,21 @@ pub(super) fn start(harness: &mut Harness, timeline: &Timeline, api: kube::Clien
     };
     harness.start_all(setup.controllers());
     fixes
+}
+
+/// Changes the newest incident of the object in `Issue/NAMESPACE/NAME`, as a tenant can. Deletes it
+/// without a patch.
+pub(super) async fn edit_incident(harness: &Harness, target: &str, patch: Option<&Value>) -> Result<(), String> {
+    let snapshot = harness.catalog.snapshot();
+    let is_target = |it: &&Issue| target == format!("Issue/{}/{}", it.namespace(), it.spec.resource.name);
+    let issue = snapshot.objects::<Issue>().find(is_target).ok_or("no such incident")?;
+    let verb = match patch.cloned() {
+        Some(patch) if patch["status"].is_object() => Verb::PatchStatus(patch),
+        Some(patch) => Verb::Patch(patch),
+        None => Verb::Delete,
+    };
+    let written = harness.store.write(Change::unconditional(issue.address(), verb)).await;
+    written.map(drop).map_err(|error| error.to_string())
 }
 
 fn prometheus(signals: Vec<Signal>, client: &Client, url: &str) -> Option<SignalSettings> {

@@ -31,6 +31,8 @@ pub(super) struct Timeline {
     pub start: Timestamp,
     pub end: SignedDuration,
     pub mode: Mode,
+    /// The time from the installation of Opsdeck to the start.
+    pub installed: SignedDuration,
     /// The steps that have made the cluster before the start.
     pub setup: Vec<Step>,
     /// In the order of their times.
@@ -144,6 +146,7 @@ impl Timeline {
     fn add(&mut self, key: &str, value: Value, folder: &Path) -> Result<(), String> {
         match key {
             "start" => self.setup = steps(value)?,
+            "installed" => self.installed = duration(value.as_str().unwrap_or_default())?,
             "end" => self.end = duration(value.as_str().unwrap_or(&value.to_string()))?,
             "expect" => self.expected = Some(typed(value)?),
             "capture" => self.capture = Capture::read(&folder.join(typed::<String>(value)?))?,

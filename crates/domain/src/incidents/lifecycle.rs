@@ -4,18 +4,24 @@
 //! stopped. [`IncidentTracker::next_writes`] returns the next writes, and none if all incidents
 //! are up to date.
 
+mod impacts;
 mod insights;
+mod installation;
 
 pub use insights::update_graph;
 pub(crate) use insights::{annotate_insight, create_insight, insight_address};
+pub use installation::OldProblems;
 
-use self::insights::{update_insight, update_replicas};
+use self::{
+    impacts::{Roots, foreign_objects},
+    insights::{update_insight, update_replicas},
+};
 use super::{
     adoption::{self, Foreign},
     changes,
     containment::is_contained,
     ending::{self, Ending},
-    graph, manifest,
+    graph, impact, manifest,
     recovery::{self, State, recovered_at},
     signals::risk_score,
     status::{self, is_open},
@@ -29,6 +35,7 @@ use crate::{
     planned_write::PlannedWrite,
     stored::keys,
     tenancy,
+    text::shorten,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding};
@@ -53,12 +60,13 @@ const CAUSE_CHANGED_AT: &str = "opsdeck.io/cause-changed-at";
 /// Limits the writes and audit events of a problem that alternates between two causes.
 const MIN_CAUSE_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// A problem must be gone for this long before its incident is resolved.
-const RECOVERY_TIME: SignedDuration = SignedDuration::from_mins(2);
+pub(crate) const RECOVERY_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// One diagnosis alone resolves no incident: it can be of a recording, or fall between the two
 /// writes with which a person reopens the incident.
 const MIN_WATCH_TIME: SignedDuration = SignedDuration::from_secs(5);
 /// A problem that returns within this time reopens its incident.
 pub(crate) const REOPEN_TIME: SignedDuration = SignedDuration::from_mins(10);
+const MAX_FIRST_CAUSE_CHARS: usize = 500;
 
 /// A cluster at one time, and the problems that the diagnosis has found in it.
 #[derive(Clone, Copy, Debug)]
@@ -98,6 +106,8 @@ pub enum IncidentWrite {
 pub struct IncidentTracker {
     /// Also continue the Issues of the ChatCLI operator and of people.
     pub adopts: bool,
+    /// None until the time of the installation is known.
+    pub old_problems: Option<OldProblems>,
     watched: BTreeMap<Address, Watch>,
 }
 
@@ -144,6 +154,7 @@ impl IncidentTracker {
         findings.retain(|finding| !is_containment(finding, &believed));
         // Kinds of two API groups can have the same name, and an Issue has no group.
         findings.retain(|finding| finding.is_relevant() && present.insert(problem_of_finding(finding)));
+        let roots = Roots::new(&findings, &latest, observation, stored.own_namespace);
         let mut absent = latest.clone();
         absent.retain(|problem, issue| !present.contains(problem) && !is_unverifiable(issue, observation));
         let mut alerted = open_alert_incidents(&believed);
@@ -159,6 +170,17 @@ impl IncidentTracker {
                 continue;
             }
             let ended_at = previous.map(problem_ended_at);
+            // A tenant cannot end the outage of others by closing its incident.
+            let is_shared = previous.is_some_and(|issue| issue.namespace() != stored.own_namespace)
+                && finding.serving_since.is_none()
+                && foreign_objects(finding).next().is_some();
+            let ended_at = ended_at.map(|at| {
+                if is_shared {
+                    Some(at.unwrap_or(now).min(now))
+                } else {
+                    at
+                }
+            });
             // An imported recording can be older than the resolution.
             if ended_at.is_some_and(|ended_at| ended_at.is_none_or(|ended_at| now < ended_at)) {
                 continue;
@@ -171,8 +193,11 @@ impl IncidentTracker {
                 continue;
             }
             writes.push(match previous.zip(ended_at.flatten()) {
-                Some((issue, ended_at)) if now.duration_since(ended_at) <= REOPEN_TIME => reopen(issue, finding, now),
-                _ => IncidentWrite::Update(manifest::create(finding, previous, stored, observation.cluster)),
+                Some((issue, ended_at)) if is_relapse(issue, ended_at, now) => reopen(issue, finding, now),
+                _ => IncidentWrite::Update(with_cause(
+                    manifest::create(finding, previous, stored, observation.cluster),
+                    finding,
+                )),
             });
         }
         let mut reports: Vec<_> = update_replicas(&absent, stored, observation).collect();
@@ -186,13 +211,24 @@ impl IncidentTracker {
         writes.extend(reports.into_iter().map(IncidentWrite::Update));
         for issue in absent.into_values().chain(foreign.into_verifiable()) {
             let watch = earlier.get(&issue.address()).copied().unwrap_or_default();
-            writes.extend(self.recover(issue, watch, observation));
+            writes.extend(self.recover(issue, watch, roots.may_merge(issue), observation));
         }
+        roots.store_first(
+            &mut writes,
+            stored,
+            self.old_problems.as_ref().unwrap_or(&OldProblems::default()),
+        );
         writes
     }
 
     /// Returns the next write for an incident whose problem is not found.
-    fn recover(&mut self, issue: &Issue, earlier: Watch, observation: Observation<'_>) -> Option<IncidentWrite> {
+    fn recover(
+        &mut self,
+        issue: &Issue,
+        earlier: Watch,
+        may_merge: Option<bool>,
+        observation: Observation<'_>,
+    ) -> Option<IncidentWrite> {
         let now = observation.time;
         let mark = |at| IncidentWrite::Update(annotate(issue, json!({annotation::RECOVERED_AT: moment::format(at)})));
         if !is_open(issue) {
@@ -220,8 +256,12 @@ impl IncidentTracker {
             serving_since: is_serving.then_some(serving_since),
         };
         self.watched.insert(issue.address(), watch);
+        let is_watched = now.duration_since(gone_since) >= RECOVERY_TIME;
+        let is_due = may_merge
+            .filter(|_| !is_serving && origin::is_diagnosed(issue))
+            .unwrap_or(is_watched);
         // The resolution comes first, because a full Issue refuses the annotation.
-        if now.duration_since(gone_since) < RECOVERY_TIME || is_firing(issue) {
+        if !is_due || is_firing(issue) {
             return (is_serving && stored.is_none()).then(|| mark(serving_since));
         }
         let (ending, text) = match state {
@@ -233,6 +273,19 @@ impl IncidentTracker {
         };
         Some(IncidentWrite::resolve(issue, ending, &text, now))
     }
+}
+
+/// Returns whether a problem reopens its incident. It does as long as the alert is open.
+fn is_relapse(issue: &Issue, ended_at: Timestamp, now: Timestamp) -> bool {
+    now.duration_since(ended_at) <= REOPEN_TIME || Some(now) < impact::alert_ends_at(issue)
+}
+
+/// Adds the cause to the creation of an Issue, because a slow API server delays the report.
+fn with_cause(mut change: Change, finding: &Finding) -> Change {
+    if let Verb::Create(manifest) = &mut change.verb {
+        manifest["metadata"]["annotations"][keys::FIRST_CAUSE] = shorten(&finding.detail, MAX_FIRST_CAUSE_CHARS).into();
+    }
+    change
 }
 
 /// Returns the write that removes the end of an earlier outage, if the incident has one.

@@ -63,7 +63,7 @@ pub enum Definition<'a> {
 #[serde(default, rename_all = "camelCase")]
 pub struct SharedState {
     /// Time at which Opsdeck took over the notifications of a cluster.
-    acting_since: Option<Timestamp>,
+    pub acting_since: Option<Timestamp>,
     /// The channels that are on, by id. In whole seconds like the times of objects, or an event
     /// just after that time could seem to be earlier.
     since: BTreeMap<String, Timestamp>,

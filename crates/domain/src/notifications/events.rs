@@ -1,11 +1,12 @@
 //! Derives the events of an incident from its present state and the state that was seen last.
 
-use super::timing::MAX_AGE;
+use super::{paging, record::MERGED, timing::MAX_AGE};
 use crate::{
     approvals::evaluate::Outcome,
     fixes::{FixRecord, FixState, signature},
     imported,
     incidents::{
+        impact::{self, Impact},
         status::{is_open, state},
         triage,
     },
@@ -21,6 +22,7 @@ use opsdeck_resources::{
 };
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
+use std::collections::BTreeSet;
 
 /// Annotation with the state about which the ChatCLI operator has last sent its notifications.
 pub(super) const OPERATOR_STATE: &str = "platform.chatcli.io/last-notified-state";
@@ -42,6 +44,8 @@ pub struct Incident<'a> {
     pub requests: Vec<Request<'a>>,
     /// An earlier version of the Issue was closed. Such an incident can lack a record.
     pub was_closed: bool,
+    /// The result of [`paging::covered_channels`].
+    pub covered: BTreeSet<String>,
 }
 
 /// The state of an incident for which all events are recorded.
@@ -50,10 +54,13 @@ pub struct Incident<'a> {
 #[serde(default, rename_all = "camelCase")]
 pub struct Seen {
     pub phase: Phase,
-    severity: Severity,
+    pub(super) severity: Severity,
+    /// The problem is older than the installation, and has not become worse.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_old: bool,
     /// The last time at which the incident was opened or became more severe.
     pub(super) worsened_at: Option<Timestamp>,
-    is_acknowledged: bool,
+    pub(super) is_acknowledged: bool,
     /// `Escalated` or `Contained`: the automatic repair has ended, and a person must act.
     needs_person: Option<IssueState>,
     operator_state: Option<String>,
@@ -108,7 +115,7 @@ pub(super) fn advance(
     now: Timestamp,
 ) -> (Vec<Event>, Option<Timestamp>) {
     let issue = incident.issue;
-    let snoozed_until = triage::snoozed_until(issue, now).filter(|_| is_open(issue));
+    let snoozed_until = paging::snoozed_until(issue, now).filter(|_| is_open(issue));
     if snoozed_until.is_some() && seen.phase != Phase::Open {
         return (Vec::new(), snoozed_until);
     }
@@ -160,6 +167,21 @@ pub(super) fn resolved_at(issue: &Issue) -> Option<Timestamp> {
     issue.status.as_ref()?.resolved_at.filter(|_| !is_open(issue))
 }
 
+impl Event {
+    /// Returns a start or an end that a channel gets later than the others.
+    pub(super) fn delayed(kind: EventKind, issue: &Issue, now: Timestamp) -> Self {
+        Self {
+            kind,
+            subject: String::new(),
+            at: whole_second(now),
+            state: state(issue),
+            audience: Audience::Rules,
+            is_sent: false,
+            is_first_level: false,
+        }
+    }
+}
+
 impl Comparison<'_> {
     fn add_start(&mut self, was_closed: bool) {
         let issue = self.issue;
@@ -173,6 +195,7 @@ impl Comparison<'_> {
             None => (EventKind::Opened, opened_at(issue)),
         };
         self.seen.phase = Phase::Open;
+        self.seen.is_old = impact::is_old(issue);
         self.seen.severity = issue.spec.severity.clone();
         self.seen.worsened_at = Some(self.add(kind, "", Some(at)).at);
     }
@@ -190,7 +213,8 @@ impl Comparison<'_> {
             return;
         }
         let severity = &self.issue.spec.severity;
-        if *severity < self.seen.severity {
+        let was_old = std::mem::replace(&mut self.seen.is_old, impact::is_old(self.issue));
+        if *severity < self.seen.severity || (was_old && !self.seen.is_old) {
             self.seen.worsened_at = Some(self.add(EventKind::MoreSevere, severity.as_str(), None).at);
         }
         self.seen.severity = severity.clone();
@@ -204,7 +228,8 @@ impl Comparison<'_> {
 
     fn add_end(&mut self) {
         if self.seen.phase == Phase::Open {
-            self.add(EventKind::Resolved, "", resolved_at(self.issue));
+            let subject = if Impact::of(self.issue).is_merged() { MERGED } else { "" };
+            self.add(EventKind::Resolved, subject, resolved_at(self.issue));
         }
         (self.seen.phase, self.seen.needs_person) = (Phase::Closed, None);
     }

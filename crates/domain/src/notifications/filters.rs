@@ -4,7 +4,7 @@
 
 use super::{
     events::{self, Event, Incident},
-    merging,
+    merging, paging,
     record::{DeliveryRecord, Entry},
     routing::{self, is_pager},
     timing::MAX_AGE,
@@ -24,11 +24,14 @@ use opsdeck_resources::{ApprovalState, ChannelType, Typed as _};
 const MAX_ESCALATION_AGE: SignedDuration = SignedDuration::from_mins(10);
 
 /// The first filter that returns a reason decides.
-const FILTERS: [fn(&Candidate<'_>) -> Option<Reason>; 10] = [
+const FILTERS: [fn(&Candidate<'_>) -> Option<Reason>; 13] = [
     imported,
     not_selected,
     sent_by_operator,
     merged,
+    old_problem,
+    alert_open,
+    covered,
     channel_off,
     too_old,
     snoozed,
@@ -59,6 +62,10 @@ pub(super) enum Reason {
     SentByOperator,
     #[error("Another message has the same content.")]
     Merged,
+    #[error("The problem is older than the installation.")]
+    OldProblem,
+    #[error("The channel has the alert of an incident that has merged into this one.")]
+    Covered,
     #[error("The channel was turned off before the message was sent.")]
     ChannelOff,
     #[error("The incident was snoozed.")]
@@ -76,6 +83,10 @@ pub(super) enum Reason {
 impl Candidate<'_> {
     /// Returns None if the message may be sent.
     pub(super) fn reason(&self) -> Option<Reason> {
+        // The owner of an incident has no say about the notices to other teams.
+        if self.entry.is_notice {
+            return channel_off(self).or_else(|| too_old(self));
+        }
         FILTERS.iter().find_map(|filter| filter(self))
     }
 
@@ -121,6 +132,28 @@ fn merged(message: &Candidate<'_>) -> Option<Reason> {
     merging::is_covered(message.event?, message.route?, message.incident, message.record).then_some(Reason::Merged)
 }
 
+/// Lets a problem from before the installation ask for nobody's attention after its summary.
+fn old_problem(message: &Candidate<'_>) -> Option<Reason> {
+    use EventKind as E;
+    let asks = matches!(
+        message.event?.kind,
+        E::ApprovalWaiting | E::ApprovalExpiring | E::Escalated | E::SlaWarning | E::SlaBreached
+    );
+    (asks && message.record.seen.is_old).then_some(Reason::OldProblem)
+}
+
+fn alert_open(message: &Candidate<'_>) -> Option<Reason> {
+    let (route, event) = message.route.zip(message.event)?;
+    let is_relapse = event.kind == EventKind::Reopened || event.is_first_level;
+    (is_relapse && routing::pages(route) && message.record.has_alert(&route.id)).then_some(Reason::Merged)
+}
+
+fn covered(message: &Candidate<'_>) -> Option<Reason> {
+    let (route, event) = message.route.zip(message.event)?;
+    let is_page = (message.entry.is_worsening() || event.is_first_level) && routing::pages(route);
+    (is_page && !message.is_follower() && message.incident.covered.contains(&route.id)).then_some(Reason::Covered)
+}
+
 fn channel_off(message: &Candidate<'_>) -> Option<Reason> {
     let Some(route) = message.route else {
         return Some(Reason::ChannelOff);
@@ -154,7 +187,7 @@ fn too_old(message: &Candidate<'_>) -> Option<Reason> {
 
 fn snoozed(message: &Candidate<'_>) -> Option<Reason> {
     let (issue, kind) = (message.incident.issue, message.entry.event);
-    triage::snoozed_until(issue, message.now)?;
+    paging::snoozed_until(issue, message.now)?;
     let passes = match message.event {
         _ if message.entry.is_edit() => true,
         Some(_) => message.calms_pager() || (message.is_follower() && kind == EventKind::Resolved),

@@ -3,7 +3,7 @@
 //! Every text is plain and masked already. It can contain any character, so each channel escapes it
 //! for its own format.
 
-use super::{page_key::PageKey, replies::Buttons};
+use super::{page_key::PageKey, record::Alert, replies::Buttons};
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
 use opsdeck_resources::{IssueState, ResourceRef, Severity};
@@ -28,7 +28,7 @@ pub struct Message {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Subject {
     Incident(EventKind, Box<IncidentFacts>),
-    /// Replaces the messages of a storm. Only chat channels and e-mail get it.
+    /// Replaces the messages of a storm.
     Summary(Summary),
     /// Somebody has asked for a test. A pager opens an alert and closes it again.
     Test,
@@ -76,6 +76,8 @@ pub struct Summary {
     pub lines: Vec<SummaryLine>,
     /// Number of incidents without a line.
     pub omitted: usize,
+    /// The first incident, under the name of the summary's alert.
+    pub facts: Box<IncidentFacts>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -83,4 +85,11 @@ pub struct SummaryLine {
     pub severity: Severity,
     pub text: String,
     pub link: Option<String>,
+}
+
+impl IncidentFacts {
+    /// Replaces the identity by which a receiver knows the alert. No Issue lacks a namespace.
+    pub(super) fn set_alert(&mut self, alert: &Alert) {
+        (self.namespace, self.name, self.page_key) = (String::new(), alert.name(), PageKey::Plain);
+    }
 }

@@ -3,7 +3,7 @@
 use super::{
     events::{self, Event, Incident, Phase},
     filters::{Candidate, Reason},
-    merging,
+    merging, notices, paging,
     record::{self, DeliveryRecord, Entry},
     routing::{self, is_pager},
     timing::MAX_AGE,
@@ -11,18 +11,29 @@ use super::{
 use crate::{
     duration::later,
     imported::imported_at,
-    incidents::{status::is_open, triage},
-    object::{uid, whole_second},
+    incidents::{
+        impact::{self, Impact},
+        status::{is_open, outage},
+        triage,
+    },
+    object::whole_second,
     origin,
     reminder::Audience,
-    route::{self, Route, message_id},
+    route::{self, Route},
     stored::keys,
 };
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::notification::{DeliveryState, EventKind};
 use opsdeck_resources::{Issue, IssueState, Typed as _};
 
 const DELETED: &str = "The incident was deleted.";
+const REPORT_TIMEOUT: SignedDuration = SignedDuration::from_millis(900);
+/// The wait for the evidence of a diagnosis. The Issue has its cause from the start.
+const DIAGNOSIS_TIMEOUT: SignedDuration = SignedDuration::from_secs(5);
+/// The status follows the record that tells whether an incident pages at all.
+const STATUS_TIMEOUT: SignedDuration = SignedDuration::from_secs(30);
+/// The interval in which a root checks that the alerts of its merged incidents are still open.
+const COVER_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
 
 /// Brings the record of an incident up to date. Returns the next time at which it can change
 /// without a change of an object.
@@ -36,9 +47,10 @@ pub fn advance(
     let covering = routes
         .iter()
         .filter(|route| route::covers(route.namespace.as_deref(), issue));
-    let routes: Vec<_> = covering.collect();
+    let (all_routes, routes) = (routes, Vec::from_iter(covering));
+    let is_unheard = routes.is_empty() && (all_routes.is_empty() || Impact::of(issue).spread.is_none());
     let is_unseen = record.seen.phase == Phase::Unseen;
-    if is_unseen && (routes.is_empty() || record::RECORD.read(issue).is_err()) {
+    if is_unseen && (is_unheard || record::RECORD.read(issue).is_err()) {
         return None;
     }
     if record.imported_at != imported_at(issue) {
@@ -47,10 +59,14 @@ pub fn advance(
         record.followers.clear();
         record.references.clear();
     }
-    end_outdated(record, incident, &routes, now);
+    end_outdated(record, incident, all_routes, now);
     resume_deferred(record, issue, &routes, now);
     let has_buttons = routes.iter().any(|route| route.has_buttons);
+    let was_old = record.seen.is_old;
     let (mut events, next_event) = events::advance(&mut record.seen, incident, has_buttons, now);
+    if was_old && !record.seen.is_old {
+        leave_summaries(record, issue, all_routes, now);
+    }
     for event in &mut events {
         record.events = record.events.wrapping_add(1);
         // A misspelled channel must not end an escalation unnoticed.
@@ -58,12 +74,17 @@ pub fn advance(
             event.audience = Audience::Rules;
         }
         for route in &routes {
-            add(record, event, incident, route, now);
-        }
-        if event.kind == EventKind::Resolved {
-            record.followers.clear();
+            if event.kind != EventKind::Resolved {
+                add(record, event, incident, route, now);
+            } else if paging::end_held_until(route, issue, now).is_none() {
+                add_end(record, event, incident, route, now);
+            }
         }
     }
+    let next_end = add_held_ends(record, incident, &routes, now);
+    add_uncovered_starts(record, incident, &routes, now);
+    let next_notice = notices::advance(record, incident, all_routes, now);
+    let next_check = (is_open(issue) && !incident.covered.is_empty()).then(|| later(now, COVER_INTERVAL));
     merging::release(record, incident, &events, &routes, now);
     // The incidents of the past stay as they are. An open one needs a record to compare with.
     if is_unseen && !is_open(issue) && record.deliveries.is_empty() {
@@ -72,10 +93,11 @@ pub fn advance(
     record.trim(issue);
     let next_change = |entry: &Entry| match entry.state {
         DeliveryState::Pending => entry.held_until.or(Some(later(entry.at, MAX_AGE))),
-        _ if entry.is_deferred() => entry.retry_at.max(triage::snoozed_until(issue, now)),
+        _ if entry.is_deferred() => entry.retry_at.max(paging::snoozed_until(issue, now)),
         _ => None,
     };
-    record.deliveries.iter().filter_map(next_change).chain(next_event).min()
+    let timers = [next_event, next_end, next_notice, next_check].into_iter().flatten();
+    record.deliveries.iter().filter_map(next_change).chain(timers).min()
 }
 
 /// Returns false if [`advance`] has nothing to do for an incident whose plans are unchanged.
@@ -91,11 +113,17 @@ pub fn can_have_news(issue: &Issue, now: Timestamp) -> bool {
     record.seen.phase != Phase::Closed || record.is_awaited()
 }
 
-/// Returns whether a controller of Opsdeck has opened an incident, and is about to describe it.
-pub fn awaits_report(issue: &Issue, has_insight: bool) -> bool {
+/// Returns how long the first message may wait, if a controller of Opsdeck has opened an incident
+/// and is about to describe it.
+pub fn report_timeout(issue: &Issue, has_insight: bool) -> Option<SignedDuration> {
     let is_new = issue.annotation(keys::DELIVERIES).is_none() && is_open(issue);
     let is_described = issue.status.is_some() && (has_insight || origin::cause(issue) == Some(origin::SLO_CAUSE));
-    is_new && origin::cause(issue).is_some() && !is_described
+    let timeout = match (issue.annotation(keys::FIRST_CAUSE), &issue.status) {
+        (None, _) => REPORT_TIMEOUT,
+        (Some(_), None) => STATUS_TIMEOUT,
+        (Some(_), Some(_)) => DIAGNOSIS_TIMEOUT,
+    };
+    (is_new && origin::cause(issue).is_some() && !is_described).then_some(timeout)
 }
 
 /// Returns a resolved copy of a deleted incident, so that its channels get the end.
@@ -106,31 +134,87 @@ pub fn as_deleted(issue: &Issue, now: Timestamp) -> Issue {
         (status.state, status.resolved_at) = (IssueState::Resolved, Some(now));
         status.resolution = DELETED.into();
     }
+    // No diagnosis updates the copy. A lasting root gets a new Issue before its notices end.
+    let mut impact = Impact {
+        merge: None,
+        is_repaired: true,
+        ..Impact::of(issue)
+    };
+    if let Some(spread) = &mut impact.spread {
+        spread.ended_at.get_or_insert(now);
+    }
+    let record = impact::RECORD
+        .write(issue, &impact)
+        .map(|text| (keys::IMPACT.to_owned(), text));
+    copy.metadata.annotations.get_or_insert_default().extend(record);
     copy
 }
 
+fn add_end(record: &mut DeliveryRecord, event: &Event, incident: &Incident<'_>, route: &Route, now: Timestamp) {
+    if !record.covered.remove(&route.id) || record.followers.contains(&route.id) {
+        add(record, event, incident, route, now);
+    }
+    record.followers.remove(&route.id);
+}
+
+/// Ends the alerts that have outlasted their incident. Returns the time of the next such end.
+fn add_held_ends(
+    record: &mut DeliveryRecord,
+    incident: &Incident<'_>,
+    routes: &[&Route],
+    now: Timestamp,
+) -> Option<Timestamp> {
+    if is_open(incident.issue) {
+        return None;
+    }
+    record.covered.clear();
+    record.followers.retain(|id| routes.iter().any(|route| route.id == *id));
+    let (followers, mut times) = (record.followers.clone(), Vec::new());
+    for route in routes.iter().filter(|route| followers.contains(&route.id)) {
+        if let Some(until) = paging::end_held_until(route, incident.issue, now) {
+            times.push(until.min(later(now, MAX_AGE)));
+        } else {
+            record.events = record.events.wrapping_add(1);
+            let event = Event::delayed(EventKind::Resolved, incident.issue, now);
+            add_end(record, &event, incident, route, now);
+        }
+    }
+    times.into_iter().min()
+}
+
+/// Pages for a lasting root when the alert that has stood for it is gone.
+fn add_uncovered_starts(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[&Route], now: Timestamp) {
+    let lasts = outage(incident.issue).ended_at.is_none();
+    for route in routes.iter().filter(|it| lasts && !incident.covered.contains(&it.id)) {
+        if record.covered.remove(&route.id) && !record.followers.contains(&route.id) {
+            record.events = record.events.wrapping_add(1);
+            let event = Event {
+                audience: Audience::Channels(vec![route.name.clone()]),
+                ..Event::delayed(EventKind::Opened, incident.issue, now)
+            };
+            add(record, &event, incident, route, now);
+        }
+    }
+}
+
+/// Takes an old problem that has become worse out of the summary of the installation.
+fn leave_summaries(record: &mut DeliveryRecord, issue: &Issue, routes: &[Route], now: Timestamp) {
+    record.deliveries.retain(|it| !it.is_pending() || it.batch.is_none());
+    for route in routes.iter().filter(|route| routing::pages(route)) {
+        notices::end(record, issue, route, now);
+        if record.summaries.contains_key(&route.id) && record.followers.remove(&route.id) {
+            let end = record.next_entry(EventKind::Resolved, issue, route, now);
+            record.deliveries.push(end);
+        }
+    }
+    record.notices.clear();
+}
+
 fn add(record: &mut DeliveryRecord, event: &Event, incident: &Incident<'_>, route: &Route, now: Timestamp) {
-    let identity = format!(
-        "{}/{}/{:?}/{}",
-        uid(incident.issue),
-        record.events,
-        event.kind,
-        route.id
-    );
     let mut entry = Entry {
-        id: message_id(&identity),
-        event: event.kind,
         subject: event.subject.clone(),
-        at: event.at,
         incident_state: event.state.clone(),
-        channel: route.id.clone(),
-        kind: route.kind.clone(),
-        state: DeliveryState::Pending,
-        attempts: 0,
-        attempted_at: None,
-        retry_at: None,
-        held_until: None,
-        message: String::new(),
+        ..record.entry(event.kind, incident.issue, route, event.at)
     };
     let candidate = Candidate {
         entry: &entry,
@@ -154,6 +238,13 @@ fn add(record: &mut DeliveryRecord, event: &Event, incident: &Incident<'_>, rout
             record.deliveries.push(entry);
             false
         }
+        Some(reason @ Reason::Covered) => {
+            if record.covered.insert(route.id.clone()) {
+                withhold(&mut entry, &reason, now);
+                record.deliveries.push(entry);
+            }
+            false
+        }
         Some(Reason::Merged) => true,
         Some(Reason::SentByOperator) => is_pager(&route.kind),
         // The record is small, so it lacks the messages that the channel was never meant to get.
@@ -166,7 +257,7 @@ fn add(record: &mut DeliveryRecord, event: &Event, incident: &Incident<'_>, rout
 
 /// Queues the deferred starts whose snooze or throttle has ended, and drops the outdated ones.
 fn resume_deferred(record: &mut DeliveryRecord, issue: &Issue, routes: &[&Route], now: Timestamp) {
-    let is_snoozed = triage::snoozed_until(issue, now).is_some();
+    let is_snoozed = paging::snoozed_until(issue, now).is_some();
     let mut resumed = Vec::new();
     record.deliveries.retain_mut(|entry| {
         if !entry.is_deferred() {
@@ -194,12 +285,15 @@ fn resume_deferred(record: &mut DeliveryRecord, issue: &Issue, routes: &[&Route]
 }
 
 /// Ends the pending deliveries that must not be sent any more.
-fn end_outdated(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[&Route], now: Timestamp) {
+fn end_outdated(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[Route], now: Timestamp) {
     let reason = |entry: &Entry| {
         let candidate = Candidate {
             entry: Some(entry).filter(|entry| entry.is_pending())?,
             event: None,
-            route: routes.iter().copied().find(|route| route.id == entry.channel),
+            route: routes.iter().find(|route| {
+                route.id == entry.channel
+                    && (entry.is_notice || route::covers(route.namespace.as_deref(), incident.issue))
+            }),
             incident,
             record,
             now,

@@ -2,16 +2,19 @@
 
 use super::events::Seen;
 use crate::{
-    object::whole_second,
+    object::{uid, whole_second},
+    route::{Route, message_id},
     stored::{RecordKind, TolerantList, keys},
 };
 use jiff::Timestamp;
 use opsdeck_api::notification::{DeliveryState, EventKind};
 use opsdeck_resources::{ChannelType, Issue, IssueState, StringMap, Typed as _};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub const RECORD: RecordKind<DeliveryRecord> = RecordKind::new(keys::DELIVERIES, 1, keys::DELIVERIES_BYTES);
+/// The subject of an end after which the outage continues in another incident.
+pub(super) const MERGED: &str = "merged";
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -33,6 +36,32 @@ pub struct DeliveryRecord {
     /// By channel, the receiver's reference to its message about the incident.
     #[serde(skip_serializing_if = "StringMap::is_empty")]
     pub references: StringMap,
+    /// The followers that have one alert for this incident and others.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub summaries: BTreeMap<String, Alert>,
+    /// The channels that were told only that their workloads are affected.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub notices: BTreeMap<String, Alert>,
+    /// The channels that were not paged, because they have the alert of a merged incident.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub covered: BTreeSet<String>,
+}
+
+/// An alert that several incidents can share. It ends with the last of them.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Alert {
+    Summary(Batch),
+    /// Contains a hash of the root and the channel.
+    Affected(String),
+}
+
+/// A summary, identified by the time at which it is sent.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Batch {
+    Storm(Timestamp),
+    Installation(Timestamp),
 }
 
 /// One message to one channel. Its text is rendered when it is sent.
@@ -61,6 +90,13 @@ pub struct Entry {
     pub retry_at: Option<Timestamp>,
     /// The entry waits until this time for an event that belongs into the same message.
     pub held_until: Option<Timestamp>,
+    /// The entry is sent as a part of this summary.
+    pub batch: Option<Batch>,
+    /// None if the entry is about the incident's own alert.
+    pub alert: Option<Alert>,
+    /// The entry tells a team that its workloads are affected, and nothing about the incident.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_notice: bool,
     /// The last error, or the reason why the message was skipped.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub message: String,
@@ -78,6 +114,28 @@ pub struct Attempted {
     pub reference: Option<String>,
 }
 
+// === impl Alert ===
+
+impl Alert {
+    /// Returns the name that takes the place of an incident's.
+    pub fn name(&self) -> String {
+        match self {
+            Self::Summary(Batch::Storm(due)) => format!("summary-{}", due.as_second()),
+            Self::Summary(Batch::Installation(due)) => format!("installation-{}", due.as_second()),
+            Self::Affected(hash) => format!("affected-{hash}"),
+        }
+    }
+}
+
+// === impl Batch ===
+
+impl Batch {
+    pub fn due(self) -> Timestamp {
+        let (Self::Storm(due) | Self::Installation(due)) = self;
+        due
+    }
+}
+
 // === impl DeliveryRecord ===
 
 impl DeliveryRecord {
@@ -93,7 +151,7 @@ impl DeliveryRecord {
 
     /// Returns whether a channel still waits for a message, such as the end of the incident.
     pub fn is_awaited(&self) -> bool {
-        !self.followers.is_empty() || self.deliveries.iter().any(Entry::is_pending)
+        !self.followers.is_empty() || !self.notices.is_empty() || self.deliveries.iter().any(Entry::is_pending)
     }
 
     /// Returns whether a channel gets the message about the latest start of the incident.
@@ -109,6 +167,52 @@ impl DeliveryRecord {
         last.map_or(self.followers.contains(channel), |last| {
             last.event != EventKind::Resolved
         })
+    }
+
+    /// Returns whether a follower has or gets a message since the last end.
+    pub(super) fn has_alert(&self, channel: &str) -> bool {
+        let entries = self.deliveries.iter().rev().filter(|entry| entry.channel == channel);
+        let mut current = entries
+            .take_while(|entry| entry.event != EventKind::Resolved)
+            .peekable();
+        // A full record has dropped its finished entries.
+        self.followers.contains(channel) && (current.peek().is_none() || current.any(Entry::is_sent_or_pending))
+    }
+
+    /// Includes an acknowledgement that was removed, which a pager does not learn.
+    pub(super) fn was_acknowledged(&self) -> bool {
+        self.seen.is_acknowledged || self.deliveries.iter().any(|it| it.event == EventKind::Acknowledged)
+    }
+
+    /// Returns a pending entry for the latest event.
+    pub(super) fn entry(&self, event: EventKind, issue: &Issue, route: &Route, at: Timestamp) -> Entry {
+        Entry {
+            id: message_id(&format!("{}/{}/{event:?}/{}", uid(issue), self.events, route.id)),
+            event,
+            subject: String::new(),
+            at: whole_second(at),
+            incident_state: match event {
+                EventKind::Resolved => IssueState::Resolved,
+                _ => IssueState::Detected,
+            },
+            channel: route.id.clone(),
+            kind: route.kind.clone(),
+            state: DeliveryState::Pending,
+            attempts: 0,
+            attempted_at: None,
+            retry_at: None,
+            held_until: None,
+            batch: None,
+            alert: None,
+            is_notice: false,
+            message: String::new(),
+        }
+    }
+
+    /// Returns a pending entry for an event that only this channel gets.
+    pub(super) fn next_entry(&mut self, event: EventKind, issue: &Issue, route: &Route, at: Timestamp) -> Entry {
+        self.events = self.events.wrapping_add(1);
+        self.entry(event, issue, route, at)
     }
 
     pub fn apply(&mut self, attempted: &Attempted) {
@@ -128,7 +232,7 @@ impl DeliveryRecord {
     /// Removes the oldest entries until the record fits, finished ones first. The last pending
     /// entry of each channel stays, so that its receiver ends in the right state. The channels of
     /// the incident's namespace go first, so that they cannot displace those of the cluster.
-    pub(super) fn trim(&mut self, issue: &Issue) {
+    pub fn trim(&mut self, issue: &Issue) {
         let local = format!("{}/", issue.namespace());
         let shrink = |record: &mut Self| {
             let entries = &record.deliveries;
@@ -161,6 +265,14 @@ impl Entry {
 
     pub fn is_start(&self) -> bool {
         matches!(self.event, EventKind::Opened | EventKind::Reopened)
+    }
+
+    pub fn is_worsening(&self) -> bool {
+        self.is_start() || self.event == EventKind::MoreSevere
+    }
+
+    pub(super) fn is_merge(&self) -> bool {
+        self.event == EventKind::Resolved && self.subject == MERGED
     }
 
     /// Returns whether the entry only edits an earlier message, so that no limit applies to it.

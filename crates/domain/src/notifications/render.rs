@@ -2,33 +2,33 @@
 
 use super::{
     events::{Incident, Request},
-    message::{IncidentFacts, Message, Subject, Summary, SummaryLine},
+    message::{IncidentFacts, Message, Subject},
+    notices,
     page_key::PageKey,
-    record::Entry,
+    record::{Alert, Entry},
     replies::Buttons,
     template,
     topic::{self, Topic},
 };
 use crate::{
     alerts, duration, fixes,
-    incidents::{report::deciding_line, status::is_open, triage},
+    incidents::{impact::Impact, report::deciding_line, triage},
     redaction,
     reminder::reminders,
-    route::{Route, message_id},
+    route::Route,
+    stored::keys,
     text::{self, clean},
 };
-use jiff::Timestamp;
 use opsdeck_api::{access::Scope, diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL, notification::EventKind};
 use opsdeck_diagnosis::Signal;
 use opsdeck_resources::{
-    AIInsight, ApprovalState, Issue, IssueState, RemediationPlan, ResourceRef, Typed as _, issue::annotation,
+    AIInsight, ApprovalState, Issue, IssueState, RemediationPlan, ResourceRef, Severity, Typed as _, issue::annotation,
 };
 
 const MAX_TITLE_CHARS: usize = 200;
 const MAX_TEXT_CHARS: usize = 1500;
 const MAX_CHANGES: usize = 3;
 const MAX_ALERTS: usize = 3;
-const MAX_SUMMARY_LINES: usize = 15;
 /// The labels of an alert that a message has as facts.
 const SHOWN_LABELS: [&str; 3] = ["alertname", "namespace", "severity"];
 
@@ -43,6 +43,10 @@ pub struct Sender<'a> {
 /// Returns the name of an event for people.
 pub(super) fn headline(entry: &Entry) -> &'static str {
     match entry.event {
+        _ if ends_summary(entry) => "Summary closed",
+        _ if entry.is_merge() => "Incident merged",
+        EventKind::Opened if entry.is_notice => "Workloads affected",
+        EventKind::Resolved if entry.is_notice => "Workloads no longer affected",
         EventKind::Opened => "Incident opened",
         EventKind::Reopened => "Incident reopened",
         EventKind::MoreSevere => "Incident more severe",
@@ -62,8 +66,39 @@ pub(super) fn headline(entry: &Entry) -> &'static str {
     }
 }
 
+fn ends_summary(entry: &Entry) -> bool {
+    entry.event == EventKind::Resolved && matches!(entry.alert, Some(Alert::Summary(_)))
+}
+
 impl Sender<'_> {
     pub fn message(
+        self,
+        entry: &Entry,
+        incident: &Incident<'_>,
+        insight: Option<&AIInsight>,
+        route: &Route,
+    ) -> Message {
+        let mut message = if ends_summary(entry) {
+            let facts = IncidentFacts {
+                description: "Its incidents have ended, or have their own alerts".into(),
+                severity: incident.issue.spec.severity.clone().min(Severity::Low),
+                state: IssueState::Resolved,
+                is_over: true,
+                ..IncidentFacts::default()
+            };
+            self.without_incident(entry, facts, "incidents")
+        } else if entry.is_notice {
+            self.without_incident(entry, notices::facts(entry, incident.issue, route), "workloads")
+        } else {
+            self.about_incident(entry, incident, insight, route)
+        };
+        if let (Subject::Incident(_, facts), Some(alert)) = (&mut message.subject, &entry.alert) {
+            facts.set_alert(alert);
+        }
+        message
+    }
+
+    fn about_incident(
         self,
         entry: &Entry,
         incident: &Incident<'_>,
@@ -80,7 +115,8 @@ impl Sender<'_> {
             .filter(|(request, _)| request.current_state() == ApprovalState::Pending);
         facts.approval_link =
             request.and_then(|(request, _)| self.link(&["approvals", issue.namespace(), request.name()]));
-        let explanation = template::fill(&route.templates, entry, &facts).unwrap_or_else(|| {
+        let template = template::fill(&route.templates, entry, &facts).filter(|_| !entry.is_merge());
+        let explanation = template.unwrap_or_else(|| {
             let explanation = explanation(entry, incident).map(|text| redaction::text(&text, &scope).into_owned());
             let mut lines = Vec::from_iter(explanation.into_iter().chain(request.map(votes)));
             if entry.is_start() || matches!(entry.event, EventKind::MoreSevere | EventKind::Escalated) {
@@ -105,42 +141,25 @@ impl Sender<'_> {
         }
     }
 
-    /// Returns one message for the waiting entries of many incidents. A line names the last event.
-    pub fn summary(self, waiting: &[(&Issue, &[Entry])], now: Timestamp) -> Message {
-        let entries = waiting.iter().flat_map(|(_, entries)| entries.iter());
-        let mut ids: Vec<_> = entries.map(|entry| entry.id.as_str()).collect();
-        ids.sort_unstable();
-        let last_events = waiting
-            .iter()
-            .filter_map(|(issue, entries)| Some((*issue, entries.last()?)));
-        let mut last_events: Vec<_> = last_events.collect();
-        last_events.sort_by_key(|&(issue, entry)| (!is_open(issue), &issue.spec.severity, entry.at));
-        let open = last_events.iter().filter(|(issue, _)| is_open(issue)).count();
-        let lines = last_events
-            .iter()
-            .take(MAX_SUMMARY_LINES)
-            .map(|(issue, entry)| SummaryLine {
-                severity: issue.spec.severity.clone(),
-                text: format!("{} ({})", title(entry, issue), issue.namespace()),
-                link: self.link(&["incidents", issue.namespace(), issue.name()]),
-            });
-        let total = last_events.len();
+    /// Returns a message that says nothing about the incident of its entry.
+    fn without_incident(self, entry: &Entry, facts: IncidentFacts, page: &str) -> Message {
         Message {
-            id: message_id(&ids.concat()),
+            id: entry.id.clone(),
             cluster: self.cluster.to_owned(),
-            at: now,
-            title: format!("{total} incidents: {open} open, {} resolved", total - open),
-            text: format!("This summary replaces {} messages.", ids.len()),
-            link: self.link(&["incidents"]),
-            subject: Subject::Summary(Summary {
-                lines: lines.collect(),
-                omitted: total.saturating_sub(MAX_SUMMARY_LINES),
-            }),
+            at: entry.at,
+            title: format!(
+                "{}: {}",
+                headline(entry),
+                text::shorten(&facts.description, MAX_TITLE_CHARS)
+            ),
+            text: String::new(),
+            link: self.link(&[page]),
+            subject: Subject::Incident(entry.event, Box::new(facts)),
         }
     }
 
     /// The names of Kubernetes objects need no encoding.
-    fn link(self, segments: &[&str]) -> Option<String> {
+    pub(super) fn link(self, segments: &[&str]) -> Option<String> {
         Some(format!("{}/{}", self.dashboard_url?, segments.join("/")))
     }
 }
@@ -169,13 +188,18 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
     let analysis = insight.and_then(|insight| insight.status.as_ref());
     let cause = Some(&report.cause).filter(|cause| !cause.is_empty());
     let cause = cause.or(analysis.map(|status| &status.analysis));
+    let first_cause = redaction::text(issue.annotation(keys::FIRST_CAUSE).unwrap_or_default(), scope);
     let suggestion = report.fix.as_ref().map(|fix| fix.text.clone());
     let suggestion = suggestion.or_else(|| analysis?.recommendations.first().cloned());
     let fix = topic.plan.map(plan_title).or(suggestion.filter(|_| is_current));
     let link = report.link.clone().filter(|_| is_current && !topic.is_over);
     let fix = Vec::from_iter(fix.into_iter().chain(link).map(|part| text(&part))).join("\n");
     let applied = topic.plan.filter(|plan| !topic::is_proposal(plan));
-    let outage = topic.outage.duration().filter(|_| entry.event == EventKind::Resolved);
+    // The outage of a merged incident has outlasted it.
+    let outage = topic
+        .outage
+        .duration()
+        .filter(|_| entry.event == EventKind::Resolved && Impact::of(issue).merge.is_none());
     let acknowledged_by = issue.annotation(annotation::ACKNOWLEDGED_BY);
     let acknowledged_by = acknowledged_by.filter(|_| triage::is_acknowledged(issue));
     IncidentFacts {
@@ -199,7 +223,7 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
         acknowledged_by: text(acknowledged_by.unwrap_or_default()),
         is_over: topic.is_over,
         impact: if is_current { impact(&report) } else { String::new() },
-        cause: text(cause.map_or("", String::as_str)),
+        cause: text(cause.map_or(&*first_cause, String::as_str)),
         evidence: text(if topic.is_over { "" } else { deciding_line(&report) }),
         changes: (report.commits.iter().take(MAX_CHANGES))
             .map(|commit| text(&commit.summary()))

@@ -23,6 +23,13 @@ pub(super) fn is_pager(kind: &ChannelType) -> bool {
     matches!(kind, ChannelType::Pagerduty | ChannelType::Opsgenie)
 }
 
+/// Returns whether a new alert on a channel wakes somebody: a pager, or a webhook that gets only
+/// severe incidents.
+pub(super) fn pages(route: &Route) -> bool {
+    let is_severe = |rule: &NotificationRule| rule.severities.iter().max().is_some_and(|it| *it <= Severity::High);
+    is_pager(&route.kind) || (route.kind == ChannelType::Webhook && route.rules.iter().all(is_severe))
+}
+
 /// Returns whether a rule selects an incident in one of these states.
 pub(super) fn has_rule(route: &Route, issue: &Issue, states: &[IssueState]) -> bool {
     fn allows<T: PartialEq>(list: &[T], value: &T) -> bool {
@@ -57,8 +64,12 @@ pub(super) fn states_of(kind: EventKind, state: &IssueState) -> Vec<IssueState> 
 
 /// Returns whether an event asks for a reaction to an open incident, and so opens an alert.
 pub(super) fn is_trigger(event: &Event) -> bool {
+    opens_alert(event.kind, &event.state)
+}
+
+pub(super) fn opens_alert(kind: EventKind, state: &IssueState) -> bool {
     use EventKind as E;
-    let is_open = !CLOSED_STATES.contains(&event.state);
+    let is_open = !CLOSED_STATES.contains(state);
     let kinds = [
         E::Opened,
         E::Reopened,
@@ -67,7 +78,7 @@ pub(super) fn is_trigger(event: &Event) -> bool {
         E::SlaBreached,
         E::FixFailed,
     ];
-    is_open && kinds.contains(&event.kind)
+    is_open && kinds.contains(&kind)
 }
 
 pub(super) fn selects(route: &Route, event: &Event, issue: &Issue, is_follower: bool) -> bool {

@@ -15,13 +15,14 @@ const MIN_RETRY_DELAY: SignedDuration = SignedDuration::from_secs(1);
 const MAX_RETRY_DELAY: SignedDuration = SignedDuration::from_secs(30);
 
 /// The time in which messages are counted, and between two summaries.
-const WINDOW: SignedDuration = SignedDuration::from_mins(1);
+pub(super) const WINDOW: SignedDuration = SignedDuration::from_mins(1);
 const MAX_MESSAGES: usize = 5;
+const MAX_CRITICAL: usize = 3;
 /// One incident can go from its start over a fix to its end within a window, and that is no storm.
 const FEW_INCIDENTS: usize = 2;
 const MAX_MESSAGES_OF_FEW: usize = 12;
 /// A summary waits at least this long for further messages.
-const COLLECTING_TIME: SignedDuration = SignedDuration::from_secs(10);
+pub(super) const COLLECTING_TIME: SignedDuration = SignedDuration::from_secs(10);
 /// The incidents of a storm are resolved minutes after they were opened.
 const STORM_TIME: SignedDuration = SignedDuration::from_mins(5);
 
@@ -57,6 +58,8 @@ pub struct StormLimit<K> {
     summary_at: Option<Timestamp>,
     last_summary_at: Option<Timestamp>,
     storm_until: Option<Timestamp>,
+    /// The times at which new critical incidents were announced.
+    critical: Vec<Timestamp>,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -80,6 +83,18 @@ impl<K: Ord + 'static> StormLimit<K> {
             at if at > now => Next::WaitUntil(at),
             _ => Next::Summary,
         }
+    }
+
+    /// Returns whether new critical incidents are so few that they need not wait for a summary.
+    pub fn admits_critical(&mut self, waiting: usize, now: Timestamp) -> bool {
+        self.critical.retain(|at| now.duration_since(*at) < WINDOW);
+        self.critical.len() + waiting <= MAX_CRITICAL
+    }
+
+    /// Notes the number of new critical incidents in a message or summary.
+    pub fn sent_critical(&mut self, incidents: usize, now: Timestamp) {
+        self.critical
+            .extend(std::iter::repeat_n(now, incidents.min(MAX_CRITICAL)));
     }
 
     /// Notes a single message that the receiver has accepted.

@@ -35,7 +35,7 @@ pub struct Admission {
 
 /// Returns whether an annotation is a record that counts only with a signature.
 pub fn is_signed(key: &str) -> bool {
-    [keys::DELIVERIES, keys::DRILLED, keys::REMINDERS].contains(&key) || keys::is_of_explanations(key)
+    [keys::DELIVERIES, keys::DRILLED, keys::IMPACT, keys::REMINDERS].contains(&key) || keys::is_of_explanations(key)
 }
 
 /// The mark of an import keeps messages from being sent. An import may lack the key, so the mark

@@ -107,3 +107,13 @@ fn removed_or_earlier_records_are_replaced() {
         );
     }
 }
+
+#[test]
+fn forged_impact_is_ignored() {
+    let mut metadata = metadata(
+        "one",
+        &json!({keys::IMPACT: r#"{"spread":{"namespaces":{"bank":[]}}}"#}),
+    );
+    TrustedRecords::default().admit(&mut metadata, Some(&key()), true);
+    assert_eq!(json!(metadata.annotations), json!({}));
+}

@@ -8,14 +8,19 @@ mod status;
 pub use status::status;
 
 use super::{
-    Audience, Outcome, ReminderRecord, Topic,
+    Audience, Inputs, Outcome, ReminderRecord, Topic,
     counts::{Count, Counted},
     reference,
 };
 use crate::{
     audit::AuditAction,
     duration,
-    incidents::{status::is_open, triage},
+    fixes::{self, FixState},
+    incidents::{
+        impact,
+        status::{is_open, outage},
+        triage,
+    },
     masking, origin,
 };
 use jiff::{SignedDuration, Timestamp};
@@ -36,6 +41,8 @@ const NOTIFIED_AT: &str = "platform.chatcli.io/escalation-notified-at";
 
 /// Leaves time to send the message of a level that has no timeout.
 const MIN_TIMEOUT: SignedDuration = SignedDuration::from_secs(5);
+/// An approved fix can wait for hours, for a change window or the end of a freeze.
+const MAX_WAIT_FOR_START: SignedDuration = SignedDuration::from_mins(5);
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -52,6 +59,9 @@ pub struct Escalation {
     since: Timestamp,
     notified_at: Timestamp,
     next_at: Option<Timestamp>,
+    /// The time of the level stands still while a fix runs or the workload serves.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    paused_at: Option<Timestamp>,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -88,6 +98,7 @@ impl Escalation {
             since: now,
             notified_at: now,
             next_at: None,
+            paused_at: None,
         }
     }
 
@@ -109,7 +120,7 @@ impl Escalation {
             levels: self.levels,
             name: self.name.clone(),
             next_at: self.next_at.map(moment::format),
-            stopped: self.state != EscalationState::Running,
+            stopped: self.state != EscalationState::Running || self.paused_at.is_some(),
         }
     }
 
@@ -130,15 +141,21 @@ pub(crate) fn advance(
     record: &mut ReminderRecord,
     issue: &Issue,
     policy: Option<&EscalationPolicy>,
-    now: Timestamp,
+    inputs: &Inputs<'_>,
 ) -> Outcome {
+    let now = inputs.now;
     let snoozed_until = triage::snoozed_until(issue, now);
     let stop = match policy {
         None => EscalationState::Ended,
-        Some(_) if !is_open(issue) || origin::is_chaos(issue) => EscalationState::Ended,
+        Some(_) if !is_open(issue) || origin::is_chaos(issue) || impact::is_old(issue) => EscalationState::Ended,
         Some(_) if triage::is_acknowledged(issue) => EscalationState::Acknowledged,
         Some(_) if snoozed_until.is_some() => EscalationState::Snoozed,
-        Some(policy) => return run(record, issue, policy, now),
+        Some(policy) => {
+            let running = (record.escalation.as_mut())
+                .filter(|it| it.state == EscalationState::Running && it.policy == reference(policy));
+            let paused = running.and_then(|escalation| pause(escalation, issue, inputs));
+            return paused.unwrap_or_else(|| run(record, issue, policy, now));
+        }
     };
     if let Some(escalation) = &mut record.escalation
         && escalation.state != EscalationState::Ended
@@ -149,6 +166,28 @@ pub(crate) fn advance(
         audit: None,
         due: snoozed_until.filter(|_| stop == EscalationState::Snoozed),
     }
+}
+
+/// Pauses an escalation, or resumes it and returns None. The level continues with the rest of its
+/// time, so that a workload that flaps still reaches the next one.
+fn pause(escalation: &mut Escalation, issue: &Issue, inputs: &Inputs<'_>) -> Option<Outcome> {
+    let now = inputs.now;
+    let fixes = Vec::from_iter(inputs.plans.iter().filter_map(|plan| fixes::outline(plan)));
+    let has_fix = |state| fixes.iter().any(|fix| fix.state == state);
+    let approved = fixes.iter().filter(|fix| fix.state == FixState::Approved);
+    let due = approved.filter_map(|fix| Some(duration::later(fix.steps.last()?.at, MAX_WAIT_FOR_START)));
+    let due = due.max().filter(|due| now < *due);
+    if due.is_some() || has_fix(FixState::Applying) || has_fix(FixState::Verifying) || outage(issue).ended_at.is_some()
+    {
+        escalation.paused_at.get_or_insert(now);
+        escalation.next_at = None;
+        return Some(Outcome { audit: None, due });
+    }
+    let paused_for = now.duration_since(escalation.paused_at.take()?);
+    for time in [&mut escalation.since, &mut escalation.notified_at] {
+        *time = duration::later(*time, paused_for).min(now);
+    }
+    None
 }
 
 fn run(record: &mut ReminderRecord, issue: &Issue, policy: &EscalationPolicy, now: Timestamp) -> Outcome {

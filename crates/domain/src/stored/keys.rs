@@ -16,6 +16,10 @@ pub const DELIVERIES: &str = "opsdeck.io/notifications";
 pub const ALERTS: &str = "opsdeck.io/alerts";
 /// Annotation of an Issue with the state of its escalations and SLAs.
 pub const REMINDERS: &str = "opsdeck.io/reminders";
+/// Annotation of an Issue with the facts of the diagnosis that decide who is paged.
+pub const IMPACT: &str = "opsdeck.io/impact";
+/// Annotation of an Issue with its cause, for the messages that are sent before its report exists.
+pub const FIRST_CAUSE: &str = "opsdeck.io/first-cause";
 /// Annotation of an Issue with the periods that drills have caused.
 pub const DRILLED: &str = "opsdeck.io/drilled";
 /// Annotation of an Issue about a crash: `true` if a rule has explained it, or else `false`.
@@ -60,6 +64,6 @@ pub(crate) fn is_internal(key: &str) -> bool {
     [REPORT, REPORT_SLOTS, COMMITS, APPROVED_DIFF, IMPORTED_AT, SIGNATURE].contains(&key)
         || FIXED_SHARES.iter().any(|(other, _)| key == *other)
         || is_of_explanations(key)
-        || [RUN, DRILLED, CRASH_EXPLAINED].contains(&key)
+        || [RUN, DRILLED, CRASH_EXPLAINED, FIRST_CAUSE, IMPACT].contains(&key)
         || key.starts_with(FIX)
 }

@@ -86,6 +86,7 @@ impl Case {
                 .map(|request| (request, context(request)))
                 .collect(),
             was_closed: false,
+            covered: Default::default(),
         }
     }
 

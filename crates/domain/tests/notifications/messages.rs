@@ -7,6 +7,7 @@ use opsdeck_domain::{
         message::{Message, Subject},
         render::Sender,
         status::Tally,
+        summary::Member,
     },
     stored::keys,
 };
@@ -143,9 +144,13 @@ fn summary_starts_with_open_critical_incidents() {
     cases.iter_mut().for_each(Case::advance);
     let waiting: Vec<_> = cases
         .iter()
-        .map(|case| (&case.issue, case.record.deliveries.as_slice()))
+        .map(|case| {
+            let entries = case.record.deliveries.as_slice();
+            let message = SENDER.message(entries.last().unwrap(), &case.incident(), None, &case.routes[0]);
+            Member { entries, message }
+        })
         .collect();
-    let message = SENDER.summary(&waiting, noon());
+    let message = SENDER.summary(&waiting, noon()).unwrap();
     assert_eq!(message.title, "20 incidents: 19 open, 1 resolved");
     let Subject::Summary(summary) = message.subject else {
         panic!("no summary");

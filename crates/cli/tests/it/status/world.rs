@@ -430,6 +430,7 @@ impl World {
             plans: of_incident(&snapshot, "shop", issue.name()).into_iter().rev().collect(),
             requests: requests.map(|request| (request, plan_of(request))).collect(),
             was_closed: false,
+            covered: Default::default(),
         };
         let stored = notifications::record::DeliveryRecord::of(issue);
         let mut record = stored.clone();

@@ -4,7 +4,7 @@ use super::{Directory, FOR_PAGE};
 use opsdeck_channels::{Acknowledgement, Channel, InvalidSettings};
 use opsdeck_domain::{
     incidents::status::is_open,
-    notifications::{page_key::PageKey, record::DeliveryRecord},
+    notifications::{page_key::PageKey, paging, record::DeliveryRecord},
     route::Route,
 };
 use opsdeck_resources::{ChannelType, Issue, Typed as _};
@@ -21,21 +21,31 @@ impl Directory {
         Some(self.channel(definition, FOR_PAGE).await)
     }
 
-    /// Returns the open incident for which the channel `id` has sent the alert of this event.
-    pub fn paged_incident(
+    /// Returns the open incidents for which the alert of this event stands in the channel `id`.
+    pub fn paged_incidents(
         &self,
         snapshot: &Snapshot,
         id: &str,
         channel: &Channel,
         event: &Acknowledgement,
-    ) -> Option<Arc<Issue>> {
+    ) -> Vec<Arc<Issue>> {
+        let has_paged = |issue: &Issue| {
+            let (record, page_key) = (DeliveryRecord::of(issue), PageKey::of(issue, snapshot.own_namespace()));
+            record.followers.contains(id)
+                && match record.summaries.get(id) {
+                    Some(alert) => channel.is_alert_of(event, "", &alert.name(), &PageKey::Plain),
+                    None => channel.is_alert_of(event, issue.namespace(), issue.name(), &page_key),
+                }
+        };
+        let is_covered = |root: &Issue| {
+            DeliveryRecord::of(root).covered.contains(id)
+                && paging::merged_into(root, snapshot.believed_issues())
+                    .into_iter()
+                    .any(has_paged)
+        };
         let open = snapshot.table::<Issue>().iter().filter(|row| is_open(&row.object));
-        let mut issues = open.map(|row| self.activity.unstored.overlay(&row.object));
-        issues.find(|issue| {
-            let page_key = PageKey::of(issue, snapshot.own_namespace());
-            channel.is_alert_of(event, issue.namespace(), issue.name(), &page_key)
-                && DeliveryRecord::of(issue).followers.contains(id)
-        })
+        let issues = open.map(|row| self.activity.unstored.overlay(&row.object));
+        issues.filter(|issue| has_paged(issue) || is_covered(issue)).collect()
     }
 
     /// Returns whether messages get buttons. Those of a tenant's policy never do, because the

@@ -47,6 +47,9 @@ impl Pager {
         let mut record = DeliveryRecord::default();
         record.deliveries.push(Entry {
             held_until: None,
+            batch: None,
+            alert: None,
+            is_notice: false,
             id: name.into(),
             event: EventKind::Opened,
             subject: String::new(),
@@ -191,4 +194,14 @@ fn later_term_owes_no_summary() {
     }
     let load = chat.lane.take(chat.now + SignedDuration::from_hours(1));
     assert!(matches!(load, Ok(Load::Message(_))));
+}
+
+#[test]
+fn critical_start_passes_chat_summary() {
+    let mut chat = Pager::with_low(20);
+    chat.lane.destination.route.kind = ChannelType::Slack;
+    chat.send(5, |_, _| ACCEPTED);
+    assert!(chat.lane.take(chat.now).is_err());
+    chat.store("ledger", &Severity::Critical, 0);
+    assert!(matches!(chat.lane.take(chat.now), Ok(Load::Message(job)) if job.key.1 == "ledger"));
 }

@@ -7,15 +7,17 @@ use crate::{
     runtime::{Failure, IncidentKey, Next, incident_address},
 };
 use futures_util::FutureExt as _;
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use opsdeck_domain::{
     duration::later,
     incidents::status::is_open,
     notifications::{
+        batches,
         events::Incident,
         outbox,
         page_key::PageKey,
-        record::{Attempted, DeliveryRecord, RECORD},
+        paging,
+        record::{Attempted, DeliveryRecord, Entry, RECORD},
     },
     stored::keys::DELIVERIES,
 };
@@ -25,12 +27,10 @@ use opsdeck_store::{
     fixes::of_incident,
     source::WriteError,
 };
-use std::{future::Ready, sync::Arc};
+use std::{collections::BTreeSet, future::Ready, sync::Arc};
 
 /// Keeps a pass over all incidents from blocking the requests.
 const MAX_INCIDENTS_PER_ROUND: usize = 100;
-/// The first message waits at most this long for the report of its incident.
-const REPORT_TIMEOUT: SignedDuration = SignedDuration::from_millis(900);
 
 /// The facts about an incident that its Issue does not have yet.
 #[derive(Debug, Default)]
@@ -41,7 +41,7 @@ pub(super) struct Memory {
     /// The record of the last write. An Issue can be deleted before the catalog has shown it.
     written: Option<DeliveryRecord>,
     was_closed: bool,
-    report_deadline: Option<Timestamp>,
+    first_seen_at: Option<Timestamp>,
 }
 
 pub(super) struct RecordWrite {
@@ -50,6 +50,7 @@ pub(super) struct RecordWrite {
     severity: Severity,
     /// The number of attempts in the memory that the record has.
     attempts: usize,
+    is_deleted: bool,
 }
 
 pub(super) fn incident<'a>(issue: &'a Issue, snapshot: &'a Snapshot, now: Timestamp) -> Incident<'a> {
@@ -60,6 +61,7 @@ pub(super) fn incident<'a>(issue: &'a Issue, snapshot: &'a Snapshot, now: Timest
         plans: of_incident(snapshot, issue.namespace(), issue.name()),
         requests: requests.into_iter().map(with_context).collect(),
         was_closed: false,
+        covered: BTreeSet::new(),
     }
 }
 
@@ -71,6 +73,23 @@ impl Term<'_> {
         let issue = (stored.map(|row| self.directory.activity.unstored.overlay(&row.object)))
             .or_else(|| self.memories.get(key)?.deleted.clone());
         issue.filter(|issue| snapshot.believes(issue))
+    }
+
+    /// Returns whether another incident still needs the shared alert of an entry as it is.
+    pub(super) fn is_left_to_others(&self, key: &IncidentKey, entry: &Entry) -> bool {
+        // With an older snapshot, the last two incidents could leave the end to each other.
+        let (snapshot, unstored) = (self.context.catalog.snapshot(), &self.directory.activity.unstored);
+        let issues = snapshot.table::<Issue>().iter().map(|row| &row.object);
+        // An Issue that has lost its say ends no alert, but its successor must repeat no notice.
+        let counts =
+            |issue: &Issue| snapshot.believes(issue) || (entry.is_start() && paging::affects_other_tenants(issue));
+        let issues = issues.filter(|issue| counts(issue) && key_of(issue) != *key);
+        let deleted = (self.memories.iter()).filter(|(other, memory)| *other != key && memory.deleted.is_some());
+        let records = issues.map(|issue| DeliveryRecord::of(&unstored.overlay(issue)));
+        batches::is_left_to_others(
+            entry,
+            records.chain(deleted.filter_map(|(_, memory)| memory.written.clone())),
+        )
     }
 
     /// Keeps what only the former version of a changed or deleted Issue tells.
@@ -118,9 +137,10 @@ impl Term<'_> {
             record: DeliveryRecord::default(),
             severity: Severity::default(),
             attempts: memory.attempts.len(),
+            is_deleted: snapshot.get::<Issue>(&key.0, &key.1).is_none(),
         };
         let current = (snapshot.table::<Issue>().get(&key.0, &key.1)).map(|row| row.object.clone());
-        let is_deleted = current.is_none();
+        let is_deleted = write.is_deleted;
         let written = memory.written.as_ref().filter(|_| is_deleted).cloned();
         let stored = written
             .or_else(|| Some(DeliveryRecord::of(issue.as_ref()?)))
@@ -132,11 +152,13 @@ impl Term<'_> {
             return Some(Ok(None));
         };
         let awaits_commits = awaits_commits(&issue, self.git_secrets, snapshot);
-        if outbox::awaits_report(&issue, snapshot.insight_of(&issue).is_some() && !awaits_commits) {
-            let mut deadline = *memory.report_deadline.get_or_insert(later(now, REPORT_TIMEOUT));
-            if awaits_commits {
-                deadline = later(deadline, COMMITS_TIMEOUT - REPORT_TIMEOUT);
+        if let Some(mut timeout) =
+            outbox::report_timeout(&issue, snapshot.insight_of(&issue).is_some() && !awaits_commits)
+        {
+            if awaits_commits && issue.status.is_some() {
+                timeout = COMMITS_TIMEOUT;
             }
+            let deadline = later(*memory.first_seen_at.get_or_insert(now), timeout);
             if now < deadline {
                 return Some(Ok(Some(deadline)));
             }
@@ -146,12 +168,29 @@ impl Term<'_> {
             let at = |namespace: &str, name: &str| snapshot.get::<Issue>(namespace, name);
             write.record.has_separate_key = PageKey::choose(&issue, snapshot.own_namespace(), at) == PageKey::Separated;
         }
+        // A lasting root is opened again under the name of its deleted Issue.
+        if !is_deleted
+            && memory.deleted.is_some()
+            && let Some(former) = &memory.written
+        {
+            write.record.notices.extend(former.notices.clone());
+        }
         memory.attempts.iter().for_each(|attempt| write.record.apply(attempt));
         let incident = Incident {
             was_closed: memory.was_closed,
+            covered: paging::covered_channels(
+                &issue,
+                snapshot.believed_issues(),
+                &self.routes,
+                snapshot.own_namespace(),
+            ),
             ..incident(&issue, snapshot, now)
         };
         let next_at = outbox::advance(&mut write.record, &incident, &self.routes, now);
+        for lane in self.lanes.values_mut() {
+            (lane.pages).assign(&mut write.record, &stored, &issue, &lane.destination.route, now);
+        }
+        write.record.trim(&issue);
         let Some(current) = current else {
             if !write.record.is_awaited() {
                 self.queue.add(key);
@@ -159,7 +198,6 @@ impl Term<'_> {
             self.hand_over(write);
             return Some(Ok(next_at));
         };
-        memory.deleted = None;
         let has = |channel: &String, id: &str| self.lanes.get(channel).is_some_and(|lane| lane.has(&key, id));
         let is_handed_over = write.record.pending().all(|entry| has(&entry.channel, &entry.id));
         let (context, unstored) = (self.context, &self.directory.activity.unstored);
@@ -195,6 +233,7 @@ impl Term<'_> {
         for lane in self.lanes.values_mut() {
             lane.set(&write.key, &write.record, &write.severity);
         }
+        memory.deleted.take_if(|_| !write.is_deleted);
         memory.written = Some(write.record);
     }
 }

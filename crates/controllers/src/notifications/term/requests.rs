@@ -3,24 +3,28 @@
 use super::{Done, Term, records::incident};
 use crate::{
     metrics::SendResult,
-    notifications::{
-        Destination,
-        lane::{Job, Load},
-    },
+    notifications::{Destination, lane::Load},
 };
 use jiff::Timestamp;
 use opsdeck_api::notification::{DeliveryState, EventKind};
 use opsdeck_channels::{Outcome, Verdict};
-use opsdeck_domain::notifications::{
-    message::{Message, Subject},
-    page_key::PageKey,
-    record::Attempted,
-    render::Sender,
-    replies::Buttons,
+use opsdeck_domain::{
+    notifications::{
+        message::{Message, Subject},
+        page_key::PageKey,
+        record::Attempted,
+        render::Sender,
+        replies::Buttons,
+        summary::Member,
+    },
+    route::Route,
 };
-use opsdeck_resources::ApprovalState;
+use opsdeck_resources::{ApprovalState, Typed as _};
 use opsdeck_store::catalog::Snapshot;
 use tokio::time::Instant;
+
+const DELETED: &str = "The incident was deleted.";
+const SHARED: &str = "The alert also stands for another incident.";
 
 impl Term<'_> {
     /// Returns the time of the next request, unless it waits for the end of a write or request.
@@ -35,55 +39,58 @@ impl Term<'_> {
             }
         }
         for (destination, load) in loads {
-            let message = self.render(&load, &destination, snapshot, now);
+            let message = self.render(&load, &destination.route, snapshot, now);
             self.start_request(destination, load, message);
         }
         next_times.into_iter().min()
     }
 
-    /// Returns None if the incident is gone.
-    fn render(&self, load: &Load, destination: &Destination, snapshot: &Snapshot, now: Timestamp) -> Option<Message> {
+    /// The error tells why nothing is sent.
+    fn render(&self, load: &Load, route: &Route, snapshot: &Snapshot, now: Timestamp) -> Result<Message, &'static str> {
         let sender = Sender {
             cluster: &self.directory.cluster,
             dashboard_url: self.directory.dashboard_url.as_deref(),
         };
-        match load {
-            Load::Message(job) => {
-                let issue = self.issue(&job.key, snapshot)?;
+        let Load::Message(job) = load else {
+            let members = load.jobs().iter().filter_map(|job| {
+                let entries = job.entries.get(..load.entries_per_job()).unwrap_or(&job.entries);
+                let (issue, mut last) = (self.issue(&job.key, snapshot)?, entries.last()?.clone());
                 let incident = incident(&issue, snapshot, now);
-                let (entry, route) = (job.entries.first()?, &destination.route);
-                let mut message = sender.message(entry, &incident, snapshot.insight_of(&issue), route);
-                if let Subject::Incident(_, facts) = &mut message.subject {
-                    facts.page_key = PageKey::of(&issue, snapshot.own_namespace());
-                    if route.has_buttons {
-                        facts.buttons = Buttons::of(entry, &incident, &self.directory.fixes.plans(snapshot));
-                    }
+                let waiting = (incident.requests.iter()).find(|(it, _)| it.current_state() == ApprovalState::Pending);
+                // A start includes the request to approve its fix, and a line has only one title.
+                if let Some((request, _)) = waiting.filter(|_| last.is_start() && !last.is_notice) {
+                    (last.event, last.subject) = (EventKind::ApprovalWaiting, request.name().to_owned());
                 }
-                Some(message)
-            }
-            Load::Summary(jobs) => {
-                let with_issue = |job: &Job| {
-                    let (issue, mut entries) = (self.issue(&job.key, snapshot)?, job.entries.to_vec());
-                    let waits = (incident(&issue, snapshot, now).requests.iter())
-                        .any(|(it, _)| it.current_state() == ApprovalState::Pending);
-                    // A start includes the request to approve its fix, and a line has only a title.
-                    if let Some(start) = entries.last_mut().filter(|last| waits && last.is_start()) {
-                        start.event = EventKind::ApprovalWaiting;
-                    }
-                    Some((issue, entries))
-                };
-                let issues: Vec<_> = jobs.iter().filter_map(with_issue).collect();
-                let waiting: Vec<_> = issues.iter().map(|(issue, entries)| (&**issue, &**entries)).collect();
-                (!waiting.is_empty()).then(|| sender.summary(&waiting, now))
+                let message = sender.message(&last, &incident, snapshot.insight_of(&issue), route);
+                Some(Member { entries, message })
+            });
+            return sender.summary(&Vec::from_iter(members), now).ok_or(DELETED);
+        };
+        let (issue, entry) = self.issue(&job.key, snapshot).zip(job.entries.first()).ok_or(DELETED)?;
+        if self.is_left_to_others(&job.key, entry) {
+            return Err(SHARED);
+        }
+        let incident = incident(&issue, snapshot, now);
+        let mut message = sender.message(entry, &incident, snapshot.insight_of(&issue), route);
+        if let (Subject::Incident(_, facts), None) = (&mut message.subject, &entry.alert) {
+            facts.page_key = PageKey::of(&issue, snapshot.own_namespace());
+            if route.has_buttons {
+                facts.buttons = Buttons::of(entry, &incident, &self.directory.fixes.plans(snapshot));
             }
         }
+        Ok(message)
     }
 
-    fn start_request(&mut self, Destination { route, channel }: Destination, load: Load, message: Option<Message>) {
+    fn start_request(
+        &mut self,
+        Destination { route, channel }: Destination,
+        load: Load,
+        message: Result<Message, &'static str>,
+    ) {
         let (context, directory) = (self.context, self.directory);
         let reference = match &load {
             Load::Message(job) => job.reference.clone(),
-            Load::Summary(_) => None,
+            Load::Summary(_) | Load::Batch(_) => None,
         };
         self.tasks.push(Box::pin(async move {
             let started = Instant::now();
@@ -92,9 +99,9 @@ impl Term<'_> {
                 answer: answer.to_owned(),
             };
             let outcome = match (&message, &channel) {
-                (None, _) => without_request(Verdict::Skipped, "The incident was deleted."),
-                (Some(_), Err(invalid)) => without_request(Verdict::Retry { after: None }, &invalid.0),
-                (Some(message), Ok(channel)) => {
+                (Err(reason), _) => without_request(Verdict::Skipped, reason),
+                (Ok(_), Err(invalid)) => without_request(Verdict::Retry { after: None }, &invalid.0),
+                (Ok(message), Ok(channel)) => {
                     (directory.send(channel, message, reference.as_deref(), context.now())).await
                 }
             };
@@ -105,7 +112,7 @@ impl Term<'_> {
                 _ => Some(SendResult::Failed),
             };
             let severity = match message.as_ref().map(|message| &message.subject) {
-                Some(Subject::Incident(_, facts)) => Some(&facts.severity),
+                Ok(Subject::Incident(_, facts)) => Some(&facts.severity),
                 _ => None,
             };
             if let Some(result) = result {
@@ -120,7 +127,7 @@ impl Term<'_> {
         let now = self.context.now();
         let lane = self.lanes.get_mut(channel);
         let retry_at = lane.and_then(|lane| lane.finish(&load, &outcome.verdict, now));
-        let is_summary = matches!(load, Load::Summary(_));
+        let is_summary = !matches!(load, Load::Message(_));
         let (state, reference) = match &outcome.verdict {
             Verdict::Accepted { .. } if is_summary => (DeliveryState::Summarized, None),
             Verdict::Accepted { reference } => (DeliveryState::Sent, reference.clone()),
@@ -133,9 +140,10 @@ impl Term<'_> {
             let is_retry = matches!(&load, Load::Message(job) if job.entries.iter().any(|entry| entry.attempts > 0));
             self.publish(channel, &outcome, is_retry, now);
         }
-        let (jobs, entries_per_job) = match load {
-            Load::Message(job) => (vec![job], 1),
-            Load::Summary(jobs) => (jobs, usize::MAX),
+        let entries_per_job = load.entries_per_job();
+        let jobs = match load {
+            Load::Message(job) => vec![job],
+            Load::Summary(jobs) | Load::Batch(jobs) => jobs,
         };
         for job in jobs {
             self.queue.add(job.key.clone());

@@ -146,11 +146,14 @@ async fn wait_until_leading(server: &TestServer) {
     .await;
 }
 
-/// Checks that each incident has opened one alert, which is resolved.
-fn assert_paged_once(pager: &Receiver, incidents: usize) {
+/// Checks that fewer alerts than `limit` were opened, one of them a summary, and all are resolved.
+fn assert_paged(pager: &Receiver, limit: usize) {
     let alerts = pager.alerts();
     let keys: BTreeSet<_> = alerts.iter().map(|alert| &alert.key).collect();
-    assert_eq!((keys.len(), alerts.len()), (incidents, incidents));
+    assert!(
+        alerts.len() < limit && keys.iter().any(|key| key.contains("--summary-")),
+        "{keys:?}"
+    );
     assert!(alerts.iter().all(|alert| alert.state == AlertState::Resolved));
 }
 
@@ -213,13 +216,13 @@ async fn killed_leaders_and_outage_lose_nothing() {
 
     assert_complete_and_ordered(&failing, 200);
     assert_complete_and_ordered(&hook, 200);
-    assert_paged_once(&pager, 100);
+    assert_paged(&pager, 100);
     assert!(refused < 400, "{refused} requests for 400 messages during the outage");
 }
 
 #[ignore = "alerting: needs etcd and kube-apiserver"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn storm_is_summarized_only_in_chat() {
+async fn storm_is_summarized_for_people() {
     let [chat, bot, hook] = [Vendor::SlackWebhook, Vendor::SlackApi, Vendor::Webhook].map(Receiver::start);
     let pager = Receiver::start(Vendor::PagerDuty).without_rate_limit();
     let installation = Installation::start(&[&chat, &bot, &hook, &pager]).await;
@@ -234,14 +237,14 @@ async fn storm_is_summarized_only_in_chat() {
         assert!(requests.len() <= 10, "{} requests", requests.len());
         assert!(requests.last().unwrap().body.contains("This summary replaces"));
     }
-    assert_paged_once(&pager, 250);
+    assert_paged(&pager, 20);
     assert_complete_and_ordered(&hook, 500);
     let sent =
         r#"chatcli_operator_notifications_sent_total{channel_type="pagerduty",severity="critical",result="success"} "#;
     let metrics = leader.metrics();
     let sent = metrics.lines().find_map(|line| line.strip_prefix(sent)?.parse().ok());
     // A late renewal of the Lease repeats the requests whose results were not stored.
-    assert!((500..=pager.accepted().len()).contains(&sent.unwrap()), "{metrics}");
+    assert!((6..=pager.accepted().len()).contains(&sent.unwrap()), "{metrics}");
 }
 
 mod measure {

@@ -1,0 +1,106 @@
+//! The facts of the diagnosis that decide who is paged. The record is signed, because it reaches
+//! the channels of other teams, and a tenant can edit the rest of its Issue.
+
+use super::{
+    ending::{self, Ending},
+    status,
+};
+use crate::{
+    duration::later,
+    origin,
+    stored::{RecordKind, keys},
+};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_resources::{Issue, Severity};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Has no fixed share of its Issue, because it is written before the other records can grow.
+pub(crate) const RECORD: RecordKind<Impact> = RecordKind::new(keys::IMPACT, 1, 6_000);
+
+/// The healthy time after which an alert ends. Each relapse adds the same time.
+pub(crate) const HEALTHY_TIME: SignedDuration = SignedDuration::from_mins(5);
+const MAX_COUNTED_RELAPSES: i32 = 5;
+
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct Impact {
+    pub old: Option<OldFault>,
+    pub spread: Option<Spread>,
+    pub merge: Option<Merge>,
+    /// A change or a deletion came before the latest recovery.
+    pub is_repaired: bool,
+}
+
+/// The extent of a problem that is older than the installation.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+pub(crate) struct OldFault {
+    pub severity: Severity,
+    pub affected: usize,
+}
+
+/// The effect of a root cause on other objects.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct Spread {
+    /// Hash of the object of the incident.
+    pub root: String,
+    pub severity: Severity,
+    /// A tenant can edit the incident.
+    pub is_of_tenant: bool,
+    /// The other namespaces, each with the kinds and names of its first affected objects.
+    pub namespaces: BTreeMap<String, BTreeSet<(String, String)>>,
+    pub ended_at: Option<Timestamp>,
+}
+
+/// The link from an incident to the root cause that explains it.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Merge {
+    /// The [`Spread::root`] of the other incident.
+    pub root: String,
+    /// The root is outside the namespace of the merged incident.
+    pub is_foreign: bool,
+    pub ended_at: Option<Timestamp>,
+}
+
+impl Impact {
+    pub(crate) fn of(issue: &Issue) -> Self {
+        RECORD.read_or_default(issue)
+    }
+
+    /// Returns whether the incident of one tenant stands for the present outage of another.
+    pub(crate) fn affects_other_tenants(&self) -> bool {
+        (self.spread.as_ref()).is_some_and(|it| it.is_of_tenant && it.ended_at.is_none() && !it.namespaces.is_empty())
+    }
+
+    /// Returns whether the outage continues in another incident.
+    pub(crate) fn is_merged(&self) -> bool {
+        self.merge.as_ref().is_some_and(|merge| merge.ended_at.is_none())
+    }
+}
+
+/// Returns whether a problem is older than the installation, and has not become worse.
+pub(crate) fn is_old(issue: &Issue) -> bool {
+    // Severities are ordered from critical to low.
+    (Impact::of(issue).old).is_some_and(|old| old.severity <= issue.spec.severity)
+}
+
+/// Returns until when the alert of a closed incident stays open, so that a relapse pages nobody.
+/// That is [`Timestamp::MAX`] while the outage lasts.
+pub(crate) fn alert_ends_at(issue: &Issue) -> Option<Timestamp> {
+    let impact = Impact::of(issue);
+    if impact.is_merged() || impact.affects_other_tenants() {
+        return Some(Timestamp::MAX);
+    }
+    match ending::of(issue)? {
+        Ending::Superseded => Some(later(impact.merge?.ended_at?, HEALTHY_TIME)),
+        Ending::Recovered if origin::is_diagnosed(issue) && !impact.is_repaired && !is_old(issue) => {
+            let outage = status::outage(issue);
+            let relapses = i32::try_from(outage.served.len()).ok()?.min(MAX_COUNTED_RELAPSES);
+            Some(later(outage.ended_at?, HEALTHY_TIME * (1 + relapses)))
+        }
+        _ => None,
+    }
+}

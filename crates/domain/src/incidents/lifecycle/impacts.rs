@@ -1,0 +1,212 @@
+//! Keeps the [`Impact`] of each incident up to date.
+
+use super::{IncidentWrite, Incidents, Observation, OldProblems, StoredIncidents, is_unverifiable, problem_of_finding};
+use crate::{
+    audit::AuditAction,
+    incidents::{
+        earlier,
+        ending::Ending,
+        impact::{HEALTHY_TIME, Impact, Merge, RECORD, Spread},
+        recovery::{self, State},
+        status::is_open,
+        triage,
+    },
+    object::{annotate, whole_second},
+    origin,
+    stored::{MAX_ANNOTATIONS_BYTES, keys},
+    tenancy,
+};
+use jiff::Timestamp;
+use opsdeck_diagnosis::{Finding, ResourceRef};
+use opsdeck_resources::{Change, Issue, Severity, Typed as _};
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+use std::collections::{BTreeMap, BTreeSet};
+
+const MAX_NAMES_PER_NAMESPACE: usize = 3;
+/// Room for the other members of the record, or for its key and signature.
+const RESERVED_BYTES: usize = 500;
+
+/// The relevant findings of one diagnosis, by the objects that they explain.
+pub(super) struct Roots<'a> {
+    observation: Observation<'a>,
+    /// By the namespace and name of their latest incident.
+    findings: BTreeMap<(&'a str, &'a str), &'a Finding>,
+    /// By the [`id`] of an affected object.
+    causes: BTreeMap<String, (&'a Finding, Option<&'a Issue>)>,
+    /// By the [`id`] of each object whose outage lasts: whether it still affects others.
+    lasting: BTreeMap<String, bool>,
+    own_namespace: &'a str,
+}
+
+impl<'a> Roots<'a> {
+    pub(super) fn new(
+        findings: &[&'a Finding],
+        latest: &Incidents<'a>,
+        observation: Observation<'a>,
+        own_namespace: &'a str,
+    ) -> Self {
+        let recovering = observation.diagnosis.recovering.iter();
+        let mut roots = Self {
+            observation,
+            findings: BTreeMap::new(),
+            causes: BTreeMap::new(),
+            lasting: recovering.map(|object| (id(object), true)).collect(),
+            own_namespace,
+        };
+        for &finding in findings {
+            let issue = latest.get(&problem_of_finding(finding)).copied();
+            (roots.findings).extend(issue.map(|issue| ((issue.namespace(), issue.name()), finding)));
+            *roots.lasting.entry(id(&finding.resource)).or_default() |= !finding.affected.is_empty();
+            for object in finding.affected.iter().filter(|object| **object != finding.resource) {
+                roots.causes.entry(id(object)).or_insert((finding, issue));
+                roots.lasting.insert(id(object), true);
+            }
+        }
+        roots
+    }
+
+    /// Returns None unless a root explains the incident. Returns false if the incident must stay
+    /// open, because the root belongs to another tenant and gets less attention.
+    pub(super) fn may_merge(&self, issue: &Issue) -> Option<bool> {
+        let (finding, root) = self.causes.get(&id(&origin::problem(issue)))?;
+        let is_trusted = ["", self.own_namespace, issue.namespace()].contains(&finding.resource.namespace.as_str());
+        let is_attended = root.is_some_and(|root| {
+            let is_silenced = triage::is_acknowledged(root) || triage::snoozed_until(root, self.now()).is_some();
+            is_open(root) && !is_silenced && Severity::from(finding.severity.name()) <= issue.spec.severity
+        });
+        Some(is_trusted || is_attended)
+    }
+
+    /// Adds the writes of the outdated records. Each replaces the other writes of its Issue, so
+    /// that no message is decided without the record.
+    pub(super) fn store_first(&self, writes: &mut Vec<IncidentWrite>, stored: &StoredIncidents<'_>, old: &OldProblems) {
+        let planned: BTreeMap<_, _> = writes.iter().map(|write| (write.address(), write)).collect();
+        let mut changes = Vec::new();
+        for issue in &stored.issues {
+            let finding = self.findings.get(&(issue.namespace(), issue.name())).copied();
+            let is_watched = is_open(issue) && origin::is_diagnosed(issue);
+            let is_watched = is_watched && tenancy::is_believed(issue, self.own_namespace);
+            if !is_watched && finding.is_none() && issue.annotation(keys::IMPACT).is_none() {
+                continue;
+            }
+            let former = Impact::of(issue);
+            let mut impact = former.clone();
+            if let Some(finding) = finding {
+                (impact.old, impact.merge) = (old.extent(issue, finding, self.now()), None);
+            } else if is_unverifiable(issue, self.observation) {
+                continue;
+            } else {
+                impact.merge = self.merge(issue, impact.merge, is_watched);
+            }
+            impact.spread = self.spread(issue, impact.spread, finding);
+            match planned.get(&issue.address()) {
+                Some(IncidentWrite::Resolution(_, Ending::Recovered, _)) => {
+                    impact.is_repaired = self.is_repaired(issue)
+                }
+                // The merge keeps the alert open until the incident is open again.
+                Some(IncidentWrite::Transition(_, AuditAction::IssueReopened, _)) => {
+                    (impact.old, impact.merge) = (None, former.merge.clone());
+                }
+                _ => {}
+            }
+            changes.extend(write(issue, &former, &impact));
+        }
+        let replaced: BTreeSet<_> = changes.iter().map(|change| &change.address).collect();
+        writes.retain(|write| !replaced.contains(&write.address()));
+        writes.extend(changes.into_iter().map(IncidentWrite::Update));
+    }
+
+    fn merge(&self, issue: &Issue, stored: Option<Merge>, is_watched: bool) -> Option<Merge> {
+        if !is_watched && !stored.as_ref().is_some_and(|merge| self.is_recent(merge.ended_at)) {
+            return stored;
+        }
+        if let Some((root, _)) = self.causes.get(&id(&origin::problem(issue))) {
+            return Some(Merge {
+                root: id(&root.resource),
+                is_foreign: root.resource.namespace != issue.spec.resource.namespace,
+                ended_at: None,
+            });
+        }
+        let mut merge = stored.filter(|_| !is_watched)?;
+        if !self.lasting.contains_key(&merge.root) && recovery::state(issue, self.observation) != State::Failing {
+            merge.ended_at.get_or_insert(self.now());
+        }
+        Some(merge)
+    }
+
+    fn spread(&self, issue: &Issue, stored: Option<Spread>, finding: Option<&Finding>) -> Option<Spread> {
+        let Some(finding) = finding.filter(|finding| !finding.affected.is_empty()) else {
+            let mut spread = stored?;
+            if self.lasting.get(&spread.root) != Some(&true) {
+                spread.ended_at.get_or_insert(self.now());
+            }
+            return Some(spread);
+        };
+        let (root, severity) = (id(&finding.resource), Severity::from(finding.severity.name()));
+        let (severity, mut namespaces) = match stored.filter(|it| it.root == root && self.is_recent(it.ended_at)) {
+            Some(stored) => (stored.severity.min(severity), stored.namespaces),
+            None => (severity, BTreeMap::new()),
+        };
+        let mut bytes = json!(namespaces).to_string().len();
+        for object in foreign_objects(finding) {
+            // Names get only a part of the room, because each namespace stands for a team.
+            let names = namespaces.get(&object.namespace).map(BTreeSet::len);
+            let is_named = names < Some(MAX_NAMES_PER_NAMESPACE) && bytes < RECORD.max_bytes / 2;
+            if is_named || (names.is_none() && bytes < RECORD.max_bytes - RESERVED_BYTES) {
+                let name = is_named.then(|| (object.kind.clone(), object.name.clone()));
+                namespaces.entry(object.namespace.clone()).or_default().extend(name);
+                bytes = json!(namespaces).to_string().len();
+            }
+        }
+        Some(Spread {
+            root,
+            severity,
+            is_of_tenant: issue.namespace() != self.own_namespace,
+            namespaces,
+            ended_at: None,
+        })
+    }
+
+    fn is_repaired(&self, issue: &Issue) -> bool {
+        let (cluster, resource) = (self.observation.cluster, &issue.spec.resource);
+        // The stored revision is that of the first outage.
+        let broken = (issue.annotation(recovery::BROKEN_REVISION)).filter(|_| issue.served_periods().is_empty());
+        recovery::is_deleted(cluster, resource)
+            || (broken.zip(recovery::revision(cluster, resource))).is_some_and(|(broken, present)| broken != present)
+            || earlier::last_change(issue, cluster, recovery::recovered_at(issue).unwrap_or(self.now())).is_some()
+    }
+
+    fn is_recent(&self, ended_at: Option<Timestamp>) -> bool {
+        ended_at.is_none_or(|at| self.now().duration_since(at) < HEALTHY_TIME)
+    }
+
+    fn now(&self) -> Timestamp {
+        whole_second(self.observation.time)
+    }
+}
+
+/// Returns the affected objects in other namespaces.
+pub(super) fn foreign_objects(finding: &Finding) -> impl Iterator<Item = &ResourceRef> {
+    (finding.affected.iter()).filter(|it| !it.namespace.is_empty() && it.namespace != finding.resource.namespace)
+}
+
+/// Returns None for an unchanged record, and for a full Issue, whose other writes must go on.
+fn write(issue: &Issue, former: &Impact, impact: &Impact) -> Option<Change> {
+    let text = (impact != former).then(|| RECORD.write(issue, impact))?.ok()?;
+    let others = (issue.metadata.annotations.iter().flatten()).filter(|(key, _)| *key != RECORD.key);
+    let bytes = others.map(|(key, value)| key.len() + value.len()).sum::<usize>() + text.len();
+    let mut annotations = json!({ RECORD.key: text });
+    // A tenant has silenced its own problem, and not the outage of others.
+    if impact.affects_other_tenants() && former.spread.as_ref().is_none_or(|it| it.namespaces.is_empty()) {
+        for key in triage::SILENCING_ANNOTATIONS {
+            annotations[key] = Value::Null;
+        }
+    }
+    (bytes + RESERVED_BYTES <= MAX_ANNOTATIONS_BYTES).then(|| annotate(issue, annotations))
+}
+
+/// Identifies an object without naming it, because tenants can read the records of their Issues.
+fn id(object: &ResourceRef) -> String {
+    hex::encode(&Sha256::digest(format!("{}/{}/{}", object.kind, object.namespace, object.name))[..12])
+}

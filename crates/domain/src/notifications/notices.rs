@@ -1,0 +1,123 @@
+//! Tells a team that a problem outside its namespace affects its workloads.
+//!
+//! A notice rests only on the signed [`Impact`], so the owner of the root can neither write nor
+//! stop it, and it has no details of other namespaces.
+
+use super::{
+    events::Incident,
+    message::IncidentFacts,
+    record::{Alert, DeliveryRecord, Entry},
+    routing::{has_rule, pages, states_of, wants_end},
+};
+use crate::{
+    duration::later,
+    imported,
+    incidents::{
+        impact::{HEALTHY_TIME, Impact, Spread},
+        lifecycle::RECOVERY_TIME,
+    },
+    object::resource,
+    route::{Route, covers, message_id},
+    text::clean,
+};
+use jiff::Timestamp;
+use opsdeck_api::notification::EventKind;
+use opsdeck_resources::{Issue, IssueSpec, IssueState, ResourceRef};
+
+const CAUSE: &str = "The cause is outside this namespace, and has an incident there.";
+
+/// Adds the notices that are due. Returns the time of the next one.
+pub(super) fn advance(
+    record: &mut DeliveryRecord,
+    incident: &Incident<'_>,
+    routes: &[Route],
+    now: Timestamp,
+) -> Option<Timestamp> {
+    let issue = incident.issue;
+    let spread = Impact::of(issue).spread.filter(|_| !imported::is_copy(issue));
+    (record.notices).retain(|id, _| spread.is_some() && routes.iter().any(|route| route.id == *id));
+    let (spread, mut next_times) = (spread?, Vec::new());
+    // The Issue gets a higher severity one write after its record.
+    let mut root = Issue::new("", issue.spec.clone());
+    root.metadata.labels.clone_from(&issue.metadata.labels);
+    root.spec.severity = spread.severity.clone();
+    for route in routes {
+        let is_told = record.notices.contains_key(&route.id);
+        let wait = if pages(route) { HEALTHY_TIME } else { RECOVERY_TIME };
+        match spread.ended_at.map(|at| later(at, wait)) {
+            Some(at) if is_told && now < at => next_times.push(at),
+            Some(_) if is_told => end(record, issue, route, now),
+            None if !is_told => {
+                let gets_root = covers(route.namespace.as_deref(), issue) && selects_start(route, &root);
+                let knows = gets_root || record.followers.contains(&route.id) || incident.covered.contains(&route.id);
+                if !knows && !selected(&spread, route).is_empty() {
+                    let alert = Alert::Affected(message_id(&format!("{}/{}/{}", spread.root, route.id, route.since)));
+                    record.notices.insert(route.id.clone(), alert.clone());
+                    add(record, EventKind::Opened, alert, issue, route, now);
+                }
+            }
+            _ => {}
+        }
+    }
+    next_times.into_iter().min()
+}
+
+pub(super) fn end(record: &mut DeliveryRecord, issue: &Issue, route: &Route, now: Timestamp) {
+    let spread = Impact::of(issue).spread.unwrap_or_default();
+    let is_wanted = (selected(&spread, route).first()).is_none_or(|it| wants_end(route, &as_incident(&spread, it)));
+    if let Some(alert) = record.notices.remove(&route.id).filter(|_| is_wanted) {
+        add(record, EventKind::Resolved, alert, issue, route, now);
+    }
+}
+
+fn add(record: &mut DeliveryRecord, kind: EventKind, alert: Alert, issue: &Issue, route: &Route, now: Timestamp) {
+    let entry = Entry {
+        alert: Some(alert),
+        is_notice: true,
+        ..record.next_entry(kind, issue, route, now)
+    };
+    record.deliveries.push(entry);
+}
+
+pub(super) fn facts(entry: &Entry, issue: &Issue, route: &Route) -> IncidentFacts {
+    let spread = Impact::of(issue).spread.unwrap_or_default();
+    let objects = selected(&spread, route);
+    let names = objects.iter().map(|it| format!("{}/{}", it.namespace, it.name));
+    let names = Vec::from_iter(names.map(|name| name.trim_end_matches('/').to_owned()));
+    IncidentFacts {
+        description: clean(&names.join(", ")),
+        severity: spread.severity,
+        state: entry.incident_state.clone(),
+        source: "watcher".into(),
+        resource: objects.into_iter().next().unwrap_or_default(),
+        is_over: entry.event == EventKind::Resolved,
+        cause: CAUSE.into(),
+        ..IncidentFacts::default()
+    }
+}
+
+/// Returns the affected objects whose own incidents the channel would get.
+fn selected(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
+    let mut objects = Vec::new();
+    for (namespace, names) in &spread.namespaces {
+        if route.namespace.as_ref().is_none_or(|own| own == namespace) {
+            objects.extend(names.iter().map(|(kind, name)| resource(kind, namespace, name)));
+            objects.extend(names.is_empty().then(|| resource("", namespace, "")));
+        }
+    }
+    objects.retain(|object| selects_start(route, &as_incident(spread, object)));
+    objects
+}
+
+fn as_incident(spread: &Spread, object: &ResourceRef) -> Issue {
+    let spec = IssueSpec {
+        severity: spread.severity.clone(),
+        resource: object.clone(),
+        ..IssueSpec::default()
+    };
+    Issue::new("", spec)
+}
+
+fn selects_start(route: &Route, issue: &Issue) -> bool {
+    has_rule(route, issue, &states_of(EventKind::Opened, &IssueState::Detected))
+}

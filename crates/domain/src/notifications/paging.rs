@@ -1,0 +1,69 @@
+//! Decides how long an alert stays open, and when the alert of one incident stands for another.
+
+use super::{record::DeliveryRecord, routing::pages};
+use crate::{
+    incidents::{
+        impact::{self, Impact},
+        triage,
+    },
+    route::Route,
+};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_resources::{Issue, Typed as _};
+use std::collections::BTreeSet;
+
+/// An older page was about something else, so it does not stand for a root that shows now.
+const MAX_PAGE_AGE: SignedDuration = SignedDuration::from_mins(15);
+
+/// Returns the time before which a channel is not told the end of a closed incident.
+pub(super) fn end_held_until(route: &Route, issue: &Issue, now: Timestamp) -> Option<Timestamp> {
+    // The channel of a team does not get the root, so the merged incident stands for it.
+    let is_of_team = route.namespace.is_some() || route.rules.iter().all(|rule| !rule.namespaces.is_empty());
+    let is_held = pages(route) || (is_of_team && Impact::of(issue).merge.is_some_and(|merge| merge.is_foreign));
+    is_held.then(|| impact::alert_ends_at(issue))?.filter(|at| now < *at)
+}
+
+/// Returns the end of a snooze. The snooze of a tenant does not hold back the outage of others.
+pub(super) fn snoozed_until(issue: &Issue, now: Timestamp) -> Option<Timestamp> {
+    triage::snoozed_until(issue, now).filter(|_| !affects_other_tenants(issue))
+}
+
+/// Returns whether the notices of an incident are still true, whatever its Issue says.
+pub fn affects_other_tenants(issue: &Issue) -> bool {
+    Impact::of(issue).affects_other_tenants()
+}
+
+/// Returns the incidents that have merged into `root`.
+pub fn merged_into<'a>(root: &Issue, issues: impl Iterator<Item = &'a Issue>) -> Vec<&'a Issue> {
+    let Some(spread) = Impact::of(root).spread else {
+        return Vec::new();
+    };
+    let is_merged = |issue: &&Issue| Impact::of(issue).merge.is_some_and(|merge| merge.root == spread.root);
+    issues.filter(is_merged).collect()
+}
+
+/// Returns the channels that know of the outage of `root` from an incident that has merged into it.
+pub fn covered_channels<'a>(
+    root: &Issue,
+    issues: impl Iterator<Item = &'a Issue>,
+    routes: &[Route],
+    own_namespace: &str,
+) -> BTreeSet<String> {
+    let mut channels = BTreeSet::new();
+    for issue in merged_into(root, issues).into_iter().filter(|it| !impact::is_old(it)) {
+        let record = DeliveryRecord::of(issue);
+        // A tenant could otherwise acknowledge a page of its own in place of another team's.
+        let is_trusted = [root.namespace(), own_namespace].contains(&issue.namespace());
+        let is_recent = |at| root.created_or_zero().duration_since(at) < MAX_PAGE_AGE;
+        let replaces_page = (is_trusted || !record.was_acknowledged())
+            && record.seen.severity <= root.spec.severity
+            && record.seen.worsened_at.is_some_and(is_recent);
+        let knows = |route: &&Route| {
+            let is_own = route.namespace.as_deref() == Some(issue.namespace()) && !is_trusted;
+            record.notices.contains_key(&route.id)
+                || (record.has_alert(&route.id) && (replaces_page || is_own || !pages(route)))
+        };
+        channels.extend(routes.iter().filter(knows).map(|route| route.id.clone()));
+    }
+    channels
+}
