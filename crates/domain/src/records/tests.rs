@@ -30,6 +30,7 @@ fn released_records_are_read_whole() {
     check(&triage::COMMENTS, include_str!("released/comments.json"));
     check(&explanations::record::RECORD, include_str!("released/explanation.json"));
     check(&spending::RECORD, include_str!("released/model-usage.json"));
+    check(&impact::RECORD, include_str!("released/impact.json"));
     check(&imports::COUNTS, include_str!("released/namespace-counts.json"));
     check(
         &notifications::record::RECORD,

@@ -20,7 +20,7 @@ use std::{
 };
 
 /// The file of each `RecordKind`, and a fixture that has such a record.
-const KINDS: [(&str, &str); 17] = [
+const KINDS: [(&str, &str); 18] = [
     ("alerts/stored.rs", "alerts.json"),
     ("drills/record.rs", "objects/drill.json"),
     ("explanations/record.rs", "explanation.json"),
@@ -30,6 +30,7 @@ const KINDS: [(&str, &str); 17] = [
     ("incidents/changes.rs", "changes.json"),
     ("incidents/commits.rs", "objects/commits.json"),
     ("incidents/drilled.rs", "objects/drilled.json"),
+    ("incidents/impact.rs", "impact.json"),
     ("incidents/imports.rs", "namespace-counts.json"),
     ("incidents/report.rs", "objects/insight.json"),
     ("incidents/report/phrases.rs", "objects/insight.json"),

@@ -5,6 +5,7 @@
 mod events;
 mod merging;
 mod messages;
+mod paging;
 mod routing;
 mod timing;
 
