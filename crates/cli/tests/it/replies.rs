@@ -293,3 +293,22 @@ async fn hanging_answers_delay_no_click() {
     slack.send_click(&message.click("UANA", "Acknowledge")).await;
     wait_until("the click counts", async || acknowledgements(&app).len() == 1).await;
 }
+
+#[tokio::test]
+async fn acknowledged_summary_acknowledges_its_incidents() {
+    let pager = Receiver::start(Vendor::PagerDuty);
+    let app = start(vec![policy("default", &pager, "webhook_secret", "secret")], None).await;
+    let mut event = pager.acknowledged_event().await;
+    for name in ["a", "b", "c", "d"] {
+        let resource = json!({"kind": "Deployment", "name": name, "namespace": "shop"});
+        let spec = json!({"severity": "critical", "source": "watcher", "resource": resource, "description": "down"});
+        let issue = object("Issue", "shop", name, spec);
+        let change = Change::unconditional(manifest::address(&issue).unwrap(), Verb::Create(issue));
+        app.state.source.write(change).await.unwrap();
+    }
+    wait_until("the summary is sent", async || pager.alerts().len() == 4).await;
+    event["data"] = json!({"incident_key": pager.alerts()[3].key, "title": ""});
+    event["occurred_at"] = json!(Timestamp::now());
+    assert_eq!(webhook(&app, PAGER, &["secret"], &event).await, 202);
+    assert_eq!(acknowledgements(&app).len(), 2);
+}

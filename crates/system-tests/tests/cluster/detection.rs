@@ -75,6 +75,7 @@ impl DetectingReplica {
         let source = Arc::new(source);
         let (status_sender, status) = watch::channel(DiagnosisStatus::default());
         let detector = Detector {
+            directory: None,
             diagnoser: Diagnoser::with_pace(
                 ObjectWatches::connect(&access, &[]).await.unwrap(),
                 Pace::Server { requests_per_second: 4 },
