@@ -198,6 +198,7 @@ async fn detector(
             .reporting_single_runs(config.single_run_incidents),
         beside_operator,
         adopts: opened.embedded.is_none() && config.controllers.contains(&Name::Takeover),
+        directory: None,
         relocation,
         status,
         latest,

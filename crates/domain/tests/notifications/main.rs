@@ -5,6 +5,7 @@
 mod events;
 mod merging;
 mod messages;
+mod paging;
 mod routing;
 mod timing;
 
@@ -86,6 +87,7 @@ impl Case {
                 .map(|request| (request, context(request)))
                 .collect(),
             was_closed: false,
+            covered: Default::default(),
         }
     }
 
