@@ -23,8 +23,6 @@ const MAX_LOGS: usize = 50;
 const MAX_KEPT_LOGS: usize = 250;
 const FURTHER_LOG_LINES: usize = 50;
 const MAX_FURTHER_LOG_BYTES: usize = 32 * 1024;
-/// A failed read is repeated before its incident opens.
-const RETRY_INTERVAL: Duration = Duration::from_secs(3);
 /// The kubelet of a broken node does not respond, and the other problems cannot wait for it.
 const LOG_TIMEOUT: Duration = Duration::from_secs(2);
 /// The first message about an incident rests on the first read of a log, which gets a second try.
@@ -44,7 +42,6 @@ pub(crate) struct LogCache {
 struct CachedLog {
     pod_version: Option<String>,
     read_at: Instant,
-    is_first_read: bool,
     /// The reason why the latest read has brought nothing. Cached lines still count.
     failure: Option<Unread>,
     previous: Vec<String>,
@@ -85,7 +82,6 @@ impl LogCache {
                 let log = CachedLog {
                     pod_version: version.clone(),
                     read_at: Instant::now(),
-                    is_first_read: true,
                     failure: current.as_ref().and(previous.as_ref()).err().copied(),
                     previous: previous.unwrap_or_default(),
                     current: current.unwrap_or_default(),
@@ -133,9 +129,10 @@ impl LogCache {
         previous: bool,
         deadline: Instant,
     ) -> Result<Vec<String>, Unread> {
-        match self.read_once(container, previous, deadline).await {
+        match self.read_once(container, rank, previous, deadline).await {
             Err(Unread::Failed) if !self.logs.contains_key(container) => {
-                self.read_once(container, previous, deadline + RETRY_TIMEOUT).await
+                self.read_once(container, rank, previous, deadline + RETRY_TIMEOUT)
+                    .await
             }
             result => result,
         }
@@ -145,6 +142,7 @@ impl LogCache {
     async fn read_once(
         &self,
         container: &ContainerRef,
+        rank: usize,
         previous: bool,
         deadline: Instant,
     ) -> Result<Vec<String>, Unread> {
@@ -175,7 +173,6 @@ impl CachedLog {
     /// a second incident would open.
     fn or_cached(mut self, cached: Option<Self>) -> Self {
         if let Some(cached) = cached {
-            self.is_first_read = false;
             if self.previous.is_empty() {
                 self.previous = cached.previous;
             }
@@ -193,12 +190,7 @@ impl CachedLog {
     }
 
     fn is_outdated(&self, pod_version: &Option<String>) -> bool {
-        let interval = if self.is_first_read && self.unread() == Some(Unread::Failed) {
-            RETRY_INTERVAL
-        } else {
-            LOG_REFRESH_INTERVAL
-        };
-        self.pod_version != *pod_version || self.read_at.elapsed() >= interval
+        self.pod_version != *pod_version || self.read_at.elapsed() >= LOG_REFRESH_INTERVAL
     }
 }
 
@@ -250,7 +242,6 @@ mod tests {
             pod_version: None,
             failure: Some(Unread::Forbidden),
             read_at: Instant::now(),
-            is_first_read: true,
             previous: previous.lines().map(str::to_owned).collect(),
             current: current.lines().map(str::to_owned).collect(),
         }
@@ -270,7 +261,7 @@ mod tests {
         };
         for expected in [Ok(vec!["panic".to_owned()]), Err(Unread::Failed)] {
             assert_eq!(
-                cache.read_log(&container, true, Instant::now() + LOG_TIMEOUT).await,
+                cache.read_log(&container, 0, true, Instant::now() + LOG_TIMEOUT).await,
                 expected
             );
             cache.logs.insert(container.clone(), log("", ""));

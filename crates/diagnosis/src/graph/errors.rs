@@ -61,10 +61,12 @@ pub(crate) fn target(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> 
     });
     let (_, is_address, host, port) = servers.min()?;
     let mut configured = index.needs(&workload.resource, Relation::Calls);
-    configured.retain(|edge| is_host(&edge.to) && edge.port.is_none_or(|_| edge.port == port));
+    // `DB_HOST` has its port in another variable.
+    let mut variables = workload.containers().flat_map(|it| it.env.iter().flatten());
+    let has_port = variables.any(|it| it.value.is_some() && it.value == port.map(|port| port.to_string()));
+    configured.retain(|edge| is_host(&edge.to) && edge.port.map_or(has_port, |own| Some(own) == port));
     match configured.as_slice() {
-        // A URL without a port is that of a web server.
-        [only] if is_address && (only.port.is_some() || only.field.ends_with("HOST]")) => Some(only.to.clone()),
+        [only] if is_address => Some(only.to.clone()),
         _ => Some(host),
     }
 }

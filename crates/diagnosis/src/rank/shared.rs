@@ -242,7 +242,7 @@ pub(super) fn await_others(index: &Index<'_>, findings: &mut [Finding]) {
             let is_urgent = rank == 0 && (finding.severity == Severity::Critical || finding.blames.is_none());
             let time = if is_urgent { FIRST_WAIT } else { FURTHER_WAIT };
             let since = index.cluster.past.start_of(finding);
-            expect(
+            set_expectation(
                 index,
                 finding,
                 since.map(|since| Reason::Unconfirmed.lasts(since, time)),
