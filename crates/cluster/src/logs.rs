@@ -1,6 +1,6 @@
 //! Reads the logs of unhealthy containers, and keeps them between two diagnoses.
 
-use futures_util::future::join_all;
+use futures_util::{StreamExt as _, future::join_all, stream::FuturesUnordered};
 use http::{Request, StatusCode};
 use http_body_util::BodyExt as _;
 use hyper::body::Bytes;
@@ -27,6 +27,12 @@ const MAX_FURTHER_LOG_BYTES: usize = 32 * 1024;
 const LOG_TIMEOUT: Duration = Duration::from_secs(2);
 /// The first message about an incident rests on the first read of a log, which gets a second try.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(3);
+/// With more requests at once, a busy API server answers none of them in time.
+const PARALLEL_LOGS: usize = 8;
+/// One diagnosis starts to read new logs for this long, and others for [`LOG_TIMEOUT`].
+const ROUND_TIME: Duration = Duration::from_secs(6);
+/// A log that could not be read is tried again after this time.
+const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 const POD_TIMEOUT: Duration = Duration::from_secs(10);
 /// A log is read again after this time, or when the status of its pod has changed.
 const LOG_REFRESH_INTERVAL: Duration = Duration::from_secs(30);
@@ -65,30 +71,7 @@ impl LogCache {
             .logs
             .unread
             .extend(others.into_iter().map(|container| (container, Unread::OverBudget)));
-        let versions = pod_versions(cluster, &containers);
-        let deadline = Instant::now() + LOG_TIMEOUT;
-        let mut due = Vec::from_iter(containers.iter().zip(&versions).enumerate());
-        due.retain(|(_, (container, version))| self.logs.get(container).is_none_or(|log| log.is_outdated(version)));
-        due.sort_by_key(|(_, (container, _))| self.logs.get(container).map(|log| log.read_at));
-        let cache = &*self;
-        let reads = due
-            .into_iter()
-            .take(MAX_LOGS)
-            .map(|(rank, (container, version))| async move {
-                let (previous, current) = tokio::join!(
-                    cache.read_log(container, rank, true, deadline),
-                    cache.read_log(container, rank, false, deadline)
-                );
-                let log = CachedLog {
-                    pod_version: version.clone(),
-                    read_at: Instant::now(),
-                    failure: current.as_ref().and(previous.as_ref()).err().copied(),
-                    previous: previous.unwrap_or_default(),
-                    current: current.unwrap_or_default(),
-                };
-                (container.clone(), log)
-            });
-        let read = join_all(reads).await;
+        let read = self.read_due(&containers, pod_versions(cluster, &containers)).await;
         if !read.is_empty() {
             self.is_forbidden = read.iter().any(|(_, log)| log.failure == Some(Unread::Forbidden));
         }
@@ -112,6 +95,46 @@ impl LogCache {
             cluster.logs.add(container.clone(), log.previous.iter().cloned(), true);
             cluster.logs.add(container.clone(), log.current.iter().cloned(), false);
         }
+    }
+
+    /// Reads the unknown logs, and then the oldest ones, until the time of one diagnosis is over.
+    async fn read_due(
+        &self,
+        containers: &[ContainerRef],
+        versions: Vec<Option<String>>,
+    ) -> Vec<(ContainerRef, CachedLog)> {
+        let is_known = |container| self.logs.get(container).is_some_and(|log| log.unread().is_none());
+        let mut due = Vec::from_iter(containers.iter().zip(versions).enumerate());
+        due.retain(|(_, (container, version))| self.logs.get(container).is_none_or(|log| log.is_outdated(version)));
+        due.sort_by_key(|&(_, (container, _))| (is_known(container), self.logs.get(container).map(|log| log.read_at)));
+        due.truncate(MAX_LOGS);
+        let (started, mut running, mut read) = (Instant::now(), FuturesUnordered::new(), Vec::new());
+        for (rank, (container, pod_version)) in due {
+            if running.len() == PARALLEL_LOGS {
+                read.extend(running.next().await);
+            }
+            let is_new = !self.logs.contains_key(container);
+            if started.elapsed() >= if is_new { ROUND_TIME } else { LOG_TIMEOUT } {
+                break;
+            }
+            running.push(async move {
+                let deadline = Instant::now() + LOG_TIMEOUT;
+                let (previous, current) = tokio::join!(
+                    self.read_log(container, rank, true, deadline),
+                    self.read_log(container, rank, false, deadline)
+                );
+                let log = CachedLog {
+                    pod_version,
+                    read_at: Instant::now(),
+                    failure: current.as_ref().and(previous.as_ref()).err().copied(),
+                    previous: previous.unwrap_or_default(),
+                    current: current.unwrap_or_default(),
+                };
+                (container.clone(), log)
+            });
+        }
+        read.extend(running.collect::<Vec<_>>().await);
+        read
     }
 
     pub(crate) async fn pods(&self) -> Vec<Value> {
@@ -190,7 +213,12 @@ impl CachedLog {
     }
 
     fn is_outdated(&self, pod_version: &Option<String>) -> bool {
-        self.pod_version != *pod_version || self.read_at.elapsed() >= LOG_REFRESH_INTERVAL
+        let interval = if self.unread() == Some(Unread::Failed) {
+            RETRY_INTERVAL
+        } else {
+            LOG_REFRESH_INTERVAL
+        };
+        self.pod_version != *pod_version || self.read_at.elapsed() >= interval
     }
 }
 
@@ -266,6 +294,29 @@ mod tests {
             );
             cache.logs.insert(container.clone(), log("", ""));
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn busy_server_delivers_all_logs() {
+        use std::sync::Arc;
+        // Each response takes longer with the number of open requests.
+        let open = Arc::new(());
+        let busy = tower::service_fn(move |_: Request<Body>| {
+            let open = open.clone();
+            async move {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+                tokio::time::sleep(Duration::from_millis(50) * Arc::strong_count(&open) as u32).await;
+                http::Response::builder().body(Body::from(b"panic".to_vec()))
+            }
+        });
+        let containers = (0..MAX_LOGS).map(|number| ContainerRef {
+            namespace: "shop".into(),
+            pod: number.to_string(),
+            container: "app".into(),
+        });
+        let cache = LogCache::new(Client::new(busy, "shop"));
+        let read = cache.read_due(&Vec::from_iter(containers), vec![None; MAX_LOGS]).await;
+        assert_eq!(read.iter().filter(|(_, log)| log.failure.is_none()).count(), MAX_LOGS);
     }
 
     #[test]

@@ -6,10 +6,11 @@ use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::{
-    Cause, Cluster, Diagnosis, Finding, ResourceRef,
+    Cause, Cluster, Diagnosis, Expectation, Finding, Reason, ResourceRef,
     metadata::{created, name},
     node,
     pod::{ready_since, revision, start_duration},
+    waiting::after,
     workload::workloads,
 };
 
@@ -21,12 +22,17 @@ const RETENTION: SignedDuration = SignedDuration::from_mins(30);
 /// A node that has been ready for this long has recovered.
 const STABLE_TIME: SignedDuration = SignedDuration::from_mins(5);
 
+/// After an uncordon, or the deletion of a node that is replaced, its pods still wait for this long.
+const RESCHEDULING_TIME: SignedDuration = SignedDuration::from_mins(2);
+
 /// Empty in a single diagnosis and after a restart, so each reader has a fallback.
 #[derive(Clone, Debug, Default)]
 pub struct Past {
     pub(crate) served: HashMap<ResourceRef, Served>,
     /// The problems of the last diagnosis that were not expected, with their starts.
     pub(crate) reported: BTreeMap<(ResourceRef, Cause), Option<Timestamp>>,
+    /// The workloads that have waited for a node for a good reason.
+    pub(crate) node_waits: HashMap<ResourceRef, Expectation>,
     /// The period in which each node has been not ready, with short breaks.
     pub(crate) stops: HashMap<String, Range<Timestamp>>,
     /// The earliest known start of the problems of each object. Each crash gives a loop a new one.
@@ -37,6 +43,8 @@ pub struct Past {
 #[derive(Clone, Debug)]
 pub(crate) struct Served {
     pub until: Timestamp,
+    /// The last time at which it had all its replicas. A deleted pod leaves no time behind.
+    pub complete_until: Option<Timestamp>,
     pub revision: Option<String>,
     /// The time since which that revision has served.
     pub since: Timestamp,
@@ -63,6 +71,8 @@ impl Past {
             let durations = workload.pods.iter().filter_map(|pod| start_duration(pod));
             let present = Served {
                 until: now,
+                complete_until: (workload.has_all_replicas().then_some(now))
+                    .or(earlier.as_ref().and_then(|it| it.complete_until)),
                 revision: revision(pod).map(Into::into),
                 since: same.map_or(since, |it| it.since),
                 start_duration: durations.max().or(earlier.and_then(|it| it.start_duration)),
@@ -82,6 +92,7 @@ impl Past {
         Self {
             served,
             reported,
+            node_waits: node_waits(diagnosis, now),
             stops: stops(cluster, now),
             starts,
         }
@@ -106,4 +117,21 @@ fn stops(cluster: &Cluster, now: Timestamp) -> HashMap<String, Range<Timestamp>>
         }
     }
     stops
+}
+
+fn node_waits(diagnosis: &Diagnosis, now: Timestamp) -> HashMap<ResourceRef, Expectation> {
+    let is_of_node = |it: &Expectation| {
+        matches!(
+            it.reason,
+            Reason::Maintenance | Reason::Reclaimed | Reason::NodeStarting
+        )
+    };
+    let mut waits = HashMap::default();
+    for finding in diagnosis.findings.iter().chain(&diagnosis.unsettled) {
+        if let Some(mut expected) = finding.expected.filter(is_of_node) {
+            expected.until = expected.until.min(Some(after(now, RESCHEDULING_TIME)));
+            waits.extend(finding.concerns().map(|object| (object.clone(), expected)));
+        }
+    }
+    waits
 }

@@ -89,6 +89,7 @@ replays! {
     relapse_after_the_alert_pages,
     relapse_resumes_escalation,
     release_that_never_starts_pages,
+    replaced_node_keeps_waiting_pod_quiet,
     root_of_unpaged_incident_pages,
     root_pages_without_merged_alert,
     root_showing_late_does_not_page_again,

@@ -85,7 +85,8 @@ pub(super) fn awaited_by(pod: &PodContext<'_, '_>) -> Option<Expectation> {
         };
         Some(reason.lasts(waits_since, START_TIME))
     });
-    reasons.max_by_key(|it| it.until)
+    let earlier = pod.index.cluster.past.node_waits.get(&pod.workload.resource);
+    reasons.max_by_key(|it| it.until).or(earlier.copied())
 }
 
 /// Returns whether an autoscaler has requested a node for a pod, or one is joining.

@@ -1,7 +1,7 @@
 //! Dependencies across namespaces: the path, the health of workloads, and claims.
 
 use opsdeck_api::workload::WorkloadHealth;
-use opsdeck_diagnosis::{Cause, Finding, Reason, ResourceRef, Severity, Webhooks, list_workloads};
+use opsdeck_diagnosis::{Cause, Finding, Past, Reason, ResourceRef, Severity, Webhooks, list_workloads};
 use serde_json::json;
 
 use crate::{
@@ -45,7 +45,9 @@ fn outage() -> String {
         &checkout(CLIENT, &crashing("exitCode: 1")),
         "{kind: Service, metadata: {name: checkout, namespace: shop}, spec: {selector: {app: checkout}, ports: [{port: 80}]}}",
         "{kind: Ingress, metadata: {name: www, namespace: shop}, spec: {defaultBackend: {service: {name: checkout, port: {number: 80}}}}}",
-        &checkout("{name: app}", &running("11:00:00", true)).replace("checkout", "mail"),
+        &checkout("{name: app}", &running("11:00:00", true))
+            .replace("checkout", "mail")
+            .replace("readyReplicas", "updatedReplicas: 1, readyReplicas"),
     ])
 }
 
@@ -218,4 +220,23 @@ fn single_run_is_shown_but_withheld() {
         diagnosis.withhold_expected(is_wanted);
         assert_eq!(diagnosis.findings.len(), incidents);
     }
+}
+
+#[test]
+fn deleted_pod_has_time_for_its_replacement() {
+    let (yaml, now) = (
+        checkout("{name: app}", &running("11:00:00", true)),
+        NOW.parse().unwrap(),
+    );
+    let before = cluster(&yaml);
+    let mut after = cluster(&yaml.replace("readyReplicas: 1", "readyReplicas: 0"));
+    after.pods.retain(|_| false);
+    after.past = Past::after(&before, &diagnose(&before, now), now).into();
+    assert_eq!(diagnose(&after, now).findings, []);
+    assert_eq!(
+        diagnose(&after, now + jiff::SignedDuration::from_mins(5))
+            .findings
+            .len(),
+        1
+    );
 }

@@ -99,10 +99,16 @@ impl Shop {
         }
     }
 
-    /// Starts with the incident of `sessions`, which has been scaled to zero in minute 0.
+    /// Starts with the incident of `sessions`, which has had no pods since minute 0.
     async fn without_sessions(frontend_namespace: &'static str, frontend: Pods) -> Self {
         let mut shop = Self::new(frontend_namespace);
-        assert_eq!(shop.at(2, Pods::None, frontend).await, ["sessions: Detected"]);
+        // The variable of another namespace does not show that a stopped workload is needed.
+        let sessions = if frontend_namespace == "shop" {
+            Pods::None
+        } else {
+            Pods::NoImage(0)
+        };
+        assert_eq!(shop.at(2, sessions, frontend).await, ["sessions: Detected"]);
         shop
     }
 

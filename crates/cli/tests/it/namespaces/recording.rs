@@ -2,6 +2,7 @@
 
 use super::{FOREIGN, MARKER, OWN};
 use opsdeck_cluster::recording::{Input, Recording};
+use serde_json::json;
 
 /// The webhook of the team refuses the pods of both namespaces, and its NetworkPolicy blocks a
 /// foreign client.
@@ -90,5 +91,13 @@ pub(super) fn recording(has_foreign_problem: bool) -> Recording {
     }
     let text = text.replace("OWN", OWN).replace("FOREIGN", FOREIGN);
     let input = Input::from_text("recording", text.replace("MARKER", MARKER));
-    input.read().unwrap()
+    let mut recording = input.read().unwrap();
+    // Without a change of the policy, the finding would be about the foreign client.
+    let policy = json!({"kind": "NetworkPolicy", "namespace": OWN, "name": "rules"});
+    let change = json!({"resource": policy, "field": "spec.ingress", "time": recording.time});
+    recording
+        .cluster
+        .observed_changes
+        .push(serde_json::from_value(change).unwrap());
+    recording
 }

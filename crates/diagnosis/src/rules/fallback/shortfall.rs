@@ -185,6 +185,7 @@ fn last_activity(index: &Index<'_>, workload: &Workload<'_>) -> Option<Timestamp
         .chain(events.filter_map(first_time))
         .chain(change.and_then(|change| change.time))
         .chain(last_stop(index, workload))
+        .chain(index.cluster.past.served.get(resource).and_then(|it| it.complete_until))
         .max()
 }
 

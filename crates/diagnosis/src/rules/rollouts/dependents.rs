@@ -72,7 +72,10 @@ impl<'i, 'a> Dependents<'i, 'a> {
         let index = self.index;
         let failing = self.findings.iter().filter(|finding| {
             let mut named = finding.consequence_of.iter().chain(&finding.blames);
-            finding.is_relevant() && named.any(|it| it == service || *it == workload.resource)
+            let is_silent_caller = || {
+                finding.cause == Cause::ProbeFailed && index.users(service, Relation::Calls).contains(&finding.resource)
+            };
+            finding.is_relevant() && (named.any(|it| it == service || *it == workload.resource) || is_silent_caller())
         });
         let mut failing = failing.map(|finding| &finding.resource);
         let callers = index.users(service, Relation::Calls).iter();

@@ -23,7 +23,7 @@ container: app
 namespace: shop
 pod: checkout-7d4b-x2x7p
 previous: |2
-  dial tcp 192.0.2.7:5432: connect: connection refused
+  dial tcp db.example.com:5432: connect: connection refused
 ---
 kind: Deployment
 metadata: {name: ledger, namespace: bank}
