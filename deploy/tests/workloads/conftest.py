@@ -19,6 +19,7 @@ VALUES = [
     "instances.watchNamespaces.ai/main={watched}",
     "mcp.enabled=true",
     "clusterName=hub",
+    "incidents.singleRuns=true",
     "fleet.secrets={east}",
     "notifications.secrets={slack-app}",
     "notifications.slackApp.secretName=slack-app",

@@ -96,6 +96,7 @@ replays! {
     routine_work_in_busy_cluster_is_quiet,
     second_fault_during_storm_pages_at_once,
     served_application_ignores_slow_neighbor,
+    silenced_registry_pages_when_worse,
     spot_node_dead_but_never_deleted_pages,
     spot_zone_with_lost_service_pages,
     storm_pages_once_for_the_rest,

@@ -247,13 +247,15 @@ pub(super) fn new_application(index: &Index<'_>, finding: &Finding) -> Option<Ex
     if !may_end || has_given_up || is_recreated || index.age(created_at) >= NEW_APPLICATION_TIME {
         return None;
     }
-    // The address of a database is usually in a Secret, so each new neighbor counts.
+    // The address of a database is usually in a Secret, so each new neighbor counts. Two workloads
+    // that are merely slow must not excuse each other.
+    let may_need_neighbor = served.is_none() && (points_elsewhere(finding) || !names_no_error(finding));
     let neighbors = index.workloads_in(&workload.resource.namespace).filter(|other| {
         let time = other
             .metadata
             .and_then(created)
             .filter(|_| other.resource != workload.resource);
-        served.is_none()
+        may_need_neighbor
             && other.is_running()
             && time.is_some_and(|time| time.duration_since(created_at).abs() <= RECONNECT_TIME)
     });

@@ -170,8 +170,10 @@ impl IncidentTracker {
                 continue;
             }
             let ended_at = previous.map(problem_ended_at);
-            // A tenant cannot end the outage of others by closing its incident.
-            let is_shared = previous.is_some_and(|issue| issue.namespace() != stored.own_namespace)
+            // A tenant cannot end the outage of others by closing its incident, and nobody can end a
+            // worse one that has not begun yet.
+            let is_shared = previous
+                .is_some_and(|issue| issue.namespace() != stored.own_namespace || is_more_severe(finding, issue))
                 && finding.serving_since.is_none()
                 && foreign_objects(finding).next().is_some();
             let ended_at = ended_at.map(|at| {
@@ -370,7 +372,15 @@ fn update(
     if is_more_severe(finding, issue) {
         let severity = Severity::from(finding.severity.name());
         let spec = json!({"severity": severity, "riskScore": risk_score(&severity)});
-        return Some(conditional(issue, Verb::Patch(json!({ "spec": spec }))));
+        let mut patch = json!({ "spec": spec });
+        // A snooze or acknowledgement must not hide a worse problem than the person has seen.
+        for key in triage::SILENCING_ANNOTATIONS
+            .into_iter()
+            .filter(|key| issue.annotation(key).is_some())
+        {
+            patch["metadata"]["annotations"][key] = Value::Null;
+        }
+        return Some(conditional(issue, Verb::Patch(patch)));
     }
     if let Some(changes) = changes::updated(issue, &finding.changes) {
         return Some(annotate(issue, json!({ keys::CHANGES: changes })));

@@ -194,9 +194,12 @@ impl Comparison<'_> {
             Some(at) => (EventKind::Reopened, at),
             None => (EventKind::Opened, opened_at(issue)),
         };
+        // A worse relapse is also an event of its own, because an open alert gets no reopening.
+        if self.seen.phase == Phase::Unseen {
+            self.seen.severity = issue.spec.severity.clone();
+        }
         self.seen.phase = Phase::Open;
         self.seen.is_old = impact::is_old(issue);
-        self.seen.severity = issue.spec.severity.clone();
         self.seen.worsened_at = Some(self.add(kind, "", Some(at)).at);
     }
 

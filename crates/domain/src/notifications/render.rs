@@ -296,6 +296,9 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
         },
         E::MoreSevere => Some(format!("The severity is now {}.", entry.subject)),
         E::Acknowledged => by("Acknowledged", annotation::ACKNOWLEDGED_BY),
+        E::Resolved if Impact::of(issue).merge.is_some_and(|it| it.is_foreign) => {
+            Some("The cause is outside this namespace, and has an incident there.".into())
+        }
         E::Resolved => {
             let resolution = issue.status.as_ref().map(|status| status.resolution.clone());
             sentences([by("Resolved", annotation::RESOLVED_BY), resolution])
