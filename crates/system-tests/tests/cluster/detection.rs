@@ -348,7 +348,8 @@ async fn new_leader_lets_caller_recover() {
     assert!(second.incidents("frontend").is_empty());
     assert_eq!(second.incidents("sessions")[0].annotation(RECOVERED_AT), None);
 
-    second.minutes_ahead.store(3, Ordering::Relaxed);
+    // The pod was just created, so it also has the five minutes of a new application.
+    second.minutes_ahead.store(6, Ordering::Relaxed);
     second.wait_for("frontend", IssueState::Detected).await;
 }
 
