@@ -22,7 +22,7 @@ const RETENTION: SignedDuration = SignedDuration::from_mins(30);
 /// A node that has been ready for this long has recovered.
 const STABLE_TIME: SignedDuration = SignedDuration::from_mins(5);
 
-/// After an uncordon, or the deletion of a node that is replaced, its pods still wait for this long.
+/// After an uncordon, or the deletion of a replaced node, its pods still wait for this long.
 const RESCHEDULING_TIME: SignedDuration = SignedDuration::from_mins(2);
 
 /// Empty in a single diagnosis and after a restart, so each reader has a fallback.

@@ -104,7 +104,7 @@ impl Recoveries {
     }
 }
 
-/// Returns whether a finding only tells of an earlier failure: of a run, or of pods that serve again.
+/// Returns whether a finding only tells of an earlier failure of a run, or of serving pods.
 fn is_over(finding: &Finding) -> bool {
     finding.serving_since.is_some() || (!is_root_cause(finding.cause) && finding.resource.kind == "CronJob")
 }

@@ -50,7 +50,7 @@ pub(super) fn fold(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
 
 /// Makes a finding an effect of another one.
 pub(super) fn absorb(index: &Index<'_>, cause: &mut Finding, symptom: Finding) {
-    // The severity is that of the worst effect, but routine work must not raise that of an incident.
+    // The severity is that of the worst effect, but routine work must not raise it.
     if symptom.expected.is_none() || cause.expected.is_some() {
         cause.severity = cause.severity.max(symptom.severity);
     }

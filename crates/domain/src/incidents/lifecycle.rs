@@ -170,8 +170,8 @@ impl IncidentTracker {
                 continue;
             }
             let ended_at = previous.map(problem_ended_at);
-            // A tenant cannot end the outage of others by closing its incident, and nobody can end a
-            // worse one that has not begun yet.
+            // A tenant cannot end the outage of others by closing its incident, and nobody can end
+            // a worse one that has not begun yet.
             let is_shared = previous
                 .is_some_and(|issue| issue.namespace() != stored.own_namespace || is_more_severe(finding, issue))
                 && finding.serving_since.is_none()

@@ -90,6 +90,8 @@ pub(super) struct Event {
     pub is_sent: bool,
     /// The first level of an escalation, which starts together with the incident.
     pub is_first_level: bool,
+    /// The severity has risen with a reopening, whose message names it.
+    pub is_with_reopening: bool,
 }
 
 /// The events of one comparison, in the order in which they are sent.
@@ -178,6 +180,7 @@ impl Event {
             audience: Audience::Rules,
             is_sent: false,
             is_first_level: false,
+            is_with_reopening: false,
         }
     }
 }
@@ -218,7 +221,10 @@ impl Comparison<'_> {
         let severity = &self.issue.spec.severity;
         let was_old = std::mem::replace(&mut self.seen.is_old, impact::is_old(self.issue));
         if *severity < self.seen.severity || (was_old && !self.seen.is_old) {
-            self.seen.worsened_at = Some(self.add(EventKind::MoreSevere, severity.as_str(), None).at);
+            let is_with_reopening = self.events.iter().any(|event| event.kind == EventKind::Reopened);
+            let event = self.add(EventKind::MoreSevere, severity.as_str(), None);
+            event.is_with_reopening = is_with_reopening;
+            self.seen.worsened_at = Some(event.at);
         }
         self.seen.severity = severity.clone();
         let needs_person = Some(state(self.issue));
@@ -307,6 +313,7 @@ impl Comparison<'_> {
             audience: Audience::Rules,
             is_sent: false,
             is_first_level: false,
+            is_with_reopening: false,
         });
         &mut self.events[index]
     }

@@ -29,6 +29,9 @@ pub(super) fn is_covered(event: &Event, route: &Route, incident: &Incident<'_>, 
         return record.has_start(&route.id);
     }
     let last = record.deliveries.iter().rfind(|entry| entry.channel == route.id);
+    if event.is_with_reopening {
+        return last.is_some_and(|last| last.event == EventKind::Reopened && last.is_pending());
+    }
     let Some(last) = last.filter(|_| may_omit(event.kind, route)) else {
         return false;
     };
