@@ -52,7 +52,7 @@ pub use self::{
     observed::{ObjectVersion, changes_between, clean_manifest, manifest_changes, tracked_fields},
     recent::SuspectRollout,
 };
-use crate::{ResourceRef, metadata::created, quantity};
+use crate::{Blame, ResourceRef, metadata::created, quantity};
 
 /// The fields of the changes that stand for the creation and the deletion of an object.
 const CREATED: &str = "metadata.creationTimestamp";
@@ -89,6 +89,19 @@ pub struct Change {
     pub time: Option<Timestamp>,
     /// The field manager that wrote the change, for example `kubectl-set`.
     pub manager: Option<String>,
+    /// The reason that its author has stated in `kubernetes.io/change-cause`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// Set in a finding that suspects the change, and does not only list it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub blame: Option<Blame>,
+    /// True in a finding if the change has switched authentication on, or has replaced a
+    /// credential of the serving side. Opsdeck does not propose to undo it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub protects: bool,
+    /// The new value if it is too long for `to`. Findings lack it, because it is not masked.
+    #[serde(skip)]
+    pub long_value: Option<String>,
     /// The old value with its type, if it is known. Findings lack it, because it is not masked.
     /// Null if the field was not set, and the whole manifest if the object was deleted.
     #[serde(skip)]

@@ -12,7 +12,7 @@ use opsdeck_fields::WorkloadKind;
 use serde::{Deserialize, Serialize, Serializer, ser::SerializeStruct};
 
 use crate::{
-    Cause, Change, Command, Evidence, Expectation, Remedy, Signal, Situation, Verb,
+    Cause, Certainty, Change, Command, Evidence, Expectation, Remedy, Signal, Situation, Verb,
     metadata::{name, namespace},
 };
 
@@ -34,6 +34,7 @@ pub struct Finding {
     pub revision: Option<i64>,
     /// From 0 to 1. Below [`Finding::MIN_CONFIDENCE`], the evidence is weak.
     pub confidence: f32,
+    pub certainty: Certainty,
     /// The deciding fact comes first.
     pub evidence: Vec<Evidence>,
     /// The changes that can explain the problem, most likely first.
@@ -52,6 +53,9 @@ pub struct Finding {
     /// The changes that can end the problem, best first.
     #[serde(skip)]
     pub remedies: Vec<Remedy>,
+    /// The remedies that undo a change for which nothing but its time speaks.
+    #[serde(skip)]
+    pub by_time_alone: Vec<Remedy>,
     /// The signals on which the finding rests, the deciding one first.
     #[serde(skip)]
     pub signals: Vec<(ResourceRef, Signal)>,
@@ -90,6 +94,8 @@ impl Finding {
             since: None,
             revision: None,
             confidence: 0.9,
+            certainty: Certainty::Likely,
+            by_time_alone: Vec::new(),
             evidence: Vec::new(),
             changes: Vec::new(),
             affected: Vec::new(),

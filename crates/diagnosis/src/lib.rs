@@ -6,6 +6,7 @@
 
 #![forbid(unsafe_code)]
 
+mod access;
 mod address;
 mod cause;
 mod changes;
@@ -40,6 +41,7 @@ mod remedy;
 mod rules;
 mod selection;
 mod selector;
+mod settings;
 mod settle;
 mod signals;
 mod situation;
@@ -50,6 +52,7 @@ mod table;
 mod trends;
 mod trim;
 mod waiting;
+mod weight;
 mod workload;
 
 use std::collections::{BTreeMap, HashSet};
@@ -57,6 +60,7 @@ use std::collections::{BTreeMap, HashSet};
 use jiff::Timestamp;
 
 pub use crate::{
+    access::{Reopening, reopening},
     cause::{Cause, CauseInfo, Sight},
     changes::{
         Change, Drift, GoodState, LiveObjects, NamespacedKind, ObjectVersion, Release, SuspectRollout, changes_between,
@@ -95,6 +99,7 @@ pub use crate::{
     table::Table,
     trends::{MAX_TRENDS, Trend},
     trim::trim_config_metadata,
+    weight::{Blame, Certainty, Distance, Facts, Fit, Weight, weigh},
 };
 use crate::{index::Index, workload::Workload};
 

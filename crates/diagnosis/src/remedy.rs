@@ -74,6 +74,17 @@ pub enum Remedy {
         workload: ResourceRef,
         pod: String,
     },
+    /// Restarts a workload whose processes are older than a change of what they read or call.
+    Restart {
+        workload: ResourceRef,
+        input: ResourceRef,
+    },
+    /// Replaces ready, stateless pods that fail without a known cause. The spec stays unchanged.
+    ReplacePods {
+        workload: ResourceRef,
+        /// The pods from before the problem. The first one is replaced first. Never empty.
+        pods: Vec<String>,
+    },
     Uncordon {
         node: ResourceRef,
     },
@@ -114,6 +125,8 @@ impl Remedy {
         match self {
             Self::Rollback { workload, .. }
             | Self::Scale { workload, .. }
+            | Self::Restart { workload, .. }
+            | Self::ReplacePods { workload, .. }
             | Self::DeleteOutdatedPod { workload, .. }
             | Self::RaiseMemoryLimit { workload, .. } => workload,
             Self::RestoreJob { cron_job, .. } => cron_job,

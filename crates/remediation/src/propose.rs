@@ -113,6 +113,22 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
                 reason.into(),
             )
         }
+        Remedy::Restart { workload, input } => {
+            let reason = phrase!(
+                "The pods are older than the last change of {}. A restart treats the symptom.",
+                input
+            );
+            Proposal::new(
+                workload,
+                format!("Restart{}", built_in_kind(workload)?).as_str().into(),
+                [],
+                reason,
+            )
+        }
+        Remedy::ReplacePods { workload, pods } => {
+            let reason = "The cause is unknown. A new pod only treats the symptom.";
+            Proposal::new(workload, ActionType::DeletePod, [("pod", pods.first()?)], reason.into())
+        }
         Remedy::Uncordon { node } => {
             let reason = "Pods wait for a node, and this one only refuses them because it is cordoned.";
             Proposal::new(node, ActionType::UncordonNode, [("node", &node.name)], reason.into())

@@ -71,6 +71,8 @@ impl Advisor<'_, '_> {
             // Only rules suggest these remedies.
             Remedy::Correct { .. }
             | Remedy::RaiseMemoryLimit { .. }
+            | Remedy::Restart { .. }
+            | Remedy::ReplacePods { .. }
             | Remedy::Uncordon { .. }
             | Remedy::RaiseMaximum { .. }
             | Remedy::RetryJob { .. } => return self.own_advice(),

@@ -35,6 +35,10 @@ impl Remedy {
                 set(resource, fields).or_else(|| patch(index, resource, fields))
             }
             Self::Recreate { manifest, .. } => expose(index, resource, manifest),
+            Self::Restart { .. } => Some(Verb::Restart.of(resource)),
+            Self::ReplacePods { pods, .. } => {
+                Some(Verb::Delete.of(&ResourceRef::new("Pod", &resource.namespace, pods.first()?)))
+            }
             Self::Delete { .. } => Some(Verb::Delete.of(resource)),
             Self::DeleteOutdatedPod { pod, .. } => {
                 Some(Verb::Delete.of(&ResourceRef::new("Pod", &resource.namespace, pod)))

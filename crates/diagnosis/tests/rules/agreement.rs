@@ -66,7 +66,10 @@ fn check_advice(finding: &Finding) {
         Some(Remedy::RaiseMemoryLimit { limit, .. }) => format!("to {limit}"),
         Some(Remedy::Uncordon { node }) => format!("Uncordon the node {}", node.name),
         Some(Remedy::RaiseMaximum { .. }) => "Raise the maximum".into(),
-        Some(Remedy::Correct { .. } | Remedy::RetryJob { .. }) | None => return,
+        Some(
+            Remedy::Correct { .. } | Remedy::RetryJob { .. } | Remedy::Restart { .. } | Remedy::ReplacePods { .. },
+        )
+        | None => return,
     };
     assert!(text.contains(&words), "{text} beside {command}");
 }
