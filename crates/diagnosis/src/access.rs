@@ -98,6 +98,22 @@ pub enum Reopening {
 
 /// Compares the present text of a field with a new one. None stands for a field that is not set.
 pub fn reopening(field: &FieldPath, present: Option<&str>, new: Option<&str>) -> Option<Reopening> {
+    // Other fields of Kubernetes only name things, as the selector `app: auth` does.
+    let is_free_text = field.touches(&["annotations", "args", "command", "data", "env"]);
+    if !is_free_text
+        && field.touches(&[
+            "template",
+            "selector",
+            "podSelector",
+            "labels",
+            "ports",
+            "rules",
+            "ingress",
+            "egress",
+        ])
+    {
+        return None;
+    }
     let [removed, added] = settings::changed(field, present, new);
     let is_kept = |old: &Setting| (added.iter()).any(|new| new.name == old.name && demands_login(new) != Some(false));
     if added.iter().any(|it| demands_login(it) == Some(false))

@@ -113,6 +113,11 @@ impl Cause {
         Duration::from_secs(self.info().settle)
     }
 
+    /// Returns whether fewer or smaller pods would fit on the nodes or into the quota.
+    pub fn is_lack_of_room(self) -> bool {
+        self.info().lacks == Lack::Room
+    }
+
     /// Returns whether the pods are ready, and only signals show the problem.
     pub fn is_measured(self) -> bool {
         self.info().basis == Basis::Signals

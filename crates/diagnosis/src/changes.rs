@@ -12,22 +12,32 @@ mod diff;
 mod differences;
 mod drift;
 mod history;
+mod intent;
+mod limits;
 mod listing;
 mod managers;
+mod nearby;
+mod neighbors;
 mod objects;
 mod observed;
 mod period;
 mod recall;
 mod recent;
-mod related;
 mod relevance;
 mod restore;
 mod restrictions;
 mod revert;
 mod revisions;
 mod rollback;
+mod rollouts;
+mod search;
 mod smallest;
+mod stale;
+mod suspect;
 mod timeline;
+mod topics;
+
+use std::sync::Arc;
 
 use jiff::Timestamp;
 use opsdeck_fields::FieldPath;
@@ -35,15 +45,16 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
     config::{DATA, config_maps, last_config_change, used_config, writes_data},
+    limits::measured_memory,
     managers::last_write,
     observed::trim_managers,
     period::first_failure,
     recent::RecentChanges,
-    related::attach,
     revisions::{
         HISTORY_ANNOTATIONS, ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template, earlier_specs,
         old_revision, trim_controller_revision,
     },
+    search::attach,
 };
 pub use self::{
     declared::{LiveObjects, NamespacedKind, Release},
@@ -52,7 +63,12 @@ pub use self::{
     observed::{ObjectVersion, changes_between, clean_manifest, manifest_changes, tracked_fields},
     recent::SuspectRollout,
 };
-use crate::{Blame, ResourceRef, metadata::created, quantity};
+use crate::{
+    Blame, FIELD_MANAGER, Reopening, ResourceRef,
+    metadata::created,
+    quantity, reopening,
+    settings::{self, Setting},
+};
 
 /// The fields of the changes that stand for the creation and the deletion of an object.
 const CREATED: &str = "metadata.creationTimestamp";
@@ -99,9 +115,9 @@ pub struct Change {
     /// credential of the serving side. Opsdeck does not propose to undo it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub protects: bool,
-    /// The new value if it is too long for `to`. Findings lack it, because it is not masked.
+    /// The values that are too long for `from` and `to`. Findings lack them, like `earlier`.
     #[serde(skip)]
-    pub long_value: Option<String>,
+    pub long_texts: Option<Arc<[Option<String>; 2]>>,
     /// The old value with its type, if it is known. Findings lack it, because it is not masked.
     /// Null if the field was not set, and the whole manifest if the object was deleted.
     #[serde(skip)]
@@ -133,6 +149,39 @@ impl Change {
         let is_lower = self.field.ends_with("limits.cpu") && to.is_some() && (from.is_none() || to < from);
         let is_new = self.from.is_none() && self.to.as_ref().is_some_and(|to| to.contains("\"cpu\":"));
         is_lower || (is_new && self.field.contains(".resources") && !self.field.ends_with("requests"))
+    }
+
+    /// Returns the old and the new value, even if they are long.
+    fn texts(&self) -> [Option<&str>; 2] {
+        let [from, to] = self
+            .long_texts
+            .as_deref()
+            .map_or([&self.from, &self.to], <[_; 2]>::each_ref);
+        [from, to].map(|text| text.as_deref().filter(|_| !self.is_of_whole_object()))
+    }
+
+    /// Returns the removed and the added settings.
+    fn settings(&self) -> [Vec<Setting>; 2] {
+        let [from, to] = self.texts();
+        settings::changed(&self.field, from, to)
+    }
+
+    fn reopened_by_undo(&self) -> Option<Reopening> {
+        let [from, to] = self.texts();
+        reopening(&self.field, to, from)
+    }
+
+    fn is_by_opsdeck(&self) -> bool {
+        self.manager.as_deref() == Some(FIELD_MANAGER)
+    }
+
+    /// Removes the values that a finding must not have.
+    fn without_raw_values(self) -> Self {
+        Self {
+            earlier: None,
+            long_texts: None,
+            ..self
+        }
     }
 
     fn is_of_template(&self) -> bool {

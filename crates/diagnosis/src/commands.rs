@@ -54,7 +54,13 @@ pub(crate) fn can_work(index: &Index<'_>, remedy: &Remedy) -> bool {
     if !resource.group.is_empty() {
         return matches!(remedy, Remedy::Revert { .. });
     }
-    let needs_no_edit = matches!(remedy, Remedy::DeleteOutdatedPod { .. } | Remedy::RetryJob { .. });
+    let needs_no_edit = matches!(
+        remedy,
+        Remedy::DeleteOutdatedPod { .. }
+            | Remedy::ReplacePods { .. }
+            | Remedy::RetryJob { .. }
+            | Remedy::SuspendJob { .. }
+    );
     let Some(workload) = index.workload(resource).filter(|_| !needs_no_edit) else {
         return true;
     };

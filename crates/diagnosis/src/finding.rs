@@ -66,6 +66,9 @@ pub struct Finding {
     /// may crash again.
     #[serde(skip)]
     pub serving_since: Option<Timestamp>,
+    /// The name of the current revision, if its rollout is the first suspect.
+    #[serde(skip)]
+    pub(crate) failed_revision: Option<String>,
     /// The start of a crash loop. A pod can be ready between its crashes.
     #[serde(skip)]
     pub(crate) first_failure: Option<Timestamp>,
@@ -109,6 +112,7 @@ impl Finding {
             situation: Situation::default(),
             serving_since: None,
             first_failure: None,
+            failed_revision: None,
             consequence_of: Vec::new(),
             is_overdue: false,
             resource,

@@ -9,6 +9,7 @@
 mod access;
 mod address;
 mod cause;
+mod certainty;
 mod changes;
 mod claims;
 mod cluster;

@@ -8,6 +8,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference}
 pub const IGNORE_ANNOTATION: &str = "opsdeck.io/ignore";
 /// Annotation of a ReplicaSet with the revision of its Deployment.
 pub const REVISION_ANNOTATION: &str = "deployment.kubernetes.io/revision";
+pub(crate) const CHANGE_CAUSE_ANNOTATION: &str = "kubernetes.io/change-cause";
+const MAX_REASON_BYTES: usize = 512;
 /// Annotation of an Ingress with its class, from before the field for it existed.
 pub(crate) const INGRESS_CLASS_ANNOTATION: &str = "kubernetes.io/ingress.class";
 /// Annotations with the phases in which Helm and Argo CD create a hook.
@@ -73,4 +75,9 @@ pub(crate) fn label<'a>(metadata: &'a ObjectMeta, key: &str) -> Option<&'a str> 
 
 pub(crate) fn annotation<'a>(metadata: &'a ObjectMeta, key: &str) -> Option<&'a str> {
     metadata.annotations.as_ref()?.get(key).map(String::as_str)
+}
+
+/// Returns the reason that the author of a change has stated. A shortened one could not be masked.
+pub(crate) fn change_cause(metadata: &ObjectMeta) -> Option<&str> {
+    annotation(metadata, CHANGE_CAUSE_ANNOTATION).filter(|text| (1..=MAX_REASON_BYTES).contains(&text.len()))
 }

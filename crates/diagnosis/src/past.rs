@@ -1,10 +1,13 @@
 //! The facts from earlier diagnoses that the objects no longer show.
 
+mod faults;
+
 use std::{collections::BTreeMap, ops::Range};
 
 use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
 
+use self::faults::Faults;
 use crate::{
     Cause, Cluster, Diagnosis, Expectation, Finding, Reason, ResourceRef,
     metadata::{created, name},
@@ -35,6 +38,7 @@ pub struct Past {
     pub(crate) node_waits: HashMap<ResourceRef, Expectation>,
     /// The period in which each node has been not ready, with short breaks.
     pub(crate) stops: HashMap<String, Range<Timestamp>>,
+    pub(crate) faults: Faults,
     /// The earliest known start of the problems of each object. Each crash gives a loop a new one.
     starts: HashMap<ResourceRef, Timestamp>,
 }
@@ -89,7 +93,14 @@ impl Past {
         let starts = all
             .filter_map(|it| Some((it.resource.clone(), cluster.past.start_of(it)?)))
             .collect();
+        let serves = |workload: &ResourceRef, name: &str| {
+            let present = served.get(workload).filter(|it| it.until == now);
+            present
+                .and_then(|it| it.revision.as_ref())
+                .is_some_and(|hash| name.ends_with(hash))
+        };
         Self {
+            faults: cluster.past.faults.after(diagnosis, serves, now),
             served,
             reported,
             node_waits: node_waits(diagnosis, now),

@@ -92,6 +92,10 @@ pub enum Remedy {
         autoscaler: ResourceRef,
         maximum: i32,
     },
+    /// Stops a run that uses up something shared. It can be resumed.
+    SuspendJob {
+        job: ResourceRef,
+    },
     RetryJob {
         job: ResourceRef,
     },
@@ -138,6 +142,7 @@ impl Remedy {
                 autoscaler: resource, ..
             }
             | Self::RetryJob { job: resource }
+            | Self::SuspendJob { job: resource }
             | Self::Correct { resource, .. } => resource,
         }
     }

@@ -45,13 +45,14 @@ pub(crate) fn words(text: &str) -> Vec<String> {
 fn read(field: &FieldPath, text: &str) -> BTreeSet<Setting> {
     let mut settings = BTreeSet::new();
     let steps: Vec<_> = field.steps().map(Step::text).collect();
+    let is_command = field.touches(&["command", "args"]);
     let key = ["env", "data", "volumes", "annotations"].map(|list| field.key_after(list));
     let name = match key.into_iter().flatten().next() {
         Some(key) => key.into(),
-        None => steps[steps.len().saturating_sub(3)..].join("."),
+        None => steps[steps.len().saturating_sub(if is_command { 1 } else { 2 })..].join("."),
     };
     let is_file = text.trim().contains('\n');
-    if !is_file && !field.touches(&["command", "args"]) {
+    if !is_file && !is_command {
         settings.insert(setting(Vec::new(), &name, text));
     }
     if !is_file && !text.starts_with('-') && !text.trim().contains([' ', '{', '=']) {

@@ -16,7 +16,10 @@ use crate::{
         HISTORY_ANNOTATIONS, ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template, trim_managers,
         writes_data,
     },
-    metadata::{HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REVISION_ANNOTATION, controller},
+    metadata::{
+        CHANGE_CAUSE_ANNOTATION, HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REVISION_ANNOTATION,
+        controller,
+    },
     pod::{has_restarted, is_ready},
     written_fields,
 };
@@ -42,6 +45,7 @@ pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
     }
     if let Some(annotations) = &mut metadata.annotations {
         let used = [
+            CHANGE_CAUSE_ANNOTATION,
             IGNORE_ANNOTATION,
             ROLLOUT_REVISION_ANNOTATION,
             TEMPLATE_ANNOTATION,

@@ -143,6 +143,11 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
                 reason.into(),
             )
         }
+        Remedy::SuspendJob { job } => {
+            let reason =
+                "The problem began after the start of this Job. Its pods end, and start anew when it is resumed.";
+            Proposal::new(job, ActionType::SuspendJob, [], reason.into())
+        }
         Remedy::RetryJob { job } => {
             let reason = "The Job has given up after a failure that can be temporary.";
             Proposal::new(job, ActionType::RetryJob, [], reason.into())
@@ -182,7 +187,8 @@ fn scale(workload: &ResourceRef, replicas: &str, finding: &Finding) -> Option<Pr
     let scale = effects::setter(built_in_kind(workload)?, "spec.replicas");
     let reason = match finding.cause {
         Cause::ScaledToZero => "The replicas were set to 0, so the Service has no pods.",
-        _ => "The replicas were raised beyond what the cluster has room for.",
+        _ if finding.cause.is_lack_of_room() => "The replicas were raised beyond what the cluster has room for.",
+        _ => "The problem began after the replicas were raised.",
     };
     Some(Proposal::new(workload, scale?, [("replicas", replicas)], reason.into()))
 }

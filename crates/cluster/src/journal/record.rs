@@ -21,9 +21,11 @@ const OVERHEAD_BYTES: usize = 512;
 const PROOF_TIME: SignedDuration = SignedDuration::from_mins(5);
 /// Two replicas date one change differently by at most this time.
 const TIME_TOLERANCE: SignedDuration = SignedDuration::from_secs(5);
+/// `kubectl annotate` states the reason in a write of its own, just before or after the change.
+const REASON_TIME: SignedDuration = SignedDuration::from_secs(30);
 
 /// One change in the journal.
-#[derive(Debug, Deserialize, Serialize)]
+#[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct Entry {
     /// Increases with each entry of one process.
     #[serde(skip, default = "next_id")]
@@ -52,6 +54,9 @@ pub(super) struct Record {
     /// The time at which this process has learned of the object, or of its last change.
     #[serde(skip)]
     pub(super) seen: Timestamp,
+    /// A stated reason whose change has not come yet, with its time.
+    #[serde(skip)]
+    reason: Option<(String, Timestamp)>,
     /// JSON of the first `managedFields`, which tell who made the changes since a stored version.
     #[serde(skip)]
     first_metadata: Option<Arc<str>>,
@@ -93,6 +98,7 @@ impl Entry {
         let earlier = self.earlier.as_deref().map(parse);
         Change {
             earlier,
+            long_texts: self.long_texts.clone().map(Arc::new),
             ..self.change.clone()
         }
     }
@@ -102,8 +108,14 @@ impl Entry {
     }
 
     pub(super) fn bytes(&self) -> usize {
-        let Change { field, from, to, .. } = &self.change;
-        let texts = self.long_texts.iter().flatten().chain([from, to]).flatten();
+        let Change {
+            field,
+            from,
+            to,
+            reason,
+            ..
+        } = &self.change;
+        let texts = self.long_texts.iter().flatten().chain([from, to, reason]).flatten();
         let earlier = self.earlier.as_deref().map_or(0, str::len);
         OVERHEAD_BYTES + field.len() + earlier + texts.map(String::len).sum::<usize>()
     }
@@ -124,6 +136,7 @@ impl Record {
             good: None,
             healthy_since: None,
             seen: now,
+            reason: None,
             first_metadata: Some(first.to_string().into()),
         }
     }
@@ -142,6 +155,7 @@ impl Record {
         } else {
             version.changes_since(&parse(&self.manifest), self.written, now)
         };
+        let stated = version.reason_since(&parse(&self.manifest));
         let (was_good, has_changes) = (self.is_good(), !changes.is_empty());
         (self.manifest, self.uid, self.is_deleted) = (manifest.into(), version.metadata.uid.clone(), false);
         if has_changes {
@@ -151,7 +165,24 @@ impl Record {
             // A leader election changes an annotation every few seconds.
             *good = self.manifest.clone();
         }
-        has_changes
+        let earlier = self
+            .reason
+            .take()
+            .filter(|(_, time)| now.duration_since(*time) <= REASON_TIME);
+        self.reason = stated.map(|reason| (reason, now)).or(earlier);
+        self.assign_reason(now) || has_changes
+    }
+
+    /// Returns whether the last update has got the stated reason.
+    fn assign_reason(&mut self, now: Timestamp) -> bool {
+        let last = self.changed().filter(|time| now.duration_since(*time) <= REASON_TIME);
+        let Some((reason, _)) = self.reason.take_if(|_| last.is_some()) else {
+            return false;
+        };
+        for entry in self.entries.iter_mut().filter(|entry| entry.change.time == last) {
+            Arc::make_mut(entry).change.reason.get_or_insert_with(|| reason.clone());
+        }
+        true
     }
 
     /// Returns false if the deletion is known.
@@ -261,6 +292,7 @@ impl Record {
             let same_field = self.entries.iter().rfind(|entry| entry.change.field == change.field);
             change.time = same_field.map(|entry| entry.time()).or(self.changed());
             change.manager = same_field.and_then(|entry| entry.change.manager.clone());
+            change.reason = same_field.and_then(|entry| entry.change.reason.clone());
         }
         let source = GoodState::Healthy(*since);
         (!changes.is_empty()).then_some(Drift { source, changes })

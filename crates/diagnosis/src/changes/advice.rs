@@ -13,13 +13,38 @@ pub(super) struct Advisor<'s, 'a> {
     pub suspicion: Option<Suspicion>,
     /// The sentences about what an earlier template leaves as it is.
     pub leftovers: Phrase,
+    /// The advice on a change that Opsdeck does not undo.
+    pub protection: Option<Phrase>,
+    pub is_by_time_alone: bool,
 }
 
 impl Advisor<'_, '_> {
-    /// Returns the fix for the best remedy, or else for the suspicion. None keeps that of the rule.
     pub(super) fn fix(&self, remedies: &[Remedy]) -> Option<Fix> {
-        // A retry does not replace the search for the error, and kubectl has no command for it.
-        let mut remedies = remedies.iter().filter(|it| !matches!(it, Remedy::RetryJob { .. }));
+        let mut fix = self.best_fix(remedies).or_else(|| self.finding.fix.clone())?;
+        match self.protection.clone() {
+            Some(advice) if remedies.is_empty() => {
+                return Some(Fix {
+                    text: join([advice, fix.text.clone()]),
+                    ..fix
+                });
+            }
+            Some(advice) => fix.text = join([fix.text, advice]),
+            None => {}
+        }
+        if matches!(remedies, [Remedy::ReplacePods { .. }]) {
+            fix.text = join([fix.text, "New pods can end the symptom, but not its cause.".into()]);
+        } else if self.is_by_time_alone {
+            fix.text = join([fix.text, "Only its timing points to the change.".into()]);
+        }
+        Some(fix)
+    }
+
+    /// Returns the fix for the best remedy, or else for the suspicion. None keeps that of the rule.
+    fn best_fix(&self, remedies: &[Remedy]) -> Option<Fix> {
+        // These remedies do not replace the search for the error.
+        let mut remedies = remedies
+            .iter()
+            .filter(|it| !matches!(it, Remedy::RetryJob { .. } | Remedy::ReplacePods { .. }));
         let working = remedies.clone().find(|remedy| can_work(self.index, remedy));
         if let Some(remedy) = working {
             return Some(self.with_command(Fix::new(self.advice(remedy)), remedy));
@@ -71,7 +96,6 @@ impl Advisor<'_, '_> {
             // Only rules suggest these remedies.
             Remedy::Correct { .. }
             | Remedy::RaiseMemoryLimit { .. }
-            | Remedy::Restart { .. }
             | Remedy::ReplacePods { .. }
             | Remedy::Uncordon { .. }
             | Remedy::RaiseMaximum { .. }
@@ -103,6 +127,8 @@ impl Advisor<'_, '_> {
                 phrase!("Create {resource} again, which was deleted."),
                 restart(restarts),
             ]),
+            Remedy::Restart { workload, .. } => phrase!("Restart {workload}. That treats the symptom."),
+            Remedy::SuspendJob { job } => phrase!("Suspend {job}, unless it must finish."),
             Remedy::Delete { resource } => {
                 phrase!("Delete {resource}, unless it is intended. The problem began after its creation.")
             }

@@ -135,3 +135,21 @@ fn references(spec: &PodSpec) -> BTreeSet<(&'static str, &str)> {
         .filter_map(|(kind, name)| Some((kind, name?.as_str())))
         .collect()
 }
+
+/// Returns whether running containers get the new values of an object, as files of a volume.
+pub(super) fn is_reloadable(workload: &Workload<'_>, object: &ResourceRef) -> bool {
+    let mounts = || workload.containers().flat_map(|it| it.volume_mounts.iter().flatten());
+    let volumes = workload
+        .spec()
+        .into_iter()
+        .flat_map(|spec| spec.volumes.iter().flatten());
+    let is_copied = |name: &str| mounts().any(|it| it.name == name && it.sub_path.is_some());
+    let volumes = Some(volumes.filter(|volume| !is_copied(&volume.name)).cloned().collect());
+    let spec = PodSpec {
+        volumes,
+        ..PodSpec::default()
+    };
+    references(&spec)
+        .iter()
+        .any(|(kind, name)| *kind == object.kind && *name == object.name)
+}

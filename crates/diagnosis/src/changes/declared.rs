@@ -171,6 +171,7 @@ fn edits(declared: &ObjectVersion, live: &ObjectVersion, author: &str) -> Vec<Ch
         if let Some(manager) = owner.or(creator) {
             (change.time, change.manager) = (manager.time, Some(manager.name.into()));
         }
+        change.reason = live.reason_since(&declared.manifest);
         let is_no_default = live.resource.group.is_empty() && defaults::has_known_defaults(&change.field);
         !change.earlier.as_ref().is_some_and(defaults::is_zero)
             || owner.is_some_and(|owner| is_no_default || (has_author && !is_author(owner)))

@@ -37,7 +37,7 @@ impl Change {
 
     pub(super) fn without_long_values(mut self) -> Self {
         if self.has_long_values() {
-            (self.from, self.to) = (None, None);
+            self.long_texts = Some([self.from.take(), self.to.take()].into());
         }
         self
     }

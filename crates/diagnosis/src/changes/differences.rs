@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 
 use super::{CREATED, Change, DELETED, GoodState, period::TIME_TOLERANCE};
-use crate::{Cluster, FIELD_MANAGER, ResourceRef};
+use crate::{Cluster, ResourceRef};
 
 /// The changes that lead from one earlier state of an object to the present one.
 #[derive(Debug)]
 pub(super) struct Difference<'a> {
     /// Never empty.
     pub changes: Vec<&'a Change>,
-    /// True if the object has worked with the earlier state, and is not known to work without it.
-    pub was_healthy: bool,
+    /// Set if the object has worked with the earlier state, and is not known to work without it.
+    pub healthy_since: Option<Timestamp>,
 }
 
 impl<'a> Difference<'a> {
@@ -28,45 +28,61 @@ impl<'a> Difference<'a> {
 
 /// The differences of each object, the most reliable one first.
 #[derive(Debug, Default)]
-pub(super) struct Differences<'a>(BTreeMap<&'a ResourceRef, Vec<Difference<'a>>>);
+pub(super) struct Differences<'a> {
+    by_object: BTreeMap<&'a ResourceRef, Vec<Difference<'a>>>,
+    /// Newest first.
+    journal: BTreeMap<&'a ResourceRef, Vec<&'a Change>>,
+}
 
 impl<'a> Differences<'a> {
     pub(super) fn new(cluster: &'a Cluster) -> Self {
         let mut differences = Self::default();
         for drift in &cluster.drifts {
-            let was_healthy = matches!(drift.source, GoodState::Healthy(_));
-            differences.add(drift.changes.iter().collect(), was_healthy);
+            let healthy_since = match drift.source {
+                GoodState::Healthy(since) => Some(since),
+                _ => None,
+            };
+            differences.add(drift.changes.iter().collect(), healthy_since);
         }
         let mut journal = BTreeMap::<_, Vec<_>>::new();
         for change in cluster.observed_changes.iter().rev() {
             journal.entry(&change.resource).or_default().push(change);
         }
-        for (resource, changes) in journal {
+        for (resource, changes) in &journal {
             if differences.of(resource).is_empty() {
-                differences.add(last_update(&changes), false);
+                differences.add(last_update(changes), None);
             }
         }
-        differences
+        Self { journal, ..differences }
     }
 
-    fn add(&mut self, mut changes: Vec<&'a Change>, was_healthy: bool) {
+    /// Returns the journal's changes of the same field, newest first.
+    pub(super) fn writes(&self, change: &Change) -> impl Iterator<Item = &'a Change> {
+        let all = self.journal.get(&change.resource).into_iter().flatten();
+        all.copied().filter(|other| other.field == change.field)
+    }
+
+    fn add(&mut self, mut changes: Vec<&'a Change>, healthy_since: Option<Timestamp>) {
         // The state before a fix is the broken one.
-        let is_fix = |change: &Change| !was_healthy && change.manager.as_deref() == Some(FIELD_MANAGER);
+        let is_fix = |change: &Change| healthy_since.is_none() && change.is_by_opsdeck();
         changes.retain(|change| change.earlier.is_some() && !change.is_restart() && !is_fix(change));
         if let Some(&first) = changes.first() {
-            let difference = Difference { changes, was_healthy };
-            self.0.entry(&first.resource).or_default().push(difference);
+            let difference = Difference { changes, healthy_since };
+            self.by_object.entry(&first.resource).or_default().push(difference);
         }
     }
 
     pub(super) fn of(&self, resource: &ResourceRef) -> &[Difference<'a>] {
-        self.0.get(resource).map_or(&[], Vec::as_slice)
+        self.by_object.get(resource).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the objects of a kind in a namespace that have a difference.
     pub(super) fn objects(&self, kind: &str, namespace: &str) -> Vec<&'a ResourceRef> {
         let first = ResourceRef::new(kind, namespace, "");
-        let later = self.0.range::<ResourceRef, _>(&first..).map(|(object, _)| *object);
+        let later = self
+            .by_object
+            .range::<ResourceRef, _>(&first..)
+            .map(|(object, _)| *object);
         let same = later.take_while(|object| object.kind == kind && object.namespace == namespace);
         same.filter(|object| object.group.is_empty()).collect()
     }

@@ -6,15 +6,13 @@ use k8s_openapi::api::core::v1::Pod;
 use super::{
     Change,
     diff::diff,
-    period::{MAX_DELAY, Onset},
-    relevance::{Relevance, relevance},
+    period::{MAX_DELAY, MAX_ROLLOUT_TIME, Onset},
+    relevance::{after_healthy_time, relevance},
     revisions::{self, Revision},
     timeline::{Rollout, Timeline},
 };
-use crate::{Finding, cause::Lack, index::Index, pod::is_ready, workload::Workload};
+use crate::{Distance, Facts, Finding, Fit, cause::Lack, index::Index, pod::is_ready, weigh, workload::Workload};
 
-/// A revision that has worked for this long is not the reason for a problem.
-pub(super) const PROVEN_AFTER: SignedDuration = SignedDuration::from_mins(15);
 /// A revision that a rollback has restored has already worked before.
 const ROLLBACK_PROVEN_AFTER: SignedDuration = SignedDuration::from_mins(2);
 
@@ -26,6 +24,7 @@ pub(super) struct Comparison<'a> {
     /// The position of the earlier revision among all, newest first.
     pub position: usize,
     pub changes: Vec<Change>,
+    pub facts: Facts,
     pub verdict: Verdict,
     /// The failing pod of the current revision.
     pub failing_pod: Option<&'a Pod>,
@@ -51,9 +50,10 @@ pub(super) fn compare<'a>(
     finding: &Finding,
     onset: Onset,
 ) -> Option<Comparison<'a>> {
-    let revisions = revisions::of(index, workload);
+    let revisions = revisions::for_finding(index, workload, finding);
     let (current, earlier) = revisions.split_first().filter(|(_, earlier)| !earlier.is_empty())?;
     let history = History {
+        workload,
         finding,
         onset,
         revisions: &revisions,
@@ -86,11 +86,12 @@ pub(super) fn outdated_pod<'a>(index: &Index<'a>, workload: &Workload<'a>, findi
         &current.template()?,
         &revision.template()?,
     );
-    let explains = |change: &Change| relevance(finding, change) > Relevance::Unrelated;
+    let explains = |change: &Change| relevance(finding, change) > Fit::Unrelated;
     changes.iter().any(explains).then_some(pod)
 }
 
 struct History<'h, 'a> {
+    workload: &'h Workload<'a>,
     finding: &'h Finding,
     onset: Onset,
     /// Newest first.
@@ -122,10 +123,12 @@ impl<'a> History<'_, 'a> {
             if working.is_some_and(|working| position < working) {
                 continue;
             }
+            let facts = self.facts(revision, rollout, &changes);
             let comparison = Comparison {
                 revision: revision.number,
                 position,
-                verdict: self.verdict(position, rollout, &changes),
+                verdict: self.verdict(position, rollout, &facts),
+                facts,
                 changes,
                 failing_pod: current.failing_pods.first().copied(),
                 is_restart: is_restart == Some(true),
@@ -140,30 +143,51 @@ impl<'a> History<'_, 'a> {
         nearest
     }
 
-    /// Judges the revision at a position. `rollout` is that of the revision which replaced it.
-    fn verdict(&self, position: usize, rollout: Rollout, changes: &[Change]) -> Verdict {
-        let revision = &self.revisions[position];
-        let best = changes.iter().map(|change| relevance(self.finding, change)).max();
-        let has_failed =
-            !revision.failing_pods.is_empty() || rollout.time.is_some_and(|time| self.onset.is_before(time));
-        // A lower limit only matters when the load reaches it.
-        let is_limit = best == Some(Relevance::Direct) && self.finding.cause.info().lacks == Lack::Limit;
-        let proven_after = match (is_limit, rollout.is_rollback) {
-            (true, _) => MAX_DELAY,
-            (false, true) => ROLLBACK_PROVEN_AFTER,
-            (false, false) => PROVEN_AFTER,
+    /// `rollout` is that of the revision which has replaced `earlier`.
+    fn facts(&self, earlier: &Revision<'a>, rollout: Rollout, changes: &[Change]) -> Facts {
+        let current = &self.revisions[0];
+        // The undo of a failed fix brings the suspected revision back.
+        let is_back = current.is_reused && current.created > earlier.created;
+        let is_later = rollout.time.is_some_and(|time| self.onset.is_before(time));
+        let time = if is_back && is_later {
+            current.created
+        } else {
+            rollout.time
         };
-        let has_worked = rollout.time.is_some_and(|time| time < self.onset.minus(proven_after));
-        let is_unfinished = revision.works && !self.revisions[0].works;
-        match best {
-            None | Some(Relevance::Unrelated) => Verdict::Unlikely,
-            _ if !is_unfinished && (has_failed || has_worked) => Verdict::Unlikely,
-            Some(Relevance::Direct) => Verdict::Certain,
-            _ if is_unfinished => Verdict::Likely,
+        let healthy_time = time.and_then(|time| {
+            self.onset
+                .healthy_time(self.onset.effect_of(self.workload, time, MAX_ROLLOUT_TIME))
+        });
+        let splits_pods = earlier.works && !current.works;
+        let best = changes
+            .iter()
+            .map(|change| relevance(self.finding, change))
+            .max()
+            .unwrap_or(Fit::Unrelated);
+        Facts {
+            fit: after_healthy_time(self.finding, best, changes, healthy_time.filter(|_| !splits_pods)),
+            distance: Distance::Own,
+            healthy_time,
+            splits_pods,
+            acts_late: best == Fit::Direct && self.finding.cause.info().lacks == Lack::Limit,
+            is_by_opsdeck: !is_back && !splits_pods && changes.iter().all(Change::is_by_opsdeck),
+        }
+    }
+
+    /// Judges the revision at a position.
+    fn verdict(&self, position: usize, rollout: Rollout, facts: &Facts) -> Verdict {
+        let revision = &self.revisions[position];
+        let has_failed = revision.was_at_fault || !revision.failing_pods.is_empty();
+        let has_worked = rollout.is_rollback && !facts.acts_late && facts.healthy_time > Some(ROLLBACK_PROVEN_AFTER);
+        match facts.fit {
+            _ if weigh(facts).is_none() => Verdict::Unlikely,
+            _ if !facts.splits_pods && (has_failed || has_worked) => Verdict::Unlikely,
+            Fit::Direct => Verdict::Certain,
+            _ if facts.splits_pods => Verdict::Likely,
             // Somebody had a reason to leave the revision before a rollback.
             _ if rollout.is_rollback => Verdict::Unlikely,
             _ if rollout.time.is_none() || !self.onset.is_known() => Verdict::Unlikely,
-            _ if position > 1 => Verdict::IfConfigIsUnchanged,
+            _ if position > 1 && !self.revisions[position - 1].was_at_fault => Verdict::IfConfigIsUnchanged,
             _ => Verdict::Likely,
         }
     }
@@ -177,6 +201,7 @@ fn with_origins(mut changes: Vec<Change>, steps: &[Change]) -> Vec<Change> {
         let same = steps.iter().find(|step| step.field == change.field);
         if let Some(step) = same.or_else(|| steps.iter().find(overlaps)) {
             change.time = step.time;
+            change.reason.clone_from(&step.reason);
             change.manager.clone_from(&step.manager);
         }
     }

@@ -33,7 +33,19 @@ pub fn list_changes(cluster: &Cluster, since: Timestamp, now: Timestamp) -> Vec<
 fn rollouts<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Change> {
     let revisions = revisions::of(index, workload);
     let timeline = Timeline::new(workload, &revisions);
-    let steps = (revisions.windows(2).enumerate())
-        .filter_map(|(position, pair)| Some(timeline.step(position, &pair[1].template()?, &pair[0].template()?)));
-    steps.flat_map(|(_, changes)| changes).collect()
+    let steps = revisions.iter().enumerate().filter_map(|(position, revision)| {
+        // A rollback moves a revision to the end, so the next older one need not be the replaced one.
+        let replaced = match revision.number {
+            Some(number) => revisions.iter().find(|it| it.has_had_number(number.saturating_sub(1))),
+            None => revisions.get(position + 1),
+        };
+        let earlier = replaced.or(revisions.get(position + 1))?;
+        let (_, mut changes) = timeline.step(position, &earlier.template()?, &revision.template()?);
+        changes
+            .iter_mut()
+            .filter(|_| replaced.is_none())
+            .for_each(|change| change.from = None);
+        Some(changes)
+    });
+    steps.flatten().collect()
 }

@@ -7,7 +7,11 @@ use serde::Deserialize as _;
 use serde_json::{Map, Value, json};
 
 use super::{CREATED, Change, DELETED, diff::diff_in_full, managers};
-use crate::{BuiltInKind, REVISION_ANNOTATION, ResourceRef, metadata::created, written_fields};
+use crate::{
+    BuiltInKind, REVISION_ANNOTATION, ResourceRef,
+    metadata::{CHANGE_CAUSE_ANNOTATION, change_cause, created},
+    written_fields,
+};
 
 const WORKLOAD_FIELDS: &[&str] = &[
     "spec.replicas",
@@ -73,6 +77,13 @@ impl ObjectVersion {
         managers::last_write(&self.resource.kind, &self.metadata)
     }
 
+    /// Returns the stated reason, unless it is left over from an earlier manifest.
+    pub fn reason_since(&self, old: &Value) -> Option<String> {
+        let earlier = &old["metadata"]["annotations"][CHANGE_CAUSE_ANNOTATION];
+        let reason = change_cause(&self.metadata).filter(|reason| earlier != reason && self.resource.kind != "Secret");
+        reason.map(Into::into)
+    }
+
     /// Returns the changes since a manifest that was written at `last_write`, with long values.
     pub fn changes_since(&self, old: &Value, last_write: Option<Timestamp>, now: Timestamp) -> Vec<Change> {
         let mut changes = field_changes(&self.resource, old, &self.manifest);
@@ -83,6 +94,7 @@ impl ObjectVersion {
             // A removed field has no owner.
             let manager = managers::owner(&managers, change, last_write).or(newest);
             change.manager = manager.map(|manager| manager.name.into());
+            change.reason = self.reason_since(old);
             // After an outage, a watch delivers a change long after it was made.
             let written = manager.and_then(|manager| manager.time);
             change.time = written.filter(|_| written > last_write).or(Some(now));

@@ -3,21 +3,20 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::created;
+pub(super) use crate::weight::{MAX_DELAY, TIME_TOLERANCE};
 use crate::{
     Finding,
     event::first_time,
     index::Index,
-    pod::{ContainerView, containers, finished_at, is_ready, not_ready_since, run_time},
+    pod::{ContainerView, containers, finished_at, has_restarted, is_ready, not_ready_since, ready_since, run_time},
     pod_context::needs_check,
     workload::Workload,
 };
 
-/// The clocks of nodes and API servers differ, and one release writes several objects.
-pub(super) const TIME_TOLERANCE: SignedDuration = SignedDuration::from_secs(10);
 /// The oldest change that is reported, if its effect can be late or the start is unknown.
 pub(super) const MAX_CHANGE_AGE: SignedDuration = SignedDuration::from_hours(24);
-/// The longest usual time from a change to its problem.
-pub(super) const MAX_DELAY: SignedDuration = SignedDuration::from_hours(1);
+/// Later pods can have replaced those of the rollout.
+pub(super) const MAX_ROLLOUT_TIME: SignedDuration = SignedDuration::from_mins(5);
 /// The kubelet doubles the wait before each restart, up to five minutes.
 const FIRST_BACKOFF_SECONDS: i64 = 10;
 const MAX_BACKOFF_SECONDS: i64 = 300;
@@ -40,14 +39,41 @@ impl Onset {
             let crashes = containers(pod).filter_map(|container| first_crash(&container));
             crashes.min().or_else(|| not_ready_since(pod))
         });
+        let first_seen = index.cluster.past.faults.first_seen(finding).unwrap_or(index.now);
         Self {
-            earliest: starts.chain(finding.since).min(),
-            latest: finding.since.unwrap_or(index.now),
+            earliest: starts.chain(finding.since).min().map(|start| start.min(first_seen)),
+            latest: finding.since.map_or(first_seen, |since| since.min(first_seen)),
         }
     }
 
     pub(super) fn is_known(self) -> bool {
         self.earliest.is_some()
+    }
+
+    /// Returns the time from a change to the problem. It is negative only if the problem is surely older.
+    pub(super) fn healthy_time(self, change: Timestamp) -> Option<SignedDuration> {
+        if change > self.latest {
+            return Some(self.latest.duration_since(change));
+        }
+        Some(self.earliest?.duration_since(change).max(SignedDuration::ZERO))
+    }
+
+    /// Returns when the first pod with a change began to serve, if that was soon and before the problem.
+    pub(super) fn effect_of(self, workload: &Workload<'_>, change: Timestamp, max_delay: SignedDuration) -> Timestamp {
+        let new = workload
+            .pods
+            .iter()
+            .filter(|pod| created(&pod.metadata) >= Some(change));
+        let first = new
+            .filter_map(|pod| {
+                ready_since(pod)
+                    .filter(|_| !has_restarted(pod))
+                    .or(created(&pod.metadata))
+            })
+            .min();
+        first
+            .filter(|time| !self.is_before(*time) && time.duration_since(change) <= max_delay)
+            .unwrap_or(change)
     }
 
     /// Returns whether the problem already existed at a time.

@@ -5,17 +5,21 @@ use std::{cmp::Reverse, collections::BTreeSet};
 use jiff::{SignedDuration, Timestamp};
 
 use super::{
-    Change,
-    config::config_maps,
+    CREATED, Change,
+    config::{config_maps, is_reloadable},
     created,
     differences::Difference,
-    history::PROVEN_AFTER,
-    period::TIME_TOLERANCE,
-    related::Search,
-    relevance::{Relevance, can_explain, depends_on_config, mentions, relevance},
+    period::{MAX_CHANGE_AGE, MAX_ROLLOUT_TIME, TIME_TOLERANCE},
+    relevance::{after_healthy_time, by_topic, can_explain, depends_on_config, is_harmless, mentions, relevance},
+    revisions,
+    search::Search,
     smallest,
+    stale::last_start,
+    suspect::Suspect,
 };
-use crate::{Cause, Remedy, ResourceRef, graph, rules, workload::Workload};
+use crate::{
+    Cause, Distance, Facts, Fit, Remedy, ResourceRef, graph, graph::Relation, weight::PROVEN_AFTER, workload::Workload,
+};
 
 /// Requests fail from the deletion of an object on, before it is created anew.
 const REPLACEMENT_TIME: SignedDuration = SignedDuration::from_mins(2);
@@ -23,17 +27,9 @@ const REPLACEMENT_TIME: SignedDuration = SignedDuration::from_mins(2);
 const MAX_RESTARTS: usize = 10;
 const PROXIES: [&str; 4] = ["haproxy", "nginx", "openresty", "varnish"];
 
-/// Changes of one object that can explain a problem, with the ways to undo them.
-#[derive(Debug)]
-pub(super) struct Suspect {
-    pub relevance: Relevance,
-    pub changes: Vec<Change>,
-    pub remedies: Vec<Remedy>,
-}
-
 impl<'a> Search<'_, 'a> {
-    /// Returns the suspects among some workloads and what they need, most likely first.
-    pub(super) fn suspects(&self, workloads: &[&Workload<'a>]) -> Vec<Suspect> {
+    /// Returns the suspects among some workloads and what they need, newest first.
+    pub(super) fn recalled(&self, workloads: &[&Workload<'a>]) -> Vec<Suspect> {
         let own = &self.finding.resource;
         let mut suspects = self.deleted_services(workloads);
         let mut custom = BTreeSet::from_iter((!own.group.is_empty()).then(|| own.clone()));
@@ -47,31 +43,8 @@ impl<'a> Search<'_, 'a> {
             }
         }
         suspects.extend(custom.iter().filter_map(|resource| self.edited(resource, |_| true)));
-        suspects.sort_by_key(|suspect| {
-            let time = suspect.changes.iter().filter_map(|change| change.time).max();
-            Reverse((suspect.relevance, time))
-        });
+        suspects.sort_by_key(|suspect| Reverse(suspect.changes.iter().filter_map(|change| change.time).max()));
         suspects
-    }
-
-    /// Returns the suspects among the callers and callees of a workload that has not changed.
-    pub(super) fn neighbors(&self, workload: &Workload<'a>) -> Vec<Suspect> {
-        let (index, finding) = (self.index, self.finding);
-        if !finding.cause.info().changes.has_callee {
-            return Vec::new();
-        }
-        let mut objects = index.callees(workload);
-        objects.extend(workload.services.iter().map(|service| ResourceRef::of(*service)));
-        objects.extend(finding.affected.iter().take(MAX_RESTARTS).cloned());
-        // A tenant could otherwise have any workload reverted, by writing its address in a
-        // variable.
-        objects.retain(|object| object.namespace == workload.resource.namespace);
-        let dns = rules::dns::service_of(index, workload).filter(|_| finding.cause == Cause::DNSResolutionFailed);
-        objects.extend(dns.into_iter().flat_map(|service| index.with_workloads(service)));
-        let services = objects.iter().filter(|object| object.kind == "Service");
-        let edited = services.filter_map(|service| self.edited(service, |_| true));
-        let workloads: Vec<_> = objects.iter().filter_map(|object| index.workload(object)).collect();
-        edited.chain(self.suspects(&workloads)).collect()
     }
 
     /// Returns the changes of the update strategy that came with a broken template, and have let it
@@ -95,14 +68,14 @@ impl<'a> Search<'_, 'a> {
         self.differences.of(resource).iter().find_map(|difference| {
             let mut changes = self.timely(difference, |time| self.is_shortly_before(time));
             changes.retain(|change| is_selected(change) && difference.deletion().is_none());
-            self.of_fields(changes, &[])
+            self.of_fields(difference, changes, &[])
         })
     }
 
     /// Returns the suspect for an object that was deleted shortly before the problem.
     pub(super) fn deleted(&self, resource: &ResourceRef) -> Option<Suspect> {
         let deletion = self.differences.of(resource).first()?.deletion()?;
-        recreate(deletion, Relevance::Possible, [Vec::new()])
+        recreate(self, deletion, Fit::Possible, [Vec::new()])
             .filter(|_| deletion.time.is_some_and(|time| self.is_shortly_before(time)))
     }
 
@@ -116,41 +89,117 @@ impl<'a> Search<'_, 'a> {
     fn timely(&self, difference: &Difference<'_>, is_timely: impl Fn(Timestamp) -> bool) -> Vec<Change> {
         let changes = difference.changes.iter().filter(|change| {
             let is_blamed =
-                || relevance(self.finding, change) == Relevance::Direct || smallest::is_named(self.finding, change);
+                || relevance(self.finding, change) == Fit::Direct || smallest::is_named(self.finding, change);
             // A removed field has no manager that tells its time.
-            difference.was_healthy || change.time.or(difference.time()).map_or_else(is_blamed, &is_timely)
+            difference.healthy_since.is_some() || change.time.or(difference.time()).map_or_else(is_blamed, &is_timely)
         });
         changes.map(|&change| change.clone()).collect()
     }
 
-    fn of_fields(&self, changes: Vec<Change>, restarts: &[ResourceRef]) -> Option<Suspect> {
+    fn of_fields(
+        &self,
+        difference: &Difference<'_>,
+        changes: Vec<Change>,
+        restarts: &[ResourceRef],
+    ) -> Option<Suspect> {
         let parts = smallest::of_object(self.finding, &changes);
         let remedies = parts
             .iter()
             .filter_map(|part| smallest::revert(part, restarts.to_vec()));
         let remedies = remedies.collect();
-        let is_named = changes.iter().any(|change| smallest::is_named(self.finding, change));
-        (!changes.is_empty()).then_some(Suspect {
-            relevance: Relevance::if_named(is_named),
-            changes,
-            remedies,
-        })
+        let fit = |change: &Change| match smallest::is_named(self.finding, change) {
+            true => Fit::Direct,
+            false if is_harmless(self.finding, change) => Fit::Unrelated,
+            false => by_topic(self.finding, change),
+        };
+        let facts = self.facts_of(difference, changes.iter().map(fit).max()?, &changes);
+        Some(Suspect::new(facts, changes, remedies))
+    }
+
+    /// Returns the facts about the last of some changes of one object that precedes the problem.
+    pub(super) fn facts(&self, fit: Fit, changes: &[Change]) -> Facts {
+        let times = changes
+            .iter()
+            .filter_map(|change| self.onset.healthy_time(self.effect_of(change)?));
+        let healthy_time = times.min_by_key(|time| (*time < -TIME_TOLERANCE, *time));
+        Facts {
+            is_by_opsdeck: changes.iter().all(Change::is_by_opsdeck),
+            ..Facts::new(
+                after_healthy_time(self.finding, fit, changes, healthy_time),
+                Distance::Own,
+                healthy_time,
+            )
+        }
+    }
+
+    fn facts_of(&self, difference: &Difference<'_>, fit: Fit, changes: &[Change]) -> Facts {
+        let Some(since) = difference.healthy_since else {
+            return Facts {
+                acts_late: true,
+                ..self.facts(fit, changes)
+            };
+        };
+        // Later writes have tried to repair the field, or have undone such a try.
+        let before_problem = |change: &Change| {
+            let writes = self.differences.writes(change).filter(|it| it.time >= Some(since));
+            let mut earlier =
+                writes.filter(|it| !it.is_by_opsdeck() && !it.time.is_some_and(|time| self.onset.is_before(time)));
+            earlier.next().unwrap_or(change).clone()
+        };
+        let mut facts = self.facts(fit, &Vec::from_iter(changes.iter().map(before_problem)));
+        // The present state would be the healthy one, if it had worked for longer.
+        facts.healthy_time = facts.healthy_time.map(|time| time.min(PROVEN_AFTER));
+        facts
+    }
+
+    /// Returns the time from which a change can have had an effect.
+    fn effect_of(&self, change: &Change) -> Option<Timestamp> {
+        let (index, object, time) = (self.index, &change.resource, change.time?);
+        let creation = Change::new(object.clone(), CREATED);
+        let creation = self.differences.writes(&creation).next().and_then(|it| it.time);
+        let creation = creation.or_else(|| created(index.workload(object)?.metadata?));
+        let is_replacement =
+            change.field != CREATED && creation.is_some_and(|it| time.duration_since(it) <= TIME_TOLERANCE);
+        if is_replacement && self.onset.is_before(time) {
+            return time.checked_sub(REPLACEMENT_TIME).ok();
+        }
+        let (readers, delay) = match object.kind.as_str() {
+            "ConfigMap" | "Secret" => (index.users(object, Relation::Reads), MAX_CHANGE_AGE),
+            _ => (std::slice::from_ref(object), MAX_ROLLOUT_TIME),
+        };
+        let readers = readers.iter().filter_map(|it| index.workload(it));
+        Some(
+            readers
+                .map(|reader| self.onset.effect_of(reader, time, delay))
+                .max()
+                .unwrap_or(time),
+        )
     }
 
     fn templates(&self, workload: &Workload<'a>) -> Option<Suspect> {
         let (finding, strategy) = (self.finding, self.strategy(workload));
-        self.differences.of(&workload.resource).iter().find_map(|difference| {
-            let mut changes = self.timely(difference, |time| self.is_shortly_before(time));
-            changes.retain(Change::is_of_template);
-            let parts = smallest::of_template(finding, &changes);
-            let best = parts.first()?.first().filter(|change| can_explain(finding, change))?;
-            let revert = |part: &Vec<&Change>| smallest::revert(&[part.as_slice(), &strategy].concat(), Vec::new());
-            Some(Suspect {
-                relevance: relevance(finding, best).max(Relevance::Possible),
-                remedies: parts.iter().filter_map(revert).collect(),
-                changes: parts[0].iter().map(|&change| change.clone()).collect(),
+        let follows_fault = || {
+            revisions::of(self.index, workload)
+                .get(1)
+                .is_some_and(|it| it.was_at_fault || !it.failing_pods.is_empty())
+        };
+        let differences = self.differences.of(&workload.resource).iter();
+        differences
+            .filter(|it| it.healthy_since.is_some() || !follows_fault())
+            .find_map(|difference| {
+                let mut changes = self.timely(difference, |time| self.is_shortly_before(time));
+                changes.retain(Change::is_of_template);
+                let parts = smallest::of_template(finding, &changes);
+                let best = parts.first()?.first().filter(|change| can_explain(finding, change))?;
+                let revert = |part: &Vec<&Change>| smallest::revert(&[part.as_slice(), &strategy].concat(), Vec::new());
+                let shown: Vec<_> = parts[0].iter().map(|&change| change.clone()).collect();
+                let facts = self.facts_of(difference, relevance(finding, best).max(Fit::Possible), &changes);
+                let suspect = Suspect::new(facts, shown, parts.iter().filter_map(revert).collect());
+                Some(Suspect {
+                    also_undone: changes,
+                    ..suspect
+                })
             })
-        })
     }
 
     fn configuration(&self, workload: &Workload<'a>) -> Vec<Suspect> {
@@ -160,11 +209,15 @@ impl<'a> Search<'_, 'a> {
             if let Some(deletion) = difference.deletion() {
                 let is_named =
                     self.finding.cause == Cause::ConfigMapMissing && mentions(self.finding, &config_map.name);
-                return recreate(deletion, Relevance::if_named(is_named), [restarts])
+                return recreate(self, deletion, Fit::if_named(is_named), [restarts])
                     .filter(|_| is_named || is_relevant);
             }
             let changes = self.timely(difference, |time| self.onset.follows_config(workload, time));
-            self.of_fields(changes, &restarts).filter(|_| is_relevant)
+            let is_unread = !is_reloadable(workload, config_map)
+                && last_start(workload)
+                    .is_some_and(|start| Some(start) < changes.iter().filter_map(|it| it.time).min());
+            self.of_fields(difference, changes, &restarts)
+                .filter(|_| is_relevant && !is_unread)
         };
         let suspects = config_maps(workload).filter_map(|config_map| {
             let mut differences = self.differences.of(&config_map).iter();
@@ -199,7 +252,7 @@ impl<'a> Search<'_, 'a> {
             // The Service gets a new address.
             let mut restarts = vec![proxies, callers];
             restarts.dedup();
-            recreate(deletion, Relevance::Direct, restarts)
+            recreate(self, deletion, Fit::Direct, restarts)
         });
         suspects.collect()
     }
@@ -219,8 +272,9 @@ fn restartable<'w, 'a: 'w>(workloads: impl Iterator<Item = &'w Workload<'a>>) ->
 
 /// `restarts` has the workloads to restart for each attempt.
 fn recreate(
+    search: &Search<'_, '_>,
     deletion: &Change,
-    relevance: Relevance,
+    fit: Fit,
     restarts: impl IntoIterator<Item = Vec<ResourceRef>>,
 ) -> Option<Suspect> {
     let manifest = deletion.earlier.as_ref().filter(|manifest| manifest.is_object())?;
@@ -229,9 +283,12 @@ fn recreate(
         manifest: manifest.clone(),
         restarts,
     };
-    Some(Suspect {
-        relevance,
-        changes: vec![deletion.clone()],
-        remedies: restarts.into_iter().map(remedy).collect(),
-    })
+    let changes = vec![deletion.clone()];
+    let mut facts = search.facts(fit, &changes);
+    // An object that the error misses is needed, whenever it was deleted.
+    facts
+        .healthy_time
+        .take_if(|time| fit == Fit::Direct && !(SignedDuration::ZERO..=PROVEN_AFTER).contains(time));
+    facts.acts_late = true;
+    Some(Suspect::new(facts, changes, restarts.into_iter().map(remedy).collect()))
 }

@@ -9,12 +9,12 @@ use super::{
     Change,
     config::UsedConfig,
     objects::ObjectChanges,
-    period::{MAX_CHANGE_AGE, MAX_DELAY},
+    period::MAX_CHANGE_AGE,
     revisions::{self, Revision},
     rollback::can_roll_back,
     timeline::{Rollout, Timeline},
 };
-use crate::{Cause, FIELD_MANAGER, ResourceRef, index::Index, workload::Workload};
+use crate::{Cause, Distance, Facts, Fit, ResourceRef, index::Index, weigh, workload::Workload};
 
 const MAX_CHANGES: usize = 5;
 
@@ -88,8 +88,7 @@ impl<'r, 'a> RecentChanges<'r, 'a> {
         let own = self.objects.of(&workload.resource).find(|change| is_recent(change));
         changes.extend(own.cloned());
         changes.truncate(MAX_CHANGES);
-        changes.iter_mut().for_each(|change| change.earlier = None);
-        (changes, suspect)
+        (changes.into_iter().map(Change::without_raw_values).collect(), suspect)
     }
 }
 
@@ -107,11 +106,17 @@ impl<'s, 'a> Step<'s, 'a> {
     }
 
     fn suspect(&self, since: Timestamp) -> Option<SuspectRollout> {
-        let is_shortly_before = |time: &Timestamp| *time <= since && since.duration_since(*time) <= MAX_DELAY;
-        let time = self.rollout.time.filter(is_shortly_before)?;
-        let is_own = |change: &Change| change.manager.as_deref() == Some(FIELD_MANAGER);
-        // Somebody had a reason to leave the revision before a rollback or a fix.
-        if self.rollout.is_rollback || self.changes.iter().any(is_own) || !self.earlier.failing_pods.is_empty() {
+        let time = self.rollout.time.filter(|time| *time <= since)?;
+        // An alert waits before it fires.
+        weigh(&Facts {
+            acts_late: true,
+            is_by_opsdeck: self.changes.iter().any(Change::is_by_opsdeck),
+            ..Facts::new(Fit::Possible, Distance::Own, Some(since.duration_since(time)))
+        })?;
+        // Somebody had a reason to leave the revision before a rollback.
+        let has_failed = self.rollout.is_rollback || self.earlier.was_at_fault || !self.earlier.failing_pods.is_empty();
+        // Without an error, nothing tells a client's credential from that of a server.
+        if has_failed || self.changes.iter().any(|change| change.reopened_by_undo().is_some()) {
             return None;
         }
         let changes = self.changes.iter().filter(|change| !change.is_restart());

@@ -1,29 +1,23 @@
 //! Rates how well a change fits a finding.
 
-use super::{Change, config::DATA};
+use jiff::SignedDuration;
+
+use super::{
+    Change,
+    config::DATA,
+    topics::{Topic, is_cosmetic},
+};
 use crate::{
-    Cause, Finding, ResourceRef,
+    Cause, Finding, Fit, ResourceRef,
     cause::{
         Lack,
         dependencies::{CONTAINERS, NODE_LABELS, REGISTRY, Rollout},
     },
+    graph::errors::has_own_error,
+    index::Index,
+    pod_context::needs_check,
     quantity,
 };
-
-/// The fit between a change and a problem.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Relevance {
-    Unrelated,
-    Possible,
-    /// The cause depends on the changed field, or the evidence names it.
-    Direct,
-}
-
-impl Relevance {
-    pub(super) fn if_named(is_named: bool) -> Self {
-        if is_named { Self::Direct } else { Self::Possible }
-    }
-}
 
 /// Fields of a pod that an application cannot notice.
 const PLACEMENT: &[&str] = &[
@@ -37,6 +31,17 @@ const PLACEMENT: &[&str] = &[
     "tolerations",
     "topologySpreadConstraints",
 ];
+/// Fields that cannot make a program end with an error. A kill by a probe has causes of its own.
+const OUTSIDE_OF_PROCESS: &[&str] = &[
+    "imagePullPolicy",
+    "livenessProbe",
+    "preStop",
+    "readinessProbe",
+    "requests",
+    "startupProbe",
+];
+/// A setting that has worked for this long does not cause an error about something else.
+const OFF_TOPIC_TIME: SignedDuration = SignedDuration::from_secs(90);
 /// Shorter names and values appear in a text by chance.
 const MIN_MENTION_LENGTH: usize = 4;
 
@@ -62,23 +67,77 @@ pub(super) fn depends_on_config(finding: &Finding) -> bool {
     is_general(finding) || fields.direct.contains(&DATA) || fields.possible.contains(&DATA)
 }
 
-pub(super) fn relevance(finding: &Finding, change: &Change) -> Relevance {
+pub(super) fn relevance(finding: &Finding, change: &Change) -> Fit {
     if change.is_restart() || is_remedy(finding.cause, change) {
-        return Relevance::Unrelated;
+        return Fit::Unrelated;
     }
     let dependencies = finding.cause.info().changes;
     let names = format!(".{}.", change.field.field_names().collect::<Vec<_>>().join("."));
     let touches = |parts: &[&str]| parts.iter().any(|part| touches(change, &names, part));
     let is_noticed = || change.field == DATA || (names.contains(".template.spec.") && !touches(PLACEMENT));
     if touches(dependencies.direct) {
-        Relevance::Direct
+        Fit::Direct
     } else if !(touches(dependencies.possible) || (is_general(finding) && is_noticed())) {
-        Relevance::Unrelated
+        Fit::Unrelated
     } else if is_in_evidence(finding, change) {
-        Relevance::Direct
+        Fit::Direct
+    } else if is_harmless(finding, change) {
+        Fit::Unrelated
     } else {
-        Relevance::Possible
+        by_topic(finding, change)
     }
+}
+
+/// Rates a change that the evidence does not name.
+pub(super) fn by_topic(finding: &Finding, change: &Change) -> Fit {
+    let is_program = change.is_of_image() || change.field.touches(&["command", "args"]);
+    let fits = match Topic::of(finding) {
+        Some(Topic::Code) if is_program => true,
+        Some(topic) => !change.is_of_image() && topic.concerns(change),
+        None => is_program && change.resource == finding.resource && has_own_error(finding),
+    };
+    if fits { Fit::Topical } else { Fit::Possible }
+}
+
+/// Returns whether a change cannot cause the error in the log.
+pub(super) fn is_harmless(finding: &Finding, change: &Change) -> bool {
+    let topic = Topic::of(finding);
+    let has_error = topic.is_some() || has_own_error(finding);
+    let is_exit = matches!(finding.cause, Cause::ApplicationCrash | Cause::InitContainerFailed);
+    // More lines fill a disk, and cost time.
+    let can_be_of_log = finding.cause == Cause::DiskFull || finding.cause.info().lacks == Lack::Limit;
+    has_error
+        && ((is_exit && change.field.touches(OUTSIDE_OF_PROCESS))
+            || (is_cosmetic(change) && !can_be_of_log && !mentions(finding, "level"))
+            || (topic == Some(Topic::Code)
+                && change.field.touches(&["env", "resources"])
+                && !Topic::Code.concerns(change)))
+}
+
+/// Lowers a fit that rests on time alone, if the settings have worked and the error is about others.
+pub(super) fn after_healthy_time(finding: &Finding, fit: Fit, changes: &[Change], time: Option<SignedDuration>) -> Fit {
+    let is_off_topic = Topic::of(finding).is_some_and(|topic| {
+        // Any new code can leak.
+        let can_leak = topic.is_of_load() && changes.iter().any(Change::is_of_image);
+        !can_leak && changes.iter().all(|it| it.earlier.is_some() && it.is_of_template())
+    });
+    if fit == Fit::Possible && is_off_topic && time > Some(OFF_TOPIC_TIME) {
+        Fit::Unrelated
+    } else {
+        fit
+    }
+}
+
+/// Returns whether a finding rests on the requests or the errors of pods that are ready.
+pub(super) fn is_of_ready_pods(index: &Index<'_>, finding: &Finding) -> bool {
+    let mut pods = finding
+        .concerns()
+        .filter_map(|it| index.workload(it))
+        .flat_map(|it| &it.pods);
+    let is_ready = |logging: &ResourceRef| {
+        pods.any(|pod| ResourceRef::of(*pod) == *logging && crate::pod::is_ready(pod) && !needs_check(index, pod))
+    };
+    finding.cause.is_measured() || logging_pod(finding).is_some_and(is_ready)
 }
 
 /// Returns whether a change can lead to a cause, given that the problem began with its rollout.
@@ -86,13 +145,15 @@ pub(super) fn can_explain(finding: &Finding, change: &Change) -> bool {
     let touches = |names: &[&str]| change.field.touches(names);
     let last = change.field.last_name();
     let rollout = finding.cause.info().changes.rollout;
-    relevance(finding, change) > Relevance::Unrelated
-        || rollout.is_some_and(|rollout| match rollout {
-            Rollout::Anything => true,
-            Rollout::Image => matches!(last, "image" | "imagePullPolicy" | "containers" | "initContainers"),
-            Rollout::Container => touches(&["containers", "initContainers", "securityContext"]),
-            Rollout::Volumes => touches(&["volumes"]),
-        })
+    relevance(finding, change) > Fit::Unrelated
+        || rollout
+            .filter(|_| !is_harmless(finding, change))
+            .is_some_and(|rollout| match rollout {
+                Rollout::Anything => true,
+                Rollout::Image => matches!(last, "image" | "imagePullPolicy" | "containers" | "initContainers"),
+                Rollout::Container => touches(&["containers", "initContainers", "securityContext"]),
+                Rollout::Volumes => touches(&["volumes"]),
+            })
 }
 
 /// Returns whether a change concerns a part of a path. `names` is the path without list items.
@@ -141,7 +202,14 @@ fn is_in_evidence(finding: &Finding, change: &Change) -> bool {
     // Each message about a container can have its image.
     let value = change.to.as_deref().filter(|_| !change.field.ends_with(".image"));
     let mut words = [variable, label, resource, value].into_iter().flatten();
-    words.any(|word| word.len() >= MIN_MENTION_LENGTH && !matches!(word, "true" | "false") && mentions(finding, word))
+    words.any(|word| {
+        word.len() >= MIN_MENTION_LENGTH
+            && !matches!(
+                &*word.to_lowercase(),
+                "true" | "false" | "error" | "warn" | "warning" | "info"
+            )
+            && mentions(finding, word)
+    })
 }
 
 /// Returns whether the texts of a finding contain a word.

@@ -11,7 +11,6 @@ use super::{
     Change,
     config::UsedConfig,
     diff::diff,
-    history::PROVEN_AFTER,
     managers::last_write,
     period::{MAX_CHANGE_AGE, Onset},
     relevance::{can_explain, relevance},
@@ -23,6 +22,7 @@ use crate::{
     event::{event_message, event_time, has_reason, is_warning},
     index::Index,
     metadata::{controller, name},
+    weight::PROVEN_AFTER,
     workload::Workload,
 };
 
@@ -54,7 +54,7 @@ impl<'r, 'a> Revisions<'r, 'a> {
         if !WorkloadKind::has_revisions(&resource.kind) || controller(workload.metadata?).is_some() {
             return None;
         }
-        let list = revisions::of(index, workload);
+        let list = revisions::for_finding(index, workload, finding);
         let current = list.first()?.template()?;
         Some(Self {
             index,
@@ -111,7 +111,16 @@ impl<'r, 'a> Revisions<'r, 'a> {
     /// Returns the reverts of single fields that come before a rollback, and then the rollback.
     /// `strategy` has the changes outside of the template that each of them also sets back.
     pub(super) fn narrow(&self, rollback: Remedy, strategy: &[&Change]) -> Vec<Remedy> {
-        let position = self.list.iter().position(|earlier| match &rollback {
+        let changes = self.undone_by(&rollback);
+        let mut parts = smallest::of_template(self.finding, &changes);
+        let revert = |part: Vec<&Change>| smallest::revert(&[part.as_slice(), strategy].concat(), Vec::new());
+        let whole = parts.pop().filter(|_| !strategy.is_empty()).and_then(revert);
+        let narrower = parts.into_iter().filter_map(revert);
+        narrower.chain([whole.unwrap_or(rollback)]).collect()
+    }
+
+    pub(super) fn undone_by(&self, rollback: &Remedy) -> Vec<Change> {
+        let position = self.list.iter().position(|earlier| match rollback {
             Remedy::Rollback { revision, .. } => earlier.number == Some(*revision),
             Remedy::RestoreJob { job, .. } => earlier.name == job,
             _ => false,
@@ -120,11 +129,7 @@ impl<'r, 'a> Revisions<'r, 'a> {
         for change in changes.iter_mut().filter(|_| self.workload.is_batch()) {
             change.field = format!("spec.jobTemplate.{}", change.field).into();
         }
-        let mut parts = smallest::of_template(self.finding, &changes);
-        let revert = |part: Vec<&Change>| smallest::revert(&[part.as_slice(), strategy].concat(), Vec::new());
-        let whole = parts.pop().filter(|_| !strategy.is_empty()).and_then(revert);
-        let narrower = parts.into_iter().filter_map(revert);
-        narrower.chain([whole.unwrap_or(rollback)]).collect()
+        changes
     }
 
     /// Returns whether the template has other labels than the newest revision.
@@ -141,11 +146,12 @@ impl<'r, 'a> Revisions<'r, 'a> {
 
     /// Returns the position of the newest revision that is known to work, unless it is the current
     /// one.
-    fn last_good(&self) -> Option<usize> {
+    pub(super) fn last_good(&self) -> Option<usize> {
         let set = self.index.cluster.stateful_sets.find(&self.workload.resource);
         // All replicas were ready with this revision.
         let completed = set.and_then(|set| set.status.as_ref()?.current_revision.as_deref());
-        let is_good = |revision: &Revision<'_>| revision.works || completed == Some(revision.name);
+        let is_good =
+            |revision: &Revision<'_>| revision.works || (completed == Some(revision.name) && !revision.was_at_fault);
         self.list.iter().position(is_good).filter(|position| *position > 0)
     }
 
@@ -179,7 +185,7 @@ impl<'r, 'a> Revisions<'r, 'a> {
     /// Returns whether all pods of an earlier ReplicaSet failed, or None if its events do not tell.
     fn has_failed(&self, position: usize) -> Option<bool> {
         let revision = &self.list[position];
-        if !revision.failing_pods.is_empty() {
+        if revision.was_at_fault || !revision.failing_pods.is_empty() {
             return Some(true);
         }
         let namespace = &self.workload.resource.namespace;

@@ -2,13 +2,14 @@
 
 use super::{
     CREATED, Change, created,
-    history::PROVEN_AFTER,
     period::{MAX_DELAY, TIME_TOLERANCE},
-    recall::Suspect,
-    related::Search,
-    relevance::{Relevance, mentions},
+    relevance::mentions,
+    search::Search,
+    suspect::Suspect,
 };
-use crate::{Cause, FIELD_MANAGER, Remedy, ResourceRef, workload::Workload};
+use crate::{
+    Cause, Distance, FIELD_MANAGER, Facts, Fit, Remedy, ResourceRef, weight::PROVEN_AFTER, workload::Workload,
+};
 
 /// Kinds whose new objects restrict the workloads that already exist.
 pub(super) const KINDS: &[&str] = &[
@@ -68,11 +69,13 @@ pub(super) fn suspects(search: &Search<'_, '_>, workload: &Workload<'_>) -> Vec<
         let creation = (objects.of_kind(kind, namespace).filter(is_new)).find(|change| is_blamed(&change.resource));
         if let Some(creation) = creation {
             let resource = creation.resource.clone();
-            suspects.push(Suspect {
-                relevance: Relevance::Possible,
-                changes: vec![creation.clone()],
-                remedies: vec![Remedy::Delete { resource }],
-            });
+            let changes = vec![creation.clone()];
+            let fit = Fit::if_named(kind != "NetworkPolicy" || finding.resource == resource);
+            let facts = Facts {
+                acts_late: true,
+                ..search.facts(fit, &changes)
+            };
+            suspects.push(Suspect::new(facts, changes, vec![Remedy::Delete { resource }]));
         } else if kind != "ResourceQuota" {
             // `revert` knows which changes of a quota make it stricter.
             let changed = search.differences.objects(kind, namespace).into_iter();
@@ -82,5 +85,5 @@ pub(super) fn suspects(search: &Search<'_, '_>, workload: &Workload<'_>) -> Vec<
             }));
         }
     }
-    suspects
+    suspects.into_iter().map(|it| it.at(Distance::Dependency)).collect()
 }

@@ -2,27 +2,22 @@
 
 use super::{
     Change, DELETED,
-    history::PROVEN_AFTER,
     period::{MAX_DELAY, Onset},
-    relevance::{Relevance, mentions},
+    relevance::mentions,
+    search::Search,
     smallest,
+    suspect::Suspect,
 };
 use crate::{
-    Cause, FIELD_MANAGER, Finding, Remedy, cause::Lack, event::event_time, index::Index, quantity, rules,
-    workload::Workload,
+    Cause, FIELD_MANAGER, Facts, Finding, Fit, Remedy, cause::Lack, event::event_time, index::Index, quantity, rules,
+    weight::PROVEN_AFTER, workload::Workload,
 };
 
 const REPLICAS: &str = "spec.replicas";
 
-/// The undoing of one update of an object.
-pub(super) struct Revert {
-    pub remedy: Remedy,
-    /// True if a field had also changed shortly before, so that its earlier value can be wrong too.
-    pub is_doubtful: bool,
-}
-
 /// Returns the revert of the update that explains a problem best.
-pub(super) fn of_update(index: &Index<'_>, finding: &Finding, rated: &[(Relevance, Change)]) -> Option<Revert> {
+pub(super) fn of_update(search: &Search<'_, '_>, rated: &[(Fit, Change)]) -> Option<Suspect> {
+    let (index, finding) = (search.index, search.finding);
     let candidates: Vec<_> = rated
         .iter()
         .filter(|(_, change)| change.earlier.is_some() && still_stands(index, change))
@@ -41,7 +36,16 @@ pub(super) fn of_update(index: &Index<'_>, finding: &Finding, rated: &[(Relevanc
         times.is_some_and(|(before, time)| time.duration_since(before) < PROVEN_AFTER)
     });
     let remedy = smallest::revert(&update, Vec::new())?;
-    Some(Revert { remedy, is_doubtful })
+    let changes: Vec<_> = update.into_iter().cloned().collect();
+    // Quotas and taints have no effect until the next pod is needed.
+    let facts = Facts {
+        acts_late: true,
+        ..search.facts(*fit, &changes)
+    };
+    Some(Suspect {
+        is_doubtful,
+        ..Suspect::new(facts, changes, vec![remedy])
+    })
 }
 
 /// Returns the observed changes of the field of a change, newest first.
@@ -61,8 +65,8 @@ fn still_stands(index: &Index<'_>, change: &Change) -> bool {
 }
 
 /// Returns whether a change has the direction and the object that lead to a problem.
-fn is_harmful(index: &Index<'_>, finding: &Finding, relevance: Relevance, change: &Change) -> bool {
-    let is_direct = relevance == Relevance::Direct;
+fn is_harmful(index: &Index<'_>, finding: &Finding, relevance: Fit, change: &Change) -> bool {
+    let is_direct = relevance == Fit::Direct;
     let is_own = change.resource == finding.resource;
     let is_named = || is_own || mentions(finding, &change.resource.name);
     let is_recent = change.time.is_some_and(|time| index.age(time) <= MAX_DELAY);
@@ -123,6 +127,28 @@ pub(super) fn of_replicas(
     };
     let workload = resource.clone();
     (replicas > 0).then_some(Remedy::Scale { workload, replicas })
+}
+
+/// Returns the last change of the replicas if it has raised them, and their earlier number.
+pub(super) fn scale_up(index: &Index<'_>, workload: &Workload<'_>) -> Option<(Change, i32)> {
+    let unknown = Change::new(workload.resource.clone(), REPLICAS);
+    let change = history(index, &unknown).next().cloned().or_else(|| {
+        let (earlier, time) = last_scale_up(index, workload).filter(|(earlier, _)| *earlier > 0)?;
+        // A rollout scales ReplicaSets, too.
+        let rollouts = index
+            .replica_sets(&workload.resource)
+            .iter()
+            .filter_map(|it| super::created(&it.metadata));
+        let is_first = workload.metadata.and_then(crate::metadata::revision) == Some(1);
+        (is_first || time.duration_since(rollouts.max()?) > PROVEN_AFTER).then(|| Change {
+            from: Some(earlier.to_string()),
+            to: Some(workload.desired.to_string()),
+            time: Some(time),
+            ..unknown.clone()
+        })
+    })?;
+    let earlier = change.from.as_ref()?.parse().ok()?;
+    (earlier < workload.desired).then_some((change, earlier))
 }
 
 /// Returns the earlier replicas of a Deployment and the time of their change, from its events.

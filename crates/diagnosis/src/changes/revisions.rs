@@ -1,6 +1,6 @@
 //! The revisions of a workload: its ReplicaSets, ControllerRevisions or Jobs.
 
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeMap};
 
 use jiff::Timestamp;
 use k8s_openapi::{
@@ -12,8 +12,9 @@ use k8s_openapi::{
 };
 use serde_json::Value;
 
-use super::{created, period::TIME_TOLERANCE};
+use super::{created, period::TIME_TOLERANCE, relevance::is_of_ready_pods};
 use crate::{
+    Finding,
     index::Index,
     job::condition,
     metadata::{self, annotation, controller, name},
@@ -61,7 +62,12 @@ pub(super) struct Revision<'a> {
     pub first_pod: Option<Timestamp>,
     /// True if a pod serves, or if the Job has completed.
     pub works: bool,
+    /// True if an earlier diagnosis has blamed its rollout.
+    pub was_at_fault: bool,
+    pub reason: Option<&'a str>,
     pub failing_pods: Vec<&'a Pod>,
+    /// The numbers of its earlier rollouts, with commas.
+    earlier_numbers: &'a str,
     template: Template<'a>,
 }
 
@@ -82,6 +88,9 @@ impl<'a> Revision<'a> {
             is_reused: history(metadata).next().is_some(),
             first_pod: None,
             works: false,
+            was_at_fault: false,
+            reason: metadata::change_cause(metadata),
+            earlier_numbers: history(metadata).next().map_or("", |(_, numbers)| numbers),
             failing_pods: Vec::new(),
             template,
         }
@@ -95,6 +104,10 @@ impl<'a> Revision<'a> {
         } else if is_ready(pod) && !workload.is_batch() {
             self.works = true;
         }
+    }
+
+    pub(super) fn has_had_number(&self, number: i64) -> bool {
+        self.number == Some(number) || self.earlier_numbers.split(',').any(|it| it.parse() == Ok(number))
     }
 
     /// Estimates the latest rollout without the field managers of the workload.
@@ -162,6 +175,22 @@ pub(super) fn of<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Revision
             revision.add_pod(index, workload, pod);
         }
     }
+    for revision in &mut revisions {
+        revision.was_at_fault = index.cluster.past.faults.has_failed(resource, revision.name);
+    }
+    revisions
+}
+
+/// Returns the revisions like [`of`]. A ready pod proves its revision only if the finding is about
+/// pods of this workload that are not ready.
+pub(super) fn for_finding<'a>(index: &Index<'a>, workload: &Workload<'a>, finding: &Finding) -> Vec<Revision<'a>> {
+    let is_bystander =
+        index.workload(&finding.resource).is_some() && finding.concerns().all(|it| *it != workload.resource);
+    let tells_nothing = is_bystander || is_of_ready_pods(index, finding);
+    let mut revisions = of(index, workload);
+    for revision in revisions.iter_mut().skip(1) {
+        revision.works &= !tells_nothing && !revision.was_at_fault;
+    }
     revisions
 }
 
@@ -217,6 +246,14 @@ pub(crate) fn old_revision(replica_set: &ReplicaSet) -> Option<ControllerRevisio
         && metadata.deletion_timestamp.is_none();
     let template = metadata.annotations.as_ref()?.get(TEMPLATE_ANNOTATION);
     let template = template.filter(|_| is_old)?;
+    let reason = metadata
+        .annotations
+        .as_ref()?
+        .get_key_value(metadata::CHANGE_CAUSE_ANNOTATION);
+    let annotations: BTreeMap<_, _> = history(metadata)
+        .chain(reason)
+        .map(|(key, value)| (key.clone(), value.clone()))
+        .collect();
     Some(ControllerRevision {
         revision: metadata::revision(metadata)?,
         data: Some(RawExtension(template.as_str().into())),
@@ -225,9 +262,7 @@ pub(crate) fn old_revision(replica_set: &ReplicaSet) -> Option<ControllerRevisio
             namespace: metadata.namespace.clone(),
             creation_timestamp: metadata.creation_timestamp.clone(),
             owner_references: metadata.owner_references.clone(),
-            annotations: history(metadata)
-                .next()
-                .map(|(key, _)| [(key.clone(), String::new())].into()),
+            annotations: (!annotations.is_empty()).then_some(annotations),
             ..ObjectMeta::default()
         },
     })

@@ -4,9 +4,9 @@ use opsdeck_fields::{FieldPath, Step};
 
 use super::{
     Change,
-    relevance::{Relevance, can_explain, mentions, relevance},
+    relevance::{can_explain, mentions, relevance},
 };
-use crate::{Cause, Finding, Remedy, ResourceRef};
+use crate::{Cause, Finding, Fit, Remedy, ResourceRef};
 
 /// Fields that are only valid, or only make sense, together.
 const COUPLED: &[&[&str]] = &[
@@ -18,8 +18,8 @@ const COUPLED: &[&[&str]] = &[
     &["startupProbe"],
 ];
 
-/// Returns the parts of the changes of a pod template: the blamed fields, then all that can explain
-/// the problem, then everything. The change that explains it best comes first in each part.
+/// Returns the parts of the changes of a pod template: the blamed fields, those about the error,
+/// all that can explain it, and everything. The change that fits best comes first in each part.
 ///
 /// An image that is not blamed is only in the last part, because it may have migrated data.
 pub(super) fn of_template<'c>(finding: &Finding, changes: &'c [Change]) -> Vec<Vec<&'c Change>> {
@@ -27,11 +27,17 @@ pub(super) fn of_template<'c>(finding: &Finding, changes: &'c [Change]) -> Vec<V
     all.sort_by_key(|change| std::cmp::Reverse((relevance(finding, change), can_explain(finding, change))));
     let is_blamed = |change: &Change| {
         // A missing command blames the image only if the command is unchanged.
-        relevance(finding, change) == Relevance::Direct
-            && !(change.is_of_image() && finding.cause == Cause::CommandNotFound)
+        relevance(finding, change) == Fit::Direct && !(change.is_of_image() && finding.cause == Cause::CommandNotFound)
     };
     let is_suspect = |change: &Change| is_blamed(change) || (!change.is_of_image() && can_explain(finding, change));
-    distinct([with_coupled(&all, is_blamed), with_coupled(&all, is_suspect), all])
+    let is_topical =
+        |change: &Change| is_blamed(change) || (!change.is_of_image() && relevance(finding, change) == Fit::Topical);
+    distinct([
+        with_coupled(&all, is_blamed),
+        with_coupled(&all, is_topical),
+        with_coupled(&all, is_suspect),
+        all,
+    ])
 }
 
 /// Returns the parts of the changes of another object: those that the evidence names, then all.

@@ -50,7 +50,22 @@ impl<'t, 'a> Timeline<'t, 'a> {
     pub(super) fn step(&self, position: usize, old: &Value, new: &Value) -> (Rollout, Vec<Change>) {
         let mut changes = self.diff(old, new);
         let rollout = self.rollout(position, &changes);
-        changes.iter_mut().for_each(|change| self.attribute(change, rollout));
+        let current = self.revisions[0].template().filter(|_| position > 0);
+        let later = current.map(|current| self.diff(new, &current)).unwrap_or_default();
+        // The annotation stays until somebody replaces it, and a rollback restores an old one.
+        let (revision, earlier) = (&self.revisions[position], self.revisions.get(position + 1));
+        let is_new = |reason: &&str| !revision.is_reused && earlier.is_none_or(|it| it.reason != Some(*reason));
+        for change in &mut changes {
+            self.attribute(change, rollout);
+            change.reason = revision.reason.filter(is_new).map(Into::into);
+            // The manager of a field has written only its present value.
+            if later
+                .iter()
+                .any(|it| it.field.starts_with(&*change.field) || change.field.starts_with(&*it.field))
+            {
+                change.manager = None;
+            }
+        }
         (rollout, changes)
     }
 

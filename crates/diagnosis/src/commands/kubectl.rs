@@ -39,6 +39,7 @@ impl Remedy {
             Self::ReplacePods { pods, .. } => {
                 Some(Verb::Delete.of(&ResourceRef::new("Pod", &resource.namespace, pods.first()?)))
             }
+            Self::SuspendJob { .. } => Some(Verb::Patch.of(resource).with(&["-p", r#"{"spec":{"suspend":true}}"#])),
             Self::Delete { .. } => Some(Verb::Delete.of(resource)),
             Self::DeleteOutdatedPod { pod, .. } => {
                 Some(Verb::Delete.of(&ResourceRef::new("Pod", &resource.namespace, pod)))

@@ -18,7 +18,8 @@ pub(crate) fn attach(index: &Index<'_>, findings: &mut [Finding]) {
 
 fn of(index: &Index<'_>, finding: &Finding) -> Vec<PathStep> {
     let root = &finding.resource;
-    let change = finding.changes.first().map(|change| PathStep {
+    let blamed = finding.changes.first().filter(|it| it.blame.is_some());
+    let change = blamed.map(|change| PathStep {
         field: Some(change.field.to_string()),
         ..step(PathRole::Change, &change.resource)
     });

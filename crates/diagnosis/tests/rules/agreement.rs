@@ -34,7 +34,7 @@ pub(crate) fn check(finding: &Finding, cluster: &Cluster) {
         (Some(command), Some(first)) => command.contains(&first.target.name) || command.starts_with("opsdeck fix"),
         (Some(command), None) => MANUAL.iter().any(|part| command.contains(part)),
         // kubectl has no command that runs a Job again.
-        (None, Some(first)) => first.target.kind == "Job",
+        (None, Some(first)) => first.target.kind == "Job" || matches!(finding.remedies[0], Remedy::ReplacePods { .. }),
         (None, None) => true,
     };
     assert!(agrees, "{command:?} against {proposals:?}");
@@ -66,10 +66,10 @@ fn check_advice(finding: &Finding) {
         Some(Remedy::RaiseMemoryLimit { limit, .. }) => format!("to {limit}"),
         Some(Remedy::Uncordon { node }) => format!("Uncordon the node {}", node.name),
         Some(Remedy::RaiseMaximum { .. }) => "Raise the maximum".into(),
-        Some(
-            Remedy::Correct { .. } | Remedy::RetryJob { .. } | Remedy::Restart { .. } | Remedy::ReplacePods { .. },
-        )
-        | None => return,
+        Some(Remedy::Restart { workload, .. }) => format!("Restart {workload}"),
+        Some(Remedy::SuspendJob { job }) => format!("Suspend {job}"),
+        Some(Remedy::ReplacePods { .. }) => "New pods can end the symptom".into(),
+        Some(Remedy::Correct { .. } | Remedy::RetryJob { .. }) | None => return,
     };
     assert!(text.contains(&words), "{text} beside {command}");
 }

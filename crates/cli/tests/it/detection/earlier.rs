@@ -24,7 +24,7 @@ async fn next_incident_lists_repair_by_hand() {
             to: Some("second-password".into()),
             time: Some(test.now + MINUTE * minute),
             manager: Some(manager.into()),
-            earlier: None,
+            ..Change::default()
         });
         test.after(1, &missing_image("checkout", test.now)).await;
         test.after(1, &[]).await;

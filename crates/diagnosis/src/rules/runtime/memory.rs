@@ -6,6 +6,8 @@ use serde_json::json;
 use super::end_evidence;
 use crate::{
     Cause, Finding, Fix, Remedy,
+    changes::measured_memory,
+    metadata::created,
     pod::{ContainerView, node_name},
     pod_context::PodContext,
     quantity,
@@ -121,7 +123,12 @@ fn double_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix 
 /// Returns twice a limit, or as much as nodes and quotas have room for. None if that is too little.
 fn affordable_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, limit: &str) -> Option<String> {
     let (index, workload) = (pod.index, pod.workload);
-    let (present, wanted) = (quantity::bytes(limit)?, doubled(limit));
+    let present = quantity::bytes(limit)?;
+    // The pods can have had a higher limit before.
+    let start = workload.pods.iter().filter_map(|pod| created(&pod.metadata)).max();
+    let used = start.and_then(|start| measured_memory(index, workload, start));
+    let needed = used.unwrap_or(0).max(present);
+    let wanted = doubled(&needed.to_string());
     let nodes = workload
         .pods
         .iter()
@@ -140,9 +147,9 @@ fn affordable_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, lim
     let replicas = i64::try_from(workload.pods.len()).ok()?;
     let by_quotas = rooms.map(|room| room.saturating_add(present.saturating_mul(replicas)) / (replicas + 1));
     match sizes.map(|size| size / 100 * MAX_NODE_PERCENT).chain(by_quotas).min() {
-        Some(highest) if highest < quantity::bytes(&wanted)? => (highest
-            >= present.saturating_add(present / 100 * MIN_RAISE_PERCENT))
-        .then(|| format!("{}Mi", highest >> 20)),
+        Some(highest) if highest < quantity::bytes(&wanted)? => {
+            (highest >= needed.saturating_add(needed / 100 * MIN_RAISE_PERCENT)).then(|| format!("{}Mi", highest >> 20))
+        }
         _ => Some(wanted),
     }
 }

@@ -1,0 +1,210 @@
+//! Processes that are older than their inputs, and the restart as the last remedy.
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Pod;
+use opsdeck_api::phrase;
+
+use super::{
+    CREATED, Change,
+    config::{UsedConfig, is_reloadable},
+    created,
+    relevance::{is_of_ready_pods, mentions},
+    search::Search,
+    suspect::Suspect,
+    topics::{Topic, has_any},
+    used_config,
+};
+use crate::{
+    Cause, Distance, Facts, Fit, Infrastructure, Remedy,
+    graph::{Relation, errors::is_address},
+    metadata::name,
+    pod::{is_active, ready_since, started_at},
+    rules::{self, hosts},
+    settings::words,
+    workload::Workload,
+};
+
+/// A client that still fails so long after the return of its server does not connect again.
+const RECONNECT_TIME: SignedDuration = SignedDuration::from_secs(20);
+/// A pod that has worked for less fails from its start, and so would a new one.
+const MIN_WORKING_TIME: SignedDuration = SignedDuration::from_secs(30);
+/// Programs beside databases that lose data with a restart.
+const STORES: &str = "activemq|beanstalkd|consul|emqx|etcd|hazelcast|kafka|memcached|minio|mosquitto|nats|nsqd|\
+                      rabbitmq|vault|zookeeper";
+
+impl<'a> Search<'_, 'a> {
+    /// Returns the suspects among the failing workloads, and those that they talk to.
+    pub(super) fn stale_processes(&self, own: &Workload<'a>) -> Vec<Suspect> {
+        let index = self.index;
+        let mut objects = std::collections::BTreeSet::from_iter(self.affected().iter().cloned());
+        // Either side can have the old credential or certificate.
+        if matches!(self.topic, Some(Topic::Login | Topic::Tls)) {
+            objects.extend(self.dependencies(own));
+            objects.extend(index.callers(&own.resource).into_iter().cloned());
+        }
+        objects.retain(|it| it.namespace == own.resource.namespace);
+        let others = objects.iter().filter_map(|it| index.workload(it));
+        let workloads = [own].into_iter().chain(others);
+        let workloads =
+            workloads.filter(|it| it.resource.has_rollouts() && (self.topic == Some(Topic::Tls) || !is_store(it)));
+        let suspects = workloads.flat_map(|it| [self.outdated_config(it), self.outdated_address(it)]);
+        suspects.flatten().collect()
+    }
+
+    fn outdated_config(&self, workload: &Workload<'a>) -> Option<Suspect> {
+        // A newer pod that fails as well has read the present values.
+        let start = last_start(workload)?;
+        let known = used_config(workload).flat_map(|object| self.differences.of(&object).first());
+        let mut changes: Vec<_> = known.flat_map(|it| it.changes.iter().copied().cloned()).collect();
+        let mut undetailed = UsedConfig::of(self.index, workload, Cause::UnknownCause).changes;
+        undetailed.retain(|it| changes.iter().all(|known| known.resource != it.resource));
+        changes.extend(undetailed);
+        changes.retain(|change| change.time > Some(start) && !change.is_of_whole_object());
+        let fit = |change: &Change| {
+            let [old, new] = change.settings().map(|settings| {
+                let values = settings
+                    .iter()
+                    .flat_map(|it| crate::named_hosts(&it.value).into_iter().chain([it.value.clone()]));
+                Vec::from_iter(values.filter(|value| value.len() > "false".len() && mentions(self.finding, value)))
+            });
+            let is_unread = !is_reloadable(workload, &change.resource);
+            match self.topic {
+                _ if old.iter().any(|value| !new.contains(value)) => Some(Fit::Direct),
+                Some(Topic::Login | Topic::Tls) if change.resource.kind == "Secret" => Some(Fit::Topical),
+                Some(topic @ Topic::Tls) if topic.concerns(change) => Some(Fit::Topical),
+                Some(topic @ (Topic::Login | Topic::Address))
+                    if is_unread && (change.earlier.is_none() || topic.concerns(change)) =>
+                {
+                    Some(Fit::Topical)
+                }
+                _ => None,
+            }
+        };
+        let rated = changes.into_iter().filter_map(|change| Some((fit(&change)?, change)));
+        let (fit, change) = rated.max_by_key(|(fit, change)| (*fit, change.time))?;
+        // The old value can stay valid for weeks, so only a short healthy time tells something.
+        let healthy_time = change.time.and_then(|time| self.onset.healthy_time(time));
+        let healthy_time = healthy_time
+            .filter(|time| time.as_mins() < 4)
+            .map(|time| time.max(SignedDuration::ZERO));
+        Some(restart(workload, Facts::new(fit, Distance::Own, healthy_time), change))
+    }
+
+    /// Returns the suspect for a client whose server has new pods or a new Service.
+    fn outdated_address(&self, client: &Workload<'a>) -> Option<Suspect> {
+        let (index, start) = (self.index, last_start(client)?);
+        let renewals = self.dependencies(client).into_iter().filter_map(|object| {
+            let Some(server) = index.workload(&object) else {
+                let time = created(&index.service(&object.namespace, &object.name)?.metadata)?;
+                return Some((time, time, object));
+            };
+            let pods = server
+                .pods
+                .iter()
+                .filter(|pod| server.has_all_replicas() && is_active(pod));
+            let (time, pod) = pods
+                .filter_map(|pod| Some((ready_since(pod)?, *pod)))
+                .max_by_key(|(time, _)| *time)?;
+            Some((started_at(pod)?, time, object))
+        });
+        let renewals = renewals.filter(|(time, ..)| time.duration_since(start) > MIN_WORKING_TIME);
+        let (time, ready, input) = renewals.max()?;
+        let lines = self.finding.evidence.iter().filter(|fact| fact.is_from_log());
+        let last_error = lines.clone().filter_map(|fact| fact.time).max().unwrap_or(index.now);
+        let names_lost_address = lines.into_iter().any(|fact| {
+            let mut servers = hosts::servers(&fact.text).into_iter();
+            servers
+                .any(|(host, _)| is_address(&host) && host.parse().is_ok_and(|it: std::net::Ipv4Addr| it.is_private()))
+                && hosts::look_up(index, client, &fact.text).is_none()
+        });
+        let fit = match self.topic {
+            _ if last_error.duration_since(ready) < RECONNECT_TIME => return None,
+            Some(Topic::Address | Topic::Delay) if names_lost_address => Fit::Direct,
+            Some(Topic::LostConnection) => Fit::Topical,
+            Some(Topic::Address | Topic::Delay) | None if input.kind == "Service" => Fit::Topical,
+            Some(Topic::Address | Topic::Delay) | None => Fit::Possible,
+            Some(_) => return None,
+        };
+        // The errors begin when the old server stops, which can be before the new one starts.
+        let healthy_time = self.onset.healthy_time(time).map(|time| time.max(SignedDuration::ZERO));
+        let distance = if fit > Fit::Possible {
+            Distance::Own
+        } else {
+            Distance::Neighbor
+        };
+        let is_service = input.kind == "Service";
+        let mut suspect = restart(
+            client,
+            Facts::new(fit, distance, healthy_time),
+            Change::of_object(input, CREATED, time),
+        );
+        suspect.changes.retain(|_| is_service);
+        Some(suspect)
+    }
+
+    /// Returns the replacement of ready, stateless pods that have worked before.
+    pub(super) fn last_remedy(&self) -> Option<Remedy> {
+        let (index, finding, workload) = (self.index, self.finding, self.workload()?);
+        let is_unexplained = matches!(finding.cause, Cause::RequestsFail | Cause::SlowResponses)
+            && is_of_ready_pods(index, finding)
+            && finding.blames.as_ref().and_then(Infrastructure::of).is_none();
+        let is_stateless = workload.resource.kind == "Deployment"
+            && !is_store(workload)
+            && index.needs(&workload.resource, Relation::Mounts).is_empty();
+        let has_worked = |pod: &&Pod| {
+            is_active(pod) && started_at(pod).and_then(|start| self.onset.healthy_time(start)) >= Some(MIN_WORKING_TIME)
+        };
+        let mut pods: Vec<_> = workload
+            .pods
+            .iter()
+            .copied()
+            .filter(has_worked)
+            .map(|pod| name(&pod.metadata).to_owned())
+            .collect();
+        let patterns = || {
+            index
+                .cluster
+                .log_counts
+                .containers(&workload.resource)
+                .flat_map(|(_, it)| it.patterns.values())
+        };
+        pods.sort_by_cached_key(|pod| (!patterns().any(|error| error.pods.contains(pod)), pod.clone()));
+        (is_unexplained && is_stateless && workload.has_all_replicas() && !pods.is_empty()).then(|| {
+            Remedy::ReplacePods {
+                workload: workload.resource.clone(),
+                pods,
+            }
+        })
+    }
+}
+
+fn restart(workload: &Workload<'_>, facts: Facts, change: Change) -> Suspect {
+    let (workload, input) = (workload.resource.clone(), change.resource.clone());
+    let sentence = match input.kind.as_str() {
+        "ConfigMap" | "Secret" => phrase!(
+            "The pods of {workload} started before the last change of {input}, and can still have its old values."
+        ),
+        "Service" => phrase!("The pods of {workload} are older than {input}, and can still use its old address."),
+        _ => phrase!(
+            "The pods of {workload} are older than those of {input}, and can still use an old address or connection."
+        ),
+    };
+    Suspect::new(facts, vec![change], vec![Remedy::Restart { workload, input }]).explained(sentence)
+}
+
+/// Returns the start of the newest process. None if a pod does not run.
+pub(super) fn last_start(workload: &Workload<'_>) -> Option<Timestamp> {
+    let starts = workload
+        .pods
+        .iter()
+        .filter(|pod| is_active(pod))
+        .map(|pod| started_at(pod));
+    starts.collect::<Option<Vec<_>>>()?.into_iter().max()
+}
+
+pub(super) fn is_store(workload: &Workload<'_>) -> bool {
+    let mut programs = workload
+        .containers()
+        .flat_map(|it| it.image.iter().chain(it.command.iter().flatten().take(1)));
+    rules::is_database(workload) || programs.any(|program| has_any(&words(program), STORES))
+}

@@ -1,0 +1,125 @@
+//! The kinds of errors, each with the settings that can cause it.
+
+use super::Change;
+use crate::{Cause, Finding, settings::words};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Topic {
+    /// The program cannot be loaded.
+    Code,
+    Tls,
+    Login,
+    /// Something shared is used up.
+    Capacity,
+    Address,
+    Delay,
+    /// A connection has ended, and is still used.
+    LostConnection,
+}
+
+const LOAD: &str = "batch buffer cache client concurren conn count delay instances interval keep limit lock max memory \
+                    parallel poll pool prefetch proc queue quota rate replicas retention retr size thread timeout ttl \
+                    worker";
+const ADDRESS: &str = "addr backend bind broker dsn endpoint host listen port server upstream uri url";
+
+/// Each topic has the words of its errors, and the starts of words in the names of its settings.
+/// The first one that matches counts.
+const TOPICS: &[(Topic, &str, &str)] = &[
+    (
+        Topic::Code,
+        "no module named|cannot find module|module not found|import error|class not found|no class def|no such method|\
+         undefined symbol|loading shared|cannot load such file|unsupported class version",
+        "class home lib module opt path preload python",
+    ),
+    (
+        Topic::Tls,
+        "certificate|x509|handshake|sslerror",
+        "cacert cert cipher crt pem ssl tls trust verify",
+    ),
+    (
+        Topic::Login,
+        "authentication|auth failed|authorization|unauthorized|unauthenticated|not authorized|not authorised|\
+         password|credential|credentials|noauth|wrongpass|invalid token|bad token|token expired|api key|\
+         invalid signature|access refused|access denied for|login failed|status 401|http 401|error 401|code 401",
+        "acl auth cred key login pass secret token user",
+    ),
+    (
+        Topic::Capacity,
+        "too many|max number|maximum|max connections|exhausted|pool|rate limit|limit exceeded|limit reached|quota|\
+         slots|full|out of memory|oom|no space|slow consumer|overloaded|throttled|too large|too big",
+        LOAD,
+    ),
+    (
+        Topic::Address,
+        "connection refused|econnrefused|no such host|no route|unreachable|ehostunreach|not resolve|name resolution|\
+         service not known|enotfound|unknown host|no server available|no live upstreams",
+        ADDRESS,
+    ),
+    (
+        Topic::Delay,
+        "timeout|timed out|etimedout|deadline|locked|deadlock|lock wait|busy|backlog|lag",
+        LOAD,
+    ),
+    (
+        Topic::LostConnection,
+        "broken pipe|epipe|connection reset|econnreset|closed|not connected|gone away|eof|connection lost|\
+         lost connection|stale",
+        "conn idle keep lifetime timeout",
+    ),
+];
+/// Names of settings that change only what a program says about itself.
+const COSMETIC: &str = "log level|loglevel|logging level|log format|rust log|verbose|verbosity|app version|git sha|\
+                        git commit|build id|build number|sentry release";
+
+impl Topic {
+    pub(super) fn of(finding: &Finding) -> Option<Self> {
+        let of_cause = match finding.cause {
+            Cause::DatabaseAuthenticationFailed => return Some(Self::Login),
+            Cause::DatabaseConnectionsExhausted | Cause::DiskFull | Cause::OutOfMemory | Cause::CPUOverload => {
+                return Some(Self::Capacity);
+            }
+            Cause::SlowResponses => Some(Self::Delay),
+            Cause::DatabaseUnreachable | Cause::DNSResolutionFailed | Cause::ServiceAddressWrong => Some(Self::Address),
+            _ => None,
+        };
+        let mut lines = finding.evidence.iter().filter(|fact| fact.is_from_log());
+        // Python's HTTP client names its pool in each error.
+        let of_line = |line: &str| {
+            let words = words(&line.replace("ConnectionPool(", " "));
+            TOPICS.iter().find(|(_, errors, _)| has_any(&words, errors))
+        };
+        lines
+            .find_map(|fact| of_line(&fact.text))
+            .map(|(topic, ..)| *topic)
+            .or(of_cause)
+    }
+
+    /// Returns whether another user of the same server can cause such an error.
+    pub(super) fn is_of_load(self) -> bool {
+        matches!(self, Self::Capacity | Self::Delay)
+    }
+
+    pub(super) fn concerns(self, change: &Change) -> bool {
+        let settings = change.settings().concat();
+        let starts = TOPICS
+            .iter()
+            .filter(|(topic, ..)| *topic == self)
+            .map(|(.., starts)| *starts);
+        // Packets to a wrong address get no answer.
+        let starts = starts.chain((self == Self::Delay).then_some(ADDRESS));
+        let names = settings.iter().flat_map(|setting| &setting.name);
+        (starts.flat_map(str::split_whitespace)).any(|start| names.clone().any(|word| word.starts_with(start)))
+            || (self == Self::Login && change.reopened_by_undo().is_some())
+    }
+}
+
+pub(super) fn is_cosmetic(change: &Change) -> bool {
+    let settings = change.settings().concat();
+    !settings.is_empty() && settings.iter().all(|setting| has_any(&setting.name, COSMETIC))
+}
+
+/// `phrases` has sequences of words, with `|` between them.
+pub(super) fn has_any(words: &[String], phrases: &str) -> bool {
+    let text = format!(" {} ", words.join(" "));
+    phrases.split('|').any(|phrase| text.contains(&format!(" {phrase} ")))
+}
