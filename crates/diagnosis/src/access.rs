@@ -163,5 +163,16 @@ pub(crate) fn is_credential(setting: &Setting) -> bool {
         }
     });
     let is_amount = setting.value.len() <= 6 && setting.value.starts_with(|c: char| c.is_ascii_digit());
-    (is_named && !is_amount) || setting.value.contains("Bearer ")
+    // `proxy_pass` has an address.
+    let is_address = setting.value.contains("://")
+        || setting
+            .name
+            .iter()
+            .any(|word| matches!(&**word, "fastcgi" | "grpc" | "proxy" | "uwsgi"))
+            && setting.name.last().is_some_and(|word| word == "pass");
+    (is_named
+        && !is_amount
+        && !is_address
+        && demands_login(setting).is_none_or(|_| setting.value.len() > "false".len()))
+        || setting.value.contains("Bearer ")
 }

@@ -7,7 +7,7 @@ use super::{
     Change,
     diff::diff,
     period::{MAX_DELAY, MAX_ROLLOUT_TIME, Onset},
-    relevance::{after_healthy_time, relevance},
+    relevance::{after_healthy_time, is_harmless, relevance},
     revisions::{self, Revision},
     timeline::{Rollout, Timeline},
 };
@@ -161,7 +161,11 @@ impl<'a> History<'_, 'a> {
         let splits_pods = earlier.works && !current.works;
         let best = changes
             .iter()
-            .map(|change| relevance(self.finding, change))
+            .map(|change| {
+                // The pods without it work, however harmless it seems.
+                let is_refuted = splits_pods && is_harmless(self.finding, change);
+                relevance(self.finding, change).max(if is_refuted { Fit::Possible } else { Fit::Unrelated })
+            })
             .max()
             .unwrap_or(Fit::Unrelated);
         Facts {

@@ -101,17 +101,13 @@ pub(super) fn by_topic(finding: &Finding, change: &Change) -> Fit {
 
 /// Returns whether a change cannot cause the error in the log.
 pub(super) fn is_harmless(finding: &Finding, change: &Change) -> bool {
-    let topic = Topic::of(finding);
-    let has_error = topic.is_some() || has_own_error(finding);
+    let has_error = Topic::of(finding).is_some() || has_own_error(finding);
     let is_exit = matches!(finding.cause, Cause::ApplicationCrash | Cause::InitContainerFailed);
     // More lines fill a disk, and cost time.
     let can_be_of_log = finding.cause == Cause::DiskFull || finding.cause.info().lacks == Lack::Limit;
     has_error
         && ((is_exit && change.field.touches(OUTSIDE_OF_PROCESS))
-            || (is_cosmetic(change) && !can_be_of_log && !mentions(finding, "level"))
-            || (topic == Some(Topic::Code)
-                && change.field.touches(&["env", "resources"])
-                && !Topic::Code.concerns(change)))
+            || (is_cosmetic(change) && !can_be_of_log && !mentions(finding, "level")))
 }
 
 /// Lowers a fit that rests on time alone, if the settings have worked and the error is about others.

@@ -137,7 +137,9 @@ impl<'s, 'a> Search<'s, 'a> {
             protection: protection.map(|change| self.advice_on_protection(change)),
             is_by_time_alone: remedies
                 .first()
-                .map_or(blame == Some(Blame::Time), |it| by_time_alone.contains(it)),
+                .map_or(blame == Some(Blame::Time) && !self.rules_out_rollback(), |it| {
+                    by_time_alone.contains(it)
+                }),
         };
         let mut finding = Finding {
             changes: self.shown(changes().cloned(), listed),

@@ -5,6 +5,7 @@ use opsdeck_fields::{FieldPath, Step};
 use super::{
     Change,
     relevance::{can_explain, mentions, relevance},
+    topics::Topic,
 };
 use crate::{Cause, Finding, Fit, Remedy, ResourceRef};
 
@@ -29,9 +30,14 @@ pub(super) fn of_template<'c>(finding: &Finding, changes: &'c [Change]) -> Vec<V
         // A missing command blames the image only if the command is unchanged.
         relevance(finding, change) == Fit::Direct && !(change.is_of_image() && finding.cause == Cause::CommandNotFound)
     };
-    let is_suspect = |change: &Change| is_blamed(change) || (!change.is_of_image() && can_explain(finding, change));
+    // Missing code is not the fault of just any variable. A mount can hide it.
+    let lacks_code = Topic::of(finding) == Some(Topic::Code);
+    let can_cause = |change: &Change| {
+        can_explain(finding, change) && !(lacks_code && change.field.touches(&["env", "envFrom", "resources"]))
+    };
     let is_topical =
         |change: &Change| is_blamed(change) || (!change.is_of_image() && relevance(finding, change) == Fit::Topical);
+    let is_suspect = |change: &Change| is_topical(change) || (!change.is_of_image() && can_cause(change));
     distinct([
         with_coupled(&all, is_blamed),
         with_coupled(&all, is_topical),

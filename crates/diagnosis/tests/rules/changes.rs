@@ -5,6 +5,7 @@ mod log_samples;
 mod logged;
 mod objects;
 mod revisions;
+mod weights;
 mod workload;
 
 use opsdeck_diagnosis::{Cluster, Finding};
