@@ -203,17 +203,36 @@ pub struct Mentions {
 
 /// A commit in the repository from which Argo CD or Flux applies an object.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct IncidentCommit {
     /// The full hash.
     pub id: String,
     /// The name in the commit, which nobody has verified.
     pub author: String,
+    /// The reason that the author has stated.
     pub title: String,
     pub url: String,
     #[schema(format = DateTime)]
     pub time: String,
     /// The changed files that concern the object.
     pub files: Vec<String>,
+    /// True if nothing but its time points to the commit.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_time_alone: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub no_revert: Option<NoRevert>,
+}
+
+/// The reason why Opsdeck names a commit, but does not offer its revert.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum NoRevert {
+    /// It came after the problem began.
+    Later,
+    /// It has switched authentication on, or has replaced a credential of the serving side.
+    Protects,
+    /// No line that Opsdeck follows has the suspected value.
+    Untraced,
 }
 
 impl IncidentCommit {
@@ -221,10 +240,21 @@ impl IncidentCommit {
         self.id.get(..7).unwrap_or(&self.id)
     }
 
-    /// Returns hash, author, title and link in one line.
+    /// Returns hash, author, title, link and doubts in one line.
     pub fn summary(&self) -> String {
         let Self { author, title, url, .. } = self;
-        format!("Commit {} by {author}: {title} {url}", self.short_id())
+        let time = if self.by_time_alone {
+            " (suspected by its time alone)"
+        } else {
+            ""
+        };
+        let no_revert = match self.no_revert {
+            Some(NoRevert::Later) => " (no revert: it came after the problem began)",
+            Some(NoRevert::Protects) => " (no revert: that would reopen access)",
+            Some(NoRevert::Untraced) => " (no revert: Opsdeck cannot follow the value to its line)",
+            None => "",
+        };
+        format!("Commit {} by {author}: {title} {url}{time}{no_revert}", self.short_id())
     }
 }
 

@@ -3,21 +3,25 @@
 //! A synced revision is only the head of a shared branch. So two revisions are compared within the
 //! object's sources, and the log only names the commits of a difference.
 
+mod blame;
 mod reader;
+mod step;
 pub mod suspects;
 
+pub use blame::{Blame, Suspect};
 pub use reader::Reader;
 
 use crate::{
     Error, diff, edit, refuse,
     revert::{self, FileChange},
 };
+use blame::paths;
 use futures_util::future::try_join_all;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_masking::Credentials;
-use opsdeck_remediation::{DiffLine, PreparedFix};
+use opsdeck_remediation::{DiffLine, ObjectRef, PreparedFix};
 use std::{cmp::Reverse, collections::BTreeMap};
-use suspects::{Clues, Step};
+use suspects::Clues;
 
 /// Each revision and each commit takes some requests.
 const MAX_REVISIONS: usize = 10;
@@ -37,8 +41,8 @@ pub trait History: Sync {
     fn text(&self, blob: &str) -> impl Future<Output = Result<Option<String>, Error>> + Send;
 }
 
-/// A commit with its files that concern the object.
-pub type OwnCommit = (Commit, Vec<String>);
+/// A commit with its changes that concern the object.
+type OwnCommit = (Commit, Vec<FileChange>);
 pub type Blobs = BTreeMap<String, Option<String>>;
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -51,18 +55,6 @@ pub struct Commit {
     pub url: String,
     /// The time of the committer.
     pub time: Timestamp,
-}
-
-/// The changes in Git that explain a problem, newest first.
-#[derive(Clone, Debug, Default)]
-pub struct Blame {
-    pub commits: Vec<OwnCommit>,
-    /// Pairs of a good and a bad revision. Without the sync that has created the object.
-    pub ranges: Vec<(String, String)>,
-    /// The commits have written values that the diagnosis blames.
-    pub has_values: bool,
-    /// The revert of the ranges, regardless of later commits.
-    pub diff: Vec<DiffLine>,
 }
 
 /// The content of a pull request.
@@ -106,69 +98,33 @@ impl Changeset {
 // === impl Reader ===
 
 impl<H: History> Reader<'_, H> {
-    pub async fn blame(&mut self, clues: &Clues) -> Result<Blame, Error> {
-        let (moves, kind) = (self.moves(clues).await?, self.sources.object.kind.clone());
-        let revisions = Vec::from_iter(moves.iter().flat_map(|it| [it.from.clone(), it.to.clone()]));
-        self.prefetch(revisions).await;
-        let (mut steps, mut details) = (Vec::new(), Vec::new());
-        for Move { from, to, at } in moves {
-            let (good, bad) = match self.pair(&from, &to).await {
-                // A forced push can remove an old revision.
-                Err(Error::Refused(_)) if !steps.is_empty() => break,
-                pair => pair?,
-            };
-            let changes = revert::changes(&good, &bad);
-            // The revert would delete the object.
-            let is_first = good.feed.paths().next().is_none() || (clues.created_at >= Some(at) && !good.defines(&kind));
-            if !changes.is_empty() {
-                steps.push(step(&changes, &kind, at));
-                details.push((from, to, changes, is_first));
-            }
-        }
-        let (mut blame, live) = (Blame::default(), Credentials::of([&self.sources.live]));
-        for index in suspects::select(&steps, clues) {
-            let (good, bad, changes, is_first) = &details[index];
-            let paths = Vec::from_iter(changes.iter().map(|change| change.path.clone()));
-            let all = self.commits_between(good, bad, &paths).await?;
-            let commits = self.without_preparations(&all, clues).await?;
-            let ranges = match commits.len() {
-                count if count == 0 || *is_first => Vec::new(),
-                count if count == all.len() => vec![(good.clone(), bad.clone())],
-                _ => Vec::from_iter(commits.iter().filter_map(|(commit, _)| commit.range())),
-            };
-            for (good, bad) in ranges {
-                for change in self.changes(&good, &bad).await? {
-                    (blame.diff).extend(diff::of_file(&change.path, &change.bad, &change.reverted(), &live));
-                }
-                blame.ranges.push((good, bad));
-            }
-            blame.commits.extend(commits);
-        }
-        blame.has_values = (clues.values.iter()).any(|(from, to)| !suspects::writers(&steps, from, to).is_empty());
-        blame.commits.truncate(MAX_COMMITS);
-        blame.diff = diff::shortened(blame.diff);
-        Ok(blame)
-    }
-
     /// Returns the files of `head` without the object's part of the ranges.
     pub async fn revert(&mut self, ranges: &[(String, String)], head: &str) -> Result<Changeset, Error> {
         let (mut current, mut files) = (self.version(head).await?, BTreeMap::new());
         for (good, bad) in ranges {
             let changes = self.separable_changes(good, bad).await?;
-            let paths = Vec::from_iter(changes.iter().map(|change| change.path.clone()));
-            self.read(head, &mut current.tree, paths).await?;
+            self.read(head, &mut current.tree, paths(&changes)).await?;
             for change in changes {
                 let Ok(text) = change.revert_in(&current) else {
-                    return self.conflict(bad, head, change.path).await;
+                    return self.conflict(bad, head, &change).await;
                 };
                 current.set(&change.path, text.clone().unwrap_or_default());
                 files.insert(change.path, text);
             }
             current.feed = self.sources.feed(self.checkout, &current.tree);
         }
-        let changeset = self.changeset(head, files).await?;
+        let mut changeset = self.changeset(head, files).await?;
         if changeset.files.is_empty() {
             return refuse("The branch no longer has the change. Sync the cluster with Git.");
+        }
+        let mut before = self.version(head).await?.tree;
+        self.read(head, &mut before, Vec::from_iter(changeset.files.keys().cloned()))
+            .await?;
+        let others = self.sources.also_changed(self.checkout, &before, &current.tree);
+        if !others.is_empty() {
+            changeset
+                .warnings
+                .push(format!("The revert can also change {}.", list(&others)));
         }
         Ok(changeset)
     }
@@ -190,9 +146,7 @@ impl<H: History> Reader<'_, H> {
         self.read(head, &mut tree, paths).await?;
         let live = Credentials::of([&self.sources.live]);
         for (path, after) in files {
-            let others = self.sources.also_fed(self.checkout, &tree, &path).into_iter();
-            let others =
-                Vec::from_iter(others.map(|it| format!("{} {}/{}", it.kind, it.namespace, it.name))).join(", ");
+            let others = list(&self.sources.also_fed(self.checkout, &tree, &path));
             if !others.is_empty() {
                 changeset.warnings.push(format!("{path} also feeds {others}."));
             }
@@ -202,13 +156,14 @@ impl<H: History> Reader<'_, H> {
         Ok(changeset)
     }
 
-    async fn conflict<T>(&mut self, bad: &str, head: &str, path: String) -> Result<T, Error> {
-        let later = self.commits_between(bad, head, std::slice::from_ref(&path)).await?;
+    async fn conflict<T>(&mut self, bad: &str, head: &str, change: &FileChange) -> Result<T, Error> {
+        let later = self.commits_between(bad, head, std::slice::from_ref(change)).await?;
         let later = later
             .iter()
             .map(|(it, _)| format!(" Commit {:.7} by {}: {}.", it.id, it.author, it.title));
         refuse(format!(
-            "The revert conflicts with later changes of {path}.{} Edit the file by hand.",
+            "The revert conflicts with later changes of {}.{} Edit the file by hand.",
+            change.path,
             later.collect::<String>()
         ))
     }
@@ -239,38 +194,18 @@ impl<H: History> Reader<'_, H> {
         Ok(moves)
     }
 
-    /// Drops the commits that only moved a good value. They cause no sync, so they count to the
-    /// next.
-    async fn without_preparations(&mut self, commits: &[OwnCommit], clues: &Clues) -> Result<Vec<OwnCommit>, Error> {
-        let (mut kept, mut later) = (Vec::new(), Vec::new());
-        for own in commits {
-            let changes = match own.0.range().filter(|_| commits.len() > 1) {
-                Some((parent, id)) => self.changes(&parent, &id).await?,
-                None => Vec::new(),
-            };
-            let step = step(&changes, &self.sources.object.kind, own.0.time);
-            if !step.only_moves_good_value(&later, clues) {
-                kept.push(own.clone());
-            }
-            later.push(step);
-        }
-        Ok(kept)
-    }
-
-    /// Returns the commits of a range that changed the object's parts of these files.
-    async fn commits_between(&mut self, from: &str, to: &str, paths: &[String]) -> Result<Vec<OwnCommit>, Error> {
-        let (known, mut commits) = futures_util::future::try_join(self.log(from, paths), self.log(to, paths)).await?;
-        commits.retain(|commit| !known.contains(commit));
-        commits.truncate(MAX_COMMITS);
+    /// Returns the commits of a range that have made its changes.
+    async fn commits_between(&mut self, from: &str, to: &str, changes: &[FileChange]) -> Result<Vec<OwnCommit>, Error> {
+        let commits = self.log_between(from, to, &paths(changes)).await?;
         if let [only] = commits.as_slice() {
-            return Ok(vec![(only.clone(), paths.to_vec())]);
+            return Ok(vec![(only.clone(), changes.to_vec())]);
         }
         let mut found = Vec::new();
         for commit in commits {
             let Some(parent) = commit.parents.first() else { continue };
             let changes = self.changes(parent, &commit.id).await?;
             if !changes.is_empty() {
-                found.push((commit, Vec::from_iter(changes.into_iter().map(|change| change.path))));
+                found.push((commit, changes));
             }
         }
         // A merge repeats the changes of its branch.
@@ -306,6 +241,13 @@ impl<H: History> Reader<'_, H> {
         Ok(revert::changes(&before, &after))
     }
 
+    async fn log_between(&self, from: &str, to: &str, paths: &[String]) -> Result<Vec<Commit>, Error> {
+        let (known, mut commits) = futures_util::future::try_join(self.log(from, paths), self.log(to, paths)).await?;
+        commits.retain(|commit| !known.contains(commit));
+        commits.truncate(MAX_COMMITS);
+        Ok(commits)
+    }
+
     async fn log(&self, commit: &str, paths: &[String]) -> Result<Vec<Commit>, Error> {
         let logs = Vec::from_iter(
             paths
@@ -324,12 +266,11 @@ impl<H: History> Reader<'_, H> {
     }
 }
 
-fn step(changes: &[FileChange], kind: &str, at: Timestamp) -> Step {
-    let (removed, added) = changes.iter().map(FileChange::texts).unzip();
-    Step {
-        at,
-        removed,
-        added,
-        is_indirect: changes.iter().any(|change| change.is_outside(kind)),
-    }
+fn list(objects: &[ObjectRef]) -> String {
+    Vec::from_iter(
+        objects
+            .iter()
+            .map(|it| format!("{} {}/{}", it.kind, it.namespace, it.name)),
+    )
+    .join(", ")
 }

@@ -4,7 +4,14 @@ use crate::{
     lines::{self, has_content},
     sources::{Feed, Tree},
 };
-use std::{collections::BTreeSet, ops::Range};
+use opsdeck_diagnosis::{Reopening, reopening};
+use regex::Regex;
+use std::{collections::BTreeSet, ops::Range, sync::LazyLock};
+
+/// A variable, parameter or JSON patch, whose name and value are separate fields.
+static NAMED_VALUE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(?:name|path): *["']?([A-Za-z0-9_./-]+)["']?[, \r\n]+value:"#).expect("the pattern is valid")
+});
 
 /// Kinds that no pod reads, and the usual keys for them in the values of a chart.
 const UNREAD_BY_PODS: [&str; 10] = [
@@ -262,6 +269,16 @@ impl FileChange {
         })
     }
 
+    /// Returns whether the revert switches authentication off, or restores an accepted credential.
+    pub(crate) fn protects(&self) -> bool {
+        let reverted = self.reverted();
+        let (old, new) = (lines::split(&reverted), lines::split(&self.bad));
+        let (removed, added): (Vec<_>, Vec<_>) = lines::changed(&old, &new).into_iter().unzip();
+        let (present, restored) = (settings(&new, added), settings(&old, removed));
+        let way = reopening(&"data.file".into(), Some(&present), Some(&restored));
+        matches!(way, Some(Reopening::Authentication | Reopening::AcceptedCredential))
+    }
+
     /// Returns the bad text without the change.
     pub(crate) fn reverted(&self) -> String {
         replace(&self.bad, &self.hunks)
@@ -296,6 +313,21 @@ impl FileChange {
         }
         Ok(Some(text).filter(|text| !(self.is_new && text.is_empty())))
     }
+}
+
+/// Returns lines below their keys, as a file of settings. Other objects can have equal settings.
+fn settings(file: &[&str], ranges: Vec<Range<usize>>) -> String {
+    let mut shown = BTreeSet::new();
+    for line in ranges.into_iter().flatten() {
+        shown.extend(lines::parents(file, line).into_iter().chain([line]));
+        shown.extend(
+            line.checked_sub(1)
+                .filter(|_| file[line].trim_start().starts_with("value:")),
+        );
+    }
+    let text = String::from_iter(shown.into_iter().map(|line| file[line]));
+    // Without the comment, a single line would count as a value.
+    format!("#\n{}", NAMED_VALUE.replace_all(&text, "${1}:").replace("}]", "}"))
 }
 
 /// Returns the outermost key of a line within the values of a chart, which can be inline.

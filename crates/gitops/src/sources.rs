@@ -5,6 +5,8 @@ pub(crate) mod build;
 pub(crate) mod chart;
 mod feed;
 mod flux;
+mod foreign;
+mod formats;
 pub(crate) mod kustomize;
 mod patches;
 pub(crate) mod paths;

@@ -117,7 +117,15 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyVi
     for commit in list(diagnosis, "/commits") {
         let id = text(commit, "/id").get(..7).unwrap_or_default().to_owned();
         let link = view! { <a class="go" href=text(commit, "/url").to_owned() rel="external noreferrer">{id}</a> };
-        let by = tr_format!(", by {}", text(commit, "/author"));
+        let time = (commit["byTimeAlone"] == true).then(|| tr("suspected by its time alone"));
+        let no_revert = match text(commit, "/noRevert") {
+            "later" => Some(tr("no revert: it came after the problem began")),
+            "protects" => Some(tr("no revert: that would reopen access")),
+            "untraced" => Some(tr("no revert: Opsdeck cannot follow the value to its line")),
+            _ => None,
+        };
+        let mut by = tr_format!(", by {}", text(commit, "/author"));
+        by.extend(time.into_iter().chain(no_revert).map(|note| format!(" ({note})")));
         rows.push(view! { <li><p>{link} " " <b>{text(commit, "/title").to_owned()}</b> {by}</p></li> });
     }
     rows.extend(changes);

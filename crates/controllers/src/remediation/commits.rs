@@ -125,7 +125,7 @@ impl Worker<'_> {
         let record = CommitRecord {
             onset: Some(onset),
             changes,
-            commits: offer.map(|offer| offer.revert.commits).unwrap_or_default(),
+            commits: offer.map(|offer| offer.named).unwrap_or_default(),
             notice,
         };
         self.write_all(commits::write(insight, record)).await
@@ -191,7 +191,7 @@ impl Search {
     fn finish(&mut self, outcome: Outcome, now: Timestamp) {
         let delay = commits::retry_delay(self.attempts, outcome.is_err());
         self.next_at = delay
-            .filter(|_| !matches!(outcome, Ok(Some(_))))
+            .filter(|_| !matches!(&outcome, Ok(Some(offer)) if commits::are_conclusive(&offer.named)))
             .map(|delay| now + delay);
         (self.attempts, self.task, self.outcome) = (self.attempts + 1, None, Some(outcome));
     }

@@ -11,6 +11,7 @@ use opsdeck_remediation::{Check, DiffLine, Manager, ObjectRef, Operation, Prepar
 use serde::{Deserialize, Serialize};
 
 const ONLY_IN_GIT: &str = "Nothing changes until the pull request is opened and merged.";
+const BY_TIME_ALONE: &str = "A commit is suspected by its time alone. Read the diff before you merge.";
 const MAX_TITLE_COMMITS: usize = 3;
 
 /// Identifies the change to revert. The files are read again for the pull request.
@@ -28,6 +29,8 @@ pub struct Revert {
 #[derive(Clone, Debug, Default)]
 pub struct RevertOffer {
     pub revert: Revert,
+    /// The commits of the revert, and those that are only named.
+    pub named: Vec<IncidentCommit>,
     pub target: ResourceRef,
     pub object: ObjectRef,
     pub manager: Option<Manager>,
@@ -36,6 +39,21 @@ pub struct RevertOffer {
     pub warnings: Vec<String>,
     /// Tells why the branch does not take the revert at present.
     pub refusal: Option<String>,
+}
+
+impl Revert {
+    /// Leaves out the commits, because a later search can judge them differently.
+    pub(super) fn identity(&self) -> (&str, &[(String, String)]) {
+        (&self.repository, &self.ranges)
+    }
+
+    /// Returns the warning for a revert that rests on time alone.
+    pub fn doubt(&self) -> Option<String> {
+        self.commits
+            .iter()
+            .any(|it| it.by_time_alone)
+            .then(|| BY_TIME_ALONE.to_owned())
+    }
 }
 
 impl FixRecord {
@@ -101,7 +119,7 @@ fn prepared(offer: RevertOffer) -> PreparedFix {
             warning: String::new(),
             ..manager
         }),
-        warnings: offer.warnings,
+        warnings: offer.revert.doubt().into_iter().chain(offer.warnings).collect(),
         phrases,
         ..PreparedFix::default()
     }

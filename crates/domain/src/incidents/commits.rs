@@ -6,7 +6,7 @@ use crate::{
     text::{clean, shorten},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::diagnosis::IncidentCommit;
+use opsdeck_api::diagnosis::{IncidentCommit, NoRevert};
 use opsdeck_resources::{AIInsight, Change, Verb};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -38,8 +38,15 @@ pub struct CommitRecord {
 impl CommitRecord {
     /// Returns false after a relapse or a further suspected change, which need a new search.
     pub fn explains(&self, onset: Timestamp, changes: usize) -> bool {
-        self.onset == Some(onset) && self.changes == changes && !self.commits.is_empty()
+        self.onset == Some(onset) && self.changes == changes && are_conclusive(&self.commits)
     }
+}
+
+/// Returns false if the cause can still be in a sync that the owner has not recorded yet.
+pub fn are_conclusive(commits: &[IncidentCommit]) -> bool {
+    commits
+        .iter()
+        .any(|it| matches!(it.no_revert, None | Some(NoRevert::Protects)))
 }
 
 /// Returns the delay after a search without a result, or None to give up. `attempt` counts from 0.

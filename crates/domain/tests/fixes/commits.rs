@@ -1,8 +1,11 @@
 //! The stored commits of an incident, and the time of the next search.
 
 use jiff::SignedDuration;
-use opsdeck_api::diagnosis::IncidentCommit;
-use opsdeck_domain::incidents::commits::{self, CommitRecord};
+use opsdeck_api::diagnosis::{IncidentCommit, NoRevert};
+use opsdeck_domain::{
+    fixes::revert::Revert,
+    incidents::commits::{self, CommitRecord},
+};
 use opsdeck_resources::{AIInsight, Verb};
 use opsdeck_testkit::fixtures::{self, noon};
 
@@ -47,4 +50,30 @@ fn failed_searches_back_off() {
     };
     assert_eq!(seconds(false), [3, 10, 30, 300]);
     assert_eq!(seconds(true), [3, 10, 30, 300, 900, 3600, 10_800, 21_600, 21_600]);
+}
+
+#[test]
+fn later_commit_does_not_end_search() {
+    for (reason, explains) in [
+        (NoRevert::Later, false),
+        (NoRevert::Untraced, false),
+        (NoRevert::Protects, true),
+    ] {
+        let mut record = found();
+        record.commits[0].no_revert = Some(reason);
+        assert_eq!(record.explains(noon(), 1), explains);
+        assert!(record.commits[0].summary().contains("(no revert: "));
+    }
+}
+
+#[test]
+fn blame_by_time_alone_says_so() {
+    let mut revert = Revert {
+        commits: found().commits,
+        ..Revert::default()
+    };
+    assert_eq!(revert.doubt(), None);
+    revert.commits[0].by_time_alone = true;
+    assert!(revert.doubt().unwrap().contains("time alone"));
+    assert!(revert.commits[0].summary().ends_with("(suspected by its time alone)"));
 }

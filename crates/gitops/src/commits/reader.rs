@@ -3,8 +3,8 @@
 use super::{Blobs, History};
 use crate::{
     Error, refuse,
-    revert::Version,
-    sources::{Checkout, Sources, Tree},
+    revert::{self, FileChange, Version},
+    sources::{Checkout, Feed, Sources, Tree},
 };
 use futures_util::future::{join_all, try_join_all};
 use std::collections::BTreeMap;
@@ -58,6 +58,29 @@ impl<'a, H: History> Reader<'a, H> {
         self.read(from, &mut before.tree, paths.clone()).await?;
         self.read(to, &mut after.tree, paths).await?;
         Ok((before, after))
+    }
+
+    /// Returns the files that two listed commits have with different contents.
+    pub(super) fn changed_paths(&self, from: &str, to: &str) -> Vec<String> {
+        let old = |path: &String| self.listings.get(from)?.get(path);
+        let files = self.listings.get(to).into_iter().flatten();
+        let changed = files.filter(|(path, blob)| old(path).is_some_and(|old| old != *blob));
+        changed.map(|(path, _)| path.clone()).collect()
+    }
+
+    /// Returns the changes of files, whichever object they concern, but none of Secrets.
+    pub(super) async fn whole_changes(
+        &mut self,
+        from: &str,
+        to: &str,
+        paths: &[String],
+    ) -> Result<Vec<FileChange>, Error> {
+        let (mut before, mut after) = (self.version(from).await?, self.version(to).await?);
+        for (commit, version) in [(from, &mut before), (to, &mut after)] {
+            self.read(commit, &mut version.tree, paths.to_vec()).await?;
+            version.feed = Feed::of_files(paths);
+        }
+        Ok(revert::changes(&before, &after))
     }
 
     /// Returns a tree that also tells which files other owners use.

@@ -1,21 +1,22 @@
 //! Decides which syncs explain a problem. The last one need not: a harmless commit can follow the
 //! bad one, and pods read their configuration only when they start.
 
-use jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeSet;
+pub use super::step::Step;
 
-/// The clocks of nodes and owners differ.
-const TOLERANCE: SignedDuration = SignedDuration::from_secs(5);
-/// The longest usual time from a sync to its problem.
-const MAX_DELAY: SignedDuration = SignedDuration::from_hours(1);
-/// The same for configuration, unless a new pod was the first to read it.
-const MAX_CONFIG_DELAY: SignedDuration = SignedDuration::from_hours(24);
-/// Shorter words occur in a log by chance.
-const MIN_QUOTED_LENGTH: usize = 4;
-/// A log has these words regardless of the cause.
-const LOG_LEVELS: [&str; 8] = [
-    "trace", "debug", "info", "warn", "warning", "error", "critical", "fatal",
-];
+use super::step::{changed_words, writers};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_diagnosis::{Blame, Change, Distance, Facts, Fit, Reopening, Weight, reopening, weigh};
+use std::{cmp::Reverse, collections::BTreeMap};
+
+const OWNER_MANAGERS: [&str; 3] = ["argocd", "kustomize-controller", "helm-controller"];
+/// The longest time between a write and the record of its sync. Flux first waits for health.
+const MAX_SYNC_GAP: SignedDuration = SignedDuration::from_mins(10);
+/// The healthy time of a suspect that its age must not clear. It ranks below recent ones.
+const LONG_AGO: SignedDuration = SignedDuration::from_mins(15);
+/// A recent sync explains a new pod better than older configuration does.
+const MAX_CONFIG_AGE: SignedDuration = SignedDuration::from_hours(24);
+/// Parts of the paths of fields whose values a tool computes from configuration.
+const DERIVED_FIELDS: [&str; 3] = ["annotations", "configMap", "labels"];
 
 /// The facts of the cluster about a problem.
 #[derive(Clone, Debug, Default)]
@@ -27,160 +28,264 @@ pub struct Clues {
     pub began_with_new_pod: bool,
     /// The end of the earlier outage, if the problem is a relapse.
     pub recovered_at: Option<Timestamp>,
-    /// The old and new values of the fields that the diagnosis blames, the likeliest first.
-    pub values: Vec<(String, String)>,
-    /// The diagnosis blames a write that did not come from Git.
-    pub is_changed_by_hand: bool,
+    /// The changes that the diagnosis lists, the likeliest first.
+    pub changes: Vec<Change>,
     /// False for problems that no configuration explains, such as a missing image.
     pub depends_on_config: bool,
     /// The deciding line of the log, or the deciding event.
     pub evidence: String,
 }
 
-/// The change of the object's sources from one deployed revision to the next.
-#[derive(Clone, Debug, Default)]
-pub struct Step {
-    pub at: Timestamp,
-    pub removed: String,
-    pub added: String,
-    /// Some lines are outside the manifest of the object itself, and can reach its pods.
-    pub is_indirect: bool,
+/// The syncs that explain a problem.
+#[derive(Debug, Default)]
+pub struct Selection<'a> {
+    /// By position. A sync after the onset has no weight.
+    pub syncs: BTreeMap<usize, Option<Weight>>,
+    /// The likeliest change, if an owner has written it and no followed line has its value.
+    pub untraced: Option<&'a Change>,
+    /// The changes for which the syncs are selected.
+    changes: Vec<&'a Change>,
 }
 
-/// Returns the positions of the steps to revert. `steps` are newest first.
-pub fn select(steps: &[Step], clues: &Clues) -> BTreeSet<usize> {
-    let age = |step: &Step| clues.onset.duration_since(step.at);
-    let is_untried = |step: &Step| age(step) >= -TOLERANCE && Some(step.at) > clues.worked_at;
-    let untried = || (0..steps.len()).filter(|&index| is_untried(&steps[index]));
-    let config = || untried().filter(|&index| clues.depends_on_config && steps[index].can_be_config());
+/// `steps` are newest first, and include the syncs that changed no followed line.
+pub fn select<'a>(steps: &[Step], clues: &'a Clues) -> Selection<'a> {
+    let listed = (clues.changes.iter()).filter(|it| !only_starts_pods(it) && !is_repaired(steps, it, clues));
+    let first_write = |change: &Change| writers(steps, change).last().map(|&index| steps[index].at);
+    let timely = Vec::from_iter(
+        listed
+            .clone()
+            .filter(|it| clues.weigh_value(it, first_write(it)).is_some()),
+    );
+    let strongest = timely.iter().filter_map(|it| it.blame).max();
+    let suspects = timely.into_iter().filter(|it| it.blame == strongest);
+    let (suspects, by_hand): (Vec<_>, Vec<_>) = suspects.partition(|it| is_by_owner(it));
 
-    let values = (clues.values.iter()).filter(|(from, to)| !is_repaired(steps, from, to, clues));
-    let (mut selected, mut of_likeliest) = (BTreeSet::new(), BTreeSet::new());
-    for (from, to) in values {
-        let mut chain = writers(steps, from, to);
-        if selected.is_empty() || of_likeliest.contains(from) || of_likeliest.contains(to) {
-            of_likeliest.extend([from, to].into_iter().filter(|value| !value.is_empty()));
-        } else {
-            // Another field counts only for an unspecific cause, and from before the onset.
-            chain.retain(|&index| clues.depends_on_config && age(&steps[index]) >= -TOLERANCE);
+    let mut selection = Selection::of_values(steps, &suspects, clues);
+    selection.prefer_quoted(steps, clues);
+    if selection.syncs.is_empty() && suspects.is_empty() && by_hand.is_empty() {
+        selection.syncs = by_time(steps, clues);
+    }
+    for change in listed.filter(|it| is_by_owner(it) && suspects.first().is_none_or(|first| is_alike(first, it))) {
+        for index in writers(steps, change) {
+            if steps[index].at > clues.onset && clues.weigh_value(change, Some(steps[index].at)).is_none() {
+                selection.syncs.entry(index).or_default();
+                selection.changes.push(change);
+            }
         }
-        selected.extend(chain);
     }
-    if let Some(quoted) = config().find(|&index| steps[index].is_quoted_in(&clues.evidence)) {
-        // A later commit has only restarted the pods.
-        selected.retain(|&other| other > quoted);
-        selected.insert(quoted);
-        return selected;
-    }
-    if !selected.is_empty() || clues.is_changed_by_hand {
-        return selected;
-    }
-    // From here on, only the time speaks against a step.
-    let within = |limit: SignedDuration| {
-        move |&index: &usize| age(&steps[index]) <= limit && Some(steps[index].at) > clues.recovered_at
-    };
-    let recent = config().chain(untried()).find(within(MAX_DELAY));
-    if clues.worked_at.is_some() {
-        // A recent sync explains a new pod better than old configuration does.
-        let is_first_read = clues.began_with_new_pod && recent.is_none();
-        let limit = if is_first_read {
-            SignedDuration::MAX
-        } else {
-            MAX_CONFIG_DELAY
-        };
-        selected.extend(config().filter(within(limit)));
-    }
-    if selected.is_empty() {
-        selected.extend(recent.or_else(|| config().find(within(MAX_CONFIG_DELAY))));
-    }
-    selected
+    selection
 }
 
-/// Returns whether a value of an earlier outage was replaced before the recovery.
-fn is_repaired(steps: &[Step], from: &str, to: &str, clues: &Clues) -> bool {
-    let later = &steps[..writers(steps, from, to).first().copied().unwrap_or(0)];
-    (later.iter().filter(|step| Some(step.at) <= clues.recovered_at)).any(|step| {
-        !only_in(to, from).is_disjoint(&only_in(&step.removed, &step.added))
-            || !only_in(from, to).is_disjoint(&only_in(&step.added, &step.removed))
+/// Returns the best of the syncs against which only their time speaks.
+fn by_time(steps: &[Step], clues: &Clues) -> BTreeMap<usize, Option<Weight>> {
+    // Such configuration took effect when the first failing pod started.
+    let is_first_read = |step: &Step| clues.is_config(step) && clues.worked_at.is_some() && clues.began_with_new_pod;
+    let untried = steps.iter().enumerate();
+    let untried = untried.filter(|(_, it)| !it.is_empty() && Some(it.at) > clues.worked_at.max(clues.recovered_at));
+    let ranked = Vec::from_iter(untried.filter_map(|(index, step)| {
+        let healthy_time = match clues.onset.duration_since(step.at) {
+            age if !is_first_read(step) => age,
+            age if age > MAX_CONFIG_AGE => LONG_AGO,
+            age => age.min(SignedDuration::ZERO),
+        };
+        let weight = weight(Fit::Possible, Some(healthy_time), clues.is_config(step))?;
+        Some((weight, Reverse(index)))
+    }));
+    let Some(&best) = ranked.iter().max() else {
+        return BTreeMap::new();
+    };
+    (ranked.into_iter().map(|(weight, Reverse(index))| (index, Some(weight))))
+        .filter(|&(index, weight)| Reverse(index) == best.1 || (weight == Some(best.0) && is_first_read(&steps[index])))
+        .collect()
+}
+
+fn weight(fit: Fit, healthy_time: Option<SignedDuration>, acts_late: bool) -> Option<Weight> {
+    weigh(&Facts {
+        acts_late,
+        ..Facts::new(fit, Distance::Own, healthy_time)
     })
 }
 
-/// Returns the steps that led from one value to another. Compares words, because a file can have
-/// only a part of a value, such as the tag of an image.
-pub(super) fn writers(steps: &[Step], from: &str, to: &str) -> Vec<usize> {
-    let (gone, mut wanted, mut chain) = (only_in(from, to), only_in(to, from), Vec::new());
-    let is_removal = wanted.is_empty();
-    for (index, step) in steps.iter().enumerate() {
-        let (removed, added) = (only_in(&step.removed, &step.added), only_in(&step.added, &step.removed));
-        let is_first = !gone.is_disjoint(&removed);
-        // Without an override, the new value comes from a file that has not changed.
-        if !wanted.is_disjoint(&added) || (is_first && chain.is_empty() && (is_removal || added.is_empty())) {
-            chain.push(index);
-            if is_first {
-                return chain;
+// === impl Selection ===
+
+impl<'a> Selection<'a> {
+    fn of_values(steps: &[Step], suspects: &[&'a Change], clues: &Clues) -> Self {
+        let mut selection = Self::default();
+        let Some(&first) = suspects.first() else {
+            return selection;
+        };
+        // Another field counts only for an unspecific cause.
+        selection.changes.extend(
+            suspects
+                .iter()
+                .filter(|it| clues.depends_on_config || is_alike(first, it)),
+        );
+        if writers(steps, first).is_empty() {
+            let sync = (clues.sync_of(steps, first)).filter(|&index| !steps[index].is_empty() && !is_secret(first));
+            let weight = clues.weigh_change(Fit::Possible, first, None);
+            selection.syncs.extend(sync.map(|index| (index, weight)));
+            if sync.is_none() || !is_derived(first) {
+                selection.untraced = Some(first);
+                return selection;
             }
-            wanted = removed;
+        }
+        for change in &selection.changes {
+            for index in writers(steps, change) {
+                if let Some(weight) = clues.weigh_value(change, Some(steps[index].at)) {
+                    let known = selection.syncs.entry(index).or_default();
+                    *known = Some(weight).max(*known);
+                }
+            }
+        }
+        selection
+    }
+
+    /// Selects untried configuration that the error quotes. Later syncs only restarted the pods.
+    fn prefer_quoted(&mut self, steps: &[Step], clues: &Clues) {
+        let quoted = steps.iter().enumerate().filter(|(index, step)| {
+            Some(step.at) > clues.worked_at
+                && clues.quotes(step)
+                && (self.untraced.is_none() || self.syncs.contains_key(index))
+        });
+        let weighed = quoted.filter_map(|(index, step)| {
+            let healthy_time = clues.onset.duration_since(step.at).min(LONG_AGO);
+            Some((weight(Fit::Direct, Some(healthy_time), true)?, Reverse(index)))
+        });
+        if let Some((weight, Reverse(index))) = weighed.max() {
+            self.syncs.retain(|&other, _| other > index);
+            self.syncs.insert(index, Some(weight));
+            self.untraced = None;
         }
     }
-    chain.truncate(1);
-    chain
+
+    /// Returns the positions of the suspects among the commits of a selected sync.
+    pub(super) fn commits(&self, commits: &[Step], clues: &Clues) -> Vec<usize> {
+        let mut found = positions(commits, |it| clues.quotes(it));
+        if found.is_empty()
+            && (self.changes.first()).is_some_and(|it| is_derived(it) && authors(commits, it).is_empty())
+        {
+            found = positions(commits, Step::can_be_config);
+        }
+        found.extend(self.changes.iter().flat_map(|it| authors(commits, it)));
+        if found.is_empty() && self.untraced.is_some() {
+            found = positions(commits, Step::is_upgrade);
+        }
+        Vec::from_iter((0..commits.len()).filter(|index| found.is_empty() || found.contains(index)))
+    }
 }
 
-impl Step {
-    /// Returns whether all changed values are the good one, which a later step still found in
-    /// place.
-    pub(super) fn only_moves_good_value(&self, later: &[Self], clues: &Clues) -> bool {
-        clues.values.iter().any(|(from, to)| {
-            let good = only_in(from, to);
-            let has_good = |text: &str| words(text).any(|word| good.contains(word));
-            let mut lines = self.removed.lines().chain(self.added.lines());
-            writers(later, from, to)
-                .iter()
-                .any(|&index| has_good(&later[index].removed))
-                && (has_good(&self.removed) || has_good(&self.added))
-                && lines.all(|line| has_good(line) || words(line).count() < 2)
-        })
-    }
+// === impl Clues ===
 
-    /// Returns whether the evidence has a distinctive word of the change, or a key with its value.
-    fn is_quoted_in(&self, evidence: &str) -> bool {
-        let own = only_in(&self.added, &self.removed);
-        let own = if own.is_empty() {
-            only_in(&self.removed, &self.added)
-        } else {
-            own
+impl Clues {
+    /// Weighs the sync at a time that has written the value of a change.
+    pub(super) fn weigh_value(&self, change: &Change, sync: Option<Timestamp>) -> Option<Weight> {
+        let fit = match change.blame {
+            Some(Blame::Evidence) => Fit::Direct,
+            Some(Blame::Time) | None => Fit::Possible,
         };
-        let is_level = |word: &str| LOG_LEVELS.iter().any(|level| word.eq_ignore_ascii_case(level));
-        let quoted = BTreeSet::from_iter(words(evidence).filter(|word| !is_level(word)));
-        let has_setting = |line: &str| {
-            let mut words = words(line);
-            words.next().is_some_and(|key| quoted.contains(key))
-                && words.any(|value| own.contains(value) && quoted.contains(value))
+        self.weigh_change(fit, change, sync)
+    }
+
+    /// Returns the time between a change in the cluster and a sync.
+    pub(super) fn gap(&self, change: &Change, step: &Step) -> SignedDuration {
+        change.time.unwrap_or(self.onset).duration_since(step.at).abs()
+    }
+
+    /// Returns the commits of the sync at `index` that wrote a change which protects access.
+    pub(super) fn protecting(&self, steps: &[Step], index: usize, commits: &[Step]) -> Vec<usize> {
+        let protects = |it: &&Change| {
+            it.protects || reopening(&it.field, it.to.as_deref(), it.from.as_deref()) == Some(Reopening::Authentication)
         };
-        own.intersection(&quoted).any(|word| is_distinctive(word))
-            || self.added.lines().chain(self.removed.lines()).any(has_setting)
+        let of_change = |change: &Change| match writers(steps, change) {
+            syncs if syncs.contains(&index) => authors(commits, change),
+            // The value of a credential is masked, so each commit of its sync can have it.
+            syncs if syncs.is_empty() && self.sync_of(steps, change) == Some(index) => positions(commits, |_| true),
+            _ => Vec::new(),
+        };
+        (self
+            .changes
+            .iter()
+            .filter(|it| is_by_owner(it))
+            .filter(protects)
+            .flat_map(of_change))
+        .collect()
     }
 
-    fn can_be_config(&self) -> bool {
-        let mut names = (self.removed.lines().chain(self.added.lines())).filter_map(|line| words(line).next());
-        self.is_indirect && names.any(|name| !matches!(name, "replicas" | "replicaCount" | "count"))
+    fn weigh_change(&self, fit: Fit, change: &Change, sync: Option<Timestamp>) -> Option<Weight> {
+        // Either time can be that of a later write or check, so one before the onset counts.
+        let mut ages = change
+            .time
+            .into_iter()
+            .chain(sync)
+            .map(|at| self.onset.duration_since(at));
+        let least_late = ages.clone().max();
+        let age = ages.find(|age| !age.is_negative()).or(least_late);
+        // The diagnosis knows more about the pods of a change that it blames.
+        let limit = change.blame.map_or(SignedDuration::MAX, |_| LONG_AGO);
+        weight(fit, age.map(|age| age.min(limit)), true)
+    }
+
+    fn sync_of(&self, steps: &[Step], change: &Change) -> Option<usize> {
+        let (gap, index) = steps.iter().map(|step| self.gap(change, step)).zip(0..).min()?;
+        (gap <= MAX_SYNC_GAP).then_some(index)
+    }
+
+    fn is_config(&self, step: &Step) -> bool {
+        self.depends_on_config && step.can_be_config()
+    }
+
+    fn quotes(&self, step: &Step) -> bool {
+        self.is_config(step) && step.is_quoted_in(&self.evidence)
     }
 }
 
-/// Recognizes `db-2`, `10.0.0.1`, `maxPool` and `THREADS`, but no plain words or numbers.
-fn is_distinctive(word: &str) -> bool {
-    let is_plain = word.chars().skip(1).all(char::is_lowercase) || word.parse::<f64>().is_ok();
-    word.len() >= MIN_QUOTED_LENGTH && !is_plain
+/// Returns the commits of one sync that wrote a value.
+fn authors(commits: &[Step], change: &Change) -> Vec<usize> {
+    let exact = positions(commits, |it| it.makes(change));
+    if exact.is_empty() {
+        writers(commits, change)
+    } else {
+        exact
+    }
 }
 
-fn words(text: &str) -> impl Iterator<Item = &str> {
-    let words = text.split(|character: char| !character.is_alphanumeric() && !"._-".contains(character));
-    words
-        .map(|word| word.trim_matches(['.', '-']))
-        .filter(|word| !word.is_empty())
+fn positions(steps: &[Step], holds: impl Fn(&Step) -> bool) -> Vec<usize> {
+    Vec::from_iter((0..steps.len()).filter(|&index| holds(&steps[index])))
 }
 
-fn only_in<'a>(text: &'a str, other: &str) -> BTreeSet<&'a str> {
-    let other: BTreeSet<_> = words(other).collect();
-    words(text).filter(|word| !other.contains(word)).collect()
+/// Returns whether a value of an earlier outage was replaced before the recovery.
+fn is_repaired(steps: &[Step], change: &Change, clues: &Clues) -> bool {
+    match writers(steps, change).first() {
+        Some(&index) => (steps[..index].iter()).any(|step| Some(step.at) <= clues.recovered_at && step.undoes(change)),
+        None => change.time < clues.recovered_at,
+    }
+}
+
+/// Returns false for a write that did not come from Git.
+pub fn is_by_owner(change: &Change) -> bool {
+    (change.manager.as_ref()).is_none_or(|name| OWNER_MANAGERS.iter().any(|owner| name.starts_with(owner)))
+}
+
+pub fn only_starts_pods(change: &Change) -> bool {
+    change.field.contains("restartedAt") || (change.field == "spec.replicas" && change.blame != Some(Blame::Evidence))
+}
+
+fn is_alike(a: &Change, b: &Change) -> bool {
+    a.resource == b.resource && (a.field == b.field || (&a.from, &a.to) == (&b.from, &b.to))
+}
+
+/// Returns whether a value can be missing from its own sources, as a checksum or a masked one is.
+fn is_derived(change: &Change) -> bool {
+    mentions(change, &DERIVED_FIELDS) || changed_words(change).iter().all(|words| words.is_empty())
+}
+
+fn is_secret(change: &Change) -> bool {
+    change.resource.kind == "Secret" || mentions(change, &["secret"])
+}
+
+/// Searches the path of a field, and the keys of the changed items of a value that is JSON.
+fn mentions(change: &Change, names: &[&str]) -> bool {
+    let [old, new] = [&change.from, &change.to].map(|it| it.as_deref().unwrap_or_default());
+    let has_key = |name: &str| (new.split("},")).any(|item| item.contains(&format!("\"{name}")) && !old.contains(item));
+    names.iter().any(|name| change.field.contains(name) || has_key(name))
 }

@@ -222,7 +222,7 @@ impl Node {
 }
 
 /// The API server rewrites `0.5` as `500m`, and `1024Mi` as `1Gi`.
-fn is_same_quantity(written: &str, stored: &str) -> bool {
+pub(crate) fn is_same_quantity(written: &str, stored: &str) -> bool {
     let amount = opsdeck_diagnosis::quantity::millicores;
     // Without a unit, `1.10` and `1.1` are more likely two versions.
     let has_unit = |text: &str| text.ends_with(|last: char| last.is_ascii_alphabetic());

@@ -18,6 +18,9 @@ const MAX_STEPS: usize = 200_000;
 /// The length of the suffix that Kustomize gives to generated objects.
 const HASH_LENGTH: usize = 10;
 
+/// The documents of the files of one tree.
+pub(super) type Parsed = BTreeMap<String, Option<Vec<Spot>>>;
+
 /// An object on its way from the files to the cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Resource {
@@ -72,7 +75,7 @@ pub(crate) struct Builder<'a> {
     pub(super) config_maps: Vec<Resource>,
     /// The only paths that the owner may name. None for a trusted owner.
     allowed_paths: Option<BTreeSet<String>>,
-    parsed: BTreeMap<String, Option<Vec<Spot>>>,
+    pub(super) parsed: Parsed,
     steps: usize,
 }
 

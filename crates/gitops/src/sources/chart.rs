@@ -2,6 +2,7 @@
 
 use super::{
     build::{Builder, Input, Layer, Resource, first},
+    formats::Format,
     paths,
     spot::Spot,
 };
@@ -16,6 +17,8 @@ pub(crate) struct Chart {
     pub values: Vec<Values>,
     /// The files of the chart that can shape the target, without its values.
     pub files: Vec<String>,
+    /// The names of further files, which depend on the values.
+    pub formats: Vec<Format>,
     /// The text of all templates. None if some of them are not in the repository.
     pub templates: Option<String>,
     /// The chart is in the repository, and has its values below the names of its dependencies.
@@ -280,8 +283,12 @@ impl Builder<'_> {
             }
             chart.files.push(path.to_owned());
             let calls = text.split(".Files.").skip(1);
-            for pattern in calls.filter_map(|call| call.lines().next()?.split('"').nth(1)) {
-                chart.files.extend(self.matching(&file(pattern)));
+            for (_, rest) in calls.filter_map(|call| call.lines().next()?.split_once('"')) {
+                let (pattern, arguments) = rest.split_once('"').unwrap_or((rest, ""));
+                match pattern.contains('%') {
+                    true => chart.formats.push(Format::new(file(pattern), arguments)),
+                    false => chart.files.extend(self.matching(&file(pattern))),
+                }
             }
             if let Some(templates) = &mut chart.templates {
                 templates.push_str(text);

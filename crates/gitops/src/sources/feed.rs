@@ -1,24 +1,33 @@
-//! The files that feed an object, and the other owners that they feed.
+//! The files that feed an object, and the other objects that they feed.
 
 use super::{
     Checkout, Owner, Sources, Tree,
-    build::{self, Builder, Layer, Resource},
+    build::{self, Builder, Layer, Parsed, Resource},
     chart::Chart,
+    foreign::{self, Images},
+    is_same_object,
     kustomize::is_kustomization,
     paths,
     spot::{Origin, Spot},
     target::{Target, fields_named},
 };
-use crate::edit::image::{Image, Override};
-use opsdeck_remediation::ObjectRef;
+use crate::{
+    edit::image::{Image, Override},
+    lines::{changed, has_content, split},
+};
+use opsdeck_remediation::{ObjectRef, fields::WorkloadKind};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
+    mem,
     ops::RangeInclusive,
 };
 
 /// Fields that name a ConfigMap.
 const CONFIG_MAP_FIELDS: [&str; 3] = ["configMap", "configMapRef", "configMapKeyRef"];
+/// Each sibling takes a walk through the sources, and each format one through all paths.
+const MAX_SIBLINGS: usize = 100;
+const MAX_FORMATS: usize = 20;
 
 type Lines = RangeInclusive<usize>;
 
@@ -35,26 +44,92 @@ pub struct Feed {
 impl Sources {
     /// Returns the files to read next. Each can include more, so repeat until there are none.
     pub fn wanted(&self, checkout: &Checkout, tree: &Tree) -> Vec<String> {
-        let wanted = self.levels(checkout, tree).flat_map(|(builder, _)| builder.wanted);
-        Vec::from_iter(wanted.collect::<BTreeSet<_>>())
+        let mut parsed = Parsed::new();
+        let levels = self.levels(checkout, tree, &mut parsed).into_iter();
+        let mut wanted = BTreeSet::from_iter(levels.flat_map(|(builder, _)| builder.wanted));
+        // The files of a generator can use variables, too.
+        if wanted.is_empty()
+            && self
+                .chain()
+                .any(|owner| owner.manifest["spec"]["postBuild"].is_object())
+        {
+            let paths = self.feed_with(checkout, tree, &mut parsed).own.into_keys();
+            wanted.extend(paths.filter(|path| !tree.texts.contains_key(path)));
+        }
+        Vec::from_iter(wanted)
     }
 
-    /// Returns the sources of the object and its ConfigMaps, and the definitions of its owners.
+    /// Returns the sources of the object and its ConfigMaps, and its parts of its owners.
     pub fn feed(&self, checkout: &Checkout, tree: &Tree) -> Feed {
-        let mut feed = Feed::default();
-        for (Builder { target, .. }, resources) in self.levels(checkout, tree) {
-            for resource in build::select(&resources, &target) {
-                let content = content(&resource, &target);
+        self.feed_with(checkout, tree, &mut Parsed::new())
+    }
+
+    fn feed_with(&self, checkout: &Checkout, tree: &Tree, parsed: &mut Parsed) -> Feed {
+        let (mut feed, mut images, mut member) = (Feed::default(), Images::default(), None);
+        images.repositories = repositories(&self.live["spec"]);
+        for (Builder { target, .. }, resources) in self.levels(checkout, tree, parsed) {
+            let selected = build::select(&resources, &target);
+            for resource in &selected {
+                let content = content(resource, &target);
                 let references = fields_named(&content, &CONFIG_MAP_FIELDS).into_iter();
                 let names = references.filter_map(|reference| reference["name"].as_str());
                 let config_maps = names.flat_map(|name| config_maps(&resources, &target.object.namespace, name));
-                for resource in config_maps.chain([&resource]) {
-                    feed.add_resource(resource, &content, &target, tree);
+                for config_map in config_maps {
+                    feed.add_resource(config_map, &content, &target, tree);
                 }
+                let own = feed.add_resource(resource, &content, &target, tree);
+                if let Some(member) = &member {
+                    feed.narrow_owner(resource, member, &images, tree);
+                }
+                images.repositories.extend(own.repositories);
             }
+            images.is_assumed = selected.iter().all(|resource| resource.is_assumed);
+            member = Some(target);
         }
         feed.own.retain(|path, _| tree.paths.contains(path));
         feed
+    }
+
+    /// Returns the other workloads and apps of the object's owners whose lines differ in two trees.
+    pub(crate) fn also_changed(&self, checkout: &Checkout, before: &Tree, after: &Tree) -> Vec<ObjectRef> {
+        let (mut replaced, mut inserted) = (Vec::new(), Vec::new());
+        for (path, old) in &before.texts {
+            let new = after.texts.get(path).unwrap_or(old);
+            let [old, new] = [old, new].map(|text| split(text.as_deref().unwrap_or_default()));
+            for (removed, added) in changed(&old, &new) {
+                let (all, file, range) = match removed.is_empty() {
+                    true => (&mut inserted, &new, added),
+                    false => (&mut replaced, &old, removed),
+                };
+                all.extend(range.filter(|&line| has_content(file[line])).map(|line| (path, line)));
+            }
+        }
+        let mut sides = [(before, replaced, Parsed::new()), (after, inserted, Parsed::new())];
+        let (mut found, mut own) = (Vec::new(), &self.object);
+        for (level, owner) in self.chain().enumerate() {
+            let mut other = Self {
+                object: own.clone(),
+                owner: owner.clone(),
+                live: Value::Null,
+                parents: self.parents[level..].to_vec(),
+                others: Vec::new(),
+            };
+            let is_peer = |kind: &str| kind == own.kind || kind == "CronJob" || WorkloadKind::has_revisions(kind);
+            let siblings = owner
+                .members
+                .iter()
+                .filter(|it| is_peer(&it.kind) && !is_same_object(it, own));
+            for sibling in siblings.take(MAX_SIBLINGS) {
+                other.object = sibling.clone();
+                let is_changed = (sides.iter_mut().filter(|side| !side.1.is_empty())).any(|(tree, lines, parsed)| {
+                    let feed = other.feed_with(checkout, tree, parsed);
+                    lines.iter().any(|(path, line)| feed.concerns(path, *line))
+                });
+                found.extend(is_changed.then(|| sibling.clone()));
+            }
+            own = &owner.reference;
+        }
+        found
     }
 
     /// Like [`Sources::wanted`], for [`Sources::also_fed`].
@@ -72,15 +147,22 @@ impl Sources {
         fed.map(|(owner, _)| owner.reference.clone()).collect()
     }
 
-    fn levels<'a>(&'a self, checkout: &Checkout, tree: &'a Tree) -> impl Iterator<Item = (Builder<'a>, Vec<Resource>)> {
+    fn levels<'a>(
+        &'a self,
+        checkout: &Checkout,
+        tree: &'a Tree,
+        parsed: &mut Parsed,
+    ) -> Vec<(Builder<'a>, Vec<Resource>)> {
         let objects = [&self.object]
             .into_iter()
             .chain(self.chain().map(|owner| &owner.reference));
-        objects.enumerate().map(move |(level, object)| {
+        Vec::from_iter(objects.enumerate().map(|(level, object)| {
             let mut builder = Builder::new(tree, self.target(level, object));
+            builder.parsed = mem::take(parsed);
             let resources = self.build(level, checkout, &mut builder);
+            *parsed = mem::take(&mut builder.parsed);
             (builder, resources)
-        })
+        }))
     }
 
     fn neighbours<'a>(&'a self, checkout: &Checkout, tree: &'a Tree) -> impl Iterator<Item = (&'a Owner, Builder<'a>)> {
@@ -107,6 +189,11 @@ fn content(resource: &Resource, target: &Target<'_>) -> Value {
     written.chain([target.live["spec"].clone()]).collect()
 }
 
+fn repositories(content: &Value) -> Vec<String> {
+    let images = fields_named(content, &["image"]).into_iter().filter_map(Value::as_str);
+    images.map(|image| Image::parse(image).repository.to_owned()).collect()
+}
+
 /// Returns the ConfigMaps with this name in the cluster, or else the only one that had the name.
 fn config_maps<'a>(resources: &'a [Resource], namespace: &str, name: &str) -> Vec<&'a Resource> {
     let is_named = |other: &&Resource| {
@@ -126,6 +213,12 @@ fn config_maps<'a>(resources: &'a [Resource], namespace: &str, name: &str) -> Ve
 // === impl Feed ===
 
 impl Feed {
+    pub(crate) fn of_files(paths: &[String]) -> Self {
+        let mut feed = Self::default();
+        paths.iter().for_each(|path| feed.add_file(path));
+        feed
+    }
+
     pub fn paths(&self) -> impl Iterator<Item = &str> {
         self.own.keys().map(String::as_str)
     }
@@ -141,9 +234,11 @@ impl Feed {
         is_own && !is_foreign
     }
 
-    fn add_resource(&mut self, resource: &Resource, content: &Value, target: &Target<'_>, tree: &Tree) {
-        let images = fields_named(content, &["image"]).into_iter().filter_map(Value::as_str);
-        let mut repositories: Vec<_> = images.map(|image| Image::parse(image).repository).collect();
+    fn add_resource(&mut self, resource: &Resource, content: &Value, target: &Target<'_>, tree: &Tree) -> Images {
+        let mut images = Images {
+            repositories: repositories(content),
+            is_assumed: resource.is_assumed,
+        };
         resource.mentions.iter().for_each(|spot| self.add(spot, tree));
         for layer in &resource.layers {
             match layer {
@@ -151,10 +246,9 @@ impl Feed {
                     self.add(spot, tree);
                 }
                 Layer::Image(spot) => {
-                    let Override { name, image } = Override::of(spot);
-                    if repositories.contains(&name) || (resource.is_assumed && repositories.contains(&image.repository))
-                    {
-                        repositories.push(image.repository);
+                    let entry = Override::of(spot);
+                    if images.has(entry) {
+                        images.repositories.push(entry.image.repository.to_owned());
                         self.add(spot, tree);
                     }
                 }
@@ -166,31 +260,63 @@ impl Feed {
                 Layer::Unknown(_) => {}
             }
         }
+        images
     }
 
     fn add_chart(&mut self, chart: &Chart, target: &Target<'_>, tree: &Tree) {
         chart.files.iter().for_each(|path| self.add_file(path));
         for root in chart.values.iter().flat_map(|values| &values.content) {
             self.add(root, tree);
-            self.exclude_foreign(root, target, tree);
+            self.exclude(&foreign::in_values(root, target), tree);
+        }
+        if chart.formats.is_empty() {
+            return;
+        }
+        let files = Vec::from_iter(
+            chart
+                .values
+                .iter()
+                .flat_map(|values| &values.content)
+                .filter_map(Spot::file),
+        );
+        let own = self.own_lines(tree, |path, _| files.contains(&path)).into_iter();
+        let words = BTreeSet::from_iter(own.flat_map(|line| line.split(|c: char| " :,[]{}\"'".contains(c))));
+        let values = chart.merged();
+        for format in chart.formats.iter().take(MAX_FORMATS) {
+            (format.files(&values, &words, target, tree).iter()).for_each(|path| self.add_file(path));
         }
     }
 
-    fn exclude_foreign(&mut self, mapping: &Spot, target: &Target<'_>, tree: &Tree) {
-        let sections = mapping
-            .node()
-            .entries()
-            .iter()
-            .filter(|(_, value)| !value.entries().is_empty());
-        for name in sections.filter_map(|(name, _)| name.text()) {
-            let section = mapping.get(name);
-            if target.is_foreign(name) {
-                if let Some((path, lines)) = lines(&section, tree) {
-                    self.foreign.entry(path.to_owned()).or_default().push(lines);
-                }
-            } else if !target.is_named_by(name) {
-                self.exclude_foreign(&section, target, tree);
+    /// Excludes the parts of an owner's definition that do not reach its `member`.
+    fn narrow_owner(&mut self, owner: &Resource, member: &Target<'_>, images: &Images, tree: &Tree) {
+        for layer in &owner.layers {
+            let Layer::Manifest { root, .. } = layer else { continue };
+            self.exclude(&foreign::in_owner(&root.get("spec"), member, images), tree);
+            let substitute = root.get("spec").get("postBuild").get("substitute");
+            // A manifest that was not seen can use any variable.
+            if let Some((file, range)) = lines(&substitute, tree).filter(|_| !images.is_assumed) {
+                let own = self.own_lines(tree, |path, line| path != file || !range.contains(&line));
+                self.exclude(&foreign::unused_variables(&substitute, &own), tree);
             }
+        }
+    }
+
+    fn own_lines<'a>(&self, tree: &'a Tree, is_wanted: impl Fn(&str, usize) -> bool) -> Vec<&'a str> {
+        let mut found = Vec::new();
+        for path in self.paths() {
+            let text = tree.texts.get(path).and_then(Option::as_deref).unwrap_or_default();
+            let own = text
+                .lines()
+                .enumerate()
+                .filter(|(line, _)| is_wanted(path, *line) && self.concerns(path, *line));
+            found.extend(own.map(|(_, text)| text).filter(|text| has_content(text)));
+        }
+        found
+    }
+
+    fn exclude(&mut self, spots: &[Spot], tree: &Tree) {
+        for (path, lines) in spots.iter().filter_map(|spot| lines(spot, tree)) {
+            self.foreign.entry(path.to_owned()).or_default().push(lines);
         }
     }
 

@@ -1,6 +1,7 @@
 //! The choice of the syncs to revert, the revert in shared files, and its diff.
 
 use jiff::Timestamp;
+use opsdeck_diagnosis::{Blame, Change};
 use opsdeck_gitops::{
     Error,
     commits::{
@@ -166,7 +167,24 @@ fn diff_masks_patches_but_no_images() {
     }
 }
 
-fn minute(number: i64) -> Timestamp {
+pub(crate) fn blamed(field: &str, from: &str, to: &str) -> Change {
+    Change {
+        field: field.into(),
+        from: Some(from.into()),
+        to: Some(to.into()),
+        blame: Some(Blame::Evidence),
+        ..Change::default()
+    }
+}
+
+fn by_hand() -> Vec<Change> {
+    vec![Change {
+        manager: Some("kubectl-set".into()),
+        ..blamed("image", "a", "b")
+    }]
+}
+
+pub(crate) fn minute(number: i64) -> Timestamp {
     Timestamp::from_second(number * 60).unwrap()
 }
 
@@ -186,7 +204,7 @@ fn selected(steps: &[Step], change: impl FnOnce(&mut Clues)) -> Vec<usize> {
         ..Clues::default()
     };
     change(&mut clues);
-    Vec::from_iter(select(steps, &clues))
+    Vec::from_iter(select(steps, &clues).syncs.into_keys())
 }
 
 #[test]
@@ -194,7 +212,7 @@ fn later_change_of_other_field_stays() {
     let with = |at, depends_on_config| {
         let steps = [step(at, "mode", "safe", "fast"), step(598, "tag", "1.4", "1.5")];
         selected(&steps, |it| {
-            it.values = vec![("web:1.4".into(), "web:1.5".into()), ("safe".into(), "fast".into())];
+            it.changes = vec![blamed("image", "web:1.4", "web:1.5"), blamed("mode", "safe", "fast")];
             it.depends_on_config = depends_on_config;
         })
     };
@@ -211,7 +229,7 @@ fn blamed_value_selects_its_syncs() {
         step(598, "tag", "1.4", "1.5"),
         step(597, "tag", "1.3", "1.4"),
     ];
-    let from = |image: &str| selected(&steps, |it| it.values = vec![(image.into(), "web:1.6".into())]);
+    let from = |image: &str| selected(&steps, |it| it.changes = vec![blamed("image", image, "web:1.6")]);
     assert_eq!(from("web:1.5"), [1]);
     assert_eq!(from("web:1.4"), [1, 2]);
 }
@@ -224,16 +242,18 @@ fn configuration_is_blamed_at_later_restart() {
         step(100, "HOST", "db", "db-typo"),
         step(50, "POOL", "5", "10"),
     ];
-    assert_eq!(selected(&steps, |it| it.worked_at = Some(minute(50))), [1, 2]);
+    let restart = |it: &mut Clues| (it.worked_at, it.began_with_new_pod) = (Some(minute(50)), true);
+    assert_eq!(selected(&steps, restart), [1, 2]);
     assert_eq!(selected(&steps, |it| it.evidence = "no host db-typo.".into()), [2]);
-    assert_eq!(selected(&steps[2..], |_| {}), [0]);
+    assert!(selected(&steps[2..], |_| {}).is_empty());
 }
 
 #[test]
 fn unrelated_problem_blames_no_sync() {
-    let steps = [step(100, "POOL", "5", "10")];
-    assert!(selected(&steps, |it| it.worked_at = Some(minute(100))).is_empty());
-    assert!(selected(&steps, |it| it.is_changed_by_hand = true).is_empty());
+    let steps = [step(570, "POOL", "5", "10")];
+    assert_eq!(selected(&steps, |_| {}), [0]);
+    assert!(selected(&steps, |it| it.worked_at = Some(minute(570))).is_empty());
+    assert!(selected(&steps, |it| it.changes = by_hand()).is_empty());
     assert!(selected(&steps, |it| it.depends_on_config = false).is_empty());
 }
 
@@ -250,9 +270,46 @@ fn old_configuration_needs_unexplained_new_pod() {
     assert!(blamed(&steps[1..], false).is_empty());
 }
 
+#[test]
+fn listed_change_yields_to_blamed_one() {
+    let steps = [step(599, "mode", "safe", "fast"), step(598, "tag", "1.4", "1.5")];
+    let listed = Change {
+        blame: None,
+        ..blamed("mode", "safe", "fast")
+    };
+    assert_eq!(
+        selected(&steps, |it| it.changes =
+            vec![listed, blamed("image", "web:1.4", "web:1.5")]),
+        [1]
+    );
+}
+
+#[test]
+fn rewritten_quantity_finds_its_sync() {
+    let steps = [step(599, "mode", "safe", "fast"), step(598, "cpu", "1.5", "0.1")];
+    assert_eq!(
+        selected(&steps, |it| it.changes = vec![blamed("cpu", "1500m", "100m")]),
+        [1]
+    );
+}
+
+#[test]
+fn late_record_of_sync_is_weighed() {
+    let change = Change {
+        time: Some(minute(599)),
+        ..blamed("image", "web:1.4", "web:1.5")
+    };
+    let clues = Clues {
+        onset: minute(600),
+        changes: vec![change],
+        ..Clues::default()
+    };
+    assert!(select(&[step(604, "tag", "1.4", "1.5")], &clues).syncs[&0].is_some());
+}
+
 fn blame_image(clues: &mut Clues) {
     clues.worked_at = Some(minute(0));
-    clues.values = vec![("web:1.4".into(), "web:1.5".into())];
+    clues.changes = vec![blamed("image", "web:1.4", "web:1.5")];
 }
 
 #[test]
@@ -272,7 +329,7 @@ fn only_distinctive_quote_clears_blamed_value() {
         });
         assert_eq!(blamed, [expected], "{evidence}");
         let by_hand = selected(&steps[1..], |it| {
-            (it.is_changed_by_hand, it.evidence) = (true, evidence.into())
+            (it.changes, it.evidence) = (by_hand(), evidence.into())
         });
         assert_eq!(by_hand.len(), expected, "{evidence}");
     }
@@ -323,7 +380,7 @@ async fn own_commit_is_found_among_others() {
     let (sources, texts) = (sources(), Texts(texts.into()));
     let clues = Clues {
         onset: minute(5),
-        values: vec![("web:2".into(), "web:3".into())],
+        changes: vec![blamed("image", "web:2", "web:3")],
         ..Clues::default()
     };
     for history in [&[0, 1, 4, 5][..], &[]] {
@@ -336,7 +393,7 @@ async fn own_commit_is_found_among_others() {
         let mut reader = Reader::new(&texts, &sources, &checkout);
         let blame = reader.blame(&clues).await.unwrap();
         assert_eq!(
-            Vec::from_iter(blame.commits.iter().map(|(it, _)| it.id.as_str())),
+            Vec::from_iter(blame.commits.iter().map(|it| it.commit.id.as_str())),
             ["3"]
         );
         let files = reader.revert(&blame.ranges, "5").await.unwrap().files;
@@ -357,8 +414,8 @@ async fn second_bad_commit_joins_the_revert() {
     let mut checkout = sources.checkouts()[0].clone();
     checkout.synced = Some("2".into());
     let clues = Clues {
-        onset: minute(1),
-        values: vec![("web:1".into(), "web:2".into()), ("web:1".into(), "web:3".into())],
+        onset: minute(2),
+        changes: vec![blamed("image", "web:1", "web:2"), blamed("image", "web:1", "web:3")],
         ..Clues::default()
     };
     let mut reader = Reader::new(&texts, &sources, &checkout);
@@ -399,6 +456,6 @@ async fn reordered_objects_are_refused() {
     ]);
     let sources = sources();
     let mut reader = Reader::new(&texts, &sources, sources.checkouts()[0]);
-    let refusal = reader.revert(&[("0".into(), "1".into())], "1").await.unwrap_err();
+    let refusal = reader.revert(&[blamed("image", "0", "1")], "1").await.unwrap_err();
     assert!(refusal.to_string().starts_with("Opsdeck cannot separate"), "{refusal}");
 }

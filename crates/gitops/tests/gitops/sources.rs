@@ -1,10 +1,12 @@
 //! The sources that owners name, and edits in them.
 
+mod blame;
 mod feeds;
 mod generated;
 mod helm;
 mod kustomize;
 mod owners;
+mod shared;
 
 use crate::versions;
 use opsdeck_gitops::{

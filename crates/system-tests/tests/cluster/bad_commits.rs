@@ -38,10 +38,16 @@ async fn measure_all_bad_commits() {
     try_cases(|_| true).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs kube-apiserver, helm, Kustomize and Gitea"]
+async fn releases_of_neighbours_stay() {
+    try_cases(|service| ["quotes", "labels", "routes", "refunds"].contains(&service)).await;
+}
+
 async fn try_cases(is_selected: fn(&str) -> bool) {
     let mut cases: Vec<Case> = serde_saphyr::from_str(include_str!("bad_commits/cases.yaml")).unwrap();
     cases.retain(|case| is_selected(&case.service));
-    let namespace_with = |twist| cases.iter().find(|case| case.twist == Some(twist)).unwrap().namespace();
+    let namespace_with = |twist| cases.iter().find(|case| case.twist == Some(twist)).map(Case::namespace);
     let (cluster, gitea) = tokio::join!(TestCluster::start(), Gitea::start_empty(1000));
     let settings = gitea.call(
         "PATCH",
@@ -56,16 +62,19 @@ async fn try_cases(is_selected: fn(&str) -> bool) {
     stand_in.sync(&repository).await;
     push_harmless(&repository, &cases, |case| &case.before);
     assert_eq!(stand_in.sync(&repository).await, 0);
-    let server = start_server(&cluster, &gitea, &namespace_with(Twist::DirectFix)).await;
+    let writable = namespace_with(Twist::DirectFix).unwrap_or_else(|| "mailer-production".into());
+    let server = start_server(&cluster, &gitea, &writable).await;
 
     let start = |case| Trial::new(case, repository.commit_bad(case), &server, &gitea);
     let mut trials: Vec<_> = cases.iter().map(start).collect();
-    push_harmless(&repository, &cases, |_| &[]);
+    push_harmless(&repository, &cases, |case| &case.along);
     stand_in.sync(&repository).await;
     push_harmless(&repository, &cases, |case| &case.after);
-    let pods = api(&client, "Pod", Some(&namespace_with(Twist::LateRestart)));
-    let at_once = DeleteParams::default().grace_period(0);
-    pods.delete_collection(&at_once, &ListParams::default()).await.unwrap();
+    if let Some(namespace) = namespace_with(Twist::LateRestart) {
+        let pods = api(&client, "Pod", Some(&namespace));
+        let at_once = DeleteParams::default().grace_period(0);
+        pods.delete_collection(&at_once, &ListParams::default()).await.unwrap();
+    }
     assert_eq!(stand_in.sync(&repository).await, cases.len());
 
     step(&mut trials, Trial::await_commit).await;

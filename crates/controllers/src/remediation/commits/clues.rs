@@ -1,13 +1,13 @@
 //! Collects the facts of the cluster that tell which revision was the last good one.
 
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::diagnosis::{IncidentChange, IncidentDiagnosis};
+use opsdeck_api::diagnosis::IncidentDiagnosis;
 use opsdeck_diagnosis::Cause;
 use opsdeck_domain::{
     incidents::{changes, report::deciding_line},
     origin,
 };
-use opsdeck_gitops::commits::suspects::Clues;
+use opsdeck_gitops::commits::suspects::{Clues, is_by_owner, only_starts_pods};
 use opsdeck_remediation::{Query, Selector};
 use opsdeck_resources::Issue;
 use serde_json::Value;
@@ -15,26 +15,16 @@ use std::collections::BTreeSet;
 
 /// A pod that ran for this long before the problem has worked.
 const STABLE_TIME: SignedDuration = SignedDuration::from_mins(15);
-const OWNER_MANAGERS: [&str; 3] = ["argocd", "kustomize-controller", "helm-controller"];
 
 pub(super) fn of_report(issue: &Issue, report: &IncidentDiagnosis, onset: Timestamp) -> Clues {
-    let is_from_git = |change: &&IncidentChange| {
-        (change.manager.as_ref()).is_none_or(|name| OWNER_MANAGERS.iter().any(|owner| name.starts_with(owner)))
-    };
-    let only_starts_pods =
-        |change: &IncidentChange| change.field.contains("restartedAt") || change.field == "spec.replicas";
-    let (from_git, by_hand): (Vec<_>, Vec<_>) =
-        (report.changes.iter().filter(|it| !only_starts_pods(it))).partition(is_from_git);
-    let values = from_git
-        .iter()
-        .map(|it| (it.from.clone().unwrap_or_default(), it.to.clone().unwrap_or_default()));
-    let is_limit = origin::cause(issue) == Some(Cause::OutOfMemory.name()) && !from_git.is_empty();
+    let changes = changes::stored(issue);
+    let is_from_git = changes.iter().any(|it| is_by_owner(it) && !only_starts_pods(it));
+    let is_limit = origin::cause(issue) == Some(Cause::OutOfMemory.name()) && is_from_git;
     let is_scheduled = report.pods.is_empty() || report.pods.iter().all(|pod| pod.node.is_some());
     Clues {
         onset,
         recovered_at: issue.served_periods().pop().map(|(from, _)| from),
-        values: values.collect(),
-        is_changed_by_hand: !by_hand.is_empty(),
+        changes,
         depends_on_config: is_scheduled && !is_limit && issue.spec.signal_type != Cause::ImageNotFound.signal(),
         evidence: deciding_line(report).to_owned(),
         ..Clues::default()

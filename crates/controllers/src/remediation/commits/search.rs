@@ -9,9 +9,9 @@ use crate::{
     sources,
 };
 use jiff::Timestamp;
-use opsdeck_api::diagnosis::{IncidentCommit, IncidentDiagnosis};
+use opsdeck_api::diagnosis::{IncidentCommit, IncidentDiagnosis, NoRevert};
 use opsdeck_cluster::executor::FixCluster;
-use opsdeck_diagnosis::ResourceRef;
+use opsdeck_diagnosis::{ResourceRef, Weight};
 use opsdeck_domain::{
     fixes::{
         IncidentRef,
@@ -23,7 +23,7 @@ use opsdeck_domain::{
 };
 use opsdeck_gitops::{
     Error,
-    commits::{Commit, Reader, suspects::Clues},
+    commits::{Reader, Suspect, suspects::Clues},
     sources::{Checkout, Sources},
 };
 use opsdeck_remediation::{ObjectRef, manager};
@@ -76,11 +76,15 @@ impl Question {
 
     /// Known commits are no result, because the owner may not have recorded its latest sync yet.
     pub(super) async fn answer(self, cluster: &dyn FixCluster) -> Outcome {
-        let is_new = |commit: &IncidentCommit| self.known.iter().all(|known| known.id != commit.id);
+        let is_new = |commit: &IncidentCommit| {
+            self.known
+                .iter()
+                .all(|known| (&known.id, known.no_revert) != (&commit.id, commit.no_revert))
+        };
         let mut outcome = Ok(None);
         for target in &self.targets {
             match self.in_sources_of(target, cluster).await {
-                Ok(Some(offer)) => return Ok(offer.revert.commits.iter().any(is_new).then_some(offer)),
+                Ok(Some(offer)) => return Ok(offer.named.iter().any(is_new).then_some(offer)),
                 other => outcome = outcome.and(other),
             }
         }
@@ -114,9 +118,9 @@ impl Question {
                 Err(error) => return Err(error),
             }
         }
-        let best = offers.into_iter().max_by_key(|(has_values, offer)| {
-            let time = offer.revert.commits.first().map(|commit| commit.time.clone());
-            (*has_values, time)
+        let best = offers.into_iter().max_by_key(|(weight, offer)| {
+            let time = offer.named.first().map(|commit| commit.time.clone());
+            (*weight, !offer.diff.is_empty(), time)
         });
         let manager = manager::of(&live["metadata"]);
         match best {
@@ -125,7 +129,7 @@ impl Question {
         }
     }
 
-    /// Also returns whether the commits have the values that the diagnosis blames.
+    /// Also returns the weight of the likeliest commit.
     async fn in_checkout(
         &self,
         target: &ResourceRef,
@@ -133,7 +137,7 @@ impl Question {
         checkout: &Checkout,
         clues: &Clues,
         cluster: &dyn FixCluster,
-    ) -> Result<Option<(bool, RevertOffer)>, Error> {
+    ) -> Result<Option<(Option<Weight>, RevertOffer)>, Error> {
         let access = Access {
             target,
             secrets: &self.secrets,
@@ -146,6 +150,7 @@ impl Question {
             return Ok(None);
         }
         let trial = match branch_head(&repository, checkout).await {
+            _ if blame.ranges.is_empty() => Ok(Default::default()),
             Ok(head) => reader.revert(&blame.ranges, &head).await,
             Err(error) => Err(error),
         };
@@ -154,12 +159,15 @@ impl Question {
             Err(Error::Refused(reason)) => (Vec::new(), Some(reason)),
             Err(error) => return Err(error),
         };
+        let weight = blame.commits.iter().filter_map(|it| it.weight).max();
+        let named = Vec::from_iter(blame.commits.into_iter().map(shown));
         let offer = RevertOffer {
             revert: Revert {
                 repository: checkout.url.clone(),
                 ranges: blame.ranges,
-                commits: blame.commits.into_iter().map(shown).collect(),
+                commits: named.iter().filter(|it| it.no_revert.is_none()).cloned().collect(),
             },
+            named,
             target: target.clone(),
             object: sources.object.clone(),
             manager: None,
@@ -167,11 +175,17 @@ impl Question {
             warnings,
             refusal,
         };
-        Ok(Some((blame.has_values, offer)))
+        Ok(Some((weight, offer)))
     }
 }
 
-fn shown((commit, mut files): (Commit, Vec<String>)) -> IncidentCommit {
+fn shown(suspect: Suspect) -> IncidentCommit {
+    let no_revert = match suspect {
+        Suspect { weight: None, .. } => Some(NoRevert::Later),
+        Suspect { protects: true, .. } => Some(NoRevert::Protects),
+        _ => suspect.is_untraced.then_some(NoRevert::Untraced),
+    };
+    let (by_time_alone, commit, mut files) = (suspect.is_by_time_alone(), suspect.commit, suspect.files);
     let line = |text: &str| shorten(&masked(&printable(text)), MAX_LINE_CHARS);
     files.truncate(MAX_FILES);
     IncidentCommit {
@@ -181,5 +195,7 @@ fn shown((commit, mut files): (Commit, Vec<String>)) -> IncidentCommit {
         id: commit.id,
         url: commit.url,
         files,
+        by_time_alone,
+        no_revert,
     }
 }

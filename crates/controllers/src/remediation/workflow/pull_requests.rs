@@ -161,6 +161,7 @@ impl Workflow<'_> {
         let is_committed = |operation: &&Operation| committed.iter().any(|other| other.title == operation.title);
         let remaining = fix.operations.iter().filter(|operation| !is_committed(operation));
         let line = |line: &DiffLine| format!("{}{}", view::sign(line.change), fix.credentials.mask(&line.text));
+        let doubt = plan.record.proposal.revert.as_ref().and_then(|revert| revert.doubt());
         Description {
             title: view::masked(&fix.title),
             incident: format!("{namespace}/{name}"),
@@ -168,9 +169,7 @@ impl Workflow<'_> {
             cause: fix.credentials.mask(cause.trim()),
             evidence: evidence.map(|fact| fix.credentials.mask(&fact)).collect(),
             commits: commits.iter().map(|commit| commit.summary()).collect(),
-            warnings: changeset
-                .warnings
-                .iter()
+            warnings: (doubt.iter().chain(&changeset.warnings))
                 .map(|text| fix.credentials.mask(text))
                 .collect(),
             diff: changeset.diff.iter().map(line).collect(),

@@ -116,7 +116,7 @@ impl Proposed {
     /// Returns whether both proposals have the same actions for the same object.
     pub fn is_same(&self, other: &Self) -> bool {
         (&self.target, &self.actions, &self.undoes) == (&other.target, &other.actions, &other.undoes)
-            && self.revert == other.revert
+            && self.revert.as_ref().map(Revert::identity) == other.revert.as_ref().map(Revert::identity)
     }
 }
 

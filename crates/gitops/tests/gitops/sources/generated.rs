@@ -182,3 +182,33 @@ fn only_the_winning_own_place_changes() {
         assert_eq!(BTreeSet::from_iter(feed.paths()), own, "seed {seed}");
     }
 }
+
+/// All services get the same release, in random order, commits and syncs.
+#[tokio::test]
+async fn only_the_own_release_is_reverted() {
+    for (seed, layout) in (0..2 * REPOSITORIES).zip(shared::LAYOUTS.into_iter().cycle()) {
+        let (mut rng, mut names) = (Rng::with_seed(seed), ["web", "web-admin", "old-web", "cart", "webhook"]);
+        rng.shuffle(&mut names);
+        let state =
+            |released: &[&str]| layout(&names.map(|it| (it, if released.contains(&it) { "2.0" } else { "1.9" })));
+        let (mut git, mut syncs, mut bad) = (blame::Repository::new(state(&[])), vec![0], None);
+        let mut order = names.to_vec();
+        rng.shuffle(&mut order);
+        for count in 1..=order.len() {
+            if count == order.len() || rng.bool() {
+                let id = git.commits.len() as i64;
+                git.commits.push(state(&order[..count]).1);
+                bad = bad.or(order[..count].contains(&"web").then_some(id));
+                syncs.extend((count == order.len() || rng.bool()).then_some(id));
+            }
+        }
+        let outcome = git.judge(&syncs, &blame::new_image()).await;
+        order.retain(|name| *name != "web");
+        assert_eq!(outcome.named, bad.unwrap().to_string(), "seed {seed}");
+        assert_eq!(
+            (&*outcome.warnings, outcome.files),
+            ("", Some(state(&order).1)),
+            "seed {seed}"
+        );
+    }
+}

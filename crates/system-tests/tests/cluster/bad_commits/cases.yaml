@@ -110,6 +110,58 @@
   bad: [[clusters/production/argocd/profile.yaml, 1.4.1, 2.0.0]]
   beside: [[clusters/production/argocd/mailer.yaml, "helm:", "helm:\n      values: 'config: {LOG_LEVEL: warn}'"]]
 
+- service: quotes
+  summary: "Argo CD: tag file of a parent chart"
+  layouts: [app-list]
+  before: [[charts/quotes/values-production.yaml, "image: mailer", "image: mailer\n    level: warn"]]
+  title: Deploy quotes 2.0.0
+  bad: [[charts/quotes/tags/production/quotes, 1.4.0, 2.0.0]]
+  beside: [[charts/quotes/tags/staging/quotes, 1.4.0, 2.0.0]]
+  along: [[charts/quotes/tags/production/quotes-mailer, 1.4.0, 2.0.0]]
+
+- service: labels
+  summary: "Argo CD: list of apps in a parent chart"
+  layouts: [app-list]
+  before:
+    - [charts/labels/values-production.yaml, "image: labels", "image: labels\n    tag: 1.4.1"]
+    - [charts/labels/values-production.yaml, "image: mailer", "image: mailer\n    tag: 1.4.1"]
+  title: Deploy labels 2.0.0
+  bad: [[charts/labels/values-production.yaml, "labels\n    tag: 1.4.1", "labels\n    tag: 2.0.0"]]
+  along: [[charts/labels/values-production.yaml, "mailer\n    tag: 1.4.1", "mailer\n    tag: 2.0.0"]]
+
+- service: routes
+  summary: "Flux: images of a Kustomization"
+  layouts: [overlay, flux]
+  before:
+    - - clusters/production/flux/routes.yaml
+      - "spec:\n"
+      - |
+        spec:
+          images:
+            - {name: registry.test/routes, newTag: 1.4.1}
+            - {name: registry.test/mailer, newTag: 1.4.1}
+  title: Deploy routes 2.0.0
+  bad: [[clusters/production/flux/routes.yaml, "routes, newTag: 1.4.1", "routes, newTag: 2.0.0"]]
+  along: [[clusters/production/flux/routes.yaml, "mailer, newTag: 1.4.1", "mailer, newTag: 2.0.0"]]
+
+- service: refunds
+  summary: "Flux: variables of a Kustomization"
+  layouts: [overlay, flux]
+  before:
+    - [apps/refunds/production/kustomization.yaml, 1.4.0, "${app}"]
+    - [apps/refunds/production/kustomization.yaml, 1.4.0, "${mailer}"]
+    - - clusters/production/flux/refunds.yaml
+      - "spec:\n"
+      - |
+        spec:
+          postBuild:
+            substitute:
+              app: 1.4.1
+              mailer: 1.4.1
+  title: Deploy refunds 2.0.0
+  bad: [[clusters/production/flux/refunds.yaml, "app: 1.4.1", "app: 2.0.0"]]
+  along: [[clusters/production/flux/refunds.yaml, "mailer: 1.4.1", "mailer: 2.0.0"]]
+
 - service: stock
   summary: "Flux: image automation"
   layouts: [overlay, flux]

@@ -245,6 +245,51 @@ application-set:
           destination: {name: in-cluster, namespace: "$service-{{env}}"}
           syncPolicy: {automated: {prune: true, selfHeal: true}}
 
+# A parent chart makes an Application of each item. An item without a tag has it in a file.
+app-list:
+  charts/$service/Chart.yaml: |
+    {apiVersion: v2, name: $service, version: 0.1.0}
+  charts/$service/values-$env.yaml: |
+    stage: $env
+    apps:
+      - name: $service
+        image: $service
+      - name: $service-mailer
+        image: mailer
+  charts/$service/tags/$env/$service: &tag |
+    1.4.0
+  charts/$service/tags/$env/$service-mailer: *tag
+  charts/$service/templates/apps.yaml: |
+    {{- range .Values.apps }}
+    ---
+    apiVersion: argoproj.io/v1alpha1
+    kind: Application
+    metadata: {name: "{{ .name }}-{{ $.Values.stage }}", namespace: argocd}
+    spec:
+      project: default
+      source:
+        repoURL: $url
+        targetRevision: HEAD
+        path: charts/shared
+        helm:
+          values: |
+            image:
+              repository: registry.test/{{ .image }}
+              tag: {{ .tag | default ($.Files.Get (printf "tags/%s/%s" $.Values.stage .name)) | trim }}
+            config: {LOG_LEVEL: {{ .level | default "info" }} }
+      destination: {name: in-cluster, namespace: "{{ .name }}-{{ $.Values.stage }}"}
+      syncPolicy: {automated: {prune: true, selfHeal: true}}
+    {{- end }}
+  clusters/$env/argocd/$service.yaml: |
+    apiVersion: argoproj.io/v1alpha1
+    kind: Application
+    metadata: {name: $service-apps, namespace: argocd}
+    spec:
+      project: default
+      source: {repoURL: "$url", targetRevision: HEAD, path: charts/$service, helm: {valueFiles: [values-$env.yaml]}}
+      destination: {name: in-cluster, namespace: argocd}
+      syncPolicy: {automated: {prune: true, selfHeal: true}}
+
 flux:
   clusters/$env/flux/$service.yaml: |
     apiVersion: kustomize.toolkit.fluxcd.io/v1

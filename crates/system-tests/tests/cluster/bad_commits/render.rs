@@ -45,7 +45,10 @@ impl Renderer {
         let mut children = match text(&owner["kind"]) {
             "Application" => self.application(files, name, spec["sources"].get(0).unwrap_or(&spec["source"]))?,
             "ApplicationSet" => generate_applications(owner),
-            "Kustomization" => self.directory(files, text(&spec["path"]).trim_start_matches("./"))?,
+            "Kustomization" => with_settings(
+                self.directory(files, text(&spec["path"]).trim_start_matches("./"))?,
+                spec,
+            ),
             "HelmRelease" => {
                 let is_named = |other: &&Value| other["metadata"]["name"] == spec["valuesFrom"][0]["name"];
                 let config_map = others.iter().find(is_named).ok_or("valuesFrom names no ConfigMap")?;
@@ -122,6 +125,25 @@ pub(super) fn source_type(files: &Files, path: &str) -> &'static str {
         _ if has("kustomization.yaml") => "Kustomize",
         _ => "Directory",
     }
+}
+
+/// Applies the tags of `images` and the variables of a Kustomization of Flux.
+fn with_settings(mut objects: Vec<Value>, spec: &Value) -> Vec<Value> {
+    for image in objects
+        .iter_mut()
+        .filter_map(|it| it.pointer_mut("/spec/template/spec/containers/0/image"))
+    {
+        for entry in items(&spec["images"]) {
+            if text(image).split(':').next() == entry["name"].as_str() {
+                *image = format!("{}:{}", text(&entry["name"]), text(&entry["newTag"])).into();
+            }
+        }
+    }
+    let mut json = Value::Array(objects).to_string();
+    for (name, value) in spec["postBuild"]["substitute"].as_object().into_iter().flatten() {
+        json = json.replace(&format!("${{{name}}}"), text(value));
+    }
+    serde_json::from_str(&json).unwrap()
 }
 
 fn generate_applications(set: &Value) -> Vec<Value> {

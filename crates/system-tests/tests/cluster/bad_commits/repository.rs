@@ -28,6 +28,8 @@ pub(super) struct Case {
     pub bad: Vec<Edit>,
     /// The part of the bad commit that concerns other objects.
     pub beside: Vec<Edit>,
+    /// A harmless commit of the same sync.
+    pub along: Vec<Edit>,
     /// A harmless commit of a later sync.
     pub after: Vec<Edit>,
     /// A text that the description of the pull request must contain.
