@@ -83,6 +83,8 @@ impl<H: History> Reader<'_, H> {
             let (protecting, mut ranges) = (clues.protecting(&steps, index, &parts), Vec::new());
             for position in selection.commits(&parts, clues) {
                 let (commit, changes) = &all[position];
+                // The sync that is nearest to a change can be a later one.
+                let weight = weight.filter(|_| !clues.is_after_onset(commit.time));
                 // The version of a chart stands for the values that the chart has.
                 let is_untraced = selection.untraced.is_some() && !parts[position].is_upgrade();
                 ranges.extend(commit.range().filter(|_| weight.is_some() && !is_untraced && !is_first));

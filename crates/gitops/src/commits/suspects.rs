@@ -67,7 +67,7 @@ pub fn select<'a>(steps: &[Step], clues: &'a Clues) -> Selection<'a> {
     }
     for change in listed.filter(|it| is_by_owner(it) && suspects.first().is_none_or(|first| is_alike(first, it))) {
         for index in writers(steps, change) {
-            if steps[index].at > clues.onset && clues.weigh_value(change, Some(steps[index].at)).is_none() {
+            if clues.is_after_onset(steps[index].at) && clues.weigh_value(change, Some(steps[index].at)).is_none() {
                 selection.syncs.entry(index).or_default();
                 selection.changes.push(change);
             }
@@ -184,6 +184,10 @@ impl Clues {
             Some(Blame::Time) | None => Fit::Possible,
         };
         self.weigh_change(fit, change, sync)
+    }
+
+    pub(super) fn is_after_onset(&self, time: Timestamp) -> bool {
+        time > self.onset && weight(Fit::Possible, Some(self.onset.duration_since(time)), false).is_none()
     }
 
     /// Returns the time between a change in the cluster and a sync.

@@ -456,6 +456,6 @@ async fn reordered_objects_are_refused() {
     ]);
     let sources = sources();
     let mut reader = Reader::new(&texts, &sources, sources.checkouts()[0]);
-    let refusal = reader.revert(&[blamed("image", "0", "1")], "1").await.unwrap_err();
+    let refusal = reader.revert(&[("0".into(), "1".into())], "1").await.unwrap_err();
     assert!(refusal.to_string().starts_with("Opsdeck cannot separate"), "{refusal}");
 }

@@ -306,6 +306,8 @@ async fn protecting_change_is_only_named() {
 async fn commit_after_onset_is_only_named() {
     let git = with_generators().commit("prod/web.yaml", "1.9", "2.0");
     git.judge_at(0, &[0, 1], &new_image()).await.assert("1 later", None);
+    let checksum = [blamed("annotations[checksum/all]", "a1", "b2")];
+    git.judge_at(0, &[0, 1], &checksum).await.assert("1 later", None);
     let git = git.commit("prod/web.yaml", "2.0", "2.1");
     let changes = ["2.0", "2.1"].map(|tag| blamed("image", "1.9", tag));
     let outcome = git.judge_at(1, &[0, 1, 2], &changes).await;
