@@ -76,6 +76,7 @@
 - id: token-not-mounted
   any: ["serviceaccount/token: no such file", "try setting kubernetes_master"]
   advice: The pod has no token of its service account. Set automountServiceAccountToken to true.
+  adviser: token
   pt-BR:
     advice: >-
       O pod não tem o token da sua conta de serviço. Defina automountServiceAccountToken como true.

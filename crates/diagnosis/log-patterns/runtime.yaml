@@ -233,6 +233,20 @@
     - LOG_LEVEL is not set, using the default
     - "Error: the id is required"
 
+- id: variable-not-found
+  any: ["env var*", "environment variable*"]
+  with: ["missing", "not find", "not found", "required"]
+  unless: ["warn*", "default*", "info", "debug", "optional", "kubernetes_*", "file", "path"]
+  when: variableName
+  cause: ConfigKeyMissing
+  adviser: variable
+  matches:
+    - "could not find env var WATCH_NAMESPACE"
+    - "Missing required environment variables: SMTP_HOST"
+    - "panic: environment variable API_URL not found"
+  misses:
+    - "INFO optional environment variable LOG_LEVEL not found"
+
 - id: file-watches-exhausted
   any: ["no space left on device"]
   with: ["inotify", "fsnotify", "device, watch"]

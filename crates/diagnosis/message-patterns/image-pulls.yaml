@@ -180,7 +180,8 @@
     - "authentication required"
     - "access denied"
     - "access forbidden"
-    - ": denied: "
+    - ": denied"
+    - "insufficient_scope"
     - "resource is denied"
   class: Denied
   matches:
@@ -188,6 +189,8 @@
     - "pull access denied: authorization failed: no basic auth credentials"
     - "Error response from daemon: denied: access forbidden"
     - "requested access to the resource is denied"
+    - "error from registry: denied"
+    - "server message: insufficient_scope"
 
 - id: unknown-repository
   any:

@@ -82,7 +82,7 @@ pub use crate::{
     recoveries::Recoveries,
     remedy::{FIELD_MANAGER, HANDED_OVER, Remedy, written_fields},
     rules::{
-        LogRules, diagnose_log,
+        BareEvent, LogRules, diagnose_events, diagnose_log,
         helm::{ReleaseState, release_state},
         is_log, log_translations, matching_message_ids, next_run,
     },

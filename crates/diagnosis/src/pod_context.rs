@@ -20,7 +20,7 @@ use crate::{
 const RECENT_RESTART: SignedDuration = SignedDuration::from_mins(10);
 /// A container is in a slow loop if it was restarted this often, after runs of at most this length.
 const MIN_SLOW_LOOP_RESTARTS: i32 = 10;
-const MAX_SLOW_LOOP_RUN: SignedDuration = SignedDuration::from_hours(2);
+pub(crate) const MAX_SLOW_LOOP_RUN: SignedDuration = SignedDuration::from_hours(2);
 
 /// A pod with a problem, its workload, and the other objects of the cluster.
 #[derive(Debug)]

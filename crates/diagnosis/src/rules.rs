@@ -2,6 +2,7 @@
 
 mod admission;
 mod autoscaling;
+mod bare_events;
 mod certificates;
 mod configuration;
 mod connections;
@@ -29,7 +30,17 @@ mod services;
 mod signals;
 pub(crate) mod standby;
 mod storage;
+mod twins;
 
+pub use self::{
+    bare_events::{BareEvent, diagnose_events},
+    jobs::next_run,
+    logs::{
+        LogRules,
+        bare::{diagnose_log, is_log},
+        log_translations, matching_message_ids,
+    },
+};
 pub(crate) use self::{
     images::registry_of,
     logs::{error_text, names_cause, split_time, team_error, without_colors},
@@ -39,14 +50,6 @@ pub(crate) use self::{
     runtime::{MAX_BACK_OFF, retry_deadline},
     scheduling::usable_nodes,
     services::containers_to_confirm,
-};
-pub use self::{
-    jobs::next_run,
-    logs::{
-        LogRules,
-        bare::{diagnose_log, is_log},
-        log_translations, matching_message_ids,
-    },
 };
 use crate::{Cause, Finding, graph, index::Index};
 
@@ -73,6 +76,7 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
     ];
     let findings = findings.into_iter().flatten().map(nodes::blame_cordoned_node);
     let mut findings: Vec<Finding> = findings.collect();
+    logs::explain_missing_objects(index, &mut findings);
     nodes::blame_network_plugin(index, &mut findings);
     nodes::join_common_faults(index, &mut findings);
     nodes::blame_kube_proxy(index, &mut findings);

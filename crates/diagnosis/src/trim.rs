@@ -145,7 +145,6 @@ fn trim_pod_status(status: &mut PodStatus, gates: &[PodReadinessGate]) {
         for container in containers {
             container.allocated_resources = None;
             container.container_id = None;
-            container.image_id = String::new();
             container.resources = None;
             container.user = None;
             container.volume_mounts = None;

@@ -64,6 +64,10 @@ impl Credentials {
 
     /// Masks these credentials in a text, and those with a known shape.
     pub fn mask(&self, text: &str) -> String {
+        crate::tokens::ignoring_colors(text, |text| self.mask_plain(text).into()).into_owned()
+    }
+
+    fn mask_plain(&self, text: &str) -> String {
         if !self.is_empty() && self.searcher().is_none() {
             return MASK.to_owned();
         }

@@ -3,6 +3,7 @@
 
 #![forbid(unsafe_code)]
 
+mod assignments;
 mod credentials;
 mod errors;
 mod files;

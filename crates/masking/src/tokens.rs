@@ -20,20 +20,20 @@ const TOKEN_SHAPES: &[&str] = &[
     r"(?i)(?P<keep>(?-u:\b)bearer\s+)[a-z0-9._~+/=-]{8,}",
     r"(?i)(?P<keep>(?-u:\b)(?:set-)?cookie:\s*)[^\\\x22'\r\n]+",
     r"(?i)(?P<keep>(?-u:\b)x-api-key:\s*)[^\s\\\x22']+",
-    // password=…, --api-key=…, "token": "…"
-    r#"(?i)(?P<keep>(?:password|passwd|token|api[_-]?key|access[_-]?key|client[_-]?secret|secret[_-]?key)(?:\\?["']\s*:\s*\\?["']|=\\?["']?))[^\s\\"',;&]+"#,
     // --password …
     r"(?i)(?P<keep>--[a-z-]*(?:password|token|secret|api-key)\s+)[^\s\\\x22'-][^\s\\\x22']*",
     // https://user:password@host
-    r"(?P<keep>://[^/\s:@\\\x22]*:)[^/\s@\\\x22]+(?P<rest>@)",
+    r"(?P<keep>://[^/\s:\\\x22]*:)[^/\s\\\x22]+(?P<rest>@)",
+    // A password with a slash. It does not begin like a port.
+    r"(?P<keep>://[A-Za-z0-9_.-]*:)[0-9]*[A-Za-z+!%][^\s:\\\x22]*(?P<rest>@[A-Za-z0-9])",
     // user:password@host:5432 and user:password@host. Neither image:tag@sha256:… nor
     // user:ana@example.com matches.
-    r"(?P<keep>(?:^|[\s=,(\x22'])[A-Za-z0-9_.-]+:)[^\s:/@\\\x22']+(?P<rest>@[A-Za-z0-9.-]+(?::[0-9]{2,5}(?-u:\b)|/))",
-    r"(?P<keep>(?:^|[\s=,(\x22'])[A-Za-z0-9_.-]+:)[^\s:/@\\\x22']+(?P<rest>@(?:[a-z0-9-]+|[0-9.]+)(?:$|[\s\\\x22',;)]))",
+    r"(?P<keep>(?:^|[\s=,(\x22'])[A-Za-z0-9_.-]+:)[^\s:/\\\x22']+(?P<rest>@[A-Za-z0-9.-]+(?::[0-9]{2,5}(?-u:\b)|/))",
+    r"(?P<keep>(?:^|[\s=,(\x22'])[A-Za-z0-9_.-]+:)[^\s:/\\\x22']+(?P<rest>@(?:[a-z0-9-]+|[0-9.]+)(?:$|[\s\\\x22',;)]))",
     // https://key@host, as in the DSN of Sentry
     r"(?P<keep>https?://)[A-Za-z0-9_-]{16,}(?P<rest>@)",
     // user:password@tcp(host), as in the MySQL driver of Go
-    r"(?P<keep>:)[^\s:@\\\x22]+(?P<rest>@(?:tcp|unix)\()",
+    r"(?P<keep>:)[^\s:\\\x22]+(?P<rest>@(?:tcp|unix)?\()",
     // jdbc:oracle:thin:user/password@host
     r"(?P<keep>jdbc:oracle:[a-z]+:[^\s/@\\\x22]+/)[^\s@\\\x22]+(?P<rest>@)",
     // Connection strings of ODBC and Azure, and signed URLs
@@ -71,12 +71,29 @@ static REGEXES: LazyLock<Vec<Regex>> = LazyLock::new(|| {
 
 /// Masks credentials with a known shape in a text, or in serialized JSON.
 pub fn text(text: &str) -> Cow<'_, str> {
+    ignoring_colors(text, mask_shapes)
+}
+
+/// Applies a mask to a text without its colors. A text without credentials keeps them.
+pub(crate) fn ignoring_colors(text: &str, mask: impl Fn(&str) -> Cow<'_, str>) -> Cow<'_, str> {
+    static COLOR: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?:\x1b|\\+(?:u001[bB]|x1b|033))\[[0-9;]*[mK]").expect("a valid pattern"));
+    let Cow::Owned(plain) = COLOR.replace_all(text, "") else {
+        return mask(text);
+    };
+    match mask(&plain) {
+        masked if masked == plain => mask(text),
+        masked => masked.into_owned().into(),
+    }
+}
+
+fn mask_shapes(text: &str) -> Cow<'_, str> {
     let mut masked = Cow::Borrowed(text);
     for index in &SET.matches(text) {
         let shown = REGEXES[index].replace_all(&masked, "${keep}***${rest}");
         masked = shown.into_owned().into();
     }
-    masked
+    crate::assignments::mask(&masked).map_or(masked, Cow::Owned)
 }
 
 #[cfg(test)]

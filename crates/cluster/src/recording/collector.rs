@@ -107,6 +107,22 @@ impl Collector {
         }
     }
 
+    pub(super) fn forget_objects(&mut self) {
+        let Cluster {
+            log_rules,
+            logs,
+            signals,
+            ..
+        } = std::mem::take(&mut self.cluster);
+        self.cluster = Cluster {
+            log_rules,
+            logs,
+            signals,
+            ..Cluster::default()
+        };
+        self.known.clear();
+    }
+
     pub(super) fn count(&self) -> usize {
         self.known.len()
     }

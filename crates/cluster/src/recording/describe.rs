@@ -2,7 +2,7 @@
 //!
 //! The format is defined in `pkg/describe/describe.go` of <https://github.com/kubernetes/kubectl>.
 
-mod events;
+pub(super) mod events;
 mod field;
 mod indentation;
 mod pod;
@@ -43,15 +43,29 @@ pub(super) fn is_start(lines: &[String]) -> bool {
     has_key(name, &["Name:"]) && rest.iter().find(|line| !line.trim().is_empty()).is_some_and(is_next)
 }
 
+/// Returns the number of lines of the description at the start of a text. Other text can follow.
+pub(super) fn length(lines: &[String]) -> usize {
+    let is_last_field = |line: &str| {
+        ["Events:", "Tolerations:"]
+            .iter()
+            .any(|key| line.trim_start().starts_with(key))
+    };
+    let is_event = |line: &str| super::event_rows::parse(line, "").is_some_and(|(object, _)| object.is_none());
+    let Some(last) = lines.iter().rposition(|line| is_last_field(line) || is_event(line)) else {
+        return lines.len();
+    };
+    if lines[last].split_whitespace().eq(["Events:", "<none>"]) {
+        return last + 1;
+    }
+    (last..lines.len())
+        .find(|index| lines[*index].trim().is_empty())
+        .unwrap_or(lines.len())
+}
+
 impl Description {
     /// Returns None for other kinds, and for a text that ends before the state of its object.
     pub(super) fn new(lines: &[String], selected_namespace: Option<&str>) -> Option<Self> {
-        // Text that follows the last event after an empty line is not part of its message.
-        let last_event = lines.iter().rposition(|line| Event::parse(line).is_some());
-        let end = last_event.and_then(|last| (last..lines.len()).find(|index| lines[*index].trim().is_empty()));
-        let lines = lines[..end.unwrap_or(lines.len())]
-            .iter()
-            .filter(|line| !line.trim().is_empty());
+        let lines = lines.iter().filter(|line| !line.trim().is_empty());
         let mut lines: Vec<_> = lines.map(|line| line.replace('\t', "  ")).collect();
         indentation::repair(&mut lines);
         let root = Field {

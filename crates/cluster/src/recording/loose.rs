@@ -3,17 +3,26 @@
 use super::{
     collector::Collector,
     describe::{self, Description},
+    event_rows,
     file::FileReader,
     kinds::Kind,
     layout::LogFile,
     node_logs::NodeLogs,
+    prefixes,
     text::{Excerpt, Output, outputs},
     warnings::Warnings,
 };
 use jiff::Timestamp;
-use opsdeck_diagnosis::{Cluster, ContainerRef, ResourceRef};
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use opsdeck_diagnosis::{BareEvent, Cluster, ContainerRef, ResourceRef, diagnose_log, is_log};
 use serde_json::json;
-use std::path::{Path, PathBuf};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
+
+/// A shorter text without an error or a time is refused, and not called a healthy log.
+const MIN_PLAIN_LOG_LINES: usize = 3;
 
 #[derive(Default)]
 pub(super) struct LooseFiles {
@@ -28,19 +37,29 @@ impl LooseFiles {
         add_descriptions(&self.texts, collector, warnings);
         let (mut excerpt, rules) = (Excerpt::default(), &collector.cluster.log_rules.clone());
         for (path, lines, damage) in self.texts {
-            let (known, mut is_used) = (excerpt.tables + excerpt.logs, false);
+            let (known, file) = (excerpt.tables + excerpt.logs, name_of(&path));
+            let (mut is_used, mut logs) = (false, Logs::new());
             for output in outputs(&lines) {
-                if describe::is_start(output.lines) {
-                    is_used = true;
-                } else if let Some(container) = logged_container(&collector.cluster, &output) {
-                    is_used = true;
-                    let is_previous = output.is_previous_log();
-                    collector.add_log(LogFile { container, is_previous }, output.lines.to_vec());
-                } else {
-                    excerpt.add_output(&path.file_name().unwrap_or_default().to_string_lossy(), &output, rules);
+                let is_description = describe::is_start(output.lines);
+                if !is_description || Description::new(output.lines, None).is_none() {
+                    is_used |= add_events(&path, &output, collector, &mut excerpt, warnings);
                 }
+                if !is_description {
+                    add_logs(&file, &output, &collector.cluster, &mut excerpt, &mut logs);
+                }
+                is_used |= is_description;
             }
-            if !is_used && excerpt.tables + excerpt.logs == known {
+            is_used |= !logs.is_empty() || excerpt.tables + excerpt.logs > known;
+            for ((container, is_previous), lines) in logs {
+                collector.add_log(LogFile { container, is_previous }, lines);
+            }
+            if !is_used {
+                let is_long =
+                    lines.iter().filter(|line| line.contains(char::is_alphabetic)).count() >= MIN_PLAIN_LOG_LINES;
+                let is_plain = collector.count() == 0 && !damage.has_damage();
+                if is_plain && (is_long || diagnose_log(file.clone(), &lines, rules).is_some()) {
+                    excerpt.add_log(file, "", &lines, rules);
+                }
                 warnings.append(damage);
             }
         }
@@ -100,21 +119,147 @@ fn add_descriptions(texts: &[(PathBuf, Vec<String>, Warnings)], collector: &mut 
     }
 }
 
-/// Returns the container whose log `kubectl logs` has printed, if its pod is known.
-fn logged_container(cluster: &Cluster, output: &Output<'_>) -> Option<ContainerRef> {
-    let (name, namespace) = (output.logged_pod()?, output.namespace());
+/// The lines of each container, and whether they are of its previous run.
+type Logs = BTreeMap<(ContainerRef, bool), Vec<String>>;
+
+/// Returns the subject of a text that names no object.
+fn name_of(path: &Path) -> ResourceRef {
+    ResourceRef::new("Log", "", &path.file_name().unwrap_or_default().to_string_lossy())
+}
+
+/// Gives events to their pods, and the others to the excerpt. Returns whether there are any.
+fn add_events(
+    path: &Path,
+    output: &Output<'_>,
+    collector: &mut Collector,
+    excerpt: &mut Excerpt,
+    warnings: &mut Warnings,
+) -> bool {
+    let (rows, cluster, now) = (event_rows::read(output), &collector.cluster, collector.clock.time());
+    let (mut of_pods, mut others) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+    for (object, event) in &rows {
+        let pod = match object {
+            Some(object) => find_pod(cluster, &object.namespace, &object.name).filter(|_| object.kind == "Pod"),
+            None => cluster
+                .pods
+                .first()
+                .filter(|_| cluster.pods.len() == 1)
+                .map(|pod| &**pod),
+        };
+        match pod {
+            Some(pod) => of_pods.push(event.to_json(&json!(pod), collector.count() + of_pods.len(), now)),
+            None => others
+                .entry(object.clone().unwrap_or_else(|| name_of(path)))
+                .or_default()
+                .push(BareEvent {
+                    is_warning: event.type_ == "Warning",
+                    reason: event.reason.to_owned(),
+                    message: opsdeck_masking::text(&event.message).into_owned(),
+                    age: event.age,
+                }),
+        }
+    }
+    if !of_pods.is_empty() {
+        let list = json!({"kind": "List", "items": of_pods});
+        FileReader::new(path, collector, warnings).read(&mut format!("{list:#}").as_bytes());
+        collector.coverage.add_gap(Some("Event"), None);
+    }
+    for (object, events) in others {
+        excerpt.add_events(object, &events);
+    }
+    !rows.is_empty()
+}
+
+/// Gives the logs of an output to their containers, and tables and other logs to the excerpt.
+fn add_logs(file: &ResourceRef, output: &Output<'_>, cluster: &Cluster, excerpt: &mut Excerpt, logs: &mut Logs) {
+    let (namespace, pod) = (output.namespace().unwrap_or_default(), output.logged_pod());
+    let mut lines = Vec::from_iter(output.lines.iter().filter(|line| event_rows::parse(line, "").is_none()));
+    let has_events = lines.len() < output.lines.len();
+    let mut prefixed = BTreeMap::<_, Vec<_>>::new();
+    for (pod, container, text) in lines.iter().copied().filter_map(|line| prefixes::split(line)) {
+        prefixed.entry((pod, container)).or_default().push(text.to_owned());
+    }
+    // A single sentence can begin with the name of a pod, too.
+    if prefixed.values().map(Vec::len).sum::<usize>() * 3 > lines.len() {
+        lines.retain(|line| prefixes::split(line).is_none());
+    } else {
+        prefixed.clear();
+    }
+    let named = pod.and_then(|pod| find_container(cluster, namespace, pod, output.flag(["-c", "--container"])));
+    let rest = match named {
+        Some(_) => lines.into_iter().cloned().collect(),
+        None => excerpt.add_tables(&lines, namespace),
+    };
+    let is_announced =
+        (pod.is_some() || output.is_called_log) && prefixed.is_empty() && !has_events && !rest.is_empty();
+    let mut add = |container: Option<ContainerRef>, resource: ResourceRef, lines: Vec<String>| match container {
+        Some(container) => logs
+            .entry((container, output.is_previous_log()))
+            .or_default()
+            .extend(lines),
+        None => excerpt.add_log(resource, namespace, &lines, &cluster.log_rules),
+    };
+    for ((pod, container), lines) in prefixed {
+        add(
+            find_container(cluster, namespace, pod, Some(container)),
+            ResourceRef::new("Pod", namespace, pod),
+            lines,
+        );
+    }
+    if is_announced || is_log(&rest, &cluster.log_rules) {
+        match pod {
+            Some(pod) => add(named, ResourceRef::new("Log", "", pod), rest),
+            None => add(only_failing_container(cluster), file.clone(), rest),
+        }
+    }
+}
+
+/// Finds a pod by the name that kubectl takes. An empty namespace stands for any.
+fn find_pod<'c>(cluster: &'c Cluster, namespace: &str, name: &str) -> Option<&'c Pod> {
     // For `deploy/cart`, kubectl chooses one of the pods.
     let prefix = name.split_once('/').map(|(_, workload)| format!("{workload}-"));
     let is_named = |pod: &str| prefix.as_ref().map_or(pod == name, |prefix| pod.starts_with(prefix));
-    let pod = cluster.pods.iter().find(|pod| {
-        let metadata = &pod.metadata;
-        metadata.name.as_deref().is_some_and(is_named)
-            && (namespace.is_none() || metadata.namespace.as_deref() == namespace)
-    })?;
-    let first = pod.spec.as_ref()?.containers.first()?;
+    cluster.pods.iter().map(|pod| &**pod).find(|pod| {
+        pod.metadata.name.as_deref().is_some_and(is_named)
+            && (namespace.is_empty() || pod.metadata.namespace.as_deref() == Some(namespace))
+    })
+}
+
+fn find_container(cluster: &Cluster, namespace: &str, pod: &str, container: Option<&str>) -> Option<ContainerRef> {
+    let pod = find_pod(cluster, namespace, pod)?;
+    reference(pod, container.unwrap_or(&pod.spec.as_ref()?.containers.first()?.name))
+}
+
+/// Returns the container that a log without a name is about: it has run, and no other pod fails.
+fn only_failing_container(cluster: &Cluster) -> Option<ContainerRef> {
+    let has_run =
+        |it: &ContainerStatus| it.restart_count > 0 || it.state.as_ref().is_some_and(|it| it.waiting.is_none());
+    let mut failing = cluster.pods.iter().filter_map(|pod| {
+        let status = pod
+            .status
+            .as_ref()
+            .filter(|it| it.phase.as_deref() != Some("Succeeded"))?;
+        let all = status
+            .init_container_statuses
+            .iter()
+            .chain(&status.container_statuses)
+            .flatten();
+        reference(
+            pod,
+            &all.filter(|it| !it.ready && has_run(it))
+                .min_by_key(|it| it.restart_count == 0)?
+                .name,
+        )
+    });
+    failing
+        .next()
+        .filter(|only| failing.next().is_none() && cluster.logs.runs(only).is_none())
+}
+
+fn reference(pod: &Pod, container: &str) -> Option<ContainerRef> {
     Some(ContainerRef {
         namespace: pod.metadata.namespace.clone()?,
         pod: pod.metadata.name.clone()?,
-        container: output.flag(["-c", "--container"]).unwrap_or(&first.name).to_owned(),
+        container: container.to_owned(),
     })
 }

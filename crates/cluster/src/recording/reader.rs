@@ -63,9 +63,17 @@ impl Reader {
         let (mut tail, mut warnings, count) = (Tail::new(input), Warnings::default(), self.collector.count());
         FileReader::new(&path, &mut self.collector, &mut warnings).read(&mut tail);
         let is_cut = tail.is_cut;
-        // In a dump, a description can only be part of a log, which anybody can write.
-        match (self.collector.count() == count).then(|| tail.into_lines()).flatten() {
+        let has_objects = self.collector.count() > count;
+        match tail.into_lines(has_objects) {
             Some(lines) => {
+                if has_objects {
+                    self.warnings.append(std::mem::take(&mut warnings));
+                    let has_description = (0..lines.len()).any(|first| describe::is_start(&lines[first..]));
+                    // A manifest has no status, so it would look like a workload without pods.
+                    if has_description && count == 0 && !self.collector.has_state {
+                        self.collector.forget_objects();
+                    }
+                }
                 if is_cut {
                     let message = format!("only the last {} MiB were read", MAX_TEXT_SIZE >> 20);
                     self.warnings.add_repair(&path, &message);

@@ -1,7 +1,7 @@
 //! Pasted text without JSON or YAML: the output of `kubectl describe`, tables and logs.
 
 use super::{describe, layout, split};
-use opsdeck_diagnosis::{Finding, LogRules, ResourceRef, Table, diagnose_log, is_log};
+use opsdeck_diagnosis::{BareEvent, Finding, LogRules, ResourceRef, Table, diagnose_events, diagnose_log};
 use std::{
     collections::{BTreeSet, VecDeque},
     io::{self, Read},
@@ -11,6 +11,9 @@ use std::{
 pub(super) const MAX_TEXT_SIZE: usize = 4 << 20;
 /// Starts of objects in one line. A damaged one would look like a log, because it has times.
 const JSON_STARTS: [&str; 3] = [r#"{"apiVersion":"#, r#"{"items":"#, r#"{"kind":"#];
+
+/// Stands for each line that begins or ends a block of code in Markdown.
+const FENCE: &str = "```";
 
 /// The result for tables and logs without their objects. It tells nothing else about a cluster.
 #[derive(Debug, Default)]
@@ -35,26 +38,44 @@ impl<'a> Tail<'a> {
         Self { input, bytes, is_cut }
     }
 
-    /// Returns the lines without colors and Markdown, or None for a text with objects.
-    pub(super) fn into_lines(mut self) -> Option<Vec<String>> {
+    /// Returns the lines without colors and Markdown. Of a text with objects, only the other blocks
+    /// of Markdown count: in a dump, a description can be part of a log, which anybody can write.
+    pub(super) fn into_lines(mut self, has_objects: bool) -> Option<Vec<String>> {
+        if has_objects && (self.is_cut || !self.bytes.contains(&b'`')) {
+            return None;
+        }
         let lines = split::read_lines(&mut self.bytes).ok()?;
-        let lines: Vec<_> = lines
-            .iter()
-            .filter_map(|line| without_markdown(&split::plain(line)))
-            .collect();
+        let plain = |line: &String| without_markdown(&split::plain(line));
         let is_json = |line: &str| JSON_STARTS.iter().any(|start| line.starts_with(start));
         let is_other = |line: &String| layout::is_start_of_object(line) || is_json(line) || line.contains('\0');
-        (!lines.iter().any(is_other)).then_some(lines)
+        let all: Vec<_> = lines.iter().map(plain).collect();
+        if !has_objects && !all.iter().any(is_other) {
+            return Some(all);
+        }
+        let is_fence = |line: &String| line.starts_with(FENCE);
+        if !lines.iter().any(is_fence) || lines.iter().any(|line| line.contains("==== START logs")) {
+            return None;
+        }
+        let blocks = lines.split(is_fence).map(|block| {
+            let is_text = !block.iter().any(|line| is_other(line) || line.trim() == "metadata:");
+            Vec::from_iter(block.iter().filter(|_| is_text).map(plain))
+        });
+        Some(Vec::from_iter(blocks).join(&FENCE.to_owned()))
     }
 }
 
-/// Removes the marks of quotes and code. Returns None for a fence.
-fn without_markdown(line: &str) -> Option<String> {
+/// Removes the marks of quotes and code, and gives all fences one form.
+fn without_markdown(line: &str) -> String {
     let line = line
         .strip_prefix('>')
         .map_or(line, |rest| rest.strip_prefix(' ').unwrap_or(rest));
-    let is_fence = matches!(line.trim().get(..3), Some("```" | "~~~")) && !line.trim().contains(' ');
-    (!is_fence).then(|| line.trim_start_matches('`').to_owned())
+    // Python underlines a part of a traceback with `~~~^^^`.
+    let is_fence = (line.trim().starts_with(FENCE) || line.starts_with("~~~")) && !line.trim().contains(' ');
+    match line.starts_with('`') {
+        _ if is_fence => FENCE.to_owned(),
+        true => line.trim_matches('`').to_owned(),
+        false => line.to_owned(),
+    }
 }
 
 impl Read for Tail<'_> {
@@ -73,23 +94,47 @@ pub(super) struct Output<'a> {
     /// The arguments of the last kubectl command.
     arguments: Vec<&'a str>,
     pub lines: &'a [String],
+    /// True for a block of code below a line such as "The log:".
+    pub is_called_log: bool,
 }
 
-/// Cuts a text at each command and each described object.
+/// Cuts a text at each command and each fence, and around each described object.
 pub(super) fn outputs(lines: &[String]) -> Vec<Output<'_>> {
-    let is_start = |index: &usize| arguments(&lines[*index]).is_some() || describe::is_start(&lines[*index..]);
+    let is_start =
+        |&at: &usize| lines[at] == FENCE || arguments(&lines[at]).is_some() || describe::is_start(&lines[at..]);
     let starts = (1..lines.len()).filter(is_start);
     let bounds: Vec<_> = [0].into_iter().chain(starts).chain([lines.len()]).collect();
-    let mut command = Vec::new();
-    let outputs = bounds.windows(2).map(|bounds| {
-        let mut lines = &lines[bounds[0]..bounds[1]];
+    let (mut outputs, mut command, mut is_code, mut last_line) = (Vec::new(), Vec::new(), false, None::<&String>);
+    for bounds in bounds.windows(2) {
+        let (mut lines, mut is_called_log) = (&lines[bounds[0]..bounds[1]], false);
         if let Some(arguments) = lines.first().and_then(|line| arguments(line)) {
-            (command, lines) = (arguments, &lines[1..]);
+            (command, lines, last_line) = (arguments, &lines[1..], None);
+        } else if lines.first().is_some_and(|line| line == FENCE) {
+            (is_code, lines) = (!is_code, &lines[1..]);
+            // A command can stand above the block with its output.
+            if let Some(line) = last_line {
+                command.clear();
+                let mut words = line.split(|c: char| !c.is_alphabetic());
+                is_called_log = is_code && words.any(|word| matches!(word, "log" | "logs" | "Log" | "Logs"));
+            }
         }
-        let arguments = command.clone();
-        Output { arguments, lines }
-    });
-    outputs.collect()
+        last_line = lines.iter().rfind(|line| !line.trim().is_empty()).or(last_line);
+        let (description, rest) = lines.split_at(if describe::is_start(lines) {
+            describe::length(lines)
+        } else {
+            0
+        });
+        for lines in [description, rest] {
+            let arguments = command.clone();
+            outputs.push(Output {
+                arguments,
+                lines,
+                is_called_log,
+            });
+        }
+    }
+    outputs.retain(|output| output.lines.iter().any(|line| !line.trim().is_empty()));
+    outputs
 }
 
 /// Reads a line such as `ana@laptop:~$ kubectl get pods`.
@@ -127,7 +172,15 @@ impl<'a> Output<'a> {
 
     /// Returns the pod of `kubectl logs`.
     pub(super) fn logged_pod(&self) -> Option<&'a str> {
-        const WITHOUT_VALUE: &[&str] = &["-f", "-p", "--follow", "--previous", "--timestamps"];
+        const WITHOUT_VALUE: &[&str] = &[
+            "-f",
+            "-p",
+            "--follow",
+            "--previous",
+            "--timestamps",
+            "--prefix",
+            "--all-containers",
+        ];
         let start = self.arguments.iter().position(|word| *word == "logs")?;
         let takes_value = |word: &str| word.starts_with('-') && !word.contains('=') && !WITHOUT_VALUE.contains(&word);
         let mut pairs = self.arguments[start..].windows(2);
@@ -137,11 +190,10 @@ impl<'a> Output<'a> {
 }
 
 impl Excerpt {
-    /// Adds the tables and the log of an output. `name` is the name of its file.
-    pub(super) fn add_output(&mut self, name: &str, output: &Output<'_>, rules: &LogRules) {
-        let (namespace, pod) = (output.namespace().unwrap_or_default(), output.logged_pod());
+    /// Adds the tables among some lines. Returns the other lines.
+    pub(super) fn add_tables(&mut self, lines: &[&String], namespace: &str) -> Vec<String> {
         let (mut table, mut other_lines) = (None, Vec::new());
-        for line in output.lines {
+        for &line in lines {
             let is_header = Table::is_header(line);
             if is_header || table.is_none() {
                 table = if is_header {
@@ -156,15 +208,43 @@ impl Excerpt {
             self.namespaces.extend(named.map(str::to_owned));
             match row.and_then(|table| table.diagnose(&opsdeck_masking::text(line), namespace)) {
                 Some(finding) => self.findings.push(finding),
+                None if is_header && table.is_some() || Table::of_row(line).is_some() => {}
                 None => other_lines.push(line.clone()),
             }
         }
-        if pod.is_some() && !other_lines.is_empty() || is_log(&other_lines, rules) {
-            self.logs += 1;
-            self.namespaces.insert(namespace.to_owned());
-            let resource = ResourceRef::new("Log", "", pod.unwrap_or(name));
+        other_lines
+    }
+
+    pub(super) fn add_log(&mut self, resource: ResourceRef, namespace: &str, lines: &[String], rules: &LogRules) {
+        self.logs += 1;
+        self.namespaces.insert(namespace.to_owned());
+        self.add_finding(diagnose_log(resource, &masked(lines), rules));
+    }
+
+    pub(super) fn add_events(&mut self, object: ResourceRef, events: &[BareEvent]) {
+        self.tables += 1;
+        self.namespaces.insert(object.namespace.clone());
+        let finding = diagnose_events(object, events);
+        if let Some(finding) = &finding {
+            // The events tell more than the row of the object in another table.
             self.findings
-                .extend(diagnose_log(resource, &masked(&other_lines), rules));
+                .retain(|it| it.resource != finding.resource || it.evidence.iter().any(|fact| fact.is_from_log()));
+        }
+        self.add_finding(finding);
+    }
+
+    /// Makes one finding of the replicas that fail with the same words.
+    fn add_finding(&mut self, finding: Option<Finding>) {
+        fn key(it: &Finding) -> impl PartialEq {
+            let (kind, namespace, name) = it.resource.key();
+            let workload = name.rsplit_once('-').map_or(name, |(start, _)| start);
+            (kind, namespace, workload, it.evidence.first().map(|fact| &fact.text))
+        }
+        let Some(finding) = finding else { return };
+        match self.findings.iter_mut().find(|it| key(it) == key(&finding)) {
+            Some(same) if same.resource == finding.resource => {}
+            Some(same) => same.affected.push(finding.resource),
+            None => self.findings.push(finding),
         }
     }
 

@@ -31,6 +31,10 @@ impl Warnings {
         self.repairs.extend(other.repairs);
     }
 
+    pub(super) fn has_damage(&self) -> bool {
+        !self.damage.is_empty()
+    }
+
     pub(super) fn into_first_damage(self) -> Option<(PathBuf, String)> {
         self.damage.into_iter().next()
     }

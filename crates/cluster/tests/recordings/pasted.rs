@@ -165,8 +165,8 @@ fn logs_of_kind_are_read_once() {
 }
 
 #[test]
-fn other_text_is_refused() {
-    let result = try_read("Dear team,\nthe plan has failed, and we cannot meet on Monday.\n");
+fn short_text_without_error_is_refused() {
+    let result = try_read("Dear team,\nwe meet on Monday.\n");
     assert!(matches!(result, Err(RecordingError::Empty(_))), "{result:?}");
 }
 
@@ -267,4 +267,90 @@ fn table_beside_bundle_is_read() {
         .excerpt;
     assert_eq!(found.findings.len(), 1);
     assert_eq!(Vec::from_iter(found.namespaces), ["bank"]);
+}
+
+#[test]
+fn text_without_times_is_a_log() {
+    assert_eq!(
+        excerpt(try_read("sh: /run.sh: No such file or directory\n"))
+            .findings
+            .len(),
+        1
+    );
+    assert!(excerpt(try_read("starting\nloading\nlistening\n")).findings.is_empty());
+}
+
+#[test]
+fn log_joins_the_only_failing_pod() {
+    let manifest = "apiVersion: v1\nkind: Pod\nmetadata:\n  name: cart-0\n  namespace: shop\n";
+    for text in [
+        format!("{POD}\n{DENIED}\n"),
+        format!("{POD}\n[pod/cart-0/app] {DENIED}\n"),
+        format!("It has failed.\n```\n{DENIED}\n```\n```\n{POD}```\nI cannot see why.\n"),
+        format!("```yaml\n{manifest}```\n```\n{POD}```\n`kubectl logs cart-0`\n```\n{DENIED}\n```\n"),
+    ] {
+        let recording = read(&text);
+        let findings = diagnose(&recording.cluster, recording.time).findings;
+        assert_eq!(
+            causes(&findings),
+            [("cart", Cause::DatabaseAuthenticationFailed)],
+            "{text}"
+        );
+        assert!(recording.excerpt.findings.is_empty(), "{text}");
+    }
+}
+
+#[test]
+fn log_is_split_by_its_prefixes() {
+    for [cart, web] in [["[pod/cart-0/app]", "[pod/web-0/app]"], ["cart-0 app", "web-x2k4q app"]] {
+        let text = format!("{cart} {DENIED}\n{}", format!("{web} INFO served\n").repeat(99));
+        assert_eq!(
+            causes(&excerpt(try_read(text)).findings),
+            [("cart-0", Cause::DatabaseAuthenticationFailed)]
+        );
+    }
+}
+
+#[test]
+fn events_are_read_in_each_layout() {
+    let message = "MountVolume.SetUp failed for volume \"tls\" : secret \"tls\" not found";
+    for start in [
+        "LAST SEEN   TYPE   REASON   OBJECT   MESSAGE\n20s   Warning   FailedMount   pod/cart-0  ",
+        "shop 20s (x3 over 1m) Warning FailedMount Pod/cart-0",
+        "20s   Warning   FailedMount   pod/cart-0      kubelet, one  ",
+        "Events:\n  Warning  FailedMount  20s (x3 over 1m)  kubelet ",
+    ] {
+        let found = excerpt(try_read(format!("{start} {message}\n"))).findings;
+        assert_eq!((found.len(), found[0].cause), (1, Cause::SecretMissing), "{start}");
+        assert_eq!(found[0].evidence[0].text, message);
+    }
+}
+
+#[test]
+fn warnings_of_a_finished_start_are_over() {
+    let text = "9m  Warning  FailedScheduling  pod/cart-0  0/1 nodes are available: 1 Insufficient cpu.
+8m  Normal  Started  pod/cart-0  Started container app
+8m  Warning  Unhealthy  pod/cart-0  Readiness probe failed: connection refused
+";
+    assert!(excerpt(try_read(text)).findings.is_empty());
+}
+
+#[test]
+fn table_of_events_joins_described_pod() {
+    let recording = read(format!(
+        "{POD}\n5s  Warning  Unhealthy  pod/cart-0  Liveness probe failed: EOF\n"
+    ));
+    assert_eq!(recording.cluster.events.len(), 2);
+}
+
+#[test]
+fn described_pod_that_failed_is_reported() {
+    let failed = POD.replace("Running", "Failed");
+    for (owner, cause) in [("Job", Cause::JobFailed), ("Workflow", Cause::PodFailed)] {
+        let recording = read(failed.replace("StatefulSet", owner));
+        assert_eq!(
+            causes(&diagnose(&recording.cluster, recording.time).findings),
+            [("cart", cause)]
+        );
+    }
 }

@@ -136,7 +136,7 @@ fn active_pods(job: &Job) -> i32 {
 }
 
 /// Turns an error of the API server into a finding.
-fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<Finding> {
+pub(super) fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<Finding> {
     // In a deleted namespace, the remaining controllers fail until they are deleted too.
     if message.contains("because it is being terminated") {
         return None;

@@ -7,7 +7,7 @@ use opsdeck_api::phrase;
 
 use super::{
     hosts, logs,
-    services::{blocking_policy, named_service, offered_ports, target_number},
+    services::{blocking_policy, named_service, offered_ports, target_in, target_number},
 };
 use crate::{
     Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb, claims,
@@ -122,6 +122,9 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
             .fix(fix)
         }
         ConnectionProblem::Refused => {
+            if let Some(finding) = silent_server(error) {
+                return Some(finding);
+            }
             let targets = offered_ports(error.service).map(target_number);
             let port = match targets.collect::<Vec<_>>().as_slice() {
                 [Some(only)] => phrase!("port {only}"),
@@ -157,6 +160,30 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
         .evidence([error.evidence.clone()])
         .affects([error.client.workload.resource.clone()]);
     Some(finding.consequence_of(index.with_workloads(error.service)))
+}
+
+/// Blames the workload behind a Service if its log ends with an error, or if the Service sends to
+/// the ports that the workload declares.
+fn silent_server(error: &ConnectionError<'_, '_>) -> Option<Finding> {
+    let (index, service) = (error.client.index, ResourceRef::of(error.service));
+    let server = index.selected_by(error.service).next()?;
+    let declared = || server.containers().flat_map(|it| it.ports.iter().flatten());
+    let mut targets = offered_ports(error.service).map(|port| target_in(port, server.containers()));
+    let has_ports = targets.all(|target| declared().any(|it| Some(it.container_port) == target));
+    let (own_error, fix) = match logs::final_error(index, server) {
+        Some((line, fix)) if has_ports || declared().next().is_none() => (Some(line), fix),
+        _ if has_ports => {
+            let text = "The Service sends to the declared port. Check in the log that the program listens there, and on 0.0.0.0.";
+            (None, Fix::new(text).command(Verb::Logs.of(&server.resource)))
+        }
+        _ => return None,
+    };
+    let detail = phrase!("The pods are ready, but refuse the connections to {service}.");
+    let finding = Finding::new(Cause::RequestsFail, server.resource.clone(), Severity::Medium, detail)
+        .confidence(Finding::MIN_CONFIDENCE)
+        .evidence(own_error.into_iter().chain([error.evidence.clone()]))
+        .affects([error.client.workload.resource.clone()]);
+    Some(finding.consequence_of([service]).fix(fix))
 }
 
 /// Reports a node that runs all pods of several slow Services.

@@ -7,15 +7,19 @@ use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
 use self::{error::PullError, reference::Image};
-use super::explanation::{Explanation, between, edit_workload, inspect_pod, list};
+use super::{
+    explanation::{Explanation, between, edit_workload, inspect_pod, list},
+    patch,
+};
 use crate::{
-    Cause, Evidence, Finding, Fix, Infrastructure, ResourceRef, Verb,
+    Cause, Evidence, Finding, Fix, Infrastructure, Remedy, ResourceRef, Verb,
     event::{event_evidence, event_message},
     metadata::{label, name, namespace},
     pod::{ContainerView, containers, node_name},
     pod_context::PodContext,
 };
 
+pub(super) const NO_PULL_SECRET: &str = "The pod has no pull secret.";
 /// The most pods of a workload in which the error is looked for.
 const MAX_SEARCHED_PODS: usize = 20;
 /// Repositories that have stopped serving their images, and the places that have them now.
@@ -156,7 +160,8 @@ impl Pull<'_, '_, '_> {
                 Cause::ImageNotFound,
                 phrase!("The image {image} is not on the node {node}, and the pull policy forbids pulling it."),
                 "Load the image onto the node, or set imagePullPolicy to IfNotPresent.".into(),
-            ),
+            )
+            .remedies(self.allow_pull()),
             PullError::NotFound => self.missing(
                 phrase!("The image {image} does not exist."),
                 phrase!("Correct the name or the tag, or push {image}."),
@@ -266,6 +271,22 @@ impl Pull<'_, '_, '_> {
         )
     }
 
+    /// On Docker Hub, the name of an image that was built locally can belong to a stranger.
+    fn allow_pull(&self) -> Option<Remedy> {
+        let container = self
+            .pod
+            .containers()
+            .find(has_image_error)
+            .filter(|_| !self.image.is_on_docker_hub() || self.image.is_official())?;
+        let field = patch::field(
+            self.pod.workload,
+            &container.status.name,
+            "imagePullPolicy",
+            "IfNotPresent",
+        );
+        patch::pod(self.pod.workload, [field], "The node does not have the image.")
+    }
+
     fn platform(&self) -> Explanation {
         let Self { pod, image, node } = *self;
         let label = |key: &str| label(&pod.index.node(node)?.metadata, key);
@@ -308,7 +329,7 @@ impl Pull<'_, '_, '_> {
                 Some(permission) => phrase!("Give {permission:tr}, or add a pull secret. Also check the image name."),
                 None => phrase!("Add a pull secret for {registry} to imagePullSecrets, or correct the image name."),
             };
-            ("The pod has no pull secret.".into(), edit_workload(pod, text))
+            (NO_PULL_SECRET.into(), edit_workload(pod, text))
         } else if registry.contains(".dkr.ecr.") {
             let text = phrase!("Renew {secrets}, or use the kubelet's credential provider. ECR tokens last 12 hours.");
             (phrase!("The pull secret {secrets} gives no access."), Fix::new(text))

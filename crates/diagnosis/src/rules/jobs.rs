@@ -14,7 +14,7 @@ use k8s_openapi::api::{
 use opsdeck_api::{Phrase, phrase};
 
 pub use self::schedule::next_run;
-use super::logs;
+use super::{logs, runtime};
 use crate::{
     Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
     event::{event_evidence, event_message, event_time},
@@ -200,11 +200,14 @@ fn explain_container(
         let limit = container.limit("memory");
         let limit = limit.map_or_else(Phrase::default, |limit| phrase!(" at its limit of {limit}"));
         let detail = phrase!("{problem} Its container {name} ran out of memory{limit}.");
-        let fix = Fix::new(phrase!("Raise the memory limit of {name}."));
-        return Finding::new(Cause::OutOfMemory, resource.clone(), Severity::Medium, detail)
+        let fix = match container.limit("memory") {
+            Some(_) if resource.kind == "CronJob" => runtime::raise_memory_limit(pod, container),
+            _ => Fix::new(phrase!("Raise the memory limit of {name}.")).edit(&resource),
+        };
+        return Finding::new(Cause::OutOfMemory, resource, Severity::Medium, detail)
             .evidence([container.status_evidence("OOMKilled")])
             .evidence(log)
-            .fix(fix.edit(&resource));
+            .fix(fix);
     }
     let exit_code = container.terminated().map_or(0, |ended| ended.exit_code);
     let detail = phrase!("{problem} Its container {name} ended with exit code {exit_code}.");
@@ -282,13 +285,24 @@ fn check_deleted_job(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
     )
 }
 
+/// Returns whether a recording has only selected pods, and not their workload. Somebody suspects
+/// those pods, and nothing shows that others have replaced them.
+fn is_singled_out(index: &Index<'_>, workload: &Workload<'_>) -> bool {
+    let is_unread = workload.metadata.is_none() || workload.resource.kind == "Pod";
+    is_unread && !index.cluster.pods.is_known_in(&workload.resource.namespace)
+}
+
 /// Returns a pod without any owner that has failed lately, and its failed container.
 fn failed_single_pod<'a>(index: &Index<'_>, workload: &Workload<'a>) -> Option<(&'a Pod, ContainerView<'a>)> {
-    let pod = *workload.pods.first().filter(|_| workload.resource.kind == "Pod")?;
+    let is_suspected = workload.pods.len() == 1 && !workload.is_batch() && is_singled_out(index, workload);
+    let pod = *workload
+        .pods
+        .first()
+        .filter(|_| workload.resource.kind == "Pod" || is_suspected)?;
     let has_owner = pod.metadata.owner_references.iter().flatten().next().is_some();
     let is_old = not_ready_since(pod).is_some_and(|since| index.age(since) > FAILED_POD_TTL);
     // Other rules explain the pods that their node has stopped.
-    if phase(pod) != "Failed" || failure_reason(pod).is_some() || has_owner || is_old {
+    if phase(pod) != "Failed" || failure_reason(pod).is_some() || ((has_owner || is_old) && !is_suspected) {
         return None;
     }
     Some((pod, failed_container(pod)?))

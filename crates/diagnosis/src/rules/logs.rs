@@ -10,6 +10,7 @@ mod lines;
 mod listeners;
 mod matcher;
 mod messages;
+mod named;
 mod network;
 mod pattern;
 mod pattern_file;
@@ -30,9 +31,10 @@ pub(crate) use self::{
     built_in::{cause, remedy},
     databases::{is_database, is_error_of_database},
     files::hidden_file,
-    lines::{split_time, without_colors},
+    lines::{is_usage, split_time, without_colors},
     listeners::{Listening, listening, logged_ports},
     messages::Messages,
+    named::explain_missing_objects,
     peers::explain_missing_peer,
     remedies::fix_for_line,
     repeated::{check, connection_errors},
@@ -47,8 +49,12 @@ use self::{
 };
 use super::{hosts, services};
 use crate::{
-    Cause, Command, Evidence, Finding, Fix, ResourceRef, Verb, index::Index, pod::ContainerView,
-    pod_context::PodContext, sources::is_output, workload::Workload,
+    Cause, Command, Evidence, Finding, Fix, ResourceRef, Verb,
+    index::Index,
+    pod::{ContainerView, containers},
+    pod_context::PodContext,
+    sources::is_output,
+    workload::Workload,
 };
 
 /// An error of a running container is over if so many other lines follow.
@@ -146,8 +152,31 @@ pub(crate) fn fix_for_warning(pod: &PodContext<'_, '_>, container: &ContainerVie
         .into_iter()
         .rev()
         .take(deciding::MAX_MESSAGES_AFTER_WAIT);
-    let warning = last.find(|line| is_connection_error(line) || is_known(line))?;
-    fix_for_line(pod, container, warning)
+    if let Some(warning) = last.clone().find(|line| is_connection_error(line) || is_known(line)) {
+        return fix_for_line(pod, container, warning);
+    }
+    let wait = last.find(|line| line.to_lowercase().contains("waiting for"))?;
+    let (fact, fix) = network::connection(pod, container, wait)?;
+    let text = phrase!("{fact} {}", fix.text);
+    Some(Fix { text, ..fix })
+}
+
+/// Returns the error after which a running container of a server has logged nothing, and its fix.
+pub(crate) fn final_error(index: &Index<'_>, server: &Workload<'_>) -> Option<(Evidence, Fix)> {
+    let all = server.pods.iter().flat_map(|pod| containers(pod));
+    all.filter(ContainerView::is_running).find_map(|container| {
+        let reference = container.reference();
+        let [_, current] = index.cluster.logs.runs(&reference)?;
+        let lines: Vec<_> = current.iter().map(String::as_str).collect();
+        let found = deciding::find(&lines).filter(|found| found.weight >= Weight::Error)?;
+        let has_gone_on = lines[found.position..].iter().any(|line| lines::level(split_time(line).1) == Some(Level::Info));
+        let text = phrase!(
+            "The log of {} ends with an error, but its process stays. Restart it once the reason is gone. A liveness probe on its port would do that.",
+            server.resource
+        );
+        let show = Verb::Logs.within(&reference.namespace, &[&reference.pod, "-c", &reference.container]);
+        (!has_gone_on).then(|| (quote(&container, found.line, &found.text), Fix::new(text).command(show)))
+    })
 }
 
 /// Returns the fix for the error of a run that has no known cause.

@@ -5,7 +5,7 @@ use std::{cmp::Reverse, collections::BTreeSet};
 use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::phrase;
 
-use super::{configuration, explanation::list, images, jobs, logs, nodes, probes, runtime, scheduling, storage};
+use super::{configuration, explanation::list, images, jobs, logs, nodes, probes, runtime, scheduling, storage, twins};
 use crate::{
     ContainerRef, Finding,
     index::Index,
@@ -70,7 +70,7 @@ fn check_pod(pod: &PodContext<'_, '_>) -> Option<Finding> {
     }
     apply(START_RULES).or_else(|| {
         let finding = apply(RUN_RULES).filter(|_| !jobs::has_tries(pod))?;
-        Some(logs::explain_missing_peer(pod, finding))
+        Some(twins::compare(pod, logs::explain_missing_peer(pod, finding)))
     })
 }
 

@@ -34,6 +34,8 @@ const MIN_UNREADY_TIME: SignedDuration = SignedDuration::from_secs(30);
 /// reported.
 const MIN_UNCERTAIN_TIME: SignedDuration = SignedDuration::from_mins(1);
 
+/// Failures of a probe that have ended this long before its latest one are over.
+const FAILURE_WINDOW: SignedDuration = SignedDuration::from_mins(5);
 /// Confidence in a probe that cannot succeed.
 pub(crate) const CERTAIN: f32 = 0.9;
 /// Confidence in a probe that probably checks the wrong port.
@@ -254,7 +256,8 @@ fn check_readiness_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
     )
 }
 
-/// Returns the latest failure of a probe since a time.
+/// Returns the latest failure of a probe since a time. A container that starts or stops fails in
+/// several ways, so a probe without an answer is judged by its most frequent recent failure.
 fn last_failure<'a>(
     pod: &PodContext<'_, 'a>,
     container: &ContainerView<'_>,
@@ -262,15 +265,35 @@ fn last_failure<'a>(
     since: Option<Timestamp>,
 ) -> Option<&'a Event> {
     let field = format!("{{{}}}", container.status.name);
-    let mut events = pod
+    let events = pod
         .events()
         .filter(|event| event.reason.as_deref() == Some("Unhealthy"));
-    events.find(|event| {
+    let failures = events.filter(|event| {
         let path = event.involved_object.field_path.as_deref();
         let message = event_message(event).to_lowercase();
         message.starts_with(kind.name())
             && path.is_none_or(|path| path.contains(&field))
             && event_time(event).is_none_or(|time| since.is_none_or(|since| time >= since))
+    });
+    let mut failures: Vec<_> = failures.collect();
+    let latest = *failures.first()?;
+    let silence = |event: &Event| mistakes::silence(event_message(event));
+    if silence(latest).is_none() {
+        return Some(latest);
+    }
+    let earliest = event_time(latest).and_then(|time| time.checked_sub(FAILURE_WINDOW).ok());
+    failures.retain(|event| event_time(event) >= earliest);
+    let count = |event: &Event| {
+        event
+            .series
+            .as_ref()
+            .and_then(|it| it.count)
+            .or(event.count)
+            .unwrap_or(1)
+    };
+    failures.iter().copied().rev().max_by_key(|event| {
+        let same = failures.iter().filter(|other| silence(other) == silence(event));
+        same.map(|other| i64::from(count(other))).sum::<i64>()
     })
 }
 

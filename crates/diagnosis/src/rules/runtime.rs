@@ -22,7 +22,7 @@ use crate::{
     changes::first_failure,
     event::event_evidence,
     pod::{ContainerView, containers, finished_at, is_ready, ready_since, run_time},
-    pod_context::{PodContext, restarted_recently},
+    pod_context::{MAX_SLOW_LOOP_RUN, PodContext, restarted_recently},
     waiting::after,
 };
 
@@ -93,6 +93,9 @@ fn is_failing(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> bool {
     if container.is_out_of_memory() {
         return true;
     }
+    // The count covers the whole life of the pod. An end after a long run begins no loop.
+    let is_long = run_time(ended).is_some_and(|time| time > MAX_SLOW_LOOP_RUN);
+    let restarts = if is_long { 1 } else { restarts };
     // A wrong probe will stop the container again. One timeout can be transient.
     if probes::check_restarts(pod, container).is_some_and(|found| restarts > 1 || found.confidence > probes::UNCERTAIN)
     {
@@ -207,6 +210,11 @@ fn explain_exit(
             general,
             "Often, this means too little memory.".into(),
             raise_memory_limit(pod, container),
+        ),
+        _ if quote.as_ref().is_some_and(|quote| logs::is_usage(&quote.evidence.text)) => (
+            general,
+            Phrase::default(),
+            logs::fix_for_error(pod, container, Run::Ended),
         ),
         (None, Some(0)) if !has_error => {
             title = Some("container ends although it must keep running");

@@ -9,6 +9,7 @@ mod labels;
 mod message;
 mod neighbors;
 mod refusal;
+mod surge;
 mod taints;
 mod unreported;
 

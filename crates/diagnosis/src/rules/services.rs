@@ -19,7 +19,7 @@ pub(crate) use self::{
     balancers::check_sync,
     clients::{explain_address, meant_service, named_service, similar_service},
     listeners::{containers_to_confirm, mentions_port},
-    policies::{blocked_dns, blocking_policy},
+    policies::{blocked_dns, blocked_exit, blocking_policy},
     resolvers::use_cluster_dns,
 };
 use crate::{

@@ -153,3 +153,16 @@ fn only_blocking_refusals_are_reported() {
     let optional = refusal("list resource \"ingresses\"");
     assert_eq!(findings(&applications(), &[("web", &optional)]), []);
 }
+
+#[test]
+fn error_of_callee_explains_refusals() {
+    let refused = ("web", "dial tcp 10.96.0.3:80: connect: connection refused");
+    let found = findings(
+        &applications(),
+        &[refused, ("cart", "failed to load the keys: bad format")],
+    );
+    assert_eq!(found[0].resource.to_string(), "Deployment shop/cart");
+    assert!(found[0].evidence[0].text.contains("bad format"));
+    let declared = applications().replace("{name: app}", "{name: app, ports: [{containerPort: 80}]}");
+    assert_eq!(findings(&declared, &[refused])[0].cause, Cause::RequestsFail);
+}

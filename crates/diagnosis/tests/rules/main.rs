@@ -23,6 +23,7 @@ mod evidence;
 mod fallback;
 mod files;
 mod fixtures;
+mod follow_up;
 mod graph;
 mod healthy;
 mod helm;

@@ -8,6 +8,7 @@ use super::{
 use crate::cli::{print, terminal::Text};
 use axum::BoxError;
 use jiff::Timestamp;
+use opsdeck_api::diagnosis::EvidenceOrigin;
 use opsdeck_cluster::recording::{Excerpt, RecordingError};
 
 fn select_namespace(excerpt: &mut Excerpt, args: &DiagnoseArgs) {
@@ -19,13 +20,13 @@ fn select_namespace(excerpt: &mut Excerpt, args: &DiagnoseArgs) {
     }
 }
 
-/// Adds the errors of logs to the problems of the objects. The rows of tables mostly repeat those
-/// problems, so they count only if there are none.
+/// Adds the errors of logs and events to the problems of the objects. Other tables mostly repeat
+/// those problems, so they count only if there are none.
 pub(super) fn add_to(report: &mut Report, args: &DiagnoseArgs, mut excerpt: Excerpt) {
     select_namespace(&mut excerpt, args);
-    excerpt
-        .findings
-        .retain(|finding| finding.resource.kind == "Log" || !report.has_problems());
+    excerpt.findings.retain(|finding| {
+        finding.evidence.iter().any(|it| it.origin != EvidenceOrigin::Status) || !report.has_problems()
+    });
     report.findings.append(&mut excerpt.findings);
 }
 

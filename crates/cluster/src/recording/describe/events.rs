@@ -5,19 +5,19 @@ use serde_json::{Value, json};
 
 const MAX_MESSAGE_LINES: usize = 12;
 
-pub(super) struct Event<'a> {
-    type_: &'a str,
+pub(crate) struct Event<'a> {
+    pub type_: &'a str,
     pub reason: &'a str,
-    age: SignedDuration,
+    pub age: SignedDuration,
     /// The age of the first of the repetitions.
     pub first_age: SignedDuration,
-    count: i32,
+    pub count: i32,
     pub message: String,
 }
 
 impl<'a> Event<'a> {
     /// Reads the rows. kubectl prints the later lines of a message as they are.
-    pub(super) fn parse_table(lines: impl Iterator<Item = &'a String>) -> Vec<Self> {
+    pub(crate) fn parse_table(lines: impl Iterator<Item = &'a String>) -> Vec<Self> {
         let mut events: Vec<Self> = Vec::new();
         for line in lines {
             if let Some(event) = Self::parse(line) {
@@ -33,8 +33,8 @@ impl<'a> Event<'a> {
     }
 
     /// Reads `Warning  BackOff  5m (x12 over 1h)  kubelet  Back-off restarting failed container`.
-    pub(super) fn parse(line: &'a str) -> Option<Self> {
-        let word = |text: &'a str| text.trim_start().split_once(' ');
+    pub(crate) fn parse(line: &'a str) -> Option<Self> {
+        let word = |text: &'a str| text.trim_start().split_once([' ', '\t']);
         let (type_, rest) = word(line).filter(|(type_, _)| matches!(*type_, "Normal" | "Warning"))?;
         let (reason, rest) = word(rest)?;
         let (age, rest) = word(rest)?;
@@ -66,11 +66,11 @@ impl<'a> Event<'a> {
         })
     }
 
-    pub(super) fn time(&self, now: Timestamp) -> Option<Timestamp> {
+    pub(crate) fn time(&self, now: Timestamp) -> Option<Timestamp> {
         now.checked_sub(self.age).ok()
     }
 
-    pub(super) fn to_json(&self, object: &Value, number: usize, now: Timestamp) -> Value {
+    pub(crate) fn to_json(&self, object: &Value, number: usize, now: Timestamp) -> Value {
         let (kind, metadata) = (&object["kind"], &object["metadata"]);
         let (name, namespace) = (metadata["name"].as_str().unwrap_or_default(), &metadata["namespace"]);
         json!({
@@ -84,7 +84,7 @@ impl<'a> Event<'a> {
 }
 
 /// Parses an age such as `2d5h` or `9m2s`.
-pub(super) fn duration(text: &str) -> Option<SignedDuration> {
+pub(crate) fn duration(text: &str) -> Option<SignedDuration> {
     const UNITS: [(char, i64); 5] = [('s', 1), ('m', 60), ('h', 3600), ('d', 86_400), ('y', 365 * 86_400)];
     let mut parts = text.split_inclusive(char::is_alphabetic);
     parts.try_fold(SignedDuration::ZERO, |sum, part| {

@@ -174,7 +174,7 @@ pub(super) fn status(pod: Field<'_>, mut conditions: Vec<Value>, events: &[Event
         Vec::from_iter(containers.map(|field| {
             json!({
                 "name": field.key(), "image": field.text("Image"), "ready": field.text("Ready") == Some("True"),
-                "restartCount": field.number("Restart Count"),
+                "restartCount": field.number("Restart Count"), "imageID": field.text("Image ID"),
                 "state": state(field.get("State"), error), "lastState": state(field.get("Last State"), None),
             })
         }))

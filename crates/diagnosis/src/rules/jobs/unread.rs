@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::SignedDuration;
 
-use super::{FAILED_JOB_TTL, explain_container, failed_container};
+use super::{FAILED_JOB_TTL, explain_container, failed_container, is_singled_out};
 use crate::{
     Cause, Finding, Severity,
     index::Index,
@@ -42,14 +42,15 @@ fn check_job<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Finding> 
     let container = failed_container(pod)?;
     let ended = finished_at(container.terminated()?).or_else(|| not_ready_since(pod))?;
     let may_retry = index.age(ended) < MAX_BACK_OFF;
-    if index.age(ended) > FAILED_JOB_TTL || (may_retry && !index.may_be_older(ended)) {
+    let is_quiet = index.age(ended) > FAILED_JOB_TTL || (may_retry && !index.may_be_older(ended));
+    if is_quiet && !is_singled_out(index, workload) {
         return None;
     }
     let context = PodContext { index, workload, pod };
     let problem = "Each pod of the Job has failed.";
     let mut finding = explain_container(&context, &container, &problem.into(), Cause::JobFailed).since(Some(ended));
     finding.severity = Severity::Medium;
-    if may_retry {
+    if may_retry && index.may_be_older(ended) {
         mark_undated(&mut finding);
     }
     Some(finding)

@@ -11,7 +11,7 @@ use super::{
     rights, sidecars, state, variables,
 };
 use crate::{
-    Fix, ResourceRef, Verb,
+    Fix, Remedy, ResourceRef, Verb,
     metadata::label,
     pod::{ContainerView, is_ready, node_name},
     pod_context::PodContext,
@@ -81,8 +81,9 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, pa
         }
         Some(Adviser::ReadOnlyVolume) => (reason(), make_writable(pod, container, line)),
         Some(Adviser::Rights) => rights::grant_access(pod, line),
+        Some(Adviser::Token) => (reason(), written_or(None).remedies(mount_token(pod))),
         Some(Adviser::Variable) => variables::add_missing(pod, container, line),
-        Some(Adviser::VolumeOwner) => (reason(), edit_workload(pod, allow_volume(pod, container, line))),
+        Some(Adviser::VolumeOwner) => (reason(), allow_volume(pod, container, line)),
     };
     match pattern.no_rollback {
         Some(_) => (reason, fix.without_rollback()),
@@ -154,7 +155,7 @@ pub(crate) fn template<'a>(pod: &PodContext<'_, 'a>, container: &ContainerView<'
 }
 
 /// Returns the advice for a volume whose files the user of a container may not use.
-fn allow_volume(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &str) -> &'static str {
+fn allow_volume(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &str) -> Fix {
     let spec = pod.workload.template.and_then(|template| template.spec.as_ref());
     let mounts = template(pod, container).and_then(|spec| spec.volume_mounts.as_deref());
     let mut volumes = spec.into_iter().flat_map(|spec| spec.volumes.iter().flatten());
@@ -165,11 +166,40 @@ fn allow_volume(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: &
     });
     if ignores_group || spec.is_some_and(|spec| spec.security_context.as_ref().is_some_and(|it| it.fs_group.is_some()))
     {
-        "Make the user of the container the owner of the files, on the storage or in an init container. fsGroup \
-         changes only their group, and nothing on hostPath and NFS volumes."
-    } else {
-        "Set fsGroup in the security context, or correct the owner of the files."
+        let text = "Make the user of the container the owner of the files, on the storage or in an init container. fsGroup \
+         changes only their group, and nothing on hostPath and NFS volumes.";
+        return edit_workload(pod, text);
     }
+    let own = template(pod, container)
+        .and_then(|it| it.security_context.as_ref())
+        .and_then(|it| it.run_as_group.or(it.run_as_user));
+    let shared = spec
+        .and_then(|it| it.security_context.as_ref())
+        .and_then(|it| it.run_as_group.or(it.run_as_user));
+    let field = own
+        .or(shared)
+        .filter(|id| *id > 0)
+        .map(|id| ("securityContext.fsGroup".into(), json!(id)));
+    let remedy = patch::pod(
+        pod.workload,
+        field,
+        "The kubelet gives this group access to all files of the volumes.",
+    );
+    edit_workload(
+        pod,
+        "Set fsGroup in the security context, or correct the owner of the files.",
+    )
+    .remedies(remedy)
+}
+
+fn mount_token(pod: &PodContext<'_, '_>) -> Option<Remedy> {
+    let is_off = pod.workload.spec()?.automount_service_account_token == Some(false);
+    let field = is_off.then(|| ("automountServiceAccountToken".into(), json!(true)));
+    patch::pod(
+        pod.workload,
+        field,
+        "The program needs the token, which gives the pod the rights of its service account.",
+    )
 }
 
 /// Explains a refused login if client and database read the same Secret.
@@ -248,7 +278,28 @@ fn make_writable(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, line: 
         volume => volume.and_then(|volume| volume.persistent_volume_claim.as_ref()),
     };
     if mount.read_only == Some(true) || claim.is_some_and(|claim| claim.read_only == Some(true)) {
-        return edit_workload(pod, phrase!("Remove readOnly from the volume {name} and its mount."));
+        let mut all = template(pod, container)
+            .into_iter()
+            .flat_map(|spec| spec.volume_mounts.iter().flatten());
+        let of_mount = all
+            .position(|it| it == mount && it.read_only == Some(true))
+            .map(|position| {
+                patch::field(
+                    pod.workload,
+                    &container.status.name,
+                    &format!("volumeMounts[{position}].readOnly"),
+                    (),
+                )
+            });
+        let of_claim = claim
+            .filter(|it| it.read_only == Some(true))
+            .map(|_| (format!("volumes[{name}].persistentVolumeClaim.readOnly"), json!(null)));
+        let remedy = patch::pod(
+            pod.workload,
+            of_mount.into_iter().chain(of_claim),
+            "The program writes to this volume.",
+        );
+        return edit_workload(pod, phrase!("Remove readOnly from the volume {name} and its mount.")).remedies(remedy);
     }
     let text = phrase!(
         "The pod mounts the volume {name} for writing, so the storage or the node has made it read-only, often after \

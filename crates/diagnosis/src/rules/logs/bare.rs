@@ -8,7 +8,7 @@ use super::{
     Run,
     deciding::{Weight, weight},
     deciding_quote, explain, fix_for_error,
-    lines::{level, split_time},
+    lines::{is_usage, level, split_time},
 };
 use crate::{
     Cause, Cluster, Evidence, Finding, Fix, LogRules, ResourceRef, Severity, index::Index, pod::containers,
@@ -28,7 +28,12 @@ pub fn is_log(lines: &[String], rules: &LogRules) -> bool {
     };
     let entries = lines.iter().filter(|line| has_time(line) || level(line).is_some());
     let is_error = |line: &String| rules.cause(line, &[]).is_some() || weight(split_time(line).1) == Weight::Fatal;
-    entries.count() * 4 > lines.len() || lines.iter().any(is_error)
+    // Programs put a colon before the reason. Prose seldom has one, and YAML is short or indented.
+    let is_complaint = |line: &String| {
+        let has_form = line.contains(": ") && !line.starts_with([' ', '\t']) && line.split_whitespace().count() > 3;
+        is_usage(line) || (has_form && weight(line) == Weight::Error)
+    };
+    entries.count() * 4 > lines.len() || lines.iter().any(|line| is_error(line) || is_complaint(line))
 }
 
 /// Returns the error at the end of a log. The finding says nothing about the state of a pod.
@@ -58,7 +63,9 @@ pub fn diagnose_log(resource: ResourceRef, lines: &[String], rules: &LogRules) -
             (finding, known.evidence.into_iter().next()?, known.fix?.text)
         }
         None => {
-            let Some(quote) = deciding_quote(index, &container, Run::Current).filter(|quote| quote.is_error) else {
+            let Some(quote) = deciding_quote(index, &container, Run::Current)
+                .filter(|quote| quote.is_error || is_usage(&quote.evidence.text))
+            else {
                 return failed_requests(resource, lines);
             };
             let detail = "The log reports an error near its end.";

@@ -2,7 +2,7 @@
 
 use super::{
     built_in::{is_connection_error, is_known, is_wait},
-    lines::{Level, is_stack_frame, level, readable, split_time},
+    lines::{Level, is_echo_of_options, is_stack_frame, is_usage, level, readable, split_time},
 };
 use crate::rules::{explanation::contains_any, hosts::has_address};
 
@@ -57,6 +57,24 @@ const FAILURE_TEXTS: &[&str] = &[
     "is required",
     "timed out",
 ];
+/// Texts that give a reason in the last lines of a log. Elsewhere, they are often only remarks.
+const REASON_TEXTS: &[&str] = &[
+    "must be ",
+    "must specify",
+    "must provide",
+    "need to specify",
+    "not allowed",
+    "not a valid",
+    "not supported",
+    "unsupported",
+    "incompatible",
+    "mismatch",
+    "refusing to",
+    "has expired",
+    "is corrupt",
+];
+/// A line of only these words tells that something has failed, but not what or why.
+const VAGUE_WORDS: &str = "a above an app application command critical details during err error errors failed failure fatal for has initialization level log logs main msg occurred process program run see server service start starting startup t the time to unable unexpected with z";
 /// Texts of lines that follow the error and only say that the process ends.
 const CLOSING_TEXTS: &[&str] = &[
     "exiting",
@@ -97,21 +115,37 @@ pub(super) struct DecidingLine<'a> {
 /// Python. An error with a known remedy is preferred to the general errors that follow it.
 pub(super) fn find<'a>(log: &[&'a str]) -> Option<DecidingLine<'a>> {
     let lines = log.iter().map(|line| split_time(line).1).enumerate().rev();
-    let messages = lines.filter(|(_, text)| is_message(text)).take(MAX_LATER_MESSAGES);
+    let help = help_text(log);
+    let is_help = |position: &usize, text: &str| help.contains(position) && !is_complaint(text);
+    let messages = lines
+        .filter(|(position, text)| is_message(text) && !is_help(position, text))
+        .take(MAX_LATER_MESSAGES);
     let mut has_gone_on = false;
     let ranks = messages.enumerate().map(|(later, (position, text))| {
         let still_waits = later < MAX_MESSAGES_AFTER_WAIT && is_wait(text);
-        let weight = weight(text).max(if still_waits { Weight::Error } else { Weight::None });
+        let gives_reason = later < MAX_MESSAGES_AFTER_WAIT
+            && !has_gone_on
+            && level(text).is_none()
+            && contains_any(&text.to_lowercase(), REASON_TEXTS);
+        let weight = match weight(text) {
+            _ if is_usage(text) && later < MAX_MESSAGES_AFTER_WAIT => Weight::Hint,
+            weight if still_waits || gives_reason => weight.max(Weight::Error),
+            weight => weight,
+        };
+        let is_vague = is_vague(text);
         has_gone_on |= later > MAX_EARLIER_MESSAGES || level(text) == Some(Level::Info);
         let is_known = weight >= Weight::Error && is_known(text);
         // The exception that ends a program often tells only that one of its processes failed.
         let rank = if is_known && !has_gone_on {
             Weight::Fatal
+        } else if is_vague {
+            weight.min(Weight::Error)
         } else {
             weight
         };
+        let explains = weight >= Weight::Error && !is_vague && later <= MAX_EARLIER_MESSAGES;
         has_gone_on |= weight == Weight::Fatal && !contains_any(&text.to_lowercase(), &["worker", "process", "child"]);
-        (rank, is_known, position, weight)
+        (rank, is_known, explains, position, weight)
     });
     let (.., position, weight) = ranks.max()?;
     let mut texts = log
@@ -134,6 +168,40 @@ pub(super) fn find<'a>(log: &[&'a str]) -> Option<DecidingLine<'a>> {
         text,
         weight,
     })
+}
+
+/// Returns the positions from below the last "Usage:" to the next line with a level.
+fn help_text(log: &[&str]) -> std::ops::Range<usize> {
+    let start = log
+        .iter()
+        .rposition(|line| is_usage(split_time(line).1))
+        .map_or(log.len(), |usage| usage + 1);
+    let is_entry = |text: &str| !text.starts_with([' ', '\t', '-']) && level(text).is_some();
+    start
+        ..(start..log.len())
+            .find(|position| is_entry(split_time(log[*position]).1))
+            .unwrap_or(log.len())
+}
+
+/// Recognizes the error that some programs print below their help, such as `unknown flag: --x`.
+fn is_complaint(text: &str) -> bool {
+    let lower = text.to_lowercase();
+    let has_form = lower.contains(": ") || FAILURE_TEXTS.iter().any(|start| lower.starts_with(start));
+    has_form && !text.trim_start().starts_with('-') && weight(text) >= Weight::Error
+}
+
+fn is_vague(text: &str) -> bool {
+    let lower = readable(text).to_lowercase();
+    let mut words = lower
+        .split(|c: char| !c.is_alphabetic())
+        .filter(|word| !word.is_empty());
+    !lower.ends_with(':') && words.all(|word| VAGUE_WORDS.split(' ').any(|vague| vague == word))
+}
+
+/// Returns whether a line names a failure outside of options such as `--exit-on-error`.
+fn names_failure(lower: &str) -> bool {
+    let words = || lower.split_inclusive(' ').filter(|word| !word.starts_with('-'));
+    contains_any(lower, FAILURE_TEXTS) && contains_any(&words().collect::<String>(), FAILURE_TEXTS)
 }
 
 /// Returns the lines that explain the error at a position, each after a line break.
@@ -199,13 +267,14 @@ pub(super) fn weight(text: &str) -> Weight {
     // Spring Boot explains a failed start below the heading "Description:".
     let is_fatal = is_exception(&message) || contains(FATAL_TEXTS) || message == "Description:";
     let weight = match level(text) {
+        _ if is_echo_of_options(&message) => Weight::None,
         Some(Level::Info | Level::Warning) if is_fatal || contains(FAILURE_TEXTS) => Weight::Hint,
         Some(Level::Info | Level::Warning) => Weight::None,
         Some(Level::Fatal) => Weight::Fatal,
         _ if is_fatal => Weight::Fatal,
         Some(Level::Error) => Weight::Error,
         // The path in an access log can contain any word.
-        None if contains(FAILURE_TEXTS) && !message.contains(" HTTP/") => Weight::Error,
+        None if names_failure(&lower) && !message.contains(" HTTP/") => Weight::Error,
         None if is_known(&message) && !is_wait(&message) => Weight::Error,
         None => Weight::None,
     };

@@ -154,3 +154,15 @@ pub(super) fn is_stack_frame(line: &str) -> bool {
         || text.starts_with("goroutine ")
         || text.starts_with("created by ")
 }
+
+/// Returns whether a line begins the help text of a program.
+pub(crate) fn is_usage(text: &str) -> bool {
+    let is_heading = text.get(..6).is_some_and(|start| start.eq_ignore_ascii_case("usage:"));
+    is_heading || (text.starts_with("Usage of ") && text.split(' ').nth(2).is_some_and(|it| it.ends_with(':')))
+}
+
+/// Recognizes the line in which a JVM repeats its options, such as `-XX:+ExitOnOutOfMemoryError`.
+pub(super) fn is_echo_of_options(text: &str) -> bool {
+    let rest = text.trim_start_matches("NOTE: ").strip_prefix("Picked up ");
+    rest.is_some_and(|rest| rest.contains("_OPTIONS:"))
+}

@@ -4,7 +4,10 @@ use std::{borrow::Cow, collections::BTreeSet};
 
 use aho_corasick::{AhoCorasick, AhoCorasickKind, BuildError};
 
-use super::{lines::split_time, pattern::Pattern};
+use super::{
+    lines::{is_echo_of_options, split_time},
+    pattern::Pattern,
+};
 
 #[derive(Debug)]
 pub(super) struct Matcher {
@@ -66,7 +69,7 @@ impl Matcher {
     pub(super) fn find(&self, line: &str, volume_paths: &[&str]) -> Vec<&Pattern> {
         let text = &*fold(split_time(line).1);
         // Most lines have no phrase, and this search is faster than the one for all places.
-        if !self.searcher.is_match(text) {
+        if !self.searcher.is_match(text) || is_echo_of_options(text) {
             return Vec::new();
         }
         let hits = self.searcher.find_overlapping_iter(text).filter_map(|hit| {

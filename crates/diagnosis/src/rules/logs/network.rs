@@ -7,7 +7,7 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{advice::template, command, databases};
 use crate::{
-    Finding, Fix, ResourceRef,
+    Finding, Fix, Remedy, ResourceRef,
     address::{NetworkAddress, has_number},
     metadata::{name, namespace},
     pod::ContainerView,
@@ -16,8 +16,10 @@ use crate::{
         dns,
         explanation::{between, contains_any, edit_workload, list},
         hosts::{self, Host},
+        patch,
         services::{
-            blocked_dns, blocking_policy, containers, is_headless, offered_ports, similar_service, use_cluster_dns,
+            blocked_dns, blocked_exit, blocking_policy, containers, is_headless, offered_ports, similar_service,
+            use_cluster_dns,
         },
     },
 };
@@ -57,8 +59,16 @@ pub(super) fn connection(pod: &PodContext<'_, '_>, container: &ContainerView<'_>
     if let Some(advice) = broken.or_else(|| missing_proxy(pod, container)).or_else(blocked) {
         return Some(advice);
     }
-    Some(match target?.host {
-        Host::Service(service) => ready_service(pod, container, service, line)?,
+    let Some(target) = target else {
+        let (host, port) = hosts::servers(line)
+            .into_iter()
+            .find_map(|(host, port)| Some((host, port?)))?;
+        return Some(name_policy(pod, blocked_exit(pod.index, pod.workload, &host, port)?));
+    };
+    Some(match target.host {
+        Host::Service(service) => {
+            detour(pod, container, service, line).or_else(|| ready_service(pod, container, service, line))?
+        }
         Host::Loopback => loopback(pod, container, port?)?,
         Host::Unassigned(address) => unassigned(pod, container, &address.to_string()),
         Host::Node(node) => (
@@ -73,6 +83,62 @@ pub(super) fn connection(pod: &PodContext<'_, '_>, container: &ContainerView<'_>
                 .command(command(container)),
         ),
     })
+}
+
+/// Explains a request to a Service that the settings of the container send to a web proxy.
+fn detour(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, service: &Service, line: &str) -> Option<Advice> {
+    let variables = template(pod, container)?.env.as_ref()?;
+    let find = |name: &str| variables.iter().find(|it| it.name.eq_ignore_ascii_case(name));
+    let (before, url) = line.split_once("://")?;
+    let (scheme, host) = (
+        before.rsplit([' ', '"', '\'']).next()?,
+        url.split([':', '/', '"', ' ']).next()?,
+    );
+    let proxy = find(&format!("{scheme}_proxy")).filter(|it| it.value.as_ref().is_some_and(|it| !it.is_empty()))?;
+    let exceptions = find("no_proxy").map_or(Some(""), |it| it.value.as_deref())?;
+    let covers =
+        |it: &str| host.ends_with(it.trim_start_matches('*')) || (it.contains('/') && host.parse::<IpAddr>().is_ok());
+    if exceptions.split([',', ' ']).any(|it| !it.is_empty() && covers(it)) {
+        return None;
+    }
+    let fact = phrase!(
+        "The variable {} sends the requests for {} to a proxy.",
+        proxy.name,
+        ResourceRef::of(service)
+    );
+    Some((fact, edit_workload(pod, phrase!("Add {host} to NO_PROXY."))))
+}
+
+/// Replaces the loopback address, if exactly one variable has it and holds no login.
+fn set_host(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, port: i32, host: &str) -> Option<Remedy> {
+    let variables = template(pod, container)?.env.iter().flatten();
+    let mut local = variables.filter_map(|it| {
+        Some((
+            &it.name,
+            it.value.as_ref().filter(|value| is_loopback(&it.name, value, port))?,
+        ))
+    });
+    // `HOST` alone is the address on which a program listens.
+    let (name, value) = local
+        .next()
+        .filter(|(name, value)| local.next().is_none() && *name != "HOST" && !value.contains('@'))?;
+    let value = value.replace("localhost", host).replace("127.0.0.1", host);
+    let field = patch::field(
+        pod.workload,
+        &container.status.name,
+        &format!("env[{name}].value"),
+        value,
+    );
+    patch::pod(
+        pod.workload,
+        [field],
+        phrase!("Only the Service {host} has port {port}."),
+    )
+}
+
+fn is_loopback(name: &str, value: &str, port: i32) -> bool {
+    let is_host = name.ends_with("HOST") && !value.contains(':');
+    contains_any(value, &["localhost", "127.0.0.1"]) && (is_host || has_number(value, port))
 }
 
 fn unassigned(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, address: &str) -> Advice {
@@ -170,14 +236,21 @@ fn ready_service(
     service: &Service,
     line: &str,
 ) -> Option<Advice> {
-    pod.index.selected_by(service).find(|server| server.ready > 0)?;
+    let server = pod.index.selected_by(service).find(|server| server.ready > 0)?;
     let own_namespace = pod.workload.resource.namespace.as_str();
     let mut policies = pod.index.cluster.network_policies.iter();
     let has_policies =
         policies.any(|policy| [own_namespace, namespace(&service.metadata)].contains(&namespace(&policy.metadata)));
     let lower = line.to_lowercase();
     let inspect = |text: &str| Fix::new(text).command(command(container));
-    let fix = if lower.contains("refused") {
+    let is_refused = lower.contains("refused");
+    let is_neighbor = server.resource.namespace == own_namespace && server.resource != pod.workload.resource;
+    let fix = if is_refused
+        && is_neighbor
+        && let Some((_, fix)) = super::final_error(pod.index, server)
+    {
+        fix
+    } else if is_refused {
         inspect("Check that the server listens on the targetPort of the Service, and on 0.0.0.0, not on 127.0.0.1.")
     } else if has_policies {
         Fix::new("Check that the network policies of both sides allow this connection.")
@@ -213,16 +286,14 @@ fn missing_proxy(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Opt
 fn loopback(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, port: i32) -> Option<Advice> {
     let spec = pod.workload.spec().filter(|spec| spec.host_network != Some(true))?;
     let mut declared = containers(spec).flat_map(|container| container.ports.iter().flatten());
-    let source = source(pod, container, |name, value| {
-        let is_host = name.ends_with("HOST") && !value.contains(':');
-        contains_any(value, &["localhost", "127.0.0.1"]) && (is_host || has_number(value, port))
-    });
+    let source = source(pod, container, |name, value| is_loopback(name, value, port));
     let fact = phrase!("The address is that of its own pod, where nothing listens on port {port}.{source}");
     let has_neighbors = spec.containers.len() > 1;
     let services = pod.index.cluster.services.iter().filter(|service| {
         namespace(&service.metadata) == pod.workload.resource.namespace
             && offered_ports(service).any(|offered| offered.port == port)
     });
+    let is_certain = !has_neighbors && services.clone().filter(|it| !is_headless(it)).count() == 1;
     let service = services.min_by_key(|service| (is_headless(service), name(&service.metadata).len()));
     let is_own_port = declared.any(|declared| declared.container_port == port);
     let text = match service.map(|service| name(&service.metadata)) {
@@ -236,7 +307,10 @@ fn loopback(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, port: i32) 
         _ if has_neighbors => "Check the container that should serve this port, or set the host of the server.".into(),
         _ => "Set the host of the server. Many clients use localhost if their setting is missing.".into(),
     };
-    Some((fact, edit_workload(pod, text)))
+    let remedy = service
+        .filter(|_| is_certain)
+        .and_then(|it| set_host(pod, container, port, name(&it.metadata)));
+    Some((fact, edit_workload(pod, text).remedies(remedy)))
 }
 
 /// Explains a client that cannot connect to a database whose address the error does not tell.
@@ -332,7 +406,9 @@ pub(super) fn service_link(pod: &PodContext<'_, '_>, line: &str) -> Option<Advic
     };
     let fact = phrase!("Kubernetes sets {variable}_PORT to this value, and the application reads it as a setting.");
     let fix = phrase!("Set enableServiceLinks: false in the pod template, or set {variable}_PORT yourself.");
-    is_enabled.then(|| (fact, edit_workload(pod, fix)))
+    let field = target.map(|_| ("enableServiceLinks".into(), false.into()));
+    let remedy = patch::pod(pod.workload, field, &fact);
+    is_enabled.then(|| (fact, edit_workload(pod, fix).remedies(remedy)))
 }
 
 /// Recognizes `https://10.96.0.1:443/api/v1/pods`. Clients in pods use the IP address of the

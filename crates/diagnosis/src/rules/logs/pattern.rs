@@ -111,6 +111,7 @@ pub(super) enum Adviser {
     Port,
     ReadOnlyVolume,
     Rights,
+    Token,
     Variable,
     VolumeOwner,
 }

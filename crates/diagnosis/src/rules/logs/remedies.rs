@@ -17,6 +17,10 @@ pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'
     if let Some(pattern) = pod.index.cluster.log_rules.of_team(error) {
         return Some(fix(pattern));
     }
+    if super::is_usage(error) {
+        let text = "The program prints only its help. Set args of the container to the subcommand and the options that it needs.";
+        return Some(Fix::new(text).edit(&pod.workload.resource));
+    }
     if let Some(text) = removed_apis::advise(error) {
         return Some(Fix::new(text).command(command(container)));
     }

@@ -56,14 +56,15 @@ pub(super) fn add_missing(pod: &PodContext<'_, '_>, container: &ContainerView<'_
 }
 
 /// Returns the name of a variable such as `DATABASE_URL` if a line says that it has no value. The
-/// name follows a phrase that ends with a quote, and precedes any other one.
+/// name follows a phrase that ends with a quote, and precedes any other one. It can also follow
+/// the words "environment variable".
 pub(super) fn missing(line: &str) -> Option<&str> {
     let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '_';
     let patterns = BUILT_IN
         .patterns
         .iter()
         .filter(|it| it.when == Some(Condition::VariableName));
-    let mut names = patterns.flat_map(|pattern| &pattern.any).filter_map(|phrase| {
+    let names = patterns.flat_map(|pattern| &pattern.any).filter_map(|phrase| {
         let (before, after) = line.split_once(phrase.as_str())?;
         match phrase.ends_with('\'') {
             true => after.split(is_separator).next(),
@@ -73,7 +74,14 @@ pub(super) fn missing(line: &str) -> Option<&str> {
                 .next(),
         }
     });
-    names.find(|name| {
+    let lower = line.to_ascii_lowercase();
+    let mention = ["env var", "environment variable"]
+        .iter()
+        .find_map(|text| lower.find(text));
+    let following = line[mention.unwrap_or(line.len())..]
+        .split(is_separator)
+        .filter(|word| word.contains('_'));
+    names.chain(following).find(|name| {
         name.len() > 2 && name.starts_with(|c: char| c.is_ascii_uppercase()) && !name.contains(char::is_lowercase)
     })
 }

@@ -24,6 +24,8 @@ use crate::{
 
 /// The shortest timeout that a fix proposes.
 const MIN_PROPOSED_TIMEOUT_SECONDS: i32 = 5;
+/// With so little CPU, most runtimes need several times as long to start.
+const SMALL_CPU_MILLICORES: i64 = 250;
 
 /// A probe that fails.
 #[derive(Debug)]
@@ -273,6 +275,11 @@ impl Failure<'_, '_, '_> {
         longer.failure_threshold = Some(attempts.max(failure_threshold(&longer).saturating_mul(2)));
         let seconds = budget(&longer).as_secs();
         let text = phrase!("If the application only starts slowly, give it {seconds} s with a startup probe.");
+        let is_small = |limit: &&str| quantity::millicores(limit).is_some_and(|it| it <= SMALL_CPU_MILLICORES);
+        let text = match self.container.limit("cpu").filter(is_small) {
+            Some(limit) => phrase!("{text} A CPU limit above {limit} can also speed up the start."),
+            None => text,
+        };
         self.allow_time(text, "startupProbe", json!(longer))
     }
 

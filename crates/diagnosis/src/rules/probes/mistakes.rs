@@ -164,6 +164,20 @@ pub(super) fn without_events(pod: &PodContext<'_, '_>, container: &ContainerView
     mistake.unwrap_or(Mistake::Unrecorded)
 }
 
+/// The way in which a probe gets no answer.
+#[derive(PartialEq)]
+pub(super) enum Silence {
+    NoConnection,
+    Timeout,
+}
+
+pub(super) fn silence(message: &str) -> Option<Silence> {
+    let timeout = contains_any(message, TIMEOUTS).then_some(Silence::Timeout);
+    contains_any(message, CONNECTION_ERRORS)
+        .then_some(Silence::NoConnection)
+        .or(timeout)
+}
+
 fn status(message: &str) -> Option<u16> {
     message.split_once("statuscode: ")?.1.get(..3)?.parse().ok()
 }

@@ -7,6 +7,7 @@ use super::{
     edits,
     fit::{allocatable, container_request, is_open, is_sidecar, matching_nodes, pod_level_request, requested},
     message::{Filter, Reason},
+    surge,
 };
 use crate::{
     Cause, Fix, Verb,
@@ -25,8 +26,11 @@ pub(super) fn explain(pod: &PodContext<'_, '_>, reason: Reason<'_>, reasons: &[R
     let is_impossible = |resource: &&str| (1..requested(pod.pod, resource)).contains(&largest(&nodes, resource));
     let impossible = reasons.iter().filter_map(resource).find(is_impossible);
     match impossible.or(resource(&reason)) {
-        Some(resource) => shortage(pod, &nodes, resource),
-        None => pod_limit(pod, &nodes),
+        Some(resource) if impossible.is_some() || missing_device(pod, &reason).is_some() => {
+            shortage(pod, &nodes, resource)
+        }
+        Some(resource) => surge::explain(pod, resource, shortage(pod, &nodes, resource)),
+        None => surge::explain(pod, "pods", pod_limit(pod, &nodes)),
     }
 }
 

@@ -83,6 +83,32 @@ pub(crate) fn blocking_policy(
     Some(blocked(Cause::ServiceSelectorMismatch, policy, client, detail, advice))
 }
 
+/// Finds the policy that keeps a client from a host outside of the cluster.
+pub(crate) fn blocked_exit(index: &Index<'_>, client: &Workload<'_>, host: &str, port: u16) -> Option<Finding> {
+    let policies = policies(index, client, "Egress");
+    // A private address can be that of a Service which was not read.
+    let may_be_inside = host.contains(".svc") || host.parse().is_ok_and(|it: std::net::Ipv4Addr| it.is_private());
+    let is_allowed = specs(&policies)
+        .flat_map(|spec| spec.egress.iter().flatten())
+        .any(|rule| {
+            let peers = rule.to.as_deref().unwrap_or_default();
+            let has_host = may_be_inside || peers.is_empty() || peers.iter().any(|peer| peer.ip_block.is_some());
+            has_host && allows_port(rule.ports.as_deref(), port.into())
+        });
+    if is_allowed || client.spec()?.host_network == Some(true) {
+        return None;
+    }
+    let detail = phrase!("The policy allows no connections from {} to {host}.", client.resource);
+    let advice = phrase!("Allow egress to port {port} of {host}.");
+    Some(blocked(
+        Cause::ServiceSelectorMismatch,
+        ResourceRef::of(*policies.first()?),
+        client,
+        detail,
+        advice,
+    ))
+}
+
 /// Returns the policies for one direction, `Ingress` or `Egress`, that select a workload.
 fn policies<'a>(index: &Index<'a>, workload: &Workload<'_>, direction: &str) -> Vec<&'a NetworkPolicy> {
     let Some(labels) = labels(workload) else {
