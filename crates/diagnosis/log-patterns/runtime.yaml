@@ -242,7 +242,7 @@
   adviser: variable
   matches:
     - "could not find env var WATCH_NAMESPACE"
-    - "Missing required environment variables: SMTP_HOST"
+    - "Missing required env vars: SMTP_HOST"
     - "panic: environment variable API_URL not found"
   misses:
     - "INFO optional environment variable LOG_LEVEL not found"

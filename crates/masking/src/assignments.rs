@@ -85,7 +85,8 @@ fn value_length(before: &str, head: &Captures<'_>, rest: &str) -> Option<usize> 
             ">" => false,
             _ => true,
         };
-        let ends_string = !has("close") && rest.starts_with(AFTER_STRING);
+        let is_paired = head.name("close").is_some_and(|close| close.as_str() == open.as_str());
+        let ends_string = !is_paired && rest.starts_with(AFTER_STRING);
         return (is_value && !ends_string).then(|| quoted_length(rest, open.as_str()));
     }
     let is_value = match separator {
@@ -96,6 +97,8 @@ fn value_length(before: &str, head: &Captures<'_>, rest: &str) -> Option<usize> 
         }
         // `password= host=db` has an empty value, and a traceback shows `token = read()`.
         "=" | ":=" | "=>" => spaced == separator || (spaced != "= " && !word.contains(['(', '[', '{'])),
+        // Opsdeck names a caller as `Ana (api-key: ci-2)`.
+        _ if &head[0] == "api-key: " && before.ends_with('(') => false,
         // Paths and images end with such names, too.
         _ if has("close") || prefix.contains('/') || separator.starts_with(',') => false,
         ":" if spaced != separator => is_random(word) || (is_password && is_whole_setting(word, &rest[word.len()..])),

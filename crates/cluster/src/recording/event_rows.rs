@@ -2,7 +2,7 @@
 //! end of a description.
 
 use super::{
-    describe::events::{Event, duration},
+    describe::events::{Event, MAX_MESSAGE_LINES, duration},
     kinds::KINDS,
     text::Output,
 };
@@ -17,10 +17,32 @@ const KIND_FIELDS: [(&str, &str); 5] = [
     ("Rules:", "Ingress"),
 ];
 
-/// Returns the events of an output, each with its object if the text names it.
-pub(super) fn read<'a>(output: &Output<'a>) -> Vec<(Option<ResourceRef>, Event<'a>)> {
+/// An event, with its object if the text names it.
+type Row<'a> = (Option<ResourceRef>, Event<'a>);
+
+/// Returns the events and the other lines. The message of a warning can go on in the next lines.
+pub(super) fn partition<'a>(mut lines: &'a [String], namespace: &str) -> (Vec<Row<'a>>, Vec<&'a String>) {
+    let (mut rows, mut others) = (Vec::new(), Vec::new());
+    while let Some(line) = lines.split_off_first() {
+        let Some((object, mut event)) = parse(line, namespace) else {
+            others.push(line);
+            continue;
+        };
+        let goes_on = |line: &&String| line.contains(char::is_lowercase) && parse(line, "").is_none();
+        let (more, rest) = lines.split_at(lines.iter().take_while(goes_on).count());
+        if event.type_ == "Warning" && more.len() < MAX_MESSAGE_LINES {
+            event.message.extend(more.iter().flat_map(|line| [" ", line.trim()]));
+            lines = rest;
+        }
+        rows.push((object, event));
+    }
+    (rows, others)
+}
+
+/// Returns the events of an output. Those without an object get the one that the output is about.
+pub(super) fn read<'a>(output: &Output<'a>) -> Vec<Row<'a>> {
     let namespace = output.namespace().unwrap_or_default();
-    let mut rows: Vec<_> = output.lines.iter().filter_map(|line| parse(line, namespace)).collect();
+    let (mut rows, _) = partition(output.lines, namespace);
     let field = |key: &str| {
         output
             .lines
@@ -49,18 +71,26 @@ pub(super) fn read<'a>(output: &Output<'a>) -> Vec<(Option<ResourceRef>, Event<'
 }
 
 /// Reads a row in the layout of any version of kubectl. `grep` and `tail` drop the header.
-pub(super) fn parse<'a>(line: &'a str, namespace: &str) -> Option<(Option<ResourceRef>, Event<'a>)> {
+pub(super) fn parse<'a>(line: &'a str, namespace: &str) -> Option<Row<'a>> {
     let is_age = |word: &&str| duration(word).is_some() || matches!(*word, "<unknown>" | "<invalid>");
     let words: Vec<_> = line.split_whitespace().collect();
     let position = words.iter().position(|word| matches!(*word, "Normal" | "Warning"))?;
     let (before, &[type_, reason, next, ..]) = words.split_at(position) else {
         return None;
     };
-    if before.is_empty() {
-        return Some((None, Event::parse(line).filter(|_| is_age(&next))?));
+    if before.is_empty() && is_age(&next) {
+        return Some((None, Event::parse(line)?));
     }
-    let column = before.iter().take(2).position(is_age)?;
-    let namespace = if column == 1 { before[0] } else { namespace };
+    // People shorten a row by its age. Then only a reason such as `FailedMount` tells it from a log.
+    let is_reason = reason.chars().all(char::is_alphabetic)
+        && reason.contains(char::is_lowercase)
+        && reason.matches(char::is_uppercase).count() > 1;
+    let (namespace, age) = match before {
+        [] if is_reason => (namespace, "0s"),
+        [age, ..] if is_age(age) => (namespace, *age),
+        [namespace, age, ..] if is_age(age) => (*namespace, *age),
+        _ => return None,
+    };
     let object = next
         .split_once('/')
         .filter(|(kind, _)| kind.starts_with(char::is_alphabetic));
@@ -76,7 +106,7 @@ pub(super) fn parse<'a>(line: &'a str, namespace: &str) -> Option<(Option<Resour
         .1;
     // `-o wide` and older versions print further columns around the message.
     let message = rest.split("   ").max_by_key(|cell| cell.split_whitespace().count())?;
-    let age = duration(before[column]).unwrap_or_default();
+    let age = duration(age).unwrap_or_default();
     let event = Event {
         type_,
         reason,

@@ -173,8 +173,7 @@ fn add_events(
 /// Gives the logs of an output to their containers, and tables and other logs to the excerpt.
 fn add_logs(file: &ResourceRef, output: &Output<'_>, cluster: &Cluster, excerpt: &mut Excerpt, logs: &mut Logs) {
     let (namespace, pod) = (output.namespace().unwrap_or_default(), output.logged_pod());
-    let mut lines = Vec::from_iter(output.lines.iter().filter(|line| event_rows::parse(line, "").is_none()));
-    let has_events = lines.len() < output.lines.len();
+    let (events, mut lines) = event_rows::partition(output.lines, namespace);
     let mut prefixed = BTreeMap::<_, Vec<_>>::new();
     for (pod, container, text) in lines.iter().copied().filter_map(|line| prefixes::split(line)) {
         prefixed.entry((pod, container)).or_default().push(text.to_owned());
@@ -191,7 +190,7 @@ fn add_logs(file: &ResourceRef, output: &Output<'_>, cluster: &Cluster, excerpt:
         None => excerpt.add_tables(&lines, namespace),
     };
     let is_announced =
-        (pod.is_some() || output.is_called_log) && prefixed.is_empty() && !has_events && !rest.is_empty();
+        (pod.is_some() || output.is_called_log) && prefixed.is_empty() && events.is_empty() && !rest.is_empty();
     let mut add = |container: Option<ContainerRef>, resource: ResourceRef, lines: Vec<String>| match container {
         Some(container) => logs
             .entry((container, output.is_previous_log()))

@@ -45,6 +45,7 @@ impl<'a> Tail<'a> {
             return None;
         }
         let lines = split::read_lines(&mut self.bytes).ok()?;
+        let lines = Vec::from_iter(lines.iter().flat_map(|line| line.split('\r')).map(str::to_owned));
         let plain = |line: &String| without_markdown(&split::plain(line));
         let is_json = |line: &str| JSON_STARTS.iter().any(|start| line.starts_with(start));
         let is_other = |line: &String| layout::is_start_of_object(line) || is_json(line) || line.contains('\0');

@@ -316,11 +316,12 @@ fn events_are_read_in_each_layout() {
     let message = "MountVolume.SetUp failed for volume \"tls\" : secret \"tls\" not found";
     for start in [
         "LAST SEEN   TYPE   REASON   OBJECT   MESSAGE\n20s   Warning   FailedMount   pod/cart-0  ",
+        "Warning FailedMount",
         "shop 20s (x3 over 1m) Warning FailedMount Pod/cart-0",
         "20s   Warning   FailedMount   pod/cart-0      kubelet, one  ",
         "Events:\n  Warning  FailedMount  20s (x3 over 1m)  kubelet ",
     ] {
-        let found = excerpt(try_read(format!("{start} {message}\n"))).findings;
+        let found = excerpt(try_read(format!("{start} {}\n", message.replace(": ", ":\r  ")))).findings;
         assert_eq!((found.len(), found[0].cause), (1, Cause::SecretMissing), "{start}");
         assert_eq!(found[0].evidence[0].text, message);
     }

@@ -6,7 +6,7 @@ mod resources;
 use foldhash::HashMap;
 use jiff::Timestamp;
 use k8s_openapi::api::{batch::v1::Job, core::v1::Event};
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, phrase};
 
 use super::{explanation::between, logs::Messages};
 use crate::{
@@ -274,6 +274,13 @@ fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Fin
          needed. {}",
         workload.replicas()
     );
+    let mut advice = Phrase::from("Raise the quota, or lower the requests of the workloads.");
+    let is_surge = workload.resource.kind == "Deployment" && workload.ready >= workload.desired.max(1);
+    if is_surge {
+        advice = phrase!(
+            "{advice} The old pods hold a part of it. With maxSurge 0 and maxUnavailable 1, one of them goes first."
+        );
+    }
     let quota_namespace = &workload.resource.namespace;
     let command = Verb::Describe.within(quota_namespace, &["resourcequota", quota_name]);
     Finding::new(
@@ -284,7 +291,7 @@ fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Fin
     )
     .affects([workload.resource.clone()])
     .fix(
-        Fix::new("Raise the quota, or lower the requests of the workloads.")
+        Fix::new(advice)
             .command(command)
             .remedies(resources::lower(index, workload, resource, limit)),
     )

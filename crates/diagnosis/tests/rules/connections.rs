@@ -74,9 +74,9 @@ fn assert_cause(errors: &[(&str, &str)], resource: &str, cause: Cause) {
 }
 
 #[test]
-fn refused_connection_is_wrong_port() {
+fn refusal_at_declared_port_blames_workload() {
     let error = "dial tcp 10.96.0.3:80: connect: connection refused";
-    assert_cause(&[("web", error), ("admin", error)], "cart", Cause::ServicePortMismatch);
+    assert_cause(&[("web", error), ("admin", error)], "cart", Cause::RequestsFail);
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn late_answers_from_one_node_are_its_network() {
 fn missing_conditions_hide_no_errors() {
     let yaml = applications().replace("conditions: [{type: Ready, status: 'True'}]", "conditions: []");
     let error = "dial tcp 10.96.0.3:80: connect: connection refused";
-    assert_eq!(findings(&yaml, &[("web", error)])[0].cause, Cause::ServicePortMismatch);
+    assert_eq!(findings(&yaml, &[("web", error)])[0].cause, Cause::RequestsFail);
 }
 
 #[test]
@@ -163,6 +163,6 @@ fn error_of_callee_explains_refusals() {
     );
     assert_eq!(found[0].resource.to_string(), "Deployment shop/cart");
     assert!(found[0].evidence[0].text.contains("bad format"));
-    let declared = applications().replace("{name: app}", "{name: app, ports: [{containerPort: 80}]}");
-    assert_eq!(findings(&declared, &[refused])[0].cause, Cause::RequestsFail);
+    let undeclared = applications().replace(", ports: [{containerPort: 80}]", "");
+    assert_eq!(findings(&undeclared, &[refused])[0].cause, Cause::ServicePortMismatch);
 }

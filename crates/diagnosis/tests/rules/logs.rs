@@ -304,7 +304,7 @@ fn repeated_dns_error_must_name_service() {
 fn unreachable_service_with_ready_pods_is_reported() {
     let yaml = checkout("{name: app}", &running("11:00:00", true)) + &server("cart", 7070, 1);
     for (error, resource, cause) in [
-        ("connect: connection refused", "cart", Cause::ServicePortMismatch),
+        ("connect: connection refused", "cart", Cause::RequestsFail),
         ("i/o timeout", "one", Cause::KubeProxyUnavailable),
     ] {
         let line = format!("cannot read the cart: dial tcp 10.96.0.7:7070: {error}");

@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-const MAX_MESSAGE_LINES: usize = 12;
+pub(crate) const MAX_MESSAGE_LINES: usize = 12;
 
 pub(crate) struct Event<'a> {
     pub type_: &'a str,
