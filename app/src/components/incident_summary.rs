@@ -84,6 +84,7 @@ pub(crate) fn status(incident: &IncidentItem) -> String {
                 None if incident.ending == Some(IncidentEnding::Superseded) => {
                     tr_format!("This problem ended{}, but {} had another one.", duration, what)
                 }
+                None if incident.ending == Some(IncidentEnding::Deleted) => tr_format!("{} was deleted.", what),
                 None => tr_format!("{} has recovered{}.", what, duration),
             }
         }

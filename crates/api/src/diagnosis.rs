@@ -73,6 +73,13 @@ pub struct Basis {
 }
 
 impl Basis {
+    /// Returns the result of a diagnosis without findings, if unread logs leave it open.
+    pub fn unknown_result(&self) -> Option<String> {
+        let unread = self.workloads.saturating_sub(self.workloads_with_logs);
+        let ending = if unread == 1 { "" } else { "s" };
+        (unread > 0).then(|| format!("Health of {unread} workload{ending} unknown: logs not read, nothing else found"))
+    }
+
     /// Adds the basis of another namespace.
     #[must_use]
     pub fn plus(mut self, other: &Self) -> Self {

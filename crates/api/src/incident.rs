@@ -243,6 +243,8 @@ pub enum IncidentEnding {
     Fixed,
     /// The outage continues in another incident.
     Superseded,
+    /// The workload was deleted.
+    Deleted,
     /// The sender of the alert has fallen silent.
     Expired,
     /// The objective or the registration of the cluster was deleted or disabled.
@@ -311,7 +313,7 @@ pub struct TimelineItem {
 impl IncidentEnding {
     /// Returns whether Opsdeck has seen the problem end. After other endings, it can remain.
     pub fn is_verified(self) -> bool {
-        matches!(self, Self::Recovered | Self::Fixed | Self::Superseded)
+        matches!(self, Self::Recovered | Self::Fixed | Self::Superseded | Self::Deleted)
     }
 }
 

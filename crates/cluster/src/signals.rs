@@ -39,7 +39,7 @@ const TERMINAL_REQUESTS_PER_SECOND: u16 = 10;
 const FIRST_ROUND_WORKLOADS: usize = 200;
 /// Time for the logs of a round. ConfigMaps get another third of it.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(4);
-const FIRST_ROUND_TIMEOUT: Duration = Duration::from_secs(6);
+const FIRST_ROUND_TIMEOUT: Duration = Duration::from_secs(12);
 const METRICS_INTERVAL: Duration = Duration::from_secs(30);
 /// An object keeps its priority for this time after its problem, for the proof of the fix.
 const PROBLEM_MEMORY: Duration = Duration::from_mins(10);

@@ -63,7 +63,7 @@ pub fn log_coverage(cluster: &Cluster) -> Vec<(ResourceRef, bool)> {
     };
     let mut coverage = Vec::new();
     for workload in workloads(cluster) {
-        if workload.pods.iter().any(|pod| is_ready(pod)) {
+        if !workload.is_batch() && workload.pods.iter().any(|pod| is_ready(pod)) {
             let is_read = counted.contains(&workload.resource) || workload.pods.iter().copied().any(has_lines);
             coverage.push((workload.resource, is_read));
         }

@@ -32,7 +32,7 @@ mod storage;
 
 pub(crate) use self::{
     images::registry_of,
-    logs::{error_text, names_cause, split_time, team_error, without_colors},
+    logs::{continues_error, error_text, error_weight, names_cause, split_time, team_error, without_colors},
     pods::containers_to_explain,
     probes::{CERTAIN, spec::budget as probe_budget},
     rollouts::{previous_replicas, scale_event},

@@ -11,6 +11,14 @@ pub(crate) fn has_settled(index: &Index<'_>, finding: &Finding) -> bool {
     finding.is_overdue || finding.since.is_none_or(|since| index.age(since) >= settle_time)
 }
 
+/// Returns whether a finding would replace the reported cause of its object before it has settled.
+pub(crate) fn is_premature(index: &Index<'_>, finding: &Finding) -> bool {
+    let past = &index.cluster.past;
+    !has_settled(index, finding)
+        && !past.has_reported(&finding.resource, finding.cause)
+        && past.reported.keys().any(|(object, _)| *object == finding.resource)
+}
+
 /// Ends the settle time of the problems whose age a recording does not tell.
 pub(crate) fn reveal_undated(index: &Index<'_>, findings: &mut [Finding]) {
     for finding in findings {

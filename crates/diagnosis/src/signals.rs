@@ -1,5 +1,6 @@
 //! Short time series of workloads and nodes.
 
+mod client_text;
 mod log_counts;
 pub(crate) mod requests;
 mod series;
@@ -59,11 +60,13 @@ macro_rules! signals {
 }
 
 signals! {
-    // Workloads. Each value is the sum of all pods, or is about all their requests.
+    // Workloads. Each value is the sum of all pods, or is about all their requests. The share of
+    // the limit is that of the container with the highest one.
     ReadyReplicas: "ready_replicas", "ready replicas", Count;
     Restarts: "restarts", "restarts", Count;
     CpuCores: "cpu_cores", "CPU", Cores;
     CpuThrottled: "cpu_throttled_seconds_per_second", "CPU throttling", Ratio;
+    CpuLimitRatio: "cpu_limit_ratio", "used share of the CPU limit", Ratio;
     MemoryBytes: "memory_bytes", "memory", Bytes;
     LogErrors: "log_errors_per_minute", "errors in the log", PerMinute;
     Requests: "requests_per_second", "requests", PerSecond;

@@ -100,6 +100,8 @@ pub(crate) fn trim_pod(pod: &mut Pod) {
             containers.shrink_to_fit();
         }
     }
+    // The template lacks the limits of an injected sidecar.
+    let has_sidecar = spec.containers.len() + spec.init_containers.as_ref().map_or(0, Vec::len) > 1;
     for container in spec
         .containers
         .iter_mut()
@@ -121,7 +123,7 @@ pub(crate) fn trim_pod(pod: &mut Pod) {
             resources.requests = None;
         }
         // Limits only explain failures. Even a small map takes more than 500 bytes.
-        if is_stable {
+        if is_stable && !has_sidecar {
             container.resources = None;
         }
     }

@@ -21,6 +21,7 @@ pub mod lifecycle;
 pub mod limits;
 pub mod logs;
 pub mod manifest;
+pub mod measure;
 pub mod numbers;
 pub mod recovery;
 pub mod report;

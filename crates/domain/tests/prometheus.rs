@@ -122,10 +122,10 @@ fn tenant_prometheus_covers_only_its_namespace() {
 }
 
 #[test]
-fn later_reads_cover_only_new_time() {
+fn later_reads_repeat_two_minutes() {
     let end = noon().as_second();
     assert_eq!(period(None, noon()), end - 900..=end);
-    assert_eq!(period(Some(end - 30), noon()), end - 30..=end);
+    assert_eq!(period(Some(end - 30), noon()), end - 150..=end);
     assert_eq!(period(Some(0), noon()), end - 900..=end);
 }
 

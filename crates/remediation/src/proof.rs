@@ -5,6 +5,7 @@
 //! workloads and their callers must agree. Only the time in which Opsdeck sees the cluster counts.
 
 mod baseline;
+mod errors;
 mod level;
 mod scope;
 mod sightings;
@@ -182,7 +183,7 @@ impl Proof {
         let is_ready = *progress == Progress::Done && self.scope.starting(diagnosed.diagnosis).is_none();
         let has_old_pods = self.scope.has_terminating_pod(diagnosed.cluster);
         self.baseline.follow_rollout(is_ready, has_old_pods, diagnosed.time);
-        let comparison = self.baseline.compare(&self.scope, diagnosed);
+        let comparison = self.baseline.compare(&self.scope, diagnosed, self.started_at);
         if let Comparison::Worse(text) = comparison {
             return Verdict::Failed(text);
         }

@@ -338,7 +338,7 @@ async fn resolution_names_the_recovery() {
     for (revision, resolution) in [
         (Some("49"), "recovered: new revision 49 at 12:02 UTC"),
         (Some("48"), "recovered: healthy again at 12:02 UTC"),
-        (None, "recovered: deleted at 12:02 UTC"),
+        (None, "deleted at 12:02 UTC"),
     ] {
         let mut test = Test::new();
         test.roll_out("48");

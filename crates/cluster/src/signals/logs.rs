@@ -12,15 +12,13 @@ use opsdeck_masking::Credentials;
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
-    time::Duration,
 };
 use tokio::time::{Instant, timeout_at};
 
 const MAX_LINES: usize = 3000;
 const MAX_BYTES: usize = 1 << 20;
 const MAX_CONCURRENT_READS: usize = 16;
-/// A round in which no read has succeeded ends after this time, or after this number of failures.
-const FIRST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
+/// A round in which no read has succeeded ends after half of its time, or after so many failures.
 const MAX_FAILURES: usize = 32;
 /// A node whose clock is behind can still write lines with a time up to this long ago.
 const CLOCK_TOLERANCE: SignedDuration = SignedDuration::from_secs(2);
@@ -86,7 +84,7 @@ impl LogSampler {
         now: Timestamp,
     ) -> Vec<Read<'a>> {
         let (mut waiting, mut running, mut cut) = (reads.into_iter(), FuturesUnordered::new(), Vec::new());
-        let (mut until, mut failures) = (deadline.min(Instant::now() + FIRST_RESPONSE_TIMEOUT), Some(0));
+        let (mut until, mut failures) = (deadline - deadline.duration_since(Instant::now()) / 2, Some(0));
         while Instant::now() < until && failures.is_none_or(|count: usize| count < MAX_FAILURES) {
             while running.len() < MAX_CONCURRENT_READS
                 && let Some(read) = waiting.next()

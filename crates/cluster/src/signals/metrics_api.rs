@@ -2,7 +2,7 @@
 
 use super::{
     get_json,
-    readings::{Reading, parse, usage},
+    readings::{Reading, container_of, parse, usage},
 };
 use futures_util::future::join_all;
 use kube::Client;
@@ -23,6 +23,8 @@ struct MetricsList {
 #[serde(default)]
 struct Item {
     metadata: Metadata,
+    /// The name of a container.
+    name: String,
     usage: Usage,
     containers: Vec<Item>,
 }
@@ -60,6 +62,10 @@ async fn list(client: &Client, kind: &str, path: String) -> Vec<Reading> {
         let resource = ResourceRef::new(kind, &item.metadata.namespace, &item.metadata.name);
         for part in item.containers.iter().chain([&item]) {
             let cores = parse(Signal::CpuCores, &part.usage.cpu);
+            if item.containers.len() > 1 {
+                let container = container_of(&item.metadata.namespace, &item.metadata.name, &part.name);
+                readings.extend(usage(&container, cores, None));
+            }
             readings.extend(usage(&resource, cores, parse(Signal::MemoryBytes, &part.usage.memory)));
         }
     }

@@ -1,6 +1,7 @@
 //! Turns the measurements of pods, nodes and claims into signals.
 
 use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Pod;
 use opsdeck_diagnosis::{Cluster, MetricsSource, Point, ResourceRef, Signal, Signals, quantity, workloads_of_pods};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -12,6 +13,23 @@ pub(super) struct Reading(pub(super) ResourceRef, pub(super) Signal, pub(super) 
 pub(super) fn usage(resource: &ResourceRef, cores: Option<f64>, bytes: Option<f64>) -> Vec<Reading> {
     let values = [(Signal::CpuCores, cores), (Signal::MemoryBytes, bytes)].into_iter();
     (values.filter_map(|(signal, value)| Some(Reading(resource.clone(), signal, value?)))).collect()
+}
+
+/// Returns the object of a reading that is compared with the limit of one container.
+pub(super) fn container_of(namespace: &str, pod: &str, container: &str) -> ResourceRef {
+    ResourceRef::new("Container", namespace, &format!("{pod}/{container}"))
+}
+
+fn cpu_limit(pod: &Pod, container: &str) -> Option<f64> {
+    let spec = pod.spec.as_ref()?;
+    let mut all = spec.containers.iter().chain(spec.init_containers.iter().flatten());
+    let limits = all
+        .find(|it| it.name == container)?
+        .resources
+        .as_ref()?
+        .limits
+        .as_ref()?;
+    parse(Signal::CpuCores, &limits.get("cpu")?.0).filter(|limit| *limit > 0.0)
 }
 
 /// Parses a quantity of CPU into cores, or one of memory into bytes.
@@ -50,6 +68,9 @@ pub(super) fn to_signals(source: MetricsSource, readings: &[Reading], cluster: &
             ))
         })
         .collect();
+    let pods: HashMap<_, _> = (cluster.pods.iter())
+        .map(|pod| (key(&pod.metadata.namespace, &pod.metadata.name), pod))
+        .collect();
     let mut values = BTreeMap::<(&ResourceRef, Signal), f64>::new();
     for Reading(object, signal, value) in readings {
         let key = (object.namespace.as_str(), object.name.as_str());
@@ -59,6 +80,14 @@ pub(super) fn to_signals(source: MetricsSource, readings: &[Reading], cluster: &
                     |workload: &&ResourceRef| *signal == Signal::CpuThrottled || !partial.contains(workload);
                 if let Some(workload) = workloads.get(&key).filter(is_usable) {
                     *values.entry((workload, *signal)).or_default() += value;
+                }
+            }
+            "Container" => {
+                let (pod, container) = key.1.split_once('/').unwrap_or_default();
+                let limit = pods.get(&(key.0, pod)).and_then(|pod| cpu_limit(pod, container));
+                if let Some((workload, limit)) = workloads.get(&(key.0, pod)).zip(limit) {
+                    let highest = values.entry((workload, Signal::CpuLimitRatio)).or_default();
+                    *highest = highest.max(value / limit);
                 }
             }
             "Node" => {

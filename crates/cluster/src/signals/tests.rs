@@ -203,13 +203,13 @@ async fn terminal_reads_200_workloads_at_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn silent_kubelets_delay_two_seconds_at_most() {
-    for pace in [SERVER, Pace::Terminal] {
+async fn wait_for_silent_kubelets_is_bounded() {
+    for (pace, seconds) in [(SERVER, 2), (Pace::Terminal, 6)] {
         let mut lab = Lab::new(100, pace, |uri, _| {
             uri.starts_with("/apis/").then(|| (404, String::new()))
         });
         assert_eq!(lab.sample().await.log_counts.workloads().count(), 0);
-        assert!(lab.started.elapsed() < Duration::from_millis(2100));
+        assert_eq!(lab.started.elapsed().as_secs(), seconds);
     }
 }
 
@@ -251,6 +251,7 @@ async fn metrics_api_gives_sums_and_ratios() {
     });
     let (cluster, node) = (lab.sample().await, ResourceRef::new("Node", "", "one"));
     assert_eq!(value(&cluster, &web(), Signal::CpuCores), Some(0.5));
+    assert_eq!(value(&cluster, &web(), Signal::CpuLimitRatio), Some(0.25));
     assert_eq!(value(&cluster, &web(), Signal::MemoryBytes), Some(1024.0));
     assert_eq!(value(&cluster, &node, Signal::CpuRatio), Some(0.125));
     assert_eq!(value(&cluster, &node, Signal::MemoryRatio), Some(0.5));

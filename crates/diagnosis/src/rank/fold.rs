@@ -17,7 +17,7 @@ use crate::{
         errors::{has_own_error, may_be_of_callee},
     },
     index::Index,
-    settle::has_settled,
+    settle::{has_settled, is_premature},
 };
 
 /// Explains why workloads that call nothing are affected.
@@ -116,6 +116,9 @@ fn explanations(index: &Index<'_>, findings: &[Finding]) -> Vec<Option<usize>> {
 
 /// Returns whether a finding has a reason of its own, although it is linked to another one.
 fn is_independent(index: &Index<'_>, finding: &Finding, other: &Finding) -> bool {
+    if has_settled(index, finding) && is_premature(index, other) {
+        return true;
+    }
     // A stuck rollout beside pods that serve does not make their clients fail.
     let serves = index.workload(&other.resource).is_some_and(|it| it.ready > 0);
     let is_harmless = serves && other.severity < Severity::High && !may_be_of_callee(other.cause);

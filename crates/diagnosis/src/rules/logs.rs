@@ -36,7 +36,10 @@ pub(crate) use self::{
     peers::explain_missing_peer,
     remedies::fix_for_line,
     repeated::{check, connection_errors},
-    sampled::{ends_service, error_text, error_weight, is_fatal_to_requests, team_error},
+    sampled::{
+        continues_error, ends_service, error_text, error_weight, is_fatal_to_requests, is_incidental, names_exception,
+        team_error,
+    },
 };
 pub use self::{built_in::log_translations, messages::matching_message_ids, team::LogRules};
 use self::{

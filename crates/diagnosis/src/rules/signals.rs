@@ -7,7 +7,9 @@ mod callees;
 mod origins;
 mod report;
 mod shift;
+mod steady;
 mod symptoms;
+mod usage;
 
 use std::collections::BTreeSet;
 
@@ -22,6 +24,7 @@ use crate::{
     Cause, Evidence, Finding, Fix, MAX_SIGNAL_AGE, ResourceRef, SIGNAL_WINDOW, Severity, Signal,
     index::Index,
     pod::{containers, node_name},
+    settle,
     workload::Workload,
 };
 
@@ -33,18 +36,34 @@ pub(super) fn add(index: &Index<'_>, findings: &mut Vec<Finding>) {
     findings.extend(full_volumes(index));
     let trace = Trace::new(index);
     let mut origins = trace.origins();
-    origins.retain(|origin| !joins_known_problem(&trace, origin, findings));
+    // A timeout in a log names only the first callee, and signals can lead further.
+    let is_timeout = |finding: &Finding| finding.cause == Cause::NetworkLatency;
+    origins.retain(|origin| {
+        !joins_known_problem(
+            &trace,
+            origin,
+            findings.iter_mut().filter(|it| !is_timeout(it)).collect(),
+        )
+    });
     findings.extend(unreliable_node(&trace, &mut origins));
-    let origins = trace.merge_unexplained(origins);
+    let mut origins = trace.merge_unexplained(origins);
+    origins.retain(|origin| {
+        !joins_known_problem(
+            &trace,
+            origin,
+            findings.iter_mut().filter(|it| is_timeout(it)).collect(),
+        )
+    });
+    findings.retain(|it| !is_timeout(it) || origins.iter().all(|origin| !origin.victims.contains(&it.resource)));
     findings.extend(origins.iter().map(|origin| report::finding(&trace, origin)));
 }
 
 /// Adds the symptoms to a recent problem of their origin, or of something that it calls.
-fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, findings: &mut [Finding]) -> bool {
+fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut findings: Vec<&mut Finding>) -> bool {
     let own = &origin.workload.resource;
     let mut related = trace.index.callees(origin.workload);
     related.extend(origin.workload.services.iter().map(|service| ResourceRef::of(*service)));
-    let explains = |finding: &&mut Finding| {
+    let explains = |finding: &Finding| {
         let is_related = finding.resource == *own || related.contains(&finding.resource);
         // Not all calls are known, so a workload that stopped serving at that time counts, too.
         let has_stopped = |other: &Workload<'_>| other.ready == 0 && !other.services.is_empty();
@@ -61,8 +80,15 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, findings:
             && (is_related || finding.affected.contains(own))
             && finding.since.is_none_or(is_recent)
             && !is_foreign
+ && !settle::is_premature(trace.index, finding)
+// The pods are as they were before the unread change.
+ && finding.cause != Cause::ChangeNotObserved
     };
-    let Some(known) = findings.iter_mut().filter(explains).max_by_key(|known| known.severity) else {
+    let Some(known) = findings
+        .iter_mut()
+        .filter(|it| explains(it))
+        .max_by_key(|known| known.severity)
+    else {
         return false;
     };
     known.severity = known.severity.max(origin.severity);
@@ -75,7 +101,7 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, findings:
         // Each pod of the workload can have such a finding.
         let (cause, resource) = (known.cause, known.resource.clone());
         let is_same = |it: &&mut Finding| it.cause == cause && it.resource == resource;
-        for same in findings.iter_mut().filter(is_same) {
+        for same in findings.into_iter().filter(is_same) {
             same.since = start.or(same.since);
         }
     }

@@ -24,6 +24,8 @@ const PATTERN_WORDS: usize = 12;
 const MAX_EXAMPLE_CHARS: usize = 500;
 /// Seconds by which a repeated error can be late, and still go on.
 const PAUSE_TOLERANCE: i64 = 30;
+/// Responses that are missing for fewer intervals can be slow ones.
+const MIN_STALL_INTERVALS: usize = 6;
 
 /// The counts of all workloads whose logs were read. A copy shares the counts.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
@@ -51,8 +53,11 @@ pub(crate) struct ContainerCounts {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize, Serialize)]
 struct Interval {
-    /// Lines that are no errors.
+    /// Lines that are no errors, parts of stack traces, or probes.
     lines: u32,
+    /// Lines that name a request, but no response.
+    #[serde(default)]
+    arrivals: u32,
     requests: u32,
     failed: u32,
     /// Requests with a status 4xx, and those of them with 404.
@@ -116,6 +121,14 @@ impl LogCounts {
         })
     }
 
+    /// Returns the lines per minute of the error that a finding quotes with this time.
+    pub fn quoted_error(&self, workload: &ResourceRef, time: Timestamp) -> Option<Series> {
+        self.containers(workload).find_map(|(_, counts)| {
+            let quoted = counts.patterns.values().filter(|pattern| pattern.time == time);
+            Some(counts.errors(quoted.max_by_key(|pattern| rules::error_weight(&pattern.example))?))
+        })
+    }
+
     pub fn retain(&mut self, keep: impl Fn(&ResourceRef) -> bool) {
         self.0.retain(|workload, _| keep(workload));
     }
@@ -162,7 +175,16 @@ impl LogCounts {
         let of_busiest = |count: fn(&Interval) -> u32, value: &dyn Fn(&Interval) -> Option<f64>| {
             let total = |counts: &&ContainerCounts| counts.intervals.values().map(|i| u64::from(count(i))).sum::<u64>();
             let busiest = containers().max_by_key(total).filter(|counts| total(counts) > 0);
-            busiest.map_or_else(Series::default, |counts| counts.series(|_, interval| value(interval)))
+            busiest.map_or_else(Series::default, |counts| {
+                let stall = counts.unanswered_since().unwrap_or(i64::MAX);
+                counts.series(|start, interval| {
+                    value(&if start < stall {
+                        *interval
+                    } else {
+                        interval.unanswered()
+                    })
+                })
+            })
         };
         let latency = |position: usize| of_busiest(|i| i.timed, &|i| (i.timed > 0).then(|| i.latency[position].into()));
         match signal {
@@ -212,7 +234,9 @@ impl ContainerCounts {
             let (rule, message) = rules::team_error(log_rules, text).unzip();
             let error = message.or_else(|| if has_succeeded { None } else { rules::error_text(text) });
             let interval = self.intervals.entry(interval_of(time)).or_default();
-            interval.lines += u32::from(error.is_none());
+            let is_work = !request.is_probe && (request.status.is_some() || !rules::continues_error(text));
+            interval.lines += u32::from(error.is_none() && is_work);
+            interval.arrivals += u32::from(request.is_arrival);
             interval.requests += u32::from(request.status.is_some());
             interval.failed += u32::from(request.has_failed());
             interval.rejected += u32::from(request.is_rejected());
@@ -240,6 +264,22 @@ impl ContainerCounts {
         }
     }
 
+    /// Returns the start of the time in which requests arrive as before, but none gets a response.
+    fn unanswered_since(&self) -> Option<i64> {
+        let (last, _) = self.intervals.iter().rfind(|(_, it)| it.requests > 0)?;
+        let later = self.intervals.range(last + 1..).map(|(_, it)| f64::from(it.arrivals));
+        let later = Some(Vec::from_iter(later)).filter(|later| later.len() >= MIN_STALL_INTERVALS)?;
+        let earlier = || self.intervals.range(last - 60..*last).map(|(_, it)| it);
+        let usual = quantile(earlier().map(|it| it.requests.into()).collect(), 0.25)?;
+        // A new release can have a format without a status.
+        let is_new_format = earlier().all(|it| it.arrivals == 0)
+            && self
+                .read_from
+                .values()
+                .any(|from| (from.as_second() - last).abs() <= 60);
+        (usual > 0.0 && quantile(later, 0.75)? >= usual / 4.0 && !is_new_format).then_some(last + INTERVAL)
+    }
+
     /// Returns the lines of a pattern per minute.
     pub(crate) fn errors(&self, pattern: &Pattern) -> Series {
         // Until the pattern got a place of its own, its lines can have been among the others.
@@ -265,6 +305,14 @@ impl ContainerCounts {
 }
 
 impl Interval {
+    fn unanswered(self) -> Self {
+        Self {
+            requests: self.arrivals,
+            failed: self.arrivals,
+            ..self
+        }
+    }
+
     /// Counts 404 only if hardly a request succeeds, because dead links cause it at any time.
     fn rejected_ratio(&self) -> f64 {
         let share = |count: u32| f64::from(count) / f64::from(self.requests);

@@ -3,9 +3,10 @@
 //! Plain text, logfmt and JSON are all read as a list of words, because the order of method, status
 //! and duration is much the same in all of them.
 
+use super::client_text;
 use crate::rules::without_colors;
 
-const METHODS: &[&str] = &["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
+pub(super) const METHODS: &[&str] = &["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
 /// Ends of the names of fields with a status, in lower case.
 const STATUS_FIELDS: &[&str] = &["status", "status_code", "statuscode", "response_code"];
 /// Parts of the names of fields with a duration, in lower case.
@@ -33,6 +34,9 @@ const MAX_WORDS: usize = 300;
 pub(super) struct Request {
     pub status: Option<u16>,
     pub seconds: Option<f64>,
+    /// The line names a request, but no response.
+    pub is_arrival: bool,
+    pub is_probe: bool,
 }
 
 /// Returns whether a line of an access log has a failed request.
@@ -41,33 +45,46 @@ pub(crate) fn is_failed_request(line: &str) -> bool {
 }
 
 impl Request {
-    /// Returns the default for probes, and for lines that are not about a served request.
+    /// Returns no status for probes, and for lines that are not about a served request.
     pub(super) fn of(line: &str) -> Self {
         let line = without_colors(line);
-        let words = line.split(|c: char| c.is_whitespace() || "\"'=,;|()[]{}".contains(c));
-        // LTSV has tabs between its fields, and a colon after their names.
-        let parts = if line.contains('\t') { 2 } else { 1 };
-        let words = words.flat_map(|word| word.splitn(parts, ':'));
-        let words = words.map(|word| word.trim_matches([':', '\\']));
+        let trusted = client_text::remove(&line);
+        let words = trusted.split(' ').map(|word| word.trim_matches([':', '\\']));
         let words: Vec<&str> = words.filter(|word| !word.is_empty()).take(MAX_WORDS).collect();
-        if words.iter().any(|word| is_probe(word)) || OUTGOING.iter().any(|text| line.contains(text)) {
-            return Self::default();
+        let is_probe = line.contains("kube-probe/") || words.iter().any(|word| is_probe(word));
+        if is_probe || OUTGOING.iter().any(|text| line.contains(text)) {
+            return Self {
+                is_probe,
+                ..Self::default()
+            };
         }
         let position = status_position(&words, line.contains(" | "));
         let status = position.map_or_else(|| grpc_status(&words), |position| parse_status(words[position]));
+        let status = status.or_else(|| has_no_response(&words).then_some(CLIENT_CLOSED));
         let unnamed = || {
             let (before, rest) = (&words[..position?], &words[position? + 1..]);
             let is_envoy = line.starts_with('[') && before.first()?.ends_with('Z');
-            (before.last().and_then(|word| haproxy_seconds(word)))
-                .or_else(|| envoy_seconds(rest).filter(|_| is_envoy))
+            envoy_seconds(rest)
+                .filter(|_| is_envoy)
                 .or_else(|| (0..rest.len()).find_map(|position| with_unit(&rest[position..])))
                 .or_else(|| rest.iter().find_map(|word| nginx_seconds(word)))
         };
         // Background work and WebSockets can take any time.
         let is_timed = status.map_or_else(|| words.contains(&"statement"), |status| status != 101);
-        let seconds = is_timed.then(|| named_duration(&words).or_else(unnamed)).flatten();
+        let timers = position.and_then(|position| haproxy_seconds(words[..position].last()?));
+        let seconds = is_timed
+            .then(|| timers.or_else(|| named_duration(&words)).or_else(unnamed))
+            .flatten();
         let seconds = seconds.filter(|seconds| (0.0..=MAX_SECONDS).contains(seconds));
-        Self { status, seconds }
+        let is_arrival = words.iter().any(|word| METHODS.contains(word))
+            && words.iter().any(|word| word.starts_with('/'))
+            && words.iter().all(|word| parse_status(word).is_none());
+        Self {
+            status,
+            seconds,
+            is_arrival,
+            is_probe,
+        }
     }
 
     pub(super) fn has_failed(self) -> bool {
@@ -79,6 +96,28 @@ impl Request {
     }
 }
 
+pub(super) fn is_separator(c: char) -> bool {
+    c.is_whitespace()
+        || matches!(
+            c,
+            '"' | '\'' | '=' | ',' | ';' | '|' | '(' | ')' | '[' | ']' | '{' | '}'
+        )
+}
+
+/// Recognizes the placeholders that Envoy, morgan and others write in place of a status.
+fn has_no_response(words: &[&str]) -> bool {
+    let method = words.iter().position(|word| METHODS.contains(word));
+    matches!(
+        method.and_then(|method| words.get(method + 2..)),
+        Some(
+            ["HTTP/", "0" | "000", ..]
+                | ["HTTP/", "-", "-", ..]
+                | ["-", "-", "ms", ..]
+                | ["-", "-", "-", "-", "ms", ..]
+        )
+    )
+}
+
 fn is_listed(list: &str, word: &str) -> bool {
     list.split(' ').any(|listed| listed == word)
 }
@@ -86,7 +125,7 @@ fn is_listed(list: &str, word: &str) -> bool {
 fn is_probe(word: &str) -> bool {
     let last_part = || word.split('?').next()?.trim_end_matches('/').rsplit('/').next();
     let is_path = word.starts_with('/') || word.starts_with("http://");
-    word.starts_with("kube-probe/") || (is_path && last_part().is_some_and(|part| is_listed(PROBE_PATHS, part)))
+    is_path && last_part().is_some_and(|part| is_listed(PROBE_PATHS, part))
 }
 
 fn status_position(words: &[&str], is_table: bool) -> Option<usize> {
@@ -99,18 +138,21 @@ fn status_position(words: &[&str], is_table: bool) -> Option<usize> {
     let is_named = |position: &usize| {
         let (name, next) = (words[position - 1], words.get(position + 1));
         // A client writes its query, so a field of it must not count as the status.
-        let is_field = !name.contains(['?', '&']) && STATUS_FIELDS.iter().any(|field| ends_with(name, field));
+        let is_field = !name.contains(['?', '&', '/']) && STATUS_FIELDS.iter().any(|field| ends_with(name, field));
         let is_field = is_field || (name == "code" && words.iter().any(|word| METHODS.contains(word)));
         let is_rails = name == "Completed" && next.is_some_and(|next| next.starts_with(char::is_uppercase));
         is_rails || (is_served && (is_field || haproxy_seconds(name).is_some()))
     };
-    let named = (1..words.len()).filter(is_status).find(is_named);
+    let follows_request = |position: &usize| words[position - 1] == "HTTP/";
+    let named = (1..words.len())
+        .filter(is_status)
+        .find(|it| follows_request(it) || is_named(it));
     named.or_else(|| {
         let method = words.iter().position(|word| is_served && METHODS.contains(word))?;
         let protocol = (method..words.len()).find(|position| words[*position].starts_with("HTTP/"));
         let first = protocol.map_or(method + 2, |position| position + 1);
         let following = (first..words.len()).filter(|position| words[*position] != "-");
-        let following = following.take(3).find(is_status);
+        let following = following.take(3).find(is_status).filter(|_| !has_no_response(words));
         // Gin and Fiber print the status in a column before the method.
         following.or_else(|| (0..method).rev().filter(|_| is_table).find(is_status))
     })
@@ -172,7 +214,7 @@ fn with_unit(words: &[&str]) -> Option<f64> {
     Some(number * scale_of(unit)?)
 }
 
-fn scale_of(unit: &str) -> Option<f64> {
+pub(super) fn scale_of(unit: &str) -> Option<f64> {
     Some(UNITS.iter().find(|(names, _)| is_listed(names, unit))?.1)
 }
 
@@ -181,7 +223,7 @@ fn haproxy_seconds(word: &str) -> Option<f64> {
     let total = word
         .splitn(5, '/')
         .nth(4)
-        .filter(|_| !word.contains(char::is_alphabetic))?;
+        .filter(|_| !word.contains(char::is_alphabetic) && !word.starts_with('/'))?;
     Some(total.parse::<f64>().ok()? / 1000.0)
 }
 
@@ -212,6 +254,19 @@ mod tests {
 502 5004 "POST / HTTP/1.1" 502 157 "-" "curl/8.5" 532 5.004 [shop-web-80] [] 10.0.0.2:80 19 5.002 502 c3f5
 502 12 "POST / HTTP/1.1" 502 157 rt=0.012 urt=0.011
 200 - "GET /a?status=500&took=9 HTTP/1.1" 200 1
+200 - 10.0.0.1 - - [01/Jan/2026:12:00:00 +0000] "GET / HTTP/1.1" 200 1 "9.000" "curl status=503 took 9s"
+200 - 10.0.0.1 - status=503 took 9s [01/Jan/2026:12:00:00 +0000] "GET / HTTP/1.1" 200 1 "-" "-"
+200 - "GET /a;status=503,took=9s"503" HTTP/1.1" 200 1
+400 - "GET / HTTP/1.1 503 9s" 400 1
+200 2 GET /1/2/3/9000 200 2ms
+200 2 GET /a;status=503;took=9s 200 2ms
+200 - method=GET path=/a ua=status=503 note="é\" status=503" status=200 referer="9s"
+200 2 {"req":{"url":"/","headers":{"a":"}","status":"503","took":["9s"]}},"user":7,"status":"200","took":"2 ms"}
+200 - ua:a status=503 took 9s~req:GET / HTTP/1.1~status:200
+502 - {"message": "\"GET / HTTP/1.1\" 502 1 \"status=200 9s\""}
+499 - GET /cart - - ms - -
+499 - [2026-01-01T12:00:00.000Z] "GET /a HTTP/1.1" 0 DC 200 0 3000 - "-"
+- - Request starting HTTP/1.1 GET http://web/a - - -
 101 - "GET /socket HTTP/1.1" 101 1 90.000
 200 12 ^[0mGET /cart ^[32m200^[0m 12.2 ms - 15^[0m
 503 1500 POST /orders -> 503 (1.5s)
@@ -244,7 +299,7 @@ mod tests {
     fn common_formats_are_read() {
         for line in LINES.replace('^', "\x1b").replace('~', "\t").trim().lines() {
             let parts: Vec<_> = line.splitn(3, ' ').collect();
-            let Request { status, seconds } = Request::of(parts[2]);
+            let Request { status, seconds, .. } = Request::of(parts[2]);
             let millis = seconds.map(|seconds| (seconds * 1000.0).round() as i64);
             assert_eq!(
                 (status, millis),

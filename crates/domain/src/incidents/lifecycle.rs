@@ -21,7 +21,7 @@ use super::{
     changes,
     containment::is_contained,
     ending::{self, Ending},
-    graph, impact, manifest,
+    graph, impact, manifest, measure,
     recovery::{self, State, recovered_at},
     signals::risk_score,
     status::{self, is_open},
@@ -191,7 +191,7 @@ impl IncidentTracker {
             let open = open.or_else(|| alerted.remove(&problem_of_finding(finding).0));
             if let Some(issue) = open.or_else(|| foreign.take(finding)) {
                 let relapse = relapse(issue, finding.since, now).map(IncidentWrite::Update);
-                writes.extend(relapse.or_else(|| change_cause(issue, finding, now)));
+                writes.extend(relapse.or_else(|| change_cause(issue, finding, observation)));
                 continue;
             }
             writes.push(match previous.zip(ended_at.flatten()) {
@@ -269,7 +269,7 @@ impl IncidentTracker {
         let (ending, text) = match state {
             State::Superseded(text) => (Ending::Superseded, text),
             _ => (
-                Ending::Recovered,
+                recovery::ending(issue, observation.cluster),
                 recovery::describe(issue, observation.cluster, serving_since),
             ),
         };
@@ -406,7 +406,8 @@ fn cause_changed_at(issue: &Issue) -> Option<Timestamp> {
 }
 
 /// Lets an incident continue with another cause, so that one outage is counted once.
-fn change_cause(issue: &Issue, finding: &Finding, now: Timestamp) -> Option<IncidentWrite> {
+fn change_cause(issue: &Issue, finding: &Finding, observation: Observation<'_>) -> Option<IncidentWrite> {
+    let now = observation.time;
     if cause_changed_at(issue).is_some_and(|changed_at| now.duration_since(changed_at) < MIN_CAUSE_TIME) {
         return None;
     }
@@ -420,6 +421,7 @@ fn change_cause(issue: &Issue, finding: &Finding, now: Timestamp) -> Option<Inci
         }
     }
     annotations[CAUSE_CHANGED_AT] = moment::format(now).into();
+    annotations[keys::MEASURE] = measure::annotation(finding, observation.cluster).into();
     annotations[keys::CHANGES] = Value::Null;
     let plan = PlannedWrite::new(Verb::Patch(patch))
         .with_audit_detail("from", issue.label(CAUSE_LABEL).unwrap_or_default())

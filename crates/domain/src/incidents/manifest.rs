@@ -3,12 +3,12 @@
 use super::{
     explanation::CRASHES,
     lifecycle::{StoredIncidents, problem_of_finding},
-    recovery,
+    measure, recovery,
     signals::risk_score,
 };
 use crate::{
     object::{MANAGED_BY_LABEL, MANAGER},
-    stored::keys::CRASH_EXPLAINED,
+    stored::keys::{CRASH_EXPLAINED, MEASURE},
 };
 use opsdeck_diagnosis::{Cluster, Finding};
 use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
@@ -43,6 +43,9 @@ pub(super) fn create(
     manifest["metadata"]["labels"][MANAGED_BY_LABEL] = MANAGER.into();
     if let Some(revision) = recovery::revision(cluster, &resource) {
         manifest["metadata"]["annotations"][recovery::BROKEN_REVISION] = revision.into();
+    }
+    if let Some(measure) = measure::annotation(finding, cluster) {
+        manifest["metadata"]["annotations"][MEASURE] = measure.into();
     }
     manifest["spec"]["severity"] = finding.severity.name().into();
     manifest["spec"]["riskScore"] = risk_score(&finding.severity.name().into()).into();

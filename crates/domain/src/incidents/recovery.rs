@@ -3,7 +3,9 @@
 use super::{
     containment::is_contained,
     earlier,
+    ending::Ending,
     lifecycle::Observation,
+    measure::Measure,
     report,
     status::{closed_at, is_open},
     triage,
@@ -29,6 +31,7 @@ const MAX_SERVED_PERIODS: usize = 20;
 #[derive(Debug, Eq, PartialEq)]
 pub(super) enum State {
     /// The object or a workload that it has affected is stopped, is starting, or has a new problem.
+    /// Or its signal does not show a recovery.
     Failing,
     /// Another finding covers the object. Contains the text for the note.
     Superseded(String),
@@ -99,14 +102,29 @@ pub(super) fn state(issue: &Issue, observation: Observation<'_>) -> State {
     let mut findings = diagnosis.findings.iter().filter(|finding| finding.is_relevant());
     let other = findings.find(|other| is_object(&other.resource) || other.affected.iter().any(is_object));
     let mut starting = diagnosis.starting.iter().chain(&diagnosis.recovering);
+    let is_unproven = || {
+        Measure::of(issue, cluster).is_some_and(|it| !it.shows_recovery(observation) && !is_excluded(issue, cluster))
+    };
     match other.filter(|_| !is_excluded(issue, cluster)) {
         Some(other) if is_object(&other.resource) => {
             State::Superseded(format!("another problem remains ({})", other.title()))
         }
         Some(other) => State::Superseded(format!("caused by another problem ({})", other.summary)),
         // After the recovery, a rollout or a further replica is no relapse.
-        None if recovered_at(issue).is_none() && starting.any(is_object) => State::Failing,
+        None if recovered_at(issue).is_none() && (starting.any(is_object) || is_unproven()) => State::Failing,
         None => State::Serving,
+    }
+}
+
+/// Returns the ending of an incident whose problem is gone. The deletion of other objects than
+/// workloads, such as a policy or a dead node, is a repair.
+pub(super) fn ending(issue: &Issue, cluster: &Cluster) -> Ending {
+    let resource = &issue.spec.resource;
+    match resource.kind.as_str() {
+        "Deployment" | "StatefulSet" | "DaemonSet" | "CronJob" | "Job" | "Pod" if is_deleted(cluster, resource) => {
+            Ending::Deleted
+        }
+        _ => Ending::Recovered,
     }
 }
 

@@ -10,7 +10,7 @@ mod phrases;
 
 pub use self::phrases::phrases;
 pub(crate) use self::{legacy::parse_resource, phrases::encode_slots};
-use super::{changes, commits, graph, recovery};
+use super::{changes, commits, graph, measure::NO_DATA, recovery};
 use crate::{
     alerts::stored,
     origin,
@@ -147,11 +147,23 @@ pub(super) fn with_graph(
     Some(json!({ keys::REPORT: text }))
 }
 
-/// Returns the annotations that store the present replicas, or None if the report has them.
-pub(super) fn with_replicas(insight: &AIInsight, situation: &Situation, now: Timestamp) -> Option<Value> {
+/// Returns the annotations that store the present replicas and a lack of data, if they are new.
+pub(super) fn with_replicas(
+    insight: &AIInsight,
+    situation: &Situation,
+    missing_data: Option<&str>,
+    now: Timestamp,
+) -> Option<Value> {
     let mut report = RECORD.read(insight).ok()??;
     let replicas = of_situation(situation, now).replicas;
     let is_new = mem::replace(&mut report.replicas, replicas) != report.replicas;
+    let noted = report.evidence.pop_if(|fact| NO_DATA.contains(&fact.text.as_str()));
+    let is_new = is_new || noted.is_some() != missing_data.is_some();
+    report.evidence.extend(missing_data.map(|text| IncidentEvidence {
+        source: "Opsdeck".into(),
+        text: text.into(),
+        ..IncidentEvidence::default()
+    }));
     // No finding has the empty digest, so the next one writes the report again.
     is_new.then(|| to_annotations(Some(insight), &report, "", now))?
 }

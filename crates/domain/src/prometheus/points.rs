@@ -12,6 +12,8 @@ use std::{
 };
 
 pub const STEP_SECONDS: i64 = 15;
+/// The newest points are read again: VictoriaMetrics hides 30 seconds, and remote writes lag.
+const REREAD_SECONDS: i64 = 120;
 
 /// The results of the queries of one source.
 #[derive(Debug)]
@@ -42,7 +44,9 @@ type Totals = BTreeMap<i64, (f64, f64)>;
 pub fn period(read_until: Option<i64>, now: Timestamp) -> RangeInclusive<i64> {
     let end = now.as_second() / STEP_SECONDS * STEP_SECONDS;
     let earliest = end - SIGNAL_WINDOW.as_secs();
-    read_until.unwrap_or(earliest).clamp(earliest, end)..=end
+    read_until
+        .map_or(earliest, |until| until - REREAD_SECONDS)
+        .clamp(earliest, end)..=end
 }
 
 /// Returns whether a result has series, but none with a label that names an object.

@@ -84,7 +84,7 @@ const REQUESTS: [Requests; 9] = [
         namespace: "namespace",
         by: By::Pod("pod"),
         served: r#"reporter="destination""#,
-        successful: r#"response_code!~"5..", grpc_response_status!~"2|4|12|13|14|15""#,
+        successful: r#"response_code!~"0|5..", grpc_response_status!~"2|4|12|13|14|15""#,
     },
     // Linkerd. The port 4191 serves the probes and metrics of the proxy.
     Requests {
@@ -197,12 +197,25 @@ pub fn built_in(namespaces: &[String]) -> Vec<Source> {
         let each = with_pod_group(&format!("max by (namespace, pod, container) ({all})"), "pod");
         vec![(signal, format!("sum by (namespace, pod_group) ({each}) * {factor}"))]
     });
+    let of_container = |series: String| format!("max by (namespace, pod, container) ({series})");
+    let used = of_container(format!(
+        "rate(container_cpu_usage_seconds_total{{{selected}}}[{WINDOW}])"
+    ));
+    // Any pod can export such a series, but Prometheus then labels it with that pod's namespace.
+    let limit = of_container(format!(
+        r#"{{__name__=~"kube_pod_(init_)?container_resource_limits", resource="cpu", {selected}}}"#
+    ));
+    let shares = with_pod_group(&format!("{used} / {limit}"), "pod");
+    let shares = vec![(
+        Signal::CpuLimitRatio,
+        format!("max by (namespace, pod_group) ({shares})"),
+    )];
     let others = OTHERS.map(|(signal, query)| {
         let query = query.replace("$namespaces", &selected).replace("$window", WINDOW);
         vec![(signal, query)]
     });
     let requests = REQUESTS.map(|metrics| metrics.queries(&pattern));
-    let all = requests.into_iter().chain(containers).chain(others);
+    let all = requests.into_iter().chain(containers).chain(others).chain([shares]);
     all.map(|queries| Source { queries, is_own: false }).collect()
 }
 

@@ -2,13 +2,13 @@
 //! the time after its rollout.
 
 use super::{
-    Diagnosed, Verdict, after,
+    Diagnosed, Verdict, after, errors,
     level::{Flaw, Level, Reading, Role},
     scope::{Scope, findings},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
-use opsdeck_diagnosis::{Finding, ResourceRef, SIGNAL_WINDOW, Severity, Signal, callers};
+use opsdeck_diagnosis::{Finding, ResourceRef, Severity, Signal, callers};
 use opsdeck_fields::WorkloadKind;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -102,8 +102,11 @@ impl Baseline {
         )
     }
 
-    pub(super) fn compare(&self, scope: &Scope, diagnosed: Diagnosed<'_>) -> Comparison {
+    pub(super) fn compare(&self, scope: &Scope, diagnosed: Diagnosed<'_>, fixed_at: Timestamp) -> Comparison {
         let start = self.rollout_end.unwrap_or(diagnosed.time);
+        if let Some(text) = errors::refutation(scope, diagnosed, fixed_at, start) {
+            return Comparison::Worse(text);
+        }
         let mut readings: Vec<_> = (self.levels.iter())
             .filter_map(|level| level.read(start, diagnosed))
             .collect();
@@ -111,13 +114,12 @@ impl Baseline {
         let was_cut_off = matches!(scope.problem.kind.as_str(), "Service" | "Ingress" | "NetworkPolicy");
         let has_new_traffic = was_cut_off || readings.iter().any(Reading::shows_new_traffic);
         if readings.iter().any(|reading| reading.flaw(has_new_traffic).is_some()) {
-            let starts = [after(diagnosed.time, -SIGNAL_WINDOW), Timestamp::MIN];
-            let [recent, all] = starts.map(|start| self.explained_by_other_problems(scope, diagnosed, start));
+            let explained = self.explained_by_other_problems(scope, diagnosed, fixed_at);
             readings.retain(|reading| {
-                // An old problem explains no rise: its errors are part of the level before the fix.
-                let is_as_before = reading.value.is_some_and(|value| !reading.exceeds_earlier(value));
-                let explained = if is_as_before || has_new_traffic { &all } else { &recent };
-                reading.level.role != Role::Optional || !explained.contains(&reading.level.resource)
+                // The errors of another problem are part of the level before the fix. They rise only
+                // if more requests reach it.
+                let has_risen = !has_new_traffic && reading.value.is_some_and(|value| reading.exceeds_earlier(value));
+                reading.level.role != Role::Optional || has_risen || !explained.contains(&reading.level.resource)
             });
         }
         let flaws = readings
@@ -149,8 +151,7 @@ impl Baseline {
             .then(|| Verdict::Inconclusive(phrase!("{} {}", Phrase::from(UNKNOWN), reading.describe())))
     }
 
-    /// Returns the objects that began to fail after `start` for another reason than the fix, and
-    /// their callers.
+    /// Returns the objects that had another problem before `start`, and their callers.
     fn explained_by_other_problems(
         &self,
         scope: &Scope,
@@ -158,7 +159,7 @@ impl Baseline {
         start: Timestamp,
     ) -> BTreeSet<ResourceRef> {
         let is_other = |finding: &&Finding| match finding.signals.is_empty() {
-            _ if scope.is_watched(&finding.resource) || finding.since.is_some_and(|since| since < start) => false,
+            _ if scope.is_watched(&finding.resource) || finding.since.is_some_and(|since| since >= start) => false,
             true => finding.severity == Severity::Critical,
             false => self.levels.iter().all(|level| level.resource != finding.resource),
         };

@@ -12,15 +12,17 @@ const MIN_BASELINE_POINTS: usize = 3;
 /// The present level is the mean of this time.
 const RECENT_TIME: SignedDuration = SignedDuration::from_secs(30);
 /// Errors in the first seconds after a rollout do not count.
-const WARM_UP_TIME: SignedDuration = SignedDuration::from_secs(5);
+pub(super) const WARM_UP_TIME: SignedDuration = SignedDuration::from_secs(5);
 /// A point of a metric is an average of up to this time, so it can include errors of the rollout.
 const METRIC_WINDOW: SignedDuration = SignedDuration::from_mins(2);
 /// The time between the first and the last point that a result needs. Logs have a point every 5 s.
 const MIN_SPAN: SignedDuration = SignedDuration::from_secs(10);
-const MIN_SPAN_TO_UNDO: SignedDuration = SignedDuration::from_secs(25);
+pub(super) const MIN_SPAN_TO_UNDO: SignedDuration = SignedDuration::from_secs(25);
 const MIN_ERRORS_TO_UNDO: f64 = 10.0;
 /// After this time, the proof goes on without a signal that it does not need.
 const MAX_DATA_WAIT: SignedDuration = SignedDuration::from_secs(40);
+/// Older points prove nothing about the present.
+const MAX_DATA_AGE: SignedDuration = SignedDuration::from_secs(90);
 /// A workload with at most this share of successful requests does not work.
 const OUTAGE_RATIO: f64 = 0.1;
 /// Errors per minute.
@@ -60,6 +62,8 @@ pub(super) struct Reading<'a> {
     points: Series,
     requests: Series,
     is_awaited: bool,
+    /// The source has stopped since the points were measured.
+    is_stale: bool,
 }
 
 /// A reason why a signal does not prove the fix, the gravest first.
@@ -118,6 +122,8 @@ impl Level {
             signal,
             value: recent.filter(|value| is_covered && value.is_finite()),
             is_awaited: has_source && !is_covered && diagnosed.time < after(start, MAX_DATA_WAIT),
+            is_stale: (points.last().into_iter().chain(requests.last()))
+                .all(|last| diagnosed.time > after(last.time, MAX_DATA_AGE)),
             points: points.within(undo_start..),
             requests: requests.within(undo_start..),
         })
@@ -138,7 +144,7 @@ impl Reading<'_> {
     /// is known, because a workload without requests has neither.
     pub(super) fn flaw(&self, has_new_traffic: bool) -> Option<Flaw> {
         let (role, before, normal) = (self.level.role, self.level.before, self.level.normal);
-        let Some(value) = self.value else {
+        let Some(value) = self.value.filter(|_| role == Role::Optional || !self.is_stale) else {
             return (role != Role::Optional || self.is_awaited).then_some(Flaw::NoData);
         };
         let is_success = self.signal == Signal::SuccessRatio;
@@ -236,7 +242,7 @@ impl Reading<'_> {
     }
 }
 
-fn span(series: &Series) -> SignedDuration {
+pub(super) fn span(series: &Series) -> SignedDuration {
     let ends = series.first().zip(series.last());
     ends.map_or(SignedDuration::ZERO, |(first, last)| {
         last.time.duration_since(first.time)

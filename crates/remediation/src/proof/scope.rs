@@ -163,6 +163,20 @@ impl Scope {
         objects.any(|object| self.is_watched(object))
             || blames_fix
             || (self.dependents.contains(&finding.resource) && !has_own_change)
+            || finding.signals.iter().any(|(object, _)| self.is_healthy_caller(object))
+    }
+
+    /// Returns whether an object of the problem's namespace needs a changed one, and had no problem.
+    pub(super) fn is_healthy_caller(&self, object: &ResourceRef) -> bool {
+        object.namespace == self.problem.namespace && self.dependents.contains(object)
+    }
+
+    /// Returns whether the fix has replaced all pods of a workload.
+    pub(super) fn has_only_new_pods(&self, workload: &ResourceRef, cluster: &Cluster) -> bool {
+        self.is_watched(workload)
+            && pods_of(cluster, workload)
+                .into_iter()
+                .all(|pod| created(pod) > self.newest_pod)
     }
 
     pub(super) fn is_watched(&self, object: &ResourceRef) -> bool {

@@ -248,10 +248,27 @@ fn other_outage_explains_errors_of_caller() {
     };
     trial.assert_ends(65, "Only readiness");
     trial.others_since = -3600;
-    trial.assert_ends(75, "Only readiness");
+    trial.assert_ends(65, "Only readiness");
     let rising: Metric = ("cart", LogErrors, |second| phases(second, [5.0, 5.0, 200.0]));
     trial.metrics = vec![rising];
-    trial.assert_ends(150, "Failed: Errors have risen");
+    for since in [-3600, ONSET, 5] {
+        trial.others_since = since;
+        trial.assert_ends(150, "Failed: Errors have risen");
+    }
+}
+
+#[test]
+fn data_that_ends_proves_no_fix() {
+    let ending: Metric = ("web", SuccessRatio, |second| {
+        if second > 90 {
+            NONE
+        } else {
+            phases(second, [1.0, 0.1, 1.0])
+        }
+    });
+    let mut trial = Trial::opened_by(SuccessRatio, &[ending]);
+    trial.times.soak = SignedDuration::from_mins(4);
+    trial.assert_ends(425, "Inconclusive");
 }
 
 #[test]

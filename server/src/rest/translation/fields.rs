@@ -83,6 +83,12 @@ fn diagnosis(report: &mut Value) {
     });
     replace(report, "alerts.summary", alert_summary);
     visit(report, "evidence", &mut |fact| {
+        if opsdeck_domain::incidents::measure::NO_DATA
+            .iter()
+            .any(|it| *it == text(fact, "text"))
+        {
+            replace(fact, "text", sentences);
+        }
         // Other facts without a phrase are quotes.
         if text(fact, "text").starts_with("Last ") && text(fact, "text").contains(", burn rate ") {
             replace(fact, "text", sentences);

@@ -148,6 +148,10 @@ impl Report {
 
     /// Returns for example `1 problem, 3 workloads healthy`.
     pub(super) fn result(&self) -> (Style, String) {
+        let is_live = self.access.is_some() && self.object.is_none();
+        if let Some(unknown) = self.basis.unknown_result().filter(|_| is_live && !self.has_problems()) {
+            return (BOLD, unknown);
+        }
         let problems = count_problems(self.findings.len());
         let result = match (&self.object, self.healthy_workloads) {
             (Some(object), _) => format!("{problems} with {object}"),

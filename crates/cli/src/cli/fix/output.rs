@@ -113,7 +113,10 @@ impl Output {
     pub(super) fn summary(self, report: &Report) -> serde_json::Result<()> {
         let fixed = report.items.iter().filter(|item| item.result == Outcome::Fixed).count();
         let remaining = match report.remaining {
-            0 if report.items.is_empty() => format!("No problems.\n{}", report.basis),
+            0 if report.items.is_empty() => {
+                let unknown = report.basis.unknown_result();
+                format!("{}.\n{}", unknown.as_deref().unwrap_or("No problems"), report.basis)
+            }
             0 => format!("{fixed} fixed, no problem remains."),
             1 => format!("{fixed} fixed, 1 problem remains."),
             count => format!("{fixed} fixed, {count} problems remain."),

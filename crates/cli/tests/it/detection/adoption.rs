@@ -60,13 +60,7 @@ async fn health_ends_only_verifiable_issues() {
             "Escalated",
             "recovered: healthy again at 12:01 UTC",
         ),
-        (
-            "operator-2",
-            "gone",
-            "oom_kill",
-            "Detected",
-            "recovered: deleted at 12:01 UTC",
-        ),
+        ("operator-2", "gone", "oom_kill", "Detected", "deleted at 12:01 UTC"),
         (
             "restarts",
             "checkout",

@@ -5,7 +5,7 @@ use super::{
     deciding::{Weight, weight},
     lines::{Level, is_stack_frame, level, readable},
 };
-use crate::{Cause, LogRules, cause::Basis};
+use crate::{Cause, LogRules, cause::Basis, rules::explanation::contains_any};
 
 /// Returns the message of a line without time if it reports an error.
 pub(crate) fn error_text(text: &str) -> Option<String> {
@@ -48,4 +48,47 @@ pub(crate) fn is_fatal_to_requests(line: &str) -> bool {
 /// resolved can be that of an optional service.
 pub(crate) fn ends_service(line: &str) -> bool {
     cause(line).is_some_and(|cause| super::is_about_database(cause) || cause == Cause::DiskFull)
+}
+
+/// Returns whether a line without time belongs to the stack trace of another line.
+pub(crate) fn continues_error(text: &str) -> bool {
+    const STARTS: &[&str] = &[
+        "  ",
+        "\t",
+        "#",
+        "Traceback ",
+        "Stack trace",
+        "During handling",
+        "The above exception",
+    ];
+    STARTS.iter().any(|start| text.starts_with(start)) || !text.contains(char::is_alphanumeric) || is_stack_frame(text)
+}
+
+pub(crate) fn names_exception(line: &str) -> bool {
+    let is_class = |word: &str| word.ends_with("Exception") || (word.ends_with("Error") && word != "Error");
+    weight(line) == Weight::Fatal
+        || line
+            .split(|c: char| !c.is_alphanumeric())
+            .any(|it| is_class(it) || it == "panic")
+}
+
+/// Returns whether working programs also log an error: it is about telemetry, or a client has left.
+pub(crate) fn is_incidental(line: &str) -> bool {
+    const TEXTS: &[&str] = &[
+        "telemetry",
+        "otlp",
+        "exporter",
+        "traces",
+        "spans",
+        "metrics",
+        "statsd",
+        "sentry",
+        "deprecat",
+        "broken pipe",
+        "reset by peer",
+        "handshake error",
+        "falling back",
+        "fallback",
+    ];
+    contains_any(&line.to_lowercase(), TEXTS)
 }

@@ -1,16 +1,94 @@
 //! The workloads to which the symptoms of a caller can lead.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ptr};
+
+use jiff::Timestamp;
 
 use super::origins::Trace;
 use crate::{
-    Cause, ResourceRef,
+    Cause, ResourceRef, Signal,
     graph::named_hosts,
-    rules::{dns, logs, services::named_service},
+    rules::{
+        dns,
+        explanation::contains_any,
+        hosts::{self, Host},
+        logs,
+        services::{blocking_policy, named_service, offered_ports},
+    },
     workload::Workload,
 };
 
+/// Texts of errors about a server that gives no proper response, in lower case.
+const NO_RESPONSE: &[&str] = &[
+    "timeout",
+    "timed out",
+    "timedout",
+    "deadline",
+    "hang up",
+    "prematurely closed",
+    "connection reset",
+    "econnreset",
+    "connection refused",
+    "econnrefused",
+    "unavailable",
+    "bad gateway",
+    "no response",
+    "not respond",
+    "not answer",
+];
+
 impl<'i, 'a> Trace<'i, 'a> {
+    /// Returns the ready workload from which a caller gets no response, according to its error.
+    pub(super) fn silent_upstream(&self, caller: &Workload<'a>, start: Timestamp) -> Option<&'i Workload<'a>> {
+        let own = self.symptoms(&caller.resource).filter(|own| own.cpu.is_none())?;
+        let line = &own
+            .error
+            .as_ref()
+            .filter(|error| !error.predates(start))?
+            .pattern
+            .example;
+        if !contains_any(&line.to_lowercase(), NO_RESPONSE) || logs::cause(line).is_some() {
+            return None;
+        }
+        let upstream = self.addressed(caller, line).filter(|upstream| upstream.ready > 0)?;
+        // If it serves as before, the fault is in the caller or on the way.
+        let requests = self.index.cluster.series(&upstream.resource, Signal::Requests);
+        let [before, now] =
+            [requests.within(..start), requests.within(start..)].map(|it| it.quantile(0.5).unwrap_or(0.0));
+        (now <= before * 0.75).then_some(upstream)
+    }
+
+    /// Returns the workload in the caller's namespace whose Service or pod a line names.
+    fn addressed(&self, caller: &Workload<'a>, line: &str) -> Option<&'i Workload<'a>> {
+        let index = self.index;
+        // A client chooses the path of its request.
+        let words = line
+            .split(' ')
+            .filter(|word| !word.trim_start_matches('"').starts_with('/'));
+        let line = Vec::from_iter(words).join(" ");
+        let mut neighbors = index
+            .workloads_in(&caller.resource.namespace)
+            .filter(|it| it.resource != caller.resource);
+        let (service, port) = match hosts::look_up(index, caller, &line).map(|it| (it.host, it.port)) {
+            Some((Host::Service(service), port)) => (service, port),
+            // An address without a port can be that of the client.
+            Some((Host::Pod(pod), Some(_))) => {
+                return neighbors.find(|it| it.pods.iter().any(|own| ptr::eq(*own, pod)));
+            }
+            None if hosts::servers(&line).is_empty() => {
+                let named = named_service(index, caller, &line);
+                (
+                    named.filter(|it| index.callees(caller).contains(&ResourceRef::of(*it)))?,
+                    None,
+                )
+            }
+            _ => return None,
+        };
+        let is_offered = port.is_none_or(|port| offered_ports(service).any(|it| it.port == i32::from(port)));
+        let backend = neighbors.find(|it| it.services.iter().any(|own| ptr::eq(*own, service)));
+        backend.filter(|_| is_offered && blocking_policy(index, caller, service, port).is_none())
+    }
+
     /// Returns the only database whose driver reports the new error of a workload. Errors with a
     /// known cause have rules of their own.
     pub(super) fn refusing_database(&self, client: &Workload<'a>) -> Option<&'i Workload<'a>> {
@@ -60,6 +138,10 @@ impl<'i, 'a> Trace<'i, 'a> {
         });
         let named = hosts.and_then(|hosts: String| named_service(index, workload, &hosts));
         called.extend(named.into_iter().flat_map(|service| index.with_workloads(service)));
+        called.extend(
+            line.and_then(|line| self.addressed(workload, line))
+                .map(|it| it.resource.clone()),
+        );
         // The address of a database is usually in a Secret.
         let neighbors = index.workloads_in(&workload.resource.namespace);
         let databases =

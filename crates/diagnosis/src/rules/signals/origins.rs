@@ -6,14 +6,16 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::symptoms::{Level, LoggedError, OtherLines, Symptoms};
 use crate::{
-    Cause, Change, ResourceRef, Severity, changes::RecentChanges, graph::Relation, index::Index, rules::logs,
-    workload::Workload,
+    Cause, Change, Distance, FIELD_MANAGER, Facts, Fit, ResourceRef, Severity, Weight, changes::RecentChanges,
+    graph::Relation, index::Index, metadata::created, pod::ready_since, rules::logs, weigh, workload::Workload,
 };
 
 /// Symptoms that begin within this time of each other can have one cause.
 pub(super) const SAME_START: SignedDuration = SignedDuration::from_secs(90);
 /// The kubelet can take two minutes to deliver a ConfigMap, and a rollout takes as long.
 const MAX_DELAY: SignedDuration = SignedDuration::from_mins(4);
+/// The usual time until the kubelet has delivered a ConfigMap to a running pod.
+const DELIVERY_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// The start of a symptom is known to one interval, and the clocks of nodes differ.
 const TIME_TOLERANCE: SignedDuration = SignedDuration::from_secs(10);
 /// A callee explains the delay of its caller if its own is at least this share of it.
@@ -33,6 +35,8 @@ pub(super) struct Origin<'i, 'a> {
     pub change: Option<Change>,
     /// A Service on the path that was edited shortly before the start, while no workload changed.
     pub edited_service: Option<ResourceRef>,
+    /// The workload has no symptoms, but the error of a caller names it.
+    pub is_unresponsive: bool,
     /// A change, a lack of CPU or a known error shows that the cause is in this workload.
     pub is_explained: bool,
 }
@@ -40,7 +44,7 @@ pub(super) struct Origin<'i, 'a> {
 /// The symptoms of all workloads.
 pub(super) struct Trace<'i, 'a> {
     pub index: &'i Index<'a>,
-    symptoms: BTreeMap<&'i ResourceRef, (&'i Workload<'a>, Symptoms<'a>)>,
+    pub symptoms: BTreeMap<&'i ResourceRef, (&'i Workload<'a>, Symptoms<'a>)>,
 }
 
 impl<'i, 'a> Trace<'i, 'a> {
@@ -51,10 +55,12 @@ impl<'i, 'a> Trace<'i, 'a> {
         let workloads = known.into_iter().filter_map(|resource| index.workload(resource));
         let serving = workloads.filter(|workload| !workload.is_batch() && workload.ready > 0);
         let symptoms = serving.map(|workload| (&workload.resource, (workload, Symptoms::of(index, workload))));
-        Self {
+        let mut trace = Self {
             index,
             symptoms: symptoms.collect(),
-        }
+        };
+        trace.accept_steady_failures();
+        trace
     }
 
     pub(super) fn symptoms(&self, resource: &ResourceRef) -> Option<&Symptoms<'a>> {
@@ -157,7 +163,91 @@ impl<'i, 'a> Trace<'i, 'a> {
             && symptoms.any(|other| other.has_requests)
     }
 
-    /// Goes from callee to callee. The origin is the last one that has changed, or else the last one.
+    /// Weighs the change of a workload shortly before the start of the symptoms.
+    fn weigh_change(
+        &self,
+        workload: &Workload<'a>,
+        fit: Fit,
+        start: Timestamp,
+        changes: &RecentChanges<'_, 'a>,
+    ) -> Option<Weight> {
+        let change = change_before(changes, workload, start)?;
+        let new_pods = workload.pods.iter().filter(|pod| created(&pod.metadata) >= change.time);
+        let ready = new_pods
+            .filter_map(|pod| ready_since(pod))
+            .filter(|time| *time <= start)
+            .min();
+        let is_delivered = ready.is_none() && change.resource != workload.resource;
+        let delivery = if is_delivered {
+            DELIVERY_TIME
+        } else {
+            SignedDuration::ZERO
+        };
+        let healthy_time = (start.duration_since(ready.or(change.time)?) - delivery).max(SignedDuration::ZERO);
+        let has_symptoms = self.symptoms(&workload.resource).and_then(Symptoms::start).is_some();
+        let distance = if has_symptoms {
+            Distance::Own
+        } else {
+            Distance::Dependency
+        };
+        weigh(&Facts {
+            is_by_opsdeck: change.manager.as_deref() == Some(FIELD_MANAGER),
+            ..Facts::new(fit, distance, Some(healthy_time))
+        })
+    }
+
+    /// Returns the workloads from a victim to the last callee that its symptoms lead to.
+    fn path(
+        &self,
+        victim: &'i Workload<'a>,
+        start: Timestamp,
+        changes: &RecentChanges<'_, 'a>,
+    ) -> Vec<&'i Workload<'a>> {
+        let weight = |workload: &Workload<'a>| self.weigh_change(workload, Fit::Possible, start, changes);
+        let has_cpu_rise = |it: &Workload<'a>| {
+            self.symptoms(&it.resource)
+                .and_then(|own| own.cpu)
+                .is_some_and(|cpu| cpu.has_risen())
+        };
+        let (mut path, mut last) = (vec![victim], victim);
+        loop {
+            let is_unvisited = |callee: &&Workload<'a>| path.iter().all(|seen| seen.resource != callee.resource);
+            let sharing = |called: Vec<&'i Workload<'a>>| {
+                let called = called.into_iter().filter(is_unvisited);
+                let sharing = called.filter_map(|callee| Some((callee, self.shared_symptoms(last, callee, start)?)));
+                // Waiting for a slow callee takes no CPU.
+                let sharing = sharing.filter(|(callee, own)| {
+                    !has_cpu_rise(last) || has_cpu_rise(callee) || own.failures.is_some() || own.error.is_some()
+                });
+                let strongest = sharing.max_by(|a, b| {
+                    (has_cpu_rise(a.0).cmp(&has_cpu_rise(b.0))).then(a.1.strength().total_cmp(&b.1.strength()))
+                });
+                strongest.map(|(callee, _)| callee)
+            };
+            let next = sharing(self.called_by(last)).or_else(|| {
+                let best = path.iter().filter_map(|workload| weight(workload)).max();
+                let is_open = |callee: &&Workload<'a>| best <= weight_of_symptoms() && is_unvisited(callee);
+                // A data store often logs nothing about the requests that it refuses.
+                let reached = self.reached_from(last);
+                let others = reached.iter().copied().filter(is_unvisited);
+                let changed = others.filter(|callee| weight(callee) > best);
+                let changed =
+                    changed.max_by_key(|it| (weight(it), change_before(changes, it, start).map(|change| change.time)));
+                (self.silent_upstream(last, start).filter(is_open))
+                    .or(changed)
+                    .or_else(|| {
+                        sharing(reached)
+                            .or_else(|| self.refusing_database(last))
+                            .filter(is_open)
+                    })
+            });
+            let Some(next) = next else { return path };
+            path.push(next);
+            last = next;
+        }
+    }
+
+    /// Returns the workload on the path with the weightiest change, or else the last one.
     fn follow(
         &self,
         victim: &'i Workload<'a>,
@@ -165,39 +255,30 @@ impl<'i, 'a> Trace<'i, 'a> {
         severity: Severity,
         changes: &RecentChanges<'_, 'a>,
     ) -> Origin<'i, 'a> {
-        let change = |workload: &Workload<'a>| change_before(changes, workload, start);
-        let (mut path, mut last) = (vec![victim], victim);
-        loop {
-            let is_unvisited = |callee: &&Workload<'a>| path.iter().all(|seen| seen.resource != callee.resource);
-            let sharing = |called: Vec<&'i Workload<'a>>| {
-                let called = called.into_iter().filter(is_unvisited);
-                let sharing = called.filter_map(|callee| Some((callee, self.shared_symptoms(last, callee, start)?)));
-                let strongest = sharing.max_by(|a, b| a.1.strength().total_cmp(&b.1.strength()));
-                strongest.map(|(callee, _)| callee)
+        let path = self.path(victim, start, changes);
+        let last = path.len() - 1;
+        let caller = last.checked_sub(1).map(|position| path[position]);
+        let is_failing = caller.is_some_and(|caller| self.shared_symptoms(caller, path[last], start).is_some());
+        let upstream = caller.and_then(|caller| self.silent_upstream(caller, start));
+        let is_named = upstream.is_some_and(|upstream| upstream.resource == path[last].resource);
+        let weights = path.iter().enumerate().filter_map(|(position, workload)| {
+            let fit = if position == last && (is_failing || is_named) {
+                Fit::Topical
+            } else {
+                Fit::Possible
             };
-            let mut next = sharing(self.called_by(last));
-            if next.is_none() && path.iter().all(|workload| change(workload).is_none()) {
-                // A data store often logs nothing about the requests that it refuses.
-                let reached = self.reached_from(last);
-                let changed = (reached.iter()).filter_map(|callee| Some((*callee, change(callee)?.time)));
-                let latest = changed.max_by_key(|(_, time)| *time).map(|(callee, _)| callee);
-                next = latest
-                    .or_else(|| sharing(reached))
-                    .or_else(|| self.refusing_database(last))
-                    .filter(is_unvisited);
-            }
-            let Some(next) = next else { break };
-            path.push(next);
-            last = next;
-        }
-        let changed = path.iter().rposition(|workload| change(workload).is_some());
+            let weight = self.weigh_change(workload, fit, start, changes)?;
+            (position == last || Some(weight) > weight_of_symptoms()).then_some((weight, position))
+        });
+        let changed = weights.max().map(|(_, position)| position);
         let edited = path.iter().enumerate().find_map(|(position, workload)| {
             let is_own = workload.resource.namespace == victim.resource.namespace;
             let service = (is_own && changed.is_none()).then(|| self.edited_service(workload, start, changes))??;
             Some((position, service))
         });
         let (edited_position, edited_service) = edited.unzip();
-        let position = changed.or(edited_position).unwrap_or(path.len() - 1);
+        let position = changed.or(edited_position).unwrap_or(last);
+        let is_unresponsive = position == last && is_named && !is_failing;
         let workload = path[position];
         let own = self.symptoms(&workload.resource);
         let is_known = |own: &Symptoms<'_>| {
@@ -220,9 +301,10 @@ impl<'i, 'a> Trace<'i, 'a> {
             refusing: refusing.map(|callee| callee.resource.clone()).collect(),
             start,
             severity,
-            change: change(workload),
+            change: changed.and_then(|_| change_before(changes, workload, start)),
+            is_unresponsive,
             edited_service,
-            is_explained: changed.or(edited_position).is_some() || own.is_some_and(is_known),
+            is_explained: changed.or(edited_position).is_some() || is_unresponsive || own.is_some_and(is_known),
         }
     }
 
@@ -309,6 +391,11 @@ impl Origin<'_, '_> {
         self.change = self.change.take().or(other.change);
         self.edited_service = self.edited_service.take().or(other.edited_service);
     }
+}
+
+/// Returns the weight of an unchanged callee that fails. The change of a caller must exceed it.
+fn weight_of_symptoms() -> Option<Weight> {
+    weigh(&Facts::new(Fit::Possible, Distance::Own, None))
 }
 
 /// A database that refuses a login works as it should.

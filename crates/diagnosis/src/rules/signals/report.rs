@@ -4,7 +4,8 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{
     origins::{Origin, Trace},
-    symptoms::{LoggedError, Symptoms, memory_shortage},
+    symptoms::{LoggedError, Symptoms},
+    usage::memory_shortage,
 };
 use crate::{
     Cause, Change, Evidence, Finding, Fix, ResourceRef, Signal, Unit, Verb,
@@ -52,7 +53,10 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
             .fix(fix)
     } else if own.is_some_and(|own| own.cpu.is_some()) || (has_lower_limit && is_slow) {
         let fix = Fix::new("Raise the CPU limit, add replicas, or find out what uses the CPU.").edit(resource);
-        let reason = "The pods need more CPU than their limit allows.";
+        let reason = match own.is_some_and(|own| own.has_spare_cpu) {
+            true => "Their use of CPU has risen steeply at the same time.",
+            false => "The pods need more CPU than their limit allows.",
+        };
         general(Cause::CPUOverload, reason.into(), fix)
     } else if origin.change.is_some() && !origin.victims.is_empty() && is_cluster_dns(trace, origin.workload) {
         let reason = "Host names are not resolved since the cluster DNS was changed.";
@@ -67,6 +71,13 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
         let reason = phrase!("The pods use {} of their memory limit.", Unit::Ratio.format(share));
         let fix = Fix::new("Raise the memory limit, or find out what uses the memory.").edit(resource);
         general(Cause::SlowResponses, reason, fix)
+    } else if origin.is_unresponsive {
+        let reason = "A caller logs that they do not respond.";
+        general(
+            Cause::RequestsFail,
+            reason.into(),
+            inspect("Check whether the process hangs, and what it waits for."),
+        )
     } else if is_slow {
         let fix = inspect("Look for locks, slow queries and slow calls, and check the network of its pods.");
         general(Cause::SlowResponses, Phrase::default(), known_fix.unwrap_or(fix))

@@ -3,12 +3,15 @@
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
 
-use super::shift::{Rise, Shift};
+use super::{
+    shift::{Rise, Shift},
+    steady,
+    usage::{Surge, cpu_shortage},
+};
 use crate::{
     Evidence, Point, ResourceRef, SIGNAL_WINDOW, Series, Severity, Signal,
     index::Index,
     metadata::{created, name},
-    quantity,
     rules::logs,
     signals::{ContainerCounts, INTERVAL, Pattern},
     workload::Workload,
@@ -22,7 +25,7 @@ const REJECTIONS: Rise = rise(3.0, 0.3, OF_LOGS, true);
 const LATENCY: Rise = rise(3.0, 0.02, [20, 20], false);
 /// Errors per minute.
 const ERRORS: Rise = rise(4.0, 6.0, OF_LOGS, true);
-const THROTTLING: Rise = rise(3.0, 0.3, OF_METRICS, false);
+pub(super) const THROTTLING: Rise = rise(3.0, 0.3, OF_METRICS, false);
 pub(super) const RETRANSMITS: Rise = rise(5.0, 1.5, OF_METRICS, false);
 
 /// Users notice a response that takes this many seconds longer.
@@ -41,12 +44,11 @@ const MIN_FAILED_REQUESTS: f64 = 4.0;
 const MIN_QUIET_TIME: SignedDuration = SignedDuration::from_secs(45);
 /// The signals of one fault rise within this time.
 const MAX_LEAD: SignedDuration = SignedDuration::from_secs(30);
-/// A container that uses this share of its CPU limit is throttled.
-const AT_CPU_LIMIT: f64 = 0.9;
-/// Near its memory limit, a container loses its page cache, and collects garbage more often.
-const AT_MEMORY_LIMIT: f64 = 0.95;
+/// With fewer requests per second, two or three slow ones decide a high percentile.
+const FEW_REQUESTS: f64 = 0.5;
+const MIN_TIMED_REQUESTS: f64 = 8.0;
 /// The first line or the first use of CPU follows the creation of a pod within this time.
-const START_TIME: SignedDuration = SignedDuration::from_secs(90);
+pub(super) const START_TIME: SignedDuration = SignedDuration::from_secs(90);
 
 const fn rise(factor: f64, amount: f64, seconds: [i64; 2], is_rate: bool) -> Rise {
     Rise {
@@ -66,7 +68,7 @@ pub(super) struct Level {
     /// The start of the rise, or else of the series.
     pub start: Timestamp,
     /// The time of the last point.
-    end: Timestamp,
+    pub end: Timestamp,
 }
 
 #[derive(Debug)]
@@ -76,6 +78,8 @@ pub(super) struct LoggedError<'a> {
     pub level: Level,
     /// The error is new, and did not begin with the traffic.
     pub is_new: bool,
+    /// The error goes on, and the program logs little other work.
+    pub is_dominant: bool,
     /// One pod writes the error, and another one does not.
     is_of_one_pod: bool,
     pub other_lines: OtherLines,
@@ -104,6 +108,12 @@ pub(super) struct Symptoms<'a> {
     pub steady_latency: Option<Level>,
     pub error: Option<LoggedError<'a>>,
     pub cpu: Option<Level>,
+    /// The use of CPU has risen steeply, but is below the limit.
+    pub has_spare_cpu: bool,
+    /// The latency rests on too few requests or points to be a problem by itself.
+    has_weak_latency: bool,
+    /// A share of failed requests that counts only after a change, because no earlier one is known.
+    pub steady_failures: Option<Level>,
     /// The success or the duration of requests is measured.
     pub has_requests: bool,
 }
@@ -205,16 +215,56 @@ impl<'a> Symptoms<'a> {
         let rejected = cluster.series(resource, Signal::RejectedRatio);
         let high_latency = level(high, &latency(high), LATENCY);
         let median = slow(Signal::LatencyP50);
-        Self {
-            failures: level(Signal::SuccessRatio, &failed, FAILURES).filter(is_failure),
+        let requests = cluster.series(resource, Signal::Requests);
+        let failing = level(Signal::SuccessRatio, &failed, FAILURES);
+        let delay = high_latency.filter(Level::has_risen).or(median);
+        let is_sound = |level: Level| {
+            let is_metric = cluster.metric(resource, level.signal).is_some();
+            let rate = request_rate(&requests, level.start);
+            let seconds = level.end.duration_since(level.start).as_secs_f64() + if is_metric { 60.0 } else { 0.0 };
+            let least = if level.signal == Signal::LatencyP50 {
+                0.0
+            } else {
+                FEW_REQUESTS
+            };
+            rate.is_none_or(|rate| rate >= least && rate * seconds >= MIN_TIMED_REQUESTS)
+                && (!is_metric || has_enough_points(level, &latency(level.signal)))
+        };
+        let new_error = error.as_ref().map(|error| error.level).filter(Level::has_risen);
+        // A request that ends in an exception often gets no line in the access log.
+        let have_ended = new_error.is_some_and(|error| have_ended(&requests, error.start));
+        let mut symptoms = Self {
+            failures: failing.filter(is_failure),
+            steady_failures: failing.and_then(|level| steady::failures(level, &failed, &requests)),
             rejections: level(Signal::RejectedRatio, &rejected, REJECTIONS).filter(is_rejection),
-            latency: high_latency.filter(Level::has_risen).or(median),
+            latency: delay,
+            has_weak_latency: !delay.into_iter().chain(median).any(is_sound),
             median,
             steady_latency: high_latency.filter(|level| !level.has_risen()),
             error,
             cpu: cpu_shortage(index, workload),
-            has_requests: !failed.is_empty() || !latency(high).is_empty(),
+            has_spare_cpu: false,
+            has_requests: (!failed.is_empty() || !latency(high).is_empty()) && !have_ended,
+        };
+        if let Some(surge) = Surge::of(index, workload) {
+            symptoms.add_surge(surge, surge.slowdown(high, &latency(high)), &requests);
         }
+        symptoms
+    }
+
+    fn add_surge(&mut self, surge: Surge, slowdown: Option<Level>, requests: &Series) {
+        // Exceptions and retries cost CPU, too.
+        let has_errors = self.failures.is_some() || self.error.as_ref().is_some_and(|error| error.is_new);
+        if !surge.reaches_limit && (slowdown.is_none() || has_errors) {
+            return;
+        }
+        self.has_spare_cpu = self.cpu.is_none() && !surge.reaches_limit;
+        self.cpu = self.cpu.filter(Level::has_risen).or(Some(surge.level));
+        if self.has_weak_latency {
+            (self.latency, self.has_weak_latency) = (slowdown, false);
+        }
+        // A few requests do not show that a lack of CPU is harmless.
+        self.has_requests &= request_rate(requests, surge.level.start).is_none_or(|rate| rate >= FEW_REQUESTS);
     }
 
     /// Returns the effect on users, if the requests of this workload show one.
@@ -227,7 +277,7 @@ impl<'a> Symptoms<'a> {
             1.0.. => Some(Severity::High),
             amount => (amount >= NOTICED_DELAY && level.has_lasted()).then_some(Severity::Medium),
         });
-        of_failures.max(of_latency)
+        of_failures.max(of_latency.filter(|_| !self.has_weak_latency))
     }
 
     /// Returns the levels, the one that matters most to users first.
@@ -266,6 +316,24 @@ fn is_beyond_chance(shift: Shift, requests: &Series) -> bool {
     );
     let pooled = (shift.before * before + shift.now * after) / (before + after);
     shift.now - shift.before >= 3.0 * (pooled * (1.0 - pooled) * (1.0 / before + 1.0 / after)).sqrt()
+}
+
+/// Returns the higher of the rates before and after a time. Clients that wait send fewer requests.
+fn request_rate(requests: &Series, start: Timestamp) -> Option<f64> {
+    let parts = [requests.within(..start), requests.within(start..)];
+    parts.iter().filter_map(Series::mean).reduce(f64::max)
+}
+
+/// Returns whether three points show the earlier level, and the last three are all above it.
+fn has_enough_points(level: Level, series: &Series) -> bool {
+    let is_raised = |point: &Point| level.shift.is_some_and(|shift| point.value >= 2.0 * shift.before);
+    series.within(..level.start).len() >= 3 && series.iter().rev().take(3).all(is_raised)
+}
+
+/// Returns whether a steady flow of responses has ended at a time.
+fn have_ended(requests: &Series, start: Timestamp) -> bool {
+    let (usual, later) = (requests.within(..start).quantile(0.5), requests.within(start..));
+    later.len() >= 5 && usual > Some(0.0) && later.iter().skip(2).all(|point| point.value == 0.0)
 }
 
 fn map(series: &Series, change: impl Fn(f64) -> Option<f64>) -> Series {
@@ -318,6 +386,7 @@ fn ongoing<'a>(
         pattern,
         level,
         is_new,
+        is_dominant: steady::is_dominant(&pattern.example, &errors.within(level.start..), counts),
         is_of_one_pod,
         other_lines: if is_of_one_pod {
             OtherLines::Continue
@@ -342,50 +411,4 @@ fn other_lines(counts: &ContainerCounts, start: Timestamp) -> OtherLines {
     } else {
         OtherLines::None
     }
-}
-
-/// Returns the throttling, or else the use of CPU if it is at the limit.
-fn cpu_shortage(index: &Index<'_>, workload: &Workload<'_>) -> Option<Level> {
-    let replicas = f64::from(workload.ready.max(1));
-    let level = |signal: Signal, amount: f64| {
-        let series = index.cluster.signals.get(&workload.resource, signal)?;
-        let amount = amount * replicas;
-        // The kubelet gives a single point.
-        let single = series.last().filter(|last| series.len() < 3 && last.value >= amount);
-        let single = single.map(|last| Level {
-            signal,
-            now: last.value,
-            shift: None,
-            start: last.time,
-            end: last.time,
-        });
-        let level = Level::of(signal, series, Rise { amount, ..THROTTLING }, index.now).or(single)?;
-        // Many programs use all their CPU while they start, so such a rise alone is no problem.
-        let mut pods = workload.pods.iter().filter_map(|pod| created(&pod.metadata));
-        let is_of_start = pods.any(|time| level.start.duration_since(time).abs() <= START_TIME);
-        let shift = level.shift.filter(|_| !is_of_start);
-        Some(Level { shift, ..level })
-    };
-    let at_limit = || level(Signal::CpuCores, pod_limit(workload, "cpu")? * AT_CPU_LIMIT);
-    level(Signal::CpuThrottled, THROTTLING.amount).or_else(at_limit)
-}
-
-/// Returns the used share of the memory limit if nearly all of it is used.
-pub(super) fn memory_shortage(index: &Index<'_>, workload: &Workload<'_>) -> Option<f64> {
-    let used = index
-        .cluster
-        .signals
-        .get(&workload.resource, Signal::MemoryBytes)?
-        .last()?;
-    let share = used.value / pod_limit(workload, "memory")? / workload.pods.len().max(1) as f64;
-    (share >= AT_MEMORY_LIMIT).then_some(share)
-}
-
-/// Returns the limit of one pod in cores or bytes. None if a container has no limit.
-fn pod_limit(workload: &Workload<'_>, resource: &str) -> Option<f64> {
-    let limits = workload.spec()?.containers.iter().map(|container| {
-        let limit = container.resources.as_ref()?.limits.as_ref()?.get(resource)?;
-        Some(quantity::millicores(&limit.0)? as f64 / 1000.0)
-    });
-    limits.sum::<Option<f64>>().filter(|sum| *sum > 0.0)
 }

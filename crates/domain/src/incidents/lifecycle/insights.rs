@@ -2,7 +2,7 @@
 
 use super::{Incidents, Observation, StoredIncidents, cause_changed_at};
 use crate::{
-    incidents::{graph, insight, report, status},
+    incidents::{graph, insight, measure::Measure, report, status},
     object::{MANAGED_BY_LABEL, MANAGER, is_managed},
     origin,
     planned_write::annotations_patch,
@@ -17,14 +17,17 @@ use serde_json::{Value, json};
 pub(super) fn update_replicas(
     absent: &Incidents<'_>,
     stored: &StoredIncidents<'_>,
-    Observation { cluster, time, .. }: Observation<'_>,
+    observation: Observation<'_>,
 ) -> impl Iterator<Item = Change> {
+    let Observation { cluster, time, .. } = observation;
     let lasting = (absent.values()).filter(|issue| status::outage(issue).ended_at.is_none());
     let problems: Vec<_> = lasting.clone().map(|issue| (origin::problem(issue), time)).collect();
     let inspections = inspect(cluster, &problems, problems.len(), time);
     lasting.filter_map(move |issue| {
         let situation = &inspections.get(&origin::problem(issue))?.situation;
-        let annotations = report::with_replicas((stored.insight_at)(&insight_address(issue))?, situation, time)?;
+        let missing = Measure::of(issue, cluster).and_then(|it| it.missing_data(observation));
+        let annotations =
+            report::with_replicas((stored.insight_at)(&insight_address(issue))?, situation, missing, time)?;
         Some(annotate_insight(issue, annotations))
     })
 }

@@ -1,0 +1,165 @@
+//! The use of CPU and memory, compared with the limits and with the time before.
+
+use jiff::Timestamp;
+
+use super::{
+    shift::{Rise, Shift},
+    symptoms::{Level, START_TIME, THROTTLING},
+};
+use crate::{
+    MAX_SIGNAL_AGE, Series, Signal,
+    index::Index,
+    metadata::created,
+    pod::{containers, is_ready},
+    quantity,
+    workload::Workload,
+};
+
+/// A container that uses this share of its CPU limit is throttled.
+const AT_CPU_LIMIT: f64 = 0.9;
+/// Near its memory limit, a container loses its page cache, and collects garbage more often.
+const AT_MEMORY_LIMIT: f64 = 0.95;
+/// A rise is steep if the use reaches one of these shares of the limit, and has grown by its factor.
+const STEEP_RISES: [(f64, f64); 2] = [(0.5, 2.2), (0.2, 4.0)];
+const MIN_SURGE_SECONDS: i64 = 45;
+/// During a steep rise, requests count as slower from this factor and these seconds.
+const SLOWDOWN: (f64, f64) = (1.6, 0.05);
+
+/// A steep rise of the use of CPU.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Surge {
+    pub level: Level,
+    pub reaches_limit: bool,
+}
+
+impl Surge {
+    pub(super) fn of(index: &Index<'_>, workload: &Workload<'_>) -> Option<Self> {
+        let (signal, limit) = cpu_gauge(index, workload);
+        let series = index.cluster.signals.get(&workload.resource, signal)?;
+        let last = series.last().filter(|last| index.age(last.time) <= MAX_SIGNAL_AGE)?;
+        let recent: Series = series.iter().rev().take(3).copied().collect();
+        let now = recent.quantile(0.5)?;
+        let start = series.iter().rev().take_while(|it| it.value >= now * 0.6).last()?.time;
+        let level = level_since(signal, series, start)?;
+        let before = level.shift?.before;
+        let reaches_limit = limit.is_some_and(|limit| recent.iter().any(|it| it.value >= limit * AT_CPU_LIMIT));
+        // Without a limit, many programs still cannot use more than one core.
+        let share = level.now / limit.unwrap_or(f64::from(workload.ready.max(1)));
+        let is_steep = STEEP_RISES
+            .iter()
+            .any(|(least, factor)| share >= *least && level.now >= before * factor);
+        if !is_steep || last.time.duration_since(start).as_secs() < MIN_SURGE_SECONDS || is_of_start(workload, start) {
+            return None;
+        }
+        let requests = index.cluster.series(&workload.resource, Signal::Requests);
+        let traffic = level_since(Signal::Requests, &requests, start).and_then(|it| it.shift);
+        let follows_traffic = traffic.is_some_and(|it| 2.0 * it.now * before > it.before * level.now);
+        (reaches_limit || !follows_traffic).then_some(Self { level, reaches_limit })
+    }
+
+    /// Returns the latency if it has risen together with the use of CPU.
+    pub(super) fn slowdown(self, signal: Signal, latency: &Series) -> Option<Level> {
+        let level = level_since(signal, latency, self.level.start)?;
+        let (factor, seconds) = SLOWDOWN;
+        (level.now >= level.shift?.before * factor && level.amount() >= seconds).then_some(level)
+    }
+}
+
+/// Compares the medians before and after a time.
+fn level_since(signal: Signal, series: &Series, start: Timestamp) -> Option<Level> {
+    let (before, now) = (
+        series.within(..start).quantile(0.45)?,
+        series.within(start..).quantile(0.5)?,
+    );
+    let lead = start.duration_since(series.first()?.time);
+    let shift = Some(Shift {
+        start,
+        lead,
+        before,
+        now,
+    });
+    Some(Level {
+        signal,
+        now,
+        shift,
+        start,
+        end: series.last()?.time,
+    })
+}
+
+/// Returns the signal for the use of CPU, and its value at the limit. The sum of several containers
+/// can hide that one of them is at its own limit.
+fn cpu_gauge(index: &Index<'_>, workload: &Workload<'_>) -> (Signal, Option<f64>) {
+    let has = |signal| index.cluster.signals.get(&workload.resource, signal).is_some();
+    if has(Signal::CpuLimitRatio) && (limits(workload, "cpu").len() > 1 || !has(Signal::CpuCores)) {
+        return (Signal::CpuLimitRatio, Some(1.0));
+    }
+    let replicas = f64::from(workload.ready.max(1));
+    (
+        Signal::CpuCores,
+        pod_limit(workload, "cpu").map(|limit| limit * replicas),
+    )
+}
+
+/// Many programs use all their CPU while they start, so such a rise alone is no problem.
+fn is_of_start(workload: &Workload<'_>, rise: Timestamp) -> bool {
+    let mut pods = workload.pods.iter().filter_map(|pod| created(&pod.metadata));
+    pods.any(|time| rise.duration_since(time).abs() <= START_TIME)
+}
+
+/// Returns the throttling, or else the use of CPU if it is at the limit.
+pub(super) fn cpu_shortage(index: &Index<'_>, workload: &Workload<'_>) -> Option<Level> {
+    let replicas = f64::from(workload.ready.max(1));
+    let level = |signal: Signal, amount: f64| {
+        let series = index.cluster.signals.get(&workload.resource, signal)?;
+        // The kubelet gives a single point.
+        let single = series.last().filter(|last| series.len() < 3 && last.value >= amount);
+        let single = single.map(|last| Level {
+            signal,
+            now: last.value,
+            shift: None,
+            start: last.time,
+            end: last.time,
+        });
+        let level = Level::of(signal, series, Rise { amount, ..THROTTLING }, index.now).or(single)?;
+        let shift = level.shift.filter(|_| !is_of_start(workload, level.start));
+        Some(Level { shift, ..level })
+    };
+    let (signal, limit) = cpu_gauge(index, workload);
+    level(Signal::CpuThrottled, THROTTLING.amount * replicas).or_else(|| level(signal, limit? * AT_CPU_LIMIT))
+}
+
+/// Returns the used share of the memory limit if nearly all of it is used.
+pub(super) fn memory_shortage(index: &Index<'_>, workload: &Workload<'_>) -> Option<f64> {
+    let used = index
+        .cluster
+        .signals
+        .get(&workload.resource, Signal::MemoryBytes)?
+        .last()?;
+    let share = used.value / pod_limit(workload, "memory")? / workload.pods.len().max(1) as f64;
+    (share >= AT_MEMORY_LIMIT).then_some(share)
+}
+
+/// Returns the limit of one pod in cores or bytes. None if a container has no limit.
+fn pod_limit(workload: &Workload<'_>, resource: &str) -> Option<f64> {
+    limits(workload, resource)
+        .into_iter()
+        .sum::<Option<f64>>()
+        .filter(|sum| *sum > 0.0)
+}
+
+/// Returns the limit of each container of a ready pod. The template lacks injected sidecars.
+fn limits(workload: &Workload<'_>, resource: &str) -> Vec<Option<f64>> {
+    let pod = workload.pods.iter().copied().find(|pod| is_ready(pod));
+    let running = pod
+        .into_iter()
+        .flat_map(containers)
+        .filter(|it| !it.is_init || it.is_running());
+    let limits = running.map(|container| {
+        let declared = workload.containers().find(|it| it.name == container.status.name);
+        let mut specs = container.spec.into_iter().chain(declared);
+        let limit = specs.find_map(|spec| spec.resources.as_ref()?.limits.as_ref()?.get(resource))?;
+        Some(quantity::millicores(&limit.0)? as f64 / 1000.0)
+    });
+    limits.collect()
+}

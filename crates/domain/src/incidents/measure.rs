@@ -1,0 +1,103 @@
+//! The signal that has opened an incident. Only fresh and better values of it show a recovery.
+
+use super::{lifecycle::Observation, recovery::is_deleted, status::is_open};
+use crate::{object, stored::keys::MEASURE};
+use jiff::SignedDuration;
+use opsdeck_diagnosis::{Cluster, Finding, MetricsSource, ResourceRef, Series, Signal, Unit};
+use opsdeck_resources::{Issue, Typed as _};
+use serde::{Deserialize, Serialize};
+
+const MAX_AGE: SignedDuration = SignedDuration::from_mins(3);
+const RECENT_POINTS: usize = 3;
+/// A smaller share of failed requests, or a shorter delay in seconds, opens no incident.
+const HARMLESS: f64 = 0.1;
+/// The evidence of an incident without data, in the order of [`Source`].
+pub const NO_DATA: [&str; 3] = [
+    "Prometheus has no new data, so it is unknown whether the problem has ended.",
+    "The metrics have no new data, so it is unknown whether the problem has ended.",
+    "The logs have no new data, so it is unknown whether the problem has ended.",
+];
+
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Measure {
+    resource: ResourceRef,
+    signal: String,
+    source: Source,
+    /// The share of failed requests, or the latency, at the opening.
+    harm: Option<f64>,
+    /// The log had no such lines before the problem, as with a log of slow queries.
+    may_end: bool,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+enum Source {
+    Prometheus,
+    Metrics,
+    Logs,
+}
+
+/// Returns the value of the annotation, or None if a finding rests on no signal.
+pub(super) fn annotation(finding: &Finding, cluster: &Cluster) -> Option<String> {
+    let own = finding
+        .signals
+        .iter()
+        .filter(|(it, _)| it.namespace == finding.resource.namespace);
+    let (resource, signal) = own.min_by_key(|(_, signal)| *signal != Signal::SuccessRatio)?;
+    let series = cluster.series(resource, *signal);
+    let source = match cluster.metric(resource, *signal) {
+        None => Source::Logs,
+        Some(_) if cluster.signals.sources.contains(&MetricsSource::Prometheus) => Source::Prometheus,
+        Some(_) => Source::Metrics,
+    };
+    let measure = Measure {
+        resource: resource.clone(),
+        signal: signal.name().into(),
+        source,
+        harm: harm(*signal, &series),
+        may_end: matches!(source, Source::Logs) && Some(series.first()?.time) >= finding.since,
+    };
+    serde_json::to_string(&measure).ok()
+}
+
+impl Measure {
+    /// Returns None unless the incident is open, and its object and the measured one exist.
+    pub(super) fn of(issue: &Issue, cluster: &Cluster) -> Option<Self> {
+        let measure: Self = serde_json::from_str(issue.annotation(MEASURE).filter(|_| is_open(issue))?).ok()?;
+        let (own, measured) = (&issue.spec.resource, &measure.resource);
+        let measured = object::resource(&measured.kind, &measured.namespace, &measured.name);
+        // A tenant can edit the annotation, and must learn nothing about other namespaces.
+        (measured.namespace == own.namespace && !is_deleted(cluster, own) && !is_deleted(cluster, &measured))
+            .then_some(measure)
+    }
+
+    /// Returns a sentence that names the source if it has no fresh data.
+    pub(super) fn missing_data(&self, observation: Observation<'_>) -> Option<&'static str> {
+        let has = |signal| !self.fresh(signal, observation).is_empty();
+        let has_data = has(Signal::named(&self.signal)?) || (self.may_end && has(Signal::LogErrors));
+        (!has_data).then_some(NO_DATA[self.source as usize])
+    }
+
+    /// The finding also ends when the level from before the problem is lost, as after a restart.
+    pub(super) fn shows_recovery(&self, observation: Observation<'_>) -> bool {
+        let present = Signal::named(&self.signal).and_then(|signal| harm(signal, &self.fresh(signal, observation)));
+        self.missing_data(observation).is_none()
+            && present
+                .zip(self.harm)
+                .is_none_or(|(present, first)| present < HARMLESS.max(first / 2.0))
+    }
+
+    fn fresh(&self, signal: Signal, Observation { cluster, time, .. }: Observation<'_>) -> Series {
+        cluster
+            .series(&self.resource, signal)
+            .within(time.checked_sub(MAX_AGE).unwrap_or(time)..)
+    }
+}
+
+fn harm(signal: Signal, series: &Series) -> Option<f64> {
+    let value = Series::from_iter(series.iter().rev().take(RECENT_POINTS).copied()).mean()?;
+    match signal {
+        Signal::SuccessRatio => Some(1.0 - value),
+        _ => (signal == Signal::RejectedRatio || signal.unit() == Unit::Seconds).then_some(value),
+    }
+}
