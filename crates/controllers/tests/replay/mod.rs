@@ -84,6 +84,7 @@ replays! {
     one_tenants_dns_errors_never_blame_coredns,
     only_replica_awaiting_joining_node_is_quiet,
     outage_during_restart_pages,
+    outage_without_metrics_names_source,
     outage_without_metrics_stays_open,
     ready_program_without_access_log_failing_pages,
     recovery_resolves_incident_and_page,

@@ -6,7 +6,11 @@ use super::{
     timeline::{Texts, show},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_domain::{fixes::Plan, incidents::status, origin};
+use opsdeck_domain::{
+    fixes::Plan,
+    incidents::{report, status},
+    origin,
+};
 use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_store::catalog::Snapshot;
 use std::{collections::BTreeMap, fmt::Write as _};
@@ -183,6 +187,11 @@ impl Outcome {
         let stage = status::of(issue, own.map(|plan| plan.record.state)).stage;
         let report = snapshot.insight_of(issue).and_then(|insight| insight.status.as_ref());
         let report = report.map(|it| format!("{} {} {}", it.analysis, it.log_analysis, it.recommendations.join(" ")));
+        let fact = snapshot
+            .insight_of(issue)
+            .and_then(|it| report::stored(it).evidence.pop())
+            .unwrap_or_default()
+            .text;
         let resolution = issue.status.as_ref().map_or("", |status| &status.resolution);
         let resource = &issue.spec.resource;
         fields([
@@ -195,7 +204,11 @@ impl Outcome {
             ("resolved", self.time(status::closed_at(issue))),
             (
                 "text",
-                format!("{} {} {resolution}", issue.spec.description, report.unwrap_or_default()),
+                format!(
+                    "{} {} {resolution} {fact}",
+                    issue.spec.description,
+                    report.unwrap_or_default()
+                ),
             ),
         ])
     }

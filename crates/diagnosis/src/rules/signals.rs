@@ -81,8 +81,8 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut findi
             && finding.since.is_none_or(is_recent)
             && !is_foreign
  && !settle::is_premature(trace.index, finding)
-// The pods are as they were before the unread change.
- && finding.cause != Cause::ChangeNotObserved
+// Each write is unread for a moment, also that of a callee.
+ && (finding.cause != Cause::ChangeNotObserved || settle::has_settled(trace.index, finding))
     };
     let Some(known) = findings
         .iter_mut()

@@ -118,8 +118,9 @@ impl Baseline {
             readings.retain(|reading| {
                 // The errors of another problem are part of the level before the fix. They rise only
                 // if more requests reach it.
-                let has_risen = !has_new_traffic && reading.value.is_some_and(|value| reading.exceeds_earlier(value));
-                reading.level.role != Role::Optional || has_risen || !explained.contains(&reading.level.resource)
+                let may_have_risen =
+                    !has_new_traffic && reading.value.is_none_or(|value| reading.exceeds_earlier(value));
+                reading.level.role != Role::Optional || may_have_risen || !explained.contains(&reading.level.resource)
             });
         }
         let flaws = readings

@@ -246,9 +246,9 @@ fn other_outage_explains_errors_of_caller() {
         after: shop(deployment().pod(0, State::Ready).with(db.objects()), "shop"),
         ..Trial::new(&[("cart", SuccessRatio, |second| phases(second, [1.0, 0.0, 0.0]))])
     };
-    trial.assert_ends(65, "Only readiness");
+    trial.assert_ends(75, "Only readiness");
     trial.others_since = -3600;
-    trial.assert_ends(65, "Only readiness");
+    trial.assert_ends(75, "Only readiness");
     let rising: Metric = ("cart", LogErrors, |second| phases(second, [5.0, 5.0, 200.0]));
     trial.metrics = vec![rising];
     for since in [-3600, ONSET, 5] {

@@ -16,3 +16,4 @@ expect:
     - {object: shop/orders, state: Failed, text: the same error}
   pages:
     - {object: shop/orders}
+    - {object: shop/orders, text: Fix failed}

@@ -8,6 +8,7 @@ use super::origins::Trace;
 use crate::{
     Cause, ResourceRef, Signal,
     graph::named_hosts,
+    pod::containers,
     rules::{
         dns,
         explanation::contains_any,
@@ -142,6 +143,18 @@ impl<'i, 'a> Trace<'i, 'a> {
             line.and_then(|line| self.addressed(workload, line))
                 .map(|it| it.resource.clone()),
         );
+        // A program that has once ended for the lack of a Service calls that Service.
+        let restarted = workload
+            .pods
+            .iter()
+            .copied()
+            .flat_map(containers)
+            .filter(|it| it.status.restart_count > 0);
+        let ends = restarted.filter_map(|it| index.cluster.logs.runs(&it.reference())?[0].last());
+        let needed = ends
+            .filter(|end| logs::cause(end).is_some())
+            .find_map(|end| named_service(index, workload, end));
+        called.extend(needed.into_iter().flat_map(|service| index.with_workloads(service)));
         // The address of a database is usually in a Secret.
         let neighbors = index.workloads_in(&workload.resource.namespace);
         let databases =

@@ -46,6 +46,9 @@ const MIN_QUIET_TIME: SignedDuration = SignedDuration::from_secs(45);
 const MAX_LEAD: SignedDuration = SignedDuration::from_secs(30);
 /// With fewer requests per second, two or three slow ones decide a high percentile.
 const FEW_REQUESTS: f64 = 0.5;
+/// With fewer requests per second, a high percentile varies by up to [`CLEAR_FACTOR`].
+const MANY_REQUESTS: f64 = 2.0;
+const CLEAR_FACTOR: f64 = 5.0;
 const MIN_TIMED_REQUESTS: f64 = 8.0;
 /// The first line or the first use of CPU follows the creation of a pod within this time.
 pub(super) const START_TIME: SignedDuration = SignedDuration::from_secs(90);
@@ -222,10 +225,10 @@ impl<'a> Symptoms<'a> {
             let is_metric = cluster.metric(resource, level.signal).is_some();
             let rate = request_rate(&requests, level.start);
             let seconds = level.end.duration_since(level.start).as_secs_f64() + if is_metric { 60.0 } else { 0.0 };
-            let least = if level.signal == Signal::LatencyP50 {
-                0.0
-            } else {
-                FEW_REQUESTS
+            let least = match level.signal {
+                Signal::LatencyP50 => 0.0,
+                _ if level.factor() < CLEAR_FACTOR => MANY_REQUESTS,
+                _ => FEW_REQUESTS,
             };
             rate.is_none_or(|rate| rate >= least && rate * seconds >= MIN_TIMED_REQUESTS)
                 && (!is_metric || has_enough_points(level, &latency(level.signal)))

@@ -182,3 +182,21 @@ fn new_cause_waits_for_settle_time() {
         shop.only("web", cause);
     }
 }
+
+#[test]
+fn earlier_crash_shows_the_call() {
+    let shop = Shop::unchanged().edit_pod("web", |pod| {
+        pod["status"]["containerStatuses"][0]["restartCount"] = 1.into()
+    });
+    let mut shop = shop.slow("web", 0.1, 3.0).slow("mail", 0.2, 3.0);
+    shop.only("web", Cause::SlowResponses);
+    let container = ContainerRef {
+        namespace: "shop".into(),
+        pod: "web-2-a".into(),
+        container: "app".into(),
+    };
+    shop.0
+        .logs
+        .add(container, ["dial tcp: lookup mail: no such host".to_owned()], true);
+    shop.only("mail", Cause::SlowResponses);
+}
