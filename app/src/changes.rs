@@ -71,6 +71,7 @@ pub(crate) fn change_list(changes: Vec<ChangeItem>) -> AnyView {
                     <Ago at=change.time.unwrap_or_default() />
                     {change.manager.map(|manager| tr_format!(", by {}", manager))}
                 </p>
+                {change.reason.map(|reason| view! { <p class="dim">{tr_format!("Stated reason: {}", reason)}</p> })}
                 {diff_view(change.diff)}
             </li>
         }

@@ -13,6 +13,16 @@ pub(crate) fn plural(count: u64, singular: &str, plural: &str) -> String {
     format!("{} {noun}", format_count(count))
 }
 
+/// Formats the certainty of a diagnosis. Models and earlier releases only have a confidence.
+pub(crate) fn format_certainty(certainty: Option<&str>, confidence: f64) -> String {
+    match certainty {
+        Some("shown") => tr("cause shown").into(),
+        Some("likely") => tr("likely cause").into(),
+        Some(_) => tr("cause unknown").into(),
+        None => tr_format!("confidence {}", format_percent(confidence)),
+    }
+}
+
 /// Formats `12345` as `12 345`, with a narrow space that does not break.
 pub(crate) fn format_count(count: u64) -> String {
     group_digits(&count.to_string())

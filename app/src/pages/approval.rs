@@ -13,7 +13,7 @@ use crate::{
         badge::{State, StateLabel},
         field::{is_true, list, text},
         form::{ObjectRef, unsent_drafts},
-        format::{format_percent, plural},
+        format::{format_certainty, plural},
         incident_summary::headline,
         link::{href, object_href, object_path, use_object_name},
         notice::ErrorNotice,
@@ -212,7 +212,7 @@ fn timeline(details: &ApprovalDetails) -> Vec<TimelineEvent> {
             insight.generated_at.as_deref(),
             EventTone::Automation,
             tr("Analysis finished"),
-            format_percent(insight.confidence.0),
+            format_certainty(insight.certainty.map(|it| it.name()), insight.confidence.0),
         );
     }
     let approvals = slice::from_ref(&details.approval);

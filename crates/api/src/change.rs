@@ -34,6 +34,9 @@ pub struct ChangeItem {
     /// The field manager that wrote the change, for example `kubectl-set`. Clients choose this
     /// name.
     pub manager: Option<String>,
+    /// The words of its author in `kubernetes.io/change-cause`, which nobody has verified.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
     /// Cut after 200 lines. Empty if the values are unknown, or differ only in a credential.
     pub diff: Vec<DiffLine>,
 }

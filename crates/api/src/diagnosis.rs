@@ -125,6 +125,30 @@ pub enum Origin {
     Sample,
 }
 
+crate::words! {
+    /// The strength of the evidence for a cause.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize, ToSchema)]
+    #[serde(rename_all = "lowercase")]
+    pub enum Certainty: name {
+        /// Only the failure is known.
+        Unknown = "unknown",
+        /// The cause fits the evidence, but another one could, too.
+        Likely = "likely",
+        /// Kubernetes itself reports the cause.
+        Shown = "shown",
+    }
+}
+
+/// The reason for which a change is blamed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Blame {
+    /// Nothing but its time speaks for it.
+    Time,
+    /// It fits the error, or only the pods with it fail.
+    Evidence,
+}
+
 /// The cause of an incident with its evidence. Credentials are masked, and long texts are cut.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(default, rename_all = "camelCase")]
@@ -141,6 +165,9 @@ pub struct IncidentDiagnosis {
     pub cause: String,
     /// From 0 to 1.
     pub confidence: Number,
+    /// Present if the rules of Opsdeck have made the diagnosis, except in earlier releases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certainty: Option<Certainty>,
     /// The revision of the Deployment that has the problem.
     pub revision: Option<i64>,
     /// The changes that can explain the problem, most likely first. At most 10.
@@ -264,6 +291,29 @@ pub struct IncidentChange {
     pub time: Option<String>,
     /// The field manager that wrote the change, for example `kubectl-set`.
     pub manager: Option<String>,
+    /// The words of its author in `kubernetes.io/change-cause`, which nobody has verified.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// Absent if the change is only listed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub blame: Option<Blame>,
+}
+
+impl IncidentChange {
+    /// Returns the summary with the remarks on the change.
+    pub fn line(&self) -> String {
+        self.summary.clone() + &change_remarks(self.blame, self.reason.as_deref())
+    }
+}
+
+/// Returns the text that follows the summary of a change. The words of its author come last.
+pub fn change_remarks(blame: Option<Blame>, reason: Option<&str>) -> String {
+    let blame = if blame == Some(Blame::Time) {
+        " (only its time speaks for it)"
+    } else {
+        ""
+    };
+    reason.map_or(blame.into(), |reason| format!("{blame}, stated reason: \"{reason}\""))
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -61,6 +61,9 @@ pub struct InsightItem {
     pub analysis: String,
     /// From 0 to 1.
     pub confidence: Number,
+    /// Present if the rules of Opsdeck have made the diagnosis, except in earlier releases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certainty: Option<crate::diagnosis::Certainty>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub recommendations: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -1,6 +1,7 @@
 //! The parts of a message that every channel shows, without control characters and of bounded size.
 
 use crate::text::{cut, json_width, one_line, printable};
+use opsdeck_api::diagnosis::Certainty;
 use opsdeck_domain::notifications::{
     message::{IncidentFacts, Message, Subject, SummaryLine},
     replies::Buttons,
@@ -138,13 +139,14 @@ fn facts(incident: &IncidentFacts) -> [Field; 8] {
     ]
 }
 
-fn details(incident: &IncidentFacts, message: &Message) -> [Field; 6] {
+fn details(incident: &IncidentFacts, message: &Message) -> [Field; 7] {
     let unless_in = |shown: &[&String], text: &String| match shown.iter().any(|shown| shown.contains(text)) {
         true => String::new(),
         false => text.clone(),
     };
     // The cause is in the present tense.
     let cause = if incident.is_over { "" } else { &incident.cause }.to_owned();
+    let certainty = incident.certainty.filter(|_| !cause.is_empty());
     let fix_label = if incident.is_fix_applied { "Fix" } else { "Proposed fix" };
     [
         (
@@ -153,6 +155,7 @@ fn details(incident: &IncidentFacts, message: &Message) -> [Field; 6] {
         ),
         ("Impact", incident.impact.clone()),
         ("Cause", cause.clone()),
+        ("Certainty", certainty.map_or("", Certainty::name).into()),
         ("Evidence", unless_in(&[&cause], &incident.evidence)),
         ("What changed", incident.changes.join("\n")),
         (fix_label, unless_in(&[&message.text], &incident.fix)),

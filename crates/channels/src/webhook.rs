@@ -179,6 +179,9 @@ fn payload(message: &Message) -> Value {
         "outage": name(&incident.outage),
         "approvedBy": name(&incident.approved_by),
     });
+    if let Some(certainty) = incident.certainty {
+        payload["certainty"] = certainty.name().into();
+    }
     match message.subject {
         Subject::Incident(event, _) => payload["fields"] = fields(event, incident, &content),
         Subject::Summary(_) => payload["fields"] = fields(EventKind::Opened, incident, &content),

@@ -11,6 +11,7 @@ mod describe;
 mod diff;
 mod differences;
 mod drift;
+mod edit;
 mod history;
 mod listing;
 mod managers;
@@ -48,6 +49,7 @@ pub(crate) use self::{
 pub use self::{
     declared::{LiveObjects, NamespacedKind, Release},
     drift::{Drift, GoodState},
+    edit::Edit,
     listing::list_changes,
     observed::{ObjectVersion, changes_between, clean_manifest, manifest_changes, tracked_fields},
     recent::SuspectRollout,

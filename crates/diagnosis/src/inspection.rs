@@ -7,7 +7,7 @@ use jiff::Timestamp;
 
 use crate::{
     Change, Cluster, ResourceRef, Situation,
-    changes::{RecentChanges, SuspectRollout},
+    changes::{Edit, RecentChanges, SuspectRollout},
     index::Index,
     metadata::revision,
     situation,
@@ -51,7 +51,10 @@ pub fn inspect(
         let workload = *workloads.get(&object.key())?;
         let (changes, suspect) = recent.before(workload, since);
         let inspection = Inspection {
-            situation: situation::of(&index, &workload.resource, &[]),
+            situation: Situation {
+                edit: Edit::open(&index, &workload.resource, &[]),
+                ..situation::of(&index, &workload.resource, &[])
+            },
             revision: workload.metadata.and_then(revision),
             changes,
             suspect,

@@ -63,8 +63,8 @@ pub use crate::{
     access::{Reopening, reopening},
     cause::{Cause, CauseInfo, Sight},
     changes::{
-        Change, Drift, GoodState, LiveObjects, NamespacedKind, ObjectVersion, Release, SuspectRollout, changes_between,
-        clean_manifest, list_changes, manifest_changes, tracked_fields,
+        Change, Drift, Edit, GoodState, LiveObjects, NamespacedKind, ObjectVersion, Release, SuspectRollout,
+        changes_between, clean_manifest, list_changes, manifest_changes, tracked_fields,
     },
     cluster::{BuiltInKind, Cluster, ContainerRef, Logs, MetadataList, ObjectList, Visitor, visit_kinds},
     command::{Command, Verb, quote},
@@ -77,6 +77,7 @@ pub use crate::{
     load::InvalidField,
     metadata::{IGNORE_ANNOTATION, REVISION_ANNOTATION},
     past::Past,
+    pod::{has_restarted, ready_since},
     profile::{ListedWorkload, Profile, list_workloads, profile},
     readings::{add_workload_states, log_coverage, nodes_to_sample},
     recoveries::Recoveries,

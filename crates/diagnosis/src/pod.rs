@@ -146,7 +146,7 @@ pub(crate) fn is_ready(pod: &Pod) -> bool {
 }
 
 /// Returns whether a container was ever started again.
-pub(crate) fn has_restarted(pod: &Pod) -> bool {
+pub fn has_restarted(pod: &Pod) -> bool {
     let status = pod.status.iter();
     let lists = status.flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
     lists.flatten().flatten().any(|container| container.restart_count > 0)
@@ -242,7 +242,7 @@ pub(crate) fn not_ready_since(pod: &Pod) -> Option<Timestamp> {
 }
 
 /// Returns since when the pod is ready.
-pub(crate) fn ready_since(pod: &Pod) -> Option<Timestamp> {
+pub fn ready_since(pod: &Pod) -> Option<Timestamp> {
     let ready = condition(pod, "Ready").filter(|condition| condition.status == "True")?;
     Some(ready.last_transition_time.as_ref()?.0)
 }

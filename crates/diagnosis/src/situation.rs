@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Event, Pod};
 
 use crate::{
-    ContainerRef, Finding, ResourceRef,
+    ContainerRef, Edit, Finding, Remedy, ResourceRef,
     event::{event_message, event_time, is_warning},
     index::Index,
     metadata::name,
@@ -34,6 +34,8 @@ pub struct Situation {
     pub logs: Vec<ContainerRef>,
     /// The series that show the problem. Only findings have them.
     pub trends: Vec<Trend>,
+    /// The latest change, if its effect is open. It can be the cause, or a repair.
+    pub edit: Option<Edit>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -62,6 +64,9 @@ pub(crate) fn attach(index: &Index<'_>, findings: &mut [Finding]) {
     for finding in findings.iter_mut().filter(|finding| finding.is_relevant()) {
         finding.situation = of(index, &finding.resource, &finding.affected);
         finding.situation.trends = trends::of(index, finding);
+        let suspect = finding.changes.first().map(|change| &change.resource);
+        let targets = Vec::from_iter(finding.remedies.iter().map(Remedy::resource).chain(suspect));
+        finding.situation.edit = Edit::open(index, &finding.resource, &targets);
     }
 }
 
@@ -88,6 +93,7 @@ pub(crate) fn of(index: &Index<'_>, resource: &ResourceRef, affected: &[Resource
         logs: logs.filter(|log| index.cluster.logs.runs(log).is_some()).collect(),
         pods: pods.into_iter().map(pod_state).collect(),
         trends: Vec::new(),
+        edit: None,
     }
 }
 

@@ -1,7 +1,7 @@
 //! Weighs a suspect: a change, a commit, a run of a Job, or a process with outdated inputs.
 
 use jiff::SignedDuration;
-use serde::{Deserialize, Serialize};
+pub use opsdeck_api::diagnosis::{Blame, Certainty};
 
 /// The clocks of nodes and API servers differ, and one release writes several objects.
 pub(crate) const TIME_TOLERANCE: SignedDuration = SignedDuration::from_secs(10);
@@ -12,20 +12,6 @@ pub(crate) const MAX_DELAY: SignedDuration = SignedDuration::from_hours(1);
 /// The score for the healthy time after a change, by its upper bound in seconds.
 const NEARNESS: [(i64, u8); 5] = [(20, 8), (45, 7), (90, 5), (240, 3), (600, 1)];
 const UNKNOWN_NEARNESS: u8 = 3;
-
-opsdeck_api::words! {
-    /// The strength of the evidence for a cause.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
-    #[serde(rename_all = "lowercase")]
-    pub enum Certainty: name {
-        /// Only the failure is known.
-        Unknown = "unknown",
-        /// The cause fits the evidence, but another one could, too.
-        Likely = "likely",
-        /// Kubernetes itself reports the cause.
-        Shown = "shown",
-    }
-}
 
 /// The fit between a suspect and an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -70,16 +56,6 @@ pub struct Facts {
 pub struct Weight {
     pub(crate) score: u8,
     pub blame: Blame,
-}
-
-/// The reason for which a change is blamed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Blame {
-    /// Nothing but its time speaks for it.
-    Time,
-    /// It fits the error, or only the pods with it fail.
-    Evidence,
 }
 
 impl Fit {

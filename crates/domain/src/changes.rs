@@ -33,6 +33,7 @@ pub fn items_with_history(changes: &[Change], history: &[Change], cluster: &Clus
             of_object.map(|(at, change)| (at, without_secrets(change))).unzip();
         let texts = group.iter().flat_map(|change| [&change.from, &change.to]).flatten();
         let in_files = Credentials::of_files(texts.map(String::as_str));
+        hide_values_in_reasons(&mut group, positions.iter().filter_map(|at| changes.get(*at)));
         mask_changes(&mut group, object, cluster);
         let shown = positions.into_iter().zip(group).filter(|(at, _)| *at < changes.len());
         items.extend(shown.map(|(at, change)| (at, item(change, &in_files))));
@@ -60,6 +61,16 @@ fn without_secrets(change: &Change) -> Change {
     change
 }
 
+/// Masks the values that [`without_secrets`] has removed, because a reason can repeat them.
+fn hide_values_in_reasons<'a>(shown: &mut [Change], originals: impl Iterator<Item = &'a Change>) {
+    let hidden = originals.zip(&*shown).filter(|(original, shown)| original != shown);
+    let values = hidden.flat_map(|(original, _)| original.from.iter().chain(&original.to));
+    let credentials = Credentials::of(&Vec::from_iter(values.map(|value| json!({ "password": value }))));
+    for reason in shown.iter_mut().filter_map(|change| change.reason.as_mut()) {
+        *reason = credentials.mask(reason);
+    }
+}
+
 fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
     (change.from.iter_mut().chain(&mut change.to)).for_each(|value| *value = credentials.mask(value));
     change.field = line(&change.field).into();
@@ -73,6 +84,7 @@ fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
         resource: resource(&change.resource),
         time: change.time.map(moment::format),
         manager: change.manager.as_deref().map(line),
+        reason: change.reason.map(|reason| credentials.mask(&reason)),
         field: change.field.to_string(),
         from: change.from,
         to: change.to,
@@ -117,9 +129,10 @@ mod tests {
             ("spec.values.mode", "swordfish"),
         ] {
             let resource = json!({"kind": "Release", "namespace": "shop", "name": "web", "apiGroup": "example.com"});
-            let change = json!({"resource": resource, "field": field, "to": "swordfish"});
+            let change = json!({"resource": resource, "field": field, "to": "swordfish", "reason": "swordfish"});
             let items = items(&[serde_json::from_value(change).unwrap()], &Cluster::default());
             assert_eq!(items[0].to.as_deref(), Some(shown), "{field}");
+            assert_eq!(items[0].reason.as_deref(), Some(shown), "{field}");
         }
     }
 }

@@ -21,6 +21,7 @@ pub mod proposal;
 pub mod public_freezes;
 pub mod pull_request;
 mod record;
+pub mod repair;
 pub mod reported;
 pub mod revert;
 mod reverted;

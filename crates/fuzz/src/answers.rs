@@ -35,6 +35,8 @@ static QUESTION: LazyLock<Question> = LazyLock::new(|| {
         to: Some("web:2".into()),
         time: None,
         manager: None,
+        reason: None,
+        blame: None,
     };
     let facts = Facts {
         resource,

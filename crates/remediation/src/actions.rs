@@ -1,5 +1,6 @@
 //! The table of all actions, and their translation into operations.
 
+mod access;
 mod allowed;
 pub(crate) mod argo_cd;
 mod budgets;
@@ -140,7 +141,8 @@ pub fn resolve(
     let time = context.time.strftime("%FT%TZ").to_string();
     for (index, action) in actions.iter().enumerate() {
         let spec = checked_spec(action)?;
-        if spec.is_once && actions[..index].iter().any(|earlier| earlier.action == spec.action) {
+        let is_once = spec.is_once && !context.is_from_rules;
+        if is_once && actions[..index].iter().any(|earlier| earlier.action == spec.action) {
             return refuse(format!("A fix may contain {} only once.", spec.action));
         }
         builder.wait = if builder.steps.is_empty() {
@@ -168,6 +170,7 @@ pub fn resolve(
     if context.is_from_rules && actions.iter().all(|it| it.action == ActionType::RevertField) {
         field::finish_remedy(&mut builder, actions.len())?;
     }
+    access::assess(&mut builder);
     workloads::warn_of_autoscaler(&mut builder)?;
     crate::owner::describe(&mut builder)?;
     let title = title(&builder);

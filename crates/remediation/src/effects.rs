@@ -105,6 +105,11 @@ pub(crate) fn rollback(kind: &str) -> Option<ActionType> {
     Some(rollback.clone())
 }
 
+pub(crate) fn restart(kind: &str) -> Option<ActionType> {
+    let (_, [restart, _]) = ROLLOUTS.iter().find(|(other, _)| *other == kind)?;
+    Some(restart.clone())
+}
+
 fn same_actions(operation: &Operation, target_kind: &str, is_free: bool) -> Vec<ActionType> {
     let kind = operation.object.kind.as_str();
     match (&operation.request, kind) {

@@ -13,6 +13,7 @@ pub mod commands;
 pub mod diff;
 mod draft;
 mod effects;
+mod first_pod;
 mod handover;
 mod leftovers;
 mod lookup;

@@ -4,8 +4,9 @@ use crate::{
     Check, FieldChange, ObjectRef, Operation, PathSegment, PreparedFix, Request, Version,
     actions::argo_cd,
     fields,
-    object::{FIELD_MANAGER, Object as _, content, put},
+    object::{FIELD_MANAGER, Object as _, RESTARTED_AT, content, put, put_entry},
     prepared::digest,
+    progress::has_rollout,
     reads::{Objects, Stop},
 };
 use opsdeck_diagnosis::written_fields;
@@ -24,7 +25,7 @@ pub enum State {
     Changed(String),
 }
 
-/// Identifies an object and its spec.
+/// Identifies an object and its spec. Restarts do not count, nor does scaling, except to zero.
 pub fn fingerprint(object: &Value) -> String {
     let spec = match object.kind() {
         // The scheduler writes the spec of a pod.
@@ -37,6 +38,12 @@ pub fn fingerprint(object: &Value) -> String {
             let mut node = content(object);
             put(&mut node, "spec.taints", Value::from_iter(taints.cloned()));
             node
+        }
+        _ if has_rollout(object) => {
+            let mut workload = content(object);
+            put(&mut workload, "spec.replicas", object.replicas().min(1));
+            put_entry(&mut workload, "spec.template.metadata.annotations", RESTARTED_AT, "");
+            workload
         }
         _ => content(object),
     };
@@ -88,10 +95,16 @@ impl Operation {
             (_, None) => changed("was deleted"),
             (_, Some(live)) if self.has_effect_on(live, objects)? => State::Applied,
             (_, Some(live)) => match self.body(live, objects)? {
-                Some(body) if fingerprint(live) == self.fingerprint => State::Ready(body),
+                Some(body) if self.has_fingerprint_of(live) => State::Ready(body),
                 _ => changed("has changed"),
             },
         })
+    }
+
+    /// Earlier releases have stored the digest of the whole spec of a workload.
+    fn has_fingerprint_of(&self, live: &Value) -> bool {
+        self.fingerprint == fingerprint(live)
+            || (has_rollout(live) && self.fingerprint == digest(json!([live.uid(), content(live)])))
     }
 
     /// Returns the changes as the API server stores them.

@@ -28,6 +28,9 @@ pub struct PreparedFix {
     /// The gravest reason why no policy and no mode may approve the fix.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub caution: Option<Caution>,
+    /// The diff switches authentication off. Opsdeck does not propose such a fix by itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ends_authentication: bool,
     /// The rights that the operations need.
     pub rights: Rights,
     /// Tells how many replicas keep serving.
@@ -274,6 +277,26 @@ impl PreparedFix {
             (first, Vec::from_iter(patches.map(|it| &it.object)))
         });
         own == other
+    }
+
+    /// Takes the warnings of the same actions, resolved just before the write. Returns the reason
+    /// why the approval does not cover them.
+    ///
+    /// Texts are not compared, because releases word them differently.
+    pub fn update_warnings(&mut self, current: &Self, is_automatic: bool) -> Option<Phrase> {
+        let is_graver = current.caution > self.caution || current.risk > self.risk;
+        let has_owner = |fix: &Self| fix.manager.is_some() || fix.owner.is_some();
+        let may_have_migrated = |fix: &Self| fix.caution == Some(Caution::Migration);
+        let dangers: [fn(&Self) -> bool; 3] = [has_owner, may_have_migrated, |fix| fix.ends_authentication];
+        if (is_automatic && is_graver) || dangers.iter().any(|has| has(current) && !has(self)) {
+            return Some(phrase!("The fix has a new warning, so it needs a new approval."));
+        }
+        for warning in &current.warnings {
+            if !self.warnings.contains(warning) {
+                self.warnings.push(self.phrases.add(current.phrases.get(warning)));
+            }
+        }
+        None
     }
 
     /// Keeps the credentials that the fix contains, and masks them in its sentences.

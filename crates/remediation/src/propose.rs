@@ -1,6 +1,9 @@
 //! Turns the remedies of a finding into actions.
 
-use crate::{actions::WHOLE_OBJECT, effects};
+use crate::{
+    actions::{MAX_ACTIONS, WHOLE_OBJECT},
+    effects,
+};
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Cause, Cluster, Finding, Remedy, ResourceRef};
 use opsdeck_fields::{FieldPath, WorkloadKind};
@@ -14,6 +17,8 @@ pub struct Proposal {
     pub actions: Vec<Action>,
     /// Tells why the actions should help, in one sentence.
     pub reason: Phrase,
+    /// Nothing but its time speaks against the change that the actions undo, so a person decides.
+    pub is_by_time_alone: bool,
 }
 
 impl Proposal {
@@ -22,16 +27,37 @@ impl Proposal {
             target: target.clone(),
             actions: vec![action(kind, params)],
             reason,
+            is_by_time_alone: false,
         }
     }
+
+    #[must_use]
+    pub fn by_time_alone(mut self) -> Self {
+        self.reason = phrase!("{} Only its time speaks for this change as the cause.", self.reason);
+        self.is_by_time_alone = true;
+        self
+    }
+}
+
+/// Returns whether the actions only replace pods by equal ones.
+pub fn treats_symptom(actions: &[Action]) -> bool {
+    use ActionType::{DeletePod, RestartDaemonSet, RestartDeployment, RestartStatefulSet};
+    let is_restart = |it: &Action| {
+        matches!(
+            it.action,
+            DeletePod | RestartDaemonSet | RestartDeployment | RestartStatefulSet
+        )
+    };
+    !actions.is_empty() && actions.iter().all(is_restart)
 }
 
 /// Returns the remedies for a finding, best first. Empty if any remedy would be a guess.
 pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
-    let remedies = finding.remedies.iter();
-    remedies
-        .filter_map(|remedy| of_remedy(remedy, finding, cluster))
-        .collect()
+    let proposal = |remedy| match of_remedy(remedy, finding, cluster)? {
+        proposal if finding.by_time_alone.contains(remedy) => Some(proposal.by_time_alone()),
+        proposal => Some(proposal),
+    };
+    finding.remedies.iter().filter_map(proposal).collect()
 }
 
 /// Returns the proposal to restore a revision. None if the kind of the workload has no rollback.
@@ -113,21 +139,22 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
                 reason.into(),
             )
         }
+        Remedy::Restart { workload, .. } if is_paused(workload, cluster) => return None,
         Remedy::Restart { workload, input } => {
             let reason = phrase!(
                 "The pods are older than the last change of {}. A restart treats the symptom.",
                 input
             );
-            Proposal::new(
-                workload,
-                format!("Restart{}", built_in_kind(workload)?).as_str().into(),
-                [],
-                reason,
-            )
+            Proposal::new(workload, effects::restart(built_in_kind(workload)?)?, [], reason)
         }
         Remedy::ReplacePods { workload, pods } => {
-            let reason = "The cause is unknown. A new pod only treats the symptom.";
-            Proposal::new(workload, ActionType::DeletePod, [("pod", pods.first()?)], reason.into())
+            built_in_kind(workload)?;
+            let reason = phrase!("The cause is unknown. New pods only treat the symptom.");
+            let evictions = pods.iter().map(|pod| action(ActionType::DeletePod, [("pod", pod)]));
+            Proposal {
+                actions: evictions.take(MAX_ACTIONS).collect(),
+                ..Proposal::new(workload, ActionType::DeletePod, [], reason)
+            }
         }
         Remedy::Uncordon { node } => {
             let reason = "Pods wait for a node, and this one only refuses them because it is cordoned.";
@@ -175,6 +202,7 @@ fn set_fields(
         target,
         actions,
         reason,
+        is_by_time_alone: false,
     }
 }
 

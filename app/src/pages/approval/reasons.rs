@@ -5,7 +5,7 @@ use crate::{
     components::{
         approval::change_window,
         figures::collapsed,
-        format::{format_percent, plural},
+        format::{format_certainty, format_percent, plural},
         incident_summary::translate_title,
         panel::panel,
     },
@@ -17,9 +17,13 @@ use opsdeck_api::approval::{ApprovalEvidence, ApprovalItem, BlastRadius};
 pub(super) fn reasons(details: &ApprovalDetails) -> AnyView {
     let approval = &details.approval;
     let evidence = approval.evidence.clone().unwrap_or_default();
+    let certainty = details
+        .insight
+        .as_ref()
+        .and_then(|insight| Some(insight.certainty?.name()));
     let confidence = approval
         .confidence
-        .map(|confidence| tr_format!("confidence {}", format_percent(confidence.0)));
+        .map(|confidence| format_certainty(certainty, confidence.0));
     let model = details.insight.as_ref().map(|insight| insight.model.clone());
     let incident = details.incident.as_ref();
     let note: Vec<_> = [confidence, model].into_iter().flatten().collect();

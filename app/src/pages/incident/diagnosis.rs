@@ -7,7 +7,7 @@ use crate::{
         copy::Command,
         diagnosis::origin,
         field::{count, is_true, list, parse, text},
-        format::{capitalize, format_percent, plural, resource_label},
+        format::{capitalize, format_certainty, plural, resource_label},
         link::{external_link, href, is_workload, object_href, resource_link},
         time::{Ago, Clock, DateTime, format_age, parse_time, time_view},
     },
@@ -77,12 +77,9 @@ pub(super) fn cause_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyView
     if incident.cause.is_empty() {
         return panel(tr("Cause"), ().into_any(), body);
     }
-    let confidence = format_percent(diagnosis["confidence"].as_f64().unwrap_or_default());
-    panel(
-        tr("Cause"),
-        format!("{}{confidence}", tr("confidence ")).into_any(),
-        body,
-    )
+    let confidence = diagnosis["confidence"].as_f64().unwrap_or_default();
+    let certainty = format_certainty(diagnosis["certainty"].as_str(), confidence);
+    panel(tr("Cause"), certainty.into_any(), body)
 }
 
 pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyView {
@@ -99,6 +96,10 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyVi
             "" => String::new(),
             manager => tr_format!(", by {}", manager),
         };
+        let blame = (text(change, "/blame") == "time").then(|| tr("Only its time speaks for this change.").to_owned());
+        let reason = change["reason"].as_str().map(|reason| tr_format!("Stated reason: {}", reason));
+        let remarks = blame.into_iter().chain(reason).map(|remark| view! { <p class="dim">{remark}</p> });
+        let remarks: Vec<_> = remarks.collect();
         let resource = parse(change, "/resource");
         let object = (resource != incident.resource).then(|| resource_label(&resource) + ": ");
         let value = |pointer, sign: &str| change.pointer(pointer)?.as_str().map(|value| format!("{sign} {value}"));
@@ -106,6 +107,7 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyVi
         view! {
             <li>
                 <p>{object} <b>{text(change, "/summary").to_owned()}</b> {when.map(|when| view! { ", " {when} })} {by}</p>
+                {remarks}
                 <pre class="quote">
                     {text(change, "/field").to_owned()} {from.map(|line| view! { <del>{line}</del> })}
                     {to.map(|line| view! { <ins>{line}</ins> })}

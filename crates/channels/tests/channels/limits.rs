@@ -50,6 +50,7 @@ fn messages(text: &str, link_length: usize, count: usize) -> [Message; 3] {
         acknowledged_by: text(),
         impact: text(),
         cause: text(),
+        certainty: Some(opsdeck_api::diagnosis::Certainty::Unknown),
         changes: vec![text(); count.min(12)],
         fix: text() + "!",
         is_over: false,

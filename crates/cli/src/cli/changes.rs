@@ -11,7 +11,7 @@ use crate::config::parse_namespace;
 use axum::BoxError;
 use clap::Args;
 use jiff::Timestamp;
-use opsdeck_api::{List, change::ChangeItem};
+use opsdeck_api::{List, change::ChangeItem, diagnosis::change_remarks};
 use opsdeck_cluster::{
     ReadMode,
     manifests::{MAX_NAMESPACES, Manifests},
@@ -108,7 +108,12 @@ fn line(item: &ChangeItem) -> String {
     let object = ResourceRef::new(&item.resource.kind, &item.resource.namespace, &item.resource.name);
     let time = item.time.as_deref().unwrap_or("time unknown");
     let by = item.manager.as_ref().map(|manager| format!(", by {manager}"));
-    let text = printable(&format!("{object}: {}{}", item.summary, by.unwrap_or_default()));
+    let remarks = change_remarks(None, item.reason.as_deref());
+    let text = printable(&format!(
+        "{object}: {}{}{remarks}",
+        item.summary,
+        by.unwrap_or_default()
+    ));
     format!("{time:<20}  {}\n", text.replace('\n', " "))
 }
 

@@ -34,6 +34,7 @@ impl Worker<'_> {
         };
         let needs_check = starts || (record.is_waiting() && self.is_check_due(check, interval));
         let unchanged = match plan.record.fix().filter(|_| needs_check && !record.is_revert()) {
+            Some(_) if starts => self.machine(incident).check_before_write(&mut record).await,
             Some(fix) => self.cluster.check_unchanged(fix).await,
             None => Ok(()),
         };

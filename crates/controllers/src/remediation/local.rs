@@ -36,9 +36,16 @@ impl<'a> LocalFix<'a> {
             times,
             ..Settings::default()
         };
-        Incident::without_issue(&settings, Some(before), clock.now()).start_proof(&mut record);
-        if let Some(fix) = record.fix() {
-            match cluster.check_unchanged(fix).await {
+        let incident = &Incident::without_issue(&settings, Some(before), clock.now());
+        incident.start_proof(&mut record);
+        let machine = Machine {
+            cluster,
+            clock: &clock,
+            incident,
+            installed_in: "",
+        };
+        if record.fix().is_some() {
+            match machine.check_before_write(&mut record).await {
                 Ok(()) => record.set_state(FixState::Applying, "Applying the change."),
                 Err(ExecutorError::Changed(reason)) => record.object_changed(&reason, clock.now()),
                 Err(error) => record.fail(error.to_string(), clock.now()),

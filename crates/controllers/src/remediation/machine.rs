@@ -29,7 +29,12 @@ impl<'a> Machine<'a> {
         } else if let Some(freeze) = record.freeze(&self.incident.freezes, self.incident.namespace) {
             record.hold_back(freeze);
         } else if let Some(execution) = record.execution() {
-            match self.cluster.may_start(&execution.fix, execution.applied()).await {
+            let diagnosed = self.incident.observed.map(|observed| observed.diagnosed());
+            let progress = match execution.fix.first_pod(execution.applied(), diagnosed) {
+                Progress::Done => self.cluster.may_start(&execution.fix, execution.applied()).await,
+                progress => Ok(progress),
+            };
+            match progress {
                 Ok(Progress::Done) => {
                     record.set_sending(true);
                     return true;
@@ -51,6 +56,32 @@ impl<'a> Machine<'a> {
             }
         }
         false
+    }
+
+    /// Checks the objects and the warnings of a fix before its first write.
+    pub(super) async fn check_before_write(&self, record: &mut FixRecord) -> Result<(), ExecutorError> {
+        let (proposal, is_automatic) = (
+            &record.proposal,
+            record.approval.as_ref().is_some_and(|it| it.is_automatic),
+        );
+        let Some(Execution { fix, .. }) = &mut record.change else {
+            return Ok(());
+        };
+        self.cluster.check_unchanged(fix).await?;
+        if proposal.undoes.is_some() {
+            return Ok(());
+        }
+        let context = FixContext {
+            dry_run: false,
+            ..self.fix_context(proposal, "warnings")
+        };
+        match self.cluster.prepare(&proposal.target, &proposal.actions, context).await {
+            Ok(current) => (fix.update_warnings(&current, is_automatic))
+                .map_or(Ok(()), |reason| Err(ExecutorError::Changed(reason.into()))),
+            // The approved requests stay valid when their source is gone, such as an old revision.
+            Err(ExecutorError::Refused(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
     }
 
     /// Sends the next operation once, and records the result.

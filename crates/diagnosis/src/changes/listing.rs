@@ -30,7 +30,7 @@ pub fn list_changes(cluster: &Cluster, since: Timestamp, now: Timestamp) -> Vec<
     changes
 }
 
-fn rollouts<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Change> {
+pub(super) fn rollouts<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Change> {
     let revisions = revisions::of(index, workload);
     let timeline = Timeline::new(workload, &revisions);
     let steps = (revisions.windows(2).enumerate())

@@ -44,6 +44,9 @@ pub(crate) struct ContainerCounts {
     /// The start of the first read of each pod.
     #[serde(default)]
     pub read_from: BTreeMap<String, Timestamp>,
+    /// The last error or failed request of each pod.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    last_failures: BTreeMap<String, Timestamp>,
     /// All intervals that were read, by their start in Unix time.
     intervals: BTreeMap<i64, Interval>,
     pub patterns: BTreeMap<u64, Pattern>,
@@ -102,6 +105,17 @@ impl LogCounts {
         counts.read_until.get(&container.pod).copied()
     }
 
+    /// Returns the end of the last read of a pod, and the time of its last error or failed request.
+    pub fn of_pod(&self, workload: &ResourceRef, pod: &str) -> [Option<Timestamp>; 2] {
+        self.containers(workload)
+            .fold([None; 2], |[read, failed], (_, counts)| {
+                [
+                    read.max(counts.read_until.get(pod).copied()),
+                    failed.max(counts.last_failures.get(pod).copied()),
+                ]
+            })
+    }
+
     /// Returns the workloads whose logs were read.
     pub fn workloads(&self) -> impl Iterator<Item = &ResourceRef> {
         self.0.keys()
@@ -138,6 +152,7 @@ impl LogCounts {
             let is_current = |counts: &ContainerCounts| counts.intervals.keys().all(keeps_interval);
             if !containers.values().all(is_current) {
                 Arc::make_mut(containers).retain(|_, counts| {
+                    counts.last_failures.retain(|_, time| keeps(*time));
                     counts.read_until.retain(|_, time| keeps(*time));
                     counts.read_from.retain(|pod, _| counts.read_until.contains_key(pod));
                     counts.intervals.retain(|start, _| keeps_interval(start));
@@ -218,6 +233,9 @@ impl ContainerCounts {
             interval.rejected += u32::from(request.is_rejected());
             interval.not_found += u32::from(request.status == Some(404));
             durations.entry(interval_of(time)).or_default().extend(request.seconds);
+            if error.is_some() || request.has_failed() {
+                self.last_failures.insert(pod.into(), time);
+            }
             if let Some(error) = error {
                 let mut key = rule.map_or_else(|| pattern_key(&error), rule_key);
                 if rule.is_none() && self.patterns.len() >= MAX_PATTERNS && !self.patterns.contains_key(&key) {

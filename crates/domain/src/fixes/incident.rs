@@ -105,7 +105,8 @@ impl<'a> Incident<'a> {
         };
         let latest = records().next_back();
         let is_busy = records().any(|record| !record.has_ended() && !record.yields_to_rules());
-        if is_busy || self.plans().count() >= MAX_PLANS {
+        let renews_undo = latest.is_some_and(|record| record.is_outdated && record.proposal.undoes.is_some());
+        if is_busy || self.plans().count() >= MAX_PLANS || (self.repair().is_some() && !renews_undo) {
             return Vec::new();
         }
         if let Some(record) = latest.filter(|record| record.is_outdated && !record.proposal.is_by_opsdeck())
@@ -274,6 +275,15 @@ impl<'a> Incident<'a> {
         }
     }
 
+    pub(super) fn is_by_time_alone(&self, record: &FixRecord) -> bool {
+        let found = self
+            .observed
+            .into_iter()
+            .flat_map(|it| it.about(record.incident.clone()));
+        let mut proposals = found.flat_map(|(_, proposals)| proposals);
+        proposals.any(|it| it.is_by_time_alone && from_rules(it).is_same(&record.proposal))
+    }
+
     /// Returns a later proposal of a change that has passed its dry run. One that cannot run does
     /// not replace one that can. A revert and a direct fix do not replace each other.
     pub(super) fn replacement_of(&self, plan: &Plan) -> Option<&'a Plan> {
@@ -325,6 +335,7 @@ fn from_rules(proposal: &Proposal) -> Proposed {
         target,
         actions,
         reason,
+        ..
     } = proposal.clone();
     Proposed::new(Origin::Rules, target, actions, String::new()).with_reason(reason)
 }

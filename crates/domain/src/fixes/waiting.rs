@@ -13,7 +13,7 @@ use crate::{
     stored::keys,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, fix::Suggester, phrase};
 use opsdeck_remediation::{PreparedFix, Refusal, Request};
 use opsdeck_resources::{ActionType, ApprovalState, RemediationPlan, Typed as _};
 use serde_json::json;
@@ -26,6 +26,8 @@ const HASH_DIGITS: usize = 16;
 const MAX_UNFINISHED_DRY_RUNS: u32 = 3;
 
 pub const CHANGED_BY_OTHERS: &str = "The fix was changed outside of Opsdeck, so it does not run.";
+pub const ENDS_AUTHENTICATION: &str = "Opsdeck does not propose to switch authentication off. Give the refused client \
+                                       a credential, or propose these actions yourself.";
 const TOO_LARGE: &str = "The change is too large to be stored with its plan. Apply it with `opsdeck fix` or kubectl.";
 const NEEDS_PERSON: &str = "The diff of this plan would show configuration to whoever may read plans. Propose its \
                             actions on the page of the incident instead.";
@@ -60,8 +62,10 @@ pub fn prepared(
     // Without a finding, the author of an Issue, an Anomaly or an alert has chosen the target.
     let is_trusted = is_of_admin && incident.finding().is_some();
     let is_by_hand = record.proposal.origin == Origin::Manifest && !is_trusted;
+    let is_own = record.proposal.is_by_opsdeck() || record.proposal.suggested_by == Some(Suggester::Model);
     let refusal = match result {
         _ if is_by_hand && shows_configuration(&record, result.as_ref().ok()) => Some((NEEDS_PERSON.to_owned(), None)),
+        Ok(fix) if fix.ends_authentication && is_own => Some((ENDS_AUTHENTICATION.to_owned(), None)),
         Ok(fix) if json!(fix).to_string().len() > MAX_FIX_BYTES => Some((TOO_LARGE.to_owned(), None)),
         Ok(fix) => {
             record.change = Some(Execution::new(fix));
@@ -121,6 +125,8 @@ pub fn next(plan: &Plan, incident: &Incident<'_>) -> FixRecord {
     };
     if let Some(reason) = withdrawal(plan, &record, incident) {
         record.end(FixState::Withdrawn, reason, now);
+    } else if let Some(repair) = incident.repair_since(&record) {
+        withdraw_outdated(&mut record, repair.describe(), now);
     } else if !record.is_revert() && record.allowed_rights != incident.settings.rights_on(&record.proposal.target) {
         withdraw_outdated(&mut record, "The rights or the mode of Opsdeck have changed.", now);
     } else if record.state != FixState::Suggested {

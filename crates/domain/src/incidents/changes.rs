@@ -25,6 +25,11 @@ pub(crate) fn updated(issue: &Issue, found: &[Change]) -> Option<String> {
     for change in found {
         match stored.iter().position(|known| covers(known, change)) {
             Some(at) if is_repeat(&all[at], change) => all[at] = change.clone(),
+            Some(at) if all[at].field == change.field && all[at].time == change.time => {
+                // The evidence against a change ends with the pods that have it.
+                all[at].blame = all[at].blame.max(change.blame);
+                all[at].reason = change.reason.clone().or(all[at].reason.take());
+            }
             // A full list stays as it is, so that the first changes are never lost.
             None if all.len() < MAX_CHANGES => all.push(change.clone()),
             _ => {}

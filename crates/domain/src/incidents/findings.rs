@@ -2,7 +2,7 @@
 
 use super::basis;
 use crate::masking::{self, Credentials};
-use crate::text::{clean, printable};
+use crate::text::{clean, printable, shorten};
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase,
@@ -12,6 +12,8 @@ use opsdeck_diagnosis::{Change, Cluster, Diagnosis, Finding, ResourceRef, diagno
 use opsdeck_resources::moment;
 
 use std::collections::BTreeMap;
+
+const MAX_REASON_CHARS: usize = 200;
 
 /// Diagnoses a cluster. The findings are free of credentials, control characters and unsafe
 /// commands.
@@ -62,7 +64,22 @@ pub(crate) fn mask_changes(changes: &mut [Change], workload: &ResourceRef, clust
     let credentials = Credentials::of(&objects);
     let values = changes.iter_mut().flat_map(|change| [&mut change.from, &mut change.to]);
     values.flatten().for_each(|value| *value = credentials.mask(value));
+    for change in changes {
+        change.reason = masked_reason(change, &credentials);
+    }
     credentials
+}
+
+/// Returns the stated reason of a change whose values are masked already, as one line.
+fn masked_reason(change: &Change, credentials: &Credentials) -> Option<String> {
+    let mut reason = clean(&masking::command_line(&credentials.mask(change.reason.as_ref()?)));
+    // `kubectl --record` states the command, with the values that it has written.
+    let hides_values = change.from.iter().chain(&change.to).all(|value| value == masking::MASK);
+    if let Some(start) = reason.find(['=', '{']).filter(|_| hides_values) {
+        reason.replace_range(start + 1.., masking::MASK);
+    }
+    let line = Vec::from_iter(reason.split_whitespace()).join(" ");
+    (!line.is_empty()).then(|| shorten(&line, MAX_REASON_CHARS))
 }
 
 fn mask_change(change: &mut Change) {
@@ -168,6 +185,21 @@ mod tests {
         let credentials = super::mask_changes(&mut changes, &workload, &Default::default());
         assert_eq!(changes[0].to.as_deref(), Some("***"));
         assert_eq!(credentials.mask("login swordfish failed"), "login *** failed");
+    }
+
+    #[test]
+    fn stated_reason_is_one_masked_line() {
+        for (field, to, reason, expected) in [
+            ("env[DB_PASSWORD]", Some("swordfish"), "now\nswordfish", "now ***"),
+            ("data", None, "kubectl patch -p {a: swordfish}", "kubectl patch -p {***"),
+            ("env[MODE]", Some("fast"), "set MODE=fast", "set MODE=fast"),
+        ] {
+            let workload = super::ResourceRef::default();
+            let change = json!({"resource": workload, "field": field, "to": to, "reason": reason});
+            let mut changes = [serde_json::from_value(change).unwrap()];
+            super::mask_changes(&mut changes, &workload, &Default::default());
+            assert_eq!(changes[0].reason.as_deref(), Some(expected));
+        }
     }
 
     #[test]

@@ -73,9 +73,14 @@ pub fn of(issue: &Issue, insight: Option<&AIInsight>) -> IncidentDiagnosis {
     }
 }
 
-/// Returns the line of the log that explains the problem, or else the deciding fact.
+/// Returns the deciding fact, which the page quotes. Of a log, that is one line.
 pub fn deciding_line(report: &IncidentDiagnosis) -> &str {
-    let line = report.log.as_ref().and_then(|log| log.lines.get(log.deciding_line?));
+    let origin = report.evidence.first().and_then(|fact| fact.origin);
+    let log = report
+        .log
+        .as_ref()
+        .filter(|_| origin.is_none_or(|it| it == EvidenceOrigin::Log));
+    let line = log.and_then(|log| log.lines.get(log.deciding_line?));
     (line.or(report.evidence.first().map(|fact| &fact.text))).map_or("", |line| line.trim())
 }
 
@@ -193,10 +198,15 @@ fn may_update(insight: &AIInsight, now: Timestamp) -> bool {
 }
 
 fn digest(finding: &Finding) -> String {
-    let conclusion = json!([finding.cause, finding.detail, finding.fix, finding.affected]);
-    // The digests of stored reports without a link stay valid.
-    let with_link = finding.link.as_ref().map(|link| json!([conclusion, link]));
-    digest_of(&with_link.unwrap_or(conclusion), &finding.situation)
+    let conclusion = json!([
+        finding.cause,
+        finding.certainty,
+        finding.detail,
+        finding.fix,
+        finding.affected,
+        finding.link
+    ]);
+    digest_of(&conclusion, &finding.situation)
 }
 
 /// Identifies what a report says. New log lines and repeated events are no reason to write,
@@ -228,6 +238,7 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
     let mut report = IncidentDiagnosis {
         cause: shorten(finding.detail.trim(), MAX_TEXT_CHARS),
         confidence: ((f64::from(finding.confidence) * 100.0).round() / 100.0).into(),
+        certainty: Some(finding.certainty),
         revision: finding.revision,
         fix: finding.fix.as_ref().map(|fix| SuggestedFix {
             text: shorten(&fix.text, MAX_TEXT_CHARS),
@@ -270,6 +281,8 @@ fn change(change: &Change) -> IncidentChange {
         to: change.to.clone(),
         time: change.time.map(moment::format),
         manager: change.manager.clone(),
+        reason: change.reason.clone(),
+        blame: change.blame,
     }
 }
 

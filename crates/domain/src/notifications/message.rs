@@ -55,7 +55,8 @@ pub struct IncidentFacts {
     pub is_over: bool,
     pub impact: String,
     pub cause: String,
-    /// The deciding line of the log, or else the deciding fact.
+    pub certainty: Option<opsdeck_api::diagnosis::Certainty>,
+    /// The deciding fact.
     pub evidence: String,
     pub changes: Vec<String>,
     pub fix: String,

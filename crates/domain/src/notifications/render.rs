@@ -224,10 +224,11 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
         is_over: topic.is_over,
         impact: if is_current { impact(&report) } else { String::new() },
         cause: text(cause.map_or(&*first_cause, String::as_str)),
+        certainty: report.certainty,
         evidence: text(if topic.is_over { "" } else { deciding_line(&report) }),
         changes: (report.commits.iter().take(MAX_CHANGES))
             .map(|commit| text(&commit.summary()))
-            .chain((report.changes.iter().take(MAX_CHANGES)).map(|change| text(&change.summary)))
+            .chain((report.changes.iter().take(MAX_CHANGES)).map(|change| text(&change.line())))
             .collect(),
         fix,
         is_fix_applied: applied.is_some(),

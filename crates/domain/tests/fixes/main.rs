@@ -12,6 +12,7 @@ mod matching;
 mod merges;
 mod people;
 mod released;
+mod restraint;
 mod runbooks;
 mod storage;
 mod terms;

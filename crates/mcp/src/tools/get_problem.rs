@@ -50,6 +50,8 @@ pub(crate) struct Details {
 #[derive(Debug, JsonSchema, Serialize)]
 struct Facts {
     explanation: Option<String>,
+    /// The cause is shown, likely or unknown.
+    certainty: Option<&'static str>,
     advice: Option<String>,
     replicas: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -138,6 +140,7 @@ impl From<&IncidentDiagnosis> for Facts {
         Self {
             // The report limits these two texts, and their end matters.
             explanation: Some(for_model(&diagnosis.cause)).filter(|cause| !cause.is_empty()),
+            certainty: diagnosis.certainty.map(|certainty| certainty.name()),
             advice: diagnosis.fix.as_ref().map(|fix| for_model(&fix.text)),
             replicas: (diagnosis.replicas).map(|count| format!("{} of {} ready", count.ready, count.desired)),
             signals: first_lines(signals.map(SeriesView::summary), MAX_ITEMS),
@@ -178,7 +181,7 @@ fn change(change: &IncidentChange) -> String {
     let time = change.time.as_ref().map(|time| format!(" at {time}"));
     let manager = change.manager.as_ref().map(|manager| format!(" by {manager}"));
     let (time, manager) = (time.unwrap_or_default(), manager.unwrap_or_default());
-    format!("{}{time}{manager}: {}", text::object(&change.resource), change.summary)
+    format!("{}{time}{manager}: {}", text::object(&change.resource), change.line())
 }
 
 pub(super) fn pod(pod: &IncidentPod) -> String {

@@ -44,6 +44,9 @@ struct Change {
     time: Option<String>,
     /// The program that wrote the change.
     by: Option<String>,
+    /// The unverified words of its author.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<String>,
     diff: Vec<String>,
 }
 
@@ -99,5 +102,6 @@ fn change(item: ChangeItem) -> Change {
         diff: first_lines(lines, MAX_DIFF_LINES),
         time: item.time,
         by: item.manager,
+        reason: item.reason.as_deref().map(short),
     }
 }

@@ -78,6 +78,8 @@ fn change(resource: ResourceRef, field: &str, from: &str, to: &str) -> IncidentC
         to: Some(to.into()),
         time: None,
         manager: None,
+        reason: None,
+        blame: None,
     }
 }
 

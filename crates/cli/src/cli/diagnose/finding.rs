@@ -2,7 +2,7 @@
 
 use crate::cli::terminal::{BOLD, Text, severity_style};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::graph::IncidentGraph;
+use opsdeck_api::{diagnosis::change_remarks, graph::IncidentGraph};
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_diagnosis::{Change, Finding};
 use opsdeck_domain::incidents::graph;
@@ -21,6 +21,7 @@ pub(crate) fn write_problem(text: &mut Text, finding: &Finding, now: Timestamp) 
     let severity = finding.severity.name().to_uppercase();
     text.heading((severity_style(&severity), &severity), (BOLD, &finding.summary));
     text.entry("", [finding.detail.trim()]);
+    text.entry("Certainty: ", [finding.certainty.name()]);
     if let Some(since) = finding.since {
         let age = format_age(now.duration_since(since));
         let revision = finding.revision.map(|revision| format!(", revision {revision}"));
@@ -89,10 +90,11 @@ fn graph_lines(shown: &IncidentGraph) -> Vec<String> {
 }
 
 fn changes(finding: &Finding, now: Timestamp) -> Vec<String> {
-    let describe = |change: &Change| match change.describe(now) {
-        text if change.resource == finding.resource => text,
-        text => format!("{}: {text}", change.resource),
-    };
+    let describe =
+        |change: &Change| match change.describe(now) + &change_remarks(change.blame, change.reason.as_deref()) {
+            text if change.resource == finding.resource => text,
+            text => format!("{}: {text}", change.resource),
+        };
     let more = finding.changes.len().saturating_sub(MAX_CHANGES);
     let more = (more > 0).then(|| format!("and {more} more; -o yaml lists them"));
     let first = finding.changes.iter().take(MAX_CHANGES);
@@ -196,10 +198,10 @@ mod tests {
         text.to_string()
     }
 
-    /// Returns the lines after the detail, without their common indentation.
+    /// Returns the lines after the certainty, without their common indentation.
     fn lines(finding: Finding) -> Vec<String> {
         let text = plain(&report(finding));
-        text.lines().skip(4).map(|line| line[10..].to_owned()).collect()
+        text.lines().skip(5).map(|line| line[10..].to_owned()).collect()
     }
 
     fn with_evidence(text: &str) -> Finding {
@@ -297,10 +299,12 @@ mod tests {
             })
         });
         finding.changes = serde_json::from_value(json!(changes)).unwrap();
+        finding.changes[0].blame = Some(opsdeck_diagnosis::Blame::Time);
+        finding.changes[0].reason = Some("costs".into());
         assert_eq!(
             lines(finding),
             [
-                "Changed: replicas 3 → 0, 6 min ago, by kubectl",
+                "Changed: replicas 3 → 0, 6 min ago, by kubectl (only its time speaks for it), stated reason: \"costs\"",
                 "         Deployment shop/cart: replicas 3 → 0, 6 min ago, by kubectl",
             ]
         );

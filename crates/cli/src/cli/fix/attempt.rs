@@ -65,6 +65,9 @@ impl Runner {
             FixRecord::confirmed(problem, fix.clone(), Timestamp::now()),
             self.observer.latest(),
         );
+        if let Some(repair) = self.observer.repair(&before, &problem.resource) {
+            return (Outcome::Outdated, repair);
+        }
         let mut running = LocalFix::start(record, &before, &self.executor, self.times, Clock::system()).await;
         let (mut observed, mut waits, mut shown) = (Some(before), false, String::new());
         while running.record.is_running() {

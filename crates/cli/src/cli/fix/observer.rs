@@ -2,7 +2,8 @@
 
 use jiff::Timestamp;
 use opsdeck_controllers::diagnoser::Diagnoser;
-use opsdeck_domain::fixes::Observed;
+use opsdeck_diagnosis::ResourceRef;
+use opsdeck_domain::fixes::{Observed, repair};
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
@@ -18,7 +19,10 @@ const MAX_WAIT: Duration = Duration::from_secs(15);
 type Snapshot = (Arc<Observed>, Vec<String>);
 
 #[derive(Clone, Debug)]
-pub(super) struct Observer(watch::Receiver<Snapshot>);
+pub(super) struct Observer {
+    snapshots: watch::Receiver<Snapshot>,
+    started_at: Timestamp,
+}
 
 impl Observer {
     /// Returns after the first diagnosis. The watches end with the last clone.
@@ -41,21 +45,31 @@ impl Observer {
                 }
             }
         });
-        Ok(Self(receiver))
+        Ok(Self {
+            snapshots: receiver,
+            started_at: Timestamp::now(),
+        })
     }
 
     pub(super) fn latest(&self) -> Arc<Observed> {
-        self.0.borrow().0.clone()
+        self.snapshots.borrow().0.clone()
+    }
+
+    /// Describes somebody's repair of an object, while its effect is open.
+    pub(super) fn repair(&self, snapshot: &Observed, object: &ResourceRef) -> Option<String> {
+        let all = snapshot.diagnosis.findings.iter().chain(&snapshot.diagnosis.unsettled);
+        let mut own = all.filter(|finding| finding.resource == *object);
+        own.find_map(|finding| Some(repair::of_finding(finding, self.started_at)?.describe().into()))
     }
 
     /// Returns the kinds that could not be read.
     pub(super) fn unchecked(&self) -> Vec<String> {
-        self.0.borrow().1.clone()
+        self.snapshots.borrow().1.clone()
     }
 
     /// Waits for the next diagnosis. Returns None if the cluster cannot be read.
     pub(super) async fn next(&self) -> Option<Arc<Observed>> {
-        let mut receiver = self.0.clone();
+        let mut receiver = self.snapshots.clone();
         receiver.mark_unchanged();
         if !matches!(timeout(MAX_WAIT, receiver.changed()).await, Ok(Ok(()))) {
             // Keeps callers from spinning if the task has ended.

@@ -16,12 +16,12 @@ use jiff::Timestamp;
 use opsdeck_cluster::executor::{FixCluster as _, FixContext};
 use opsdeck_diagnosis::{Cause, Finding, ResourceRef};
 use opsdeck_domain::{
-    fixes::{Observed, alternatives::MAX_OFFERS, view},
+    fixes::{Observed, alternatives::MAX_OFFERS, view, waiting::ENDS_AUTHENTICATION},
     incidents::basis::basis,
 };
 use opsdeck_remediation::{
     Caution, PreparedFix, Risk,
-    propose::{Proposal, proposals},
+    propose::{Proposal, proposals, treats_symptom},
 };
 use opsdeck_store::fixes::commands::add_context_to_pipeline;
 use std::{
@@ -110,10 +110,11 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Queues the new problems. Without any, waits for those that are about to settle.
+    /// Queues the new problems. Without any, waits for those that are about to settle, and for the
+    /// repairs of others.
     async fn find_problems(&mut self) {
         let deadline = Instant::now() + MAX_SETTLE_WAIT;
-        let mut awaited = None;
+        let (mut awaited, mut announced) = (None, BTreeSet::new());
         loop {
             let snapshot = self.runner.observer.latest();
             let settles_soon = |finding: &&Finding| finding.cause.settle_time() < MAX_SETTLE_WAIT;
@@ -121,8 +122,20 @@ impl<'a> Session<'a> {
             let is_late = Instant::now() >= deadline;
             // A problem never settles if its pods are created again and again.
             let lasting = new.filter(|finding| is_late && awaited.as_ref() == Some(&finding.resource));
+            let mut awaits_repair = false;
             for finding in self.problems(&snapshot).into_iter().chain(lasting) {
-                if self.seen.insert(finding.resource.clone()) {
+                let repair = self.runner.observer.repair(&snapshot, &finding.resource);
+                if let Some(text) = repair.filter(|_| !self.seen.contains(&finding.resource)) {
+                    if announced.insert(finding.resource.clone()) {
+                        self.runner.output.problem(finding);
+                        self.runner.output.step(&finding.resource, &text);
+                    }
+                    awaits_repair = !self.args.dry_run;
+                    if self.args.dry_run {
+                        self.seen.insert(finding.resource.clone());
+                        self.finish(finding.clone(), None, Outcome::Skipped, &text);
+                    }
+                } else if self.seen.insert(finding.resource.clone()) {
                     self.queue.push(Problem {
                         proposals: proposals(finding, &snapshot.cluster).into(),
                         finding: finding.clone(),
@@ -130,6 +143,9 @@ impl<'a> Session<'a> {
                         applied: Vec::new(),
                     });
                 }
+            }
+            if awaits_repair && self.queue.is_empty() && self.runner.observer.next().await.is_some() {
+                continue;
             }
             let Some(new) = new.filter(|_| self.queue.is_empty() && !self.args.dry_run && !is_late) else {
                 return;
@@ -212,6 +228,7 @@ impl<'a> Session<'a> {
             target,
             actions,
             reason,
+            ..
         }) = problem.proposals.pop_front()
         {
             problem.offers += 1;
@@ -226,6 +243,10 @@ impl<'a> Session<'a> {
             };
             let mut fix = match self.runner.executor.prepare(&target, &actions, context).await {
                 Ok(fix) if problem.applied.iter().any(|other| other.is_same_change(&fix)) => continue,
+                Ok(fix) if fix.ends_authentication => {
+                    failure = (Outcome::Refused, ENDS_AUTHENTICATION.to_owned());
+                    continue;
+                }
                 Ok(fix) => fix,
                 Err(error) => {
                     failure = (Outcome::Refused, format!("The fix cannot run: {error}"));
@@ -314,6 +335,11 @@ impl<'a> Session<'a> {
     async fn conclude(&mut self, confirmed: Confirmed, outcome: Outcome, message: &str) {
         let mut problem = confirmed.problem;
         self.finish(problem.finding.clone(), Some(confirmed.shown), outcome, message);
+        if treats_symptom(&confirmed.fix.actions) {
+            problem
+                .proposals
+                .retain(|it| it.target != confirmed.fix.target || !treats_symptom(&it.actions));
+        }
         problem.applied.push(confirmed.fix);
         if outcome == Outcome::Outdated {
             // The next round shows the new diff, if the problem is still there.

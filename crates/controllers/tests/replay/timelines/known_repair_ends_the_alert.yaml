@@ -11,4 +11,4 @@ expect:
     - {object: shop/checkout, text: new revision 2}
   pages:
     - {at: 1m..1m10s, resolved: 4m..5m}
-  proposals: [{state: Withdrawn}]
+  proposals: []

@@ -7,11 +7,13 @@ use crate::{
 };
 use jiff::SignedDuration;
 use opsdeck_api::{Phrase, phrase};
-use opsdeck_remediation::PreparedFix;
+use opsdeck_remediation::{PreparedFix, propose::treats_symptom};
 use opsdeck_resources::{IssueState, Typed as _};
 
 /// A problem that returns within this time continues the count of its earlier incident.
 const RELAPSE_TIME: SignedDuration = SignedDuration::from_hours(1);
+/// A problem within this time after a restart shows that the restart has only hidden it.
+const RESTART_MEMORY: SignedDuration = SignedDuration::from_hours(6);
 /// After this many expired requests, only a person proposes the same fix again.
 const MAX_EXPIRED: usize = 3;
 /// This many failed fixes within [`FAILURE_PERIOD`] stop automatic approval in their namespace.
@@ -108,7 +110,20 @@ impl<'a> Incident<'a> {
     }
 
     pub(crate) fn is_ruled_out(&self, proposal: &Proposed) -> bool {
-        self.is_ruled_out_by(proposal, is_turned_down)
+        self.is_ruled_out_by(proposal, is_turned_down) || self.repeats_restart(proposal)
+    }
+
+    /// Returns whether new pods were tried or turned down. Their names differ each time.
+    fn repeats_restart(&self, proposal: &Proposed) -> bool {
+        let is_alike = |it: &&FixRecord| it.proposal.target == proposal.target && treats_symptom(&it.proposal.actions);
+        let all = self.all_plans.iter().map(|plan| &*plan.record);
+        let mut applied = all.filter(is_alike).filter_map(FixRecord::applied_at);
+        treats_symptom(&proposal.actions)
+            && (applied.any(|at| self.now.duration_since(at) < RESTART_MEMORY)
+                || self
+                    .earlier()
+                    .filter(is_alike)
+                    .any(|it| it.is_attempt() || it.state == FixState::Rejected))
     }
 
     fn is_ruled_out_by(&self, proposal: &Proposed, is_final: impl Fn(&FixRecord) -> bool) -> bool {

@@ -23,7 +23,7 @@ use opsdeck_api::{
     diagnosis::{IncidentDiagnosis, SuggestedFix},
     phrase,
 };
-use opsdeck_diagnosis::{Cluster, Command, Inspection, inspect};
+use opsdeck_diagnosis::{Blame, Cluster, Command, Edit, Inspection, inspect};
 use opsdeck_remediation::propose::{self, Proposal};
 use opsdeck_resources::{AIInsight, Address, Change, Issue, Typed as _, Verb, moment};
 use serde_json::json;
@@ -75,6 +75,10 @@ impl AlertEvidence {
         let workloads = issues.into_iter().zip(problems).filter_map(|(issue, (object, since))| {
             let mut inspection = inspections.remove(&object)?;
             let credentials = mask_changes(&mut inspection.changes, &object, cluster);
+            if let Some(suspect) = &inspection.suspect {
+                let of_rollout = (inspection.changes.iter_mut()).filter(|change| change.time == Some(suspect.time));
+                of_rollout.for_each(|change| change.blame = Some(Blame::Time));
+            }
             for event in &mut inspection.situation.events {
                 event.message = credentials.mask(&printable(&event.message));
             }
@@ -141,6 +145,10 @@ impl AlertedWorkload {
         }
         let is_due = is_graph_due || report::is_due(insight, &digest, self.time);
         Some(annotate_insight(issue, is_due.then(|| annotations(Some(insight)))??))
+    }
+
+    pub(crate) fn edit(&self) -> Option<&Edit> {
+        self.inspection.situation.edit.as_ref()
     }
 
     fn end_superseded_alerts(&self, issue: &Issue) -> Option<Change> {
@@ -216,17 +224,15 @@ fn rollback(issue: &Issue, inspection: &Inspection, since: Timestamp) -> Option<
     };
     let reason = match origin::is_from_alert(issue) {
         true => phrase!(
-            "The alert began {} after a rollout that changed the {}. That does not prove that the rollout is the \
-             cause.",
+            "The alert began {} after a rollout that changed the {}.",
             delay,
             suspect.subject
         ),
         false => phrase!(
-            "The incident was reported {} after a rollout that changed the {}. That does not prove that the rollout \
-             is the cause.",
+            "The incident was reported {} after a rollout that changed the {}.",
             delay,
             suspect.subject
         ),
     };
-    propose::rollback(&origin::problem(issue), suspect.earlier_revision, reason)
+    propose::rollback(&origin::problem(issue), suspect.earlier_revision, reason).map(Proposal::by_time_alone)
 }

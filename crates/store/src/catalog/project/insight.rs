@@ -1,8 +1,8 @@
 //! List item of AI insights.
 
 use super::{Context, Project, Projection};
-use opsdeck_api::insight::{InsightItem, SuggestedAction};
-use opsdeck_domain::{masking, redaction, wire};
+use opsdeck_api::insight::{InsightItem, RULES_PROVIDER, SuggestedAction};
+use opsdeck_domain::{incidents::report, masking, redaction, wire};
 use opsdeck_resources::{
     ai_insight::{AIInsight, AIInsightStatus},
     moment,
@@ -19,6 +19,9 @@ pub fn insight_item(insight: &AIInsight) -> InsightItem {
         model: spec.model.clone(),
         analysis: status.analysis,
         confidence: status.confidence.into(),
+        certainty: (spec.provider == RULES_PROVIDER)
+            .then(|| report::stored(insight).certainty)
+            .flatten(),
         recommendations: status.recommendations,
         suggested_actions: status
             .suggested_actions

@@ -182,5 +182,6 @@ fn proposal(finding: &Finding, prompt: &Prompt, call: &Call) -> Result<Proposal,
         target: finding.resource.clone(),
         actions,
         reason: "A model suggests this fix. Read the diff, not only its reason.".into(),
+        is_by_time_alone: false,
     })
 }
