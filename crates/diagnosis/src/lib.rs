@@ -181,7 +181,7 @@ pub fn containers_to_explain(cluster: &Cluster, now: Timestamp) -> Vec<Container
     let pods = cluster
         .pods
         .iter()
-        .filter(|pod| !pod::is_ready(pod) || pod::has_restarted(pod));
+        .filter(|pod| !pod::is_ready(pod) || has_restarted(pod));
     subset.pods.extend(pods.cloned());
     let mut containers = rules::containers_to_explain(&Index::new(&subset, now));
     let mut healthy = rules::containers_to_confirm(cluster, now);

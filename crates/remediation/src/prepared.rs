@@ -1,6 +1,6 @@
 //! A fix after its dry run: the exact requests that people approve and the executor sends.
 
-use opsdeck_api::{Phrase, Phrases, approval::DiffLine};
+use opsdeck_api::{Phrase, Phrases, approval::DiffLine, phrase};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_fields::FieldChange;
 use opsdeck_masking::Credentials;
