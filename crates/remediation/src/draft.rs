@@ -10,7 +10,7 @@ use crate::{
     Check, DiffLine, FieldChange, Operation, PreparedFix, Refusal, Request, availability, commands, diff, fields,
     manager,
     object::{Object as _, RESTARTED_AT, remove_job_identity, writable},
-    precondition::{eviction, fingerprint},
+    precondition::{eviction, fingerprint, lasting_fingerprint},
     reads::refuse,
 };
 use opsdeck_api::{Phrase, phrase};
@@ -97,6 +97,7 @@ impl Draft {
         let credentials = Credentials::of(steps.iter().flat_map(|step| [&step.live, &step.before, &step.after]));
         for mut step in steps {
             if matches!(step.operation.request, Request::Patch { .. }) {
+                step.operation.lasting_fingerprint = lasting_fingerprint(&step.before);
                 let availability = availability::describe(&step.before, &step.after);
                 fix.availability = availability.map(|text| fix.phrases.add(text)).or(fix.availability);
             }

@@ -25,7 +25,7 @@ pub enum State {
     Changed(String),
 }
 
-/// Identifies an object and its spec. Restarts do not count, nor does scaling, except to zero.
+/// Identifies an object and its spec.
 pub fn fingerprint(object: &Value) -> String {
     let spec = match object.kind() {
         // The scheduler writes the spec of a pod.
@@ -39,15 +39,17 @@ pub fn fingerprint(object: &Value) -> String {
             put(&mut node, "spec.taints", Value::from_iter(taints.cloned()));
             node
         }
-        _ if has_rollout(object) => {
-            let mut workload = content(object);
-            put(&mut workload, "spec.replicas", object.replicas().min(1));
-            put_entry(&mut workload, "spec.template.metadata.annotations", RESTARTED_AT, "");
-            workload
-        }
         _ => content(object),
     };
     digest(json!([object.uid(), spec]))
+}
+
+/// Identifies a workload and its spec. Restarts do not count, nor does scaling, except to zero.
+pub(crate) fn lasting_fingerprint(object: &Value) -> Option<String> {
+    let mut workload = has_rollout(object).then(|| object.clone())?;
+    put(&mut workload, "spec.replicas", object.replicas().min(1));
+    put_entry(&mut workload, "spec.template.metadata.annotations", RESTARTED_AT, "");
+    Some(fingerprint(&workload))
 }
 
 // === impl Version ===
@@ -101,10 +103,9 @@ impl Operation {
         })
     }
 
-    /// Earlier releases have stored the digest of the whole spec of a workload.
     fn has_fingerprint_of(&self, live: &Value) -> bool {
         self.fingerprint == fingerprint(live)
-            || (has_rollout(live) && self.fingerprint == digest(json!([live.uid(), content(live)])))
+            || (self.lasting_fingerprint.is_some() && self.lasting_fingerprint == lasting_fingerprint(live))
     }
 
     /// Returns the changes as the API server stores them.

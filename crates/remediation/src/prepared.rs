@@ -68,6 +68,9 @@ pub struct Operation {
     pub uid: String,
     /// Identifies the object and its spec at the dry run. A change of status leaves it as it is.
     pub fingerprint: String,
+    /// The fingerprint of a patched workload that outlasts scaling and restarts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lasting_fingerprint: Option<String>,
     /// Absent if an earlier operation of the fix writes the object.
     pub version: Option<Version>,
     pub request: Request,
@@ -262,7 +265,10 @@ impl PreparedFix {
     /// Returns the SHA-256 of everything that an approval covers, in hex: objects, fingerprints,
     /// requests and diffs.
     pub fn hash(&self) -> String {
-        digest(json!(self.operations))
+        // The fingerprint implies the lasting one, which the hashes of earlier releases lack.
+        let mut operations = self.operations.clone();
+        operations.iter_mut().for_each(|it| it.lasting_fingerprint = None);
+        digest(json!(operations))
     }
 
     /// Returns whether both fixes start with the same request, and patch the same objects. The

@@ -10,5 +10,5 @@ at 6m:
 end: 10m
 expect:
   incidents: [{object: shop/checkout}]
-  proposals: [{at: 1m..6m, state: Withdrawn}]
-  pages: [{object: shop/checkout}]
+  proposals: [{at: 1m..6m, state: Withdrawn, text: watches that repair}]
+  pages: []

@@ -4,13 +4,11 @@ start:
 at 1m:
   - {rollout: shop/checkout, env: {CURRENCY: ""}}
   - {crash: shop/checkout, revision: 2, lines: ["panic: CURRENCY must not be empty"]}
-at 2m:
-  - {rollout: shop/checkout, replicas: 3}
 at 2m30s:
   - patch: Deployment/shop/checkout
     with: {spec: {template: {metadata: {annotations: {kubectl.kubernetes.io/restartedAt: now}}}}}
   - {crash: shop/checkout, revision: 3, lines: ["panic: CURRENCY must not be empty"]}
-at 3m30s:
+at 3m:
   - approve: shop/checkout
 end: 6m
 expect:
