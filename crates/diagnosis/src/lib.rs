@@ -64,8 +64,8 @@ pub use crate::{
     access::{Reopening, reopening},
     cause::{Cause, CauseInfo, Sight},
     changes::{
-        Change, Drift, GoodState, LiveObjects, NamespacedKind, ObjectVersion, Release, SuspectRollout, changes_between,
-        clean_manifest, list_changes, manifest_changes, tracked_fields,
+        Change, Drift, Edit, GoodState, LiveObjects, NamespacedKind, ObjectVersion, Release, SuspectRollout,
+        changes_between, clean_manifest, list_changes, manifest_changes, tracked_fields,
     },
     cluster::{BuiltInKind, Cluster, ContainerRef, Logs, MetadataList, ObjectList, Visitor, visit_kinds},
     command::{Command, Verb, quote},
@@ -78,6 +78,7 @@ pub use crate::{
     load::InvalidField,
     metadata::{IGNORE_ANNOTATION, REVISION_ANNOTATION},
     past::Past,
+    pod::{has_restarted, ready_since},
     profile::{ListedWorkload, Profile, list_workloads, profile},
     readings::{add_workload_states, log_coverage, nodes_to_sample},
     recoveries::Recoveries,
@@ -181,7 +182,7 @@ pub fn containers_to_explain(cluster: &Cluster, now: Timestamp) -> Vec<Container
     let pods = cluster
         .pods
         .iter()
-        .filter(|pod| !pod::is_ready(pod) || pod::has_restarted(pod));
+        .filter(|pod| !pod::is_ready(pod) || has_restarted(pod));
     subset.pods.extend(pods.cloned());
     let mut containers = rules::containers_to_explain(&Index::new(&subset, now));
     let mut healthy = rules::containers_to_confirm(cluster, now);

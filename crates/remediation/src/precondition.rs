@@ -4,8 +4,9 @@ use crate::{
     Check, FieldChange, ObjectRef, Operation, PathSegment, PreparedFix, Request, Version,
     actions::argo_cd,
     fields,
-    object::{FIELD_MANAGER, Object as _, content, put},
+    object::{FIELD_MANAGER, Object as _, RESTARTED_AT, content, put, put_entry},
     prepared::digest,
+    progress::has_rollout,
     reads::{Objects, Stop},
 };
 use opsdeck_diagnosis::written_fields;
@@ -41,6 +42,14 @@ pub fn fingerprint(object: &Value) -> String {
         _ => content(object),
     };
     digest(json!([object.uid(), spec]))
+}
+
+/// Identifies a workload and its spec. Restarts do not count, nor does scaling, except to zero.
+pub(crate) fn lasting_fingerprint(object: &Value) -> Option<String> {
+    let mut workload = has_rollout(object).then(|| object.clone())?;
+    put(&mut workload, "spec.replicas", object.replicas().min(1));
+    put_entry(&mut workload, "spec.template.metadata.annotations", RESTARTED_AT, "");
+    Some(fingerprint(&workload))
 }
 
 // === impl Version ===
@@ -88,10 +97,15 @@ impl Operation {
             (_, None) => changed("was deleted"),
             (_, Some(live)) if self.has_effect_on(live, objects)? => State::Applied,
             (_, Some(live)) => match self.body(live, objects)? {
-                Some(body) if fingerprint(live) == self.fingerprint => State::Ready(body),
+                Some(body) if self.has_fingerprint_of(live) => State::Ready(body),
                 _ => changed("has changed"),
             },
         })
+    }
+
+    fn has_fingerprint_of(&self, live: &Value) -> bool {
+        self.fingerprint == fingerprint(live)
+            || (self.lasting_fingerprint.is_some() && self.lasting_fingerprint == lasting_fingerprint(live))
     }
 
     /// Returns the changes as the API server stores them.

@@ -1,6 +1,6 @@
 //! A fix after its dry run: the exact requests that people approve and the executor sends.
 
-use opsdeck_api::{Phrase, Phrases, approval::DiffLine};
+use opsdeck_api::{Phrase, Phrases, approval::DiffLine, phrase};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_fields::FieldChange;
 use opsdeck_masking::Credentials;
@@ -28,6 +28,9 @@ pub struct PreparedFix {
     /// The gravest reason why no policy and no mode may approve the fix.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub caution: Option<Caution>,
+    /// The diff switches authentication off. Opsdeck does not propose such a fix by itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ends_authentication: bool,
     /// The rights that the operations need.
     pub rights: Rights,
     /// Tells how many replicas keep serving.
@@ -65,6 +68,9 @@ pub struct Operation {
     pub uid: String,
     /// Identifies the object and its spec at the dry run. A change of status leaves it as it is.
     pub fingerprint: String,
+    /// The fingerprint of a patched workload that outlasts scaling and restarts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lasting_fingerprint: Option<String>,
     /// Absent if an earlier operation of the fix writes the object.
     pub version: Option<Version>,
     pub request: Request,
@@ -259,7 +265,10 @@ impl PreparedFix {
     /// Returns the SHA-256 of everything that an approval covers, in hex: objects, fingerprints,
     /// requests and diffs.
     pub fn hash(&self) -> String {
-        digest(json!(self.operations))
+        // The fingerprint implies the lasting one, which the hashes of earlier releases lack.
+        let mut operations = self.operations.clone();
+        operations.iter_mut().for_each(|it| it.lasting_fingerprint = None);
+        digest(json!(operations))
     }
 
     /// Returns whether both fixes start with the same request, and patch the same objects. The
@@ -274,6 +283,26 @@ impl PreparedFix {
             (first, Vec::from_iter(patches.map(|it| &it.object)))
         });
         own == other
+    }
+
+    /// Takes the warnings of the same actions, resolved just before the write. Returns the reason
+    /// why the approval does not cover them.
+    ///
+    /// Texts are not compared, because releases word them differently.
+    pub fn update_warnings(&mut self, current: &Self, is_automatic: bool) -> Option<Phrase> {
+        let is_graver = current.caution > self.caution || current.risk > self.risk;
+        let has_owner = |fix: &Self| fix.manager.is_some() || fix.owner.is_some();
+        let may_have_migrated = |fix: &Self| fix.caution == Some(Caution::Migration);
+        let dangers: [fn(&Self) -> bool; 3] = [has_owner, may_have_migrated, |fix| fix.ends_authentication];
+        if (is_automatic && is_graver) || dangers.iter().any(|has| has(current) && !has(self)) {
+            return Some(phrase!("The fix has a new warning, so it needs a new approval."));
+        }
+        for warning in &current.warnings {
+            if !self.warnings.contains(warning) {
+                self.warnings.push(self.phrases.add(current.phrases.get(warning)));
+            }
+        }
+        None
     }
 
     /// Keeps the credentials that the fix contains, and masks them in its sentences.
