@@ -66,8 +66,17 @@ const CREDENTIALS: &[&str] = &[
     "tokens",
     "userlist",
 ];
-const KEY_PURPOSES: &[&str] = &[
-    "access", "api", "auth", "hmac", "jwt", "master", "secret", "shared", "signing",
+/// The keys that open nothing.
+const PLAIN_KEYS: &[&str] = &[
+    "cache",
+    "config",
+    "lock",
+    "partition",
+    "primary",
+    "queue",
+    "routing",
+    "sort",
+    "topology",
 ];
 /// Words of the credentials that a program checks, and does not send.
 const CHECKED: &[&str] = &[
@@ -158,7 +167,7 @@ pub(crate) fn is_credential(setting: &Setting) -> bool {
     let is_named = names.into_iter().any(|name| {
         let mut words = name.skip_while(is_suffix);
         match words.next() {
-            Some("key" | "keys") => words.next().is_none_or(|word| KEY_PURPOSES.contains(&word)),
+            Some("key" | "keys") => words.next().is_none_or(|word| !PLAIN_KEYS.contains(&word)),
             last => last.is_some_and(|word| CREDENTIALS.contains(&word)),
         }
     });

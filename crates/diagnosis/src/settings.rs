@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use opsdeck_fields::{FieldPath, Step};
 
 /// Bounds the work for a ConfigMap that holds a dashboard or a script.
-const MAX_LINES: usize = 5000;
+const MAX_SETTINGS: usize = 2000;
+const MAX_SECTION_WORDS: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Setting {
@@ -24,7 +25,22 @@ impl Setting {
 
 /// Returns the settings that only `old` has, and those that only `new` has.
 pub(crate) fn changed(field: &FieldPath, old: Option<&str>, new: Option<&str>) -> [Vec<Setting>; 2] {
-    let [old, new] = [old, new].map(|text| text.map(|text| read(field, text)).unwrap_or_default());
+    let [old_lines, new_lines] = [old, new].map(|text| text.unwrap_or_default().lines());
+    // Only the part between an equal start and an equal end can differ.
+    let start = old_lines
+        .clone()
+        .zip(new_lines.clone())
+        .take_while(|(old, new)| old == new)
+        .count();
+    let rest = old_lines.clone().count().min(new_lines.clone().count()) - start;
+    let end = old_lines
+        .rev()
+        .zip(new_lines.rev())
+        .take(rest)
+        .take_while(|(old, new)| old == new)
+        .count();
+    let unchanged = (start, end);
+    let [old, new] = [old, new].map(|text| read(field, text, unchanged));
     [old.difference(&new), new.difference(&old)].map(|settings| settings.cloned().collect())
 }
 
@@ -42,8 +58,17 @@ pub(crate) fn words(text: &str) -> Vec<String> {
     spaced.split_whitespace().map(Into::into).collect()
 }
 
-fn read(field: &FieldPath, text: &str) -> BTreeSet<Setting> {
-    let mut settings = BTreeSet::new();
+/// `start` and `end` are the numbers of lines to leave out.
+fn read(field: &FieldPath, text: Option<&str>, (start, end): (usize, usize)) -> BTreeSet<Setting> {
+    let Some(text) = text else { return BTreeSet::new() };
+    let addresses = text
+        .split("://")
+        .skip(1)
+        .filter_map(|rest| rest.split(['/', ' ', '\n']).next());
+    let passwords = addresses.filter_map(|address| address.rsplit_once('@')?.0.split_once(':'));
+    let mut settings: BTreeSet<_> = passwords
+        .map(|(_, password)| setting(Vec::new(), "password", password))
+        .collect();
     let steps: Vec<_> = field.steps().map(Step::text).collect();
     let is_command = field.touches(&["command", "args"]);
     let key = ["env", "data", "volumes", "annotations"].map(|list| field.key_after(list));
@@ -60,7 +85,7 @@ fn read(field: &FieldPath, text: &str) -> BTreeSet<Setting> {
     }
     // The name of a file tells what its lines are, as `passwd` does.
     let mut sections = vec![(0, words(&name))];
-    for line in text.lines().take(MAX_LINES) {
+    for (number, line) in text.lines().enumerate().take(text.lines().count() - end) {
         let content = line.split(" #").next().unwrap_or_default().trim();
         if content.is_empty() || content.starts_with(['#', ';']) || content.starts_with("//") {
             continue;
@@ -72,21 +97,34 @@ fn read(field: &FieldPath, text: &str) -> BTreeSet<Setting> {
             2 + line.len() - line.trim_start().len()
         };
         sections.retain(|(other, _)| *other < depth);
-        let mut section: Vec<_> = sections.iter().flat_map(|(_, words)| words.clone()).collect();
         if is_header || content.ends_with([':', '{']) {
             sections.push((depth, words(content)));
             continue;
         }
-        for part in content
+        let parts = content
             .split(" -")
-            .flat_map(|part| part.split_inclusive([';', ',', '{']))
-        {
-            let part = part.trim_start_matches([' ', '-']);
-            let (name, value) = part.split_once([' ', '\t', '=', ':']).unwrap_or((part, ""));
+            .flat_map(|part| part.split_inclusive([';', ',', '{']));
+        let room = if number < start {
+            0
+        } else {
+            MAX_SETTINGS.saturating_sub(settings.len())
+        };
+        for part in parts.take(room).map(|part| part.trim_start_matches([' ', '-'])) {
             if part.ends_with('{') && !part.ends_with("${") {
-                section.extend(words(part));
-            } else {
-                settings.insert(setting(section.clone(), name, value));
+                sections.push((usize::MAX, words(part)));
+                continue;
+            }
+            let innermost = sections
+                .iter()
+                .flat_map(|(_, words)| words)
+                .rev()
+                .take(MAX_SECTION_WORDS);
+            let mut section: Vec<_> = innermost.cloned().collect();
+            section.reverse();
+            let (name, value) = part.split_once([' ', '\t', '=', ':']).unwrap_or((part, ""));
+            settings.insert(setting(section, name, value));
+            for _ in part.matches('}') {
+                sections.pop_if(|(depth, _)| *depth == usize::MAX);
             }
         }
     }

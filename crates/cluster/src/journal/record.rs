@@ -2,7 +2,9 @@
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use opsdeck_diagnosis::{Change, Drift, GoodState, ObjectVersion, ResourceRef, Standing, Standings, manifest_changes};
+use opsdeck_diagnosis::{
+    Change, Drift, FIELD_MANAGER, GoodState, ObjectVersion, ResourceRef, Standing, Standings, manifest_changes,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::{
@@ -175,7 +177,14 @@ impl Record {
 
     /// Returns whether the last update has got the stated reason.
     fn assign_reason(&mut self, now: Timestamp) -> bool {
-        let last = self.changed().filter(|time| now.duration_since(*time) <= REASON_TIME);
+        let edits = self
+            .entries
+            .iter()
+            .filter(|it| it.change.field != "spec.replicas" && it.change.manager.as_deref() != Some(FIELD_MANAGER));
+        let last = edits
+            .map(|it| it.time())
+            .max()
+            .filter(|time| now.duration_since(*time) <= REASON_TIME);
         let Some((reason, _)) = self.reason.take_if(|_| last.is_some()) else {
             return false;
         };

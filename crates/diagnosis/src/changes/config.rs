@@ -139,12 +139,20 @@ fn references(spec: &PodSpec) -> BTreeSet<(&'static str, &str)> {
 /// Returns whether running containers get the new values of an object, as files of a volume.
 pub(super) fn is_reloadable(workload: &Workload<'_>, object: &ResourceRef) -> bool {
     let mounts = || workload.containers().flat_map(|it| it.volume_mounts.iter().flatten());
+    let is_copied = |name: &str| mounts().any(|it| it.name == name && it.sub_path.is_some());
+    is_in_volumes(workload, object, |name| !is_copied(name))
+}
+
+pub(super) fn is_mounted(workload: &Workload<'_>, object: &ResourceRef) -> bool {
+    is_in_volumes(workload, object, |_| true)
+}
+
+fn is_in_volumes(workload: &Workload<'_>, object: &ResourceRef, is_selected: impl Fn(&str) -> bool) -> bool {
     let volumes = workload
         .spec()
         .into_iter()
         .flat_map(|spec| spec.volumes.iter().flatten());
-    let is_copied = |name: &str| mounts().any(|it| it.name == name && it.sub_path.is_some());
-    let volumes = Some(volumes.filter(|volume| !is_copied(&volume.name)).cloned().collect());
+    let volumes = Some(volumes.filter(|volume| is_selected(&volume.name)).cloned().collect());
     let spec = PodSpec {
         volumes,
         ..PodSpec::default()

@@ -24,6 +24,7 @@ impl<'a> Search<'_, 'a> {
             return;
         }
         for change in suspect.changes.iter_mut().chain(&mut suspect.also_undone) {
+            change.reason = self.reason(change);
             change.protects = self.protects(change, suspect.facts.splits_pods);
         }
         suspect
@@ -40,6 +41,7 @@ impl<'a> Search<'_, 'a> {
             suspect.changes.sort_by_key(|change| !change.protects);
             return;
         }
+        others.retain(|change| protections.iter().all(|it| it.field != change.field));
         // The same release can also have a fault.
         others.retain(|change| change.is_of_template() && relevance(self.finding, change) > Fit::Possible);
         suspect.remedies.retain(|remedy| match remedy {
@@ -83,16 +85,10 @@ impl<'a> Search<'_, 'a> {
     /// `has_never_served` is true while only pods with the earlier value work.
     fn protects(&self, change: &Change, has_never_served: bool) -> bool {
         let readers = || self.readers_of(&change.resource).into_iter();
+        let reason = change.reason.as_deref().unwrap_or_default().to_lowercase();
         match change.reopened_by_undo() {
             Some(Reopening::Authentication) => true,
-            Some(_)
-                if change
-                    .reason
-                    .iter()
-                    .any(|it| LEAKS.iter().any(|word| it.to_lowercase().contains(word))) =>
-            {
-                true
-            }
+            _ if LEAKS.iter().any(|word| reason.contains(word)) && Topic::Login.concerns(change) => true,
             Some(_) if has_never_served => false,
             Some(Reopening::AcceptedCredential) => true,
             Some(Reopening::Credential) => readers().any(|reader| self.is_replaced(reader, change)),
@@ -125,7 +121,7 @@ impl<'a> Search<'_, 'a> {
     }
 
     /// Returns whether the errors fit a workload that refuses its clients, and not one that is refused.
-    fn refuses(&self, workload: &Workload<'a>) -> bool {
+    pub(super) fn refuses(&self, workload: &Workload<'a>) -> bool {
         let (finding, own) = (self.finding, &workload.resource);
         let is_own =
             |object: &ResourceRef| object == own || workload.pods.iter().any(|pod| ResourceRef::of(*pod) == *object);

@@ -20,6 +20,8 @@ use crate::{
     workload::Workload,
 };
 
+/// The assumed duration of a CronJob that keeps no completed run.
+const USUAL_RUN: SignedDuration = SignedDuration::from_secs(15);
 const MAX_NEIGHBORS: usize = 20;
 /// In a busy namespace, some neighbor has always changed a few minutes ago.
 const MAX_COINCIDENCE: SignedDuration = SignedDuration::from_secs(90);
@@ -68,7 +70,7 @@ impl<'a> Search<'_, 'a> {
                 continue;
             };
             let found = match other.is_batch() {
-                true => Vec::from_iter(self.run_of(other)),
+                true => Vec::from_iter(self.run_of(other, &shared)),
                 false => Vec::from_iter(self.of_other(other).into_iter().chain(self.growth(other))),
             };
             let is_close = |it: &Suspect| it.facts.healthy_time.is_some_and(|time| time <= MAX_COINCIDENCE);
@@ -162,13 +164,16 @@ impl<'a> Search<'_, 'a> {
             .filter(|it| it.is_of_load())
             .map_or(Fit::Possible, |_| Fit::Topical);
         if let Some((change, replicas)) = revert::scale_up(self.index, workload) {
-            // An autoscaler would undo the fix, and adds replicas all the time.
+            // An autoscaler adds replicas all the time, and also in reaction to the problem.
             let is_manual = self.index.cluster.autoscalers_of(resource).next().is_none();
             let remedy = (is_manual && replicas > 0 && fit == Fit::Topical).then(|| Remedy::Scale {
                 workload: resource.clone(),
                 replicas,
             });
-            let facts = self.facts(fit, std::slice::from_ref(&change));
+            let facts = self.facts(
+                if is_manual { fit } else { Fit::Possible },
+                std::slice::from_ref(&change),
+            );
             return (is_manual || fit == Fit::Topical)
                 .then(|| Suspect::new(facts, vec![change], remedy.into_iter().collect()));
         }
@@ -179,7 +184,7 @@ impl<'a> Search<'_, 'a> {
     }
 
     /// Returns the suspect for a run that began before the problem, unless it is like earlier runs.
-    fn run_of(&self, workload: &Workload<'a>) -> Option<Suspect> {
+    fn run_of(&self, workload: &Workload<'a>, shared: &ResourceRef) -> Option<Suspect> {
         let index = self.index;
         let mut jobs = index.jobs(&workload.resource).to_vec();
         jobs.extend(index.cluster.jobs.find(&workload.resource));
@@ -193,15 +198,17 @@ impl<'a> Search<'_, 'a> {
                     .duration_since(created(&job.metadata)?),
             )
         };
-        let usual = jobs.iter().filter_map(|job| duration(job)).max().unwrap_or_default();
+        let usual = jobs.iter().filter_map(|job| duration(job)).max().unwrap_or(USUAL_RUN);
         let runs = jobs.iter().filter_map(|job| Some((created(&job.metadata)?, *job)));
         let is_unusual =
             |start, job| workload.resource.kind == "Job" || (wants_pods(job) && index.age(start) / 2 > usual);
         let runs = runs.filter(|(start, job)| !self.onset.is_before(*start) && is_unusual(*start, *job));
         let (start, job) = runs.max_by_key(|(start, _)| *start)?;
         let is_load = wants_pods(job) && self.topic.is_some_and(Topic::is_of_load);
+        // A shared Secret alone does not tell that the Job uses the same server.
+        let has_address = shared.kind != "Secret";
         let facts = Facts {
-            acts_late: is_load,
+            acts_late: is_load && has_address,
             ..Facts::new(
                 if is_load { Fit::Topical } else { Fit::Possible },
                 Distance::Neighbor,

@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Requests fail from the deletion of an object on, before it is created anew.
-const REPLACEMENT_TIME: SignedDuration = SignedDuration::from_mins(2);
+pub(super) const REPLACEMENT_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// Each restart is an action, of which a fix has a limited number.
 const MAX_RESTARTS: usize = 10;
 const PROXIES: [&str; 4] = ["haproxy", "nginx", "openresty", "varnish"];

@@ -113,8 +113,8 @@ pub(super) fn is_harmless(finding: &Finding, change: &Change) -> bool {
 /// Lowers a fit that rests on time alone, if the settings have worked and the error is about others.
 pub(super) fn after_healthy_time(finding: &Finding, fit: Fit, changes: &[Change], time: Option<SignedDuration>) -> Fit {
     let is_off_topic = Topic::of(finding).is_some_and(|topic| {
-        // Any new code can leak.
-        let can_leak = topic.is_of_load() && changes.iter().any(Change::is_of_image);
+        // New code can leak, or fail to renew a token or a connection.
+        let can_leak = !matches!(topic, Topic::Tls | Topic::Address) && changes.iter().any(Change::is_of_image);
         !can_leak && changes.iter().all(|it| it.earlier.is_some() && it.is_of_template())
     });
     if fit == Fit::Possible && is_off_topic && time > Some(OFF_TOPIC_TIME) {

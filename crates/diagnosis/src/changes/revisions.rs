@@ -189,7 +189,14 @@ pub(super) fn for_finding<'a>(index: &Index<'a>, workload: &Workload<'a>, findin
     let tells_nothing = is_bystander || is_of_ready_pods(index, finding);
     let mut revisions = of(index, workload);
     for revision in revisions.iter_mut().skip(1) {
-        revision.works &= !tells_nothing && !revision.was_at_fault;
+        revision.works &= !tells_nothing
+            && !index
+                .cluster
+                .past
+                .faults
+                .is_failing(&workload.resource, revision.name, index.now);
+        // Its pods serve without the problem for which it was blamed.
+        revision.was_at_fault &= !revision.works;
     }
     revisions
 }

@@ -189,13 +189,11 @@ impl<'s, 'a> Search<'s, 'a> {
         if let Some(own) = own.filter(|_| finding.is_relevant()) {
             suspects.extend(self.around(own).into_iter().chain(self.near_limit(own)));
             if finding.cause.info().changes.has_callee || self.topic == Some(Topic::Tls) {
-                suspects.extend(self.stale_processes(own));
+                let stale = self.stale_processes(own, suspects);
+                suspects.extend(stale);
             }
         }
         for suspect in suspects {
-            for change in &mut suspect.changes {
-                change.reason = self.reason(change);
-            }
             self.keep_protections(suspect);
             if !self.keep_needed_memory(suspect) {
                 found.suspicion = None;
@@ -250,7 +248,7 @@ impl<'s, 'a> Search<'s, 'a> {
         (!is_repair).then(|| current.name.into())
     }
 
-    fn reason(&self, change: &Change) -> Option<String> {
+    pub(super) fn reason(&self, change: &Change) -> Option<String> {
         let last = self.differences.writes(change).next().filter(|it| it.to == change.to);
         last.and_then(|it| it.reason.clone()).or_else(|| change.reason.clone())
     }

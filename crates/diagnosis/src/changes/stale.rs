@@ -6,8 +6,9 @@ use opsdeck_api::phrase;
 
 use super::{
     CREATED, Change,
-    config::{UsedConfig, is_reloadable},
+    config::{UsedConfig, is_mounted, is_reloadable},
     created,
+    recall::REPLACEMENT_TIME,
     relevance::{is_of_ready_pods, mentions},
     search::Search,
     suspect::Suspect,
@@ -15,7 +16,7 @@ use super::{
     used_config,
 };
 use crate::{
-    Cause, Distance, Facts, Fit, Infrastructure, Remedy,
+    Cause, Distance, Facts, Fit, Remedy,
     graph::{Relation, errors::is_address},
     metadata::name,
     pod::{is_active, ready_since, started_at},
@@ -34,21 +35,44 @@ const STORES: &str = "activemq|beanstalkd|consul|emqx|etcd|hazelcast|kafka|memca
 
 impl<'a> Search<'_, 'a> {
     /// Returns the suspects among the failing workloads, and those that they talk to.
-    pub(super) fn stale_processes(&self, own: &Workload<'a>) -> Vec<Suspect> {
+    pub(super) fn stale_processes(&self, own: &Workload<'a>, others: &[Suspect]) -> Vec<Suspect> {
         let index = self.index;
         let mut objects = std::collections::BTreeSet::from_iter(self.affected().iter().cloned());
-        // Either side can have the old credential or certificate.
+        objects.insert(own.resource.clone());
+        let failing = objects.clone();
+        // Either side can have the old credential or certificate. A healthy one needs a link to the error.
         if matches!(self.topic, Some(Topic::Login | Topic::Tls)) {
-            objects.extend(self.dependencies(own));
-            objects.extend(index.callers(&own.resource).into_iter().cloned());
+            objects.extend(self.finding.blames.iter().flat_map(|it| index.with_backends(it)));
+            let shares_config = |other: &ResourceRef| {
+                index
+                    .needs(other, Relation::Reads)
+                    .iter()
+                    .any(|edge| used_config(own).any(|it| it == edge.to))
+            };
+            let callers = index.callers(&own.resource).into_iter().filter(|_| self.refuses(own));
+            objects.extend(callers.cloned());
+            let is_unnamed = self.finding.blames.is_none();
+            objects.extend(
+                self.dependencies(own)
+                    .into_iter()
+                    .filter(|it| is_unnamed && (self.topic == Some(Topic::Tls) || shares_config(it))),
+            );
         }
-        objects.retain(|it| it.namespace == own.resource.namespace);
-        let others = objects.iter().filter_map(|it| index.workload(it));
-        let workloads = [own].into_iter().chain(others);
-        let workloads =
-            workloads.filter(|it| it.resource.has_rollouts() && (self.topic == Some(Topic::Tls) || !is_store(it)));
-        let suspects = workloads.flat_map(|it| [self.outdated_config(it), self.outdated_address(it)]);
-        suspects.flatten().collect()
+        objects.retain(|it| it.namespace == own.resource.namespace && it.has_rollouts());
+        let keeps_data = |it: &Workload<'_>| {
+            self.topic == Some(Topic::Tls) && !index.needs(&it.resource, Relation::Mounts).is_empty()
+        };
+        let mut suspects = Vec::new();
+        for workload in objects.iter().filter_map(|it| index.workload(it)) {
+            let address = failing
+                .contains(&workload.resource)
+                .then(|| self.outdated_address(workload, others));
+            for mut suspect in self.outdated_config(workload).into_iter().chain(address.flatten()) {
+                suspect.remedies.retain(|_| !is_store(workload) || keeps_data(workload));
+                suspects.push(suspect);
+            }
+        }
+        suspects
     }
 
     fn outdated_config(&self, workload: &Workload<'a>) -> Option<Suspect> {
@@ -70,7 +94,11 @@ impl<'a> Search<'_, 'a> {
             let is_unread = !is_reloadable(workload, &change.resource);
             match self.topic {
                 _ if old.iter().any(|value| !new.contains(value)) => Some(Fit::Direct),
-                Some(Topic::Login | Topic::Tls) if change.resource.kind == "Secret" => Some(Fit::Topical),
+                // Programs read certificates from files.
+                Some(Topic::Tls) if change.resource.kind == "Secret" && is_mounted(workload, &change.resource) => {
+                    Some(Fit::Topical)
+                }
+                Some(Topic::Login) if change.resource.kind == "Secret" => Some(Fit::Topical),
                 Some(topic @ Topic::Tls) if topic.concerns(change) => Some(Fit::Topical),
                 Some(topic @ (Topic::Login | Topic::Address))
                     if is_unread && (change.earlier.is_none() || topic.concerns(change)) =>
@@ -91,7 +119,7 @@ impl<'a> Search<'_, 'a> {
     }
 
     /// Returns the suspect for a client whose server has new pods or a new Service.
-    fn outdated_address(&self, client: &Workload<'a>) -> Option<Suspect> {
+    fn outdated_address(&self, client: &Workload<'a>, others: &[Suspect]) -> Option<Suspect> {
         let (index, start) = (self.index, last_start(client)?);
         let renewals = self.dependencies(client).into_iter().filter_map(|object| {
             let Some(server) = index.workload(&object) else {
@@ -117,16 +145,25 @@ impl<'a> Search<'_, 'a> {
                 .any(|(host, _)| is_address(&host) && host.parse().is_ok_and(|it: std::net::Ipv4Addr| it.is_private()))
                 && hosts::look_up(index, client, &fact.text).is_none()
         });
+        // A new program can close connections itself.
+        let is_new_program = others
+            .iter()
+            .flat_map(|it| &it.changes)
+            .any(|it| it.resource == input && it.is_of_image());
         let fit = match self.topic {
             _ if last_error.duration_since(ready) < RECONNECT_TIME => return None,
             Some(Topic::Address | Topic::Delay) if names_lost_address => Fit::Direct,
+            Some(Topic::LostConnection) if is_new_program => Fit::Possible,
             Some(Topic::LostConnection) => Fit::Topical,
             Some(Topic::Address | Topic::Delay) | None if input.kind == "Service" => Fit::Topical,
             Some(Topic::Address | Topic::Delay) | None => Fit::Possible,
             Some(_) => return None,
         };
         // The errors begin when the old server stops, which can be before the new one starts.
-        let healthy_time = self.onset.healthy_time(time).map(|time| time.max(SignedDuration::ZERO));
+        let healthy_time = self
+            .onset
+            .healthy_time(time)
+            .map(|time| time.max(time.saturating_add(REPLACEMENT_TIME).min(SignedDuration::ZERO)));
         let distance = if fit > Fit::Possible {
             Distance::Own
         } else {
@@ -147,7 +184,7 @@ impl<'a> Search<'_, 'a> {
         let (index, finding, workload) = (self.index, self.finding, self.workload()?);
         let is_unexplained = matches!(finding.cause, Cause::RequestsFail | Cause::SlowResponses)
             && is_of_ready_pods(index, finding)
-            && finding.blames.as_ref().and_then(Infrastructure::of).is_none();
+            && (finding.blames.is_none() || self.topic == Some(Topic::LostConnection));
         let is_stateless = workload.resource.kind == "Deployment"
             && !is_store(workload)
             && index.needs(&workload.resource, Relation::Mounts).is_empty();

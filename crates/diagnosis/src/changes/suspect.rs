@@ -65,6 +65,7 @@ pub(super) fn rank(suspects: Vec<Suspect>) -> (Vec<(Blame, Suspect)>, Vec<Change
         return Default::default();
     };
     let (best, is_own, has_remedy) = (*best, first.is_own(), !first.remedies.is_empty());
+    let is_limit = first.changes.is_empty() && !has_remedy;
     let is_protection = first.protection().is_some();
     let (mut blamed, mut outweighed) = (Vec::new(), Vec::new());
     for (weight, mut suspect) in weighed {
@@ -72,6 +73,8 @@ pub(super) fn rank(suspects: Vec<Suspect>) -> (Vec<(Blame, Suspect)>, Vec<Change
         let is_blamed = match suspect.remedies.first() {
             // A client gets a replaced credential by its restart.
             Some(Remedy::Restart { .. }) => is_near || weight.blame == Blame::Evidence,
+            // A used-up limit can be the effect of a change.
+            _ if is_limit => true,
             // One release can break several objects of a workload.
             _ if is_own && has_remedy => suspect.is_own() || (is_near && best.blame == Blame::Time),
             _ => is_near || (is_own && suspect.is_own() && !is_protection && best.blame == Blame::Time),

@@ -70,6 +70,15 @@ impl Faults {
         sightings.map(|(_, it)| it.first).min()
     }
 
+    /// Returns whether the problem of a blamed revision can still last.
+    pub(crate) fn is_failing(&self, workload: &ResourceRef, revision: &str, now: Timestamp) -> bool {
+        let Some(blamed) = self.revisions.get(workload).and_then(|it| it.get(revision)) else {
+            return false;
+        };
+        let mut problems = self.problems.iter().filter(|((object, ..), _)| object == workload);
+        now.duration_since(*blamed) <= MAX_GAP || problems.any(|(_, it)| it.first <= *blamed)
+    }
+
     pub(crate) fn has_failed(&self, workload: &ResourceRef, revision: &str) -> bool {
         self.revisions.get(workload).is_some_and(|it| it.contains_key(revision))
     }

@@ -28,6 +28,7 @@ pub(crate) fn updated(issue: &Issue, found: &[Change]) -> Option<String> {
             Some(at) if all[at].field == change.field && all[at].time == change.time => {
                 // The evidence against a change ends with the pods that have it.
                 all[at].blame = all[at].blame.max(change.blame);
+                all[at].protects |= change.protects;
                 all[at].reason = change.reason.clone().or(all[at].reason.take());
             }
             // A full list stays as it is, so that the first changes are never lost.
