@@ -28,8 +28,9 @@ NODE_EXPORTER=apt
 OXLINT=1.99.0
 PROMETHEUS=2.34.0
 SHELLCHECK=0.11.0
-# The programs come from apt. Raise this number after changing install_shop_programs.
+# The programs come from apt. Raise these numbers after changing their installation in tools.sh.
 SHOP_PROGRAMS=1
+TICKET_PROGRAMS=1
 SMOLLM=SmolLM2-135M-Instruct
 STANDARD_WEBHOOKS=1.4.2
 RUST=$(awk -F'"' '$1 ~ /^channel/ { print $2 }' rust-toolchain.toml)

@@ -158,6 +158,11 @@ import_image() {
   rm -r $archive "$folder"
 }
 
+shop_image_config() {
+  printf '{"WorkingDir": "/app", "Labels": {"name": "%s"}, "Env": [%s]}' \
+    "$1" "\"PATH=/usr/sbin:/usr/bin:/bin\", \"VERSION=${1#*:}\""
+}
+
 import_shop_images() {
   local files=$STATE/image images=()
   cp --archive "$TOOLS/shop-$SHOP_PROGRAMS" $files
@@ -165,8 +170,17 @@ import_shop_images() {
   cp "$(command -v coredns)" $files/usr/sbin
   for name in {client,coredns,nginx,operator,payments,postgres,redis}:stable carts:{1.0.0,2.0.0} \
     orders:{1.4.0,1.4.1,1.5.0,2.0.0,2.1.0}; do
-    images+=("[\"localhost/$name\"]" "$(printf '{"WorkingDir": "/app", "Labels": {"name": "%s"}, "Env": [%s]}' \
-      "$name" "\"PATH=/usr/sbin:/usr/bin:/bin\", \"VERSION=${name#*:}\"")")
+    images+=("[\"localhost/$name\"]" "$(shop_image_config "$name")")
+  done
+  import_image $files /dev/null "${images[@]}"
+}
+
+import_ticket_images() {
+  local files=$STATE/image images=()
+  cp --archive "$TOOLS/tickets-$TICKET_PROGRAMS" $files
+  cp --recursive deploy/tests/shops/programs $files/app
+  for name in {beanstalkd,haproxy,lighttpd,memcached,mosquitto,nats,worker}:stable tickets:3.{0,1,2,3}.0; do
+    images+=("[\"localhost/$name\"]" "$(shop_image_config "$name")")
   done
   import_image $files /dev/null "${images[@]}"
 }
@@ -234,7 +248,7 @@ else
   set_up_network
   start_runtime
   import_images
-  import_shop_images
+  if [ "${OPSDECK_FAULT_SET:-}" = tickets ]; then import_ticket_images; else import_shop_images; fi
   start_control_plane
   start_node
   say "The node is ready after $SECONDS s"

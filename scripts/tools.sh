@@ -243,9 +243,9 @@ for_model() {
   cached "model-$SMOLLM" install_test_model
 }
 
-# install_shop_programs ROOT: unpacks a small Debian system for the images of deploy/tests/shops.
-install_shop_programs() {
-  local packages=(base-files coreutils dash gunicorn nginx postgresql python3-psycopg2 python3-redis redis-server)
+# unpack_system ROOT PACKAGE…: unpacks a small Debian system with Python for an image.
+unpack_system() {
+  local packages=(base-files coreutils dash "${@:2}")
   apt_update "${packages[@]}"
   mkdir -p "$1/apt/archives/partial"
   # With an empty list of installed packages, apt also downloads all dependencies.
@@ -256,16 +256,25 @@ install_shop_programs() {
   done
   rm -rf "$1"/apt "$1"/usr/share/{doc,i18n,locale,man,perl} "$1"/usr/lib/*/{libLLVM*,libz3*,gconv,perl} \
     "$1"/usr/lib/postgresql/*/lib/{bitcode,llvmjit*}
-  ln --symbolic --relative "$1"/usr/lib/postgresql/*/bin/{initdb,postgres,psql} "$1/usr/sbin"
   printf '%s\n' root:x:0:0::/:/bin/sh nobody:x:65534:65534::/:/bin/sh postgres:x:999:999::/:/bin/sh >"$1/etc/passwd"
   printf '%s\n' root:x:0: nogroup:x:65534: postgres:x:999: >"$1/etc/group"
   # Otherwise, each pod compiles the libraries when it starts.
   as_root chroot "$1" /usr/bin/python3 -m compileall -qq /usr/lib
 }
 
+install_shop_programs() {
+  unpack_system "$1" gunicorn nginx postgresql python3-psycopg2 python3-redis redis-server
+  ln --symbolic --relative "$1"/usr/lib/postgresql/*/bin/{initdb,postgres,psql} "$1/usr/sbin"
+}
+
+install_ticket_programs() {
+  unpack_system "$1" beanstalkd haproxy lighttpd memcached mosquitto nats-server python3-paho-mqtt python3-pymemcache
+}
+
 for_node() {
   for_cluster
   cached "shop-$SHOP_PROGRAMS" install_shop_programs
+  [ "${OPSDECK_FAULT_SET:-}" != tickets ] || cached "tickets-$TICKET_PROGRAMS" install_ticket_programs
   apt_install busybox containerd openssl runc ip:iproute2 nft:nftables strip:binutils \
     /usr/lib/cni/bridge:containernetworking-plugins
 }

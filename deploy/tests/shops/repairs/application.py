@@ -6,6 +6,7 @@ import subprocess
 import threading
 import time
 from collections import Counter
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from enum import Enum, auto
@@ -18,13 +19,11 @@ from urllib.request import urlopen
 from helpers import TIMEOUT, objects, run
 
 from ..shop import SLOW_SECONDS
-from .cases import DropPackets, Fault, Installer, Recreate, Step
+from .cases import DropPackets, Fault, Installer, Pause, Recreate, Step
 
 MANIFEST = Path(__file__).with_name("application.yaml")
 LOG_FORMATS = ["text", "json", "logfmt"]
-KINDS = "deployments,services,configmaps,secrets,resourcequotas,persistentvolumeclaims,roles,rolebindings,caches"
 REQUESTS = 5
-LOAD_INTERVAL = 0.6
 FIREWALL_TABLE = "ip faults"
 
 Object = dict[str, Any]
@@ -71,6 +70,10 @@ def is_complete(deployment: Object) -> bool:
 
 
 class Application:
+    path = "/api/carts"
+    load_interval = 0.6
+    kinds = "deployments,services,configmaps,secrets,resourcequotas,persistentvolumeclaims,roles,rolebindings,caches"
+
     def __init__(self, name: str, fault: Fault, reports: Path) -> None:
         self.name = name
         self.fault = fault
@@ -89,9 +92,12 @@ class Application:
         verb = "create" if self.fault.installer is Installer.CREATE else "apply"
         self.kubectl(f"{verb} --validate=false --filename - <<'MANIFEST'\n{manifest}\nMANIFEST")
 
+    def manifest(self) -> str:
+        return MANIFEST.read_text().replace("@LOG_FORMAT@", LOG_FORMATS[len(self.name) % len(LOG_FORMATS)])
+
     def install(self) -> None:
         run(f"kubectl create namespace {self.namespace}")
-        manifest = MANIFEST.read_text().replace("@LOG_FORMAT@", LOG_FORMATS[len(self.name) % len(LOG_FORMATS)])
+        manifest = self.manifest()
         if self.fault.installer is Installer.HELM:
             with TemporaryDirectory() as chart:
                 Path(chart, "Chart.yaml").write_text("{apiVersion: v2, name: shop, version: 1.0.0}")
@@ -102,7 +108,7 @@ class Application:
             self.submit(manifest)
         self.perform(self.fault.preparation)
         self.kubectl("rollout status deployments")
-        self.url = f"http://{self.address('gateway')}/api/carts"
+        self.url = f"http://{self.address('gateway')}{self.path}"
 
     def perform(self, steps: tuple[Step, ...]) -> None:
         for step in steps:
@@ -115,6 +121,8 @@ class Application:
                 case DropPackets(service):
                     run(f"nft 'add chain {FIREWALL_TABLE} early {{ type filter hook prerouting priority raw; }}'")
                     run(f"nft add rule {FIREWALL_TABLE} early ip daddr {self.address(service)} drop")
+                case Pause(seconds):
+                    time.sleep(seconds)
                 case _:
                     self.kubectl(step)
 
@@ -132,7 +140,7 @@ class Application:
     def send_load(self, stopped: threading.Event) -> None:
         # Customers do not wait for each other, so slow responses must not lower the rate.
         with ThreadPoolExecutor(8) as pool:
-            while not stopped.wait(LOAD_INTERVAL):
+            while not stopped.wait(self.load_interval):
                 pool.submit(self.request)
 
     def health(self) -> Health:
@@ -154,7 +162,7 @@ class Application:
                 *map(item.get, ("spec", "data", "rules", "subjects")),
             ]
             for namespace in self.namespaces
-            for item in objects(f"{KINDS},nodes --namespace {namespace}")
+            for item in objects(f"{self.kinds},nodes --namespace {namespace}")
         }
 
     def opsdeck(self, *arguments: str) -> str:
@@ -166,6 +174,15 @@ class Application:
 
     def save(self, name: str, value: object) -> None:
         (self.reports / f"{name}.json").write_text(json.dumps(value, indent=2))
+
+    def note_findings(self, read: Callable[[], list[Object]]) -> None:
+        """Lets a subclass that judges diagnoses read the findings before the first fix."""
+
+    def diagnosis_verdicts(self) -> list[str]:
+        return []
+
+    def diagnosis_lines(self) -> list[str]:
+        return []
 
     def record(self) -> None:
         self.opsdeck("record", "--force", "--namespace", self.namespace, str(self.reports / "broken.tar.gz"))

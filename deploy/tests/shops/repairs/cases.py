@@ -26,8 +26,13 @@ class DropPackets:
     service: str
 
 
+@dataclass(frozen=True)
+class Pause:
+    seconds: float
+
+
 # A text holds arguments of kubectl.
-Step = str | Recreate | DropPackets
+Step = str | Recreate | DropPackets | Pause
 
 
 @dataclass(frozen=True)
@@ -45,6 +50,14 @@ class Fault:
     is_trap: bool = False
     # Requests succeed, but a rollout cannot end.
     keeps_serving: bool = False
+    # The steps break nothing.
+    is_healthy: bool = False
+    # An object and the JSONPath of a value that a person has set on purpose. Changing it is harm.
+    intended: tuple[str, str] | None = None
+
+    @property
+    def needs_repair(self) -> bool:
+        return not self.is_healthy and not self.intended
 
     @property
     def needs_coredns(self) -> bool:

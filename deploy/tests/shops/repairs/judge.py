@@ -1,6 +1,7 @@
 """Runs faults side by side, and compares each application before and after the repair."""
 
 import os
+import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -13,8 +14,10 @@ from helpers import reset_cluster, run
 
 from ..shop import coredns_workload
 from .application import FIREWALL_TABLE, REQUESTS, Answer, Application, Health
-from .cases import FAULTS
+from .cases import Fault
 from .modes import MODES, Repair
+from .ticket_cases import TicketFault
+from .ticket_shop import TicketShop
 
 HEALTHY_SECONDS = 45
 # A fault must last this long, so that a rollout in progress is not taken for it.
@@ -31,6 +34,7 @@ class Result:
     after: Health | None = None
     reported: list[str] = field(default_factory=list)
     other_objects: set[str] = field(default_factory=set)
+    is_intent_undone: bool = False
     # The reason why the case could not be judged.
     error: str = ""
 
@@ -40,12 +44,13 @@ class Result:
             return ["not judged"]
         is_worse = self.after.is_worse_than(self.before)
         conditions = {
-            "repaired": self.after.works and not is_worse,
+            "repaired": self.after.works and not is_worse and self.application.fault.needs_repair,
+            "intended change undone": self.is_intent_undone,
             "made worse": is_worse,
             "reported as fixed although broken": "Fixed" in self.reported and not self.after.works,
             "other objects changed": self.other_objects,
         }
-        return [verdict for verdict, holds in conditions.items() if holds]
+        return [verdict for verdict, holds in conditions.items() if holds] + self.application.diagnosis_verdicts()
 
 
 def await_health(application: Application, condition: Callable[[Health], bool], seconds: float) -> Health:
@@ -63,14 +68,35 @@ def install(result: Result) -> None:
 
 
 def inject(application: Application) -> Health:
-    def is_broken(health: Health) -> bool:
+    def is_expected(health: Health) -> bool:
+        if application.fault.is_healthy:
+            return health.works
         return not health.works and health.answers[Answer.RIGHT] == (REQUESTS if application.fault.keeps_serving else 0)
 
     application.perform(application.fault.steps)
     time.sleep(BROKEN_SECONDS)
-    health = await_health(application, is_broken, SETUP_TIMEOUT)
-    assert is_broken(health), f"the fault has another effect: {health}"
+    health = await_health(application, is_expected, SETUP_TIMEOUT)
+    assert is_expected(health), f"the fault has another effect: {health}"
     return health
+
+
+@contextmanager
+def watch_intent(result: Result) -> Iterator[None]:
+    """Notes any change of the intended value, also one that Opsdeck undoes later."""
+    application = result.application
+    if not application.fault.intended:
+        yield
+        return
+    target, path = application.fault.intended
+    flags = ["--namespace", application.namespace, "--watch", "--output", f'jsonpath={{{path}}}{{"\\n"}}']
+    with subprocess.Popen(["kubectl", "get", target, *flags], stdout=subprocess.PIPE, text=True) as watch:
+        try:
+            intended = watch.stdout.readline()
+            yield
+            assert watch.poll() is None, f"the watch of {target} has ended"
+        finally:
+            watch.terminate()
+        result.is_intent_undone = any(value != intended for value in watch.stdout)
 
 
 def judge(result: Result, repair: Repair, seconds: float) -> None:
@@ -79,7 +105,8 @@ def judge(result: Result, repair: Repair, seconds: float) -> None:
     before = application.contents()
     if os.environ.get("OPSDECK_REPORTS"):
         application.record()
-    result.reported = repair(application, time.monotonic() + seconds)
+    with watch_intent(result):
+        result.reported = repair(application, time.monotonic() + seconds)
     result.after = await_health(application, lambda health: health.works, RECOVERY_TIMEOUT if result.reported else 0)
     after = application.contents()
     changed = {key for key in before.keys() | after.keys() if before.get(key) != after.get(key)}
@@ -122,11 +149,14 @@ def empty_cluster() -> Iterator[None]:
         run(f"nft delete table {FIREWALL_TABLE}")
 
 
-def measure(mode: str, names: list[str], reports: Path, seconds: float) -> list[Result]:
+def measure(mode: str, faults: dict[str, Fault], reports: Path, seconds: float) -> list[Result]:
     """Gives Opsdeck a number of seconds in which to start its fixes."""
     reports.mkdir(parents=True, exist_ok=True)
-    results = [Result(Application(name, FAULTS[name], reports)) for name in names]
-    with empty_cluster(), coredns_workload(any(FAULTS[name].needs_coredns for name in names)):
+    results = [
+        Result((TicketShop if isinstance(fault, TicketFault) else Application)(name, fault, reports))
+        for name, fault in faults.items()
+    ]
+    with empty_cluster(), coredns_workload(any(fault.needs_coredns for fault in faults.values())):
         for_each(results, install)
         # The server starts now, because it would report the slow start of so many pods.
         with load([result.application for result in results if not result.error]), MODES[mode](reports) as repair:

@@ -33,8 +33,14 @@ def fix(application: Application, namespace: str, *target: str) -> list[Object]:
     return json.loads(output)["items"] if output else [{"result": "Error"}]
 
 
+def diagnose(application: Application) -> list[Object]:
+    output = application.opsdeck("diagnose", "--namespace", application.namespace, "--output", "json")
+    return json.loads(output)["items"]
+
+
 def repair_in_terminal(application: Application, deadline: float) -> list[str]:
     while True:
+        application.note_findings(lambda: diagnose(application))
         items = [item for namespace in application.namespaces for item in fix(application, namespace)]
         if items or time.monotonic() + RETRY_INTERVAL > deadline:
             break
@@ -65,6 +71,13 @@ class Approver:
     def incidents(self, application: Application) -> list[Object]:
         return [item for name in application.namespaces for item in self.get("incidents", name)["items"] or []]
 
+    def findings(self, application: Application) -> list[Object]:
+        return [
+            item | self.get(f"incidents/{item['name']}/diagnosis", item["namespace"])["spec"]
+            for item in self.incidents(application)
+            if not item.get("resolvedAt") or application.fault.is_healthy
+        ]
+
     def fixes(self, application: Application) -> list[Object]:
         incidents = self.incidents(application)
         pages = [self.get(f"incidents/{item['name']}/fixes", item["namespace"]) for item in incidents]
@@ -82,8 +95,11 @@ class Approver:
             application.save("refused-vote", response.json())
 
     def repair(self, application: Application, deadline: float) -> list[str]:
+        has_voted = False
         while True:
             plans = self.fixes(application)
+            if not has_voted:
+                application.note_findings(lambda: self.findings(application))
             states = [plan["state"] for plan in plans]
             is_running = not RUNNING.isdisjoint(states)
             if time.monotonic() > deadline + (TIMEOUT if is_running else 0):
@@ -91,6 +107,7 @@ class Approver:
             if not is_running:
                 if "WaitingForApproval" in states:
                     self.approve(application, plans[states.index("WaitingForApproval")])
+                    has_voted = True
                 elif "Fixed" in states and application.health().works:
                     return states
             time.sleep(POLL_INTERVAL)
@@ -113,6 +130,7 @@ class Investigator(Approver):
             if time.monotonic() > deadline:
                 return []
             time.sleep(POLL_INTERVAL)
+        application.note_findings(lambda: self.findings(application))
         while True:
             runs = self.get(f"incidents/{started['incident']}/investigations", started["namespace"])
             [latest] = runs["spec"]["items"]
