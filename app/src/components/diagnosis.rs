@@ -123,8 +123,13 @@ pub(crate) fn diagnosis_panel(status: &DiagnosisStatus) -> AnyView {
 }
 
 fn result(status: &DiagnosisStatus) -> String {
+    let has_unread_logs = status.origin == Origin::Cluster
+        && status
+            .basis
+            .as_ref()
+            .is_some_and(|it| it.workloads_with_logs < it.workloads);
     match status.problems {
-        0 if has_gaps(status) => tr("Not everything was checked. No problems found.").into(),
+        0 if has_gaps(status) || has_unread_logs => tr("Not everything was checked. No problems found.").into(),
         0 if limit(Role::Viewer).is_some() => tr("No problems found in your namespaces.").into(),
         0 => tr("No problems found.").into(),
         count => tr_format!("{} found.", plural(count as u64, "problem", "problems")),

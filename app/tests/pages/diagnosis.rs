@@ -221,7 +221,7 @@ async fn incident_parts_are_in_order() {
         "<h2>What changed</h2>",
         "limit 128Mi → 20Mi",
         "21 min ago</time>, by kubectl-set",
-        "Only its time speaks for this change.",
+        "The change is suspected by its time alone.",
         "Stated reason: &lt;i&gt;costs",
         "Raise the limit.",
         ">Inspect<",

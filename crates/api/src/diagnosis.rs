@@ -346,7 +346,7 @@ impl IncidentChange {
 /// Returns the text that follows the summary of a change. The words of its author come last.
 pub fn change_remarks(blame: Option<Blame>, reason: Option<&str>) -> String {
     let blame = if blame == Some(Blame::Time) {
-        " (only its time speaks for it)"
+        " (suspected by its time alone)"
     } else {
         ""
     };

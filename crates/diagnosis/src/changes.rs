@@ -56,6 +56,7 @@ pub(crate) use self::{
         old_revision, trim_controller_revision,
     },
     search::attach,
+    topics::Topic,
 };
 pub use self::{
     declared::{LiveObjects, NamespacedKind, Release},
@@ -196,7 +197,7 @@ impl Change {
     }
 
     /// Returns whether the change replaces the pods with equal ones.
-    fn is_restart(&self) -> bool {
+    pub(crate) fn is_restart(&self) -> bool {
         let annotation = self.field.key_after("annotations").map(str::to_ascii_lowercase);
         annotation.is_some_and(|key| RESTART_ANNOTATIONS.iter().any(|part| key.contains(part)))
             || self

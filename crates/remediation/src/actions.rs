@@ -212,6 +212,10 @@ impl ActionSpec {
         for name in input.unknown_names() {
             builder.warn(phrase!("{} has no parameter {}, so it is ignored.", self.action, name));
         }
+        // Only its owner knows whether a run may stop halfway.
+        if self.action == ActionType::SuspendJob && builder.context.is_from_rules {
+            builder.require_person(crate::Caution::UnprovenValue);
+        }
         match self.effect {
             Effect::Edit(edit) => workloads::edit_target(builder, input, edit),
             Effect::ReplaceJob(edit) => jobs::replace(builder, input, edit),

@@ -33,7 +33,7 @@ impl Proposal {
 
     #[must_use]
     pub fn by_time_alone(mut self) -> Self {
-        self.reason = phrase!("{} Only its time speaks for this change as the cause.", self.reason);
+        self.reason = phrase!("{} The change is suspected by its time alone.", self.reason);
         self.is_by_time_alone = true;
         self
     }

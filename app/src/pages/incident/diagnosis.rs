@@ -96,7 +96,7 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &Value) -> AnyVi
             "" => String::new(),
             manager => tr_format!(", by {}", manager),
         };
-        let blame = (text(change, "/blame") == "time").then(|| tr("Only its time speaks for this change.").to_owned());
+        let blame = (text(change, "/blame") == "time").then(|| tr("The change is suspected by its time alone.").to_owned());
         let reason = change["reason"].as_str().map(|reason| tr_format!("Stated reason: {}", reason));
         let remarks = blame.into_iter().chain(reason).map(|remark| view! { <p class="dim">{remark}</p> });
         let remarks: Vec<_> = remarks.collect();

@@ -192,6 +192,10 @@ impl Outcome {
             .and_then(|it| report::stored(it).evidence.pop())
             .unwrap_or_default()
             .text;
+        let reasons = opsdeck_domain::incidents::changes::stored(issue)
+            .into_iter()
+            .filter_map(|change| change.reason);
+        let fact = reasons.fold(fact.to_string(), |text, reason| text + " " + &reason);
         let resolution = issue.status.as_ref().map_or("", |status| &status.resolution);
         let resource = &issue.spec.resource;
         fields([

@@ -34,7 +34,7 @@ impl Advisor<'_, '_> {
         if matches!(remedies, [Remedy::ReplacePods { .. }]) {
             fix.text = join([fix.text, "New pods can end the symptom, but not its cause.".into()]);
         } else if self.is_by_time_alone {
-            fix.text = join([fix.text, "Only its timing points to the change.".into()]);
+            fix.text = join([fix.text, "The change is suspected by its time alone.".into()]);
         }
         Some(fix)
     }

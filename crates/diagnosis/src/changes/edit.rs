@@ -22,7 +22,14 @@ const MAX_OPEN_TIME: SignedDuration = SignedDuration::from_mins(10);
 /// Configuration with more writes in [`ROUTINE_PERIOD`] is the state of a program.
 const MAX_WRITES: usize = 5;
 const ROUTINE_PERIOD: SignedDuration = SignedDuration::from_hours(1);
-const START_FAILURES: [&str; 3] = ["CreateContainerConfigError", "ImagePullBackOff", "InvalidImageName"];
+const START_FAILURES: [&str; 6] = [
+    "CreateContainerConfigError",
+    "CreateContainerError",
+    "ErrImageNeverPull",
+    "ErrImagePull",
+    "ImagePullBackOff",
+    "InvalidImageName",
+];
 
 /// A change that is still rolling out or showing its effect. Scaling, restarts and the writes of
 /// Opsdeck are none.

@@ -5,7 +5,7 @@ use jiff::SignedDuration;
 use super::{
     Change,
     config::DATA,
-    topics::{Topic, is_cosmetic},
+    topics::{Topic, is_cosmetic, is_setting_named},
 };
 use crate::{
     Cause, Finding, Fit, ResourceRef,
@@ -79,7 +79,7 @@ pub(super) fn relevance(finding: &Finding, change: &Change) -> Fit {
         Fit::Direct
     } else if !(touches(dependencies.possible) || (is_general(finding) && is_noticed())) {
         Fit::Unrelated
-    } else if is_in_evidence(finding, change) {
+    } else if is_in_evidence(finding, change) || is_setting_named(finding, change) {
         Fit::Direct
     } else if is_harmless(finding, change) {
         Fit::Unrelated
@@ -92,7 +92,7 @@ pub(super) fn relevance(finding: &Finding, change: &Change) -> Fit {
 pub(super) fn by_topic(finding: &Finding, change: &Change) -> Fit {
     let is_program = change.is_of_image() || change.field.touches(&["command", "args"]);
     let fits = match Topic::of(finding) {
-        Some(Topic::Code) if is_program => true,
+        Some(Topic::Code | Topic::Bug) if is_program && change.resource == finding.resource => true,
         Some(topic) => !change.is_of_image() && topic.concerns(change),
         None => is_program && change.resource == finding.resource && has_own_error(finding),
     };

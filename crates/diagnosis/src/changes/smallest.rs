@@ -5,7 +5,7 @@ use opsdeck_fields::{FieldPath, Step};
 use super::{
     Change,
     relevance::{can_explain, mentions, relevance},
-    topics::Topic,
+    topics::{Topic, is_setting_named},
 };
 use crate::{Cause, Finding, Fit, Remedy, ResourceRef};
 
@@ -30,10 +30,15 @@ pub(super) fn of_template<'c>(finding: &Finding, changes: &'c [Change]) -> Vec<V
         // A missing command blames the image only if the command is unchanged.
         relevance(finding, change) == Fit::Direct && !(change.is_of_image() && finding.cause == Cause::CommandNotFound)
     };
-    // Missing code is not the fault of just any variable. A mount can hide it.
-    let lacks_code = Topic::of(finding) == Some(Topic::Code);
+    // Missing or wrong code is not the fault of just any variable, unless that is gone or a switch.
+    let topic = Topic::of(finding);
     let can_cause = |change: &Change| {
-        can_explain(finding, change) && !(lacks_code && change.field.touches(&["env", "envFrom", "resources"]))
+        let is_switch = change
+            .to
+            .as_deref()
+            .is_none_or(|to| matches!(to, "" | "0" | "1" | "true" | "false" | "on" | "off"));
+        let is_of_code = topic == Some(Topic::Code) || (topic == Some(Topic::Bug) && !is_switch);
+        can_explain(finding, change) && !(is_of_code && change.field.touches(&["env", "resources"]))
     };
     let is_topical =
         |change: &Change| is_blamed(change) || (!change.is_of_image() && relevance(finding, change) == Fit::Topical);
@@ -56,7 +61,7 @@ pub(super) fn of_object<'c>(finding: &Finding, changes: &'c [Change]) -> Vec<Vec
 pub(super) fn is_named(finding: &Finding, change: &Change) -> bool {
     let key = change.field.steps().last().map(Step::text);
     let mut words = key.into_iter().chain(change.to.as_deref());
-    words.any(|word| word.len() > "false".len() && mentions(finding, word))
+    words.any(|word| word.len() > "false".len() && mentions(finding, word)) || is_setting_named(finding, change)
 }
 
 /// Returns the remedy that sets changes of one object back. None if an earlier value is unknown.

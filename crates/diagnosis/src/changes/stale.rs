@@ -18,6 +18,7 @@ use super::{
 use crate::{
     Cause, Distance, Facts, Fit, Remedy,
     graph::{Relation, errors::is_address},
+    index::Index,
     metadata::name,
     pod::{is_active, ready_since, started_at},
     rules::{self, hosts},
@@ -138,7 +139,12 @@ impl<'a> Search<'_, 'a> {
         let renewals = renewals.filter(|(time, ..)| time.duration_since(start) > MIN_WORKING_TIME);
         let (time, ready, input) = renewals.max()?;
         let lines = self.finding.evidence.iter().filter(|fact| fact.is_from_log());
-        let last_error = lines.clone().filter_map(|fact| fact.time).max().unwrap_or(index.now);
+        let last_error = client
+            .pods
+            .iter()
+            .filter_map(|pod| last_failure(index, client, name(&pod.metadata)))
+            .max()
+            .unwrap_or(index.now);
         let names_lost_address = lines.into_iter().any(|fact| {
             let mut servers = hosts::servers(&fact.text).into_iter();
             servers
@@ -198,14 +204,7 @@ impl<'a> Search<'_, 'a> {
             .filter(has_worked)
             .map(|pod| name(&pod.metadata).to_owned())
             .collect();
-        let patterns = || {
-            index
-                .cluster
-                .log_counts
-                .containers(&workload.resource)
-                .flat_map(|(_, it)| it.patterns.values())
-        };
-        pods.sort_by_cached_key(|pod| (!patterns().any(|error| error.pods.contains(pod)), pod.clone()));
+        pods.sort_by_cached_key(|pod| (last_failure(index, workload, pod).is_none(), pod.clone()));
         (is_unexplained && is_stateless && workload.has_all_replicas() && !pods.is_empty()).then(|| {
             Remedy::ReplacePods {
                 workload: workload.resource.clone(),
@@ -213,6 +212,11 @@ impl<'a> Search<'_, 'a> {
             }
         })
     }
+}
+
+fn last_failure(index: &Index<'_>, workload: &Workload<'_>, pod: &str) -> Option<Timestamp> {
+    let [_, failure] = index.cluster.log_counts.of_pod(&workload.resource, pod);
+    failure
 }
 
 fn restart(workload: &Workload<'_>, facts: Facts, change: Change) -> Suspect {

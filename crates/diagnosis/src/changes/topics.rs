@@ -4,7 +4,7 @@ use super::Change;
 use crate::{Cause, Finding, settings::words};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Topic {
+pub(crate) enum Topic {
     /// The program cannot be loaded.
     Code,
     Tls,
@@ -15,6 +15,8 @@ pub(super) enum Topic {
     Delay,
     /// A connection has ended, and is still used.
     LostConnection,
+    /// A mistake in the code, which a feature flag can expose.
+    Bug,
 }
 
 const LOAD: &str = "batch buffer cache client concurren conn count delay instances interval keep limit lock max memory \
@@ -52,7 +54,7 @@ const TOPICS: &[(Topic, &str, &str)] = &[
     (
         Topic::Address,
         "connection refused|econnrefused|no such host|no route|unreachable|ehostunreach|not resolve|name resolution|\
-         service not known|enotfound|unknown host|no server available|no live upstreams",
+         service not known|enotfound|unknown host|no server available|no live upstreams|bind",
         ADDRESS,
     ),
     (
@@ -63,8 +65,14 @@ const TOPICS: &[(Topic, &str, &str)] = &[
     (
         Topic::LostConnection,
         "broken pipe|epipe|connection reset|econnreset|closed|not connected|gone away|eof|connection lost|\
-         lost connection|stale",
+         lost connection|stale|not open|no connection",
         "conn idle keep lifetime timeout",
+    ),
+    (
+        Topic::Bug,
+        "type error|attribute error|name error|reference error|index error|key error|null pointer|null reference|\
+         nil pointer|nil map|out of range|out of bounds|undefined method|class cast|segmentation",
+        "enable experiment feature flag mode toggle",
     ),
 ];
 /// Names of settings that change only what a program says about itself.
@@ -83,15 +91,14 @@ impl Topic {
             _ => None,
         };
         let mut lines = finding.evidence.iter().filter(|fact| fact.is_from_log());
+        lines.find_map(|fact| Self::of_line(&fact.text)).or(of_cause)
+    }
+
+    pub(crate) fn of_line(line: &str) -> Option<Self> {
         // Python's HTTP client names its pool in each error.
-        let of_line = |line: &str| {
-            let words = words(&line.replace("ConnectionPool(", " "));
-            TOPICS.iter().find(|(_, errors, _)| has_any(&words, errors))
-        };
-        lines
-            .find_map(|fact| of_line(&fact.text))
-            .map(|(topic, ..)| *topic)
-            .or(of_cause)
+        let words = words(&line.replace("ConnectionPool(", " "));
+        let (topic, ..) = TOPICS.iter().find(|(_, errors, _)| has_any(&words, errors))?;
+        Some(*topic)
     }
 
     /// Returns whether another user of the same server can cause such an error.
@@ -122,4 +129,13 @@ pub(super) fn is_cosmetic(change: &Change) -> bool {
 pub(super) fn has_any(words: &[String], phrases: &str) -> bool {
     let text = format!(" {} ", words.join(" "));
     phrases.split('|').any(|phrase| text.contains(&format!(" {phrase} ")))
+}
+
+/// Returns whether a line of the log has the name of a changed setting, in any spelling.
+pub(super) fn is_setting_named(finding: &Finding, change: &Change) -> bool {
+    let lines = finding.evidence.iter().filter(|fact| fact.is_from_log());
+    let line = Vec::from_iter(lines.flat_map(|fact| words(&fact.text)));
+    let is_named = |name: &[String]| name.len() > 1 && line.windows(name.len()).any(|part| part == name);
+    change.field.touches(&["args", "command", "data", "env"])
+        && change.settings().concat().iter().any(|it| is_named(&it.name))
 }

@@ -270,6 +270,8 @@ impl<'a> Incident<'a> {
             Presence::Unconfirmed
         } else if found().next().is_some() {
             Presence::OtherRemedy
+        } else if self.issue.is_some_and(|issue| observed.may_last(issue)) {
+            Presence::Unconfirmed
         } else {
             Presence::Absent
         }

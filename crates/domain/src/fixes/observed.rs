@@ -1,7 +1,7 @@
 //! The latest diagnosis, as the decisions about fixes see it.
 
 use super::IncidentRef;
-use crate::incidents::alerts::evidence::AlertEvidence;
+use crate::incidents::{alerts::evidence::AlertEvidence, lifecycle::Observation, measure};
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Cluster, Diagnosis, Finding};
 use opsdeck_remediation::{
@@ -50,6 +50,18 @@ impl Observed {
     /// Returns whether a missing finding would mean that the problem of this incident is gone.
     pub fn sees(&self, incident: &IncidentRef) -> bool {
         !self.unread_kinds.contains(&incident.problem.kind) || self.about(incident.clone()).next().is_some()
+    }
+
+    pub(super) fn may_last(&self, issue: &opsdeck_resources::Issue) -> bool {
+        measure::may_last(
+            issue,
+            Observation {
+                cluster: &self.cluster,
+                diagnosis: &self.diagnosis,
+                unread_kinds: &self.unread_kinds,
+                time: self.time,
+            },
+        )
     }
 
     /// Returns the findings about the object of an incident, with their proposals.

@@ -127,6 +127,8 @@ pub fn next(plan: &Plan, incident: &Incident<'_>) -> FixRecord {
         record.end(FixState::Withdrawn, reason, now);
     } else if let Some(repair) = incident.repair_since(&record) {
         withdraw_outdated(&mut record, repair.describe(), now);
+        // A person's fix would be renewed even if the repair works.
+        record.is_outdated = record.proposal.is_by_opsdeck();
     } else if !record.is_revert() && record.allowed_rights != incident.settings.rights_on(&record.proposal.target) {
         withdraw_outdated(&mut record, "The rights or the mode of Opsdeck have changed.", now);
     } else if record.state != FixState::Suggested {

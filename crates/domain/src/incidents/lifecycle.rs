@@ -388,7 +388,12 @@ fn update(
     if is_unverifiable(issue, observation) {
         return Some(annotate(issue, json!({ FOUND_INDIRECTLY: "true" })));
     }
-    update_insight(issue, finding, stored, observation)
+    update_insight(issue, finding, stored, observation).or_else(|| {
+        // An incident of an earlier release has no measure.
+        let lacks_measure = finding.cause.is_measured() && issue.annotation(keys::MEASURE).is_none();
+        let measure = lacks_measure.then(|| measure::annotation(finding, observation.cluster))??;
+        Some(annotate(issue, json!({ keys::MEASURE: measure })))
+    })
 }
 
 /// Returns whether the diagnosis can no longer see the problem of an incident.

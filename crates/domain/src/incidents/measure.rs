@@ -24,8 +24,10 @@ pub(super) struct Measure {
     resource: ResourceRef,
     signal: String,
     source: Source,
-    /// The share of failed requests, or the latency, at the opening.
+    /// The share of failed requests, the latency or the rate of errors at the opening.
     harm: Option<f64>,
+    /// The same before the problem.
+    usual: Option<f64>,
     /// The log had no such lines before the problem, as with a log of slow queries.
     may_end: bool,
 }
@@ -55,17 +57,36 @@ pub(super) fn annotation(finding: &Finding, cluster: &Cluster) -> Option<String>
         signal: signal.name().into(),
         source,
         harm: harm(*signal, &series),
-        may_end: matches!(source, Source::Logs) && Some(series.first()?.time) >= finding.since,
+        usual: finding.since.and_then(|since| harm(*signal, &series.within(..since))),
+        may_end: matches!(source, Source::Logs)
+            && signal.unit() == Unit::Seconds
+            && Some(series.first()?.time) >= finding.since,
     };
     serde_json::to_string(&measure).ok()
 }
 
+/// Returns whether the problem of an incident can last, although the diagnosis does not find it.
+pub(crate) fn may_last(issue: &Issue, observation: Observation<'_>) -> bool {
+    Measure::of(issue, observation.cluster).is_some_and(|measure| !measure.shows_recovery(observation))
+}
+
 impl Measure {
-    /// Returns None unless the incident is open, and its object and the measured one exist.
+    /// Returns None unless the incident is open, and its object and the measured one run.
     pub(super) fn of(issue: &Issue, cluster: &Cluster) -> Option<Self> {
         let measure: Self = serde_json::from_str(issue.annotation(MEASURE).filter(|_| is_open(issue))?).ok()?;
         let (own, measured) = (&issue.spec.resource, &measure.resource);
         let measured = object::resource(&measured.kind, &measured.namespace, &measured.name);
+        let deployment = cluster
+            .deployments
+            .find(&measure.resource)
+            .and_then(|it| it.spec.as_ref()?.replicas);
+        let set = cluster
+            .stateful_sets
+            .find(&measure.resource)
+            .and_then(|it| it.spec.as_ref()?.replicas);
+        if deployment.or(set) == Some(0) {
+            return None;
+        }
         // A tenant can edit the annotation, and must learn nothing about other namespaces.
         (measured.namespace == own.namespace && !is_deleted(cluster, own) && !is_deleted(cluster, &measured))
             .then_some(measure)
@@ -84,7 +105,7 @@ impl Measure {
         self.missing_data(observation).is_none()
             && present
                 .zip(self.harm)
-                .is_none_or(|(present, first)| present < HARMLESS.max(first / 2.0))
+                .is_none_or(|(present, first)| present < HARMLESS.max(first.midpoint(self.usual.unwrap_or(0.0))))
     }
 
     fn fresh(&self, signal: Signal, Observation { cluster, time, .. }: Observation<'_>) -> Series {
@@ -98,6 +119,7 @@ fn harm(signal: Signal, series: &Series) -> Option<f64> {
     let value = Series::from_iter(series.iter().rev().take(RECENT_POINTS).copied()).mean()?;
     match signal {
         Signal::SuccessRatio => Some(1.0 - value),
-        _ => (signal == Signal::RejectedRatio || signal.unit() == Unit::Seconds).then_some(value),
+        _ => (matches!(signal, Signal::RejectedRatio | Signal::LogErrors) || signal.unit() == Unit::Seconds)
+            .then_some(value),
     }
 }

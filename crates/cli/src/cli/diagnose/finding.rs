@@ -304,7 +304,7 @@ mod tests {
         assert_eq!(
             lines(finding),
             [
-                "Changed: replicas 3 → 0, 6 min ago, by kubectl (only its time speaks for it), stated reason: \"costs\"",
+                "Changed: replicas 3 → 0, 6 min ago, by kubectl (suspected by its time alone), stated reason: \"costs\"",
                 "         Deployment shop/cart: replicas 3 → 0, 6 min ago, by kubectl",
             ]
         );

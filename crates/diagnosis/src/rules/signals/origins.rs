@@ -6,8 +6,15 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::symptoms::{Level, LoggedError, OtherLines, Symptoms};
 use crate::{
-    Cause, Change, Distance, FIELD_MANAGER, Facts, Fit, ResourceRef, Severity, Weight, changes::RecentChanges,
-    graph::Relation, index::Index, metadata::created, pod::ready_since, rules::logs, weigh, workload::Workload,
+    Cause, Change, Distance, FIELD_MANAGER, Facts, Fit, ResourceRef, Severity, Weight,
+    changes::{RecentChanges, Topic},
+    graph::Relation,
+    index::Index,
+    metadata::created,
+    pod::ready_since,
+    rules::logs,
+    weigh,
+    workload::Workload,
 };
 
 /// Symptoms that begin within this time of each other can have one cause.
@@ -255,7 +262,16 @@ impl<'i, 'a> Trace<'i, 'a> {
         severity: Severity,
         changes: &RecentChanges<'_, 'a>,
     ) -> Origin<'i, 'a> {
-        let path = self.path(victim, start, changes);
+        let mut path = self.path(victim, start, changes);
+        // A server may restart. Its client must then connect again.
+        if let [.., client, server] = path[..]
+            && let Some(error) = self.symptoms(&client.resource).and_then(|own| own.error.as_ref())
+            && Topic::of_line(&error.pattern.example) == Some(Topic::LostConnection)
+            && self.shared_symptoms(client, server, start).is_none()
+            && change_before(changes, server, start).is_some_and(|change| change.is_restart())
+        {
+            path.pop();
+        }
         let last = path.len() - 1;
         let caller = last.checked_sub(1).map(|position| path[position]);
         let is_failing = caller.is_some_and(|caller| self.shared_symptoms(caller, path[last], start).is_some());
