@@ -23,16 +23,16 @@ impl PreparedFix {
 
     fn trial(&self, Diagnosed { cluster, time, .. }: Diagnosed<'_>) -> Option<Progress> {
         let pods = pods_of(cluster, &self.target);
-        let evicted = &self.operations.first()?.uid;
+        let evicted = &self.operations.first()?.object.name;
         // The diagnosis can be older than the eviction.
-        if pods.iter().any(|pod| pod.metadata.uid.as_ref() == Some(evicted)) {
+        if pods.iter().any(|pod| pod.metadata.name.as_ref() == Some(evicted)) {
             return None;
         }
         let pod = pods.into_iter().max_by_key(|pod| &pod.metadata.creation_timestamp)?;
         if self
             .operations
             .iter()
-            .any(|it| pod.metadata.uid.as_ref() == Some(&it.uid))
+            .any(|it| pod.metadata.name.as_ref() == Some(&it.object.name))
         {
             return None;
         }

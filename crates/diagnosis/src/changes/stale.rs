@@ -9,14 +9,14 @@ use super::{
     config::{UsedConfig, is_mounted, is_reloadable},
     created,
     recall::REPLACEMENT_TIME,
-    relevance::{is_of_ready_pods, mentions},
+    relevance::mentions,
     search::Search,
     suspect::Suspect,
     topics::{Topic, has_any},
     used_config,
 };
 use crate::{
-    Cause, Distance, Facts, Fit, Remedy,
+    Cause, Distance, Facts, Fit, Remedy, ResourceRef,
     graph::{Relation, errors::is_address},
     index::Index,
     metadata::name,
@@ -30,6 +30,8 @@ use crate::{
 const RECONNECT_TIME: SignedDuration = SignedDuration::from_secs(20);
 /// A pod that has worked for less fails from its start, and so would a new one.
 const MIN_WORKING_TIME: SignedDuration = SignedDuration::from_secs(30);
+/// A short problem ends by itself, and a better suspect can show late.
+const LAST_REMEDY_DELAY: SignedDuration = SignedDuration::from_secs(40);
 /// Programs beside databases that lose data with a restart.
 const STORES: &str = "activemq|beanstalkd|consul|emqx|etcd|hazelcast|kafka|memcached|minio|mosquitto|nats|nsqd|\
                       rabbitmq|vault|zookeeper";
@@ -189,7 +191,7 @@ impl<'a> Search<'_, 'a> {
     pub(super) fn last_remedy(&self) -> Option<Remedy> {
         let (index, finding, workload) = (self.index, self.finding, self.workload()?);
         let is_unexplained = matches!(finding.cause, Cause::RequestsFail | Cause::SlowResponses)
-            && is_of_ready_pods(index, finding)
+            && finding.since.is_some_and(|since| index.age(since) >= LAST_REMEDY_DELAY)
             && (finding.blames.is_none() || self.topic == Some(Topic::LostConnection));
         let is_stateless = workload.resource.kind == "Deployment"
             && !is_store(workload)

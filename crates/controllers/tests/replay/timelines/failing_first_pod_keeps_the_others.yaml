@@ -10,4 +10,4 @@ end: 4m
 expect:
   incidents: [{object: shop/images, resolved: never}]
   proposals: [{object: shop/images, state: Failed, text: the other pods stay}]
-  pages: [{object: shop/images}, {text: Fix failed}]
+  pages: [{object: shop/images}, {text: Fix failed, at: 2m15s..3m}]

@@ -17,4 +17,4 @@ expect:
     - {event: opened}
     - {event: resolved, at: 12m30s..14m30s}
   pages: []
-  proposals: []
+  proposals: [{text: New pods only treat the symptom}]
