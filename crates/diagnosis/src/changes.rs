@@ -56,6 +56,7 @@ pub(crate) use self::{
         old_revision, trim_controller_revision,
     },
     search::attach,
+    stale::is_store,
     topics::Topic,
 };
 pub use self::{

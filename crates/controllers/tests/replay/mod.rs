@@ -60,6 +60,7 @@ replays! {
     enabled_authentication_is_not_switched_off,
     ended_error_proves_fix,
     ended_traffic_after_release_is_quiet,
+    errors_beside_successful_callers_are_quiet,
     exceptions_without_earlier_level_propose_rollback,
     exporter_errors_after_release_are_quiet,
     external_database_with_fifty_callers_pages_once,

@@ -2,6 +2,7 @@
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
+use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::phrase;
 use opsdeck_fields::WorkloadKind;
@@ -25,6 +26,8 @@ use crate::{
 };
 
 const MAX_CHANGES: usize = 5;
+/// The failed requests of a caller show before the errors of a new pod.
+const ERROR_DELAY: SignedDuration = SignedDuration::from_secs(25);
 const MAX_REMEDIES: usize = 6;
 /// A problem with more affected objects does not come from a change of one of them.
 const MAX_RELATED_OBJECTS: usize = 10;
@@ -128,6 +131,10 @@ impl<'s, 'a> Search<'s, 'a> {
             .filter(|remedy| !of(Blame::Evidence).chain(&suggested).any(|it| it == *remedy))
             .cloned()
             .collect();
+        if by_time_alone.len() > 1 && self.awaits_error() {
+            remedies.clear();
+            suspicion = None;
+        }
         let advisor = Advisor {
             index: self.index,
             finding: self.finding,
@@ -193,6 +200,16 @@ impl<'s, 'a> Search<'s, 'a> {
                 suspects.extend(stale);
             }
         }
+        if self.service().is_some() && finding.cause.is_measured() && suspects.is_empty() {
+            let callers = self
+                .affected()
+                .iter()
+                .filter(|it| it.namespace == finding.resource.namespace && it.has_rollouts());
+            let callers = callers
+                .filter_map(|it| index.workload(it))
+                .filter(|it| !super::is_store(it));
+            suspects.extend(callers.filter_map(|caller| self.outdated_address(caller, &[])));
+        }
         for suspect in suspects {
             self.keep_protections(suspect);
             if !self.keep_needed_memory(suspect) {
@@ -230,6 +247,15 @@ impl<'s, 'a> Search<'s, 'a> {
             distinct.retain(|it| !it.is_last_resort());
         }
         distinct
+    }
+
+    /// Returns whether a log can soon tell which of several changes is at fault.
+    fn awaits_error(&self) -> bool {
+        let finding = self.finding;
+        finding.cause.is_measured()
+            && self.topic.is_none()
+            && !finding.evidence.iter().any(|fact| fact.is_from_log())
+            && finding.since.is_some_and(|since| self.index.age(since) < ERROR_DELAY)
     }
 
     fn rules_out_rollback(&self) -> bool {
@@ -272,6 +298,9 @@ impl<'s, 'a> Search<'s, 'a> {
                 continue;
             }
             change.reason = self.reason(&change);
+            // The difference to the healthy state also has somebody's repair.
+            let is_later = change.is_of_template() && change.time.is_some_and(|time| self.onset.is_before(time));
+            change.blame.take_if(|_| is_later && self.finding.cause.is_measured());
             // The last author has not made the whole change, if the field was written twice.
             let last = self.differences.writes(&change).next();
             if last.is_some_and(|it| it.to == change.to && it.from != change.from) {

@@ -122,7 +122,7 @@ impl<'a> Search<'_, 'a> {
     }
 
     /// Returns the suspect for a client whose server has new pods or a new Service.
-    fn outdated_address(&self, client: &Workload<'a>, others: &[Suspect]) -> Option<Suspect> {
+    pub(super) fn outdated_address(&self, client: &Workload<'a>, others: &[Suspect]) -> Option<Suspect> {
         let (index, start) = (self.index, last_start(client)?);
         let renewals = self.dependencies(client).into_iter().filter_map(|object| {
             let Some(server) = index.workload(&object) else {
@@ -245,7 +245,7 @@ pub(super) fn last_start(workload: &Workload<'_>) -> Option<Timestamp> {
     starts.collect::<Option<Vec<_>>>()?.into_iter().max()
 }
 
-pub(super) fn is_store(workload: &Workload<'_>) -> bool {
+pub(crate) fn is_store(workload: &Workload<'_>) -> bool {
     let mut programs = workload
         .containers()
         .flat_map(|it| it.image.iter().chain(it.command.iter().flatten().take(1)));

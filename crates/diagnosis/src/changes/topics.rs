@@ -1,7 +1,10 @@
 //! The kinds of errors, each with the settings that can cause it.
 
 use super::Change;
-use crate::{Cause, Finding, settings::words};
+use crate::{
+    Cause, Finding,
+    settings::{Setting, words},
+};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Topic {
@@ -115,7 +118,12 @@ impl Topic {
         // Packets to a wrong address get no answer.
         let starts = starts.chain((self == Self::Delay).then_some(ADDRESS));
         let names = settings.iter().flat_map(|setting| &setting.name);
-        (starts.flat_map(str::split_whitespace)).any(|start| names.clone().any(|word| word.starts_with(start)))
+        // A flag of one letter does not tell which amount it sets.
+        let is_amount = |it: &Setting| {
+            matches!(&it.name[..], [flag] if flag.len() == 1) && it.value.starts_with(|c: char| c.is_ascii_digit())
+        };
+        (self.is_of_load() && settings.iter().any(is_amount))
+            || (starts.flat_map(str::split_whitespace)).any(|start| names.clone().any(|word| word.starts_with(start)))
             || (self == Self::Login && change.reopened_by_undo().is_some())
     }
 }

@@ -7,7 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use super::symptoms::{Level, LoggedError, OtherLines, Symptoms};
 use crate::{
     Cause, Change, Distance, FIELD_MANAGER, Facts, Fit, ResourceRef, Severity, Weight,
-    changes::{RecentChanges, Topic},
+    changes::{RecentChanges, Topic, is_store},
     graph::Relation,
     index::Index,
     metadata::created,
@@ -128,7 +128,15 @@ impl<'i, 'a> Trace<'i, 'a> {
             let is_fatal = logs::is_fatal_to_requests(&error.pattern.example) && !logs::is_database(workload);
             // An error that is as old as the pod is new if the pod is.
             let is_of_change = || change_before(changes, workload, error.level.start).is_some();
-            (error.is_new && !is_refused_login(workload, error) && !self.is_left_to_clients(workload, error))
+            let works = || {
+                matches!(error.other_lines, OtherLines::Continue)
+                    && self.serves_callers(workload)
+                    && logs::team_error(&self.index.cluster.log_rules, &error.pattern.example).is_none()
+            };
+            (error.is_new
+                && !works()
+                && !is_refused_login(workload, error)
+                && !self.is_left_to_clients(workload, error))
                 || (is_fatal && (error.level.has_risen() || is_of_change()))
         });
         let is_throttled = own.cpu.is_some_and(|cpu| {
@@ -414,9 +422,11 @@ fn weight_of_symptoms() -> Option<Weight> {
     weigh(&Facts::new(Fit::Possible, Distance::Own, None))
 }
 
-/// A database that refuses a login works as it should.
+/// A database or a broker that refuses a login works as it should.
 fn is_refused_login(workload: &Workload<'_>, error: &LoggedError<'_>) -> bool {
-    logs::cause(&error.pattern.example) == Some(Cause::DatabaseAuthenticationFailed) && logs::is_database(workload)
+    let line = &error.pattern.example;
+    (logs::cause(line) == Some(Cause::DatabaseAuthenticationFailed) || Topic::of_line(line) == Some(Topic::Login))
+        && is_store(workload)
 }
 
 /// Returns the last change of the template or the configuration of a workload shortly before a time.

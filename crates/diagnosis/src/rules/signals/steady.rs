@@ -102,13 +102,17 @@ impl<'a> Trace<'_, 'a> {
             .error
             .as_ref()
             .filter(|it| it.is_dominant && !it.is_new && own.failures.is_none())?;
+        (!self.serves_callers(workload) && !logs::is_database(workload)).then_some(error.pattern.time)
+    }
+
+    /// Returns whether the measured requests of all callers succeed.
+    pub(super) fn serves_callers(&self, workload: &Workload<'a>) -> bool {
         let callers = self.index.callers(&workload.resource).into_iter();
         let callers = callers.filter(|caller| caller.namespace == workload.resource.namespace);
         let measured = Vec::from_iter(callers.filter_map(|it| self.symptoms(it)).filter(|it| it.has_requests));
-        let works = !measured.is_empty()
+        !measured.is_empty()
             && measured
                 .iter()
-                .all(|it| it.start().is_none() && it.steady_failures.is_none());
-        (!works && !logs::is_database(workload)).then_some(error.pattern.time)
+                .all(|it| it.start().is_none() && it.steady_failures.is_none())
     }
 }
