@@ -334,6 +334,9 @@ pub struct IncidentChange {
     /// Absent if the change is only listed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub blame: Option<Blame>,
+    /// The change restricts access, so Opsdeck does not propose to undo it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub protects: bool,
 }
 
 impl IncidentChange {

@@ -36,6 +36,7 @@ pub static INSIGHTS: KindInfo = KindInfo {
         "blastRadiusPrediction",
         "generatedAt",
         "creationTimestamp",
+        "certainty",
     ],
     search: SearchFields {
         title: "/issueRef",

@@ -37,6 +37,7 @@ static QUESTION: LazyLock<Question> = LazyLock::new(|| {
         manager: None,
         reason: None,
         blame: None,
+        protects: false,
     };
     let facts = Facts {
         resource,

@@ -24,6 +24,8 @@ pub(super) struct Comparison<'a> {
     /// The position of the earlier revision among all, newest first.
     pub position: usize,
     pub changes: Vec<Change>,
+    /// The changes of the rollouts before the problem. `changes` also has later repairs.
+    pub before_problem: Vec<Change>,
     pub facts: Facts,
     pub verdict: Verdict,
     /// The failing pod of the current revision.
@@ -125,6 +127,11 @@ impl<'a> History<'_, 'a> {
             }
             let facts = self.facts(revision, rollout, &changes);
             let comparison = Comparison {
+                before_problem: steps
+                    .iter()
+                    .filter(|it| it.time.is_some_and(|time| !self.onset.is_before(time)))
+                    .cloned()
+                    .collect(),
                 revision: revision.number,
                 position,
                 verdict: self.verdict(position, rollout, &facts),

@@ -14,7 +14,7 @@ use super::{
     rollback::can_roll_back,
     timeline::{Rollout, Timeline},
 };
-use crate::{Cause, Distance, Facts, Fit, ResourceRef, index::Index, weigh, workload::Workload};
+use crate::{Cause, Distance, Facts, Fit, Reopening, ResourceRef, index::Index, weigh, workload::Workload};
 
 const MAX_CHANGES: usize = 5;
 
@@ -69,7 +69,7 @@ impl<'r, 'a> RecentChanges<'r, 'a> {
             .collect();
         let last = steps.iter().find(|step| !step.changes.iter().all(Change::is_restart));
         let suspect = last.filter(|_| can_roll_back(self.index, &workload.resource));
-        let suspect = suspect.and_then(|step| step.suspect(since));
+        let suspect = suspect.and_then(|step| step.suspect(workload, since));
 
         let is_recent = |change: &Change| change.time.is_some_and(|time| time <= since && !is_too_old(time));
         let config = UsedConfig::of(self.index, workload, Cause::UnknownCause).changes;
@@ -105,7 +105,7 @@ impl<'s, 'a> Step<'s, 'a> {
         })
     }
 
-    fn suspect(&self, since: Timestamp) -> Option<SuspectRollout> {
+    fn suspect(&self, workload: &Workload<'_>, since: Timestamp) -> Option<SuspectRollout> {
         let time = self.rollout.time.filter(|time| *time <= since)?;
         // An alert waits before it fires.
         weigh(&Facts {
@@ -116,7 +116,8 @@ impl<'s, 'a> Step<'s, 'a> {
         // Somebody had a reason to leave the revision before a rollback.
         let has_failed = self.rollout.is_rollback || self.earlier.was_at_fault || !self.earlier.failing_pods.is_empty();
         // Without an error, nothing tells a client's credential from that of a server.
-        if has_failed || self.changes.iter().any(|change| change.reopened_by_undo().is_some()) {
+        let mut reopenings = self.changes.iter().filter_map(Change::reopened_by_undo);
+        if has_failed || reopenings.any(|it| it != Reopening::Credential || !workload.services.is_empty()) {
             return None;
         }
         let changes = self.changes.iter().filter(|change| !change.is_restart());

@@ -146,7 +146,19 @@ impl<'a> Search<'_, 'a> {
             },
             |it| it.facts,
         );
-        let mut changes = suspected.map(|it| it.changes.clone()).unwrap_or_default();
+        let blamed = suspected.map(|it| {
+            let has_repair = it
+                .changes
+                .iter()
+                .filter_map(|change| change.time)
+                .any(|time| self.onset.is_before(time));
+            if has_repair && !it.before_problem.is_empty() {
+                &it.before_problem
+            } else {
+                &it.changes
+            }
+        });
+        let mut changes = blamed.cloned().unwrap_or_default();
         changes.retain(|change| relevance(self.finding, change) > Fit::Unrelated);
         changes.sort_by_cached_key(|change| Reverse((relevance(self.finding, change), change.time)));
         let (mut suspect, strategy) = (Suspect::new(facts, changes, Vec::new()), self.strategy(workload));

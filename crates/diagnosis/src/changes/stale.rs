@@ -147,7 +147,7 @@ impl<'a> Search<'_, 'a> {
             .filter_map(|pod| last_failure(index, client, name(&pod.metadata)))
             .max()
             .unwrap_or(index.now);
-        let names_lost_address = lines.into_iter().any(|fact| {
+        let names_lost_address = lines.clone().any(|fact| {
             let mut servers = hosts::servers(&fact.text).into_iter();
             servers
                 .any(|(host, _)| is_address(&host) && host.parse().is_ok_and(|it: std::net::Ipv4Addr| it.is_private()))
@@ -164,6 +164,7 @@ impl<'a> Search<'_, 'a> {
             Some(Topic::LostConnection) if is_new_program => Fit::Possible,
             Some(Topic::LostConnection) => Fit::Topical,
             Some(Topic::Address | Topic::Delay) | None if input.kind == "Service" => Fit::Topical,
+            None if lines.count() > 0 => return None,
             Some(Topic::Address | Topic::Delay) | None => Fit::Possible,
             Some(_) => return None,
         };

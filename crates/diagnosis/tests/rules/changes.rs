@@ -4,6 +4,7 @@ mod inspection;
 mod log_samples;
 mod logged;
 mod objects;
+mod restraint;
 mod revisions;
 mod weights;
 mod workload;

@@ -295,6 +295,7 @@ fn change(change: &Change) -> IncidentChange {
         manager: change.manager.clone(),
         reason: change.reason.clone(),
         blame: change.blame,
+        protects: change.protects,
     }
 }
 

@@ -188,7 +188,8 @@ fn rollback_always_needs_a_person() {
             let record = waiting::next(&proposed(&incident), &incident);
             let rollback = action(ActionType::RollbackDeployment, &[("toRevision", "1")]);
             assert_eq!(record.proposal.actions, [rollback]);
-            let reason = "The alert began 4 min after a rollout that changed the image. Only its time";
+            let reason =
+                "The alert began 4 min after a rollout that changed the image. The change is suspected by its time";
             assert!(record.proposal.reason.starts_with(reason), "{record:?}");
             assert_eq!(
                 (record.state, record.unsupported_since),

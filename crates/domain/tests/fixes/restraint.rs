@@ -56,7 +56,7 @@ fn blame_by_time_needs_person() {
         let edit = |it: &mut Finding| it.by_time_alone.extend(is_by_time.then(|| it.remedies[0].clone()));
         with_finding(edit, &[], |incident| {
             assert_eq!(
-                incident.next_proposals()[0].reason.contains("Only its time"),
+                incident.next_proposals()[0].reason.contains("its time alone"),
                 is_by_time
             );
             assert_eq!(

@@ -80,6 +80,7 @@ fn change(resource: ResourceRef, field: &str, from: &str, to: &str) -> IncidentC
         manager: None,
         reason: None,
         blame: None,
+        protects: false,
     }
 }
 
