@@ -9,6 +9,8 @@ use crate::{
     rules::CERTAIN,
 };
 
+const LIKELY: f32 = 0.8;
+
 /// Sets the certainty, and lowers the confidence to it. `blame` is that of the first suspect.
 pub(crate) fn judge(finding: &mut Finding, blame: Option<Blame>) {
     let info = finding.cause.info();
@@ -22,14 +24,24 @@ pub(crate) fn judge(finding: &mut Finding, blame: Option<Blame>) {
         && info.lacks == Lack::Nothing;
     let is_symptom = info.depth < Depth::Root && info.changes.is_general;
     let is_explained = fits_change
-        || (!finding.cause.is_measured() && has_own_error(finding))
+        || (!finding.cause.is_measured() && info.depth > Depth::Unknown && has_own_error(finding))
         || (!info.changes.direct.is_empty() && finding.confidence >= CERTAIN);
     let (certainty, highest) = if is_exact && is_reported && finding.confidence >= CERTAIN {
         (Certainty::Shown, 1.0)
     } else if is_symptom && !is_explained {
         (Certainty::Unknown, Finding::MIN_CONFIDENCE)
     } else {
-        (Certainty::Likely, 0.8)
+        (Certainty::Likely, LIKELY)
     };
     (finding.certainty, finding.confidence) = (certainty, finding.confidence.min(highest));
+}
+
+impl Finding {
+    /// Sets the certainty of a finding from a table or a log. Without the objects, nothing is shown.
+    #[must_use]
+    pub fn of_excerpt(mut self) -> Self {
+        self.confidence = self.confidence.min(LIKELY);
+        judge(&mut self, None);
+        self
+    }
 }

@@ -42,6 +42,9 @@ const TOKEN_SHAPES: &[&str] = &[
     r"(?P<keep>[{ ][A-Za-z]*(?:Password|Token|APIKey):)[^\s\\\x22'}]+",
     // Options of Redis, curl and MySQL
     r"(?P<keep>--(?:requirepass|masterauth) |redis-cli (?:[^\s\\\x22]+ )*?-a |curl (?:[^\s\\\x22]+ )*?(?:-u|--user) [^\s:\\\x22]+:|mysql[a-z]* (?:[^\s\\\x22]+ )*?-p)[^\s\\\x22']+",
+    // The same as lists of arguments
+    r"(?P<keep>mysql[a-z]*(?:\\*[\x22'], ?\\*[\x22'][^\s\\\x22']+)*?\\*[\x22'], ?\\*[\x22']-p)[^\s\\\x22']+",
+    r"(?P<keep>redis-cli(?:\\*[\x22'], ?\\*[\x22'][^\s\\\x22']+)*?\\*[\x22'], ?\\*[\x22']-a\\*[\x22'], ?\\*[\x22'])[^\s\\\x22']+",
     // JSON Web Token
     r"(?-u:\b)eyJ[A-Za-z0-9_-]+\.[A-Za-z0-9_-]+\.[A-Za-z0-9_-]*",
     // AWS, GitHub, GitLab, Google, Slack, Stripe, OpenAI and Anthropic, npm, PyPI, SendGrid, Vault
@@ -138,6 +141,11 @@ mod tests {
             ("redis-cli -h r -a x ping", "redis-cli -h r -a *** ping"),
             ("curl -s -u app:x host", "curl -s -u app:*** host"),
             ("mysql -uroot -px", "mysql -uroot -p***"),
+            (
+                "['mysqldump', '-uroot', '-px', 'shop']",
+                "['mysqldump', '-uroot', '-p***', 'shop']",
+            ),
+            ("['redis-cli', '-a', 'x']", "['redis-cli', '-a', '***']"),
             ("got eyJhbGci.eyJzdWIi.c-2_x", "got ***"),
             ("AKIAIOSFODNN7EXAMPLE denied", "*** denied"),
             ("ghp_abcdefghijklmnopqrstuvwxyz0123456789", "***"),

@@ -81,7 +81,8 @@ pub(super) fn parse<'a>(line: &'a str, namespace: &str) -> Option<Row<'a>> {
     if before.is_empty() && is_age(&next) {
         return Some((None, Event::parse(line)?));
     }
-    // People shorten a row by its age. Then only a reason such as `FailedMount` tells it from a log.
+    // People shorten a row by its age. Then only a reason such as `FailedMount` tells it
+    // from a log.
     let is_reason = reason.chars().all(char::is_alphabetic)
         && reason.contains(char::is_lowercase)
         && reason.matches(char::is_uppercase).count() > 1;

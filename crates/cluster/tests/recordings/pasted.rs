@@ -355,3 +355,23 @@ fn described_pod_that_failed_is_reported() {
         );
     }
 }
+
+#[test]
+fn cut_state_is_a_problem_and_a_reconnect_is_none() {
+    let refused = "ERROR dial tcp 10.96.0.7:5432: connect: connection refused";
+    for (lines, cause) in [
+        (
+            ["  Last State:  Terminated", "    Reason:    OOMKilled"],
+            Some(Cause::OutOfMemory),
+        ),
+        ([refused, "INFO connected to database"], None),
+        (
+            ["INFO connected to database", refused],
+            Some(Cause::DatabaseUnreachable),
+        ),
+    ] {
+        let finding =
+            opsdeck_diagnosis::diagnose_log(Default::default(), &lines.map(String::from), &Default::default());
+        assert_eq!(finding.map(|it| it.cause), cause, "{lines:?}");
+    }
+}

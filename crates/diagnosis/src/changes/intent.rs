@@ -120,7 +120,8 @@ impl<'a> Search<'_, 'a> {
                 || self.refuses(changed))
     }
 
-    /// Returns whether the errors fit a workload that refuses its clients, and not one that is refused.
+    /// Returns whether the errors fit a workload that refuses its clients, and not one that
+    /// is refused.
     pub(super) fn refuses(&self, workload: &Workload<'a>) -> bool {
         let (finding, own) = (self.finding, &workload.resource);
         let is_own =

@@ -34,7 +34,8 @@ pub(super) fn rollouts<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Ch
     let revisions = revisions::of(index, workload);
     let timeline = Timeline::new(workload, &revisions);
     let steps = revisions.iter().enumerate().filter_map(|(position, revision)| {
-        // A rollback moves a revision to the end, so the next older one need not be the replaced one.
+        // A rollback moves a revision to the end, so the next older one need not be the
+        // replaced one.
         let replaced = match revision.number {
             Some(number) => revisions.iter().find(|it| it.has_had_number(number.saturating_sub(1))),
             None => revisions.get(position + 1),

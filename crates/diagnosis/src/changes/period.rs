@@ -50,7 +50,8 @@ impl Onset {
         self.earliest.is_some()
     }
 
-    /// Returns the time from a change to the problem. It is negative only if the problem is surely older.
+    /// Returns the time from a change to the problem. It is negative only if the problem is
+    /// surely older.
     pub(super) fn healthy_time(self, change: Timestamp) -> Option<SignedDuration> {
         if change > self.latest {
             return Some(self.latest.duration_since(change));
@@ -58,7 +59,8 @@ impl Onset {
         Some(self.earliest?.duration_since(change).max(SignedDuration::ZERO))
     }
 
-    /// Returns when the first pod with a change began to serve, if that was soon and before the problem.
+    /// Returns when the first pod with a change began to serve, if that was soon and before
+    /// the problem.
     pub(super) fn effect_of(self, workload: &Workload<'_>, change: Timestamp, max_delay: SignedDuration) -> Timestamp {
         let new = workload
             .pods

@@ -110,7 +110,8 @@ pub(super) fn is_harmless(finding: &Finding, change: &Change) -> bool {
             || (is_cosmetic(change) && !can_be_of_log && !mentions(finding, "level")))
 }
 
-/// Lowers a fit that rests on time alone, if the settings have worked and the error is about others.
+/// Lowers a fit that rests on time alone, if the settings have worked and the error is
+/// about others.
 pub(super) fn after_healthy_time(finding: &Finding, fit: Fit, changes: &[Change], time: Option<SignedDuration>) -> Fit {
     let is_off_topic = Topic::of(finding).is_some_and(|topic| {
         // New code can leak, or fail to renew a token or a connection.

@@ -43,7 +43,8 @@ impl<'a> Search<'_, 'a> {
         let mut objects = std::collections::BTreeSet::from_iter(self.affected().iter().cloned());
         objects.insert(own.resource.clone());
         let failing = objects.clone();
-        // Either side can have the old credential or certificate. A healthy one needs a link to the error.
+        // Either side can have the old credential or certificate. A healthy one needs a
+        // link to the error.
         if matches!(self.topic, Some(Topic::Login | Topic::Tls)) {
             objects.extend(self.finding.blames.iter().flat_map(|it| index.with_backends(it)));
             let shares_config = |other: &ResourceRef| {

@@ -116,7 +116,8 @@ impl Baseline {
         if readings.iter().any(|reading| reading.flaw(has_new_traffic).is_some()) {
             let explained = self.explained_by_other_problems(scope, diagnosed, fixed_at);
             readings.retain(|reading| {
-                // The errors of another problem are part of the level before the fix. They rise only
+                // The errors of another problem are part of the level before the fix. They
+                // rise only
                 // if more requests reach it.
                 let may_have_risen =
                     !has_new_traffic && reading.value.is_none_or(|value| reading.exceeds_earlier(value));

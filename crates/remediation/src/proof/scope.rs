@@ -166,7 +166,8 @@ impl Scope {
             || finding.signals.iter().any(|(object, _)| self.is_healthy_caller(object))
     }
 
-    /// Returns whether an object of the problem's namespace needs a changed one, and had no problem.
+    /// Returns whether an object of the problem's namespace needs a changed one, and had no
+    /// problem.
     pub(super) fn is_healthy_caller(&self, object: &ResourceRef) -> bool {
         object.namespace == self.problem.namespace && self.dependents.contains(object)
     }

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::{
     Run,
     deciding::{Weight, weight},
-    deciding_quote, explain, fix_for_error,
+    deciding_quote, explain, fix_for_error, is_connection_error,
     lines::{is_usage, level, split_time},
 };
 use crate::{
@@ -38,6 +38,10 @@ pub fn is_log(lines: &[String], rules: &LogRules) -> bool {
 
 /// Returns the error at the end of a log. The finding says nothing about the state of a pod.
 pub fn diagnose_log(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Finding> {
+    if let Some(finding) = ended_container(&resource, lines, "OOMKilled", Cause::OutOfMemory) {
+        return Some(finding);
+    }
+    let lines = &without_overcome_errors(lines);
     // The rules read a log through its container, so it gets one of which nothing else is known.
     let status = json!({"containerStatuses": [{"name": CONTAINER, "state": {"running": {}}}]});
     let mut cluster = Cluster {
@@ -66,7 +70,8 @@ pub fn diagnose_log(resource: ResourceRef, lines: &[String], rules: &LogRules) -
             let Some(quote) = deciding_quote(index, &container, Run::Current)
                 .filter(|quote| quote.is_error || is_usage(&quote.evidence.text))
             else {
-                return failed_requests(resource, lines);
+                let crash = ended_container(&resource, lines, "CrashLoopBackOff", Cause::ApplicationCrash);
+                return crash.or_else(|| failed_requests(resource, lines));
             };
             let detail = "The log reports an error near its end.";
             let finding = Finding::new(Cause::UnknownCause, resource, Severity::Medium, detail);
@@ -78,6 +83,39 @@ pub fn diagnose_log(resource: ResourceRef, lines: &[String], rules: &LogRules) -
         .named("log")
         .at(quote.time);
     Some(finding.evidence([evidence]).fix(Fix::new(advice)))
+}
+
+/// Leaves out the failed connections before a line that tells of a successful one.
+fn without_overcome_errors(lines: &[String]) -> Vec<String> {
+    let is_success = |line: &String| {
+        let lower = line.to_lowercase();
+        weight(split_time(line).1) == Weight::None
+            && !lower.contains("not ")
+            && [" connected to", "reconnected", "connection established"]
+                .iter()
+                .any(|text| lower.contains(text))
+    };
+    let (before, after) = lines.split_at(lines.iter().rposition(is_success).unwrap_or(0));
+    before
+        .iter()
+        .filter(|line| !is_connection_error(line))
+        .chain(after)
+        .cloned()
+        .collect()
+}
+
+/// Reads the state of a container that was cut out of `kubectl describe`.
+fn ended_container(resource: &ResourceRef, lines: &[String], reason: &str, cause: Cause) -> Option<Finding> {
+    let is_state = |pair: &[String]| pair[0].contains("State:") && pair[1].split_whitespace().eq(["Reason:", reason]);
+    lines.windows(2).find(|pair| is_state(pair))?;
+    let finding = Finding::new(
+        cause,
+        resource.clone(),
+        Severity::Medium,
+        "The text has the state of a container that has ended.",
+    );
+    let fix = Fix::new("Paste the whole output of kubectl describe pod, and the log of the last run.");
+    Some(finding.evidence([Evidence::status(resource.clone(), reason)]).fix(fix))
 }
 
 fn failed_requests(resource: ResourceRef, lines: &[String]) -> Option<Finding> {

@@ -19,7 +19,8 @@ use crate::{
 const AT_CPU_LIMIT: f64 = 0.9;
 /// Near its memory limit, a container loses its page cache, and collects garbage more often.
 const AT_MEMORY_LIMIT: f64 = 0.95;
-/// A rise is steep if the use reaches one of these shares of the limit, and has grown by its factor.
+/// A rise is steep if the use reaches one of these shares of the limit, and has grown by
+/// its factor.
 const STEEP_RISES: [(f64, f64); 2] = [(0.5, 2.2), (0.2, 4.0)];
 const MIN_SURGE_SECONDS: i64 = 45;
 /// During a steep rise, requests count as slower from this factor and these seconds.
