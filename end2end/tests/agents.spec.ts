@@ -50,6 +50,8 @@ test("agent proposes, person approves, fix is proven", async ({ page }) => {
   expect(fix.diff).toContainEqual(expect.stringMatching(/^\+.*fare-search:5.14.0/));
   await expect(card).toContainText(reason);
   await expect(confirm).toBeHidden();
+  // The first fix is withdrawn in a write of its own.
+  await expect(approve).toHaveCount(1);
   await approve.click();
   await confirm.click();
   expect(await agent.call("wait_for_fix", { fix: fix.fix, namespace: fix.namespace })).toMatchObject({ outcome: "proven" });

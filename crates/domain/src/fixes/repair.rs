@@ -26,7 +26,9 @@ impl<'a> Incident<'a> {
         let steps = self.plans().flat_map(|plan| &plan.record.steps);
         let mut writes = steps.filter(|step| matches!(step.kind, StepKind::Applied | StepKind::Reverted));
         let is_own = writes.any(|step| step.at.duration_since(edit.time).abs() <= OWN_WRITE_TIME);
-        let is_later = edit.time.duration_since(start) > TOLERANCE && Some(edit.time) > issue.created();
+        // The creation time has no fraction, and the cause can be of the same second.
+        let is_later = edit.time.duration_since(start) > TOLERANCE
+            && Some(crate::object::whole_second(edit.time)) > issue.created();
         (is_later && !is_own).then_some(edit)
     }
 

@@ -144,3 +144,26 @@ fn only_requests_switch_authentication_off() {
         });
     }
 }
+
+#[test]
+fn change_in_second_of_opening_is_no_repair() {
+    let time = ago(1) + SignedDuration::from_millis(300);
+    let edit = |it: &mut Finding| {
+        it.situation.edit = Some(Edit {
+            resource: settings(),
+            time,
+        })
+    };
+    with_finding(edit, &[], |incident| {
+        let mut issue = incident.issue.unwrap().clone();
+        issue.metadata.creation_timestamp = serde_json::from_value(json!(ago(1))).unwrap();
+        with_incident(&[], |other| {
+            let opened = Incident {
+                issue: Some(&issue),
+                observed: incident.observed,
+                ..other
+            };
+            assert_eq!(opened.next_proposals().len(), 1);
+        });
+    });
+}
