@@ -125,8 +125,11 @@ fn affordable_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, lim
     let (index, workload) = (pod.index, pod.workload);
     let present = quantity::bytes(limit)?;
     // The pods can have had a higher limit before.
-    let start = workload.pods.iter().filter_map(|pod| created(&pod.metadata)).max();
-    let used = start.and_then(|start| measured_memory(index, workload, start));
+    let sets = index.replica_sets(&workload.resource).iter().map(|set| &set.metadata);
+    let starts = sets
+        .chain(workload.pods.iter().map(|pod| &pod.metadata))
+        .filter_map(created);
+    let used = starts.filter_map(|start| measured_memory(index, workload, start)).max();
     let needed = used.unwrap_or(0).max(present);
     let wanted = doubled(&needed.to_string());
     let nodes = workload
