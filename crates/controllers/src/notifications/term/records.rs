@@ -50,7 +50,8 @@ pub(super) struct RecordWrite {
     severity: Severity,
     /// The number of attempts in the memory that the record has.
     attempts: usize,
-    is_deleted: bool,
+    /// The deleted Issue that the written one has replaced. A deletion during the write is another.
+    replaced: Option<Arc<Issue>>,
 }
 
 pub(super) fn incident<'a>(issue: &'a Issue, snapshot: &'a Snapshot, now: Timestamp) -> Incident<'a> {
@@ -132,15 +133,15 @@ impl Term<'_> {
     fn reconcile(&mut self, key: IncidentKey, snapshot: &Snapshot, now: Timestamp) -> Option<Next> {
         let issue = self.issue(&key, snapshot);
         let memory = self.memories.entry(key.clone()).or_default();
+        let is_deleted = snapshot.get::<Issue>(&key.0, &key.1).is_none();
         let mut write = RecordWrite {
             key: key.clone(),
             record: DeliveryRecord::default(),
             severity: Severity::default(),
             attempts: memory.attempts.len(),
-            is_deleted: snapshot.get::<Issue>(&key.0, &key.1).is_none(),
+            replaced: memory.deleted.clone().filter(|_| !is_deleted),
         };
         let current = (snapshot.table::<Issue>().get(&key.0, &key.1)).map(|row| row.object.clone());
-        let is_deleted = write.is_deleted;
         let written = memory.written.as_ref().filter(|_| is_deleted).cloned();
         let stored = written
             .or_else(|| Some(DeliveryRecord::of(issue.as_ref()?)))
@@ -233,7 +234,9 @@ impl Term<'_> {
         for lane in self.lanes.values_mut() {
             lane.set(&write.key, &write.record, &write.severity);
         }
-        memory.deleted.take_if(|_| !write.is_deleted);
+        memory
+            .deleted
+            .take_if(|deleted| write.replaced.is_some_and(|it| Arc::ptr_eq(&it, deleted)));
         memory.written = Some(write.record);
     }
 }
