@@ -162,6 +162,10 @@ fn demands_login(setting: &Setting) -> Option<bool> {
 }
 
 pub(crate) fn is_credential(setting: &Setting) -> bool {
+    // The name of the variable tells what a key of a ConfigMap is.
+    if setting.section.windows(2).any(|pair| pair == ["config", "map"]) {
+        return false;
+    }
     let is_suffix = |word: &&str| matches!(*word, "file" | "hash" | "name" | "ref" | "txt" | "value");
     let names = [&setting.name, &setting.section].map(|name| name.iter().rev().map(String::as_str));
     let is_named = names.into_iter().any(|name| {

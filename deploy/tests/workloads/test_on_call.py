@@ -81,7 +81,11 @@ def test_next_questions_are_answered(release: Release, slack_app: SlackApp) -> N
     wait_for(lambda: stage("web"), None)
 
     # A problem that returns within ten minutes would reopen the incident.
-    earlier = {"status": {"resolvedAt": f"{datetime.now(UTC) - timedelta(hours=1):%FT%TZ}"}}
+    ended = f"{datetime.now(UTC) - timedelta(hours=1):%FT%TZ}"
+    conditions = json.loads(kubectl(f"get issue {first} --output json"))["status"]["conditions"]
+    # An ending counts only for the resolution that has its time.
+    conditions = [condition | {"lastTransitionTime": ended, "message": ""} for condition in conditions]
+    earlier = {"status": {"resolvedAt": ended, "conditions": conditions}}
     kubectl(f"patch issue {first} --subresource status --type merge --patch '{json.dumps(earlier)}'")
     kubectl("set env deployment/front BANNER=closed")
     kubectl("set env deployment/web MODE=trial")

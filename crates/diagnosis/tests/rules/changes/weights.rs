@@ -99,6 +99,12 @@ fn reopening_is_found_in_any_syntax() {
         ),
         ("env[AUTH_ENABLED].value", "false", "true", None),
         ("env[AUTH_URL]", "http://auth", "", None),
+        (
+            "env[MODE].valueFrom",
+            "",
+            r#"{"configMapKeyRef":{"key":"MODE","name":"web"}}"#,
+            None,
+        ),
         ("env[TOKEN_TTL].value", "5", "500", None),
         (
             "data[site.conf]",
