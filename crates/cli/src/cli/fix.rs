@@ -150,12 +150,21 @@ async fn connect<'a>(
     let rules = args.rules.open()?.subscribe();
     let executor = Executor::connect(&access).await?;
     let mut scope = Scope::new(selected, args.object.as_ref(), executor.client.default_namespace());
-    let watches = read_cluster(&access, scope.namespace.as_slice(), ReadMode::Watch).await?;
+    let mut watches = read_cluster(&access, scope.namespace.as_slice(), ReadMode::Watch).await?;
     // A user who may not read all namespaces gets that of the context.
     scope.namespace = watches.namespaces().first().cloned();
     let cluster = watches.cluster();
     check_namespace(&cluster, scope.namespace.as_deref())?;
     scope.check_object(&cluster)?;
+    // Only its clients in other namespaces show that the cluster DNS fails.
+    if scope
+        .object()
+        .is_some_and(|it| it.namespace == opsdeck_diagnosis::DNS_NAMESPACE && it.name.ends_with("dns"))
+        && let Ok(all) = read_cluster(&access, &[], ReadMode::Watch).await
+        && all.namespaces().is_empty()
+    {
+        watches = all;
+    }
     output.start(watches.context.as_deref(), &scope);
     let installation = Installation::find(executor.client.clone(), args.fixes_secret.clone()).await;
     let installation = installation.or_else(|error| {

@@ -50,8 +50,8 @@ fn namespaces_with<K: BuiltInKind>(list: &ObjectList<K>, name: &str) -> Vec<Stri
 }
 
 /// Returns the object that KIND/NAME must name to confirm a fix: the target, or else the object of
-/// the problem if it is in the same namespace.
-pub(super) fn confirming_object<'a>(fix: &'a PreparedFix, problem: &'a ResourceRef) -> Option<&'a ResourceRef> {
+/// the problem if it is in the same namespace. An affected workload stands for a missing one.
+pub(super) fn confirming_object<'a>(fix: &'a PreparedFix, problem: &'a Finding) -> Option<&'a ResourceRef> {
     let is_missing = |object: &ResourceRef| {
         let mut created = fix
             .operations
@@ -59,10 +59,14 @@ pub(super) fn confirming_object<'a>(fix: &'a PreparedFix, problem: &'a ResourceR
             .filter(|it| matches!(it.request, Request::Create { .. }));
         created.any(|it| it.object.kind == object.kind && it.object.name == object.name)
     };
-    [&fix.target, problem].into_iter().find(|object| {
-        let has_known_kind = object.group.is_empty() && KINDS.iter().any(|kind| kind.name == object.kind);
-        has_known_kind && object.namespace == fix.target.namespace && !is_missing(object)
-    })
+    let affected = problem.affected.iter().filter(|_| is_missing(&problem.resource));
+    [&fix.target, &problem.resource]
+        .into_iter()
+        .chain(affected)
+        .find(|object| {
+            let has_known_kind = object.group.is_empty() && KINDS.iter().any(|kind| kind.name == object.kind);
+            has_known_kind && object.namespace == fix.target.namespace && !is_missing(object)
+        })
 }
 
 /// The argument KIND/NAME.

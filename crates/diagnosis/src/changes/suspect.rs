@@ -67,6 +67,8 @@ pub(super) fn rank(suspects: Vec<Suspect>) -> (Vec<(Blame, Suspect)>, Vec<Change
     let (best, is_own, has_remedy) = (*best, first.is_own(), !first.remedies.is_empty());
     let is_limit = first.changes.is_empty() && !has_remedy;
     let is_protection = first.protection().is_some();
+    // An operator writes the template, after a change of its custom resource.
+    let may_be_effect = best.blame == Blame::Time || first.changes.iter().any(Change::is_of_template);
     let (mut blamed, mut outweighed) = (Vec::new(), Vec::new());
     for (weight, mut suspect) in weighed {
         let is_near = weight.score + MAX_LAG >= best.score && weight.blame >= best.blame;
@@ -77,7 +79,7 @@ pub(super) fn rank(suspects: Vec<Suspect>) -> (Vec<(Blame, Suspect)>, Vec<Change
             _ if is_limit => true,
             // One release can break several objects of a workload.
             _ if is_own && has_remedy => suspect.is_own() || (is_near && best.blame == Blame::Time),
-            _ => is_near || (is_own && suspect.is_own() && !is_protection && best.blame == Blame::Time),
+            _ => is_near || (is_own && suspect.is_own() && !is_protection && may_be_effect),
         };
         if is_blamed {
             suspect.changes.iter_mut().for_each(|it| it.blame = Some(weight.blame));

@@ -307,7 +307,7 @@ impl<'a> Session<'a> {
         }
         let (object, is_alternative) = (&problem.finding.resource, problem.offers > 1);
         let is_serving = problem.finding.cause.is_measured();
-        let name = scope::confirming_object(fix, object);
+        let name = scope::confirming_object(fix, &problem.finding);
         let reason = match &fix.owner {
             _ if name.is_some() && self.scope.object() == name => return None,
             Some(owner) => format!("{owner} manages the object"),
