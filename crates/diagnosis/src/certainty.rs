@@ -37,7 +37,7 @@ pub(crate) fn judge(finding: &mut Finding, blame: Option<Blame>) {
 }
 
 impl Finding {
-    /// Sets the certainty of a finding from a table or a log. Without the objects, nothing is shown.
+    /// Sets the certainty of a finding from a pasted table or log, which is at most likely.
     #[must_use]
     pub fn of_excerpt(mut self) -> Self {
         self.confidence = self.confidence.min(LIKELY);

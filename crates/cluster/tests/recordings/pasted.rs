@@ -357,7 +357,7 @@ fn described_pod_that_failed_is_reported() {
 }
 
 #[test]
-fn cut_state_is_a_problem_and_a_reconnect_is_none() {
+fn excerpts_report_only_lasting_failures() {
     let refused = "ERROR dial tcp 10.96.0.7:5432: connect: connection refused";
     for (lines, cause) in [
         (

@@ -122,7 +122,7 @@ impl<'a> Search<'_, 'a> {
         }
         users.extend(self.affected().iter().map(|user| (user, own.clone())));
         users.retain(|user, _| user.namespace == own.namespace && *user != own && !called.contains(*user));
-        let is_active = |user: &ResourceRef| index.workload(user).is_some_and(|it| self.has_news(it));
+        let is_active = |user: &ResourceRef| index.workload(user).is_some_and(|it| self.may_have_changed(it));
         let active = users.into_iter().filter(|(user, _)| is_active(user));
         active
             .take(MAX_NEIGHBORS)
@@ -131,7 +131,7 @@ impl<'a> Search<'_, 'a> {
     }
 
     /// Spares the comparison of templates for the many workloads that have not changed.
-    fn has_news(&self, workload: &Workload<'a>) -> bool {
+    fn may_have_changed(&self, workload: &Workload<'a>) -> bool {
         let rollout = revisions::of(self.index, workload)
             .first()
             .and_then(|it| it.rolled_out());
@@ -150,7 +150,7 @@ impl<'a> Search<'_, 'a> {
     fn of_other(&self, workload: &Workload<'a>) -> Vec<Suspect> {
         let mut suspects = self.recalled(&[workload]);
         let has_template = suspects.iter().flat_map(|it| &it.changes).any(Change::is_of_template);
-        if !has_template && self.has_news(workload) {
+        if !has_template && self.may_have_changed(workload) {
             suspects.extend(self.rollout_of_other(workload));
         }
         suspects

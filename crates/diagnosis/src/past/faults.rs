@@ -10,7 +10,7 @@ use crate::{Cause, Diagnosis, Finding, ResourceRef, Severity};
 const MAX_GAP: SignedDuration = SignedDuration::from_secs(20);
 const REVISION_RETENTION: SignedDuration = SignedDuration::from_hours(24);
 /// A blamed revision that serves for this long without a problem was not at fault.
-const ACQUITTAL_TIME: SignedDuration = SignedDuration::from_mins(5);
+const HEALTHY_TIME: SignedDuration = SignedDuration::from_mins(5);
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Faults {
@@ -56,7 +56,7 @@ impl Faults {
                 .any(|it| it.resource == *workload && it.is_relevant());
             revisions.retain(|name, blamed| {
                 let works = !has_problem && serves(workload, name);
-                now.duration_since(*blamed) < if works { ACQUITTAL_TIME } else { REVISION_RETENTION }
+                now.duration_since(*blamed) < if works { HEALTHY_TIME } else { REVISION_RETENTION }
             });
             !revisions.is_empty()
         });

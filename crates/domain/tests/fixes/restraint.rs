@@ -146,7 +146,7 @@ fn only_requests_switch_authentication_off() {
 }
 
 #[test]
-fn change_in_second_of_opening_is_no_repair() {
+fn change_at_opening_is_no_repair() {
     let time = ago(1) + SignedDuration::from_millis(300);
     let edit = |it: &mut Finding| {
         it.situation.edit = Some(Edit {

@@ -71,7 +71,7 @@ fn no_limit_is_below_the_measured_use() {
 }
 
 #[test]
-fn last_writer_is_no_author_of_earlier_values() {
+fn overwritten_value_has_no_author() {
     let workload =
         released()
             .set(2, "image", "shop/web:3".into())

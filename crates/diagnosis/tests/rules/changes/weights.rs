@@ -32,7 +32,7 @@ fn fit_and_nearness_outweigh_distance() {
 }
 
 #[test]
-fn working_old_pods_are_evidence_at_any_age() {
+fn working_old_pods_outweigh_age() {
     let old = Facts {
         splits_pods: true,
         ..facts(Fit::Possible, Distance::Own, 90_000)
