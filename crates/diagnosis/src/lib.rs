@@ -78,7 +78,7 @@ pub use crate::{
     load::InvalidField,
     metadata::{IGNORE_ANNOTATION, REVISION_ANNOTATION},
     past::Past,
-    pod::{has_restarted, ready_since},
+    pod::{PERMANENT_ERRORS, has_restarted, ready_since},
     profile::{ListedWorkload, Profile, list_workloads, profile},
     readings::{add_workload_states, log_coverage, nodes_to_sample},
     recoveries::Recoveries,

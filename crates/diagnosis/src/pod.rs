@@ -15,6 +15,16 @@ use crate::{
 
 pub(crate) const DEFAULT_SCHEDULER: &str = "default-scheduler";
 
+/// Reasons of a waiting container that do not end by themselves.
+pub const PERMANENT_ERRORS: &[&str] = &[
+    "CreateContainerConfigError",
+    "CreateContainerError",
+    "ErrImageNeverPull",
+    "ErrImagePull",
+    "ImagePullBackOff",
+    "InvalidImageName",
+];
+
 /// A container of a pod with its reported status.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ContainerView<'a> {

@@ -11,7 +11,7 @@ use crate::{
     Cause, FIELD_MANAGER, ResourceRef,
     index::Index,
     metadata::created,
-    pod::{containers, ready_since},
+    pod::{PERMANENT_ERRORS, containers, ready_since},
     waiting::after,
 };
 
@@ -22,14 +22,6 @@ const MAX_OPEN_TIME: SignedDuration = SignedDuration::from_mins(10);
 /// Configuration with more writes in [`ROUTINE_PERIOD`] is the state of a program.
 const MAX_WRITES: usize = 5;
 const ROUTINE_PERIOD: SignedDuration = SignedDuration::from_hours(1);
-const START_FAILURES: [&str; 6] = [
-    "CreateContainerConfigError",
-    "CreateContainerError",
-    "ErrImageNeverPull",
-    "ErrImagePull",
-    "ImagePullBackOff",
-    "InvalidImageName",
-];
 
 /// A change that is still rolling out or showing its effect. Scaling, restarts and the writes of
 /// Opsdeck are none.
@@ -86,7 +78,7 @@ fn open_until(changed: Timestamp, pods: &[(Timestamp, &Pod)]) -> Option<Timestam
     let mut until = after(changed, EFFECT_TIME);
     for (created, pod) in pods.iter().filter(|(created, _)| *created >= changed) {
         // A healthy container can crash once, for example before its sidecar is ready.
-        if containers(pod).any(|it| it.status.restart_count > 1 || START_FAILURES.contains(&it.waiting_reason())) {
+        if containers(pod).any(|it| it.status.restart_count > 1 || PERMANENT_ERRORS.contains(&it.waiting_reason())) {
             return None;
         }
         if *created <= until {

@@ -52,16 +52,21 @@ pub(super) fn evict(builder: &mut Builder<'_>, title: Phrase, pod: &Value) {
     builder.add(title, pod, Request::Evict, replacement(pod), false);
 }
 
-fn delete_selected<'a>(builder: &mut Builder<'a>, input: Input<'_>, force: bool) -> Result<&'a Value, Stop> {
-    let target = builder.target()?;
-    let pods = builder.objects.pods(&target)?;
-    let pod = select(&pods, &target, input)?;
+fn require_controller(pod: &Value) -> Result<(), Stop> {
     if pod.controller().is_none() {
         return refuse(format!(
             "No controller would replace {}. Delete it yourself.",
             pod.label()
         ));
     }
+    Ok(())
+}
+
+fn delete_selected<'a>(builder: &mut Builder<'a>, input: Input<'_>, force: bool) -> Result<&'a Value, Stop> {
+    let target = builder.target()?;
+    let pods = builder.objects.pods(&target)?;
+    let pod = select(&pods, &target, input)?;
+    require_controller(pod)?;
     let is_named = input.get("pod").is_some() || matches!(target.kind(), "Pod" | "DaemonSet");
     if !is_named && pods.iter().filter(|pod| !pod.is_terminating()).count() == 1 {
         return refuse(format!(
@@ -92,12 +97,7 @@ pub(super) fn replace(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(),
     let target = builder.target()?;
     let pods = builder.objects.pods(&target)?;
     let pod = select(&pods, &target, input)?;
-    if pod.controller().is_none() {
-        return refuse(format!(
-            "No controller would replace {}. Delete it yourself.",
-            pod.label()
-        ));
-    }
+    require_controller(pod)?;
     budgets::protects(pod, builder.objects)?;
     builder.require_person(Caution::UnprovenValue);
     builder.fix.availability = Some(builder.fix.phrases.add(availability::without_pods(&pods, &[pod])));

@@ -8,21 +8,12 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
-use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding, ResourceRef, callers, dependents};
+use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding, PERMANENT_ERRORS, ResourceRef, callers, dependents};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// Bounds the size of a stored proof.
 const MAX_DEPENDENTS: usize = 100;
-/// Reasons of a waiting container that do not end by themselves.
-const PERMANENT_ERRORS: &[&str] = &[
-    "CreateContainerConfigError",
-    "CreateContainerError",
-    "ErrImageNeverPull",
-    "ErrImagePull",
-    "ImagePullBackOff",
-    "InvalidImageName",
-];
 /// A healthy container can crash once, for example before its sidecar is ready.
 const MAX_RESTARTS: i32 = 1;
 /// The pods from before a fix can run for this long after it.
