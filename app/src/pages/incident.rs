@@ -33,7 +33,7 @@ use crate::{
         plan::plan_panel,
         post_mortem::post_mortem_panel,
         related_objects::{incident_timeline, issue_query, load_plans},
-        resource::{ApiResource, transition, use_api, use_api_with, use_spec},
+        resource::{ApiResource, quiet_transition, transition, use_api, use_api_with, use_spec},
         state_history::state_history,
         timeline::Timeline,
     },
@@ -113,24 +113,18 @@ pub(crate) fn Incident() -> impl IntoView {
     });
     let calendars: ApiResource<List<OnCall>> = use_api(|| "/oncall".into());
     let diagnosis: ApiResource<Single<DiagnosisStatus>> = use_api(|| "/diagnosis".into());
-    view! {
-        {title_view}
-        {transition(move || async move {
-            let incident = incident.get().await;
-            tab_title.set(incident.as_ref().map_or_else(|_| object.get_untracked().1, headline));
-            let incident = match incident {
-                Ok(incident) => incident,
-                Err(error) => return missing(&INCIDENTS, &object.get_untracked(), tr("this incident"), tr("All incidents"), error),
-            };
-            let mut errors = Vec::new();
-            let details = IncidentDetails {
-                incident,
+    let details = move || async move {
+let incident = incident.get().await?;
+let mut errors = Vec::new();
+let mut insights = loaded(tr("the AI insights"), insights.get().await.map(|list| list.items), &mut errors);
+insights.retain(|insight| insight.provider != RUN_PROVIDER);
+Ok(IncidentDetails { incident,
                 diagnosis: loaded(tr("the diagnosis"), report.get().await, &mut errors),
                 notifications: loaded(tr("the notifications"), notifications.get().await, &mut errors),
                 explanations: loaded(tr("the explanations"), explanations.get().await, &mut errors),
                 runs: runs.get().await.unwrap_or_default(),
                 fixes: loaded(tr("the fixes"), fixes.get().await, &mut errors),
-                insights: loaded(tr("the AI insights"), insights.get().await.map(|list| list.items), &mut errors),
+                insights,
                 plans: loaded(tr("the fixes"), plans.get().await, &mut errors),
                 approvals: loaded(tr("the approvals"), approvals.get().await.map(|list| list.items), &mut errors),
                 post_mortems: loaded(tr("the post-mortems"), post_mortems.get().await.map(|list| list.items), &mut errors),
@@ -138,10 +132,21 @@ pub(crate) fn Incident() -> impl IntoView {
                 history: history.get().await.map(|list| list.items).unwrap_or_default(),
                 audit: audit.get().await.map(|list| list.items).unwrap_or_default(),
                 of_resource: of_resource.get().await.unwrap_or_default(),
-                errors,
-            };
-            details_view(details)
-        })}
+ errors })
+    };
+    let failure = transition(move || async move {
+        let (details, object) = (details().await, object.get_untracked());
+        tab_title.set(details.as_ref().map_or_else(|_| object.1.clone(), |it| headline(&it.incident)));
+        let missing = |error| missing(&INCIDENTS, &object, tr("this incident"), tr("All incidents"), error);
+        details.err().map(missing).into_any()
+    });
+    // Hydration yields between the sections. Each waits for all data, so that they change together.
+    let section = |view: fn(&IncidentDetails) -> AnyView| {
+        quiet_transition(move || async move { details().await.ok().as_ref().map(view).into_any() })
+    };
+    view! {
+        {title_view} {failure}
+        <div class="incident">{section(head)} {section(cause_and_fix)} {section(folds)}</div>
         {diagnosis.view_or_empty(|response| unchecked(&response.spec).filter(|_| has_gaps(&response.spec)).into_any())}
     }
 }
@@ -160,24 +165,21 @@ fn loaded<T: Default>(what: &'static str, data: Result<T, ApiError>, errors: &mu
     })
 }
 
-fn details_view(mut details: IncidentDetails) -> AnyView {
-    details.insights.retain(|insight| insight.provider != RUN_PROVIDER);
+fn cause_and_fix(details: &IncidentDetails) -> AnyView {
     let (incident, diagnosis, fixes) = (&details.incident, &details.diagnosis, &details.fixes);
     let errors = (details.errors.iter().cloned()).map(|(what, error)| view! { <ErrorNotice what=what error=error /> });
     let reported = details.audit.iter().find(|event| event.event_type == REPORTED_FIX);
-    let (summary, analysis) = work_of_operator(&details);
+    let (summary, analysis) = work_of_operator(details);
     view! {
-        <div class="incident">
-            {head(&details)} {errors.collect_view()} {judgement::notes(incident, diagnosis.earlier_correction.clone())} {summary}
-            {path::path(incident, diagnosis)} {elsewhere::notes(diagnosis)}
-            {alerts::alerts_panel(diagnosis).filter(|_| incident.cause == ALERT_CAUSE)}
-            <div class="beside">
-                {graph::of_incident(incident, diagnosis, &graph::fix_times(fixes))}
-                {fix::waiting(fixes).map(|_| view! { <a class="btn go to-fix" href="#fix" rel="external">{tr("Review fix")}</a> })}
-                {fix::fix_card(incident, fixes, diagnosis.fix.as_ref(), reported.map(|event| &*event.note))}
-            </div>
-            {analysis} {folds(&details)}
+        {errors.collect_view()} {judgement::notes(incident, diagnosis.earlier_correction.clone())} {summary}
+        {path::path(incident, diagnosis)} {elsewhere::notes(diagnosis)}
+        {alerts::alerts_panel(diagnosis).filter(|_| incident.cause == ALERT_CAUSE)}
+        <div class="beside">
+            {graph::of_incident(incident, diagnosis, &graph::fix_times(fixes))}
+            {fix::waiting(fixes).map(|_| view! { <a class="btn go to-fix" href="#fix" rel="external">{tr("Review fix")}</a> })}
+            {fix::fix_card(incident, fixes, diagnosis.fix.as_ref(), reported.map(|event| &*event.note))}
         </div>
+        {analysis}
     }
 }
 
