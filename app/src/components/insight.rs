@@ -64,6 +64,9 @@ pub(crate) fn insight_panel(insight: InsightItem) -> AnyView {
                 <span class="dim">{format_certainty(insight.certainty, insight.confidence.0)} ", " {model}</span>
             </header>
             <div class="body prose">
+                {(insight.provider == RULES_PROVIDER).then(|| view! {
+                    <p class="dim">{tr("This copy is not verified. Take commands from the page of the incident.")}</p>
+                })}
                 <p class="pre">{analysis}</p>
                 {runbook.map(runbook_line)}
                 {(recommendations.len() > 0)

@@ -114,29 +114,47 @@ pub(crate) fn Incident() -> impl IntoView {
     let calendars: ApiResource<List<OnCall>> = use_api(|| "/oncall".into());
     let diagnosis: ApiResource<Single<DiagnosisStatus>> = use_api(|| "/diagnosis".into());
     let details = move || async move {
-let incident = incident.get().await?;
-let mut errors = Vec::new();
-let mut insights = loaded(tr("the AI insights"), insights.get().await.map(|list| list.items), &mut errors);
-insights.retain(|insight| insight.provider != RUN_PROVIDER);
-Ok(IncidentDetails { incident,
-                diagnosis: loaded(tr("the diagnosis"), report.get().await, &mut errors),
-                notifications: loaded(tr("the notifications"), notifications.get().await, &mut errors),
-                explanations: loaded(tr("the explanations"), explanations.get().await, &mut errors),
-                runs: runs.get().await.unwrap_or_default(),
-                fixes: loaded(tr("the fixes"), fixes.get().await, &mut errors),
-                insights,
-                plans: loaded(tr("the fixes"), plans.get().await, &mut errors),
-                approvals: loaded(tr("the approvals"), approvals.get().await.map(|list| list.items), &mut errors),
-                post_mortems: loaded(tr("the post-mortems"), post_mortems.get().await.map(|list| list.items), &mut errors),
-                calendars: calendars.get().await.map(|list| list.items).unwrap_or_default(),
-                history: history.get().await.map(|list| list.items).unwrap_or_default(),
-                audit: audit.get().await.map(|list| list.items).unwrap_or_default(),
-                of_resource: of_resource.get().await.unwrap_or_default(),
- errors })
+        let incident = incident.get().await?;
+        let mut errors = Vec::new();
+        let mut insights = loaded(
+            tr("the AI insights"),
+            insights.get().await.map(|list| list.items),
+            &mut errors,
+        );
+        insights.retain(|insight| insight.provider != RUN_PROVIDER);
+        Ok(IncidentDetails {
+            incident,
+            diagnosis: loaded(tr("the diagnosis"), report.get().await, &mut errors),
+            notifications: loaded(tr("the notifications"), notifications.get().await, &mut errors),
+            explanations: loaded(tr("the explanations"), explanations.get().await, &mut errors),
+            runs: runs.get().await.unwrap_or_default(),
+            fixes: loaded(tr("the fixes"), fixes.get().await, &mut errors),
+            insights,
+            plans: loaded(tr("the fixes"), plans.get().await, &mut errors),
+            approvals: loaded(
+                tr("the approvals"),
+                approvals.get().await.map(|list| list.items),
+                &mut errors,
+            ),
+            post_mortems: loaded(
+                tr("the post-mortems"),
+                post_mortems.get().await.map(|list| list.items),
+                &mut errors,
+            ),
+            calendars: calendars.get().await.map(|list| list.items).unwrap_or_default(),
+            history: history.get().await.map(|list| list.items).unwrap_or_default(),
+            audit: audit.get().await.map(|list| list.items).unwrap_or_default(),
+            of_resource: of_resource.get().await.unwrap_or_default(),
+            errors,
+        })
     };
     let failure = transition(move || async move {
         let (details, object) = (details().await, object.get_untracked());
-        tab_title.set(details.as_ref().map_or_else(|_| object.1.clone(), |it| headline(&it.incident)));
+        tab_title.set(
+            details
+                .as_ref()
+                .map_or_else(|_| object.1.clone(), |it| headline(&it.incident)),
+        );
         let missing = |error| missing(&INCIDENTS, &object, tr("this incident"), tr("All incidents"), error);
         details.err().map(missing).into_any()
     });

@@ -4,12 +4,14 @@ use crate::test_app::{OPERATOR, TestApp, VIEWER, directory};
 use jiff::{Timestamp, ToSpan as _};
 use opsdeck_controllers::Name;
 use opsdeck_domain::{analytics, notifications::weekly::Schedule};
-use opsdeck_resources::Issue;
+use opsdeck_resources::{Issue, Kind};
+use opsdeck_store::source::{Batch, CommitFuture, Source, SyncState, embedded::Embedded};
 use opsdeck_testkit::{
     fixtures::{at, incident, noon},
     receivers::{Receiver, Vendor},
 };
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 pub(crate) fn postmortem() -> Value {
     let resource = json!({"kind": "Deployment", "name": "api", "namespace": "shop"});
@@ -210,4 +212,26 @@ async fn reworded_follow_up_keeps_owner_and_date() {
             json!([text, "Ana", "2030-01-31", is_done, null])
         );
     }
+}
+
+/// A source whose first list of Issues has not ended.
+struct ListingIssues(Arc<Embedded>);
+
+impl Source for ListingIssues {
+    fn commit(&self, batch: Batch) -> CommitFuture<'_> {
+        self.0.commit(batch)
+    }
+
+    fn sync_state(&self, kind: Kind) -> SyncState {
+        match kind {
+            Kind::Issue => SyncState::Syncing,
+            _ => SyncState::Current,
+        }
+    }
+}
+
+#[tokio::test]
+async fn unloaded_incidents_are_no_quiet_week() {
+    let app = TestApp::with_source(Vec::new(), |store| Arc::new(ListingIssues(store))).await;
+    assert_eq!(app.get("/api/v1/analytics/week").key(VIEWER).send().await.status, 503);
 }

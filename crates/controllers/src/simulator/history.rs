@@ -15,15 +15,21 @@ use std::sync::Arc;
 
 const MEMORY: (&str, &str) = ("recording/memory-limit.yaml", "booking-api");
 pub(super) const IMAGE: (&str, &str) = ("recording/image-tag.yaml", "fare-search");
-/// The failure, its workload, its age in hours, and the minutes until its repair.
-type PastIncident<'a> = ((&'a str, &'a str), &'a str, &'a str, i64, i64);
 
-const INCIDENTS: [PastIncident<'_>; 5] = [
-    (MEMORY, "analytics", "reports", 200, 48),
-    (IMAGE, "billing", "invoices", 146, 12),
-    (MEMORY, "media", "thumbnails", 101, 35),
-    (IMAGE, "shop", "coupons", 52, 4),
-    (MEMORY, "media", "thumbnails", 19, 9),
+struct PastIncident {
+    failure: (&'static str, &'static str),
+    workload: (&'static str, &'static str),
+    hours_ago: i64,
+    minutes_to_repair: i64,
+}
+
+#[rustfmt::skip]
+const INCIDENTS: [PastIncident; 5] = [
+    PastIncident { failure: MEMORY, workload: ("analytics", "reports"), hours_ago: 200, minutes_to_repair: 48 },
+    PastIncident { failure: IMAGE, workload: ("billing", "invoices"), hours_ago: 146, minutes_to_repair: 12 },
+    PastIncident { failure: MEMORY, workload: ("media", "thumbnails"), hours_ago: 101, minutes_to_repair: 35 },
+    PastIncident { failure: IMAGE, workload: ("shop", "coupons"), hours_ago: 52, minutes_to_repair: 4 },
+    PastIncident { failure: MEMORY, workload: ("media", "thumbnails"), hours_ago: 19, minutes_to_repair: 9 },
 ];
 
 /// Writes the resolved incidents. The store must not have open ones yet.
@@ -32,13 +38,14 @@ pub async fn write_sample_history(
     catalog: &Catalog,
     store: &Arc<Embedded>,
 ) -> Result<(), WriteError> {
-    for (failure, namespace, name, hours, minutes) in INCIDENTS {
-        let time = present.time - SignedDuration::from_hours(hours);
+    for past in INCIDENTS {
+        let (namespace, name) = past.workload;
+        let time = present.time - SignedDuration::from_hours(past.hours_ago);
         let mut cluster = Cluster {
             namespaces: present.cluster.namespaces.clone(),
             ..Cluster::default()
         };
-        add_objects(&mut cluster, &shop::failure(failure, namespace, name, time));
+        add_objects(&mut cluster, &shop::failure(past.failure, namespace, name, time));
         write_recorded_incidents(
             &Recording {
                 cluster,
@@ -51,7 +58,7 @@ pub async fn write_sample_history(
         .await?;
         let (mut tracker, writer) = (IncidentTracker::default(), Writer::new(store.clone()));
         // An incident ends when its problem has stayed away for a while.
-        for minutes in [minutes, minutes + 3] {
+        for minutes in [past.minutes_to_repair, past.minutes_to_repair + 3] {
             let time = time + SignedDuration::from_mins(minutes);
             let (cluster, diagnosis) = (&Cluster::default(), &Diagnosis::default());
             let observation = Observation {

@@ -51,7 +51,8 @@ pub(super) struct Origin<'i, 'a> {
 /// The symptoms of all workloads.
 pub(super) struct Trace<'i, 'a> {
     pub index: &'i Index<'a>,
-    pub symptoms: BTreeMap<&'i ResourceRef, (&'i Workload<'a>, Symptoms<'a>)>,
+    /// Boxed, because collecting a map holds its values three times.
+    pub symptoms: BTreeMap<&'i ResourceRef, (&'i Workload<'a>, Box<Symptoms<'a>>)>,
 }
 
 impl<'i, 'a> Trace<'i, 'a> {
@@ -61,7 +62,8 @@ impl<'i, 'a> Trace<'i, 'a> {
         let known: BTreeSet<_> = known.filter(|it| cluster.covers(&it.namespace)).collect();
         let workloads = known.into_iter().filter_map(|resource| index.workload(resource));
         let serving = workloads.filter(|workload| !workload.is_batch() && workload.ready > 0);
-        let symptoms = serving.map(|workload| (&workload.resource, (workload, Symptoms::of(index, workload))));
+        let symptoms =
+            serving.map(|workload| (&workload.resource, (workload, Box::new(Symptoms::of(index, workload)))));
         let mut trace = Self {
             index,
             symptoms: symptoms.collect(),
@@ -71,7 +73,7 @@ impl<'i, 'a> Trace<'i, 'a> {
     }
 
     pub(super) fn symptoms(&self, resource: &ResourceRef) -> Option<&Symptoms<'a>> {
-        self.symptoms.get(resource).map(|(_, symptoms)| symptoms)
+        self.symptoms.get(resource).map(|(_, symptoms)| &**symptoms)
     }
 
     /// Returns the origins of all symptoms that are worth a finding.

@@ -170,6 +170,8 @@ pub(super) async fn edited_advice_is_not_verified(case: &Case<'_>) {
     };
     forge("2999-01-01T00:00:00Z").await;
     wait_until("the advice is marked", async || advice()["unverified"] == true).await;
+    let page = case.lab.servers()[0].get(&format!("/insights/{}/{name}", case.namespace));
+    assert!(page.text.contains("This copy is not verified"), "{page:?}");
     forge("2020-01-01T00:00:00Z").await;
     wait_until("Opsdeck's advice is back", is_own).await;
 }
