@@ -40,7 +40,8 @@ test-system: ## Run Clippy, the tests with a real API server, and the tutorial a
 
 test-all: export OPSDECK_EMBED_BUNDLE := true
 test-all: test ## Run all tests with the release bundle, as before a release; needs root
-	@scripts/test.sh embed archive size clippy scenarios +every_page cluster overload argo_cd +in_pod,alerting,model,contract real_node shops upgrade image
+	@scripts/test.sh embed archive size clippy scenarios +every_page cluster \
+		+in_pod,alerting,model,contract overload argo_cd +static real_node upgrade shops image
 
 test-rust: ## Run the Rust tests that need no other programs
 	@scripts/test.sh rust

@@ -235,14 +235,19 @@ tutorial() {
 
 real_node() { node_tests deploy/tests --ignore deploy/tests/shops --ignore deploy/tests/test_upgrade.py; }
 
-# Runs the tutorials with the binary of the image. Builds it, unless OPSDECK_STATIC_BIN names one.
+# Builds the binary of the image, unless OPSDECK_STATIC_BIN names one. With a low priority, because
+# `make test-all` runs tests with deadlines at the same time.
+static() {
+  [ -z "${OPSDECK_STATIC_BIN:-}" ] || return 0
+  scripts/tools.sh build
+  nice -n 19 make build-static
+}
+
+# Runs the tutorials with the binary of the image.
 image() {
   local binary=${OPSDECK_STATIC_BIN:-$TARGET/release/opsdeck}
   can scripts/node.sh --check || return 0
-  if [ -z "${OPSDECK_STATIC_BIN:-}" ]; then
-    scripts/tools.sh build
-    make build-static
-  fi
+  static
   ! needs_libraries "$binary" || die "$binary needs shared libraries, which the image lacks: use make build-static"
   OPSDECK_BIN=$binary node_tests deploy/tests/test_tutorial.py
 }
