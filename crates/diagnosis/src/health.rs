@@ -2,21 +2,15 @@
 
 use foldhash::HashMap;
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::{Node, Pod};
+use k8s_openapi::api::core::v1::Node;
 use opsdeck_api::{
     dependency::Relation,
     workload::{MemoryUse, WorkloadHealth as Health},
 };
 
 use crate::{
-    Cause, Cluster, Diagnosis, Finding, MAX_SIGNAL_AGE, Reason, ResourceRef, Severity, Signal,
-    index::Index,
-    metadata::label,
-    node,
-    pod::{containers, phase},
-    quantity,
-    standing::unfinished_rollouts,
-    workload::Workload,
+    Cause, Cluster, Diagnosis, Finding, MAX_SIGNAL_AGE, Reason, ResourceRef, Severity, Signal, index::Index,
+    limits::memory_of_pods, metadata::label, node, pod::containers, standing::unfinished_rollouts, workload::Workload,
 };
 
 /// The workloads by namespace and name, and the nodes by zone and name.
@@ -171,26 +165,9 @@ fn concerns(index: &Index<'_>, diagnosis: &Diagnosis) -> HashMap<ResourceRef, Ve
 /// Returns None unless each running container has a limit, because the signal is their sum.
 fn memory(index: &Index<'_>, workload: &Workload<'_>) -> Option<MemoryUse> {
     let used = latest(index, &workload.resource, Signal::MemoryBytes)?;
-    // A stable pod is kept without the limits that its template has.
-    let of_template = |name: &str| {
-        let container = workload.containers().find(|it| it.name == name)?;
-        Some(container.resources.as_ref()?.limits.as_ref()?.get("memory")?.0.as_str())
-    };
-    let of_pod = |pod: &&Pod| {
-        let mut running = containers(pod).filter(|it| !it.has_completed());
-        running.try_fold(0_i64, |sum, it| {
-            sum.checked_add(quantity::bytes(
-                it.limit("memory").or_else(|| of_template(&it.status.name))?,
-            )?)
-        })
-    };
-    let pods = workload.pods.iter().filter(|pod| phase(pod) == "Running");
-    let limits: Vec<i64> = pods.map(of_pod).collect::<Option<_>>()?;
-    let total: f64 = limits.iter().map(|limit| *limit as f64).sum();
-    Some(MemoryUse::new(
-        used / total,
-        limits.into_iter().max().filter(|limit| *limit > 0)?,
-    ))
+    let limits = memory_of_pods(workload)?;
+    let highest = limits.iter().copied().fold(0.0, f64::max);
+    Some(MemoryUse::new(used / limits.iter().sum::<f64>(), highest as i64))
 }
 
 fn latest(index: &Index<'_>, resource: &ResourceRef, signal: Signal) -> Option<f64> {

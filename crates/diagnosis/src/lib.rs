@@ -27,6 +27,7 @@ mod health;
 mod index;
 mod inspection;
 mod job;
+mod limits;
 mod load;
 mod metadata;
 mod node;

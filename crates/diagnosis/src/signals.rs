@@ -68,6 +68,7 @@ signals! {
     CpuThrottled: "cpu_throttled_seconds_per_second", "CPU throttling", Ratio;
     CpuLimitRatio: "cpu_limit_ratio", "used share of the CPU limit", Ratio;
     MemoryBytes: "memory_bytes", "memory", Bytes;
+    MemoryLimitRatio: "memory_limit_ratio", "used share of the memory limit", Ratio;
     LogErrors: "log_errors_per_minute", "errors in the log", PerMinute;
     Requests: "requests_per_second", "requests", PerSecond;
     SuccessRatio: "success_ratio", "successful requests", Ratio;

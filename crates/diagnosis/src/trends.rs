@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::{Finding, ResourceRef, Series, Signal, index::Index, quantity, workload::Workload};
+use crate::{Finding, ResourceRef, Series, Signal, index::Index, limits::total_memory};
 
 /// The number of series in the graph of a problem.
 pub const MAX_TRENDS: usize = 3;
@@ -38,22 +38,7 @@ pub(crate) fn of(index: &Index<'_>, finding: &Finding) -> Vec<Trend> {
         resource: resource.clone(),
         signal,
         series: index.cluster.series(resource, signal),
-        limit: (index.workload(resource).filter(|_| signal == Signal::MemoryBytes)).and_then(memory_limit),
+        limit: (index.workload(resource).filter(|_| signal == Signal::MemoryBytes)).and_then(total_memory),
     });
     trends.filter(|trend| trend.series.len() > 1).take(MAX_TRENDS).collect()
-}
-
-/// Returns the sum for the running pods, like the series. None if a container has no limit.
-fn memory_limit(workload: &Workload<'_>) -> Option<f64> {
-    let pods = (workload.pods.iter()).filter(|pod| pod.status.iter().any(|it| it.phase.as_deref() == Some("Running")));
-    let containers = pods.flat_map(|pod| &pod.spec).flat_map(|spec| {
-        let spec = workload.spec().filter(|_| spec.containers.is_empty()).unwrap_or(spec);
-        let sidecars = spec.init_containers.iter().flatten();
-        sidecars
-            .filter(|it| it.restart_policy.is_some())
-            .chain(&spec.containers)
-    });
-    let limits =
-        containers.map(|it| Some(quantity::bytes(&it.resources.as_ref()?.limits.as_ref()?.get("memory")?.0)? as f64));
-    limits.sum::<Option<f64>>().filter(|sum| *sum > 0.0)
 }

@@ -62,11 +62,12 @@ async fn list(client: &Client, kind: &str, path: String) -> Vec<Reading> {
         let resource = ResourceRef::new(kind, &item.metadata.namespace, &item.metadata.name);
         for part in item.containers.iter().chain([&item]) {
             let cores = parse(Signal::CpuCores, &part.usage.cpu);
+            let bytes = parse(Signal::MemoryBytes, &part.usage.memory);
             if item.containers.len() > 1 {
                 let container = container_of(&item.metadata.namespace, &item.metadata.name, &part.name);
-                readings.extend(usage(&container, cores, None));
+                readings.extend(usage(&container, cores, bytes));
             }
-            readings.extend(usage(&resource, cores, parse(Signal::MemoryBytes, &part.usage.memory)));
+            readings.extend(usage(&resource, cores, bytes));
         }
     }
     readings

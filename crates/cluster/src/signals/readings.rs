@@ -20,7 +20,7 @@ pub(super) fn container_of(namespace: &str, pod: &str, container: &str) -> Resou
     ResourceRef::new("Container", namespace, &format!("{pod}/{container}"))
 }
 
-fn cpu_limit(pod: &Pod, container: &str) -> Option<f64> {
+fn limit<'a>(pod: &'a Pod, container: &str, resource: &str) -> Option<&'a str> {
     let spec = pod.spec.as_ref()?;
     let mut all = spec.containers.iter().chain(spec.init_containers.iter().flatten());
     let limits = all
@@ -29,7 +29,7 @@ fn cpu_limit(pod: &Pod, container: &str) -> Option<f64> {
         .as_ref()?
         .limits
         .as_ref()?;
-    parse(Signal::CpuCores, &limits.get("cpu")?.0).filter(|limit| *limit > 0.0)
+    Some(&limits.get(resource)?.0)
 }
 
 /// Parses a quantity of CPU into cores, or one of memory into bytes.
@@ -84,9 +84,14 @@ pub(super) fn to_signals(source: MetricsSource, readings: &[Reading], cluster: &
             }
             "Container" => {
                 let (pod, container) = key.1.split_once('/').unwrap_or_default();
-                let limit = pods.get(&(key.0, pod)).and_then(|pod| cpu_limit(pod, container));
+                let (name, ratio) = match signal {
+                    Signal::CpuCores => ("cpu", Signal::CpuLimitRatio),
+                    _ => ("memory", Signal::MemoryLimitRatio),
+                };
+                let limit = pods.get(&(key.0, pod)).and_then(|pod| limit(pod, container, name));
+                let limit = limit.and_then(|text| parse(*signal, text)).filter(|limit| *limit > 0.0);
                 if let Some((workload, limit)) = workloads.get(&(key.0, pod)).zip(limit) {
-                    let highest = values.entry((workload, Signal::CpuLimitRatio)).or_default();
+                    let highest = values.entry((workload, ratio)).or_default();
                     *highest = highest.max(value / limit);
                 }
             }

@@ -87,7 +87,7 @@ impl Lab {
 fn workload(name: &str) -> [Value; 2] {
     let spec = json!({
         "nodeName": "one",
-        "containers": [{"name": "app", "resources": {"limits": {"cpu": "1"}}}],
+        "containers": [{"name": "app", "resources": {"limits": {"cpu": "1", "memory": "1Ki"}}}],
         "volumes": [{"name": "config", "configMap": {"name": "config"}}],
     });
     let deployment = json!({
@@ -257,6 +257,7 @@ async fn metrics_api_gives_sums_and_ratios() {
     assert_eq!(value(&cluster, &web(), Signal::CpuCores), Some(0.5));
     assert_eq!(value(&cluster, &web(), Signal::CpuLimitRatio), Some(0.25));
     assert_eq!(value(&cluster, &web(), Signal::MemoryBytes), Some(1024.0));
+    assert_eq!(value(&cluster, &web(), Signal::MemoryLimitRatio), Some(0.5));
     assert_eq!(value(&cluster, &node, Signal::CpuRatio), Some(0.125));
     assert_eq!(value(&cluster, &node, Signal::MemoryRatio), Some(0.5));
     assert_eq!(Vec::from_iter(cluster.signals.sources), [MetricsSource::MetricsServer]);

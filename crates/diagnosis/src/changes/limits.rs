@@ -16,7 +16,14 @@ pub(crate) fn measured_memory(index: &Index<'_>, workload: &Workload<'_>, until:
     let sum = series.within(until.checked_sub(PERIOD).ok()?..=until).quantile(0.5)?;
     let mut specs = workload.pods.iter().filter_map(|pod| pod.spec.as_ref());
     specs
-        .all(|spec| spec.containers.len() <= 1)
+        .all(|spec| {
+            spec.containers.len() <= 1
+                && spec
+                    .init_containers
+                    .iter()
+                    .flatten()
+                    .all(|it| it.restart_policy.is_none())
+        })
         .then_some(sum as i64 / i64::from(workload.desired.max(1)))
 }
 

@@ -56,6 +56,12 @@ const CONTAINERS: [(Signal, &str, f64); 4] = [
     (Signal::CpuThrottled, "cpu_cfs_throttled_periods_total", 0.1),
 ];
 
+/// The resource of a container's limit, and the metric of its use.
+const LIMITS: [(Signal, &str, &str); 2] = [
+    (Signal::CpuLimitRatio, "cpu", "cpu_usage_seconds_total"),
+    (Signal::MemoryLimitRatio, "memory", "memory_working_set_bytes"),
+];
+
 /// The queries for the kubelet and node-exporter.
 const OTHERS: [(Signal, &str); 4] = [
     (
@@ -112,27 +118,27 @@ pub fn built_in(namespaces: &[String], labels: &[(String, String)]) -> Vec<Sourc
         _ => ".+".into(),
     };
     let selected = format!(r#"{cluster}namespace=~"{pattern}""#);
-    let containers = CONTAINERS.map(|(signal, metric, factor)| {
+    // A container has two series after a restart, or if its kubelet is scraped twice.
+    let of_container = |series: String| format!("max by (namespace, pod, container) ({series})");
+    let used = |metric: &str| {
         let is_counter = metric.ends_with("_total");
         let function = if is_counter { "rate" } else { "last_over_time" };
-        let all = format!(r#"{function}(container_{metric}{{{selected}, container!~"|POD"}}[{WINDOW}])"#);
-        // A container has two series after a restart, or if its kubelet is scraped twice.
-        let each = with_pod_group(&format!("max by (namespace, pod, container) ({all})"), "pod");
+        of_container(format!(
+            r#"{function}(container_{metric}{{{selected}, container!~"|POD"}}[{WINDOW}])"#
+        ))
+    };
+    let containers = CONTAINERS.map(|(signal, metric, factor)| {
+        let each = with_pod_group(&used(metric), "pod");
         vec![(signal, format!("sum by (namespace, pod_group) ({each}) * {factor}"))]
     });
-    let of_container = |series: String| format!("max by (namespace, pod, container) ({series})");
-    let used = of_container(format!(
-        "rate(container_cpu_usage_seconds_total{{{selected}}}[{WINDOW}])"
-    ));
-    // Any pod can export such a series, but Prometheus then labels it with that pod's namespace.
-    let limit = of_container(format!(
-        r#"{{__name__=~"kube_pod_(init_)?container_resource_limits", resource="cpu", {selected}}}"#
-    ));
-    let shares = with_pod_group(&format!("{used} / {limit}"), "pod");
-    let shares = vec![(
-        Signal::CpuLimitRatio,
-        format!("max by (namespace, pod_group) ({shares})"),
-    )];
+    let shares = LIMITS.map(|(signal, resource, metric)| {
+        // Any pod can export such a series, but Prometheus then labels it with that pod's namespace.
+        let limit = of_container(format!(
+            r#"{{__name__=~"kube_pod_(init_)?container_resource_limits", resource="{resource}", {selected}}}"#
+        ));
+        let shares = with_pod_group(&format!("{} / {limit}", used(metric)), "pod");
+        vec![(signal, format!("max by (namespace, pod_group) ({shares})"))]
+    });
     let others = OTHERS.map(|(signal, query)| {
         let query = query
             .replace("$cluster", &cluster)
@@ -145,7 +151,7 @@ pub fn built_in(namespaces: &[String], labels: &[(String, String)]) -> Vec<Sourc
         let takes_all = namespaces.is_empty() && metrics.pod.is_none();
         metrics.queries(&cluster, if takes_all { ".*" } else { &pattern })
     });
-    let all = requests.chain(containers).chain(others).chain([shares]);
+    let all = requests.chain(containers).chain(others).chain(shares);
     all.map(|queries| Source { queries, is_own: false }).collect()
 }
 

@@ -68,7 +68,10 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
     {
         known
     } else if let Some(share) = memory_shortage(trace.index, origin.workload).filter(|_| is_slow) {
-        let reason = phrase!("The pods use {} of their memory limit.", Unit::Ratio.format(share));
+        let reason = phrase!(
+            "The pods use up to {} of their memory limit.",
+            Unit::Ratio.format(share)
+        );
         let fix = Fix::new("Raise the memory limit, or find out what uses the memory.").edit(resource);
         general(Cause::SlowResponses, reason, fix)
     } else if origin.is_unresponsive {

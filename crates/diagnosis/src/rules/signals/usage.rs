@@ -9,9 +9,9 @@ use super::{
 use crate::{
     MAX_SIGNAL_AGE, Series, Signal,
     index::Index,
+    limits::{of_containers, total_memory},
     metadata::created,
-    pod::{containers, is_ready},
-    quantity,
+    pod::is_ready,
     workload::Workload,
 };
 
@@ -92,14 +92,14 @@ fn level_since(signal: Signal, series: &Series, start: Timestamp) -> Option<Leve
 /// can hide that one of them is at its own limit.
 fn cpu_gauge(index: &Index<'_>, workload: &Workload<'_>) -> (Signal, Option<f64>) {
     let has = |signal| index.cluster.signals.get(&workload.resource, signal).is_some();
-    if has(Signal::CpuLimitRatio) && (limits(workload, "cpu").len() > 1 || !has(Signal::CpuCores)) {
+    let pod = workload.pods.iter().find(|pod| is_ready(pod));
+    let limits = pod.map(|pod| of_containers(workload, pod, "cpu")).unwrap_or_default();
+    if has(Signal::CpuLimitRatio) && (limits.len() > 1 || !has(Signal::CpuCores)) {
         return (Signal::CpuLimitRatio, Some(1.0));
     }
     let replicas = f64::from(workload.ready.max(1));
-    (
-        Signal::CpuCores,
-        pod_limit(workload, "cpu").map(|limit| limit * replicas),
-    )
+    let of_pod = limits.into_iter().sum::<Option<f64>>().filter(|sum| *sum > 0.0);
+    (Signal::CpuCores, of_pod.map(|limit| limit * replicas))
 }
 
 /// Many programs use all their CPU while they start, so such a rise alone is no problem.
@@ -132,35 +132,11 @@ pub(super) fn cpu_shortage(index: &Index<'_>, workload: &Workload<'_>) -> Option
 
 /// Returns the used share of the memory limit if nearly all of it is used.
 pub(super) fn memory_shortage(index: &Index<'_>, workload: &Workload<'_>) -> Option<f64> {
-    let used = index
-        .cluster
-        .signals
-        .get(&workload.resource, Signal::MemoryBytes)?
-        .last()?;
-    let share = used.value / pod_limit(workload, "memory")? / workload.pods.len().max(1) as f64;
+    let last = |signal| index.cluster.signals.get(&workload.resource, signal)?.last();
+    let of_container = last(Signal::MemoryLimitRatio).filter(|it| index.age(it.time) <= MAX_SIGNAL_AGE);
+    let share = match of_container {
+        Some(highest) => highest.value,
+        None => last(Signal::MemoryBytes)?.value / total_memory(workload)?,
+    };
     (share >= AT_MEMORY_LIMIT).then_some(share)
-}
-
-/// Returns the limit of one pod in cores or bytes. None if a container has no limit.
-fn pod_limit(workload: &Workload<'_>, resource: &str) -> Option<f64> {
-    limits(workload, resource)
-        .into_iter()
-        .sum::<Option<f64>>()
-        .filter(|sum| *sum > 0.0)
-}
-
-/// Returns the limit of each container of a ready pod. The template lacks injected sidecars.
-fn limits(workload: &Workload<'_>, resource: &str) -> Vec<Option<f64>> {
-    let pod = workload.pods.iter().copied().find(|pod| is_ready(pod));
-    let running = pod
-        .into_iter()
-        .flat_map(containers)
-        .filter(|it| !it.is_init || it.is_running());
-    let limits = running.map(|container| {
-        let declared = workload.containers().find(|it| it.name == container.status.name);
-        let mut specs = container.spec.into_iter().chain(declared);
-        let limit = specs.find_map(|spec| spec.resources.as_ref()?.limits.as_ref()?.get(resource))?;
-        Some(quantity::millicores(&limit.0)? as f64 / 1000.0)
-    });
-    limits.collect()
 }

@@ -29,6 +29,8 @@ container_cpu_usage_seconds_total{namespace="shop",pod="istio-7d4b9c8f6d-x7k2p",
 container_cpu_usage_seconds_total{namespace="shop",pod="istio-7d4b9c8f6d-x7k2p"} +0.5
 container_cpu_usage_seconds_total{namespace="shop",pod="istio-5f6c7d8b9c-bbbbb",container="app"} +0.25
 container_memory_working_set_bytes{namespace="shop",pod="istio-7d4b9c8f6d-x7k2p",container="app"} 1000
+kube_pod_container_resource_limits{namespace="shop",pod="istio-7d4b9c8f6d-x7k2p",container="app",resource="memory"} 1250
+kube_pod_container_resource_limits{namespace="shop",pod="istio-7d4b9c8f6d-x7k2p",container="app",resource="cpu"} 2
 container_cpu_cfs_throttled_seconds_total{namespace="shop",pod="istio-7d4b9c8f6d-x7k2p",container="app"} +0.3
 container_cpu_cfs_throttled_periods_total{namespace="shop",pod="istio-7d4b9c8f6d-x7k2p",container="app"} +6
 container_cpu_cfs_throttled_periods_total{namespace="shop",pod="grpc-7d4b9c8f6d-x7k2p",container="app"} +6
@@ -185,6 +187,8 @@ async fn assert_signals(service: &Service, start: Timestamp) {
     let mut expected = vec![
         (deployment("istio"), Signal::CpuCores, 0.75),
         (deployment("istio"), Signal::MemoryBytes, 1000.0),
+        (deployment("istio"), Signal::MemoryLimitRatio, 0.8),
+        (deployment("istio"), Signal::CpuLimitRatio, 0.25),
         (deployment("istio"), Signal::CpuThrottled, 0.3),
         (deployment("grpc"), Signal::CpuThrottled, 0.6),
         (
