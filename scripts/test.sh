@@ -164,7 +164,9 @@ alerting() {
   cluster_tests alerting 8
 }
 
+# Alone, because on a busy machine Gitea responds later than Opsdeck waits.
 argo_cd() {
+  finish_background
   need argo_cd || true
   cluster_tests argo_cd 2
 }

@@ -134,11 +134,15 @@ async fn try_cases(argo: Argo, is_selected: fn(&Case) -> bool) {
 }
 
 /// Advances the trials that have not failed. They share a deadline, so that timeouts do not add up.
+/// Each success renews it, because the server handles only a few incidents at a time.
 async fn step<'a>(trials: &mut [Trial<'a>], mut advance: impl AsyncFnMut(&mut Trial<'a>) -> Result<(), String>) {
-    let deadline = Instant::now() + 2 * TIMEOUT;
+    let mut deadline = Instant::now() + 2 * TIMEOUT;
     for trial in trials.iter_mut().filter(|trial| trial.failure.is_none()) {
         trial.deadline = deadline;
         trial.failure = advance(trial).await.err();
+        if trial.failure.is_none() {
+            deadline = Instant::now() + 2 * TIMEOUT;
+        }
     }
 }
 
