@@ -268,6 +268,19 @@ fn rejections_count_only_after_a_change() {
 }
 
 #[test]
+fn own_refusals_after_upgrade_are_quiet() {
+    let own = || {
+        rolled_out("web").edit_pod("web", |pod| {
+            pod["metadata"]["labels"]["app.kubernetes.io/name"] = "opsdeck".into()
+        })
+    };
+    own()
+        .breaks("web", OK, r#""GET /api/v1/keys HTTP/1.1" 403 12 0.010"#)
+        .is_quiet();
+    own().breaks("web", OK, FAILED).only("web", Cause::RequestsFail);
+}
+
+#[test]
 fn refused_logins_do_not_blame_the_database() {
     let error = "FATAL:  password authentication failed for user shop";
     let shop = Shop::new(|app| app.name = if app.name == "mail" { "postgres" } else { app.name });

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     Evidence, Point, ResourceRef, SIGNAL_WINDOW, Series, Severity, Signal,
     index::Index,
-    metadata::{created, name},
+    metadata::{created, label, name},
     rules::logs,
     signals::{ContainerCounts, INTERVAL, Pattern},
     workload::Workload,
@@ -221,6 +221,9 @@ impl<'a> Symptoms<'a> {
                 (level.now >= NEARLY_ALL_REQUESTS || has_reason) && index.age(level.start) < SIGNAL_WINDOW * 2 / 3;
             (level.has_risen() || is_new) && requests.is_none_or(|rate| rate * level.now >= MIN_REJECTION_RATE)
         };
+        // Opsdeck refuses wrong keys and roles, and people try these right after they have changed its values.
+        let is_opsdeck =
+            (workload.pods.iter()).any(|pod| label(&pod.metadata, "app.kubernetes.io/name") == Some("opsdeck"));
         let rejected = cluster.series(resource, Signal::RejectedRatio);
         let high_latency = level(high, &latency(high), LATENCY);
         let median = slow(Signal::LatencyP50);
@@ -245,7 +248,8 @@ impl<'a> Symptoms<'a> {
         let mut symptoms = Self {
             failures: failing.filter(is_failure),
             steady_failures: failing.and_then(|level| steady::failures(level, &failed, &requests)),
-            rejections: level(Signal::RejectedRatio, &rejected, REJECTIONS).filter(is_rejection),
+            rejections: level(Signal::RejectedRatio, &rejected, REJECTIONS)
+                .filter(|it| !is_opsdeck && is_rejection(it)),
             latency: delay,
             has_weak_latency: !delay.into_iter().chain(median).any(is_sound),
             median,
