@@ -120,6 +120,13 @@ async fn terminal_silences_dismisses_corrects_and_declares() {
     let [backup, _] = site.run("", &format!("export --data-dir={data}"), 0);
     site.run("mira", &format!("silence --end {}", silence["id"].as_str().unwrap()), 0);
     site.assert_prints("viewer", "silence", 0, "Silences: 0");
+    site.assert_prints("mira", "silence -n shop --reason Tests", 2, "add --for 2h");
+    site.assert_prints(
+        "mira",
+        "silence -n shpo --for 1h --reason Tests",
+        0,
+        "no workload and no open incident",
+    );
     fs::write(format!("{data}.yaml"), backup).unwrap();
     site.run("", &format!("import -f {data}.yaml --data-dir={data}2"), 0);
     site.assert_prints("", &format!("export --data-dir={data}2"), 0, "opsdeck-silences");
@@ -170,7 +177,7 @@ async fn incidents_are_listed_and_acknowledged() {
         ("mira", "incidents -n other", 0, "No open incidents in namespace other"),
         ("mira", "ack latency", 2, "latency -n shop, latency -n edge"),
         ("mira", "ack laten", 2, "there is no incident laten"),
-        ("viewer", "ack 8", 2, "there is no incident 8"),
+        ("viewer", "ack 8", 2, "there is no open incident 8"),
         ("viewer", "ack 7", 2, "operator"),
         ("wrong", "incidents", 2, "invalid API key"),
         ("", "incidents", 2, "not signed in"),

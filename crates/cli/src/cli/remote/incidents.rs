@@ -64,7 +64,12 @@ pub(super) async fn list(IncidentsArgs { common, owner, .. }: &IncidentsArgs) ->
         };
         let owner = owner.as_ref().map(|it| format!(" of {it}")).unwrap_or_default();
         text.line(format!("{count}{owner}{part} at {}", client.url));
-        if let Some(ready) = list.items.iter().find(needs_vote) {
+        if let Some(ready) = list
+            .items
+            .iter()
+            .filter(needs_vote)
+            .min_by_key(|it| it.silenced.is_some())
+        {
             let [name, namespace, url] = [&ready.name, &ready.namespace, &client.url.to_string()].map(|it| quote(it));
             text.command(
                 "Next: ",
@@ -119,8 +124,9 @@ impl IncidentArgs {
             let names = join(found.iter().map(|it| format!("{} -n {}", it.name, it.namespace)));
             return Err(format!("several incidents match {wanted}. Name one: {names}").into());
         }
+        let open = if position.is_some() { "open " } else { "" };
         let missing =
-            || format!("there is no incident {wanted} that you may see. opsdeck incidents lists the open ones");
+            || format!("there is no {open}incident {wanted} that you may see. opsdeck incidents lists the open ones");
         Ok(found.pop().ok_or_else(missing)?)
     }
 }

@@ -9,7 +9,11 @@ use crate::cli::terminal::{BOLD, GREEN, Text};
 use axum::BoxError;
 use clap::Args;
 use http::Method;
-use opsdeck_api::{List, Query, Silence, Single, StringMap, incident::IncidentItem, silence::parse_labels};
+use opsdeck_api::{
+    List, Query, Silence, Single, StringMap,
+    incident::IncidentItem,
+    silence::{SilenceMatches, parse_labels},
+};
 use opsdeck_remediation::commands::quote;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -107,6 +111,8 @@ pub(super) async fn silence(SilenceArgs { new, end, common }: &SilenceArgs) -> R
         (serde_json::from_slice::<Single<Silence>>(&body)?.spec, "Silence ended.")
     } else if *new == NewSilence::default() {
         return list(&client, common).await;
+    } else if new.duration.is_none() && new.ends_at.is_none() && new.max_severity.is_none() {
+        return Err("the silence needs an end: add --for 2h, or --until".into());
     } else {
         let mut body = json!(new);
         body["namespace"] = json!(common.namespace);
@@ -117,9 +123,33 @@ pub(super) async fn silence(SilenceArgs { new, end, common }: &SilenceArgs) -> R
         );
         (client.post("/silences", &body).await?, "Silence created.")
     };
+    let found = match end {
+        None => matches(&client, new, common).await,
+        Some(_) => None,
+    };
     common.print(&silence, |text| {
         write_silence(text, &silence);
+        text.entry("Matches now: ", found);
         text.styled(GREEN, outcome);
+    })
+}
+
+/// Describes what a silence selects, which shows a misspelled name. None if the request fails.
+async fn matches(client: &Client, new: &NewSilence, common: &CommonArgs) -> Option<String> {
+    let selectors = [
+        ("namespace", &common.namespace),
+        ("workload", &new.workload),
+        ("node", &new.node),
+        ("labels", &new.labels),
+        ("cause", &new.cause),
+    ];
+    let query = selectors.into_iter().fold(Query::default(), |query, (name, value)| {
+        query.with(name, value.as_deref().unwrap_or_default())
+    });
+    let found: SilenceMatches = client.get(&query.on("/silences/matches")).await.ok()?;
+    Some(match (found.workload_count, found.incident_count) {
+        (0, 0) => "no workload and no open incident".into(),
+        (workloads, incidents) => format!("workloads: {workloads}, open incidents: {incidents}"),
     })
 }
 
