@@ -16,7 +16,7 @@ impl Shop {
         self
     }
 
-    fn edit_pod(mut self, name: &str, edit: impl Fn(&mut Value)) -> Self {
+    pub(super) fn edit_pod(mut self, name: &str, edit: impl Fn(&mut Value)) -> Self {
         let name = Some(format!("{name}-2-a"));
         let mut pod = json!(**self.0.pods.iter().find(|pod| pod.metadata.name == name).unwrap());
         edit(&mut pod);
