@@ -241,6 +241,27 @@ fn restart_finds_changes_in_either_order() {
 }
 
 #[test]
+fn new_leader_keeps_what_was_stored_after_its_start() {
+    let (old, new) = (Journal::default(), Journal::default());
+    write(&old, &service(79), 0);
+    write(&old, &service(80), 1);
+    new.restore(stored(&old), at(4));
+    write(&new, &service(80), 4);
+    // The old leader has not yet stored these edits, and the object does not show them.
+    write(&old, &service(81), 2);
+    write(&old, &service(80), 3);
+    for _ in 0..2 {
+        new.restore(stored(&old), at(5));
+        let mut ports = Vec::from_iter(recent(&new, 5).into_iter().map(|it| (it.time.unwrap(), it.to.unwrap())));
+        ports.sort();
+        assert_eq!(
+            ports,
+            [(at(1), "80".into()), (at(2), "81".into()), (at(3), "80".into())]
+        );
+    }
+}
+
+#[test]
 fn thousand_workloads_fit_beside_noisy_namespace() {
     let journal = Journal::default();
     for number in 0..1000 {

@@ -109,6 +109,10 @@ impl Entry {
         self.change.time.unwrap_or_default()
     }
 
+    fn is_after(&self, other: &Self) -> bool {
+        self.time().duration_since(other.time()) > TIME_TOLERANCE
+    }
+
     pub(super) fn bytes(&self) -> usize {
         let Change {
             field,
@@ -252,14 +256,31 @@ impl Record {
             };
             stored.update(&version, now);
         }
-        if let Some(first) = self.entries.first() {
-            (stored.entries).retain(|entry| first.time().duration_since(entry.time()) > TIME_TOLERANCE);
-        }
-        self.entries.splice(..0, stored.entries);
+        let (earlier, later): (Vec<_>, Vec<_>) = (stored.entries.into_iter())
+            .partition(|entry| self.entries.first().is_none_or(|first| first.is_after(entry)));
+        self.add_missed(later);
+        self.entries.splice(..0, earlier);
         // A healthy state from before the last change is the most recent one that has worked.
         let is_own_reliable = self.good.is_some() && (!self.is_good() || self.is_proven(now));
         if stored.good.is_some() && stored.good != self.good && !is_own_reliable {
             self.good = stored.good;
+        }
+    }
+
+    /// Adds the stored changes that continue the history of their field. The last leader can have
+    /// stored them after this process has first read the store.
+    fn add_missed(&mut self, stored: Vec<Arc<Entry>>) {
+        let known = self.entries.clone();
+        for entry in stored {
+            let last_of = |all: &[Arc<Entry>]| all.iter().rfind(|it| it.change.field == entry.change.field).cloned();
+            let is_later = last_of(&known).is_none_or(|last| entry.is_after(&last));
+            if is_later
+                && !entry.change.is_of_whole_object()
+                && last_of(&self.entries).is_none_or(|last| last.texts()[1] == entry.texts()[0])
+            {
+                let position = self.entries.iter().rposition(|it| it.time() <= entry.time());
+                self.entries.insert(position.map_or(0, |it| it + 1), entry);
+            }
         }
     }
 
