@@ -249,14 +249,26 @@ fn new_leader_keeps_what_was_stored_after_its_start() {
     write(&new, &service(80), 4);
     // The old leader has not yet stored these edits, and the object does not show them.
     write(&old, &service(81), 2);
+    new.restore(stored(&old), at(4));
+    assert_eq!(
+        fields(&new).len(),
+        1,
+        "the history ends with a value that the object lacks"
+    );
     write(&old, &service(80), 3);
+    write(&new, &service(82), 5);
     for _ in 0..2 {
         new.restore(stored(&old), at(5));
         let mut ports = Vec::from_iter(recent(&new, 5).into_iter().map(|it| (it.time.unwrap(), it.to.unwrap())));
         ports.sort();
         assert_eq!(
             ports,
-            [(at(1), "80".into()), (at(2), "81".into()), (at(3), "80".into())]
+            [
+                (at(1), "80".into()),
+                (at(2), "81".into()),
+                (at(3), "80".into()),
+                (at(5), "82".into())
+            ]
         );
     }
 }

@@ -258,7 +258,7 @@ impl Record {
         }
         let (earlier, later): (Vec<_>, Vec<_>) = (stored.entries.into_iter())
             .partition(|entry| self.entries.first().is_none_or(|first| first.is_after(entry)));
-        self.add_missed(later);
+        self.add_missed(&later);
         self.entries.splice(..0, earlier);
         // A healthy state from before the last change is the most recent one that has worked.
         let is_own_reliable = self.good.is_some() && (!self.is_good() || self.is_proven(now));
@@ -267,19 +267,22 @@ impl Record {
         }
     }
 
-    /// Adds the stored changes that continue the history of their field. The last leader can have
-    /// stored them after this process has first read the store.
-    fn add_missed(&mut self, stored: Vec<Arc<Entry>>) {
-        let known = self.entries.clone();
-        for entry in stored {
-            let last_of = |all: &[Arc<Entry>]| all.iter().rfind(|it| it.change.field == entry.change.field).cloned();
-            let is_later = last_of(&known).is_none_or(|last| entry.is_after(&last));
-            if is_later
-                && !entry.change.is_of_whole_object()
-                && last_of(&self.entries).is_none_or(|last| last.texts()[1] == entry.texts()[0])
+    /// Adds edits that the last leader has stored after this process had first read the store. Only
+    /// those that cancel out are missing, because a comparison of the manifests finds all others.
+    fn add_missed(&mut self, stored: &[Arc<Entry>]) {
+        for field in stored.iter().map(|it| &it.change.field) {
+            let is_of_field = |it: &&Arc<Entry>| it.change.field == *field && !it.change.is_of_whole_object();
+            let known = Vec::from_iter(self.entries.iter().filter(is_of_field));
+            let is_missing = |it: &&Arc<Entry>| known.iter().all(|own| own.is_after(it) || it.is_after(own));
+            let missed = Vec::from_iter(stored.iter().filter(is_of_field).filter(is_missing).cloned());
+            if let [first, .., last] = &missed[..]
+                && first.texts()[0] == last.texts()[1]
+                && known.len() + missed.len() <= MAX_CHANGES_PER_FIELD
             {
-                let position = self.entries.iter().rposition(|it| it.time() <= entry.time());
-                self.entries.insert(position.map_or(0, |it| it + 1), entry);
+                for entry in missed {
+                    let position = self.entries.iter().rposition(|it| it.time() <= entry.time());
+                    self.entries.insert(position.map_or(0, |it| it + 1), entry);
+                }
             }
         }
     }
