@@ -102,6 +102,14 @@ fn ratios_are_weighted_by_requests() {
 }
 
 #[test]
+fn share_of_limit_is_the_highest() {
+    for signal in [Signal::CpuLimitRatio, Signal::MemoryLimitRatio] {
+        let results = vec![result(signal, &[(pod("db-0"), "0.99"), (pod("db-1"), "0.4")])];
+        assert_eq!(values(&read(&mut Mapper::default(), 0, results)), [("db", 0.99)]);
+    }
+}
+
+#[test]
 fn preferred_source_keeps_its_series() {
     let mut mapper = Mapper::default();
     for (rank, count) in [(2, 1), (1, 1), (2, 0), (1, 1)] {

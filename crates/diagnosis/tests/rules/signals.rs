@@ -449,7 +449,7 @@ fn slow_pod_at_memory_limit_names_it() {
         let shop = Shop::unchanged().metric(&workload("web"), Signal::MemoryBytes, 5e7, bytes);
         shop.breaks("web", OK, SLOW).only("web", Cause::SlowResponses).detail
     };
-    assert!(detail(9.9e7).ends_with("The pods use up to 99 % of their memory limit."));
+    assert!(detail(9.9e7).ends_with("A container uses at least 99 % of its memory limit."));
     assert!(!detail(8e7).contains("memory"));
 }
 
@@ -458,7 +458,7 @@ fn sum_of_pod_hides_no_full_container() {
     let shop = Shop::unchanged().metric(&workload("web"), Signal::MemoryBytes, 5e7, 6e7);
     let shop = shop.metric(&workload("web"), Signal::MemoryLimitRatio, 0.5, 0.98);
     let detail = shop.breaks("web", OK, SLOW).only("web", Cause::SlowResponses).detail;
-    assert!(detail.ends_with("98 % of their memory limit."), "{detail}");
+    assert!(detail.ends_with("98 % of its memory limit."), "{detail}");
 }
 
 #[test]

@@ -168,7 +168,10 @@ fn totals(
                 for (second, value) in &values {
                     let weight = weights.get(second).copied().unwrap_or(1.0);
                     let total = totals.entry(*second).or_default();
-                    *total = (total.0 + value * weight, total.1 + weight);
+                    *total = match signal {
+                        Signal::CpuLimitRatio | Signal::MemoryLimitRatio => (value.max(total.0), 1.0),
+                        _ => (total.0 + value * weight, total.1 + weight),
+                    };
                 }
             }
         }

@@ -69,7 +69,7 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
         known
     } else if let Some(share) = memory_shortage(trace.index, origin.workload).filter(|_| is_slow) {
         let reason = phrase!(
-            "The pods use up to {} of their memory limit.",
+            "A container uses at least {} of its memory limit.",
             Unit::Ratio.format(share)
         );
         let fix = Fix::new("Raise the memory limit, or find out what uses the memory.").edit(resource);
