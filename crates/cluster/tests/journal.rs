@@ -241,7 +241,7 @@ fn restart_finds_changes_in_either_order() {
 }
 
 #[test]
-fn new_leader_keeps_what_was_stored_after_its_start() {
+fn new_leader_keeps_missed_edits() {
     let (old, new) = (Journal::default(), Journal::default());
     write(&old, &service(79), 0);
     write(&old, &service(80), 1);

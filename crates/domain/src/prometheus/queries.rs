@@ -132,7 +132,7 @@ pub fn built_in(namespaces: &[String], labels: &[(String, String)]) -> Vec<Sourc
         vec![(signal, format!("sum by (namespace, pod_group) ({each}) * {factor}"))]
     });
     let shares = LIMITS.map(|(signal, resource, metric)| {
-        // Any pod can export such a series, but Prometheus then labels it with that pod's namespace.
+        // Any pod can export such a series, but Prometheus labels it with that pod's namespace.
         let limit = of_container(format!(
             r#"{{__name__=~"kube_pod_(init_)?container_resource_limits", resource="{resource}", {selected}}}"#
         ));

@@ -221,7 +221,7 @@ impl<'a> Symptoms<'a> {
                 (level.now >= NEARLY_ALL_REQUESTS || has_reason) && index.age(level.start) < SIGNAL_WINDOW * 2 / 3;
             (level.has_risen() || is_new) && requests.is_none_or(|rate| rate * level.now >= MIN_REJECTION_RATE)
         };
-        // Opsdeck refuses wrong keys and roles, and people try these right after they have changed its values.
+        // People try keys and roles right after an upgrade of Opsdeck, which refuses some.
         let is_opsdeck =
             (workload.pods.iter()).any(|pod| label(&pod.metadata, "app.kubernetes.io/name") == Some("opsdeck"));
         let rejected = cluster.series(resource, Signal::RejectedRatio);
