@@ -3,6 +3,9 @@
 mod alerts;
 mod recording;
 mod relocation;
+mod slow_writes;
+#[cfg(test)]
+mod tests;
 mod writes;
 
 pub use recording::{import_recording, write_findings, write_recorded_incidents};
@@ -29,6 +32,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_store::{catalog::Snapshot, source::BoxError};
+use slow_writes::SlowWrites;
 use std::{mem, sync::Arc};
 use tokio::{
     sync::watch,
@@ -63,14 +67,15 @@ pub struct Detector {
 impl Controller for Detector {
     fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
         Box::pin(async move {
-            let mut tracker = None;
+            let (mut tracker, mut slow) = (None, SlowWrites::in_background());
             loop {
                 let (catalog, snapshot) = (context.catalog.clone(), context.catalog.snapshot());
-                self.check(context, &mut tracker, snapshot.clone()).await?;
+                self.check(context, &mut tracker, &mut slow, snapshot.clone()).await?;
                 let pause = self.diagnoser.pause();
                 tokio::select! {
                     () = self.diagnoser.wait() => {}
                     () = alerts::new_incident(&catalog, &snapshot) => sleep(pause).await,
+                    () = slow.next_success() => sleep(pause).await,
                     () = context.permission_changed() => {}
                 }
             }
@@ -89,6 +94,7 @@ impl Detector {
         &mut self,
         context: &Context,
         tracker: &mut Option<IncidentTracker>,
+        slow: &mut SlowWrites,
         snapshot: Arc<Snapshot>,
     ) -> Result<(), BoxError> {
         if let Err(error) = self.diagnoser.check_access().await {
@@ -133,15 +139,15 @@ impl Detector {
             if let Some(relocation) = &self.relocation {
                 relocation.run(context).await;
             }
-            let written = writes::write_until_done(next, now, &context.catalog, &context.writer).await;
-            let of_alerts = alerts::write_evidence(&alerts, now, &context.catalog, &context.writer).await;
+            let written = writes::write_until_done(next, now, &context.catalog, &context.writer, slow).await;
+            let of_alerts = alerts::write_evidence(&alerts, now, &context.catalog, &context.writer, slow).await;
             problem = written
                 .and(of_alerts)
                 .err()
                 .map(|error| Problem::new(NOT_WRITTEN, error));
             // The Issues of the ChatCLI operator stay as they are.
             if !context.is_operator_active() {
-                writes::explain_ignored(now, &context.catalog, &context.writer).await;
+                writes::explain_ignored(now, &context.catalog, &context.writer, slow).await;
             }
         } else if let Some(store) = context.fallback.store() {
             store.copy_silences(context);

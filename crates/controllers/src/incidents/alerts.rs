@@ -1,6 +1,6 @@
 //! Adds the facts of the cluster to the incidents that alerts have opened.
 
-use super::writes::write_until_done;
+use super::{slow_writes::SlowWrites, writes::write_until_done};
 use jiff::Timestamp;
 use opsdeck_domain::incidents::{
     alerts::evidence::{AlertEvidence, is_wanted},
@@ -19,6 +19,7 @@ pub(super) async fn write_evidence(
     now: Timestamp,
     catalog: &Catalog,
     writer: &Writer,
+    slow: &mut SlowWrites,
 ) -> Result<(), WriteError> {
     let next = |snapshot: &Snapshot| {
         let changes = evidence.incidents().filter_map(|at| {
@@ -27,7 +28,7 @@ pub(super) async fn write_evidence(
         });
         changes.map(IncidentWrite::Update).collect()
     };
-    write_until_done(next, now, catalog, writer).await
+    write_until_done(next, now, catalog, writer, slow).await
 }
 
 /// Waits until an alert opens or reopens an incident after the snapshot `before`.

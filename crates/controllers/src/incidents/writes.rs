@@ -1,5 +1,6 @@
 //! Brings the stored incidents up to date with the findings of one diagnosis.
 
+use super::slow_writes::{MAX_WAIT, RunningWrite, SlowWrites, new_subject};
 use crate::{
     Name,
     retention::is_name_used,
@@ -26,8 +27,11 @@ use opsdeck_store::{
     source::WriteError,
     writer::Writer,
 };
-use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    mem,
+};
+use tokio::time::sleep;
 
 /// A new incident needs six writes: the Issue, its impact, its status, its changes, the AIInsight
 /// and its status.
@@ -47,7 +51,7 @@ pub async fn write_incidents(
     writer: &Writer,
 ) -> Result<(), WriteError> {
     let next = |snapshot: &Snapshot| next_writes(tracker, observation, snapshot, snapshot.objects::<Issue>().collect());
-    write_until_done(next, observation.time, catalog, writer).await
+    write_until_done(next, observation.time, catalog, writer, &mut SlowWrites::default()).await
 }
 
 /// Writes the critical incidents to memory, while the cluster takes no writes.
@@ -62,52 +66,79 @@ pub(super) async fn write_urgent(
         writes.retain(|write| write_outage::is_urgent(write, stored(write), observation.diagnosis));
         writes
     };
-    let writer = Writer::new(store.source.clone());
-    if let Err(error) = write_until_done(urgent, observation.time, &store.catalog, &writer).await {
+    let (writer, mut slow) = (Writer::new(store.source.clone()), SlowWrites::default());
+    if let Err(error) = write_until_done(urgent, observation.time, &store.catalog, &writer, &mut slow).await {
         tracing::warn!(%error, "cannot keep an incident in memory");
     }
 }
 
 /// Tells in each ignored Issue why it is ignored.
-pub(super) async fn explain_ignored(now: Timestamp, catalog: &Catalog, writer: &Writer) {
+pub(super) async fn explain_ignored(now: Timestamp, catalog: &Catalog, writer: &Writer, slow: &mut SlowWrites) {
     let next = |snapshot: &Snapshot| {
         let rows = snapshot.table::<Issue>().iter();
         let changes = rows.filter_map(|row| ignored::explain(&row.object, snapshot.own_namespace()));
         changes.take(PARALLEL_WRITES).map(IncidentWrite::Update).collect()
     };
-    if let Err(error) = write_until_done(next, now, catalog, writer).await {
+    if let Err(error) = write_until_done(next, now, catalog, writer, slow).await {
         tracing::debug!(%error, "failed to annotate an ignored Issue");
     }
 }
 
-/// Writes what `next` returns for the catalog, until it returns nothing.
+/// Writes what `next` returns for the catalog, until only slow writes remain.
 pub(super) async fn write_until_done(
     mut next: impl FnMut(&Snapshot) -> Vec<IncidentWrite>,
     now: Timestamp,
     catalog: &Catalog,
     writer: &Writer,
+    slow: &mut SlowWrites,
 ) -> Result<(), WriteError> {
+    slow.update();
     let (mut attempts, mut stalled) = (BTreeMap::<Address, usize>::new(), BTreeSet::new());
     let (mut rounds, mut first_error) = (0, None);
     while rounds < MAX_WRITE_ROUNDS {
         let mut changes = Vec::from_iter(next(&catalog.snapshot()).into_iter().map(|it| (it.address(), it)));
-        changes.retain(|(at, _)| !stalled.contains(&at.namespace) && attempts.get(at) < Some(&MAX_WRITE_ROUNDS));
+        if let Some(error) = changes.iter().find_map(|(at, _)| slow.failure(at)) {
+            first_error.get_or_insert(WriteError::Unavailable(error.into()));
+        }
+        // Retries would otherwise take the whole share of their namespace.
+        changes.sort_by_key(|(at, _)| slow.failure(at).is_some());
+        changes.retain(|(at, it)| {
+            !slow.blocks(at, it) && !stalled.contains(&at.namespace) && attempts.get(at) < Some(&MAX_WRITE_ROUNDS)
+        });
         if changes.is_empty() {
             break;
         }
         let later = shares::remove_excess(&mut changes, MAX_WRITES_PER_ROUND, |(at, _)| (&at.namespace, 1));
         rounds += usize::from(later.is_empty());
         let (mut waiting, mut running) = (changes.into_iter(), FuturesUnordered::new());
+        let mut addresses = BTreeMap::new();
         loop {
             while running.len() < PARALLEL_WRITES
-                && let Some((address, change)) = waiting.find(|(at, _)| !stalled.contains(&at.namespace))
+                && let Some((address, change)) =
+                    waiting.find(|(at, it)| !slow.blocks(at, it) && !stalled.contains(&at.namespace))
             {
                 *attempts.entry(address.clone()).or_default() += 1;
-                running.push(async move { (address, write(catalog, writer, change, now).await) });
+                let subject = new_subject(&change).cloned();
+                let write = write(catalog, writer.clone(), change, now);
+                if slow.expects_failure(&address) && slow.has_room() {
+                    slow.add([(address, subject)], [write]);
+                } else {
+                    addresses.insert(address, subject);
+                    running.push(write);
+                }
             }
-            let Some((address, result)) = running.next().await else {
+            let ended = tokio::select! {
+                biased;
+                ended = running.next() => ended,
+                () = sleep(MAX_WAIT), if slow.has_room() => {
+                    slow.add(mem::take(&mut addresses), mem::take(&mut running));
+                    continue;
+                }
+            };
+            let Some((address, result)) = ended else {
                 break;
             };
+            addresses.remove(&address);
             match result {
                 // Somebody else has changed the object. The next step starts from its new state.
                 Ok(_) | Err(WriteError::Conflict(..) | WriteError::Exists(_) | WriteError::NotFound(_)) => {}
@@ -180,26 +211,28 @@ fn next_writes<'a>(
     writes
 }
 
-async fn write(catalog: &Catalog, writer: &Writer, write: IncidentWrite, now: Timestamp) -> Result<Value, WriteError> {
-    let by = Author::Controller(Name::Incidents.as_str());
-    match write {
-        IncidentWrite::Update(mut change) => {
-            let (Kind::Issue, Verb::Create(manifest)) = (change.address.kind, &mut change.verb) else {
-                return writer.write(change).await;
-            };
-            manifest["metadata"]["labels"][NUMBER_LABEL] = catalog.next_incident_number(now).into();
-            let mut fallback = change.clone();
-            (catalog.snapshot().own_namespace()).clone_into(&mut fallback.address.namespace);
-            let may_move = fallback.address != change.address;
-            match writer.write(change).await {
-                // A full quota of the namespace must not stop the page.
-                Err(error) if error.is_refusal() && may_move => writer.write(fallback).await,
-                result => result,
-            }
-        }
-        IncidentWrite::Resolution(issue, _, plan) => {
-            writer.apply(issue, by, AuditAction::IssueResolved, plan, now).await
-        }
-        IncidentWrite::Transition(issue, action, plan) => writer.apply(issue, by, action, plan, now).await,
+fn write(catalog: &Catalog, writer: Writer, mut write: IncidentWrite, now: Timestamp) -> RunningWrite {
+    let (address, by, mut fallback) = (write.address(), Author::Controller(Name::Incidents.as_str()), None);
+    if let IncidentWrite::Update(change) = &mut write
+        && let (Kind::Issue, Verb::Create(manifest)) = (address.kind, &mut change.verb)
+    {
+        manifest["metadata"]["labels"][NUMBER_LABEL] = catalog.next_incident_number(now).into();
+        let mut moved = change.clone();
+        (catalog.snapshot().own_namespace()).clone_into(&mut moved.address.namespace);
+        fallback = (moved.address != address).then_some(moved);
     }
+    Box::pin(async move {
+        let result = match write {
+            IncidentWrite::Update(change) => match (writer.write(change).await, fallback) {
+                // A full quota of the namespace must not stop the page.
+                (Err(error), Some(moved)) if error.is_refusal() => writer.write(moved).await,
+                (result, _) => result,
+            },
+            IncidentWrite::Resolution(issue, _, plan) => {
+                writer.apply(issue, by, AuditAction::IssueResolved, plan, now).await
+            }
+            IncidentWrite::Transition(issue, action, plan) => writer.apply(issue, by, action, plan, now).await,
+        };
+        (address, result)
+    })
 }
