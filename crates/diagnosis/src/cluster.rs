@@ -29,7 +29,7 @@ use crate::{
     Change, Drift, DynamicObject, LogCounts, LogRules, OldRevision, Past, ResourceRef, Signals, SourceState, Unread,
     Webhooks,
     changes::{old_revision, trim_controller_revision},
-    metadata::{name, namespace, namespaced_name},
+    metadata::{controller, name, namespace, namespaced_name},
     trim::{trim_event, trim_metadata_of, trim_node, trim_pod, trim_replica_set},
 };
 
@@ -278,6 +278,15 @@ impl<K> ObjectList<K> {
 impl<K: BuiltInKind> ObjectList<K> {
     pub fn in_namespace(&self, wanted: &str) -> impl Iterator<Item = &K> {
         self.shared_in(wanted).map(|object| &**object)
+    }
+
+    /// Returns the objects with the name of a controller of `owned`.
+    pub(crate) fn controllers_of<O: BuiltInKind>(&self, owned: &ObjectList<O>) -> Self {
+        let owned = owned.objects.iter().map(|it| it.metadata());
+        let wanted = BTreeSet::from_iter(owned.filter_map(|it| Some((namespace(it), &*controller(it)?.name))));
+        let mut list = self.clone();
+        list.retain(|it| wanted.contains(&(namespace(it.metadata()), name(it.metadata()))));
+        list
     }
 
     pub(crate) fn shared_in(&self, wanted: &str) -> impl Iterator<Item = &Arc<K>> {

@@ -201,6 +201,11 @@ pub fn containers_to_explain(cluster: &Cluster, now: Timestamp) -> Vec<Container
         .iter()
         .filter(|pod| !pod::is_ready(pod) || has_restarted(pod));
     subset.pods.extend(pods.cloned());
+    // The severity follows from the status of the workload.
+    subset.replica_sets = cluster.replica_sets.controllers_of(&subset.pods);
+    subset.deployments = cluster.deployments.controllers_of(&subset.replica_sets);
+    subset.stateful_sets = cluster.stateful_sets.controllers_of(&subset.pods);
+    subset.daemon_sets = cluster.daemon_sets.controllers_of(&subset.pods);
     let containers = rules::containers_to_explain(&Index::new(&subset, now));
     let mut healthy = rules::containers_to_confirm(cluster, now);
     healthy.retain(|container| !containers.contains(container));

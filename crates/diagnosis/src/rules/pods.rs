@@ -1,13 +1,13 @@
 //! Finds the cause for each pod that does not run as it should.
 
-use std::{cmp::Reverse, collections::BTreeSet};
+use std::{cmp::Reverse, collections::BTreeSet, iter::repeat};
 
 use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::phrase;
 
 use super::{configuration, explanation::list, images, jobs, logs, nodes, probes, runtime, scheduling, storage, twins};
 use crate::{
-    ContainerRef, Finding,
+    ContainerRef, Finding, Severity,
     index::Index,
     metadata::name,
     pod::{ContainerView, containers, is_finished, is_ready, node_name},
@@ -93,19 +93,22 @@ fn unhealthy_pods<'a>(index: &Index<'_>, workload: &Workload<'a>) -> Vec<&'a Pod
 
 /// Returns the containers of unhealthy pods and failed Jobs, most useful log first.
 ///
-/// The first pod of each workload comes before the second pod of any workload.
+/// The first pod of each workload comes before the second pod of any workload, and then the most
+/// severe problem.
 pub(crate) fn containers_to_explain(index: &Index<'_>) -> Vec<ContainerRef> {
     let unhealthy = index.workloads.iter().flat_map(|workload| {
         // The node has deleted the logs of evicted pods.
         let pods = unhealthy_pods(index, workload).into_iter();
-        pods.filter(|pod| !is_finished(pod)).enumerate()
+        pods.filter(|pod| !is_finished(pod))
+            .enumerate()
+            .zip(repeat(workload.severity()))
     });
-    let pods = unhealthy.chain(jobs::failed_pods(index).map(|pod| (0, pod)));
+    let pods = unhealthy.chain(jobs::failed_pods(index).map(|pod| ((0, pod), Severity::High)));
     let has_run = |container: &ContainerView<'_>| container.is_running() || container.terminated().is_some();
     let mut ranked: Vec<_> = pods
-        .flat_map(|(rank, pod)| {
-            let containers = containers(pod).filter(has_run);
-            containers.map(move |container| (rank, container.status.ready, is_finished(pod), container.reference()))
+        .flat_map(|((rank, pod), severity)| {
+            let (containers, urgency) = (containers(pod).filter(has_run), (is_finished(pod), Reverse(severity)));
+            containers.map(move |container| (rank, container.status.ready, urgency, container.reference()))
         })
         .collect();
     ranked.sort_unstable();

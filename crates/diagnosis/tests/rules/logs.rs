@@ -395,6 +395,31 @@ fn namespaces_take_turns_for_logs() {
 }
 
 #[test]
+fn most_severe_log_comes_first() {
+    use serde_json::json;
+    let mut cluster = cluster(&checkout("{name: app}", &crashing("exitCode: 1")));
+    let mut pod = json!(**cluster.pods.iter().next().unwrap());
+    for (name, ready) in [("a-serving", 3), ("b-degraded", 2), ("c-down", 0)] {
+        let owned_by = |kind| {
+            let owner = json!({"apiVersion": "apps/v1", "kind": kind, "name": name, "uid": "", "controller": true});
+            json!({"namespace": "team", "name": name, "ownerReferences": [owner]})
+        };
+        let deployment = json!({
+            "metadata": {"namespace": "team", "name": name},
+            "spec": {"replicas": 3}, "status": {"readyReplicas": ready},
+        });
+        pod["metadata"] = owned_by("ReplicaSet");
+        let set = json!({"metadata": owned_by("Deployment")});
+        for (kind, object) in [("Deployment", deployment), ("ReplicaSet", set), ("Pod", pod.clone())] {
+            cluster.add(kind, vec![object]).unwrap();
+        }
+    }
+    let containers = containers_to_explain(&cluster, NOW.parse().unwrap());
+    let pods = containers.iter().filter(|it| it.namespace == "team").map(|it| &*it.pod);
+    assert_eq!(Vec::from_iter(pods), ["c-down", "b-degraded", "a-serving"]);
+}
+
+#[test]
 fn repeated_certificate_warning_is_reported() {
     let yaml = checkout("{name: app}", &running("11:00:00", true));
     let warning = "WARN the server certificate will expire in 3 days";
