@@ -78,6 +78,7 @@ fn prepare(kind: &str, actions: &[Action]) -> Option<PreparedFix> {
         time: NOW,
         dry_run: false,
         is_from_rules: false,
+        cluster: None,
     };
     let mut objects = Objects::default();
     let draft = loop {

@@ -145,7 +145,7 @@ impl<H: History> Reader<'_, H> {
         let (mut tree, mut changeset) = (self.with_neighbours(head).await?, Changeset::default());
         let paths = Vec::from_iter(files.keys().cloned());
         self.read(head, &mut tree, paths).await?;
-        let live = Credentials::of([&self.sources.live]);
+        let live = self.live_credentials();
         let shared = self.feed(&tree).shared;
         for (path, after) in files {
             let mut others = self.sources.also_fed(self.checkout, &tree, &path);

@@ -10,9 +10,10 @@ const MAX_LINE_CHARS: usize = 300;
 
 /// Returns the changed lines below their keys. Other context could show the values of another team.
 ///
-/// `live` has the credentials of the object in the cluster.
+/// `live` has the credentials of the object in the cluster, and of its namespace.
 pub fn of_file(path: &str, before: &str, after: &str, live: &Credentials) -> Vec<DiffLine> {
     let documents = [before, after].map(|text| serde_saphyr::from_multiple::<Value>(text).unwrap_or_default());
+    let live = live.without_public(documents.iter().flatten());
     let credentials = [
         live.clone(),
         Credentials::of(documents.iter().flatten()),

@@ -113,6 +113,12 @@ impl Credentials {
         Self::new(&self.values - &other.values)
     }
 
+    /// Leaves out the credentials that would mask a name or an image of the objects.
+    #[must_use]
+    pub fn without_public<'a>(&self, objects: impl IntoIterator<Item = &'a Value>) -> Self {
+        self.without(&self.within(&String::from_iter(objects.into_iter().map(public_texts))))
+    }
+
     /// Masks a text that repeats one of these credentials, and leaves any other as it is.
     pub fn mask_repeats(&self, text: &mut String) {
         if self.matches(text).next().is_some() {

@@ -7,17 +7,19 @@ pub(crate) use builder::{Builder, join_titles};
 pub use undo::undo;
 
 use crate::{
-    Check, DiffLine, FieldChange, LineChange, Operation, PreparedFix, Refusal, Request, availability, commands, diff,
-    fields, manager,
+    Check, DiffLine, FieldChange, Operation, PreparedFix, Refusal, Request, availability, commands, diff, fields,
+    manager,
     object::{Object as _, RESTARTED_AT, remove_job_identity, writable},
     precondition::{eviction, fingerprint, lasting_fingerprint},
     reads::refuse,
     stated,
 };
 use opsdeck_api::{Phrase, phrase};
+use opsdeck_diagnosis::Cluster;
 use opsdeck_masking::Credentials;
 use opsdeck_resources::ActionType;
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 const HIDDEN_COMMAND: &str = "The approvers could not read the new command, because a part of it would be masked. \
     Keep credentials out of it, or make the change with kubectl.";
@@ -37,6 +39,8 @@ pub struct FixContext<'a> {
     pub dry_run: bool,
     /// The diagnosis has chosen the target and the values, so no caller can have made them up.
     pub is_from_rules: bool,
+    /// Knows the credentials of the namespace. With None, only those of the objects are masked.
+    pub cluster: Option<&'a Cluster>,
 }
 
 #[derive(Debug)]
@@ -44,6 +48,7 @@ pub struct Draft {
     /// Lacks the operations and what follows from them.
     fix: PreparedFix,
     is_from_rules: bool,
+    namespace_credentials: Arc<Credentials>,
     pub steps: Vec<Step>,
 }
 
@@ -100,15 +105,17 @@ impl Draft {
             return refuse("The fix would change nothing, because the cluster already has these values.");
         }
         describe_undo(&mut fix, &steps);
-        let credentials = Credentials::of(steps.iter().flat_map(|step| [&step.live, &step.before, &step.after]));
         let actions = if self.is_from_rules { &[][..] } else { &fix.actions };
-        let guessed = stated::guessed(actions, &Credentials::of(steps.iter().map(|step| &step.live)));
-        let credentials = credentials.without(&guessed);
+        let (credentials, guessed) = stated::masks(actions, &steps, &self.namespace_credentials);
         let has_free_text = actions
             .iter()
             .any(|it| matches!(it.action, ActionType::RevertField | ActionType::ApplyManifest));
-        if has_free_text && steps.iter().any(|step| stated::hides_command(step, &credentials)) {
-            return refuse(HIDDEN_COMMAND);
+        if steps.iter().any(|step| stated::hides_command(step, &credentials)) {
+            if has_free_text {
+                return refuse(HIDDEN_COMMAND);
+            }
+            let warning = phrase!("A part of the new command is masked. Read it with kubectl before you approve.");
+            fix.warnings.push(fix.phrases.add(warning));
         }
         if !guessed.within(&fix.undo_commands.join("\n")).is_empty() {
             fix.undo_commands.clear();
@@ -126,12 +133,7 @@ impl Draft {
             let success = step.operation.check.describe(&step.operation);
             push_new(&mut fix.success, fix.phrases.add(success));
             step.operation.diff = step.diff();
-            let existing = step
-                .operation
-                .diff
-                .iter_mut()
-                .filter(|line| line.change != LineChange::Added);
-            existing.for_each(|line| guessed.mask_repeats(&mut line.text));
+            stated::mask_existing(&mut step.operation.diff, &guessed);
             fix.operations.push(step.operation);
         }
         fix.set_credentials(&credentials);

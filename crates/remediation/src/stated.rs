@@ -1,9 +1,10 @@
 //! The masking of the values that a proposer has written.
 
-use crate::{Request, Step};
+use crate::{DiffLine, LineChange, Request, Step};
 use opsdeck_masking::{Credentials, is_sensitive_variable, json_text};
 use opsdeck_resources::Action;
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 /// Returns the credentials that the actions themselves mark, by a name or by a shape.
 pub fn marked(actions: &[Action]) -> Credentials {
@@ -19,9 +20,49 @@ pub fn marked(actions: &[Action]) -> Credentials {
 /// Returns the `known` credentials that the actions repeat without marking them. A mask on one of
 /// many values would tell the proposer which guess is right.
 pub fn guessed(actions: &[Action], known: &Credentials) -> Credentials {
+    repeated(actions, known).without(&marked(actions))
+}
+
+/// Returns the `known` credentials that occur in the actions.
+pub fn repeated(actions: &[Action], known: &Credentials) -> Credentials {
     let params = actions.iter().flat_map(|action| &action.params);
-    let texts = params.map(|(name, text)| format!("{name}\n{text}\n{}\n", parse(text)));
-    known.within(&String::from_iter(texts)).without(&marked(actions))
+    let texts = params.map(|(name, text)| format!("{name}\n{text}\n{}\n", searchable(&parse(text))));
+    known.within(&String::from_iter(texts))
+}
+
+/// Returns the credentials to mask in the whole fix, and those to mask only in existing lines.
+pub(crate) fn masks(
+    actions: &[Action],
+    steps: &[Step],
+    of_namespace: &Credentials,
+) -> (Arc<Credentials>, Arc<Credentials>) {
+    let live = Vec::from_iter(steps.iter().map(|step| &step.live));
+    let versions = || steps.iter().flat_map(|step| [&step.live, &step.before, &step.after]);
+    let own_guesses = guessed(actions, &Credentials::of(live.clone()));
+    let own = Credentials::of(versions()).without(&own_guesses);
+    let guesses = repeated(actions, of_namespace);
+    let others = of_namespace.without(&guesses).without_public(versions());
+    // For a later step, the guesses of an earlier one are existing lines.
+    let existing = guesses
+        .within(&searchable(&json!(live)))
+        .without_public(live)
+        .without(&own);
+    (Arc::new(own).and(&others), Arc::new(own_guesses).and(&existing))
+}
+
+/// Masks the lines of a diff that the proposer has not written.
+pub fn mask_existing(diff: &mut [DiffLine], guesses: &Credentials) {
+    let existing = diff.iter_mut().filter(|line| line.change != LineChange::Added);
+    existing.for_each(|line| guesses.mask_repeats(&mut line.text));
+}
+
+/// Short credentials match only whole words, and an escape would join the word after it.
+fn searchable(value: &Value) -> String {
+    let json = value.to_string();
+    format!(
+        "{json}\n{}",
+        json.replace("\\n", "\n").replace("\\t", "\t").replace("\\r", "\r")
+    )
 }
 
 fn parse(text: &str) -> Value {

@@ -3,7 +3,7 @@
 use super::access::Access;
 use crate::sources;
 use opsdeck_cluster::executor::FixCluster;
-use opsdeck_domain::fixes::revert::Revert;
+use opsdeck_domain::{fixes::revert::Revert, masking::Credentials};
 use opsdeck_gitops::{
     Error,
     commits::{Changeset, Reader},
@@ -14,6 +14,7 @@ use opsdeck_gitops::{
     sources::{Checkout, Revision, Sources},
 };
 use opsdeck_remediation::PreparedFix;
+use std::sync::Arc;
 
 const NO_OWNER: &str = "The object no longer comes from the repository of these commits.";
 
@@ -23,6 +24,8 @@ pub(super) struct GitFix<'a> {
     pub revert: Option<&'a Revert>,
     pub cluster: &'a dyn FixCluster,
     pub access: Access<'a>,
+    /// Masked in the diff.
+    pub credentials: Arc<Credentials>,
 }
 
 /// A commit that is not written yet.
@@ -62,6 +65,7 @@ impl GitFix<'_> {
         let (repository, checkout) = self.access.open_sources(sources, checkout, self.cluster).await?;
         let parent = branch_head(&repository, &checkout).await?;
         let mut reader = Reader::new(&repository, sources, &checkout);
+        reader.namespace_credentials = self.credentials.clone();
         reader.found_files = self.revert.map(|it| it.found_files.clone()).unwrap_or_default();
         let changeset = match self.revert {
             Some(revert) => reader.revert(&revert.ranges, &parent).await?,
@@ -81,7 +85,7 @@ impl GitFix<'_> {
         let (files, mut changeset) = (repository.manifests(&parent).await?, Changeset::default());
         for (path, text) in edit::apply(self.fix, &files, repository.registration().scope)? {
             let before = files.get(&path).map_or("", String::as_str);
-            changeset.add(path, before, Some(text), &self.fix.credentials);
+            changeset.add(path, before, Some(text), &self.credentials);
         }
         Ok(PlannedCommit {
             repository,

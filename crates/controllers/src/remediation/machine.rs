@@ -106,6 +106,7 @@ impl<'a> Machine<'a> {
             time: self.clock.now(),
             dry_run: self.incident.settings.covers(&target.namespace),
             is_from_rules: proposal.origin == Origin::Rules,
+            cluster: self.incident.observed.map(|observed| &observed.cluster),
         }
     }
 

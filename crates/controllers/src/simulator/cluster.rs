@@ -161,6 +161,7 @@ impl SimulatedCluster {
             time,
             dry_run: false,
             is_from_rules: true,
+            cluster: None,
         };
         let drafts = proposals(finding, &self.recording.cluster)
             .into_iter()

@@ -55,6 +55,7 @@ fn prepare(target: &ResourceRef, actions: &[Action]) -> PreparedFix {
         time: noon(),
         dry_run: true,
         is_from_rules: false,
+        cluster: None,
     };
     let mut objects = Objects::default();
     loop {

@@ -10,7 +10,6 @@ use crate::{
     revert::{self, FileChange},
 };
 use opsdeck_diagnosis::{Change, Weight};
-use opsdeck_masking::Credentials;
 use opsdeck_remediation::DiffLine;
 use std::{collections::BTreeSet, path::Path, slice};
 
@@ -62,7 +61,7 @@ impl<H: History> Reader<'_, H> {
         if blame.commits.iter().any(|it| it.protects && it.weight.is_some()) {
             blame.ranges.clear();
         }
-        let live = Credentials::of([&self.sources.live]);
+        let live = self.live_credentials();
         for (good, bad) in &blame.ranges {
             for change in self.changes(good, bad).await? {
                 (blame.diff).extend(diff::of_file(&change.path, &change.bad, &change.reverted(), &live));

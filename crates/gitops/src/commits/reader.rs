@@ -7,7 +7,8 @@ use crate::{
     sources::{Checkout, Feed, Sources, Tree},
 };
 use futures_util::future::{join_all, try_join_all};
-use std::collections::BTreeMap;
+use opsdeck_masking::Credentials;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Each file takes one request, and GitHub allows 900 per minute.
 const MAX_FILES: usize = 800;
@@ -20,6 +21,8 @@ pub struct Reader<'a, H> {
     pub(super) checkout: &'a Checkout,
     /// Files that count as sources, because a search has found the suspected value in them.
     pub found_files: Vec<String>,
+    /// Masked in diffs, beside the credentials of the object and of the files.
+    pub namespace_credentials: Arc<Credentials>,
     /// By commit.
     listings: BTreeMap<String, Blobs>,
     /// By blob.
@@ -33,9 +36,14 @@ impl<'a, H: History> Reader<'a, H> {
             sources,
             checkout,
             found_files: Vec::new(),
+            namespace_credentials: Arc::default(),
             listings: BTreeMap::new(),
             texts: BTreeMap::new(),
         }
+    }
+
+    pub(super) fn live_credentials(&self) -> Arc<Credentials> {
+        (self.namespace_credentials.clone()).and(&Credentials::of([&self.sources.live]))
     }
 
     /// Lists several commits at once. An error is reported when its commit is needed.

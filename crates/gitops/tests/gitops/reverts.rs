@@ -425,6 +425,28 @@ async fn second_bad_commit_joins_the_revert() {
     assert_eq!(files[MANIFESTS], Some(deployment("web", 1, 1)));
 }
 
+#[tokio::test]
+async fn password_of_namespace_is_masked() {
+    let manifest = |tag, note| deployment("web", 0, 1).replace("web:0", &format!("web:{tag} # use {note}"));
+    let (sources, texts) = (sources(), Texts(vec![manifest(1, "swordfish"), manifest(2, "nothing")]));
+    let mut checkout = sources.checkouts()[0].clone();
+    checkout.synced = Some("1".into());
+    let clues = Clues {
+        onset: minute(1),
+        changes: vec![blamed("image", "web:1", "web:2")],
+        ..Clues::default()
+    };
+    let mut reader = Reader::new(&texts, &sources, &checkout);
+    reader.namespace_credentials = Credentials::of_files(["password: swordfish", "token: web:1"]).into();
+    let blame = reader.blame(&clues).await.unwrap();
+    for diff in [reader.revert(&blame.ranges, "1").await.unwrap().diff, blame.diff] {
+        assert!(
+            diff.iter().any(|line| line.text.ends_with("web:1 # use ***")),
+            "{diff:?}"
+        );
+    }
+}
+
 #[test]
 fn ingress_is_no_configuration_of_pods() {
     let chart = |path: &str, text: String| {

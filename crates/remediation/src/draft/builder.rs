@@ -287,7 +287,9 @@ impl<'a> Builder<'a> {
                 self.delete_stuck_pods(&set)?;
             }
         }
+        let FixContext { cluster, namespace, .. } = self.context;
         Ok(Draft {
+            namespace_credentials: cluster.map(|it| it.credentials(namespace)).unwrap_or_default(),
             is_from_rules: self.context.is_from_rules,
             fix: self.fix,
             steps: self.steps,

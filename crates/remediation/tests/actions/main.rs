@@ -114,6 +114,7 @@ fn context() -> FixContext<'static> {
         time: "2026-09-23T12:00:00Z".parse().unwrap(),
         dry_run: false,
         is_from_rules: false,
+        cluster: None,
     }
 }
 

@@ -1,7 +1,8 @@
 //! A proposer controls no mask.
 
-use crate::{World, action, assert_contains, objects::deployment};
-use opsdeck_remediation::LineChange;
+use crate::{World, action, assert_contains, context, objects::deployment};
+use opsdeck_diagnosis::{Cluster, ConfigCredentials, ResourceRef};
+use opsdeck_remediation::{FixContext, LineChange, actions};
 use opsdeck_resources::Action;
 use serde_json::json;
 
@@ -63,4 +64,55 @@ fn new_command_is_shown_or_refused() {
         );
     }
     propose("catfish", "serve --port 80").unwrap();
+}
+
+/// Returns the diff of a workload that repeats a password, which only a ConfigMap names as one.
+fn diff_beside(password: &str, proposed: &[Action]) -> String {
+    let (mut world, mut cluster) = (deployment(), Cluster::default());
+    world.0[0]["spec"]["template"]["spec"]["containers"][0]["env"] =
+        json!([{"name": "NOTE", "value": format!("use {password}")}]);
+    (cluster.config_credentials).extend(ConfigCredentials::new(Some("shop"), &json!({"DB_PASSWORD": password})));
+    let target = ResourceRef::new("Deployment", "shop", world.0[0]["metadata"]["name"].as_str().unwrap());
+    let context = FixContext {
+        cluster: Some(&cluster),
+        ..context()
+    };
+    let fix = (world.finish(|objects| actions::resolve(&target, proposed, context, objects))).unwrap();
+    let lines = fix.operations.iter().flat_map(|operation| &operation.diff);
+    lines.map(|line| fix.credentials.mask(&line.text) + "\n").collect()
+}
+
+#[test]
+fn password_of_namespace_is_masked() {
+    let guesses = [set("env[NOTE]", "catfish swordfish")];
+    let [right, wrong] = ["swordfish", "tunafish"].map(|password| diff_beside(password, &guesses));
+    assert_eq!(right, wrong);
+    assert_contains(&right, "NOTE: use ***");
+}
+
+#[test]
+fn password_of_namespace_hides_no_command() {
+    let command = set("command", r#"["sh", "-c", "echo hidden"]"#);
+    assert_contains(&diff_beside("echo hidden", &[command]), r#""-c","echo hidden""#);
+}
+
+#[test]
+fn short_guess_on_own_line_stays_visible() {
+    let guesses = [set("env[NOTE]", r#""carp\npike\nsole""#)];
+    assert_eq!(diff_beside("pike", &guesses), diff_beside("tuna", &guesses));
+}
+
+#[test]
+fn masked_command_of_rules_has_warning() {
+    let (world, context) = (
+        with_password("swordfish"),
+        FixContext {
+            is_from_rules: true,
+            ..context()
+        },
+    );
+    let target = ResourceRef::new("Deployment", "shop", world.0[0]["metadata"]["name"].as_str().unwrap());
+    let revert = [set("args", r#"["swordfish"]"#)];
+    let fix = world.finish(|objects| actions::resolve(&target, &revert, context, objects));
+    assert_contains(&fix.unwrap().warnings.concat(), "new command is masked");
 }

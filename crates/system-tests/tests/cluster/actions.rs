@@ -85,6 +85,7 @@ fn context(target: &ObjectRef) -> FixContext<'_> {
         time: "2026-09-23T12:00:00Z".parse().unwrap(),
         dry_run: true,
         is_from_rules: false,
+        cluster: None,
     }
 }
 

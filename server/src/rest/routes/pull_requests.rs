@@ -17,7 +17,10 @@ pub(crate) async fn open_pull_request(Path(name): Path<String>, request: ApiRequ
     let plan = request.find_fix(&name).await?;
     request.require_role_for_fix(&plan)?;
     // The task continues if the client disconnects, so that no pull request lacks its audit event.
-    let opened = tokio::spawn(async move { request.fix_response(&request.fixes().open_pull_request(plan).await?) });
+    let opened = tokio::spawn(async move {
+        let credentials = request.app.credentials(&plan.record.proposal.target.namespace);
+        request.fix_response(&request.fixes().open_pull_request(plan, &credentials).await?)
+    });
     opened.await.map_err(Error::internal)?
 }
 

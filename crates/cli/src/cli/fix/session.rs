@@ -232,7 +232,7 @@ impl<'a> Session<'a> {
         }) = problem.proposals.pop_front()
         {
             problem.offers += 1;
-            let time = Timestamp::now();
+            let (time, observed) = (Timestamp::now(), self.runner.observer.latest());
             let context = FixContext {
                 namespace: &target.namespace,
                 own_namespace: "",
@@ -240,6 +240,7 @@ impl<'a> Session<'a> {
                 time,
                 dry_run: true,
                 is_from_rules: !self.args.investigate,
+                cluster: Some(&observed.cluster),
             };
             let mut fix = match self.runner.executor.prepare(&target, &actions, context).await {
                 Ok(fix) if problem.applied.iter().any(|other| other.is_same_change(&fix)) => continue,

@@ -17,8 +17,8 @@ use opsdeck_domain::{
         IncidentRef,
         incident::Incident,
         revert::{Revert, RevertOffer},
-        view::masked,
     },
+    masking::Credentials,
     text::{printable, shorten},
 };
 use opsdeck_gitops::{
@@ -41,6 +41,7 @@ pub(super) struct Question {
     /// The commits that an earlier search has found for this outage.
     known: Vec<IncidentCommit>,
     secrets: Vec<String>,
+    credentials: Arc<Credentials>,
     snapshot: Arc<Snapshot>,
 }
 
@@ -70,6 +71,7 @@ impl Question {
             clues,
             known,
             secrets: incident.settings.git_secrets.clone(),
+            credentials: (incident.observed.map(|it| it.cluster.credentials(issue.namespace()))).unwrap_or_default(),
             snapshot,
         }
     }
@@ -154,6 +156,7 @@ impl Question {
         };
         let (repository, checkout) = access.open_sources(sources, checkout, cluster).await?;
         let mut reader = Reader::new(&repository, sources, &checkout);
+        reader.namespace_credentials = self.credentials.clone();
         let blame = reader.blame(clues).await?;
         let trial = match branch_head(&repository, &checkout).await {
             _ if blame.ranges.is_empty() => Ok(Default::default()),
@@ -166,7 +169,7 @@ impl Question {
             Err(error) => return Err(error),
         };
         let weight = blame.commits.iter().filter_map(|it| it.weight).max();
-        let named = Vec::from_iter(blame.commits.into_iter().map(shown));
+        let named = Vec::from_iter(blame.commits.into_iter().map(|it| shown(it, &self.credentials)));
         let offer = RevertOffer {
             revert: Revert {
                 repository: checkout.url.clone(),
@@ -187,7 +190,7 @@ impl Question {
     }
 }
 
-fn shown(suspect: Suspect) -> IncidentCommit {
+fn shown(suspect: Suspect, credentials: &Credentials) -> IncidentCommit {
     let no_revert = match suspect {
         Suspect { weight: None, .. } => Some(NoRevert::Later),
         Suspect { protects: true, .. } => Some(NoRevert::Protects),
@@ -195,7 +198,7 @@ fn shown(suspect: Suspect) -> IncidentCommit {
         _ => suspect.is_untraced.then_some(NoRevert::Untraced),
     };
     let (by_time_alone, commit, mut files) = (suspect.is_by_time_alone(), suspect.commit, suspect.files);
-    let line = |text: &str| shorten(&masked(&printable(text)), MAX_LINE_CHARS);
+    let line = |text: &str| shorten(&credentials.mask(&printable(text)), MAX_LINE_CHARS);
     files.truncate(MAX_FILES);
     IncidentCommit {
         author: line(&commit.author),

@@ -12,13 +12,15 @@ use opsdeck_domain::{
         view,
     },
     incidents::report,
+    masking::Credentials,
 };
 use opsdeck_gitops::{
     Error as GitError, commits::Changeset, description::Description, differences::in_git, patch::Patch,
 };
-use opsdeck_remediation::{DiffLine, Operation, PreparedFix};
+use opsdeck_remediation::{DiffLine, Operation, PreparedFix, stated};
 use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_store::{catalog::Snapshot, source::kubernetes::operator_namespace};
+use std::sync::Arc;
 
 const NO_CLUSTER: &str = "This server changes no cluster.";
 const NO_REPOSITORY: &str = "No usable repository is registered for this object. Ask an admin of the cluster.";
@@ -27,14 +29,14 @@ const HAS_CREDENTIAL: &str = "the patch would contain a credential; make the cha
 
 impl Workflow<'_> {
     /// Opens the pull request of a fix, unless it has one. A refusal is recorded, too.
-    pub async fn open_pull_request(&self, plan: Plan) -> Result<Plan, FixError> {
+    pub async fn open_pull_request(&self, plan: Plan, of_namespace: &Credentials) -> Result<Plan, FixError> {
         if plan.record.pull_request.is_some() {
             return Ok(plan);
         }
         self.store.try_refresh().await;
         self.check(&plan)?;
         let fix = prepared(&plan.record)?;
-        let opened = self.open(&plan, fix).await.map_err(|error| match error {
+        let opened = self.open(&plan, fix, of_namespace).await.map_err(|error| match error {
             // A refusal can quote the values of the fix.
             GitError::Refused(reason) => GitError::Refused(fix.credentials.mask(&reason)),
             error => error,
@@ -117,15 +119,18 @@ impl Workflow<'_> {
         }
     }
 
-    async fn open(&self, plan: &Plan, fix: &PreparedFix) -> Result<PullRequest, GitError> {
+    async fn open(&self, plan: &Plan, fix: &PreparedFix, of_namespace: &Credentials) -> Result<PullRequest, GitError> {
         let snapshot = self.catalog.snapshot();
+        let guesses = stated::repeated(&fix.actions, of_namespace);
         let change = GitFix {
             fix,
             revert: plan.record.proposal.revert.as_ref(),
             cluster: self.executor.ok_or_else(|| GitError::Refused(NO_CLUSTER.into()))?,
             access: self.git_access(fix, &snapshot),
+            credentials: Arc::new(of_namespace.without(&guesses)).and(&fix.credentials),
         };
-        let commit = change.plan().await?;
+        let mut commit = change.plan().await?;
+        stated::mask_existing(&mut commit.changeset.diff, &guesses);
         let (branch, description) = (
             pull_request::branch(plan),
             self.description(plan, fix, &commit.changeset),
