@@ -28,7 +28,7 @@ pub(super) type RunningWrite = BoxFuture<'static, Outcome>;
 pub(super) struct SlowWrites {
     capacity: usize,
     tasks: JoinSet<Outcome>,
-    /// With the result of [`new_subject`].
+    /// The objects being written. A new Issue has the resource that it is about.
     running: BTreeMap<Address, Option<Value>>,
     failures: BTreeMap<Address, (Instant, String)>,
     has_new_success: bool,
@@ -116,6 +116,7 @@ impl SlowWrites {
     }
 }
 
+/// Returns whether `objects` has this object, or the maximum for its namespace.
 fn has_or_is_full<T>(objects: &BTreeMap<Address, T>, at: &Address) -> bool {
     let in_namespace = objects.keys().filter(|other| other.namespace == at.namespace);
     objects.contains_key(at) || in_namespace.count() >= MAX_WRITES_PER_NAMESPACE

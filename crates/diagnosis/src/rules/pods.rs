@@ -93,8 +93,8 @@ fn unhealthy_pods<'a>(index: &Index<'_>, workload: &Workload<'a>) -> Vec<&'a Pod
 
 /// Returns the containers of unhealthy pods and failed Jobs, most useful log first.
 ///
-/// The first pod of each workload comes before the second pod of any workload, and then the most
-/// severe problem.
+/// The first pod of each workload comes before the second pod of any workload. Within such a turn,
+/// the most severe problem comes first.
 pub(crate) fn containers_to_explain(index: &Index<'_>) -> Vec<ContainerRef> {
     let unhealthy = index.workloads.iter().flat_map(|workload| {
         // The node has deleted the logs of evicted pods.
