@@ -59,7 +59,8 @@ pub fn init_logging(format: LogFormat, only_errors: bool, has_audit_events: bool
         .with_target(false);
     match format {
         LogFormat::Text => builder.init(),
-        LogFormat::Json => builder.json().flatten_event(true).init(),
+        // Spans are not nested, so the list would only repeat the member `span`.
+        LogFormat::Json => builder.json().flatten_event(true).with_span_list(false).init(),
     }
     guard
 }

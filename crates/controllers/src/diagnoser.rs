@@ -4,7 +4,10 @@
 mod changes;
 
 use self::changes::Changes;
-use crate::prometheus::{SignalReader, SignalSettings};
+use crate::{
+    decisions::DecisionLog,
+    prometheus::{SignalReader, SignalSettings},
+};
 use jiff::Timestamp;
 use opsdeck_cluster::{
     ObjectWatches, Touched, Unreachable,
@@ -62,6 +65,7 @@ pub struct Diagnoser {
     rules: watch::Receiver<LogRules>,
     /// None in a server, which has its journal instead and never reads the values of Secrets.
     manifests: Option<Manifests>,
+    log: DecisionLog,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -100,6 +104,7 @@ impl Diagnoser {
             is_complete: true,
             prometheus: None,
             rules: watch::channel(LogRules::default()).1,
+            log: DecisionLog::default(),
         }
     }
 
@@ -169,6 +174,11 @@ impl Diagnoser {
         }
         let diagnosed = Instant::now();
         self.recoveries.apply(&mut diagnosis, now);
+        if self.is_complete {
+            self.log.diagnosis(&diagnosis);
+        } else {
+            self.log.partial_diagnosis(&diagnosis);
+        }
         let followed = part.as_ref().filter(|_| !self.is_complete).unwrap_or(&cluster);
         self.past = Arc::new(Past::after(followed, &diagnosis, now));
         self.sampler.follow(&diagnosis);

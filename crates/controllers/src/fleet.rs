@@ -22,6 +22,7 @@ use opsdeck_store::{
 use std::{collections::HashMap, convert::Infallible, sync::Arc, time::Duration};
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
+use tracing::Instrument as _;
 
 pub const PUBLISH_INTERVAL: Duration = Duration::from_millis(250);
 /// A reconciliation compares what is in memory, and writes only differences.
@@ -63,7 +64,8 @@ impl Hub {
                 let running = running.filter(|(old, task)| registration::is_same(old, &new) && !task.is_finished());
                 let task = running.map(|(_, task)| task).unwrap_or_else(|| {
                     let member = self.fleet.add(&new, context.now());
-                    AbortOnDropHandle::new(tokio::spawn(member.follow(self.client.clone(), new.clone())))
+                    let follow = member.follow(self.client.clone(), new.clone());
+                    AbortOnDropHandle::new(tokio::spawn(follow.instrument(context.span(Some(&new.address())))))
                 });
                 (new.name().to_owned(), (new, task))
             };

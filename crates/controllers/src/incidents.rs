@@ -13,6 +13,7 @@ pub use relocation::Relocation;
 pub use writes::{stored_recoveries, write_incidents};
 
 use crate::{
+    decisions::DecisionLog,
     diagnoser::{AccessError, Diagnoser},
     notifications::Directory,
     remediation::Latest,
@@ -39,6 +40,7 @@ use tokio::{
     task::spawn_blocking,
     time::{Instant, sleep},
 };
+use tracing::Instrument as _;
 
 const UNREACHABLE: &str = "Opsdeck cannot read the cluster. The log of the server has the reason.";
 const NO_PERMISSION: &str = "Opsdeck may not read pods. `opsdeck rbac` prints the permissions that it needs.";
@@ -68,9 +70,12 @@ impl Controller for Detector {
     fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
         Box::pin(async move {
             let (mut tracker, mut slow) = (None, SlowWrites::in_background());
+            let mut log = DecisionLog::default();
             loop {
                 let (catalog, snapshot) = (context.catalog.clone(), context.catalog.snapshot());
-                self.check(context, &mut tracker, &mut slow, snapshot.clone()).await?;
+                // Boxed, because a debug build copies a future into each wrapper on the stack.
+                let check = Box::pin(self.check(context, &mut tracker, &mut slow, &mut log, snapshot.clone()));
+                check.instrument(context.span(None)).await?;
                 let pause = self.diagnoser.pause();
                 tokio::select! {
                     () = self.diagnoser.wait() => {}
@@ -95,6 +100,7 @@ impl Detector {
         context: &Context,
         tracker: &mut Option<IncidentTracker>,
         slow: &mut SlowWrites,
+        log: &mut DecisionLog,
         snapshot: Arc<Snapshot>,
     ) -> Result<(), BoxError> {
         if let Err(error) = self.diagnoser.check_access().await {
@@ -155,6 +161,9 @@ impl Detector {
         } else {
             // A new leader must know since when a problem is gone.
             next(&context.catalog.snapshot());
+        }
+        if let Some(tracker) = tracker {
+            log.skipped_findings(tracker.skipped());
         }
         self.report(context, problem);
         if !self.latest.is_closed() {

@@ -2,6 +2,7 @@
 
 pub mod alerts;
 pub mod approvals;
+pub mod decisions;
 pub mod diagnoser;
 pub mod doctor;
 pub mod drills;

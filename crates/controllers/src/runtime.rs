@@ -50,6 +50,7 @@ use tokio::{
     time::{Instant, Interval, MissedTickBehavior, interval, sleep},
 };
 use tokio_util::sync::CancellationToken;
+use tracing::Instrument as _;
 
 const MIN_RESTART_DELAY: Duration = Duration::from_secs(1);
 /// Bounds the delay after the events that wake nothing: the end of the Lease or of an outage, and a
@@ -131,7 +132,9 @@ impl Runtime {
             let mut health = context.health();
             health.namespaces = controller.namespaces();
             entries.push((name, Some(health)));
-            tasks.spawn(supervise(controller, context));
+            // Covers the work between reconciliations, and the controllers that follow a stream.
+            let span = tracing::info_span!(parent: None, "run", controller = name);
+            tasks.spawn(supervise(controller, context).instrument(span));
         }
         let statuses = Statuses {
             authority,

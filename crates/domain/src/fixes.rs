@@ -14,6 +14,7 @@ mod masked_diff;
 mod matching;
 pub mod mirror;
 pub mod names;
+mod no_fix;
 mod observed;
 pub mod options;
 mod proof;
@@ -35,6 +36,7 @@ pub mod view;
 pub mod waiting;
 
 pub use automatic::AutomaticFixes;
+pub use no_fix::NoFix;
 pub use observed::Observed;
 pub use opsdeck_api::fix::FixState;
 pub use record::{Approval, Execution, FixRecord, IncidentRef, Origin, Plan, Proposed, Step, StepKind};

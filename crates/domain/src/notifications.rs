@@ -19,5 +19,6 @@ pub mod summary;
 mod template;
 pub mod timing;
 mod topic;
+pub mod unsent;
 pub mod view;
 pub mod weekly;

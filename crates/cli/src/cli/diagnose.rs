@@ -30,6 +30,7 @@ use opsdeck_cluster::{
     ClusterAccess, ObjectWatches, ReadMode, Unreachable,
     recording::{self, Recording, RecordingError},
 };
+use opsdeck_controllers::decisions::DecisionLog;
 use opsdeck_diagnosis::{Cluster, LogRules};
 use opsdeck_domain::incidents::findings::find_problems;
 use std::{
@@ -207,6 +208,7 @@ async fn diagnose_recording(
     };
     let scope = Scope::find(args.namespace.clone(), args.object.as_ref(), None, &recording.cluster)?;
     let diagnosis = find_problems(&recording.cluster, recording.time);
+    DecisionLog::default().diagnosis(&diagnosis);
     let mut report = Report {
         origin: format!("recorded at {}", format_time(recording.time)),
         took: started.elapsed(),

@@ -4,7 +4,7 @@ use crate::{
     preview::{get, preview},
     test_app::{ADMIN, KEYS},
 };
-use opsdeck_testkit::{catalog::issue, client, process::ServerProcess, wait::wait_until};
+use opsdeck_testkit::{catalog::issue, client, model::crash_recording, process::ServerProcess, wait::wait_until};
 use serde_json::{Value, json};
 use std::{fs, process::Command};
 
@@ -36,6 +36,33 @@ async fn unread_log_does_not_block_requests() {
     for _ in 0..REQUESTS {
         assert_ok(&server);
     }
+}
+
+#[test]
+fn diagnose_logs_decisions_at_debug_level() {
+    let recording = crash_recording(&["cart"], "panic: unknown mode");
+    let log = |variables: &[(&str, &str)]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_opsdeck"));
+        command.env_clear().envs(variables.iter().copied());
+        let output = command.args(["diagnose", "-f"]).arg(recording.path()).output().unwrap();
+        String::from_utf8(output.stderr).unwrap()
+    };
+    let debug = ("RUST_LOG", "opsdeck=info,opsdeck::decisions=debug");
+    let usual = log(&[]);
+    assert!(!usual.contains("no remedy"), "{usual}");
+
+    let text = log(&[debug]);
+    assert!(
+        text.contains(r#"DEBUG no remedy resource="Pod shop/cart" cause=""#),
+        "{text}"
+    );
+    assert!(!text.contains("unknown mode"), "{text}");
+
+    let json = log(&[debug, ("OPSDECK_LOG", "json")]);
+    let mut lines = json.lines().filter_map(|line| line.parse::<Value>().ok());
+    let line = lines.find(|line| line["message"] == "no remedy").expect(&json);
+    assert_eq!(line["resource"], "Pod shop/cart");
+    assert!(line["reason"].is_string() && line.get("channel").is_none(), "{line}");
 }
 
 #[tokio::test]

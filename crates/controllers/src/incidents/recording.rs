@@ -1,6 +1,7 @@
 //! Stores the incidents of a recorded cluster.
 
 use super::write_incidents;
+use crate::decisions::DecisionLog;
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_cluster::recording::Recording;
@@ -59,6 +60,7 @@ pub async fn write_recorded_incidents(
     store: &Arc<Embedded>,
 ) -> Result<Diagnosis, WriteError> {
     let diagnosis = find_problems(&recording.cluster, recording.time);
+    DecisionLog::default().diagnosis(&diagnosis);
     write_findings(recording, &diagnosis, catalog, store).await?;
     Ok(diagnosis)
 }

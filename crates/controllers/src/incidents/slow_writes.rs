@@ -11,6 +11,7 @@ use tokio::{
     task::{JoinError, JoinSet},
     time::Instant,
 };
+use tracing::Instrument;
 
 /// After this time without any response, the running writes count as slow.
 pub(super) const MAX_WAIT: Duration = Duration::from_secs(1);
@@ -63,7 +64,7 @@ impl SlowWrites {
         writes: impl IntoIterator<Item = RunningWrite>,
     ) {
         self.running.extend(addresses);
-        self.tasks.extend(writes);
+        self.tasks.extend(writes.into_iter().map(Instrument::in_current_span));
     }
 
     /// Returns whether the next write of an object must wait for a slow one.

@@ -11,7 +11,10 @@ use super::{
     lane::{Lane, Lanes, Load},
     policy_status::PolicyStatuses,
 };
-use crate::runtime::{ChangeFeed, Context, IncidentKey, Problem, Queue, changed_incidents, ticks};
+use crate::{
+    decisions::{DecisionLog, IncidentLogs},
+    runtime::{ChangeFeed, Context, IncidentKey, Problem, Queue, changed_incidents, ticks},
+};
 use futures_util::{FutureExt as _, StreamExt as _, future::BoxFuture, stream::FuturesUnordered};
 use jiff::Timestamp;
 use opsdeck_api::notification::PolicyRef;
@@ -53,6 +56,8 @@ pub(super) struct Term<'a> {
     /// The deleted Issues whose messages do not count for their successors yet.
     uncounted: Vec<Arc<Issue>>,
     statuses: PolicyStatuses,
+    channel_log: DecisionLog,
+    incident_logs: IncidentLogs,
     /// Not spawned, so that no request outlives the term.
     tasks: FuturesUnordered<BoxFuture<'a, Done>>,
 }
@@ -86,6 +91,8 @@ impl<'a> Term<'a> {
             memories: BTreeMap::new(),
             uncounted: Vec::new(),
             statuses: PolicyStatuses::default(),
+            channel_log: DecisionLog::default(),
+            incident_logs: IncidentLogs::default(),
             tasks: FuturesUnordered::new(),
         }
     }
@@ -150,6 +157,7 @@ impl<'a> Term<'a> {
             self.recheck_all(snapshot, now);
         }
         let unstored = self.directory.activity.unstored.take_changed();
+        self.channel_log.channels(self.routes.len());
         if self.routes.is_empty() {
             self.previous = None;
             return;

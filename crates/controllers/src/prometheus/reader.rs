@@ -17,6 +17,7 @@ use tokio::{
     task::JoinSet,
     time::{Instant, timeout_at},
 };
+use tracing::Instrument as _;
 
 const INTERVAL: Duration = Duration::from_secs(30);
 const URGENT_INTERVAL: Duration = Duration::from_secs(10);
@@ -172,10 +173,11 @@ impl SignalReader {
         {
             let period = points::period(self.read_until.get(&rank).copied(), now);
             let (target, permits) = (target.clone(), permits.clone());
-            self.running.spawn(async move {
+            let query = async move {
                 let _permit = permits.acquire().await;
                 target.ask(rank, source, period).await
-            });
+            };
+            self.running.spawn(query.in_current_span());
         }
     }
 

@@ -31,6 +31,7 @@ use std::{
     time::Duration,
 };
 use tokio::{sync::Semaphore, task::JoinHandle, time::timeout};
+use tracing::Instrument as _;
 
 /// The first message and the direct fix wait at most this long for the commits.
 pub(crate) const COMMITS_TIMEOUT: SignedDuration = SignedDuration::from_secs(5);
@@ -176,11 +177,12 @@ impl Searches {
             search.finish(result.unwrap_or_else(failed), now);
         } else if search.task.is_none() && search.next_at.is_some_and(|at| at <= now) {
             let (question, cluster, permits) = (question(), self.cluster.clone(), self.permits.clone());
-            search.task = Some(tokio::spawn(async move {
+            let attempt = async move {
                 let _permit = permits.acquire().await;
                 let answer = timeout(SEARCH_TIMEOUT, question.answer(&*cluster)).await;
                 answer.unwrap_or_else(|_| Err(Error::Unavailable("The Git server responds too slowly.".into())))
-            }));
+            };
+            search.task = Some(tokio::spawn(attempt.in_current_span()));
         }
         search.outcome.clone()
     }

@@ -6,23 +6,29 @@ use opsdeck_api::phrase;
 use opsdeck_cluster::executor::ExecutorError;
 use opsdeck_domain::{
     fixes::{
-        FixRecord, IncidentRef, Origin, Plan, Proposed,
+        FixRecord, IncidentRef, NoFix, Origin, Plan, Proposed,
         incident::{self, Incident, OUT_OF_SCOPE},
         mirror,
         names::request_name,
         waiting,
     },
+    incidents::status::is_open,
     object::uid,
 };
 use opsdeck_remediation::{PreparedFix, Refusal};
-use opsdeck_resources::{ApprovalRequest, RemediationPlan, Runbook, Typed as _};
+use opsdeck_resources::{Address, ApprovalRequest, RemediationPlan, Runbook, Typed as _};
 use opsdeck_store::{catalog::Snapshot, fixes::of_incident, lock};
 
 const DRY_RUN_INTERVAL: SignedDuration = SignedDuration::from_secs(1);
 
 impl Worker<'_> {
     /// Creates the next plan, and takes over the plans that have no valid record.
-    pub(super) async fn propose(&self, incident: Incident<'_>, snapshot: &Snapshot) -> Result<(), Interruption> {
+    pub(super) async fn propose(
+        &self,
+        key: &Address,
+        incident: Incident<'_>,
+        snapshot: &Snapshot,
+    ) -> Result<(), Interruption> {
         let runbooks = &Vec::from_iter(snapshot.objects::<Runbook>());
         let incident = &Incident { runbooks, ..incident };
         let writer = &self.context.writer;
@@ -45,26 +51,40 @@ impl Worker<'_> {
             let (address, attempt) = (next_plan(incident, snapshot), incident.attempts() + 1);
             return Ok(self.store.create(writer, address, attempt, offer).await.map(drop)?);
         }
-        let mut proposals = incident.next_proposals().into_iter();
-        while let Some(proposal) = proposals.next() {
-            let obstacle = self
-                .store
-                .why_incident_waits(snapshot, incident.namespace, incident.name);
-            let Some(issue) = incident.issue.filter(|_| obstacle.is_none()) else {
-                break;
-            };
-            if self.repeats_ruled_out_change(&proposal, incident).await {
-                continue;
+        let record = match self.next_record(incident, snapshot).await {
+            Ok(record) => record,
+            Err(reason) => {
+                match incident.issue {
+                    Some(issue) if is_open(issue) => lock(&self.logs).no_fix(key, issue, &reason),
+                    _ => lock(&self.logs).forget(key),
+                }
+                return Ok(());
             }
-            let record = FixRecord::new(IncidentRef::of(issue), proposal, incident.now).with_alternatives(proposals);
-            let _claim = self.claim(incident::objects(&record), incident.all_plans)?;
-            let address = next_plan(incident, snapshot);
-            self.store
-                .create(writer, address, incident.attempts() + 1, record)
-                .await?;
-            break;
-        }
+        };
+        lock(&self.logs).forget(key);
+        let _claim = self.claim(incident::objects(&record), incident.all_plans)?;
+        let (address, attempt) = (next_plan(incident, snapshot), incident.attempts() + 1);
+        self.store.create(writer, address, attempt, record).await?;
         Ok(())
+    }
+
+    /// Returns the record of the best proposal, with the later ones as its alternatives.
+    async fn next_record(&self, incident: &Incident<'_>, snapshot: &Snapshot) -> Result<FixRecord, NoFix> {
+        let mut proposals = incident.next_proposals()?.into_iter();
+        let issue = incident.issue.ok_or(NoFix::NotOpen)?;
+        if let Some(advice) = self
+            .store
+            .why_incident_waits(snapshot, incident.namespace, incident.name)
+        {
+            return Err(NoFix::Unreadable(advice));
+        }
+        while let Some(proposal) = proposals.next() {
+            if !self.repeats_ruled_out_change(&proposal, incident).await {
+                let record = FixRecord::new(IncidentRef::of(issue), proposal, incident.now);
+                return Ok(record.with_alternatives(proposals));
+            }
+        }
+        Err(NoFix::SameChange)
     }
 
     async fn repeats_ruled_out_change(&self, proposal: &Proposed, incident: &Incident<'_>) -> bool {

@@ -1,7 +1,10 @@
 //! One round for one incident: a step of each fix, the derived objects, and the next proposal.
 
 use super::{Latest, Remediation, commits::Searches, machine::Machine};
-use crate::runtime::{Context, Panicked};
+use crate::{
+    decisions::IncidentLogs,
+    runtime::{Context, Panicked},
+};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_cluster::executor::FixCluster;
 use opsdeck_domain::{
@@ -46,6 +49,7 @@ pub(super) struct Worker<'a> {
     claims: Mutex<BTreeSet<String>>,
     /// The time of the last request to the cluster for checks that need not run in every round.
     pub last_checks: Mutex<BTreeMap<String, Timestamp>>,
+    pub logs: Mutex<IncidentLogs>,
 }
 
 /// The catalog and the diagnosis at one time.
@@ -82,6 +86,7 @@ impl<'a> Worker<'a> {
             installed_in: operator_namespace(),
             claims: Mutex::default(),
             last_checks: Mutex::default(),
+            logs: Mutex::default(),
         }
     }
 
@@ -96,7 +101,9 @@ impl<'a> Worker<'a> {
             .await;
         if result.is_ok() && !self.searches.holds_back(key, inputs.now) {
             let inputs = self.read();
-            result = self.propose(inputs.incident(key, self.store), &inputs.snapshot).await;
+            result = self
+                .propose(key, inputs.incident(key, self.store), &inputs.snapshot)
+                .await;
         }
         let inputs = self.read();
         let is_open = (inputs.incident(key, self.store).plans()).any(|plan| !plan.record.has_ended());

@@ -10,7 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_domain::{duration::later, object::whole_second};
 use opsdeck_macros::OpaqueDebug;
-use opsdeck_resources::{Change, Kind, Verb};
+use opsdeck_resources::{Address, Change, Kind, Verb};
 use opsdeck_store::{
     catalog::Catalog,
     lock,
@@ -21,6 +21,7 @@ use std::{
     sync::{Arc, Mutex, Once},
     time::Duration,
 };
+use tracing::Span;
 
 /// The reason why a controller cannot do all of its work.
 #[derive(Debug)]
@@ -87,6 +88,13 @@ impl Context {
             clock,
             health: Health::new(permission),
         }
+    }
+
+    /// Returns the span of one reconciliation. `object` is None for work on no single object.
+    pub(crate) fn span(&self, object: Option<&Address>) -> Span {
+        // A parent would repeat the controller in each line. The object is a string, because the
+        // text format escapes those, and a reference in a spec can have any name.
+        tracing::info_span!(parent: None, "reconcile", controller = self.name, object = object.map(Address::to_string))
     }
 
     pub fn now(&self) -> Timestamp {

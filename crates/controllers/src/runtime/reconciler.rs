@@ -9,6 +9,7 @@ use opsdeck_resources::{Address, Issue, Kind, Typed as _};
 use opsdeck_store::catalog::Snapshot;
 use std::{collections::BTreeSet, convert::Infallible, future::ready, pin::pin};
 use tokio::task::coop::consume_budget;
+use tracing::Instrument as _;
 
 /// The objects that have changed. They are unknown to a new leader, after an outage, and after more
 /// changes than the catalog keeps.
@@ -92,7 +93,10 @@ pub(crate) async fn reconcile_all<R: Reconciler>(reconciler: &R, context: &Conte
         drop((snapshot, changed));
         tokio::select! {
             Some((key, result)) = running.next() => queue.finish(key, if is_active { result } else { Ok(None) }),
-            key = queue.start(), if is_active => running.push(reconcile(reconciler, context, key)),
+            key = queue.start(), if is_active => {
+                let span = context.span(key.as_ref());
+                running.push(reconcile(reconciler, context, key).instrument(span));
+            }
             Some(keys) = triggers.next() => keys.into_iter().filter(|_| is_active).for_each(|key| queue.add(key)),
             () = feed.changed() => {}
             () = permission.changed() => {}

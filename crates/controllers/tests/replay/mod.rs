@@ -4,6 +4,7 @@ mod api;
 mod behavior;
 mod capture;
 mod cluster;
+mod decisions;
 mod deployments;
 mod expect;
 mod logs;

@@ -3,7 +3,8 @@
 mod history;
 
 use super::{
-    AutomaticFixes, FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings, names::plan_name,
+    AutomaticFixes, FixRecord, FixState, IncidentRef, NoFix, Observed, Origin, Plan, Proposed, Settings,
+    names::plan_name,
 };
 use crate::{
     alerts::stored::is_firing,
@@ -99,41 +100,90 @@ impl<'a> Incident<'a> {
         self.finding_with_proposals().map(|(finding, _)| finding)
     }
 
-    /// Returns what to propose now, best first.
-    pub fn next_proposals(&self) -> Vec<Proposed> {
+    /// Returns what to propose now, best first, or the reason why there is nothing.
+    pub fn next_proposals(&self) -> Result<Vec<Proposed>, NoFix> {
         let records = || {
             let all = self.plans().map(|plan| &*plan.record);
             all.filter(|record| !(record.is_revert() && record.is_waiting()))
         };
         let latest = records().next_back();
-        let is_busy = records().any(|record| !record.has_ended() && !record.yields_to_rules());
+        if records().any(|record| !record.has_ended() && !record.yields_to_rules()) {
+            return Err(NoFix::Busy);
+        }
+        if self.plans().count() >= MAX_PLANS {
+            return Err(NoFix::TooManyPlans);
+        }
         let renews_undo = latest.is_some_and(|record| record.is_outdated && record.proposal.undoes.is_some());
-        if is_busy || self.plans().count() >= MAX_PLANS || (self.repair().is_some() && !renews_undo) {
-            return Vec::new();
+        if self.repair().is_some() && !renews_undo {
+            return Err(NoFix::Repairing);
         }
         if let Some(record) = latest.filter(|record| record.is_outdated && !record.proposal.is_by_opsdeck())
             && (self.is_open(record) || record.proposal.undoes.is_some())
         {
-            return vec![record.proposal.clone()];
+            return Ok(vec![record.proposal.clone()]);
         }
+        let Some(issue) = self.issue.filter(|issue| is_open(issue)) else {
+            return Err(NoFix::NotOpen);
+        };
         // The diagnosis must have seen the cluster after the last fix.
         let last_end = self.plans().filter_map(|plan| plan.record.ended_at()).max();
         let is_current = self.observed.is_some_and(|observed| Some(observed.time) > last_end);
-        let is_detected = |issue: &Issue| issue.status.as_ref().is_some_and(|status| status.detected_at.is_some());
-        let is_ready = (self.issue).is_some_and(|issue| is_detected(issue) && is_open(issue));
-        if !is_current || !is_ready || self.containment().is_some() {
-            return Vec::new();
+        let is_detected = issue.status.as_ref().is_some_and(|status| status.detected_at.is_some());
+        if !is_current || !is_detected {
+            return Err(NoFix::NoDiagnosis);
         }
-        let found = self.finding_with_proposals().into_iter();
-        let found = found.filter(|_| self.issue.is_some_and(origin::is_diagnosed));
-        let rollback = self.alerted_workload().and_then(|workload| workload.rollback.as_ref());
-        let rollback = rollback.filter(|_| self.rests_on_firing_alert() || self.issue.is_some_and(origin::is_reported));
-        let new = found.flat_map(|(_, proposals)| proposals).chain(rollback);
-        let new = new.filter(|_| !self.is_escalated()).map(from_rules);
-        let all = self.alternatives().iter().cloned().chain(new);
-        all.filter(|proposal| self.is_in_scope(proposal) && !self.is_ruled_out(proposal))
-            .chain(self.runbook_proposals())
-            .collect()
+        if self.containment().is_some() {
+            return Err(NoFix::Contained);
+        }
+        let mut candidates = self.alternatives().to_vec();
+        let mut reasons = Vec::new();
+        match self.proposals_of_rules(issue) {
+            Ok(proposals) => candidates.extend(proposals),
+            Err(reason) => reasons.push(reason),
+        }
+        let mut proposals = Vec::new();
+        for candidate in candidates {
+            if !self.is_in_scope(&candidate) {
+                reasons.push(NoFix::OutOfScope);
+            } else if let Some(reason) = self.why_ruled_out(&candidate) {
+                reasons.push(reason);
+            } else {
+                proposals.push(candidate);
+            }
+        }
+        proposals.extend(self.runbook_proposals());
+        match reasons.into_iter().next() {
+            Some(reason) if proposals.is_empty() => Err(reason),
+            _ => Ok(proposals),
+        }
+    }
+
+    /// Returns the remedies of the finding and the rollback of an alerted workload, or the reason
+    /// why there is none.
+    fn proposals_of_rules(&self, issue: &Issue) -> Result<Vec<Proposed>, NoFix> {
+        let mut proposals = Vec::new();
+        let found = self.finding_with_proposals();
+        if origin::is_diagnosed(issue)
+            && let Some((_, remedies)) = found
+        {
+            proposals.extend(remedies.iter().map(from_rules));
+        }
+        if self.rests_on_firing_alert() || origin::is_reported(issue) {
+            let rollback = self.alerted_workload().and_then(|workload| workload.rollback.as_ref());
+            proposals.extend(rollback.map(from_rules));
+        }
+        if proposals.is_empty() {
+            return Err(match found {
+                _ if !origin::is_diagnosed(issue) => NoFix::NotDiagnosed,
+                None => NoFix::NoFinding,
+                Some((finding, _)) if finding.remedies.is_empty() => NoFix::NoRemedy,
+                Some(_) => NoFix::NoAction,
+            });
+        }
+        if self.is_escalated() {
+            return Err(NoFix::Escalated);
+        }
+        Ok(proposals)
     }
 
     /// Returns whether the target is in the namespace of the incident, is its node, or is the

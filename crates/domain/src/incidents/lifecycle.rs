@@ -7,10 +7,12 @@
 mod impacts;
 mod insights;
 mod installation;
+mod skipped;
 
 pub use insights::update_graph;
 pub(crate) use insights::{annotate_insight, create_insight, insight_address};
 pub use installation::OldProblems;
+pub use skipped::{NoIncident, SkippedFinding};
 
 use self::{
     impacts::{Roots, foreign_objects},
@@ -110,6 +112,7 @@ pub struct IncidentTracker {
     /// None until the time of the installation is known.
     pub old_problems: Option<OldProblems>,
     watched: BTreeMap<Address, Watch>,
+    skipped: Vec<SkippedFinding>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -150,11 +153,19 @@ impl IncidentTracker {
         let mut believed = stored.issues.clone();
         believed.retain(|issue| tenancy::is_believed(issue, stored.own_namespace));
         let latest = latest_incidents(&believed);
-        let mut present = BTreeSet::new();
-        let mut findings: Vec<_> = observation.diagnosis.findings.iter().collect();
-        findings.retain(|finding| !is_containment(finding, &believed));
-        // Kinds of two API groups can have the same name, and an Issue has no group.
-        findings.retain(|finding| finding.is_relevant() && present.insert(problem_of_finding(finding)));
+        self.skipped.clear();
+        let (mut findings, mut present) = (Vec::new(), BTreeSet::new());
+        // The decisions of the diagnosis tell why a finding is not relevant.
+        for finding in observation.diagnosis.findings.iter().filter(|it| it.is_relevant()) {
+            if is_containment(finding, &believed) {
+                self.skip(finding, NoIncident::Contained);
+            } else if present.insert(problem_of_finding(finding)) {
+                findings.push(finding);
+            } else {
+                // Kinds of two API groups can have the same name, and an Issue has no group.
+                self.skip(finding, NoIncident::Duplicate);
+            }
+        }
         let roots = Roots::new(&findings, &latest, observation, stored.own_namespace);
         let mut absent = latest.clone();
         absent.retain(|problem, issue| !present.contains(problem) && !is_unverifiable(issue, observation));
@@ -184,8 +195,13 @@ impl IncidentTracker {
                     at
                 }
             });
+            if ended_at == Some(None) {
+                self.skip(finding, NoIncident::StaysClosed);
+                continue;
+            }
             // An imported recording can be older than the resolution.
-            if ended_at.is_some_and(|ended_at| ended_at.is_none_or(|ended_at| now < ended_at)) {
+            if ended_at.flatten().is_some_and(|ended_at| now < ended_at) {
+                self.skip(finding, NoIncident::Outdated);
                 continue;
             }
             let open = take_open_incident(&mut absent, finding);
@@ -193,6 +209,7 @@ impl IncidentTracker {
             if let Some(issue) = open.or_else(|| foreign.take(finding)) {
                 let relapse = relapse(issue, finding.since, now).map(IncidentWrite::Update);
                 writes.extend(relapse.or_else(|| change_cause(issue, finding, observation)));
+                self.skip(finding, NoIncident::Continued);
                 continue;
             }
             writes.push(match previous.zip(ended_at.flatten()) {
@@ -224,6 +241,15 @@ impl IncidentTracker {
             self.old_problems.as_ref().unwrap_or(&OldProblems::default()),
         );
         writes
+    }
+
+    /// Returns the findings that the last call of [`Self::next_writes`] has given no incident.
+    pub fn skipped(&self) -> &[SkippedFinding] {
+        &self.skipped
+    }
+
+    fn skip(&mut self, finding: &Finding, reason: NoIncident) {
+        self.skipped.push(SkippedFinding::new(finding, reason));
     }
 
     /// Returns the next write for an incident whose problem is not found.
@@ -310,7 +336,7 @@ fn relapse(issue: &Issue, since: Option<Timestamp>, now: Timestamp) -> Option<Ch
 /// Returns whether a finding only says that the object of a contained incident has no replicas.
 fn is_containment(finding: &Finding, issues: &[&Issue]) -> bool {
     let is_its_incident = |issue: &&Issue| is_contained(issue) && origin::problem(issue) == finding.resource;
-    finding.cause == Cause::ScaledToZero && finding.is_relevant() && issues.iter().any(is_its_incident)
+    finding.cause == Cause::ScaledToZero && issues.iter().any(is_its_incident)
 }
 
 /// Returns the latest incident of each problem that the diagnosis has found.

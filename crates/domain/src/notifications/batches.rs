@@ -7,6 +7,7 @@ use super::{
     record::{Alert, Batch, DeliveryRecord, Entry},
     routing::{opens_alert, pages},
     timing::{COLLECTING_TIME, WINDOW},
+    unsent::{Reason, Unsent},
 };
 use crate::{duration::later, incidents::impact, object::whole_second, origin, route::Route};
 use jiff::{SignedDuration, Timestamp};
@@ -38,6 +39,7 @@ struct Page {
 
 impl PageLimit {
     /// Gives their batch and their shared alert to the entries that `stored` does not have yet.
+    /// Returns those that have got a batch.
     pub fn assign(
         &mut self,
         record: &mut DeliveryRecord,
@@ -45,8 +47,9 @@ impl PageLimit {
         issue: &Issue,
         route: &Route,
         now: Timestamp,
-    ) {
+    ) -> Vec<Unsent> {
         let channel = &route.id;
+        let mut batched = Vec::new();
         let is_stored = |entry: &Entry| stored.deliveries.iter().any(|it| it.id == entry.id && it.is_pending());
         let is_new = |entry: &&mut Entry| entry.channel == *channel && entry.is_pending() && !is_stored(entry);
         let mut is_open = stored.followers.contains(channel);
@@ -57,6 +60,11 @@ impl PageLimit {
                 (entry.batch, entry.held_until) = (Some(Batch::Installation(due)), None);
             } else if pages(route) && is_trigger && !is_open {
                 entry.batch = self.admit(entry, issue, now);
+            }
+            match entry.batch {
+                Some(Batch::Storm(_)) => batched.push(Unsent::of_entry(entry, Reason::InStormSummary)),
+                Some(Batch::Installation(_)) => batched.push(Unsent::of_entry(entry, Reason::InInstallationSummary)),
+                None => {}
             }
             let alerts = match entry.is_notice {
                 true => &mut record.notices,
@@ -74,6 +82,7 @@ impl PageLimit {
         if !record.followers.contains(channel) {
             record.summaries.remove(channel);
         }
+        batched
     }
 
     /// Returns None if an entry gets an alert of its own. Less severe pages do not count.

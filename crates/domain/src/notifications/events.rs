@@ -1,6 +1,6 @@
 //! Derives the events of an incident from its present state and the state that was seen last.
 
-use super::{paging, record::MERGED, timing::MAX_AGE};
+use super::{paging, record::MERGED, timing::MAX_AGE, unsent::Reason};
 use crate::{
     approvals::evaluate::Outcome,
     fixes::{FixRecord, FixState, signature},
@@ -102,6 +102,15 @@ pub(super) struct Event {
     pub is_with_reopening: bool,
 }
 
+/// The result of [`advance`].
+pub(super) struct News {
+    pub events: Vec<Event>,
+    /// The next time at which there can be an event without a change of an object.
+    pub next_at: Option<Timestamp>,
+    /// The snooze or silence for whose end the events wait that ask for a reaction.
+    pub held_by: Option<Reason>,
+}
+
 /// The events of one comparison, in the order in which they are sent.
 struct Comparison<'a> {
     issue: &'a Issue,
@@ -116,26 +125,30 @@ struct Comparison<'a> {
     next_at: Option<Timestamp>,
 }
 
-/// Brings `seen` up to date. Returns the new events, and the next time at which there can be one
-/// without a change of an object.
-pub(super) fn advance(
-    seen: &mut Seen,
-    incident: &Incident<'_>,
-    has_buttons: bool,
-    now: Timestamp,
-) -> (Vec<Event>, Option<Timestamp>) {
+/// Brings `seen` up to date, and returns the new events.
+pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: bool, now: Timestamp) -> News {
     let issue = incident.issue;
     let snoozed_until = paging::snoozed_until(issue, now).filter(|_| is_open(issue));
     let (effect, was_silenced) = (incident.silences.on_issue(issue, now), seen.is_silenced);
     let stays_quiet = was_silenced && (outage(issue).ended_at.is_some() || snoozed_until.is_some());
     seen.is_silenced = effect.silenced.is_some() || stays_quiet;
-    let is_held = snoozed_until.is_some() || (seen.is_silenced && is_open(issue));
+    let held_by = if snoozed_until.is_some() {
+        Some(Reason::Snoozed)
+    } else if seen.is_silenced && is_open(issue) {
+        Some(Reason::Silenced)
+    } else {
+        None
+    };
     let next_at = snoozed_until
         .into_iter()
         .chain(effect.changes_at.filter(|_| is_open(issue)))
         .min();
-    if is_held && seen.phase != Phase::Open {
-        return (Vec::new(), next_at);
+    if held_by.is_some() && seen.phase != Phase::Open {
+        return News {
+            events: Vec::new(),
+            next_at,
+            held_by,
+        };
     }
     let mut comparison = Comparison {
         issue,
@@ -146,7 +159,7 @@ pub(super) fn advance(
         },
         seen,
         now,
-        is_snoozed: is_held,
+        is_snoozed: held_by.is_some(),
         events: Vec::new(),
         current_keys: Vec::new(),
         next_at,
@@ -175,7 +188,12 @@ pub(super) fn advance(
     } else {
         comparison.add_end();
     }
-    comparison.finish()
+    let (events, next_at) = comparison.finish();
+    News {
+        events,
+        next_at,
+        held_by,
+    }
 }
 
 /// Returns the start of an incident. A manifest can name an end that is before its creation.

@@ -8,6 +8,7 @@ use super::{
     record::{DeliveryRecord, Entry},
     routing::{self, is_pager},
     timing::MAX_AGE,
+    unsent::Reason,
 };
 use crate::{
     imported::imported_at,
@@ -53,36 +54,6 @@ pub(super) struct Candidate<'a> {
     pub now: Timestamp,
 }
 
-#[derive(Debug, thiserror::Error)]
-pub(super) enum Reason {
-    #[error("The message was waiting when the incident was imported.")]
-    Imported,
-    #[error("No rule of the channel selects the event.")]
-    NotSelected,
-    #[error("The ChatCLI operator has sent the message.")]
-    SentByOperator,
-    #[error("Another message has the same content.")]
-    Merged,
-    #[error("The problem is older than the installation.")]
-    OldProblem,
-    #[error("The channel has the alert of an incident that has merged into this one.")]
-    Covered,
-    #[error("The channel was turned off before the message was sent.")]
-    ChannelOff,
-    #[error("The incident was snoozed.")]
-    Snoozed,
-    #[error("The incident is silenced.")]
-    Silenced,
-    #[error("The incident was acknowledged or resolved before the message was sent.")]
-    Reacted,
-    #[error("The approval was decided before the message was sent.")]
-    Decided,
-    #[error("Not delivered within {} hours.", MAX_AGE.as_hours())]
-    TooOld,
-    #[error("{text}")]
-    Throttled { text: String, until: Timestamp },
-}
-
 impl Candidate<'_> {
     /// Returns None if the message may be sent.
     pub(super) fn reason(&self) -> Option<Reason> {
@@ -116,11 +87,14 @@ fn imported(message: &Candidate<'_>) -> Option<Reason> {
 
 fn not_selected(message: &Candidate<'_>) -> Option<Reason> {
     let (route, event) = message.route.zip(message.event)?;
-    let is_selected = match message.entry.is_edit() {
-        true => route.has_buttons && message.record.shows_open(&route.id),
-        false => routing::selects(route, event, message.incident.issue, message.is_follower()),
-    };
-    (!is_selected).then_some(Reason::NotSelected)
+    if !message.entry.is_edit() {
+        let mismatch = routing::why_not_selected(route, event, message.incident.issue, message.is_follower());
+        return mismatch.map(Reason::NotSelected);
+    }
+    if route.has_buttons && message.record.shows_open(&route.id) {
+        return None;
+    }
+    Some(Reason::NothingToEdit)
 }
 
 /// A channel that was told before the silence still gets the acknowledgement and the end.
@@ -160,7 +134,7 @@ fn old_problem(message: &Candidate<'_>) -> Option<Reason> {
 fn alert_open(message: &Candidate<'_>) -> Option<Reason> {
     let (route, event) = message.route.zip(message.event)?;
     let is_relapse = event.kind == EventKind::Reopened || event.is_first_level;
-    (is_relapse && routing::pages(route) && message.record.has_alert(&route.id)).then_some(Reason::Merged)
+    (is_relapse && routing::pages(route) && message.record.has_alert(&route.id)).then_some(Reason::AlertOpen)
 }
 
 fn covered(message: &Candidate<'_>) -> Option<Reason> {

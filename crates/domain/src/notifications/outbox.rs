@@ -2,11 +2,12 @@
 
 use super::{
     events::{self, Event, Incident, Phase},
-    filters::{Candidate, Reason},
+    filters::Candidate,
     merging, notices, paging,
     record::{self, DeliveryRecord, Entry},
     routing::{self, is_pager},
     timing::MAX_AGE,
+    unsent::{Reason, Unsent},
 };
 use crate::{
     duration::later,
@@ -35,14 +36,17 @@ const STATUS_TIMEOUT: SignedDuration = SignedDuration::from_secs(30);
 /// The interval in which a root checks that the alerts of its merged incidents are still open.
 const COVER_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
 
-/// Brings the record of an incident up to date. Returns the next time at which it can change
-/// without a change of an object.
-pub fn advance(
-    record: &mut DeliveryRecord,
-    incident: &Incident<'_>,
-    routes: &[Route],
-    now: Timestamp,
-) -> Option<Timestamp> {
+/// The result of [`advance`].
+#[derive(Debug)]
+pub struct Advanced {
+    /// The next time at which the record can change without a change of an object.
+    pub next_at: Option<Timestamp>,
+    /// Includes the messages for which the record gets no entry.
+    pub unsent: Vec<Unsent>,
+}
+
+/// Brings the record of an incident up to date.
+pub fn advance(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[Route], now: Timestamp) -> Advanced {
     let issue = incident.issue;
     let covering = routes
         .iter()
@@ -50,8 +54,16 @@ pub fn advance(
     let (all_routes, routes) = (routes, Vec::from_iter(covering));
     let is_unheard = routes.is_empty() && (all_routes.is_empty() || Impact::of(issue).spread.is_none());
     let is_unseen = record.seen.phase == Phase::Unseen;
-    if is_unseen && (is_unheard || record::RECORD.read(issue).is_err()) {
-        return None;
+    let mut unsent = Vec::new();
+    if routes.is_empty() && is_open(issue) {
+        unsent.push(Unsent::of_incident(Reason::NoChannel));
+    }
+    if is_unseen && is_unheard {
+        return Advanced { next_at: None, unsent };
+    }
+    if is_unseen && record::RECORD.read(issue).is_err() {
+        unsent.push(Unsent::of_incident(Reason::UnreadableRecord));
+        return Advanced { next_at: None, unsent };
     }
     if record.imported_at != imported_at(issue) {
         // The alerts and messages of a copied record belong to the original.
@@ -59,11 +71,13 @@ pub fn advance(
         record.followers.clear();
         record.references.clear();
     }
-    end_outdated(record, incident, all_routes, now);
+    end_outdated(record, incident, all_routes, now, &mut unsent);
     resume_deferred(record, incident, &routes, now);
     let has_buttons = routes.iter().any(|route| route.has_buttons);
     let was_old = record.seen.is_old;
-    let (mut events, next_event) = events::advance(&mut record.seen, incident, has_buttons, now);
+    let news = events::advance(&mut record.seen, incident, has_buttons, now);
+    let (mut events, next_event) = (news.events, news.next_at);
+    unsent.extend(news.held_by.map(Unsent::of_incident));
     if was_old && !record.seen.is_old {
         leave_summaries(record, issue, all_routes, now);
     }
@@ -76,17 +90,17 @@ pub fn advance(
         }
         for route in &routes {
             if event.kind != EventKind::Resolved {
-                add(record, event, incident, route, now);
+                add(record, event, incident, route, now, &mut unsent);
             } else if paging::end_held_until(route, issue, now).is_none() {
-                add_end(record, event, incident, route, now);
+                add_end(record, event, incident, route, now, &mut unsent);
             }
         }
     }
-    let next_end = add_held_ends(record, incident, &routes, now);
-    add_uncovered_starts(record, incident, &routes, now);
+    let next_end = add_held_ends(record, incident, &routes, now, &mut unsent);
+    add_uncovered_starts(record, incident, &routes, now, &mut unsent);
     let owner = owners::of_incident(issue).map(str::to_owned);
     if std::mem::replace(&mut record.owner, owner) != record.owner && !is_unseen {
-        tell_new_owner(record, incident, &routes, now);
+        tell_new_owner(record, incident, &routes, now, &mut unsent);
     }
     let next_notice = notices::advance(record, incident, all_routes, now);
     let next_check = (is_open(issue) && !incident.covered.is_empty()).then(|| later(now, COVER_INTERVAL));
@@ -102,7 +116,8 @@ pub fn advance(
         _ => None,
     };
     let timers = [next_event, next_end, next_notice, next_check].into_iter().flatten();
-    record.deliveries.iter().filter_map(next_change).chain(timers).min()
+    let next_at = record.deliveries.iter().filter_map(next_change).chain(timers).min();
+    Advanced { next_at, unsent }
 }
 
 /// Returns false if [`advance`] has nothing to do for an incident whose plans are unchanged.
@@ -159,9 +174,16 @@ pub fn as_deleted(issue: &Issue, now: Timestamp) -> Issue {
     copy
 }
 
-fn add_end(record: &mut DeliveryRecord, event: &Event, incident: &Incident<'_>, route: &Route, now: Timestamp) {
+fn add_end(
+    record: &mut DeliveryRecord,
+    event: &Event,
+    incident: &Incident<'_>,
+    route: &Route,
+    now: Timestamp,
+    unsent: &mut Vec<Unsent>,
+) {
     if !record.covered.remove(&route.id) || record.followers.contains(&route.id) {
-        add(record, event, incident, route, now);
+        add(record, event, incident, route, now, unsent);
     }
     record.followers.remove(&route.id);
 }
@@ -172,6 +194,7 @@ fn add_held_ends(
     incident: &Incident<'_>,
     routes: &[&Route],
     now: Timestamp,
+    unsent: &mut Vec<Unsent>,
 ) -> Option<Timestamp> {
     if is_open(incident.issue) {
         return None;
@@ -185,14 +208,20 @@ fn add_held_ends(
         } else {
             record.events = record.events.wrapping_add(1);
             let event = Event::delayed(EventKind::Resolved, incident.issue, now);
-            add_end(record, &event, incident, route, now);
+            add_end(record, &event, incident, route, now, unsent);
         }
     }
     times.into_iter().min()
 }
 
 /// Pages for a lasting root when the alert that has stood for it is gone.
-fn add_uncovered_starts(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[&Route], now: Timestamp) {
+fn add_uncovered_starts(
+    record: &mut DeliveryRecord,
+    incident: &Incident<'_>,
+    routes: &[&Route],
+    now: Timestamp,
+    unsent: &mut Vec<Unsent>,
+) {
     let lasts = outage(incident.issue).ended_at.is_none();
     for route in routes.iter().filter(|it| lasts && !incident.covered.contains(&it.id)) {
         if record.covered.remove(&route.id) && !record.followers.contains(&route.id) {
@@ -201,19 +230,25 @@ fn add_uncovered_starts(record: &mut DeliveryRecord, incident: &Incident<'_>, ro
                 audience: Audience::Channels(vec![route.name.clone()]),
                 ..Event::delayed(EventKind::Opened, incident.issue, now)
             };
-            add(record, &event, incident, route, now);
+            add(record, &event, incident, route, now, unsent);
         }
     }
 }
 
 /// Sends the start of an incident that has got its owner later, such as that of an alert.
-fn tell_new_owner(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[&Route], now: Timestamp) {
+fn tell_new_owner(
+    record: &mut DeliveryRecord,
+    incident: &Incident<'_>,
+    routes: &[&Route],
+    now: Timestamp,
+    unsent: &mut Vec<Unsent>,
+) {
     let lasts = outage(incident.issue).ended_at.is_none() && !record.seen.is_old && !record.seen.is_silenced;
     for route in routes.iter().filter(|route| lasts && !route.owners.is_empty()) {
         if !record.followers.contains(&route.id) && !record.has_start(&route.id) {
             record.events = record.events.wrapping_add(1);
             let event = Event::delayed(EventKind::Opened, incident.issue, now);
-            add(record, &event, incident, route, now);
+            add(record, &event, incident, route, now, unsent);
         }
     }
 }
@@ -231,7 +266,14 @@ fn leave_summaries(record: &mut DeliveryRecord, issue: &Issue, routes: &[Route],
     record.notices.clear();
 }
 
-fn add(record: &mut DeliveryRecord, event: &Event, incident: &Incident<'_>, route: &Route, now: Timestamp) {
+fn add(
+    record: &mut DeliveryRecord,
+    event: &Event,
+    incident: &Incident<'_>,
+    route: &Route,
+    now: Timestamp,
+    unsent: &mut Vec<Unsent>,
+) {
     let mut entry = Entry {
         subject: event.subject.clone(),
         incident_state: event.state.clone(),
@@ -245,7 +287,11 @@ fn add(record: &mut DeliveryRecord, event: &Event, incident: &Incident<'_>, rout
         record,
         now,
     };
-    let is_told = match candidate.reason() {
+    let reason = candidate.reason();
+    if let Some(reason) = &reason {
+        unsent.push(Unsent::of_entry(&entry, reason.clone()));
+    }
+    let is_told = match reason {
         None => {
             // The end of a page passes at any age, and gets the full time for its retries.
             if event.at < whole_second(route.since) || now.duration_since(event.at) >= MAX_AGE {
@@ -266,7 +312,7 @@ fn add(record: &mut DeliveryRecord, event: &Event, incident: &Incident<'_>, rout
             }
             false
         }
-        Some(Reason::Merged) => true,
+        Some(Reason::Merged | Reason::AlertOpen) => true,
         Some(Reason::SentByOperator) => is_pager(&route.kind),
         // The record is small, so it lacks the messages that the channel was never meant to get.
         Some(_) => false,
@@ -308,7 +354,13 @@ fn resume_deferred(record: &mut DeliveryRecord, incident: &Incident<'_>, routes:
 }
 
 /// Ends the pending deliveries that must not be sent any more.
-fn end_outdated(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[Route], now: Timestamp) {
+fn end_outdated(
+    record: &mut DeliveryRecord,
+    incident: &Incident<'_>,
+    routes: &[Route],
+    now: Timestamp,
+    unsent: &mut Vec<Unsent>,
+) {
     let reason = |entry: &Entry| {
         let candidate = Candidate {
             entry: Some(entry).filter(|entry| entry.is_pending())?,
@@ -327,6 +379,7 @@ fn end_outdated(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[
     for (entry, reason) in record.deliveries.iter_mut().zip(reasons) {
         if let Some(reason) = reason {
             withhold(entry, &reason, now);
+            unsent.push(Unsent::of_entry(entry, reason));
         }
     }
 }

@@ -3,6 +3,7 @@
 use super::{
     events::Event,
     record::{DeliveryRecord, Entry},
+    unsent::Mismatch,
 };
 use crate::{
     duration::{self, later},
@@ -33,18 +34,45 @@ pub(super) fn pages(route: &Route) -> bool {
 
 /// Returns whether a rule selects an incident in one of these states.
 pub(super) fn has_rule(route: &Route, issue: &Issue, states: &[IssueState]) -> bool {
+    why_no_rule(route, issue, states).is_none()
+}
+
+/// Returns the mismatch of the rule that is nearest to a match, or None if a rule matches.
+fn why_no_rule(route: &Route, issue: &Issue, states: &[IssueState]) -> Option<Mismatch> {
+    if !owners::selects(&route.owners, issue) {
+        return Some(Mismatch::Owner);
+    }
+    let mut nearest = Mismatch::NoRule;
+    for rule in &route.rules {
+        match check_rule(rule, issue, states) {
+            Ok(()) => return None,
+            Err(mismatch) => nearest = nearest.max(mismatch),
+        }
+    }
+    Some(nearest)
+}
+
+fn check_rule(rule: &NotificationRule, issue: &Issue, states: &[IssueState]) -> Result<(), Mismatch> {
     fn allows<T: PartialEq>(list: &[T], value: &T) -> bool {
         list.is_empty() || list.contains(value)
     }
     let spec = &issue.spec;
-    route.rules.iter().any(|rule: &NotificationRule| {
-        allows(&rule.severities, &spec.severity)
-            && owners::selects(&route.owners, issue)
-            && (rule.signal_types.is_empty() || rule.signal_types.iter().any(|it| signals::matches(issue, it)))
-            && allows(&rule.namespaces, &spec.resource.namespace)
-            && allows(&rule.resource_kinds, &spec.resource.kind)
-            && (rule.states.is_empty() || states.iter().any(|state| rule.states.contains(state)))
-    })
+    if !allows(&rule.namespaces, &spec.resource.namespace) {
+        return Err(Mismatch::Namespace);
+    }
+    if !allows(&rule.resource_kinds, &spec.resource.kind) {
+        return Err(Mismatch::ResourceKind);
+    }
+    if !rule.signal_types.is_empty() && !rule.signal_types.iter().any(|it| signals::matches(issue, it)) {
+        return Err(Mismatch::SignalType);
+    }
+    if !allows(&rule.severities, &spec.severity) {
+        return Err(Mismatch::Severity(spec.severity.clone()));
+    }
+    if !rule.states.is_empty() && !states.iter().any(|state| rule.states.contains(state)) {
+        return Err(Mismatch::State);
+    }
+    Ok(())
 }
 
 /// Returns the states under which the `states` of a rule select an event. The ChatCLI operator
@@ -83,16 +111,19 @@ pub(super) fn opens_alert(kind: EventKind, state: &IssueState) -> bool {
     is_open && kinds.contains(&kind)
 }
 
-pub(super) fn selects(route: &Route, event: &Event, issue: &Issue, is_follower: bool) -> bool {
+/// Returns None if a channel gets an event.
+pub(super) fn why_not_selected(route: &Route, event: &Event, issue: &Issue, is_follower: bool) -> Option<Mismatch> {
     if is_follower && matches!(event.kind, EventKind::Acknowledged | EventKind::Resolved) {
-        return true;
+        return None;
     }
     if is_pager(&route.kind) && !is_trigger(event) && event.kind != EventKind::Resolved {
-        return false;
+        return Some(Mismatch::NotForPagers);
     }
     match &event.audience {
-        Audience::Rules => has_rule(route, issue, &states_of(event.kind, &event.state)),
-        audience => is_named(route, audience) && owners::selects(&route.owners, issue),
+        Audience::Rules => why_no_rule(route, issue, &states_of(event.kind, &event.state)),
+        audience if !is_named(route, audience) => Some(Mismatch::OtherAudience),
+        _ if !owners::selects(&route.owners, issue) => Some(Mismatch::Owner),
+        _ => None,
     }
 }
 

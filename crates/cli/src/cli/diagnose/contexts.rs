@@ -17,6 +17,7 @@ use opsdeck_cluster::ClusterAccess;
 use opsdeck_controllers::prometheus::SignalSettings;
 use std::{collections::BTreeSet, io, path::PathBuf, time::Duration};
 use tokio::time::timeout;
+use tracing::Instrument as _;
 
 /// A sign-in command can wait for a person forever, and JSON needs the results of all clusters.
 const READ_TIMEOUT: Duration = Duration::from_secs(120);
@@ -151,7 +152,9 @@ async fn check(args: &DiagnoseArgs, name: &str, prometheus: Option<SignalSetting
     let connect = LiveCluster::connect(args, args.contexts.access(name), prometheus);
     let connected = timeout(READ_TIMEOUT, connect).await;
     let too_slow = |_| format!("no result after {} s. Check this context alone", READ_TIMEOUT.as_secs());
-    let (report, _) = connected.map_err(too_slow)??.diagnose().await?;
+    let mut cluster = connected.map_err(too_slow)??;
+    let span = tracing::info_span!("diagnose", context = name);
+    let (report, _) = cluster.diagnose().instrument(span).await?;
     Ok(report)
 }
 

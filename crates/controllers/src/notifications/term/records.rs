@@ -14,20 +14,21 @@ use opsdeck_domain::{
     notifications::{
         batches,
         events::Incident,
-        outbox,
+        outbox::{self, Advanced},
         page_key::PageKey,
         paging,
         record::{Attempted, DeliveryRecord, Entry, RECORD},
     },
     stored::keys::DELIVERIES,
 };
-use opsdeck_resources::{ApprovalRequest, Issue, Severity, Typed as _};
+use opsdeck_resources::{Address, ApprovalRequest, Issue, Severity, Typed as _};
 use opsdeck_store::{
     catalog::{Snapshot, project::approval_context},
     fixes::of_incident,
     source::WriteError,
 };
 use std::{collections::BTreeSet, future::Ready, sync::Arc};
+use tracing::Instrument as _;
 
 /// Keeps a pass over all incidents from blocking the requests.
 const MAX_INCIDENTS_PER_ROUND: usize = 100;
@@ -124,7 +125,8 @@ impl Term<'_> {
                 break;
             };
             let (context, issue) = (self.context, incident_address(&key.0, &key.1));
-            let decided = (context.isolation).decide(&issue, || self.reconcile(key.clone(), snapshot, now));
+            let _span = context.span(Some(&issue)).entered();
+            let decided = (context.isolation).decide(&issue, || self.reconcile(key.clone(), &issue, snapshot, now));
             if let Some(next) = decided.unwrap_or(Some(Err(Failure::Shown(None)))) {
                 self.queue.finish(key, next);
             }
@@ -132,7 +134,7 @@ impl Term<'_> {
     }
 
     /// Returns None if it has started a write, whose end is that of the reconciliation.
-    fn reconcile(&mut self, key: IncidentKey, snapshot: &Snapshot, now: Timestamp) -> Option<Next> {
+    fn reconcile(&mut self, key: IncidentKey, address: &Address, snapshot: &Snapshot, now: Timestamp) -> Option<Next> {
         let issue = self.issue(&key, snapshot);
         let memory = self.memories.entry(key.clone()).or_default();
         let is_deleted = snapshot.get::<Issue>(&key.0, &key.1).is_none();
@@ -152,6 +154,7 @@ impl Term<'_> {
             // A request in progress comes back here with its result.
             self.hand_over(write);
             self.memories.remove(&key);
+            self.incident_logs.forget(address);
             return Some(Ok(None));
         };
         let awaits_commits = awaits_commits(&issue, self.git_secrets, snapshot);
@@ -189,10 +192,12 @@ impl Term<'_> {
             ),
             ..incident(&issue, snapshot, now)
         };
-        let next_at = outbox::advance(&mut write.record, &incident, &self.routes, now);
+        let Advanced { next_at, mut unsent } = outbox::advance(&mut write.record, &incident, &self.routes, now);
         for lane in self.lanes.values_mut() {
-            (lane.pages).assign(&mut write.record, &stored, &issue, &lane.destination.route, now);
+            let route = &lane.destination.route;
+            unsent.extend(lane.pages.assign(&mut write.record, &stored, &issue, route, now));
         }
+        self.incident_logs.unsent(address, &issue, unsent);
         write.record.trim(&issue);
         let Some(current) = current else {
             if !write.record.is_awaited() {
@@ -209,10 +214,11 @@ impl Term<'_> {
             self.memories.remove(&key);
             return Some(Ok(next_at.into_iter().chain(retry_at).min()));
         }
-        self.tasks.push(Box::pin(async move {
+        let store = async move {
             let result = (unstored.store(context, &current, &RECORD, &write.record, None::<Ready<_>>)).await;
             Done::Record(Box::new(write), result.map(drop))
-        }));
+        };
+        self.tasks.push(Box::pin(store.in_current_span()));
         None
     }
 

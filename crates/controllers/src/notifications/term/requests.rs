@@ -2,8 +2,10 @@
 
 use super::{Done, Term, records::incident};
 use crate::{
+    decisions,
     metrics::SendResult,
     notifications::{Destination, lane::Load},
+    runtime::incident_address,
 };
 use jiff::Timestamp;
 use opsdeck_api::notification::{DeliveryState, EventKind};
@@ -18,9 +20,10 @@ use opsdeck_domain::{
     },
     route::Route,
 };
-use opsdeck_resources::{ApprovalState, Typed as _};
+use opsdeck_resources::{ApprovalState, Issue, Typed as _};
 use opsdeck_store::catalog::Snapshot;
 use tokio::time::Instant;
+use tracing::{Instrument as _, Span};
 
 const DELETED: &str = "The incident was deleted.";
 const SHARED: &str = "The alert also stands for another incident.";
@@ -90,7 +93,8 @@ impl Term<'_> {
             Load::Message(job) => job.reference.clone(),
             Load::Summary(_) | Load::Batch(_) => None,
         };
-        self.tasks.push(Box::pin(async move {
+        let span = self.span_of(&load);
+        let request = async move {
             let started = Instant::now();
             let without_request = |verdict, answer: &str| Outcome {
                 verdict,
@@ -118,10 +122,32 @@ impl Term<'_> {
             }
             let channel = route.id;
             Done::Request { channel, load, outcome }
-        }));
+        };
+        self.tasks.push(Box::pin(request.instrument(span)));
+    }
+
+    /// A summary belongs to several incidents, so its span has no object.
+    fn span_of(&self, load: &Load) -> Span {
+        match load {
+            Load::Message(job) => self.context.span(Some(&incident_address(&job.key.0, &job.key.1))),
+            Load::Summary(_) | Load::Batch(_) => self.context.span(None),
+        }
+    }
+
+    fn log_skipped(&self, load: &Load, reason: &str) {
+        if !decisions::is_enabled() {
+            return;
+        }
+        let snapshot = self.context.catalog.snapshot();
+        for job in load.jobs() {
+            for entry in job.entries.iter().take(load.entries_per_job()) {
+                decisions::skipped_message(snapshot.get::<Issue>(&job.key.0, &job.key.1), entry, reason);
+            }
+        }
     }
 
     pub(super) fn finish_request(&mut self, channel: &str, load: Load, outcome: Outcome) {
+        let _span = self.span_of(&load).entered();
         let now = self.context.now();
         let lane = self.lanes.get_mut(channel);
         let retry_at = lane.and_then(|lane| lane.finish(&load, &outcome.verdict, now));
@@ -134,7 +160,9 @@ impl Term<'_> {
             Verdict::Skipped => (DeliveryState::Skipped, None),
         };
         let error = (!outcome.is_accepted()).then_some(outcome.answer.as_str());
-        if state != DeliveryState::Skipped {
+        if state == DeliveryState::Skipped {
+            self.log_skipped(&load, &outcome.answer);
+        } else {
             let is_retry = matches!(&load, Load::Message(job) if job.entries.iter().any(|entry| entry.attempts > 0));
             self.publish(channel, &outcome, is_retry, now);
         }

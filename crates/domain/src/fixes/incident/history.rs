@@ -2,7 +2,7 @@
 
 use super::Incident;
 use crate::{
-    fixes::{FixRecord, FixState, IncidentRef, Origin, Plan, Proposed, Step, StepKind, view},
+    fixes::{FixRecord, FixState, IncidentRef, NoFix, Origin, Plan, Proposed, Step, StepKind, view},
     incidents::limits,
 };
 use jiff::SignedDuration;
@@ -110,7 +110,15 @@ impl<'a> Incident<'a> {
     }
 
     pub(crate) fn is_ruled_out(&self, proposal: &Proposed) -> bool {
-        self.is_ruled_out_by(proposal, is_turned_down) || self.repeats_restart(proposal)
+        self.why_ruled_out(proposal).is_some()
+    }
+
+    pub(super) fn why_ruled_out(&self, proposal: &Proposed) -> Option<NoFix> {
+        let reason = self.why_ruled_out_by(proposal, is_turned_down);
+        if reason.is_none() && self.repeats_restart(proposal) {
+            return Some(NoFix::RepeatsRestart);
+        }
+        reason
     }
 
     /// Returns whether new pods were tried or turned down. Their names differ each time.
@@ -126,12 +134,18 @@ impl<'a> Incident<'a> {
                     .any(|it| it.is_attempt() || it.state == FixState::Rejected))
     }
 
-    fn is_ruled_out_by(&self, proposal: &Proposed, is_final: impl Fn(&FixRecord) -> bool) -> bool {
+    fn why_ruled_out_by(&self, proposal: &Proposed, is_final: impl Fn(&FixRecord) -> bool) -> Option<NoFix> {
         let same = || self.earlier_with(proposal);
         let mut open = self.all_plans.iter().filter(|plan| !plan.record.has_ended());
-        same().any(is_final)
-            || same().filter(|record| record.state == FixState::Expired).count() >= MAX_EXPIRED
-            || open.any(|plan| plan.record.proposal.is_same(proposal))
+        if same().any(is_final) {
+            Some(NoFix::TurnedDown)
+        } else if same().filter(|record| record.state == FixState::Expired).count() >= MAX_EXPIRED {
+            Some(NoFix::Expired)
+        } else if open.any(|plan| plan.record.proposal.is_same(proposal)) {
+            Some(NoFix::AlreadyOpen)
+        } else {
+            None
+        }
     }
 
     /// Returns how often the steps of a runbook have been applied, or None if they are ruled out.
@@ -142,8 +156,10 @@ impl<'a> Incident<'a> {
             FixState::Fixed => self.finding().is_none(),
             _ => is_turned_down(record),
         };
-        let attempts = self.earlier_with(proposal).filter(|record| record.is_attempt());
-        (!self.is_ruled_out_by(proposal, is_final)).then(|| attempts.count())
+        if self.why_ruled_out_by(proposal, is_final).is_some() {
+            return None;
+        }
+        Some(self.earlier_with(proposal).filter(|record| record.is_attempt()).count())
     }
 
     /// Tells why no fix of the namespace is approved automatically at present.

@@ -1,0 +1,43 @@
+//! The reasons for which an incident gets no proposal.
+
+/// The reason why no fix is proposed now.
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum NoFix {
+    #[error("Another fix of the incident has not ended.")]
+    Busy,
+    #[error("The incident has too many fixes.")]
+    TooManyPlans,
+    #[error("Somebody has changed the object during the incident, which can be the repair.")]
+    Repairing,
+    #[error("The incident is not open.")]
+    NotOpen,
+    #[error("There is no current diagnosis of the object.")]
+    NoDiagnosis,
+    #[error("The workload was stopped to contain the incident.")]
+    Contained,
+    #[error("Too many fixes have not helped, so a person must act.")]
+    Escalated,
+    #[error("The diagnosis does not find the problem, and no runbook applies.")]
+    NoFinding,
+    #[error("The diagnosis has no remedy, and no runbook applies.")]
+    NoRemedy,
+    #[error("No action can apply the remedy to this object, and no runbook applies.")]
+    NoAction,
+    #[error("The incident is not from the diagnosis, and neither a rollback nor a runbook applies.")]
+    NotDiagnosed,
+    #[error("The fix would change an object outside the scope of the incident.")]
+    OutOfScope,
+    #[error("The same fix was rejected, refused or undone, or has not helped.")]
+    TurnedDown,
+    #[error("The request to approve the same fix has expired too often.")]
+    Expired,
+    #[error("The same fix is open already.")]
+    AlreadyOpen,
+    #[error("A restart was tried or rejected before.")]
+    RepeatsRestart,
+    #[error("No dry run has shown that the fix differs from one that was turned down.")]
+    SameChange,
+    /// Contains the advice of the store about a fix of another release.
+    #[error("{0}")]
+    Unreadable(String),
+}
