@@ -2,7 +2,7 @@
 //! words.
 
 use crate::{tr, tr_format};
-use opsdeck_api::{ResourceRef, StringMap, diagnosis::Certainty};
+use opsdeck_api::{ResourceRef, StringMap, WorkloadKind, diagnosis::Certainty};
 
 /// Returns `sre-mira` for `mira (api-key: sre-mira)`.
 pub(crate) use opsdeck_api::approval::voter as person_name;
@@ -162,6 +162,22 @@ pub(crate) fn action_label(kind: &str) -> String {
 
 /// Splits camel case into lowercase words. Kinds and abbreviations keep their case.
 fn split_camel_case(text: &str) -> String {
+    let mut words = separate_words(text);
+    for kind in WorkloadKind::names(WorkloadKind::is_top_level) {
+        words = words.replace(&separate_words(kind), kind);
+    }
+    let words = words.split(' ').map(|word| {
+        if WorkloadKind::is_top_level(word) || !word.bytes().any(|byte| byte.is_ascii_lowercase()) {
+            word.to_owned()
+        } else {
+            word.to_ascii_lowercase()
+        }
+    });
+    words.collect::<Vec<_>>().join(" ")
+}
+
+/// Puts a space between the words of camel case.
+fn separate_words(text: &str) -> String {
     let mut words = String::new();
     let mut previous = ' ';
     let mut letters = text.chars().peekable();
@@ -173,22 +189,7 @@ fn split_camel_case(text: &str) -> String {
         words.push(letter);
         previous = letter;
     }
-    for (split, kind) in [
-        ("Stateful Set", "StatefulSet"),
-        ("Daemon Set", "DaemonSet"),
-        ("Cron Job", "CronJob"),
-    ] {
-        words = words.replace(split, kind);
-    }
-    let words = words.split(' ').map(|word| {
-        let is_kind = matches!(word, "Deployment" | "StatefulSet" | "DaemonSet" | "CronJob" | "Job");
-        if is_kind || !word.bytes().any(|byte| byte.is_ascii_lowercase()) {
-            word.to_owned()
-        } else {
-            word.to_ascii_lowercase()
-        }
-    });
-    words.collect::<Vec<_>>().join(" ")
+    words
 }
 
 /// Summarizes the actions of a plan in one line: `Rotate secret tls, then restart edge-proxy`.

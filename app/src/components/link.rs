@@ -3,7 +3,7 @@
 use crate::{client::API_ROOT, components::format::resource_label, shell::PageContext, view};
 use leptos::prelude::*;
 use leptos_router::hooks::{use_location, use_params_map};
-use opsdeck_api::{Query, ResourceRef};
+use opsdeck_api::{Query, ResourceRef, WorkloadKind};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -25,8 +25,8 @@ pub(crate) fn workload_href(workload: &ResourceRef) -> String {
 }
 
 pub(crate) fn is_workload(resource: &ResourceRef) -> bool {
-    const WORKLOADS: [&str; 6] = ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "Rollout"];
-    WORKLOADS.contains(&resource.kind.as_str()) && !resource.namespace.is_empty()
+    let has_page = WorkloadKind::is_top_level(&resource.kind) || resource.kind == "Rollout";
+    has_page && !resource.namespace.is_empty()
 }
 
 /// Renders the name of an object of the cluster. That of a workload links to its page.

@@ -1,7 +1,7 @@
 //! Incidents: the `Issue` resource as the API shows it.
 
 use crate::kind_info::{Filter, FilterValues, KindInfo, NAMESPACE, SEVERITY, SearchFields};
-use crate::{Query, ResourceRef};
+use crate::{Query, ResourceRef, WorkloadKind};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
@@ -19,6 +19,10 @@ pub const SILENT_CLUSTER_CAUSE: &str = "ClusterUnreachable";
 pub const DECLARED_CAUSE: &str = "Declared";
 /// The cause of the incident about a time in which Opsdeck could not write to its cluster.
 pub const WRITE_OUTAGE_CAUSE: &str = "ClusterNotWritable";
+
+const fn kind_choice(kind: WorkloadKind) -> (&'static str, &'static str) {
+    (kind.name(), kind.name())
+}
 
 pub static INCIDENTS: KindInfo = KindInfo {
     kind: "Issue",
@@ -48,11 +52,11 @@ pub static INCIDENTS: KindInfo = KindInfo {
         ),
         Filter::new("stage", "State", FilterValues::Any(&STAGES)),
         Filter::new("kind", "Kind", FilterValues::Texts).suggest(&[
-            ("Deployment", "Deployment"),
-            ("StatefulSet", "StatefulSet"),
-            ("DaemonSet", "DaemonSet"),
-            ("Job", "Job"),
-            ("CronJob", "CronJob"),
+            kind_choice(WorkloadKind::Deployment),
+            kind_choice(WorkloadKind::StatefulSet),
+            kind_choice(WorkloadKind::DaemonSet),
+            kind_choice(WorkloadKind::Job),
+            kind_choice(WorkloadKind::CronJob),
             ("Node", "Node"),
         ]),
         Filter::new("resource", "Resource", FilterValues::Texts),

@@ -7,6 +7,7 @@ mod number;
 mod query;
 mod role;
 mod words;
+mod workload_kind;
 
 pub mod access;
 pub mod alert;
@@ -59,6 +60,7 @@ pub use phrases::{Phrase, Phrases};
 pub use query::Query;
 pub use role::Role;
 pub use silence::Silence;
+pub use workload_kind::WorkloadKind;
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

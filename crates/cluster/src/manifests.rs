@@ -16,6 +16,7 @@ use kube::{
 };
 use opsdeck_diagnosis::{Cause, Cluster, DNS_NAMESPACE, Diagnosis, Drift, LiveObjects, NamespacedKind, ObjectVersion};
 use opsdeck_macros::OpaqueDebug;
+use opsdeck_remediation::WorkloadKind;
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -26,11 +27,11 @@ use tokio::time::{Instant, timeout_at};
 
 pub const MAX_NAMESPACES: usize = 20;
 const KINDS: [(&str, &str); 10] = [
-    ("apps/v1", "DaemonSet"),
-    ("apps/v1", "Deployment"),
-    ("apps/v1", "StatefulSet"),
+    workload(WorkloadKind::DaemonSet),
+    workload(WorkloadKind::Deployment),
+    workload(WorkloadKind::StatefulSet),
     ("autoscaling/v2", "HorizontalPodAutoscaler"),
-    ("batch/v1", "CronJob"),
+    workload(WorkloadKind::CronJob),
     ("networking.k8s.io/v1", "Ingress"),
     ("networking.k8s.io/v1", "NetworkPolicy"),
     ("v1", "ConfigMap"),
@@ -45,6 +46,10 @@ const MAX_PARALLEL_REQUESTS: usize = 8;
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 /// A failed request is repeated after this time.
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
+
+const fn workload(kind: WorkloadKind) -> (&'static str, &'static str) {
+    (kind.api_version(), kind.name())
+}
 
 /// The differences between the selected objects and their manifests.
 #[derive(OpaqueDebug)]

@@ -42,6 +42,7 @@ use self::{kinds::KINDS, reader::Reader};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_diagnosis::{Cluster, DNS_NAMESPACE, LogRules, ResourceRef};
+use opsdeck_remediation::WorkloadKind;
 use std::{
     collections::BTreeMap,
     io,
@@ -56,12 +57,12 @@ const MAIN_KINDS: &[&str] = &[
     "events",
     "nodes",
     "persistentvolumeclaims",
-    "jobs",
+    WorkloadKind::Job.plural(),
     "services",
-    "deployments",
-    "statefulsets",
-    "daemonsets",
-    "cronjobs",
+    WorkloadKind::Deployment.plural(),
+    WorkloadKind::StatefulSet.plural(),
+    WorkloadKind::DaemonSet.plural(),
+    WorkloadKind::CronJob.plural(),
     "ingresses",
     "storageclasses",
 ];

@@ -10,11 +10,9 @@ mod compare;
 mod patch;
 mod path;
 mod schema;
-mod workload;
 
 pub use access::{get, items, lookup, set};
 pub use compare::{FieldChange, all_keys, changes, reported_changes};
 pub use patch::{add_to_strategic_patch, json_patch, merge_patch};
 pub use path::{FieldPath, InvalidPath, MAX_PATH_BYTES, MAX_PATH_SEGMENTS, PathSegment, Step, keys, names, text};
 pub use schema::is_map;
-pub use workload::WorkloadKind;

@@ -20,7 +20,7 @@ pub use feed::Feed;
 
 use crate::{Error, edit::Files, refuse};
 use jiff::Timestamp;
-use opsdeck_remediation::{ObjectRef, PathSegment, Query, Selector, application, fields::WorkloadKind};
+use opsdeck_remediation::{ObjectRef, PathSegment, Query, Selector, WorkloadKind, application};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -149,7 +149,9 @@ impl Sources {
         }
         if let Some(labels) = flux::release_selector(object) {
             let namespace = string(object, "/metadata/namespace");
-            queries.extend(WorkloadKind::WITH_REVISIONS.map(|kind| list(kind.name(), namespace, labels.clone())));
+            queries.extend(
+                WorkloadKind::names(WorkloadKind::has_revisions).map(|kind| list(kind, namespace, labels.clone())),
+            );
         }
         queries
     }

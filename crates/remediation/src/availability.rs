@@ -1,21 +1,21 @@
 //! Number of replicas that keep serving while a workload changes.
 
 use crate::object::Object as _;
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use serde_json::Value;
 
 /// Describes the effect of a change on the serving replicas. None for other kinds than Deployments,
 /// StatefulSets and DaemonSets.
 pub fn describe(before: &Value, after: &Value) -> Option<Phrase> {
-    let (wanted, available, strategy) = match after.kind() {
-        "Deployment" => (after.replicas(), "/status/availableReplicas", "/spec/strategy"),
-        "StatefulSet" => (after.replicas(), "/status/readyReplicas", "/spec/updateStrategy"),
-        "DaemonSet" => (
+    let (wanted, available, strategy) = match WorkloadKind::of(after.kind())? {
+        WorkloadKind::Deployment => (after.replicas(), "/status/availableReplicas", "/spec/strategy"),
+        WorkloadKind::StatefulSet => (after.replicas(), "/status/readyReplicas", "/spec/updateStrategy"),
+        WorkloadKind::DaemonSet => (
             before.number("/status/desiredNumberScheduled"),
             "/status/numberAvailable",
             "/spec/updateStrategy",
         ),
-        _ => return None,
+        WorkloadKind::ReplicaSet | WorkloadKind::Job | WorkloadKind::CronJob => return None,
     };
     let (available, strategy) = (before.number(available), after.at(strategy));
     if wanted == 0 {

@@ -1,7 +1,14 @@
 //! Classes the diff of a fix by the actions that make the same changes.
 
 use crate::{FieldChange, ObjectRef, Operation, PreparedFix, Request, draft::is_restart, fields};
+use opsdeck_api::WorkloadKind;
 use opsdeck_resources::ActionType::{self, *};
+
+const DEPLOYMENT: &str = WorkloadKind::Deployment.name();
+const STATEFUL_SET: &str = WorkloadKind::StatefulSet.name();
+const DAEMON_SET: &str = WorkloadKind::DaemonSet.name();
+const JOB: &str = WorkloadKind::Job.name();
+const CRON_JOB: &str = WorkloadKind::CronJob.name();
 
 const RESOURCES: &[&str] = &[
     "spec.template.spec.containers.resources",
@@ -15,23 +22,23 @@ const CRON_JOB_RESOURCES: &[&str] = &[
 /// The fields of each kind that an action of their own sets.
 #[rustfmt::skip]
 const FIELDS: &[(&str, &[&str], ActionType)] = &[
-    ("Deployment", &["spec.replicas"], ScaleDeployment),
-    ("Deployment", RESOURCES, AdjustResources),
-    ("StatefulSet", &["spec.replicas"], ScaleStatefulSet),
-    ("StatefulSet", RESOURCES, AdjustStatefulSetResources),
-    ("StatefulSet", &["spec.updateStrategy.type", "spec.updateStrategy.rollingUpdate.maxUnavailable"], UpdateStatefulSetStrategy),
-    ("StatefulSet", &["spec.updateStrategy.rollingUpdate.partition"], PartitionStatefulSetUpdate),
-    ("DaemonSet", RESOURCES, AdjustDaemonSetResources),
-    ("DaemonSet", &["spec.updateStrategy"], UpdateDaemonSetStrategy),
-    ("DaemonSet", &["spec.updateStrategy.type"], PauseDaemonSetRollout),
-    ("Job", &["spec.parallelism"], AdjustJobParallelism),
-    ("Job", &["spec.activeDeadlineSeconds"], AdjustJobDeadline),
-    ("Job", &["spec.backoffLimit"], AdjustJobBackoffLimit),
-    ("CronJob", CRON_JOB_RESOURCES, AdjustCronJobResources),
-    ("CronJob", &["spec.schedule", "spec.timeZone"], AdjustCronJobSchedule),
-    ("CronJob", &["spec.startingDeadlineSeconds"], AdjustCronJobDeadline),
-    ("CronJob", &["spec.successfulJobsHistoryLimit", "spec.failedJobsHistoryLimit"], AdjustCronJobHistory),
-    ("CronJob", &["spec.concurrencyPolicy"], AdjustCronJobConcurrency),
+    (DEPLOYMENT, &["spec.replicas"], ScaleDeployment),
+    (DEPLOYMENT, RESOURCES, AdjustResources),
+    (STATEFUL_SET, &["spec.replicas"], ScaleStatefulSet),
+    (STATEFUL_SET, RESOURCES, AdjustStatefulSetResources),
+    (STATEFUL_SET, &["spec.updateStrategy.type", "spec.updateStrategy.rollingUpdate.maxUnavailable"], UpdateStatefulSetStrategy),
+    (STATEFUL_SET, &["spec.updateStrategy.rollingUpdate.partition"], PartitionStatefulSetUpdate),
+    (DAEMON_SET, RESOURCES, AdjustDaemonSetResources),
+    (DAEMON_SET, &["spec.updateStrategy"], UpdateDaemonSetStrategy),
+    (DAEMON_SET, &["spec.updateStrategy.type"], PauseDaemonSetRollout),
+    (JOB, &["spec.parallelism"], AdjustJobParallelism),
+    (JOB, &["spec.activeDeadlineSeconds"], AdjustJobDeadline),
+    (JOB, &["spec.backoffLimit"], AdjustJobBackoffLimit),
+    (CRON_JOB, CRON_JOB_RESOURCES, AdjustCronJobResources),
+    (CRON_JOB, &["spec.schedule", "spec.timeZone"], AdjustCronJobSchedule),
+    (CRON_JOB, &["spec.startingDeadlineSeconds"], AdjustCronJobDeadline),
+    (CRON_JOB, &["spec.successfulJobsHistoryLimit", "spec.failedJobsHistoryLimit"], AdjustCronJobHistory),
+    (CRON_JOB, &["spec.concurrencyPolicy"], AdjustCronJobConcurrency),
     ("HorizontalPodAutoscaler", &["spec"], AdjustHpa),
     ("ConfigMap", &["data", "binaryData"], PatchConfig),
     ("Ingress", &["spec", "metadata.annotations"], UpdateIngress),
@@ -41,17 +48,20 @@ const FIELDS: &[(&str, &[&str], ActionType)] = &[
 
 /// Fields with one action that turns them on, and one that turns them off.
 const SWITCHES: &[(&str, &str, [ActionType; 2])] = &[
-    ("Job", "spec.suspend", [SuspendJob, ResumeJob]),
-    ("CronJob", "spec.suspend", [SuspendCronJob, ResumeCronJob]),
+    (JOB, "spec.suspend", [SuspendJob, ResumeJob]),
+    (CRON_JOB, "spec.suspend", [SuspendCronJob, ResumeCronJob]),
     ("Node", "spec.unschedulable", [CordonNode, UncordonNode]),
 ];
 
-/// The restart and the rollback of each kind of workload.
-const ROLLOUTS: &[(&str, [ActionType; 2])] = &[
-    ("Deployment", [RestartDeployment, RollbackDeployment]),
-    ("StatefulSet", [RestartStatefulSet, RollbackStatefulSet]),
-    ("DaemonSet", [RestartDaemonSet, RollbackDaemonSet]),
-];
+/// Returns the restart and the rollback of a kind of workload.
+fn rollout_actions(kind: &str) -> Option<[ActionType; 2]> {
+    match WorkloadKind::of(kind)? {
+        WorkloadKind::Deployment => Some([RestartDeployment, RollbackDeployment]),
+        WorkloadKind::StatefulSet => Some([RestartStatefulSet, RollbackStatefulSet]),
+        WorkloadKind::DaemonSet => Some([RestartDaemonSet, RollbackDaemonSet]),
+        WorkloadKind::ReplicaSet | WorkloadKind::Job | WorkloadKind::CronJob => None,
+    }
+}
 
 /// An action whose effect a fix has, whether or not the fix names it.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -101,13 +111,13 @@ pub(crate) fn setter(kind: &str, field: &str) -> Option<ActionType> {
 }
 
 pub(crate) fn rollback(kind: &str) -> Option<ActionType> {
-    let (_, [_, rollback]) = ROLLOUTS.iter().find(|(other, _)| *other == kind)?;
-    Some(rollback.clone())
+    let [_, rollback] = rollout_actions(kind)?;
+    Some(rollback)
 }
 
 pub(crate) fn restart(kind: &str) -> Option<ActionType> {
-    let (_, [restart, _]) = ROLLOUTS.iter().find(|(other, _)| *other == kind)?;
-    Some(restart.clone())
+    let [restart, _] = rollout_actions(kind)?;
+    Some(restart)
 }
 
 fn same_actions(operation: &Operation, target_kind: &str, is_free: bool) -> Vec<ActionType> {
@@ -127,8 +137,8 @@ fn same_actions(operation: &Operation, target_kind: &str, is_free: bool) -> Vec<
         }
         (Request::Delete { .. }, "NetworkPolicy") => vec![PatchNetworkPolicy],
         (Request::Delete { .. } | Request::Evict, "Pod") => match target_kind {
-            "StatefulSet" => vec![DeletePod, DeleteStatefulSetPod, RestartStatefulSetPod],
-            "DaemonSet" => vec![DeletePod, DeleteDaemonSetPod],
+            STATEFUL_SET => vec![DeletePod, DeleteStatefulSetPod, RestartStatefulSetPod],
+            DAEMON_SET => vec![DeletePod, DeleteDaemonSetPod],
             _ => vec![DeletePod],
         },
         _ => Vec::new(),
@@ -145,17 +155,17 @@ fn setters(kind: &str, change: &FieldChange) -> Vec<ActionType> {
         .iter()
         .filter(|(other, field, _)| *other == kind && overlaps(change, field))
         .map(|(.., [on, off])| if change.to == Some(true.into()) { on } else { off });
-    let restarts = ROLLOUTS
-        .iter()
-        .filter(|(other, _)| *other == kind && is_restart(change))
-        .map(|(_, [restart, _])| restart);
-    fields.chain(switches).chain(restarts).cloned().collect()
+    let mut actions: Vec<_> = fields.chain(switches).cloned().collect();
+    if is_restart(change) {
+        actions.extend(restart(kind));
+    }
+    actions
 }
 
 /// Returns the actions whose purpose a free choice of this field can serve.
 fn similar_actions(kind: &str, change: &FieldChange) -> Vec<ActionType> {
-    match ROLLOUTS.iter().find(|(other, _)| *other == kind) {
-        Some((_, actions)) if overlaps(change, "spec.template") => actions.to_vec(),
+    match rollout_actions(kind) {
+        Some(actions) if overlaps(change, "spec.template") => actions.to_vec(),
         None if kind == "CronJob" && overlaps(change, "spec.jobTemplate") => vec![ReplaceCronJobTemplate],
         None if kind == "Node" && overlaps(change, "spec.taints") => vec![CordonNode, UncordonNode, DrainNode],
         _ => Vec::new(),

@@ -34,7 +34,7 @@ pub use effects::Effect;
 pub use lookup::{is_stopped, workload};
 pub use object::FIELD_MANAGER;
 pub use opsdeck_api::{
-    Phrase,
+    Phrase, WorkloadKind,
     approval::{DiffLine, LineChange},
     phrase,
 };

@@ -1,7 +1,7 @@
 //! Kubernetes objects as JSON. Typed structs would drop the fields of newer versions.
 
 use crate::{ObjectRef, PathSegment, Refusal, Rights, fields};
-use opsdeck_fields::WorkloadKind;
+use opsdeck_api::WorkloadKind;
 use serde_json::{Value, json};
 
 /// The field manager of all writes.
@@ -28,15 +28,19 @@ const fn kind(name: &'static str, api_version: &'static str, plural: &'static st
     }
 }
 
+const fn workload(of: WorkloadKind) -> KnownKind {
+    kind(of.name(), of.api_version(), of.plural(), Rights::Workloads)
+}
+
 #[rustfmt::skip]
 static KINDS: &[KnownKind] = &[
-    kind("Deployment", "apps/v1", "deployments", Rights::Workloads),
-    kind("StatefulSet", "apps/v1", "statefulsets", Rights::Workloads),
-    kind("DaemonSet", "apps/v1", "daemonsets", Rights::Workloads),
-    kind("ReplicaSet", "apps/v1", "replicasets", Rights::Workloads),
+    workload(WorkloadKind::Deployment),
+    workload(WorkloadKind::StatefulSet),
+    workload(WorkloadKind::DaemonSet),
+    workload(WorkloadKind::ReplicaSet),
     kind("ControllerRevision", "apps/v1", "controllerrevisions", Rights::Workloads),
-    kind("Job", "batch/v1", "jobs", Rights::Workloads),
-    kind("CronJob", "batch/v1", "cronjobs", Rights::Workloads),
+    workload(WorkloadKind::Job),
+    workload(WorkloadKind::CronJob),
     kind("Pod", "v1", "pods", Rights::Workloads),
     kind("Service", "v1", "services", Rights::Workloads),
     kind("HorizontalPodAutoscaler", "autoscaling/v2", "horizontalpodautoscalers", Rights::Workloads),

@@ -6,9 +6,8 @@ use crate::{
     object::Object as _,
     reads::{Objects, Stop},
 };
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use opsdeck_diagnosis::quantity;
-use opsdeck_fields::WorkloadKind;
 use serde_json::Value;
 
 impl PreparedFix {
@@ -121,10 +120,11 @@ fn done_if(is_done: bool, otherwise: Phrase) -> Progress {
 /// Returns the wanted, the ready and the existing number of pods.
 fn pod_counts(workload: &Value) -> (i64, i64, i64) {
     let status = |field: &str| workload["status"][field].as_i64().unwrap_or_default();
-    match workload.kind() {
-        "DaemonSet" => (status("desiredNumberScheduled"), status("numberAvailable"), 0),
-        "Deployment" => (workload.replicas(), status("availableReplicas"), status("replicas")),
-        _ => (workload.replicas(), status("readyReplicas"), status("replicas")),
+    match WorkloadKind::of(workload.kind()) {
+        Some(WorkloadKind::DaemonSet) => (status("desiredNumberScheduled"), status("numberAvailable"), 0),
+        Some(WorkloadKind::Deployment) => (workload.replicas(), status("availableReplicas"), status("replicas")),
+        Some(WorkloadKind::StatefulSet | WorkloadKind::ReplicaSet | WorkloadKind::Job | WorkloadKind::CronJob)
+        | None => (workload.replicas(), status("readyReplicas"), status("replicas")),
     }
 }
 

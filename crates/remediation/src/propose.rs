@@ -4,9 +4,9 @@ use crate::{
     actions::{MAX_ACTIONS, WHOLE_OBJECT},
     effects,
 };
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use opsdeck_diagnosis::{Cause, Cluster, Finding, Remedy, ResourceRef};
-use opsdeck_fields::{FieldPath, WorkloadKind};
+use opsdeck_fields::FieldPath;
 use opsdeck_resources::{shared::Action, vocabulary::ActionType};
 use serde_json::Value;
 

@@ -5,6 +5,7 @@ use crate::{
     object::{Object as _, put, remove_generated_labels},
     reads::{Objects, Stop, refuse},
 };
+use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::REVISION_ANNOTATION;
 use serde_json::Value;
 use std::cmp::Reverse;
@@ -81,14 +82,13 @@ impl Revisions {
     }
 
     pub(crate) fn read(workload: &Value, objects: &Objects) -> Result<Self, Stop> {
-        let owned = match workload.kind() {
-            "Deployment" => objects.owned(workload, "ReplicaSet")?,
-            "StatefulSet" | "DaemonSet" => objects.owned(workload, "ControllerRevision")?,
-            "CronJob" => objects.owned(workload, "Job")?,
-            _ => Vec::new(),
+        let revision_kind = WorkloadKind::revision_kind(workload.kind());
+        let owned = match revision_kind {
+            Some(kind) => objects.owned(workload, kind)?,
+            None => Vec::new(),
         };
         let mut revisions = Self::new(workload, owned);
-        if matches!(workload.kind(), "StatefulSet" | "DaemonSet") {
+        if revision_kind == Some("ControllerRevision") {
             let pods = objects.pods(workload)?;
             for revision in &mut revisions.all {
                 let mut ready = pods.iter().filter(|pod| pod.condition("Ready").is_some());

@@ -1,5 +1,6 @@
 //! The part of the cluster that `opsdeck diagnose` or `opsdeck fix` works on.
 
+use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{BuiltInKind, Cluster, Finding, ObjectList, ResourceRef, workloads_of_services};
 use opsdeck_domain::kind_names::names_kind;
 use opsdeck_remediation::{PreparedFix, Request, propose::proposals};
@@ -14,7 +15,7 @@ struct Kind {
 }
 
 macro_rules! kinds {
-    ($($name:literal, $list:ident;)*) => {
+    ($($name:expr, $list:ident;)*) => {
         &[$(Kind {
             name: $name,
             namespaces_with: |cluster, name| namespaces_with(&cluster.$list, name),
@@ -24,11 +25,11 @@ macro_rules! kinds {
 }
 
 const KINDS: &[Kind] = kinds! {
-    "Deployment", deployments;
-    "StatefulSet", stateful_sets;
-    "DaemonSet", daemon_sets;
-    "CronJob", cron_jobs;
-    "Job", jobs;
+    WorkloadKind::Deployment.name(), deployments;
+    WorkloadKind::StatefulSet.name(), stateful_sets;
+    WorkloadKind::DaemonSet.name(), daemon_sets;
+    WorkloadKind::CronJob.name(), cron_jobs;
+    WorkloadKind::Job.name(), jobs;
     "Pod", pods;
     "Service", services;
     "Ingress", ingresses;

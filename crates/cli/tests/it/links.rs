@@ -9,7 +9,7 @@ use std::{
 
 const SOURCE_FOLDERS: [&str; 7] = ["app", "crates", "deploy", "end2end", "samples", "scripts", "server"];
 
-fn files_below(folder: &Path) -> Vec<PathBuf> {
+pub(crate) fn files_below(folder: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let paths = paths.filter(|path| !path.ends_with("node_modules") && !path.ends_with("test-results"));
     paths

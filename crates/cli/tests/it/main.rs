@@ -81,3 +81,4 @@ mod test_app;
 mod unread_responses;
 mod week;
 mod wording;
+mod workload_kinds;

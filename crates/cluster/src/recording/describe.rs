@@ -12,19 +12,24 @@ use self::{
     field::{Field, time},
 };
 use jiff::Timestamp;
+use opsdeck_remediation::WorkloadKind;
 use serde_json::{Value, json};
 
 /// A field that only one kind has, with the apiVersion and the kind. The first match counts.
 const KINDS: &[(&str, &str, &str)] = &[
     ("Unschedulable", "v1", "Node"),
-    ("StrategyType", "apps/v1", "Deployment"),
-    ("Update Strategy", "apps/v1", "StatefulSet"),
-    ("Desired Number of Nodes Scheduled", "apps/v1", "DaemonSet"),
-    ("Pods Status", "apps/v1", "ReplicaSet"),
-    ("Pods Statuses", "batch/v1", "Job"),
+    workload_with("StrategyType", WorkloadKind::Deployment),
+    workload_with("Update Strategy", WorkloadKind::StatefulSet),
+    workload_with("Desired Number of Nodes Scheduled", WorkloadKind::DaemonSet),
+    workload_with("Pods Status", WorkloadKind::ReplicaSet),
+    workload_with("Pods Statuses", WorkloadKind::Job),
     // Without indentation, a workload has this field too.
     ("Containers", "v1", "Pod"),
 ];
+
+const fn workload_with(field: &str, kind: WorkloadKind) -> (&str, &str, &str) {
+    (field, kind.api_version(), kind.name())
+}
 
 /// The description of one object.
 pub(super) struct Description {
@@ -78,9 +83,11 @@ impl Description {
             "Node" => conditions(root.get("Conditions"))
                 .iter()
                 .any(|row| row["type"] == "Ready"),
-            "DaemonSet" => root.has("Number of Nodes Scheduled with Available Pods"),
-            "StatefulSet" => root.has("Pods Status"),
-            _ => true,
+            _ => match WorkloadKind::of(kind) {
+                Some(WorkloadKind::DaemonSet) => root.has("Number of Nodes Scheduled with Available Pods"),
+                Some(WorkloadKind::StatefulSet) => root.has("Pods Status"),
+                _ => true,
+            },
         };
         has_state.then(|| Self {
             api_version,
@@ -172,7 +179,7 @@ impl Description {
         let spec = json!({
             "replicas": replicas.count("desired"), "selector": {"matchLabels": labels}, "template": template(root),
         });
-        if self.kind == "DaemonSet" {
+        if WorkloadKind::runs_per_node(self.kind) {
             let available = root.number("Number of Nodes Scheduled with Available Pods");
             let status = json!({
                 "desiredNumberScheduled": root.number("Desired Number of Nodes Scheduled"),
@@ -198,8 +205,10 @@ impl Description {
 
     /// Returns whether running pods count as ready, although they may crash.
     pub(super) fn hides_readiness(&self, all: &[Self]) -> bool {
-        matches!(self.kind, "StatefulSet" | "ReplicaSet")
-            && self.root().get("Pods Status").count("Running") != Some(0)
+        matches!(
+            WorkloadKind::of(self.kind),
+            Some(WorkloadKind::StatefulSet | WorkloadKind::ReplicaSet)
+        ) && self.root().get("Pods Status").count("Running") != Some(0)
             && self.pods(all).next().is_none()
     }
 

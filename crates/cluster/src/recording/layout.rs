@@ -4,6 +4,7 @@
 use super::signals;
 use jiff::Timestamp;
 use opsdeck_diagnosis::ContainerRef;
+use opsdeck_remediation::WorkloadKind;
 use std::path::Path;
 
 /// Bytes that are read from the end of each log.
@@ -13,15 +14,11 @@ pub(super) const LOG_COUNTS_FILE: &str = "log-counts.json";
 const OBJECT_EXTENSIONS: &[&str] = &["dump", "json", "yaml", "yml"];
 
 /// Kinds by the folder or file name in a support bundle. Old versions of troubleshoot.sh write
-/// lists whose items have no kind.
+/// lists whose items have no kind. The folder of a workload has its plural as the name.
 const KINDS: &[(&str, &str)] = &[
     ("configmaps", "ConfigMap"),
-    ("cronjobs", "CronJob"),
-    ("daemonsets", "DaemonSet"),
-    ("deployments", "Deployment"),
     ("events", "Event"),
     ("ingress", "Ingress"),
-    ("jobs", "Job"),
     ("namespaces", "Namespace"),
     ("network-policy", "NetworkPolicy"),
     ("nodes", "Node"),
@@ -29,11 +26,9 @@ const KINDS: &[(&str, &str)] = &[
     ("pods", "Pod"),
     ("pvcs", "PersistentVolumeClaim"),
     ("pvs", "PersistentVolume"),
-    ("replicasets", "ReplicaSet"),
     ("resource-quota", "ResourceQuota"),
     ("serviceaccounts", "ServiceAccount"),
     ("services", "Service"),
-    ("statefulsets", "StatefulSet"),
     ("storage-classes", "StorageClass"),
 ];
 
@@ -157,6 +152,9 @@ pub(super) fn kind_of_file(path: &Path) -> Option<&'static str> {
     } else {
         parent
     };
+    if let Some(kind) = WorkloadKind::ALL.into_iter().find(|kind| folder == kind.plural()) {
+        return Some(kind.name());
+    }
     let (_, kind) = KINDS.iter().find(|(name, _)| folder == *name)?;
     Some(kind)
 }

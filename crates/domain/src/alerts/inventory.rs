@@ -3,6 +3,7 @@
 use super::stale::superseded_jobs;
 use crate::object::resource;
 use k8s_openapi::{api::core::v1::PodTemplateSpec, apimachinery::pkg::apis::meta::v1::ObjectMeta};
+use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{Cluster, Diagnosis, selects};
 use opsdeck_resources::{ResourceRef, StringMap};
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -132,23 +133,27 @@ impl Inventory {
         };
         for set in cluster.deployments.iter() {
             add(
-                "Deployment",
+                WorkloadKind::Deployment.name(),
                 &set.metadata,
                 set.spec.as_ref().map(|spec| &spec.template),
             );
         }
         for set in cluster.stateful_sets.iter() {
             add(
-                "StatefulSet",
+                WorkloadKind::StatefulSet.name(),
                 &set.metadata,
                 set.spec.as_ref().map(|spec| &spec.template),
             );
         }
         for set in cluster.daemon_sets.iter() {
-            add("DaemonSet", &set.metadata, set.spec.as_ref().map(|spec| &spec.template));
+            add(
+                WorkloadKind::DaemonSet.name(),
+                &set.metadata,
+                set.spec.as_ref().map(|spec| &spec.template),
+            );
         }
         for cron_job in cluster.cron_jobs.iter() {
-            add("CronJob", &cron_job.metadata, None);
+            add(WorkloadKind::CronJob.name(), &cron_job.metadata, None);
         }
         pod_labels
     }

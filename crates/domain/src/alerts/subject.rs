@@ -2,6 +2,7 @@
 
 use super::inventory::Inventory;
 use crate::object::resource;
+use opsdeck_api::WorkloadKind;
 use opsdeck_resources::{ResourceRef, StringMap};
 use regex::Regex;
 use std::sync::LazyLock;
@@ -16,11 +17,11 @@ const MAX_NAMESPACE_CHARS: usize = 63;
 
 /// Labels of kube-state-metrics, and the kinds that they name.
 const WORKLOAD_LABELS: [(&str, &str); 5] = [
-    ("deployment", "Deployment"),
-    ("statefulset", "StatefulSet"),
-    ("daemonset", "DaemonSet"),
-    ("cronjob", "CronJob"),
-    ("job_name", "Job"),
+    ("deployment", WorkloadKind::Deployment.name()),
+    ("statefulset", WorkloadKind::StatefulSet.name()),
+    ("daemonset", WorkloadKind::DaemonSet.name()),
+    ("cronjob", WorkloadKind::CronJob.name()),
+    ("job_name", WorkloadKind::Job.name()),
 ];
 /// Labels of Argo CD's metrics. Beside one of them, `name` is that of an Application.
 const APPLICATION_LABELS: [&str; 3] = ["dest_server", "health_status", "sync_status"];
@@ -43,15 +44,23 @@ static GENERATED_NAMES: LazyLock<[(&str, &str, Regex); 5]> = LazyLock::new(|| {
     // Kubernetes generates names without vowels.
     const RANDOM: &str = "[bcdfghjklmnpqrstvwxz2456789]";
     let patterns = [
-        ("Job", "CronJob", "[0-9]{8,}".to_owned()),
-        ("Pod", "CronJob", "[23][0-9]{7}-[a-z0-9]{5}".to_owned()),
+        (
+            WorkloadKind::Job.name(),
+            WorkloadKind::CronJob.name(),
+            "[0-9]{8,}".to_owned(),
+        ),
         (
             "Pod",
-            "Deployment",
+            WorkloadKind::CronJob.name(),
+            "[23][0-9]{7}-[a-z0-9]{5}".to_owned(),
+        ),
+        (
+            "Pod",
+            WorkloadKind::Deployment.name(),
             format!("(?:{RANDOM}{{6,10}}|[a-z]{{0,4}}[0-9][a-z0-9]{{3,9}})-[a-z0-9]{{5}}"),
         ),
-        ("Pod", "StatefulSet", "[0-9]{1,4}".to_owned()),
-        ("Pod", "DaemonSet", format!("{RANDOM}{{5}}")),
+        ("Pod", WorkloadKind::StatefulSet.name(), "[0-9]{1,4}".to_owned()),
+        ("Pod", WorkloadKind::DaemonSet.name(), format!("{RANDOM}{{5}}")),
     ];
     patterns.map(|(kind, owner, suffix)| {
         let pattern = Regex::new(&format!("^(.+)-{suffix}$")).expect("a valid pattern");
@@ -197,8 +206,8 @@ impl Search<'_> {
     /// Keeps the alerts of different services apart, even without a cluster.
     fn unknown_service(&self) -> Option<Vec<ResourceRef>> {
         let name = self.names(&["service", "app"]).next()?;
-        let kinds = ["Deployment", "StatefulSet", "DaemonSet", "Service"];
-        Some(kinds.map(|kind| resource(kind, self.namespace, name)).into())
+        let kinds = WorkloadKind::names(WorkloadKind::has_rollouts).chain(["Service"]);
+        Some(kinds.map(|kind| resource(kind, self.namespace, name)).collect())
     }
 
     /// Returns the values of labels, unless they name an exporter.

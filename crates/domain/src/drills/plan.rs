@@ -4,9 +4,8 @@ use super::Settings;
 use crate::{duration, text::shorten};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::batch::v1::{CronJob, CronJobSpec};
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use opsdeck_diagnosis::quantity;
-use opsdeck_fields::WorkloadKind;
 use opsdeck_resources::{
     ChaosExperiment, ChaosExperimentSpec, ResourceRef, StringMap, Typed as _, vocabulary::ExperimentType,
 };

@@ -4,9 +4,8 @@ use super::{
     Execution, FixRecord, FixState, IncidentRef, Origin, Proposed, StepKind, incident::Incident, pull_request,
 };
 use jiff::Timestamp;
-use opsdeck_api::{Phrases, diagnosis::IncidentCommit, phrase};
+use opsdeck_api::{Phrases, WorkloadKind, diagnosis::IncidentCommit, phrase};
 use opsdeck_diagnosis::ResourceRef;
-use opsdeck_fields::WorkloadKind;
 use opsdeck_remediation::{Check, DiffLine, Manager, ObjectRef, Operation, PreparedFix};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;

@@ -13,6 +13,7 @@ use crate::{
     origin,
 };
 use jiff::Timestamp;
+use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{Cluster, Finding};
 use opsdeck_resources::{Issue, IssueState, Typed as _, issue::annotation};
 use serde_json::{Value, json};
@@ -122,8 +123,8 @@ fn is_about(issue: &Issue, finding: &Finding, cluster: &Cluster) -> bool {
     let (own, found) = (&issue.spec.resource, &finding.resource);
     // For the alert of a pod, the operator calls every workload a Deployment.
     let is_misnamed = || {
-        let is_workload = matches!(found.kind.as_str(), "CronJob" | "DaemonSet" | "Job" | "StatefulSet");
-        is_workload && origin::is_from_operator(issue) && is_deleted(cluster, own)
+        let is_other_workload = WorkloadKind::is_top_level(&found.kind) && found.kind != "Deployment";
+        is_other_workload && origin::is_from_operator(issue) && is_deleted(cluster, own)
     };
     (&own.namespace, &own.name) == (&found.namespace, &found.name) && (own.kind == found.kind || is_misnamed())
 }

@@ -13,6 +13,7 @@ use super::{
 use crate::{object, origin};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Recoveries};
 use opsdeck_resources::{
     AIInsight, Issue, ResourceRef, Typed as _,
@@ -120,11 +121,11 @@ pub(super) fn state(issue: &Issue, observation: Observation<'_>) -> State {
 /// workloads, such as a policy or a dead node, is a repair.
 pub(super) fn ending(issue: &Issue, cluster: &Cluster) -> Ending {
     let resource = &issue.spec.resource;
-    match resource.kind.as_str() {
-        "Deployment" | "StatefulSet" | "DaemonSet" | "CronJob" | "Job" | "Pod" if is_deleted(cluster, resource) => {
-            Ending::Deleted
-        }
-        _ => Ending::Recovered,
+    let is_workload = WorkloadKind::is_top_level(&resource.kind) || resource.kind == "Pod";
+    if is_workload && is_deleted(cluster, resource) {
+        Ending::Deleted
+    } else {
+        Ending::Recovered
     }
 }
 

@@ -1,12 +1,18 @@
 //! Finds the objects that the labels of a series name.
 
 use super::{queries::GENERATED, response::RangeSeries};
+use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{Cluster, ResourceRef, Signal, workloads_of_pods, workloads_of_services};
 use std::collections::{HashMap, HashSet};
 
 const CLAIM: &str = "PersistentVolumeClaim";
-const WITH_REPLICA_SETS: &[&str] = &["Deployment", "Rollout"];
-const SERVING: &[&str] = &["Deployment", "Rollout", "StatefulSet", "DaemonSet"];
+const WITH_REPLICA_SETS: &[&str] = &[WorkloadKind::Deployment.name(), "Rollout"];
+const SERVING: &[&str] = &[
+    WorkloadKind::Deployment.name(),
+    "Rollout",
+    WorkloadKind::StatefulSet.name(),
+    WorkloadKind::DaemonSet.name(),
+];
 
 pub(super) enum Name<'a> {
     Workload(&'a str),
@@ -144,9 +150,11 @@ impl<'a> Objects<'a> {
             (name, "") => self.workload(WITH_REPLICA_SETS, namespace, name),
             (stem, suffix) if is_generated(suffix) => match stem.rsplit_once('-') {
                 Some((name, hash)) if is_generated(hash) => self.workload(WITH_REPLICA_SETS, namespace, name),
-                _ => self.workload(&["DaemonSet"], namespace, stem),
+                _ => self.workload(&[WorkloadKind::DaemonSet.name()], namespace, stem),
             },
-            (name, ordinal) if ordinal.parse::<u32>().is_ok() => self.workload(&["StatefulSet"], namespace, name),
+            (name, ordinal) if ordinal.parse::<u32>().is_ok() => {
+                self.workload(&[WorkloadKind::StatefulSet.name()], namespace, name)
+            }
             _ => None,
         }
     }

@@ -5,6 +5,7 @@ use crate::{incidents::status::is_open, object::resource, wire};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::{
+    WorkloadKind,
     access::Scope,
     silence::{Silence, SilenceMatches},
 };
@@ -30,7 +31,7 @@ impl Facts {
         // The maintenance of a node takes replicas away. Only a workload without any has an outage.
         let stopped = LazyCell::new(|| {
             let mut all = census(cluster, diagnosis, now).workloads;
-            all.retain(|it| it.resource.kind != "DaemonSet" && matches!(it.replicas, Some((0, 1..))));
+            all.retain(|it| !WorkloadKind::runs_per_node(&it.resource.kind) && matches!(it.replicas, Some((0, 1..))));
             BTreeSet::from_iter(all.into_iter().map(|it| it.resource))
         });
         let mut victims = BTreeMap::<_, Vec<_>>::new();

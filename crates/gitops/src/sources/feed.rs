@@ -15,7 +15,7 @@ use crate::{
     edit::image::{Image, Override},
     lines::{changed, has_content, split},
 };
-use opsdeck_remediation::{ObjectRef, fields::WorkloadKind};
+use opsdeck_remediation::{ObjectRef, WorkloadKind};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},

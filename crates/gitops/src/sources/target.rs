@@ -1,7 +1,7 @@
 //! The object whose sources are searched.
 
 use super::{Sources, is_same_object};
-use opsdeck_remediation::{ObjectRef, fields::WorkloadKind};
+use opsdeck_remediation::{ObjectRef, WorkloadKind};
 use serde_json::Value;
 
 #[derive(Clone, Debug)]

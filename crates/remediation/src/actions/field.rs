@@ -6,12 +6,12 @@ use crate::{
     Risk::{self, High, Medium},
     Wait,
     draft::Builder,
-    fields::{self, FieldPath, WorkloadKind},
+    fields::{self, FieldPath},
     object::{Object as _, is_guard, known_kind, writable},
     reads::{Stop, refuse},
     revisions::Revisions,
 };
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 use serde_json::{Value, json};
 
 /// Fields of a kind that `RevertField` may set, with everything below them.
@@ -28,14 +28,18 @@ const fn allow(kind: &'static str, risk: Risk, fields: &'static [&'static str]) 
 
 #[rustfmt::skip]
 pub const REVERTIBLE_FIELDS: [RevertibleFields; 13] = [
-    allow("Deployment", Medium, &[
+    allow(WorkloadKind::Deployment.name(), Medium, &[
         "spec.replicas", "spec.template", "spec.paused", "spec.strategy", "spec.minReadySeconds",
         "spec.progressDeadlineSeconds",
     ]),
-    allow("StatefulSet", Medium, &["spec.replicas", "spec.template", "spec.updateStrategy", "spec.minReadySeconds"]),
-    allow("DaemonSet", Medium, &["spec.template", "spec.updateStrategy", "spec.minReadySeconds"]),
-    allow("Job", Medium, &["spec.suspend", "spec.parallelism", "spec.activeDeadlineSeconds", "spec.backoffLimit"]),
-    allow("CronJob", Medium, &[
+    allow(WorkloadKind::StatefulSet.name(), Medium, &[
+        "spec.replicas", "spec.template", "spec.updateStrategy", "spec.minReadySeconds",
+    ]),
+    allow(WorkloadKind::DaemonSet.name(), Medium, &["spec.template", "spec.updateStrategy", "spec.minReadySeconds"]),
+    allow(WorkloadKind::Job.name(), Medium, &[
+        "spec.suspend", "spec.parallelism", "spec.activeDeadlineSeconds", "spec.backoffLimit",
+    ]),
+    allow(WorkloadKind::CronJob.name(), Medium, &[
         "spec.suspend", "spec.schedule", "spec.timeZone", "spec.concurrencyPolicy", "spec.startingDeadlineSeconds",
         "spec.successfulJobsHistoryLimit", "spec.failedJobsHistoryLimit", "spec.jobTemplate.spec",
     ]),

@@ -10,7 +10,7 @@ use crate::{
     reads::{Stop, refuse},
     revisions::Revision,
 };
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 use serde_json::{Value, json};
 
 pub(super) const MANIFEST_KEY: &str = "manifest.yaml";
@@ -19,20 +19,20 @@ pub(super) const JOB_TEMPLATE_KEY: &str = "jobtemplate.json";
 /// The kinds that `ApplyManifest` accepts, each only in its own API group.
 pub const MANIFEST_KINDS: [&str; 16] = [
     "ConfigMap",
-    "CronJob",
-    "DaemonSet",
-    "Deployment",
+    WorkloadKind::CronJob.name(),
+    WorkloadKind::DaemonSet.name(),
+    WorkloadKind::Deployment.name(),
     "DestinationRule",
     "HorizontalPodAutoscaler",
     "Ingress",
-    "Job",
+    WorkloadKind::Job.name(),
     "PodDisruptionBudget",
     "PodMonitor",
     "PrometheusRule",
     "Service",
     "ServiceEntry",
     "ServiceMonitor",
-    "StatefulSet",
+    WorkloadKind::StatefulSet.name(),
     "VirtualService",
 ];
 

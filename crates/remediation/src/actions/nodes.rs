@@ -8,7 +8,7 @@ use crate::{
     object::{Object as _, put},
     reads::Stop,
 };
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 use serde_json::Value;
 
 pub(super) fn cordon(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
@@ -49,7 +49,7 @@ pub(super) fn drain(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
         let name = format!("{}/{}", pod.namespace(), pod.name());
         match pod.controller().map(|owner| owner.kind()) {
             // The owner of a static pod is its node.
-            Some("DaemonSet" | "Node") => {}
+            Some(kind) if WorkloadKind::runs_per_node(kind) || kind == "Node" => {}
             Some(_) => {
                 budgets::protects(pod, builder.objects)?;
                 if pod

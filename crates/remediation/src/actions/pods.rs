@@ -7,8 +7,7 @@ use crate::{
     object::Object as _,
     reads::{Stop, if_readable, refuse},
 };
-use opsdeck_api::{Phrase, phrase};
-use opsdeck_fields::WorkloadKind;
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use serde_json::Value;
 
 const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
@@ -67,7 +66,7 @@ fn delete_selected<'a>(builder: &mut Builder<'a>, input: Input<'_>, force: bool)
     let pods = builder.objects.pods(&target)?;
     let pod = select(&pods, &target, input)?;
     require_controller(pod)?;
-    let is_named = input.get("pod").is_some() || matches!(target.kind(), "Pod" | "DaemonSet");
+    let is_named = input.get("pod").is_some() || target.kind() == "Pod" || WorkloadKind::runs_per_node(target.kind());
     if !is_named && pods.iter().filter(|pod| !pod.is_terminating()).count() == 1 {
         return refuse(format!(
             "{} is the only pod of {}. Name it in the parameter pod to delete it.",

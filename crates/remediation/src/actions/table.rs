@@ -9,23 +9,36 @@ use crate::{
     Risk::{self, High, Low, Medium},
 };
 use Effect::{Command, Edit, Operations, ReplaceJob, Rollback};
+use opsdeck_api::WorkloadKind;
 use opsdeck_resources::vocabulary::ActionType as A;
 
 const ANY: &[&str] = &[];
-const DEPLOYMENT: &[&str] = &["Deployment"];
-const STATEFUL_SET: &[&str] = &["StatefulSet"];
-const DAEMON_SET: &[&str] = &["DaemonSet"];
-const JOB: &[&str] = &["Job"];
-const CRON_JOB: &[&str] = &["CronJob"];
-const WITH_PODS: &[&str] = &["Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob", "Pod"];
+const DEPLOYMENT: &[&str] = &[WorkloadKind::Deployment.name()];
+const STATEFUL_SET: &[&str] = &[WorkloadKind::StatefulSet.name()];
+const DAEMON_SET: &[&str] = &[WorkloadKind::DaemonSet.name()];
+const JOB: &[&str] = &[WorkloadKind::Job.name()];
+const CRON_JOB: &[&str] = &[WorkloadKind::CronJob.name()];
+const WITH_PODS: &[&str] = &[
+    WorkloadKind::Deployment.name(),
+    WorkloadKind::StatefulSet.name(),
+    WorkloadKind::DaemonSet.name(),
+    WorkloadKind::Job.name(),
+    WorkloadKind::CronJob.name(),
+    "Pod",
+];
 const WITH_NODE: &[&str] = &[
     "Node",
-    "Deployment",
-    "StatefulSet",
-    "DaemonSet",
-    "Job",
-    "CronJob",
+    WorkloadKind::Deployment.name(),
+    WorkloadKind::StatefulSet.name(),
+    WorkloadKind::DaemonSet.name(),
+    WorkloadKind::Job.name(),
+    WorkloadKind::CronJob.name(),
     "Pod",
+];
+const WITH_AUTOSCALER: &[&str] = &[
+    WorkloadKind::Deployment.name(),
+    WorkloadKind::StatefulSet.name(),
+    "HorizontalPodAutoscaler",
 ];
 
 const POD: Param = Param::subject("pod", "Pod");
@@ -86,7 +99,7 @@ pub(super) static ACTIONS: &[ActionSpec] = &[
                   which no dry run shows. Run Helm yourself, or roll back the workload."),
     row(A::ArgoSyncApp, "Sync the Argo CD application", ANY, High, Operations(argo_cd::sync), "The sync has succeeded")
         .params(&[REVISION]).undo(Undo::Impossible("Argo CD applies what Git says")).once(),
-    row(A::AdjustHpa, "Change the autoscaler", &["Deployment", "StatefulSet", "HorizontalPodAutoscaler"], Medium,
+    row(A::AdjustHpa, "Change the autoscaler", WITH_AUTOSCALER, Medium,
         Operations(workloads::adjust_autoscaler), "The replicas are within the new range")
         .params(&[
             Param::subject("hpa", "HorizontalPodAutoscaler"),

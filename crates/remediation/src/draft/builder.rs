@@ -11,7 +11,7 @@ use crate::{
     revisions::{Revisions, is_pod_of},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use opsdeck_diagnosis::ResourceRef;
 use serde_json::{Map, Value, json};
 
@@ -280,7 +280,8 @@ impl<'a> Builder<'a> {
             if is_deletion(&step) && deletions.any(|earlier| earlier.operation.uid == step.operation.uid) {
                 continue;
             }
-            let is_update = step.before.kind() == "StatefulSet" && step.before.template() != step.after.template();
+            let is_update =
+                WorkloadKind::keeps_failing_pods(step.before.kind()) && step.before.template() != step.after.template();
             let updated = is_update.then(|| step.after.clone());
             self.steps.push(step);
             if let Some(set) = updated {

@@ -7,9 +7,8 @@ use super::{
     scope::{Scope, findings},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use opsdeck_diagnosis::{Finding, ResourceRef, Severity, Signal, callers};
-use opsdeck_fields::WorkloadKind;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

@@ -12,7 +12,7 @@ use axum::{
 };
 use http::StatusCode;
 use opsdeck_api::{
-    Single,
+    Single, WorkloadKind,
     incident::IncidentItem,
     request::{CorrectBody, DeclareBody, DismissBody},
 };
@@ -100,7 +100,7 @@ fn declared_resource(namespace: String, workload: Option<&str>) -> Result<Resour
     let named = workload.map(|it| it.split_once('/').unwrap_or(("Deployment", it)));
     let is_valid = |(kind, name): (&str, &str)| {
         let is_name = name.len() <= MAX_TITLE_CHARS && name.split('.').all(is_dns_label);
-        is_name && ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job"].contains(&kind)
+        is_name && WorkloadKind::is_top_level(kind)
     };
     if !named.is_none_or(is_valid) {
         let message = "invalid workload: expected checkout or StatefulSet/db";
