@@ -54,6 +54,7 @@ async fn card(items: Vec<Fix>, notice: Option<&str>) -> RenderedPage {
             text: "Read the log.".into(),
             command: Some("kubectl logs web".into()),
             read_only: true,
+            opens_editor: false,
             unverified: false,
         }),
         ..IncidentDiagnosis::default()

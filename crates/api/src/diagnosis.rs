@@ -241,6 +241,10 @@ pub struct IncidentDiagnosis {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(ignore, value_type = Option<Object>)]
     pub mentions: Option<Mentions>,
+    /// Only stored, and never part of a response.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(ignore, value_type = Option<Object>)]
+    pub command_facts: Option<CommandFacts>,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -264,9 +268,30 @@ pub struct Mentions {
     /// The time of the report whose texts were searched.
     pub checked_at: Option<String>,
     pub objects: Vec<ResourceRef>,
-    /// The namespace of the command of the fix. Empty for a cluster-wide command.
+    /// The namespace of the command of the fix. Empty for a cluster-wide command. Earlier releases
+    /// read it instead of [`CommandFacts::namespaces`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command_namespace: Option<String>,
+}
+
+/// The properties of the commands of a fix, so that nothing has to parse their text.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct CommandFacts {
+    /// The time of the report that has the commands. An earlier release can replace the fix, and
+    /// keeps these facts.
+    pub checked_at: Option<String>,
+    /// The namespaces that the command names.
+    pub namespaces: Vec<String>,
+    /// The program is Helm, which has its own flag for the context.
+    pub is_helm: bool,
+    /// The end of a command that is a pipeline, such as ` | grep metrics`. Only earlier releases
+    /// have suggested pipelines.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub pipe: String,
+    /// The `kubectl create` commands that the text of the fix quotes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub quoted_creations: Vec<String>,
 }
 
 /// A commit in the repository from which Argo CD or Flux applies an object.
@@ -400,6 +425,9 @@ pub struct SuggestedFix {
     pub command: Option<String>,
     /// The command only shows something.
     pub read_only: bool,
+    /// The command opens an editor, in which a person makes the change.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub opens_editor: bool,
     /// Opsdeck has not signed the text and the command, so somebody else can have written them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unverified: bool,

@@ -11,10 +11,12 @@ pub(super) fn suggestion(fix: &SuggestedFix) -> AnyView {
         return view! { <p class="notice">{notice}</p> <p>{fix.text.clone()}</p> <p class="pre">{fix.command.clone()}</p> };
     }
     let command = fix.command.as_deref().map(|command| {
-        let label = match command.contains(" edit ") {
-            _ if fix.read_only => tr("Inspect"),
-            true => tr("Edit"),
-            false => tr("Command"),
+        let label = if fix.read_only {
+            tr("Inspect")
+        } else if fix.opens_editor {
+            tr("Edit")
+        } else {
+            tr("Command")
         };
         view! { <h3 class="label">{label}</h3> <Command text=command /> }
     });

@@ -3,13 +3,17 @@
 //! A report is JSON in an annotation of the incident's AIInsight. The Issue stays small, and people
 //! who change it do not conflict with updates of the evidence.
 
+pub(crate) mod commands;
 mod legacy;
 mod log;
 pub(crate) mod mentions;
 mod phrases;
 
 pub use self::phrases::phrases;
-pub(crate) use self::{legacy::parse_resource, phrases::encode_slots};
+pub(crate) use self::{
+    legacy::{command_namespaces, parse_resource},
+    phrases::encode_slots,
+};
 use super::{changes, commits, graph, measure::NO_DATA, recovery};
 use crate::{
     alerts::stored,
@@ -29,7 +33,7 @@ use opsdeck_api::{
     graph::IncidentGraph,
     insight::QuotedEvidence,
 };
-use opsdeck_diagnosis::{Change, Cluster, EventSummary, Evidence, Finding, PodState, Situation};
+use opsdeck_diagnosis::{Change, Cluster, Command, EventSummary, Evidence, Finding, PodState, Situation};
 use opsdeck_resources::{AIInsight, Issue, Typed as _, moment};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
@@ -118,7 +122,9 @@ pub fn of_finding(finding: &Finding, cluster: &Cluster, now: Timestamp) -> Incid
 
 /// Returns the report of an insight. It lacks the changes, which are part of the Issue.
 pub fn stored(insight: &AIInsight) -> IncidentDiagnosis {
-    read(insight).unwrap_or_else(|| legacy::report(insight))
+    let mut report = read(insight).unwrap_or_else(|| legacy::report(insight));
+    commands::complete(&mut report);
+    report
 }
 
 /// The mark becomes a part of the report, so that the signature of a new graph does not remove it.
@@ -272,6 +278,7 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
                 .map(ToString::to_string)
                 .filter(|command| command.len() <= MAX_TEXT_CHARS),
             read_only: fix.is_read_only(),
+            opens_editor: fix.command.as_ref().is_some_and(Command::opens_editor),
             unverified: false,
         }),
         link: finding.link.clone(),
@@ -292,6 +299,9 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
     }
     let command = finding.fix.as_ref().and_then(|fix| fix.command.as_ref());
     report.mentions = mentions::find(&report, command, cluster);
+    if let Some(fix) = &finding.fix {
+        report.command_facts = commands::facts(&report, command, &fix.quoted_creations);
+    }
     report
 }
 

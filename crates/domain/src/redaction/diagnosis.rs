@@ -27,6 +27,7 @@ pub fn report(issue: &Issue, insight: Option<&AIInsight>, scope: &Scope) -> Inci
         Scope::Namespaces(_) => limit_report(report, insight, scope),
     };
     report.mentions = None;
+    report.command_facts = None;
     report
 }
 
@@ -100,19 +101,12 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     }
     report.graph.take_if(|graph| graph.series.is_empty());
     let known = mentions::stored(&report).map(<[_]>::to_vec);
-    let namespace = (report.mentions.as_ref()).and_then(|it| it.command_namespace.as_ref());
-    let is_own = namespace
-        .filter(|it| known.is_some() && !it.is_empty())
-        .map(|it| scope.contains(it));
-    if let Some(fix) = &mut report.fix {
-        fix.command
-            .take_if(|command| !is_own.unwrap_or_else(|| is_own_command(command, scope)));
-    }
     let facts = report.evidence.iter_mut().map(|fact| &mut fact.text);
     let advice = report.fix.iter_mut().map(|fix| &mut fix.text);
     for text in facts.chain(advice).chain([&mut report.cause]) {
         *text = mask_objects(text, known.as_deref(), scope).into_owned();
     }
+    limit_commands(&mut report, scope);
     if let Some(mentions) = &mut report.mentions {
         mentions
             .command_namespace
@@ -120,6 +114,24 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
         mentions.objects.retain(|object| includes(scope, object));
     }
     report
+}
+
+/// Removes a command that names a namespace outside the scope. The text of the fix must be masked
+/// already.
+fn limit_commands(report: &mut IncidentDiagnosis, scope: &Scope) {
+    let Some(fix) = &mut report.fix else { return };
+    let Some(facts) = &mut report.command_facts else {
+        fix.command = None;
+        return;
+    };
+    facts
+        .quoted_creations
+        .retain(|creation| fix.text.contains(creation.as_str()));
+    if !includes_all(scope, &facts.namespaces) {
+        fix.command = None;
+        facts.namespaces.clear();
+        facts.pipe.clear();
+    }
 }
 
 /// Returns whether a fact stays. `foreign` has the affected objects outside the scope, and is None
@@ -174,9 +186,18 @@ fn limit_status(
     } else {
         status.analysis = mask(&status.analysis);
     }
+    let is_own_command = |command: &str| {
+        let is_in =
+            |report: &IncidentDiagnosis| report.fix.as_ref().and_then(|fix| fix.command.as_deref()) == Some(command);
+        if is_in(full) {
+            return is_in(limited);
+        }
+        // The status has the format of the operator, which has no place for facts.
+        includes_all(scope, &stored::command_namespaces(command))
+    };
     for recommendation in &mut status.recommendations {
         *recommendation = match recommendation.split_once('\n') {
-            Some((text, command)) if is_own_command(command, scope) => format!("{}\n{}", mask(text), mask(command)),
+            Some((text, command)) if is_own_command(command) => format!("{}\n{}", mask(text), mask(command)),
             Some((text, _)) => mask(text),
             None => mask(recommendation),
         };
@@ -199,9 +220,6 @@ fn affected(report: &IncidentDiagnosis, insight: Option<&AIInsight>) -> Vec<Reso
     report.affected.iter().cloned().chain(others).collect()
 }
 
-/// Returns whether each `-n NAMESPACE` of a command is within the scope. For commands that are
-/// stored without their namespace.
-fn is_own_command(command: &str, scope: &Scope) -> bool {
-    let words = || command.split_whitespace();
-    (words().zip(words().skip(1))).all(|(flag, namespace)| flag != "-n" || scope.contains(namespace))
+fn includes_all(scope: &Scope, namespaces: &[String]) -> bool {
+    namespaces.iter().all(|namespace| scope.contains(namespace))
 }

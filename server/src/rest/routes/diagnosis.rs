@@ -69,7 +69,8 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
         let mut report = redaction::report(issue, insight, &request.scope());
         request.translate_report(&mut report, || report::phrases(issue, insight));
         if let (Some(access), Some(fix)) = (&request.app.fixes.read_only_access, &mut report.fix) {
-            add_context(access, &mut fix.text, fix.command.as_mut(), fix.read_only);
+            let facts = insight.and_then(|insight| report::stored(insight).command_facts);
+            add_context(access, fix, facts.unwrap_or_default());
         }
         let same_object = Selection::default()
             .filter("namespace", [issue.namespace()])

@@ -6,7 +6,7 @@ use opsdeck_api::{diagnosis::change_remarks, graph::IncidentGraph};
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_diagnosis::{Change, Finding};
 use opsdeck_domain::incidents::graph;
-use opsdeck_store::fixes::commands::{add_context, split_advice};
+use opsdeck_store::fixes::commands::{add_context_to_text, split_advice};
 use std::fmt;
 
 /// Affected resources and skipped kinds that the text output lists.
@@ -49,7 +49,7 @@ pub(crate) fn write_problem(text: &mut Text, finding: &Finding, now: Timestamp) 
 
 pub(crate) fn write_advice(text: &mut Text, finding: &Finding) {
     let Some(fix) = &finding.fix else { return };
-    let (advice, commands) = split_advice(&fix.text);
+    let (advice, commands) = split_advice(&fix.text, &fix.quoted_creations);
     text.entry("Fix: ", [advice]);
     text.verbatim("     ", commands);
     let label = if fix.is_read_only() { "Inspect: " } else { "     " };
@@ -59,7 +59,7 @@ pub(crate) fn write_advice(text: &mut Text, finding: &Finding) {
 pub(crate) fn add_context_to_advice(access: &ClusterAccess, finding: &mut Finding) {
     if let (Some(fix), Some(context)) = (&mut finding.fix, &access.context) {
         let mut text = fix.text.to_string();
-        add_context(access, &mut text, None, false);
+        add_context_to_text(access, &mut text, &mut fix.quoted_creations);
         fix.text = text.into();
         fix.command = fix.command.take().map(|command| match &access.kubeconfig {
             Some(file) => command

@@ -187,22 +187,26 @@ impl AlertedWorkload {
             suspect,
             ..
         } = &self.inspection;
-        let fix = self
+        let command = self
             .rollback
             .as_ref()
             .zip(suspect.as_ref())
-            .map(|(rollback, suspect)| SuggestedFix {
-                text: self.advice().unwrap_or_default().into(),
-                command: Some(Command::rollback(&rollback.target, suspect.earlier_revision).to_string()),
-                read_only: false,
-                unverified: false,
-            });
-        IncidentDiagnosis {
+            .map(|(rollback, suspect)| Command::rollback(&rollback.target, suspect.earlier_revision));
+        let fix = command.as_ref().map(|command| SuggestedFix {
+            text: self.advice().unwrap_or_default().into(),
+            command: Some(command.to_string()),
+            read_only: false,
+            opens_editor: false,
+            unverified: false,
+        });
+        let mut report = IncidentDiagnosis {
             cause: self.cause(issue).into(),
             revision: *revision,
             fix,
             ..report::of_situation(situation, self.time)
-        }
+        };
+        report.command_facts = report::commands::facts(&report, command.as_ref(), &[]);
+        report
     }
 }
 

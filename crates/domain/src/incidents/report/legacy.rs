@@ -1,8 +1,9 @@
-//! Reads the report from the texts of an insight that an older release has written.
+//! Reads the report, and the facts about its commands, from the texts that an older release has
+//! written.
 
 use opsdeck_api::{
     ResourceRef,
-    diagnosis::{IncidentDiagnosis, IncidentEvidence, SuggestedFix},
+    diagnosis::{CommandFacts, IncidentDiagnosis, IncidentEvidence, SuggestedFix},
     insight::{QuotedEvidence, RULES_PROVIDER},
 };
 use opsdeck_resources::{AIInsight, moment};
@@ -45,8 +46,40 @@ fn fix(recommendation: &str) -> SuggestedFix {
         text: text.unwrap_or(recommendation).into(),
         command: command.map(Into::into),
         read_only: words.any(|word| READING_VERBS.contains(&word)),
+        opens_editor: command.is_some_and(opens_editor),
         unverified: true,
     }
+}
+
+pub(super) fn opens_editor(command: &str) -> bool {
+    command.contains(" edit ")
+}
+
+pub(super) fn command_facts(fix: &SuggestedFix) -> CommandFacts {
+    let command = fix.command.as_deref().unwrap_or_default();
+    let mut facts = CommandFacts {
+        namespaces: command_namespaces(command),
+        is_helm: command.split(' ').find(|word| !word.contains('=')) == Some("helm"),
+        ..CommandFacts::default()
+    };
+    // In a command that writes, the bar is part of a quoted value.
+    if fix.read_only
+        && let Some(start) = command.find(" | ")
+    {
+        facts.pipe = command[start..].into();
+    }
+    if let Some(colon) = fix.text.rfind(": kubectl create ") {
+        let commands = &fix.text[colon + ": ".len()..];
+        facts.quoted_creations = commands.split(" && ").map(String::from).collect();
+    }
+    facts
+}
+
+/// Returns each `-n NAMESPACE` of a command that is stored without facts.
+pub(crate) fn command_namespaces(command: &str) -> Vec<String> {
+    let words: Vec<_> = command.split_whitespace().collect();
+    let flags = words.windows(2).filter(|pair| pair[0] == "-n");
+    flags.map(|pair| pair[1].to_owned()).collect()
 }
 
 /// Parses `Deployment shop/checkout` or `Node one`.
