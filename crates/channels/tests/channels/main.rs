@@ -7,6 +7,7 @@ mod limits;
 mod pagers;
 mod responses;
 mod settings;
+mod smtp;
 mod webhook;
 
 use jiff::Timestamp;

@@ -1,10 +1,11 @@
-//! Tests of the reader of recordings, with files as people have them.
+//! Tests of the reader of recordings, with files as people have them, and of the journal.
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod archives;
 mod coverage;
 mod damage;
+mod journal;
 mod kinds;
 mod pasted;
 mod released;

@@ -1,0 +1,169 @@
+//! The fixes that Opsdeck holds back, although a rule or a model has them.
+
+use super::{applied, fix, mira, record, stored, with_incident};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::fix::Suggester;
+use opsdeck_diagnosis::{Change, Cluster, Edit, Finding, Remedy, ResourceRef, diagnose};
+use opsdeck_domain::fixes::{FixState, NoFix, Observed, Origin, Plan, incident::Incident, repair, waiting};
+use opsdeck_remediation::{PreparedFix, Risk};
+use opsdeck_resources::{IssueState, issue::CAUSE_LABEL};
+use opsdeck_testkit::fixtures::{self, noon};
+use serde_json::json;
+
+fn ago(minutes: i64) -> Timestamp {
+    noon() - SignedDuration::from_mins(minutes)
+}
+
+/// Calls `check` with an incident that is ten minutes old, and whose remedy is a restart.
+fn with_finding(edit: impl Fn(&mut Finding), all_plans: &[Plan], check: impl Fn(&Incident<'_>)) {
+    let mut cluster = Cluster::default();
+    let node = json!({"metadata": {"name": "one"}, "status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}});
+    cluster.add("Node", vec![node]).unwrap();
+    let mut diagnosis = diagnose(&cluster, noon());
+    let (finding, workload) = (&mut diagnosis.findings[0], fix(Risk::Low).target);
+    (finding.resource, finding.since) = (workload.clone(), Some(ago(10)));
+    finding.remedies = vec![Remedy::Restart {
+        workload,
+        input: settings(),
+    }];
+    edit(finding);
+    let observed = Observed::new(cluster, diagnosis, Vec::new(), noon());
+    let issue = fixtures::incident()
+        .state(IssueState::Detected)
+        .labelled("app.kubernetes.io/managed-by", "opsdeck")
+        .labelled(CAUSE_LABEL, "OutOfMemory")
+        .with(|issue| {
+            (issue.metadata.uid, issue.metadata.creation_timestamp) = (Some(String::new()), None);
+            issue.status.as_mut().unwrap().detected_at = Some(ago(10));
+        });
+    with_incident(&[], |incident| {
+        check(&Incident {
+            issue: Some(&issue),
+            observed: Some(&observed),
+            all_plans,
+            ..incident
+        })
+    });
+}
+
+fn settings() -> ResourceRef {
+    ResourceRef::new("ConfigMap", "shop", "settings")
+}
+
+#[test]
+fn blame_by_time_needs_person() {
+    for is_by_time in [false, true] {
+        let edit = |it: &mut Finding| it.by_time_alone.extend(is_by_time.then(|| it.remedies[0].clone()));
+        with_finding(edit, &[], |incident| {
+            assert_eq!(
+                incident.next_proposals().unwrap()[0].reason.contains("its time alone"),
+                is_by_time
+            );
+            assert_eq!(
+                incident.terms(&record(Origin::Rules), &fix(Risk::Low)).allows_automatic,
+                !is_by_time
+            );
+        });
+    }
+}
+
+#[test]
+fn returning_problem_gets_no_restart() {
+    for (minutes_ago, offers) in [(90, 0), (7 * 60, 2)] {
+        let mut earlier = record(Origin::Rules);
+        (earlier.incident.name, earlier.incident.uid) = ("other".into(), "other".into());
+        let edit = |it: &mut Finding| {
+            it.remedies.push(Remedy::ReplacePods {
+                workload: it.resource.clone(),
+                pods: vec!["a".into()],
+            })
+        };
+        with_finding(edit, &[applied(earlier, FixState::Fixed, minutes_ago)], |incident| {
+            assert_eq!(incident.next_proposals().unwrap_or_default().len(), offers);
+        });
+    }
+}
+
+#[test]
+fn repair_withdraws_all_but_undo() {
+    let edit = |it: &mut Finding| {
+        it.situation.edit = Some(Edit {
+            resource: settings(),
+            time: ago(1),
+        })
+    };
+    with_finding(edit, &[], |incident| {
+        assert_eq!(incident.next_proposals(), Err(NoFix::Repairing));
+        for (origin, minutes_ago, is_undo, is_withdrawn) in [
+            (Origin::Rules, 5, false, true),
+            (Origin::Person(mira()), 5, false, true),
+            (Origin::Person(mira()), 0, false, false),
+            (Origin::Person(mira()), 5, true, false),
+        ] {
+            let mut record = waiting::prepared(&record(origin), Ok(fix(Risk::Low)), "a".into(), incident);
+            (record.proposed_at, record.proposal.undoes) = (ago(minutes_ago), is_undo.then(String::new));
+            let next = waiting::next(&stored(record, 1), incident);
+            assert_eq!(next.state == FixState::Withdrawn, is_withdrawn);
+            assert_eq!(next.message.contains("watches that repair"), is_withdrawn);
+        }
+        let mut finding = incident.finding().unwrap().clone();
+        assert!(repair::of_finding(&finding, noon()).is_some());
+        finding.changes = vec![Change {
+            time: Some(ago(1)),
+            ..Change::default()
+        }];
+        assert!(repair::of_finding(&finding, noon()).is_none() && repair::of_finding(&finding, ago(2)).is_some());
+    });
+}
+
+#[test]
+fn only_requests_switch_authentication_off() {
+    for (origin, suggester, state) in [
+        (Origin::Rules, None, FixState::Refused),
+        (Origin::Manifest, None, FixState::Refused),
+        (Origin::Person(mira()), Some(Suggester::Model), FixState::Refused),
+        (
+            Origin::Person(mira()),
+            Some(Suggester::Agent),
+            FixState::WaitingForApproval,
+        ),
+        (Origin::Person(mira()), None, FixState::WaitingForApproval),
+    ] {
+        let mut record = record(origin.clone());
+        record.proposal.suggested_by = suggester;
+        record.proposal.runbook = (origin == Origin::Manifest).then(|| "open".into());
+        let fix = PreparedFix {
+            ends_authentication: true,
+            ..fix(Risk::High)
+        };
+        with_incident(&[], |incident| {
+            assert_eq!(
+                waiting::prepared(&record, Ok(fix.clone()), "a".into(), &incident).state,
+                state
+            )
+        });
+    }
+}
+
+#[test]
+fn change_at_opening_is_no_repair() {
+    let time = ago(1) + SignedDuration::from_millis(300);
+    let edit = |it: &mut Finding| {
+        it.situation.edit = Some(Edit {
+            resource: settings(),
+            time,
+        })
+    };
+    with_finding(edit, &[], |incident| {
+        let mut issue = incident.issue.unwrap().clone();
+        issue.metadata.creation_timestamp = serde_json::from_value(json!(ago(1))).unwrap();
+        with_incident(&[], |other| {
+            let opened = Incident {
+                issue: Some(&issue),
+                observed: incident.observed,
+                ..other
+            };
+            assert_eq!(opened.next_proposals().unwrap_or_default().len(), 1);
+        });
+    });
+}

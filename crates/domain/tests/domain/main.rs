@@ -1,0 +1,12 @@
+//! The integration tests of this crate. One binary compiles and links faster than several.
+
+#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod alerts;
+mod directory;
+mod fixes;
+mod modules;
+mod notifications;
+mod prometheus;
+mod redaction;
+mod reliability;

@@ -1,0 +1,74 @@
+//! The imports between the top-level modules of this crate run one way.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::Path,
+};
+
+/// Returns the code of a file or folder without its tests.
+fn code(path: &Path) -> String {
+    if path.is_dir() {
+        let entries = fs::read_dir(path).unwrap();
+        return entries.map(|entry| code(&entry.unwrap().path())).collect();
+    }
+    if path.ends_with("tests.rs") {
+        return String::new();
+    }
+    let text = fs::read_to_string(path).unwrap();
+    text.split("#[cfg(test)]\nmod tests {").next().unwrap().to_owned()
+}
+
+/// Returns the first name of each path that starts with `crate::`.
+fn imports(code: &str) -> BTreeSet<String> {
+    let mut names = BTreeSet::new();
+    for path in code.split("crate::").skip(1) {
+        let (mut depth, mut starts) = (0, vec![0]);
+        for (index, character) in path.char_indices() {
+            depth += i32::from(character == '{') - i32::from(character == '}');
+            match (depth, character) {
+                (0, _) => break,
+                (1, '{' | ',') => starts.push(index + 1),
+                _ => {}
+            }
+        }
+        let name = |start: usize| {
+            path[start..]
+                .trim_start()
+                .split(|c: char| !c.is_alphanumeric() && c != '_')
+                .next()
+        };
+        names.extend(starts.into_iter().filter_map(name).map(str::to_owned));
+    }
+    names.remove("");
+    names
+}
+
+#[test]
+fn nested_imports_are_read() {
+    let found = imports("use crate::{a::{b::{c, d}, e}, f as g,};\nfn h() { crate::i::j() }");
+    assert_eq!(Vec::from_iter(found), ["a", "f", "i"]);
+}
+
+#[test]
+fn modules_have_no_import_cycle() {
+    let mut graph: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for entry in fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src")).unwrap() {
+        let path = entry.unwrap().path();
+        let module = path.file_stem().unwrap().to_str().unwrap().to_owned();
+        let others = imports(&code(&path)).into_iter().filter(|other| *other != module);
+        graph.entry(module.clone()).or_default().extend(others);
+    }
+    // A module on a cycle imports another of the remaining ones, and is imported by one.
+    loop {
+        let before = graph.clone();
+        graph.retain(|module, imports| {
+            imports.retain(|other| before.contains_key(other));
+            !imports.is_empty() && before.values().any(|imports| imports.contains(module))
+        });
+        if graph == before {
+            break;
+        }
+    }
+    assert!(graph.is_empty(), "these modules import each other: {graph:#?}");
+}
