@@ -5,7 +5,7 @@ mod files;
 mod form;
 
 use crate::{
-    client::{ApiError, ServerApi},
+    client::{ApiError, ServerApi, convert},
     components::{
         incident_summary::headline,
         link::{encode_segment, object_path},
@@ -193,12 +193,13 @@ impl FixEditor {
 
     /// Takes the response to the proposal. Returns whether it was accepted.
     pub fn apply_response(&mut self, status: u16, body: &str) -> bool {
-        self.failure = match serde_json::from_str::<Single<Fix>>(body) {
+        let response: Value = serde_json::from_str(body).unwrap_or_default();
+        self.failure = match convert::<Single<Fix>>(&response) {
             Ok(Single { spec: fix, .. }) if fix.state == FixState::Refused => Some(ApiError::new(422, &fix.message)),
             Ok(_) => None,
             Err(_) => Some(ApiError::from_response(status, body)),
         };
-        let fields = serde_json::from_str::<ErrorBody>(body).map(|error| error.fields);
+        let fields = convert::<ErrorBody>(&response).map(|error| error.fields);
         let fields = fields.unwrap_or_default();
         let errors = fields
             .iter()

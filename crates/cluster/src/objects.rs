@@ -5,6 +5,7 @@ mod kinds;
 mod list;
 mod namespaces;
 mod parsed;
+mod source;
 #[cfg(test)]
 mod tests;
 

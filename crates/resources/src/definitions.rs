@@ -82,7 +82,10 @@ fn definition(kind: Kind) -> Option<Definition> {
 }
 
 fn spec_only<K: CustomResourceExt + HasSpec<Spec: JsonSchema>>() -> Definition {
-    let mut spec = part::<K::Spec>();
+    with_spec(K::crd(), part::<K::Spec>())
+}
+
+fn with_spec(crd: CustomResourceDefinition, mut spec: Schema) -> Definition {
     let description = spec.remove("description");
     let schema = json!({
         "type": "object",
@@ -95,7 +98,7 @@ fn spec_only<K: CustomResourceExt + HasSpec<Spec: JsonSchema>>() -> Definition {
             "spec": spec,
         },
     });
-    Definition { crd: K::crd(), schema }
+    Definition { crd, schema }
 }
 
 fn with_status<K>() -> Definition

@@ -5,7 +5,6 @@
 
 use jiff::Timestamp;
 use opsdeck_api::kinds::{KINDS, KindInfo};
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::{fmt, sync::Arc};
 
@@ -16,6 +15,7 @@ pub mod anomaly;
 pub mod approval_policy;
 pub mod approval_request;
 pub mod audit_event;
+pub mod built_in;
 mod change;
 pub mod chaos_experiment;
 pub mod cluster_registration;
@@ -96,7 +96,7 @@ pub struct Invalid {
 }
 
 /// A typed resource, for code that is generic over the kind.
-pub trait Typed: Clone + fmt::Debug + DeserializeOwned + Send + Sync + 'static {
+pub trait Typed: Clone + fmt::Debug + Send + Sync + 'static {
     const KIND: Kind;
 
     fn meta(&self) -> &ObjectMeta;
@@ -105,6 +105,9 @@ pub trait Typed: Clone + fmt::Debug + DeserializeOwned + Send + Sync + 'static {
     fn of(object: &Object) -> Option<&Arc<Self>>;
 
     fn into_object(self: Arc<Self>) -> Object;
+
+    /// Parses an object without the checks of [`Object::parse`], or names the invalid field.
+    fn from_value(value: &Value) -> Result<Self, Invalid>;
 
     /// Returns the description of the kind. Only for kinds that have a list.
     fn info() -> &'static KindInfo {
@@ -143,7 +146,7 @@ pub trait Typed: Clone + fmt::Debug + DeserializeOwned + Send + Sync + 'static {
 
 /// Generates everything that exists once per kind.
 macro_rules! kinds {
-    ($($kind:ident, $plural:literal, $api_version:expr, status: $has_status:literal;)+) => {
+    ($($kind:ident, $plural:literal, $api_version:expr, status: $has_status:literal, parser: $parser:path;)+) => {
         /// The kinds that Opsdeck reads.
         #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
         pub enum Kind {
@@ -257,6 +260,10 @@ macro_rules! kinds {
             fn into_object(self: Arc<Self>) -> Object {
                 Object::$kind(self)
             }
+
+            fn from_value(value: &Value) -> Result<Self, Invalid> {
+                $parser(value)
+            }
         })+
     };
 }
@@ -336,24 +343,24 @@ impl Object {
 }
 
 kinds! {
-    AIInsight, "aiinsights", API_VERSION, status: true;
-    Anomaly, "anomalies", API_VERSION, status: true;
-    ApprovalPolicy, "approvalpolicies", API_VERSION, status: true;
-    ApprovalRequest, "approvalrequests", API_VERSION, status: true;
-    AuditEvent, "auditevents", API_VERSION, status: false;
-    ChaosExperiment, "chaosexperiments", API_VERSION, status: true;
-    ClusterRegistration, "clusterregistrations", API_VERSION, status: true;
-    EscalationPolicy, "escalationpolicies", API_VERSION, status: true;
-    IncidentSLA, "incidentslas", API_VERSION, status: true;
-    Instance, "instances", API_VERSION, status: true;
-    Issue, "issues", API_VERSION, status: true;
-    NotificationPolicy, "notificationpolicies", API_VERSION, status: true;
-    PostMortem, "postmortems", API_VERSION, status: true;
-    RemediationPlan, "remediationplans", API_VERSION, status: true;
-    Runbook, "runbooks", API_VERSION, status: false;
-    ServiceLevelObjective, "servicelevelobjectives", API_VERSION, status: true;
-    SourceRepository, "sourcerepositories", API_VERSION, status: true;
-    Deployment, "deployments", "apps/v1", status: true;
-    ReplicaSet, "replicasets", "apps/v1", status: true;
-    ConfigMap, "configmaps", "v1", status: false;
+    AIInsight, "aiinsights", API_VERSION, status: true, parser: parsing::derived;
+    Anomaly, "anomalies", API_VERSION, status: true, parser: parsing::derived;
+    ApprovalPolicy, "approvalpolicies", API_VERSION, status: true, parser: parsing::derived;
+    ApprovalRequest, "approvalrequests", API_VERSION, status: true, parser: parsing::derived;
+    AuditEvent, "auditevents", API_VERSION, status: false, parser: parsing::derived;
+    ChaosExperiment, "chaosexperiments", API_VERSION, status: true, parser: parsing::derived;
+    ClusterRegistration, "clusterregistrations", API_VERSION, status: true, parser: parsing::derived;
+    EscalationPolicy, "escalationpolicies", API_VERSION, status: true, parser: parsing::derived;
+    IncidentSLA, "incidentslas", API_VERSION, status: true, parser: parsing::derived;
+    Instance, "instances", API_VERSION, status: true, parser: parsing::derived;
+    Issue, "issues", API_VERSION, status: true, parser: parsing::derived;
+    NotificationPolicy, "notificationpolicies", API_VERSION, status: true, parser: parsing::derived;
+    PostMortem, "postmortems", API_VERSION, status: true, parser: parsing::derived;
+    RemediationPlan, "remediationplans", API_VERSION, status: true, parser: parsing::derived;
+    Runbook, "runbooks", API_VERSION, status: false, parser: parsing::derived;
+    ServiceLevelObjective, "servicelevelobjectives", API_VERSION, status: true, parser: parsing::derived;
+    SourceRepository, "sourcerepositories", API_VERSION, status: true, parser: parsing::derived;
+    Deployment, "deployments", "apps/v1", status: true, parser: Deployment::parse;
+    ReplicaSet, "replicasets", "apps/v1", status: true, parser: parsing::derived;
+    ConfigMap, "configmaps", "v1", status: false, parser: parsing::derived;
 }

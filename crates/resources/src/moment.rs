@@ -2,10 +2,7 @@
 //! client can read.
 
 use jiff::Timestamp;
-use serde::{
-    Deserialize as _, Deserializer,
-    de::{DeserializeOwned, Error as _},
-};
+use serde::{Deserialize as _, Deserializer, de::Error as _};
 use serde_json::Value;
 use std::borrow::Cow;
 
@@ -55,7 +52,7 @@ fn clamped(text: &str) -> Option<String> {
 
 /// Clamps out-of-range timestamps in fields with a timestamp type. Other fields are returned
 /// unchanged by the API.
-pub(super) fn clamp_timestamps<T: DeserializeOwned>(value: &mut Value) {
+pub(super) fn clamp_timestamps(value: &mut Value, is_valid: fn(&Value) -> bool) {
     if !has_out_of_range(value) {
         return;
     }
@@ -68,7 +65,7 @@ pub(super) fn clamp_timestamps<T: DeserializeOwned>(value: &mut Value) {
                 .map_or(Value::Null, |slot| std::mem::replace(slot, text.into()))
         };
         let clamped = put(value, "");
-        if T::deserialize(&*value).is_ok() {
+        if is_valid(value) {
             put(value, &text);
         } else {
             put(value, clamped.as_str().unwrap_or_default());

@@ -1,6 +1,7 @@
 //! Parses objects from JSON. Required fields are taken from the schemas of the CRD manifests.
 
 use crate::{Invalid, Kind, Typed, definitions, moment};
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::{
     collections::{BTreeMap, HashMap},
@@ -10,17 +11,28 @@ use std::{
 
 /// Parses an object, or names the invalid field.
 pub(super) fn parse<T: Typed>(mut value: Value) -> Result<T, Invalid> {
-    drop_nulls(&mut value);
-    moment::clamp_timestamps::<T>(&mut value);
+    prepare(T::KIND, &mut value, |value| T::from_value(value).is_ok())?;
+    T::from_value(&value)
+}
+
+/// Normalizes an object, and checks its name and its required fields.
+fn prepare(kind: Kind, value: &mut Value, is_valid: fn(&Value) -> bool) -> Result<(), Invalid> {
+    drop_nulls(value);
+    moment::clamp_timestamps(value, is_valid);
     let Some(object) = value.as_object() else {
         return Err(Invalid::new(".", "must be an object"));
     };
     check_name(object)?;
-    if let Some(Shape::Members(root)) = SHAPES.get(&T::KIND)
+    if let Some(Shape::Members(root)) = SHAPES.get(&kind)
         && let Some(field) = missing_spec(root, object)
     {
         return Err(Invalid::new(field, "is required"));
     }
+    Ok(())
+}
+
+/// Parses an object with its implementation of `Deserialize`.
+pub(super) fn derived<T: DeserializeOwned>(value: &Value) -> Result<T, Invalid> {
     serde_path_to_error::deserialize(value).map_err(|error| Invalid {
         field: error.path().to_string(),
         message: error.into_inner().to_string(),

@@ -3,6 +3,7 @@
 use super::{
     list::{Handling, List, ListState, Objects, ReadMode, Reader},
     parsed::{AnyObject, Kept, Trimmed},
+    source::Source,
 };
 use crate::client::prefetch::with_prefetch;
 use k8s_openapi::{
@@ -15,17 +16,16 @@ use k8s_openapi::{
     kube_aggregator::pkg::apis::apiregistration::v1::APIService,
 };
 use kube::{
-    Api, Resource,
+    Resource,
     api::{ApiResource, DynamicObject},
-    core::{DynamicResourceScope, PartialObjectMeta},
+    core::PartialObjectMeta,
 };
 use opsdeck_diagnosis::{
     BuiltInKind, Cluster, ConfigCredentials, DNS_LABEL, DNS_NAMESPACE, ObjectList, ObjectVersion, SummarizedObject,
     Unread, Visitor, Webhooks, shrink_config_metadata, trim_config_metadata, visit_kinds,
 };
-use serde::de::DeserializeOwned;
 use serde_json::json;
-use std::{collections::BTreeSet, fmt::Debug, sync::Arc};
+use std::{any::Any, collections::BTreeSet, sync::Arc};
 use tokio::{sync::watch, task::JoinSet};
 
 /// kube holds three copies of a response while it parses it, and a pod has about 10 kB.
@@ -96,6 +96,7 @@ fn webhooks<K: Resource<DynamicType = ()>>(reader: &Arc<Reader>) -> WatchedKind 
     let handling = Handling {
         is_optional: true,
         page_size: WHOLE_PAGE_SIZE,
+        events: Box::new(Source::events),
         convert: Box::new(move |object: DynamicObject| {
             Webhooks::new(
                 &kind,
@@ -129,6 +130,7 @@ fn whole<K: Resource<DynamicType = ()>>(
     let handling = Handling {
         is_optional: true,
         page_size: WHOLE_PAGE_SIZE,
+        events: Box::new(Source::events),
         convert: Box::new(|mut object: DynamicObject| {
             trim_config_metadata(&mut object.metadata);
             let credentials = ConfigCredentials::new(object.metadata.namespace.as_deref(), &object.data["data"]);
@@ -168,6 +170,7 @@ pub(super) fn dynamic(reader: &Arc<Reader>, resource: &ApiResource, is_namespace
     let handling = Handling {
         is_optional: true,
         page_size: CUSTOM_PAGE_SIZE,
+        events: Box::new(Source::events),
         convert: Box::new(move |AnyObject(mut object): AnyObject| {
             // The items of built-in lists have no type.
             object.api_version.clone_from(&api_version);
@@ -196,6 +199,7 @@ fn metadata_only<K: Resource<DynamicType = ()>>(
     let handling = Handling {
         is_optional: true,
         page_size: PAGE_SIZE,
+        events: Box::new(Source::events),
         convert: Box::new(|mut object: PartialObjectMeta| {
             trim_config_metadata(&mut object.metadata);
             object.metadata
@@ -226,31 +230,31 @@ impl WatchedKind {
         add: impl Fn(&mut Cluster, Vec<Arc<S>>, Option<Unread>) + Send + Sync + 'static,
     ) -> Self
     where
-        K: Resource<DynamicType = ApiResource, Scope = DynamicResourceScope>,
-        K: Clone + Debug + DeserializeOwned + Send + Sync + 'static,
+        K: Resource + Send + Sync + 'static,
         S: Send + Sync + 'static,
     {
-        let client = || match reader.mode {
-            ReadMode::Once if !handling.is_optional => with_prefetch(reader.client.clone()),
-            _ => reader.client.clone(),
-        };
-        let namespaced = |name: &String| Api::<K>::namespaced_with(client(), name, resource);
-        let apis: Vec<_> = if is_namespaced && !reader.namespaces.is_empty() {
-            reader.namespaces.iter().map(namespaced).collect()
+        let namespaces = if is_namespaced && !reader.namespaces.is_empty() {
+            reader.namespaces.iter().cloned().map(Some).collect()
         } else {
-            vec![Api::<K>::all_with(client(), resource)]
+            vec![None]
         };
         let handling = Arc::new(handling);
         let (mut states, mut stores, mut tasks) = (Vec::new(), Vec::new(), JoinSet::new());
-        for api in apis {
-            let metadata = json!({"namespace": api.namespace()});
+        for namespace in namespaces {
+            let metadata = json!({"namespace": namespace});
             let unnamed = json!({"apiVersion": resource.api_version, "kind": resource.kind, "metadata": metadata});
             let tracked = ObjectVersion::new(unnamed).filter(|_| reader.mode != ReadMode::Once);
+            let client = match reader.mode {
+                ReadMode::Once if !handling.is_optional => with_prefetch(reader.client.clone()),
+                _ => reader.client.clone(),
+            };
             let list = List {
                 reader: reader.clone(),
-                api,
-                api_version: resource.api_version.clone(),
-                kind: resource.kind.clone(),
+                source: Source {
+                    client,
+                    resource: resource.clone(),
+                    namespace,
+                },
                 in_journal: tracked.map(|unnamed| unnamed.resource),
                 handling: handling.clone(),
                 state: watch::Sender::new(ListState::Pending),
@@ -332,26 +336,59 @@ struct RequiredStarter<'a> {
 
 impl Visitor for RequiredStarter<'_> {
     fn visit<K: BuiltInKind>(&mut self) {
-        let handling = Handling {
-            is_optional: false,
-            page_size: PAGE_SIZE,
-            convert: Box::new(|object: Trimmed<K>| Kept::new(object.0)),
-            shrink: Kept::shrink,
-            content: |kept| json!(kept),
-            for_journal: Trimmed::for_journal,
-        };
-        let add = |cluster: &mut Cluster, kept: Vec<Arc<Kept<K>>>, unread| {
-            let mut objects = Vec::new();
+        let resource = ApiResource::erase::<K>(&());
+        let kind = built_in(
+            self.reader,
+            &resource,
+            K::IS_NAMESPACED,
+            Trimmed::parse::<K>,
+            add_objects::<K>,
+        );
+        self.kinds.push(kind);
+    }
+}
+
+type SharedObject = Arc<dyn Any + Send + Sync>;
+
+/// Starts the lists of a kind that the rules have a type for. Only `parse` and `add` know that type.
+fn built_in(
+    reader: &Arc<Reader>,
+    resource: &ApiResource,
+    is_namespaced: bool,
+    parse: fn(&str) -> serde_json::Result<Trimmed>,
+    add: fn(&mut Cluster, Vec<SharedObject>, Option<Unread>),
+) -> WatchedKind {
+    let handling = Handling {
+        is_optional: false,
+        page_size: PAGE_SIZE,
+        events: Box::new(move |source, config| source.trimmed_events(config, parse)),
+        convert: Box::new(Kept::new),
+        shrink: Kept::shrink,
+        content: Kept::to_value,
+        for_journal: Trimmed::for_journal,
+    };
+    WatchedKind::start(
+        reader,
+        resource,
+        is_namespaced,
+        handling,
+        move |cluster, kept, unread| {
+            let mut objects: Vec<SharedObject> = Vec::new();
             for kept in kept {
                 match &*kept {
                     Kept::Object(object) => objects.push(object.clone()),
                     Kept::OldRevision(revision) => cluster.old_replica_sets.push(revision.clone()),
                 }
             }
-            add_to(K::list_mut(cluster), objects, unread);
-        };
-        let resource = ApiResource::erase::<K>(&());
-        let kind = WatchedKind::start(self.reader, &resource, K::IS_NAMESPACED, handling, add);
-        self.kinds.push(kind);
+            add(cluster, objects, unread);
+        },
+    )
+}
+
+fn add_objects<K: BuiltInKind>(cluster: &mut Cluster, objects: Vec<SharedObject>, unread: Option<Unread>) {
+    let mut typed = Vec::with_capacity(objects.len());
+    for object in objects {
+        typed.push(object.downcast().expect("a list has only objects of its kind"));
     }
+    add_to(K::list_mut(cluster), typed, unread);
 }

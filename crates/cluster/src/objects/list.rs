@@ -1,5 +1,6 @@
 //! Keeps one list current: the objects of one kind, in one namespace or in all.
 
+use super::source::{Events, Source};
 use crate::{
     client::{WATCH_TIMEOUT, root_cause},
     journal::Journal,
@@ -7,18 +8,16 @@ use crate::{
 use futures_util::{Stream, StreamExt as _};
 use http::StatusCode;
 use kube::{
-    Api, Client, Resource,
+    Client, Resource,
     runtime::{
         WatchStreamExt as _,
-        watcher::{self, DefaultBackoff, Event, watcher},
+        watcher::{self, DefaultBackoff, Event},
     },
 };
 use opsdeck_diagnosis::{ObjectVersion, ResourceRef, Screen};
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt::Debug,
     hash::{BuildHasher as _, RandomState},
     pin::pin,
     sync::Arc,
@@ -103,6 +102,8 @@ pub(super) struct Handling<K, S> {
     /// The diagnosis can run without optional kinds.
     pub(super) is_optional: bool,
     pub(super) page_size: u32,
+    /// Lists the objects, and then watches them.
+    pub(super) events: Box<dyn Fn(&Source, watcher::Config) -> Events<K> + Send + Sync>,
     pub(super) convert: Box<dyn Fn(K) -> S + Send + Sync>,
     /// Removes the details that a long list has no memory for. Also gets the objects before it.
     pub(super) shrink: fn(&mut S, &[&S]),
@@ -124,9 +125,7 @@ pub(super) struct Stored<S> {
 
 pub(super) struct List<K, S> {
     pub(super) reader: Arc<Reader>,
-    pub(super) api: Api<K>,
-    pub(super) api_version: String,
-    pub(super) kind: String,
+    pub(super) source: Source,
     /// The kind and the namespace of the list. None if the journal leaves the list out.
     pub(super) in_journal: Option<ResourceRef>,
     pub(super) handling: Arc<Handling<K, S>>,
@@ -179,7 +178,7 @@ impl Reader {
 
 impl<K, S> List<K, S>
 where
-    K: Resource + Clone + Debug + DeserializeOwned + Send + Sync + 'static,
+    K: Resource + Send + Sync + 'static,
     S: Send + Sync + 'static,
 {
     pub(super) async fn run(self) {
@@ -191,7 +190,9 @@ where
         loop {
             let started = Instant::now();
             // The stream opens its watch only if it is polled after the list.
-            let mut events = watcher(self.api.clone(), config.clone()).default_backoff().boxed();
+            let mut events = (self.handling.events)(&self.source, config.clone())
+                .default_backoff()
+                .boxed();
             let state = if self.handling.is_optional {
                 self.reader.limit_concurrency(self.list(&mut events)).await
             } else {
@@ -271,7 +272,7 @@ where
         let list = self.in_journal.as_ref()?;
         let mut object = (self.handling.for_journal)(object)?;
         // The items of built-in lists have no type.
-        object["apiVersion"] = self.api_version.as_str().into();
+        object["apiVersion"] = self.source.resource.api_version.as_str().into();
         object["kind"] = list.kind.as_str().into();
         let mut version = ObjectVersion::new(object)?;
         let is_new = is_unknown && *self.state.borrow() == ListState::Listed;
@@ -379,7 +380,8 @@ where
         });
         if let Some(namespace) = touched {
             self.reader.changed.send_modify(|touched| {
-                touched.everything |= !self.handling.is_optional && Screen::concerns_all(&self.kind, &namespace);
+                touched.everything |=
+                    !self.handling.is_optional && Screen::concerns_all(&self.source.resource.kind, &namespace);
                 touched.namespaces.insert(namespace);
             });
         }

@@ -1,7 +1,7 @@
 //! The built-in kinds, for code that knows a kind only by its name.
 
 use opsdeck_diagnosis::{BuiltInKind, Cluster, Visitor, is_of_cluster_dns, visit_kinds};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::sync::{Arc, LazyLock};
 
 pub(super) static KINDS: LazyLock<Vec<Kind>> = LazyLock::new(|| {
@@ -45,14 +45,14 @@ impl Kind {
             plural: K::URL_PATH_SEGMENT,
             api_version: K::API_VERSION,
             add_json: |cluster, json| {
-                let mut object: K = serde_json::from_str(json)?;
+                let mut object = K::from_text(json)?;
                 object.trim();
                 // The parser leaves spare capacity in each list. The copy has none.
                 K::list_mut(cluster).extend([Arc::new(object.clone())]);
                 Ok(())
             },
             mark_incomplete: |cluster, namespace| K::list_mut(cluster).mark_incomplete(namespace),
-            to_json: |cluster| K::list(cluster).iter().map(|object| json!(**object)).collect(),
+            to_json: |cluster| K::list(cluster).iter().map(|object| object.to_value()).collect(),
             is_known: |cluster| K::list(cluster).is_known(),
             is_missing: |cluster| !K::list(cluster).is_known() && K::list(cluster).is_empty(),
             has_objects_in: |cluster, namespace| K::list(cluster).iter().any(|object| is_in::<K>(object, namespace)),

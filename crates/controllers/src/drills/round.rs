@@ -148,7 +148,7 @@ impl Round<'_> {
         let patch = record.patch(experiment, &self.signer).map_err(BoxError::from)?;
         let written = writer.write(conditional(experiment, patch)).await?;
         self.context.metrics.record(ended.into_iter().flat_map(report::samples));
-        Ok(serde_json::from_value(written).map_err(BoxError::from)?)
+        Ok(ChaosExperiment::from_value(&written).map_err(BoxError::from)?)
     }
 
     /// Returns the writes to everything that is derived from the record.

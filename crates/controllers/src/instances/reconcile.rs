@@ -17,8 +17,7 @@ use opsdeck_instances::{
     Desired, FINALIZER, Object, ObjectKind, Observed, Probe, Problem, claim_name, desired, key_secret, references,
     should_probe, status,
 };
-use opsdeck_resources::{Instance, Typed as _, Verb};
-use serde::de::DeserializeOwned;
+use opsdeck_resources::{Instance, Typed as _, Verb, built_in::Json};
 use serde_json::{Value, json};
 
 #[derive(Debug, Default)]
@@ -231,13 +230,9 @@ fn owned_keys(instance: &Instance) -> [ObjectKey; 2] {
     ]
 }
 
-fn parse_owned<T: DeserializeOwned>(
-    requests: &Requests<'_>,
-    stored: &Stored,
-    key: &ObjectKey,
-) -> Result<Option<T>, Failure> {
+fn parse_owned<T: Json>(requests: &Requests<'_>, stored: &Stored, key: &ObjectKey) -> Result<Option<T>, Failure> {
     let object = stored.get(key).and_then(Option::as_ref);
     let owned = object.filter(|object| objects::claim(requests.instance, object).is_some());
-    let parsed = owned.map(T::deserialize).transpose();
+    let parsed = owned.map(T::from_value).transpose();
     parsed.map_err(|error| Failure::Unavailable(format!("cannot parse {key}: {error}")))
 }

@@ -109,7 +109,7 @@ impl<'a> Requests<'a> {
     /// Writes the metadata or the status of the Instance, and returns the stored Instance.
     pub(super) async fn write_instance(&self, change: Change) -> Result<Instance, Failure> {
         match self.context.writer.write(change).await {
-            Ok(stored) => serde_json::from_value(stored).map_err(|_| Failure::Outdated),
+            Ok(stored) => Instance::from_value(&stored).map_err(|_| Failure::Outdated),
             Err(error) if is_outdated(&error) || !self.context.may_write() => Err(Failure::Outdated),
             Err(error) => Err(Failure::Unavailable(format!("cannot write the Instance: {error}"))),
         }

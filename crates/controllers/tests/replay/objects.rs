@@ -185,8 +185,8 @@ pub(super) fn check(object: &Value) -> Result<(), String> {
     impl Visitor for Parser<'_> {
         fn visit<K: BuiltInKind>(&mut self) {
             if self.0["kind"] == K::KIND && self.0["apiVersion"] == K::API_VERSION {
-                self.1 = match K::deserialize(self.0) {
-                    Err(error) => Err(format!("invalid {}: {error}", K::KIND)),
+                self.1 = match K::from_value(self.0) {
+                    Err(error) => Err(format!("invalid {}: {}", K::KIND, error.message)),
                     Ok(it) if it.metadata().namespace.is_none() && K::IS_NAMESPACED => {
                         Err("the object needs metadata.namespace".into())
                     }

@@ -105,7 +105,7 @@ impl Visitor for Search<'_> {
             for object in list.iter() {
                 // The template in a revision is packed, so its credentials would not be masked.
                 if self.add(K::KIND, object.metadata()) && self.name.is_some() && K::KIND != "ControllerRevision" {
-                    self.manifest = Some(json!(**object));
+                    self.manifest = Some(object.to_value());
                 }
             }
         }

@@ -10,13 +10,12 @@ use super::{Context, Project, Projection, RowKey, Table, Tables, project::Visibl
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use opsdeck_domain::visibility::Visibility;
-use opsdeck_resources::{Kind, Object, ObjectMeta, Typed};
+use opsdeck_resources::{Invalid, Kind, Object, ObjectMeta, Typed};
 use proptest::prelude::*;
-use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::Arc};
 
-#[derive(Clone, Debug, Deserialize, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) struct Thing {
     pub(super) metadata: ObjectMeta,
     pub(super) severity: String,
@@ -86,6 +85,10 @@ impl Typed for Thing {
 
     fn into_object(self: Arc<Self>) -> Object {
         unimplemented!("test objects are not stored")
+    }
+
+    fn from_value(_: &Value) -> Result<Self, Invalid> {
+        unimplemented!("test objects are not parsed")
     }
 }
 

@@ -157,7 +157,7 @@ impl Installation {
         let user = self.user().await.unwrap_or_else(|| "unknown user".into());
         if let Verb::Create(event) = reported::event(about, &user, text, Timestamp::now()).verb {
             let api = Api::<AuditEvent>::namespaced(self.client.clone(), namespace);
-            limited(api.create(&PostParams::default(), &serde_json::from_value(event)?)).await?;
+            limited(api.create(&PostParams::default(), &AuditEvent::from_value(&event)?)).await?;
         }
         Ok(())
     }

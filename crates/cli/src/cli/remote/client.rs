@@ -181,13 +181,15 @@ impl Client {
         })
     }
 
-    fn spec<T: DeserializeOwned>(&self, body: &[u8]) -> Result<T, BoxError> {
+    pub(super) fn spec<T: DeserializeOwned>(&self, body: &[u8]) -> Result<T, BoxError> {
         Ok(self.parse::<Single<T, IgnoredAny>>(body)?.spec)
     }
 
     fn parse<T: DeserializeOwned>(&self, body: &[u8]) -> Result<T, BoxError> {
         let advice = "Check --server, and that both have the same version";
-        serde_json::from_slice(body)
+        // The pages read these types from a `&Value`, too, so the binary needs only one parser.
+        serde_json::from_slice::<Value>(body)
+            .and_then(|response| T::deserialize(&response))
             .map_err(|error| format!("unreadable response of {}: {error}. {advice}", self.url).into())
     }
 }

@@ -10,7 +10,7 @@ use axum::BoxError;
 use clap::Args;
 use http::Method;
 use opsdeck_api::{
-    List, Query, Silence, Single, StringMap,
+    List, Query, Silence, StringMap,
     incident::IncidentItem,
     silence::{SilenceMatches, parse_labels},
 };
@@ -108,7 +108,7 @@ pub(super) async fn silence(SilenceArgs { new, end, common }: &SilenceArgs) -> R
         let body = client
             .call(Method::DELETE, &format!("/silences/{id}"), String::new())
             .await?;
-        (serde_json::from_slice::<Single<Silence>>(&body)?.spec, "Silence ended.")
+        (client.spec::<Silence>(&body)?, "Silence ended.")
     } else if *new == NewSilence::default() {
         return list(&client, common).await;
     } else if new.duration.is_none() && new.ends_at.is_none() && new.max_severity.is_none() {
