@@ -45,16 +45,23 @@ impl Client<'_> {
     }
 
     async fn send<T: DeserializeOwned>(&self, method: Method, target: &str, body: Bytes) -> Result<T> {
+        serde_json::from_slice(&self.response_body(method, target, body).await?).map_err(unreadable)
+    }
+
+    async fn response_body(&self, method: Method, target: &str, body: Bytes) -> Result<Bytes> {
         let request = Request::builder().method(method).uri(format!("{PREFIX}{target}"));
         let request = request.header(CONTENT_TYPE, "application/json").body(body);
         let request = request.map_err(|error| format!("An argument is invalid: {error}."))?;
         let response = self.backend.send(request).await?;
-        let unreadable = |error| format!("The API has sent an unreadable response: {error}.");
-        match response.status().is_success() {
-            true => serde_json::from_slice(response.body()).map_err(unreadable),
-            false => Err(describe(&serde_json::from_slice(response.body()).map_err(unreadable)?)),
+        if !response.status().is_success() {
+            return Err(describe(&serde_json::from_slice(response.body()).map_err(unreadable)?));
         }
+        Ok(response.into_body())
     }
+}
+
+fn unreadable(error: serde_json::Error) -> String {
+    format!("The API has sent an unreadable response: {error}.")
 }
 
 /// Adds to the message of the API what an agent can do about it.

@@ -29,6 +29,9 @@ pub trait Document: Clone + Default + DeserializeOwned + PartialEq + Send + Seri
     const ENTRY: &str;
 }
 
+/// A trait object, so that the update is compiled for each document, and not for each caller.
+type Edit<'a, D> = dyn Fn(&mut D) + Sync + 'a;
+
 /// The place of a document. The default keeps it in memory.
 pub struct Location<D>(Place<D>);
 
@@ -72,11 +75,15 @@ impl<D: Document> Location<D> {
     /// Reads the document, and writes it if `change` changes it. `change` is called again after a
     /// conflict.
     pub(crate) async fn update(&self, change: impl Fn(&mut D) + Sync) -> Result<D, BoxError> {
+        self.apply(&change).await
+    }
+
+    async fn apply(&self, change: &Edit<'_, D>) -> Result<D, BoxError> {
         match &self.0 {
-            Place::Secret { api, name } => timeout(UPDATE_TIMEOUT, update_secret(api, name, &change))
+            Place::Secret { api, name } => timeout(UPDATE_TIMEOUT, update_secret(api, name, change))
                 .await
                 .map_err(|_| "the API server does not respond")?,
-            Place::Local { file, written } => update_local(file.as_deref(), written, &change).await,
+            Place::Local { file, written } => update_local(file.as_deref(), written, change).await,
         }
     }
 }
@@ -106,7 +113,7 @@ impl<D> fmt::Debug for Location<D> {
     }
 }
 
-async fn update_secret<D: Document>(api: &Api<Secret>, name: &str, change: impl Fn(&mut D)) -> Result<D, BoxError> {
+async fn update_secret<D: Document>(api: &Api<Secret>, name: &str, change: &Edit<'_, D>) -> Result<D, BoxError> {
     loop {
         let secret = api.get_opt(name).await?;
         let entry = secret.as_ref().and_then(|secret| secret.data.as_ref()?.get(D::ENTRY));
@@ -140,7 +147,7 @@ async fn update_secret<D: Document>(api: &Api<Secret>, name: &str, change: impl 
 async fn update_local<D: Document>(
     file: Option<&Path>,
     written: &Arc<Mutex<Option<D>>>,
-    change: impl Fn(&mut D),
+    change: &Edit<'_, D>,
 ) -> Result<D, BoxError> {
     loop {
         let seen = lock(written).clone();

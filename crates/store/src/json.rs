@@ -5,7 +5,10 @@ use serde::Serialize;
 
 /// Serializes without HTML escaping. Escapes U+2028 and U+2029 like Go's encoder.
 pub fn to_bytes<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
-    let json = serde_json::to_string(value).expect("API types serialize without errors");
+    escape_line_separators(&serde_json::to_string(value).expect("API types serialize without errors"))
+}
+
+fn escape_line_separators(json: &str) -> Vec<u8> {
     let json = json.replace('\u{2028}', "\\u2028").replace('\u{2029}', "\\u2029");
     json.into_bytes()
 }

@@ -93,7 +93,7 @@ impl MemoryStore {
         }
     }
 
-    async fn sync_periodically(&mut self, is_leader: &(impl Fn() -> bool + Sync)) {
+    async fn sync_periodically(&mut self, is_leader: &(dyn Fn() -> bool + Sync)) {
         let mut failures = 0;
         loop {
             let mut written = 0;
@@ -121,7 +121,7 @@ impl MemoryStore {
     }
 
     /// Adds the stored bytes to `written`, also if another write fails.
-    async fn sync(&mut self, is_leader: &(impl Fn() -> bool + Sync), written: &mut usize) -> Result<(), BoxError> {
+    async fn sync(&mut self, is_leader: &(dyn Fn() -> bool + Sync), written: &mut usize) -> Result<(), BoxError> {
         let leads = is_leader();
         // A new leader must not overwrite what only the last one has seen.
         if self.has_read_as_leader.is_none_or(|has_led| leads && !has_led) {

@@ -7,6 +7,7 @@ mod writable;
 pub use writable::Writable;
 
 use crate::source::{Source, WriteError};
+use futures_util::future::BoxFuture;
 use jiff::Timestamp;
 use operation::Operation;
 use opsdeck_domain::{
@@ -18,6 +19,7 @@ use opsdeck_resources::{Address, Change, Invalid};
 use serde_json::Value;
 use std::{convert::Infallible, panic::resume_unwind, sync::Arc};
 use tokio_util::task::TaskTracker;
+use tracing::Instrument as _;
 
 /// Writes to a source. A write continues if its caller is dropped, so that no change lacks its
 /// audit event.
@@ -59,7 +61,8 @@ impl Writer {
         rule: impl Fn(&K, Timestamp) -> Result<P, E> + Send + Sync + 'static,
     ) -> Result<Arc<K>, UpdateError<E>> {
         let operation = self.operation(by, action);
-        self.run_detached(async move { operation.update(object, rule).await })
+        let rule = move |object: &K, now| rule(object, now).map(Into::into);
+        self.run_detached(Box::pin(async move { operation.update(object, &rule).await }))
             .await
     }
 
@@ -73,7 +76,7 @@ impl Writer {
         now: Timestamp,
     ) -> Result<Value, WriteError> {
         let operation = self.operation(by, action);
-        self.run_detached(async move { operation.apply(&*object, plan, now).await })
+        self.run_detached(Box::pin(async move { operation.apply(&*object, plan, now).await }))
             .await
     }
 
@@ -88,14 +91,17 @@ impl Writer {
         plan: PlannedWrite,
     ) -> Result<Arc<K>, UpdateError> {
         let operation = self.operation(by, action);
-        self.run_detached(async move { operation.create(address, existing_uid, plan).await })
-            .await
+        self.run_detached(Box::pin(
+            async move { operation.create(address, existing_uid, plan).await },
+        ))
+        .await
     }
 
     /// Writes a change that needs no audit event of its own.
     pub async fn write(&self, change: Change) -> Result<Value, WriteError> {
         let source = self.source.clone();
-        self.run_detached(async move { source.write(change).await }).await
+        self.run_detached(Box::pin(async move { source.write(change).await }))
+            .await
     }
 
     /// Like [`Self::write`], but succeeds if an earlier attempt has already created the object.
@@ -120,10 +126,11 @@ impl Writer {
         }
     }
 
-    async fn run_detached<T: Send + 'static>(&self, write: impl Future<Output = T> + Send + 'static) -> T {
+    /// Takes a boxed future, because tokio compiles its task again for each type of future.
+    async fn run_detached<T: Send + 'static>(&self, write: BoxFuture<'static, T>) -> T {
         match self
             .in_progress
-            .spawn(write)
+            .spawn(write.in_current_span())
             .await
             .map_err(|error| error.try_into_panic())
         {

@@ -55,24 +55,33 @@ const INCIDENT_COLUMNS: &[Column] = &[
 
 /// Responds with a file that has one line per row and the columns of the kind.
 pub(super) fn response<K: Indexed>(request: &ApiRequest, rows: Vec<Arc<Row<K>>>) -> Result<Response, Error> {
+    let items = rows.into_iter().map(|row| row.item.clone());
+    export(request, K::info(), Box::new(items))
+}
+
+fn export(
+    request: &ApiRequest,
+    info: &'static KindInfo,
+    items: Box<dyn Iterator<Item = Bytes> + Send>,
+) -> Result<Response, Error> {
     let permit = request.start_export()?;
-    let mut columns = K::info().csv_columns.to_vec();
-    columns.extend(derived_columns(K::info()).iter().map(|(name, _)| name));
+    let mut columns = info.csv_columns.to_vec();
+    columns.extend(derived_columns(info).iter().map(|(name, _)| name));
     let start = if request.params.flag("bom") == Some(true) {
         BYTE_ORDER_MARK
     } else {
         ""
     };
     let head = Bytes::from(format!("{start}{}\r\n", columns.join(",")));
-    let chunks = stream::unfold(rows.into_iter(), |mut rows| async move {
+    let chunks = stream::unfold(items, move |mut items| async move {
         // Lets other requests run between the chunks.
         yield_now().await;
-        let chunk: Vec<_> = rows.by_ref().take(ROWS_PER_CHUNK).collect();
-        (!chunk.is_empty()).then(|| (lines(&chunk), rows))
+        let chunk: Vec<_> = items.by_ref().take(ROWS_PER_CHUNK).collect();
+        (!chunk.is_empty()).then(|| (lines(info, &chunk), items))
     });
     // The compression polls the stream again after its end.
     let chunks = stream::iter([Ok(head)]).chain(chunks).fuse();
-    let name = K::info().list.trim_start_matches('/').replace('/', "-");
+    let name = info.list.trim_start_matches('/').replace('/', "-");
     let time = request.now.strftime("%Y%m%d-%H%M%S");
     let file = format!("attachment; filename={name}-{time}.csv");
     let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8"), (CONTENT_DISPOSITION, &*file)];
@@ -88,14 +97,14 @@ fn derived_columns(info: &KindInfo) -> &'static [Column] {
     }
 }
 
-fn lines<K: Indexed>(rows: &[Arc<Row<K>>]) -> io::Result<Bytes> {
+fn lines(info: &KindInfo, items: &[Bytes]) -> io::Result<Bytes> {
     let mut writer = csv::WriterBuilder::new()
         .terminator(csv::Terminator::CRLF)
         .from_writer(Vec::new());
-    for row in rows {
-        let item: Value = serde_json::from_slice(&row.item)?;
-        let members = K::info().csv_columns.iter().map(|column| cell(&item[column]));
-        let derived = derived_columns(K::info()).iter().map(|(_, value)| cell(&value(&item)));
+    for item in items {
+        let item: Value = serde_json::from_slice(item)?;
+        let members = info.csv_columns.iter().map(|column| cell(&item[column]));
+        let derived = derived_columns(info).iter().map(|(_, value)| cell(&value(&item)));
         writer.write_record(members.chain(derived))?;
     }
     let lines = writer.into_inner().map_err(csv::IntoInnerError::into_error)?;

@@ -64,6 +64,10 @@ pub(super) fn reason(text: Option<&str>) -> Result<String, Error> {
 }
 
 fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
+    serde_path_to_error::deserialize(&without_nulls(body)?).map_err(|error| invalid_field(&error))
+}
+
+fn without_nulls(body: &[u8]) -> Result<Value, Error> {
     let mut members = match serde_json::from_slice(body) {
         _ if body.trim_ascii().is_empty() => Map::new(),
         Ok(Value::Null) => Map::new(),
@@ -72,14 +76,16 @@ fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Error> {
         Err(error) => return Err(invalid("body", &error.to_string())),
     };
     members.retain(|_, value| !value.is_null());
-    serde_path_to_error::deserialize(Value::Object(members)).map_err(|error| {
-        let (field, cause) = (error.path().to_string(), error.inner().to_string());
-        match cause.starts_with("unknown field") {
-            true => invalid(&field, &cause),
-            // The error of serde contains the value, which may be a secret.
-            false => invalid(&field, &format!("{field} has the wrong type, see the API reference")),
-        }
-    })
+    Ok(Value::Object(members))
+}
+
+fn invalid_field(error: &serde_path_to_error::Error<serde_json::Error>) -> Error {
+    let (field, cause) = (error.path().to_string(), error.inner().to_string());
+    if cause.starts_with("unknown field") {
+        return invalid(&field, &cause);
+    }
+    // The error of serde contains the value, which may be a secret.
+    invalid(&field, &format!("{field} has the wrong type, see the API reference"))
 }
 
 fn invalid(field: &str, message: &str) -> Error {

@@ -12,6 +12,9 @@ use tokio::{
     time::timeout,
 };
 
+/// A trait object, because tokio compiles its task again for each type of closure.
+type Work = dyn FnOnce(&ApiRequest) -> Result<Response, Error> + Send;
+
 // === impl ApiRequest ===
 
 impl ApiRequest {
@@ -20,6 +23,10 @@ impl ApiRequest {
         self,
         work: impl FnOnce(&Self) -> Result<Response, Error> + Send + 'static,
     ) -> Result<Response, Error> {
+        self.run_boxed(Box::new(work)).await
+    }
+
+    async fn run_boxed(self, work: Box<Work>) -> Result<Response, Error> {
         let permit = acquire_thread(&self.app.load_limits.threads).await?;
         let response = spawn_blocking(move || {
             // Held until the work ends, even if the client disconnects.

@@ -56,7 +56,7 @@ pub async fn write_incidents(
 
 /// Writes the critical incidents to memory, while the cluster takes no writes.
 pub(super) async fn write_urgent(
-    mut next: impl FnMut(&Snapshot) -> Vec<IncidentWrite>,
+    mut next: impl FnMut(&Snapshot) -> Vec<IncidentWrite> + Send,
     observation: Observation<'_>,
     store: &MemoryStore,
 ) {
@@ -86,7 +86,18 @@ pub(super) async fn explain_ignored(now: Timestamp, catalog: &Catalog, writer: &
 
 /// Writes what `next` returns for the catalog, until only slow writes remain.
 pub(super) async fn write_until_done(
-    mut next: impl FnMut(&Snapshot) -> Vec<IncidentWrite>,
+    mut next: impl FnMut(&Snapshot) -> Vec<IncidentWrite> + Send,
+    now: Timestamp,
+    catalog: &Catalog,
+    writer: &Writer,
+    slow: &mut SlowWrites,
+) -> Result<(), WriteError> {
+    write_rounds(&mut next, now, catalog, writer, slow).await
+}
+
+/// Takes a trait object, so that this long function is compiled once.
+async fn write_rounds(
+    next: &mut (dyn FnMut(&Snapshot) -> Vec<IncidentWrite> + Send),
     now: Timestamp,
     catalog: &Catalog,
     writer: &Writer,

@@ -100,7 +100,9 @@ impl<K: Visible> Table<K> {
         let Revisions { by_visibility, floor } = &self.revisions;
         let revisions = (by_visibility.iter()).filter(|(visibility, _)| visibility.is_in(scope));
         let mut table = self.clone();
-        table.order.restrict(groups.map(|(_, slots)| slots).union());
+        // The union of a `Vec` is compiled once, and that of an adapter for each kind.
+        let visible: Vec<_> = groups.map(|(_, slots)| slots).collect();
+        table.order.restrict(visible.union());
         table.set_revision(revisions.map(|(_, revision)| *revision).fold(*floor, u64::max));
         table
     }

@@ -144,10 +144,7 @@ impl<K: Typed> Table<K> {
             .map(|(filter, values)| self.slots_with(filter, values))
             .collect();
         sets.extend(self.order.restriction().map(Cow::Borrowed));
-        sets.sort_by_key(|set| set.len());
-        let mut slots = (sets.into_iter())
-            .reduce(|a, b| Cow::Owned(a.as_ref() & b.as_ref()))
-            .unwrap_or(Cow::Borrowed(self.order.slots()));
+        let mut slots = intersection(sets).unwrap_or(Cow::Borrowed(self.order.slots()));
         if let Some(to) = selection.to {
             slots = match self.order.partition_point(|key| key.time.0 > to) {
                 Some(start) => remove_range(slots, ..start),
@@ -211,12 +208,22 @@ impl<K: Typed> Table<K> {
             return Err(SortError::UnknownField { field, allowed });
         }
         let rows = slots.iter().zip(self.order.rows(slots.iter()));
-        let mut rows: Vec<_> = rows
-            .map(|(slot, row)| (SortKey::read(&row.item, fields), slot))
-            .collect();
-        rows.sort_by(|(a, _), (b, _)| SortKey::compare(a, b, fields));
-        Ok(rows.into_iter().map(|(_, slot)| slot).collect())
+        Ok(sorted_slots(&mut rows.map(|(slot, row)| (slot, &*row.item)), fields))
     }
+}
+
+// These functions are not generic, so that they are compiled once, and not for each kind.
+
+/// Returns None if there are no sets.
+fn intersection(mut sets: Vec<Cow<'_, RoaringBitmap>>) -> Option<Cow<'_, RoaringBitmap>> {
+    sets.sort_by_key(|set| set.len());
+    sets.into_iter().reduce(|a, b| Cow::Owned(a.as_ref() & b.as_ref()))
+}
+
+fn sorted_slots(items: &mut dyn Iterator<Item = (u32, &[u8])>, fields: &[SortField]) -> Vec<u32> {
+    let mut rows: Vec<_> = items.map(|(slot, item)| (SortKey::read(item, fields), slot)).collect();
+    rows.sort_by(|(a, _), (b, _)| SortKey::compare(a, b, fields));
+    rows.into_iter().map(|(_, slot)| slot).collect()
 }
 
 /// Returns the slots of a page.

@@ -243,7 +243,7 @@ impl<K: Typed> Table<K> {
             return self.rebuild(rows);
         }
         // Starts with the oldest row, so that each one becomes the first of the list.
-        rows.sort_unstable_by(|a, b| a.key.cmp(&b.key));
+        sort_rows(&mut rows);
         while let Some(row) = rows.pop() {
             match self.order.free_slot(&row.key) {
                 Some(slot) => self.insert_at(slot, row),
@@ -254,7 +254,7 @@ impl<K: Typed> Table<K> {
                         return self.rebuild(rows);
                     }
                     rows.extend(newer);
-                    rows.sort_unstable_by(|a, b| a.key.cmp(&b.key));
+                    sort_rows(&mut rows);
                 }
             }
         }
@@ -283,7 +283,7 @@ impl<K: Typed> Table<K> {
     /// Gives all rows new slots, after adding some rows.
     fn rebuild(&mut self, mut rows: Vec<Arc<Row<K>>>) {
         rows.extend(self.order.iter().cloned());
-        rows.sort_unstable_by(|a, b| a.key.cmp(&b.key));
+        sort_rows(&mut rows);
         self.order = Order::new();
         self.index = FilterIndex::new(filters::<K>().len() + COMMON_FILTERS);
         self.names = imbl::OrdMap::new();
@@ -298,6 +298,13 @@ impl<K: Typed> Table<K> {
             .insert((row.key.name.clone(), row.key.namespace.clone()), slot);
         self.order.insert(slot, row);
     }
+}
+
+/// Sorts positions, so that the algorithm is compiled once, and not for each kind.
+fn sort_rows<K>(rows: &mut Vec<Arc<Row<K>>>) {
+    let mut keys: Vec<(&RowKey, usize)> = rows.iter().map(|row| &row.key).zip(0..).collect();
+    keys.sort_unstable();
+    *rows = keys.iter().map(|(_, position)| rows[*position].clone()).collect();
 }
 
 fn filters<K: Typed>() -> &'static [Filter] {

@@ -15,6 +15,9 @@ use tokio::time::Instant;
 /// Time after which a conflict is reported instead of retried.
 const CONFLICT_RETRY_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// A trait object, so that the update is compiled for each kind, and not for each caller.
+type Rule<'a, K, E> = dyn Fn(&K, Timestamp) -> Result<Option<PlannedWrite>, E> + Sync + 'a;
+
 /// A change, with everything that its audit event needs.
 pub(super) struct Operation {
     pub source: Arc<dyn Source>,
@@ -23,16 +26,16 @@ pub(super) struct Operation {
 }
 
 impl Operation {
-    pub(super) async fn update<K: Writable, P: Into<Option<PlannedWrite>>, E>(
+    pub(super) async fn update<K: Writable, E>(
         &self,
         mut object: Arc<K>,
-        rule: impl Fn(&K, Timestamp) -> Result<P, E>,
+        rule: &Rule<'_, K, E>,
     ) -> Result<Arc<K>, UpdateError<E>> {
         let started = Instant::now();
         let changed_before = object.last_changed_by();
         loop {
             let now = Timestamp::now();
-            let Some(plan) = rule(&object, now).map_err(UpdateError::Refused)?.into() else {
+            let Some(plan) = rule(&object, now).map_err(UpdateError::Refused)? else {
                 return Ok(object);
             };
             match self.apply(&*object, plan, now).await {
