@@ -106,6 +106,13 @@ impl Phrase {
         !self.slots.is_empty()
     }
 
+    /// Returns the values, also those of inner phrases, without the words of any template.
+    pub fn values(&self) -> Vec<&str> {
+        let mut values = Vec::new();
+        add_values(&self.text, &self.slots, &mut values);
+        values
+    }
+
     /// Removes the space before a last value that is empty. Its slot stays, to keep the template.
     #[must_use]
     pub fn trim_end(&self) -> Self {
@@ -137,6 +144,19 @@ impl Phrase {
 
     pub fn try_translate(&self, lookup: &dyn Fn(&str) -> Option<String>) -> Option<String> {
         translate(&self.text, &self.slots, lookup)
+    }
+}
+
+fn add_values<'t>(text: &'t str, slots: &[Slot], values: &mut Vec<&'t str>) {
+    for Slot(start, end, inner) in slots {
+        // The last slot of a trimmed text ends behind it.
+        let Some(value) = text.get(*start..text.len().min(*end)) else {
+            continue;
+        };
+        match inner {
+            Some(inner) => add_values(value, inner, values),
+            None => values.push(value),
+        }
     }
 }
 

@@ -86,7 +86,7 @@ fn cluster(logs: usize) -> Cluster {
 /// Parses and trims objects one by one, as a watch does.
 fn add<K: BuiltInKind>(list: &mut ObjectList<K>, objects: impl IntoIterator<Item = Value>) {
     list.extend(objects.into_iter().map(|object| {
-        let mut object: K = serde_json::from_str(&object.to_string()).expect("a valid object");
+        let mut object = K::from_value(&object).expect("a valid object");
         object.trim();
         Arc::new(object)
     }));

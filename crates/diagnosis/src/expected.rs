@@ -7,112 +7,87 @@ mod nodes;
 mod runs;
 mod starts;
 
-use jiff::{SignedDuration, Timestamp};
-use serde::Serialize;
+pub(crate) use self::nodes::HEARTBEAT_SPREAD;
+use crate::{
+    facts::Index,
+    model::{Cause, Decision, Expectation, Fix, Reason, Symptom, WithholdReason},
+};
 
-pub(crate) use self::{nodes::HEARTBEAT_SPREAD, starts::move_deadline};
-use crate::{Cause, Diagnosis, Finding, index::Index, waiting::after};
-
-opsdeck_api::words! {
-    /// The reason why a problem is no incident.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-    pub enum Reason: text {
-        Maintenance = "a node is in maintenance",
-        Reclaimed = "a spot node is probably being replaced",
-        NodeStarting = "its node has just started",
-        Moved = "its only replica is being replaced",
-        UsualStart = "its pods usually need this long to start",
-        NewApplication = "the application is new",
-        DependencyStarting = "a workload that it needs is starting, or has just started",
-        SingleRun = "it is a single run that nothing is known to need",
-        Unconfirmed = "it is too new to tell what else it concerns",
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct Expectation {
-    pub reason: Reason,
-    /// None for a single run, which causes no outage.
-    pub until: Option<Timestamp>,
-}
-
-impl Reason {
-    pub(crate) fn lasts(self, since: Timestamp, duration: SignedDuration) -> Expectation {
-        self.until(after(since, duration))
-    }
-
-    fn until(self, end: Timestamp) -> Expectation {
-        Expectation {
-            reason: self,
-            until: Some(end),
-        }
-    }
-
-    /// Returns whether the failures of the workload's clients are expected, too.
-    pub(crate) fn covers_clients(self) -> bool {
-        matches!(self, Self::Moved | Self::DependencyStarting)
-    }
-}
-
-impl Expectation {
-    pub(crate) fn holds(&self, now: Timestamp) -> bool {
-        self.until.is_none_or(|until| now < until)
-    }
-}
-
-impl Diagnosis {
-    /// Moves the expected states to [`Self::unsettled`], where they open no incident and prove no
-    /// recovery. Returns the first time at which one of them ends.
-    pub fn withhold_expected(&mut self, reports_single_runs: bool) -> Option<Timestamp> {
-        let is_withheld = |it: Expectation| it.reason != Reason::SingleRun || !reports_single_runs;
-        let withheld = self.findings.extract_if(.., |it| it.expected.is_some_and(is_withheld));
-        self.unsettled.extend(withheld);
-        self.unsettled.iter().filter_map(|it| it.expected?.until).min()
-    }
-}
-
-type Check = fn(&Index<'_>, &Finding) -> Option<Expectation>;
+type Check = fn(&Index<'_>, &Symptom) -> Option<Expectation>;
 
 /// Each check also returns a reason that has ended. The first one that holds counts.
 const CHECKS: &[Check] = &[
     runs::single_run,
-    nodes::of_finding,
+    nodes::of_symptom,
     starts::waiting_pods,
     starts::starting_dependency,
     starts::new_application,
 ];
 
-/// Marks the findings that are expected, and removes those of deleted objects.
-pub(crate) fn mark(index: &Index<'_>, findings: &mut Vec<Finding>) {
-    findings.retain(|finding| !ends_with_deletion(index, finding));
-    for finding in findings.iter_mut().filter(|finding| finding.is_relevant()) {
-        let reasons: Vec<_> = CHECKS.iter().filter_map(|check| check(index, finding)).collect();
-        let present = reasons.iter().find(|it| it.holds(index.now)).copied();
-        let is_overdue = present.is_none()
-            && reasons
-                .iter()
-                .any(|it| matches!(it.reason, Reason::Moved | Reason::UsualStart));
-        if let Some(workload) = starts::subject(index, finding).filter(|it| is_overdue && it.ready == 0) {
-            (finding.severity, finding.is_overdue) = (finding.severity.max(workload.severity()), true);
-        }
-        if starts::is_of_proven_revision(index, finding) {
-            finding.fix = finding.fix.take().map(|fix| fix.without_rollback());
-        }
-        set_expectation(index, finding, present);
-    }
+/// A symptom, and the reason for which it is no incident.
+pub(crate) struct Assessed {
+    pub symptom: Symptom,
+    pub expected: Option<Expectation>,
 }
 
-/// Sets a reason, unless the problem is an incident already. A cordon after a failure is a repair.
-pub(crate) fn set_expectation(index: &Index<'_>, finding: &mut Finding, expectation: Option<Expectation>) {
-    let is_reported = index.cluster.past.has_reported(&finding.resource, finding.cause);
-    finding.expected = expectation.filter(|it| !is_reported && it.holds(index.now));
+/// Tells of each symptom whether it is expected. Leaves out those of deleted objects.
+pub(crate) fn assess(index: &Index<'_>, symptoms: Vec<Symptom>, decisions: &mut Vec<Decision>) -> Vec<Assessed> {
+    let mut assessed = Vec::new();
+    for symptom in symptoms {
+        if ends_with_deletion(index, &symptom) {
+            decisions.push(Decision::withheld(&symptom, WithholdReason::BeingDeleted));
+        } else {
+            assessed.push(assess_one(index, symptom));
+        }
+    }
+    assessed
+}
+
+fn assess_one(index: &Index<'_>, mut symptom: Symptom) -> Assessed {
+    if !symptom.is_relevant() {
+        return Assessed {
+            symptom,
+            expected: None,
+        };
+    }
+    let reasons: Vec<_> = CHECKS.iter().filter_map(|check| check(index, &symptom)).collect();
+    let present = reasons.iter().find(|it| it.holds(index.now)).copied();
+    let has_had_time = reasons
+        .iter()
+        .any(|it| matches!(it.reason, Reason::Moved | Reason::UsualStart));
+    if present.is_none()
+        && has_had_time
+        && let Some(workload) = starts::subject(index, &symptom)
+        && workload.ready == 0
+    {
+        symptom.severity = symptom.severity.max(workload.severity());
+        symptom.is_overdue = true;
+    }
+    if starts::is_of_proven_revision(index, &symptom) {
+        symptom.fix = symptom.fix.map(Fix::without_rollback);
+    }
+    let expected = unless_reported(index, &symptom, present);
+    Assessed { symptom, expected }
+}
+
+/// Returns a reason that still holds, unless the problem is an incident already. A cordon after a
+/// failure is a repair.
+pub(crate) fn unless_reported(
+    index: &Index<'_>,
+    symptom: &Symptom,
+    reason: Option<Expectation>,
+) -> Option<Expectation> {
+    if index.cluster.past.has_reported(&symptom.resource, symptom.cause) {
+        return None;
+    }
+    reason.filter(|it| it.holds(index.now))
 }
 
 /// Returns whether a problem concerns only objects that somebody has deleted.
-fn ends_with_deletion(index: &Index<'_>, finding: &Finding) -> bool {
-    let mut objects = finding.affected.iter().chain([&finding.resource]);
-    finding.cause != Cause::DeletionStuck
-        && match index.workload(&finding.resource) {
+fn ends_with_deletion(index: &Index<'_>, symptom: &Symptom) -> bool {
+    let mut objects = symptom.affected.iter().chain([&symptom.resource]);
+    symptom.cause != Cause::DeletionStuck
+        && match index.workload(&symptom.resource) {
             Some(workload) => index.is_being_deleted(workload),
             None => objects.all(|object| index.is_terminating(&object.namespace)),
         }

@@ -3,41 +3,23 @@
 //! The edges of an object are read from its fields when they are needed. The reverse direction is
 //! built once for each relation, because a healthy cluster needs few of them.
 
+pub(crate) mod claims;
 mod edges;
 pub(crate) mod errors;
-mod hosts;
-pub(crate) mod path;
+pub(crate) mod hosts;
+pub(crate) mod named_hosts;
 
-use std::{borrow::Cow, cell::OnceCell, collections::BTreeSet};
+use std::{borrow::Cow, collections::BTreeSet};
 
 use jiff::Timestamp;
 pub(crate) use opsdeck_api::dependency::Relation;
 
-pub use self::{edges::Webhooks, hosts::named_hosts};
-pub(crate) use self::{edges::ingress_backends, hosts::names_host};
-use crate::{Cluster, ResourceRef, groups::Groups, index::Index, workload::Workload};
-
-opsdeck_api::words! {
-    /// A thing that workloads depend on, and that is no Kubernetes object.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum Infrastructure: kind {
-        Zone = "Zone",
-        NodePool = "NodePool",
-        Registry = "Registry",
-        Host = "Host",
-    }
-}
-
-impl Infrastructure {
-    pub fn of(resource: &ResourceRef) -> Option<Self> {
-        let kind = Self::ALL.into_iter().find(|it| it.kind() == resource.kind);
-        kind.filter(|_| resource.group.is_empty() && resource.namespace.is_empty())
-    }
-
-    pub(crate) fn named(self, name: &str) -> ResourceRef {
-        ResourceRef::new(self.kind(), "", name)
-    }
-}
+pub use self::named_hosts::named_hosts;
+pub(crate) use self::{edges::ingress_backends, named_hosts::names_host};
+use crate::{
+    facts::{Cluster, Index, Workload},
+    model::{Groups, ResourceRef},
+};
 
 /// A dependency of an object.
 #[derive(Clone, Debug)]
@@ -48,10 +30,6 @@ pub(crate) struct Edge {
     /// The port of a call, if the address has one.
     pub port: Option<u16>,
 }
-
-/// The objects that depend on each object, by relation.
-#[derive(Debug, Default)]
-pub(crate) struct Users([OnceCell<Groups<ResourceRef, ResourceRef>>; Relation::ALL.len()]);
 
 impl Index<'_> {
     /// Returns the objects on which an object depends in one way.

@@ -1,8 +1,7 @@
-//! The rules that find problems. Each module covers one area.
+//! The rules that find what is wrong with one object. Each module covers one area.
 
-mod admission;
+pub(crate) mod admission;
 mod autoscaling;
-mod bare_events;
 mod certificates;
 mod configuration;
 mod connections;
@@ -12,40 +11,32 @@ pub(crate) mod dns;
 mod explanation;
 pub(crate) mod fallback;
 pub(crate) mod helm;
-pub(crate) mod hosts;
-mod images;
+pub(crate) mod images;
 mod ingress;
 mod jobs;
-mod logs;
+pub(crate) mod logs;
+pub(crate) mod moves;
+mod named_servers;
 mod names;
 mod nodes;
 mod patch;
-mod pods;
+pub(crate) mod pods;
 mod probes;
 mod removed_apis;
 mod rollouts;
 mod runtime;
 mod scheduling;
 mod services;
+pub(crate) mod settle;
 mod signals;
-pub(crate) mod standby;
+mod standby;
 mod storage;
 mod twins;
+pub(crate) mod waiting;
 
-pub use self::{
-    bare_events::{BareEvent, diagnose_events},
-    jobs::next_run,
-    logs::{
-        LogRules,
-        bare::{diagnose_log, is_log},
-        log_translations, matching_message_ids,
-    },
-};
+pub use self::jobs::next_run;
 pub(crate) use self::{
-    images::registry_of,
-    logs::{
-        continues_error, error_text, error_weight, is_database, names_cause, split_time, team_error, without_colors,
-    },
+    logs::is_store,
     pods::containers_to_explain,
     probes::{CERTAIN, spec::budget as probe_budget},
     rollouts::{previous_replicas, scale_event},
@@ -53,43 +44,65 @@ pub(crate) use self::{
     scheduling::usable_nodes,
     services::containers_to_confirm,
 };
-use crate::{Cause, Finding, graph, index::Index};
+use crate::{
+    facts::Index,
+    model::{Cause, ResourceRef, Symptom},
+};
 
-/// Returns the findings of all rules.
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
-    let findings = [
-        nodes::check(index),
-        pods::check(index),
-        runtime::check_repeated_evictions(index),
-        runtime::check_replacements(index),
-        admission::check(index),
-        rollouts::check(index),
-        storage::check_unused_claims(index),
-        storage::check_sizes(index),
-        services::check(index),
-        connections::check(index),
-        ingress::check(index),
-        logs::check(index),
-        jobs::check(index),
-        autoscaling::check(index),
-        certificates::check(index),
-        deletion::check(index),
-        custom::check(index),
-    ];
-    let findings = findings.into_iter().flatten().map(nodes::blame_cordoned_node);
-    let mut findings: Vec<Finding> = findings.collect();
-    logs::explain_missing_objects(index, &mut findings);
-    nodes::blame_network_plugin(index, &mut findings);
-    nodes::join_common_faults(index, &mut findings);
-    nodes::blame_kube_proxy(index, &mut findings);
-    let stopped = rollouts::check_stopped(index, &index.workloads, &findings);
-    findings.extend(stopped);
-    signals::add(index, &mut findings);
-    graph::errors::link(index, &mut findings);
-    // The errors of ready pods can show that a workload without replicas is needed.
-    let unused = findings.extract_if(.., |it| it.cause == Cause::ScaledToZero && !it.is_relevant());
-    let unused = Vec::from_iter(unused.filter_map(|it| index.workload(&it.resource)));
-    let stopped = rollouts::check_stopped(index, unused, &findings);
-    findings.extend(stopped);
-    dns::merge(index, findings)
+/// The rules that look at the objects alone, each without the results of the others.
+const RULES: &[fn(&Index<'_>) -> Vec<Symptom>] = &[
+    nodes::check,
+    pods::check,
+    runtime::check_repeated_evictions,
+    runtime::check_replacements,
+    admission::check,
+    rollouts::check,
+    storage::check_unused_claims,
+    storage::check_sizes,
+    services::check,
+    connections::check,
+    ingress::check,
+    logs::check,
+    jobs::check,
+    autoscaling::check,
+    certificates::check,
+    deletion::check,
+    custom::check,
+];
+
+/// The result of all rules.
+pub(crate) struct Checked {
+    pub symptoms: Vec<Symptom>,
+    /// The workloads without a symptom that still have time to start.
+    pub starting: Vec<ResourceRef>,
+}
+
+pub(crate) fn check(index: &Index<'_>) -> Checked {
+    let found = RULES.iter().flat_map(|rule| rule(index));
+    let mut symptoms: Vec<Symptom> = found.map(nodes::blame_cordoned_node).collect();
+
+    // These rules need the symptoms of the ones above them.
+    logs::explain_missing_objects(index, &mut symptoms);
+    nodes::blame_network_plugin(index, &mut symptoms);
+    nodes::join_common_faults(index, &mut symptoms);
+    nodes::blame_kube_proxy(index, &mut symptoms);
+    let stopped = rollouts::check_stopped(index, &index.workloads, &symptoms);
+    symptoms.extend(stopped);
+    signals::add(index, &mut symptoms);
+    named_servers::link(index, &mut symptoms);
+    check_unused_again(index, &mut symptoms);
+    let mut symptoms = dns::merge(index, symptoms);
+    settle::reveal_undated(index, &mut symptoms);
+    let starting = fallback::add(index, &mut symptoms);
+    standby::lower(index, &mut symptoms);
+    Checked { symptoms, starting }
+}
+
+/// Checks the workloads without replicas that seemed unused. The errors of ready pods can show that
+/// one is needed.
+fn check_unused_again(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
+    let unused = symptoms.extract_if(.., |it| it.cause == Cause::ScaledToZero && !it.is_relevant());
+    let unused: Vec<_> = unused.filter_map(|it| index.workload(&it.resource)).collect();
+    let stopped = rollouts::check_stopped(index, unused, symptoms);
+    symptoms.extend(stopped);
 }

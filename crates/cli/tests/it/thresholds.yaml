@@ -1,53 +1,54 @@
 # Tables of the manual whose numbers come from constants. `make generate` writes them.
 # {file::NAME} is a constant, {file::NAME.1} its second number, and {file::NAME%} a share in percent.
 files:
+  deviations: crates/diagnosis/src/rules/signals/deviations.rs
+  moves: crates/diagnosis/src/rules/moves.rs
   nodes: crates/diagnosis/src/expected/nodes.rs
-  node: crates/diagnosis/src/node.rs
+  node: crates/diagnosis/src/facts/node.rs
   rounds: crates/cluster/src/signals.rs
   shift: crates/diagnosis/src/rules/signals/shift.rs
   signals: crates/diagnosis/src/rules/signals.rs
   starts: crates/diagnosis/src/expected/starts.rs
   steady: crates/diagnosis/src/rules/signals/steady.rs
-  symptoms: crates/diagnosis/src/rules/signals/symptoms.rs
   usage: crates/diagnosis/src/rules/signals/usage.rs
-  waiting: crates/diagnosis/src/waiting.rs
+  waiting: crates/diagnosis/src/rules/waiting.rs
 pages:
   docs/reference/thresholds.md:
     rises: |
       | Signal | Grows by the factor | And by at least |
       |---|---|---|
-      | Share of failed requests | {symptoms::FAILURES} | {symptoms::FAILURES.1%} of all requests |
-      | Share of rejected requests | {symptoms::REJECTIONS} | {symptoms::REJECTIONS.1%} of all requests |
-      | Latency | {symptoms::LATENCY} | {symptoms::SEVERE_DELAY} s, or {symptoms::NOTICED_DELAY} s if it lasts {symptoms::MIN_DELAY_TIME} |
-      | Lines of one error | {symptoms::ERRORS} | {symptoms::ERRORS.1} a minute |
-      | TCP retransmits of a node whose pods are slow or fail | {symptoms::RETRANSMITS} | {symptoms::RETRANSMITS.1} a second |
+      | Share of failed requests | {deviations::FAILURES} | {deviations::FAILURES.1%} of all requests |
+      | Share of rejected requests | {deviations::REJECTIONS} | {deviations::REJECTIONS.1%} of all requests |
+      | Latency | {deviations::LATENCY} | {deviations::SEVERE_DELAY} s, or {deviations::NOTICED_DELAY} s if it lasts {deviations::MIN_DELAY_TIME} |
+      | Lines of one error | {deviations::ERRORS} | {deviations::ERRORS.1} a minute |
+      | TCP retransmits of a node whose pods are slow or fail | {deviations::RETRANSMITS} | {deviations::RETRANSMITS.1} a second |
 
       The new level must also be {shift::PEAK_FACTOR} times the usual peaks. It needs this much data:
 
       | Source | Before the rise | After it |
       |---|---|---|
-      | Metrics | {symptoms::OF_METRICS} s | {symptoms::OF_METRICS.1} s |
-      | Logs | {symptoms::OF_LOGS} s | {symptoms::OF_LOGS.1} s |
-      | Durations in logs | {symptoms::LATENCY.2} s | {symptoms::LATENCY.3} s |
+      | Metrics | {deviations::OF_METRICS} s | {deviations::OF_METRICS.1} s |
+      | Logs | {deviations::OF_LOGS} s | {deviations::OF_LOGS.1} s |
+      | Durations in logs | {deviations::LATENCY.2} s | {deviations::LATENCY.3} s |
     failures: |
       | Situation | Share of the requests |
       |---|---|
-      | At any time; in metrics, for {symptoms::MIN_OUTAGE_OF_METRICS} | {symptoms::MOST_REQUESTS%} fail |
+      | At any time; in metrics, for {deviations::MIN_OUTAGE_OF_METRICS} | {deviations::MOST_REQUESTS%} fail |
       | For half a minute, within {steady::MAX_CHANGE_AGE} of a change | {steady::MIN_FAILED_SHARE%} fail |
-      | One pod logs an error, and another does not | {symptoms::FAILURES.1%} fail |
-      | In a new pod | {symptoms::NEARLY_ALL_REQUESTS%} are rejected |
-      | In a new pod whose log names the reason | {symptoms::REJECTIONS.1%} are rejected |
+      | One pod logs an error, and another does not | {deviations::FAILURES.1%} fail |
+      | In a new pod | {deviations::NEARLY_ALL_REQUESTS%} are rejected |
+      | In a new pod whose log names the reason | {deviations::REJECTIONS.1%} are rejected |
     latency: |
       | Traffic | What counts |
       |---|---|
-      | Fewer than {symptoms::MIN_TIMED_REQUESTS} requests since the rise | Nothing |
-      | Below {symptoms::FEW_REQUESTS} requests a second | The median |
-      | Below {symptoms::MANY_REQUESTS} requests a second | Also p90 or p95, if it grows by the factor {symptoms::CLEAR_FACTOR} |
+      | Fewer than {deviations::MIN_TIMED_REQUESTS} requests since the rise | Nothing |
+      | Below {deviations::FEW_REQUESTS} requests a second | The median |
+      | Below {deviations::MANY_REQUESTS} requests a second | Also p90 or p95, if it grows by the factor {deviations::CLEAR_FACTOR} |
       | More | The median, p90 or p95 |
     errors: |
       | Error | Is a problem |
       |---|---|
-      | One that rises after {symptoms::MIN_QUIET_TIME} of logs | after {symptoms::MIN_ERROR_SECONDS} s |
+      | One that rises after {deviations::MIN_QUIET_TIME} of logs | after {deviations::MIN_ERROR_SECONDS} s |
       | An exception for half a minute, within {steady::MAX_CHANGE_AGE} of a change | from {steady::OF_EXCEPTIONS} lines a minute, with at most {steady::OF_EXCEPTIONS.1} other lines for each |
       | Another error in the same situation | from {steady::OF_OTHER_ERRORS} lines a minute, with at most {steady::OF_OTHER_ERRORS.1} other lines for each |
     usage: |
@@ -78,12 +79,12 @@ pages:
       |---|---|
       | A cordoned node is not ready, or pods wait for it while other replicas serve | after {nodes::MAINTENANCE_TIME} |
       | A spot node is not ready | if it is not deleted within {nodes::RECLAIM_TIME} |
-      | A cordoned or spot node takes a last replica with it | after {starts::MOVE_TIME} |
+      | A cordoned or spot node takes a last replica with it | after {moves::MOVE_TIME} |
       | Another node is not ready | after {nodes::RETURN_TIME}, or {nodes::HEARTBEAT_SPREAD} if a workload has lost its last replica |
       | A node joins | after {node::START_TIME} |
       | The agents of a node start after a reboot | after {nodes::AGENT_START_TIME} |
-      | An only replica is replaced by an equal pod, and its clients fail | after {starts::MOVE_TIME} |
-      | There is no node for that pod | after the {starts::AUTOSCALER_DELAY} that an autoscaler needs to request one |
+      | An only replica is replaced by an equal pod, and its clients fail | after {moves::MOVE_TIME} |
+      | There is no node for that pod | after the {moves::AUTOSCALER_DELAY} that an autoscaler needs to request one |
       | That pod is ready, and its clients reconnect | after {starts::RECONNECT_TIME}, plus the back-off of a crashed container |
       | A pod starts | after 1.5 times the workload's earlier starts, plus {starts::START_MARGIN} |
       | A new application has never served | after {waiting::START_TIME}, or {starts::NEW_APPLICATION_TIME} while a dependency starts. A missing image, missing configuration or four restarts end that time. |

@@ -208,7 +208,7 @@ impl Excerpt {
             let named = row.and_then(|table| table.namespace(line, namespace));
             self.namespaces.extend(named.map(str::to_owned));
             match row.and_then(|table| table.diagnose(&opsdeck_masking::text(line), namespace)) {
-                Some(finding) => self.findings.push(finding.of_excerpt()),
+                Some(finding) => self.findings.push(finding),
                 None if is_header && table.is_some() || Table::of_row(line).is_some() => {}
                 None => other_lines.push(line.clone()),
             }
@@ -245,7 +245,7 @@ impl Excerpt {
         match self.findings.iter_mut().find(|it| key(it) == key(&finding)) {
             Some(same) if same.resource == finding.resource => {}
             Some(same) => same.affected.push(finding.resource),
-            None => self.findings.push(finding.of_excerpt()),
+            None => self.findings.push(finding),
         }
     }
 
@@ -256,8 +256,7 @@ impl Excerpt {
         // Healthy programs log errors too, above all while a cluster starts, and then go on.
         let last = &lines[lines.len().saturating_sub(1)..];
         if has_restarted || diagnose_log(pod.clone(), last, rules).is_some() {
-            self.findings
-                .extend(diagnose_log(pod, &masked(lines), rules).map(Finding::of_excerpt));
+            self.findings.extend(diagnose_log(pod, &masked(lines), rules));
         }
     }
 }

@@ -6,11 +6,16 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use super::{
-    Change, Drift, GoodState, ObjectVersion, defaults,
-    managers::{self, Manager},
-    manifest_changes,
+    defaults,
+    observed::{ObjectVersion, manifest_changes},
 };
-use crate::Cluster;
+use crate::{
+    facts::{
+        Cluster,
+        managers::{self, Manager},
+    },
+    model::{Change, Drift, GoodState},
+};
 
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 /// Also a part of the managers of Flux and Terraform.

@@ -6,10 +6,11 @@ use k8s_openapi::api::{
     core::v1::Service,
     networking::v1::{Ingress, NetworkPolicy},
 };
+use opsdeck_api::WorkloadKind;
 use opsdeck_fields::FieldPath;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use crate::{BuiltInKind, quantity::millicores};
+use crate::{facts::BuiltInKind, model::quantity::millicores};
 
 /// The values that the API server fills in, from `pkg/apis/*/v1/defaults.go` of Kubernetes.
 const DEFAULTS: &[(&str, &[&str])] = &[
@@ -48,19 +49,23 @@ const QUANTITY_FIELDS: [&str; 3] = ["divisor", "sizeLimit", "target"];
 /// Returns a manifest without the unknown fields, which Helm sends and the API server drops.
 pub(super) fn as_accepted(manifest: &Value) -> Value {
     fn typed<K: BuiltInKind>(manifest: &Value) -> Option<Value> {
-        Some(json!(serde_json::from_value::<K>(manifest.clone()).ok()?))
+        Some(K::from_value(manifest).ok()?.to_value())
     }
     let mut manifest = manifest.clone();
     quote_quantities("", &mut manifest);
-    let accepted = match manifest["kind"].as_str().unwrap_or_default() {
-        "CronJob" => typed::<CronJob>(&manifest),
-        "DaemonSet" => typed::<DaemonSet>(&manifest),
-        "Deployment" => typed::<Deployment>(&manifest),
-        "Ingress" => typed::<Ingress>(&manifest),
-        "NetworkPolicy" => typed::<NetworkPolicy>(&manifest),
-        "Service" => typed::<Service>(&manifest).map(with_target_ports),
-        "StatefulSet" => typed::<StatefulSet>(&manifest),
-        _ => None,
+    let kind = manifest["kind"].as_str().unwrap_or_default();
+    let accepted = match WorkloadKind::of(kind) {
+        Some(WorkloadKind::CronJob) => typed::<CronJob>(&manifest),
+        Some(WorkloadKind::DaemonSet) => typed::<DaemonSet>(&manifest),
+        Some(WorkloadKind::Deployment) => typed::<Deployment>(&manifest),
+        Some(WorkloadKind::StatefulSet) => typed::<StatefulSet>(&manifest),
+        Some(WorkloadKind::Job | WorkloadKind::ReplicaSet) => None,
+        None => match kind {
+            "Ingress" => typed::<Ingress>(&manifest),
+            "NetworkPolicy" => typed::<NetworkPolicy>(&manifest),
+            "Service" => typed::<Service>(&manifest).map(with_target_ports),
+            _ => None,
+        },
     };
     accepted.unwrap_or(manifest)
 }

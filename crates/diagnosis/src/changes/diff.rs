@@ -3,14 +3,13 @@
 use opsdeck_fields::{FieldChange, FieldPath, keys, reported_changes};
 use serde_json::Value;
 
-use super::Change;
-use crate::ResourceRef;
+use crate::model::{Change, ResourceRef};
 
 /// Findings do not show longer values. A shortened value could not be masked.
 const MAX_VALUE_LENGTH: usize = 512;
 
 /// Returns the changes between two values at a path, without time and manager.
-pub(super) fn diff(resource: &ResourceRef, path: &str, old: &Value, new: &Value) -> Vec<Change> {
+pub(crate) fn diff(resource: &ResourceRef, path: &str, old: &Value, new: &Value) -> Vec<Change> {
     let changes = diff_in_full(resource, path, old, new).into_iter();
     changes.map(Change::without_long_values).collect()
 }

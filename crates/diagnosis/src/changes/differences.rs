@@ -4,12 +4,18 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use super::{CREATED, Change, DELETED, GoodState, period::TIME_TOLERANCE};
-use crate::{Cluster, ResourceRef};
+use crate::{
+    facts::Cluster,
+    model::{
+        Change, GoodState, ResourceRef,
+        change::{CREATED, DELETED},
+        time::TIME_TOLERANCE,
+    },
+};
 
 /// The changes that lead from one earlier state of an object to the present one.
 #[derive(Debug)]
-pub(super) struct Difference<'a> {
+pub(crate) struct Difference<'a> {
     /// Never empty.
     pub changes: Vec<&'a Change>,
     /// Set if the object has worked with the earlier state, and is not known to work without it.
@@ -17,25 +23,25 @@ pub(super) struct Difference<'a> {
 }
 
 impl<'a> Difference<'a> {
-    pub(super) fn deletion(&self) -> Option<&'a Change> {
+    pub(crate) fn deletion(&self) -> Option<&'a Change> {
         self.changes.iter().copied().find(|change| change.field == DELETED)
     }
 
-    pub(super) fn time(&self) -> Option<Timestamp> {
+    pub(crate) fn time(&self) -> Option<Timestamp> {
         self.changes.iter().filter_map(|change| change.time).max()
     }
 }
 
 /// The differences of each object, the most reliable one first.
 #[derive(Debug, Default)]
-pub(super) struct Differences<'a> {
+pub(crate) struct Differences<'a> {
     by_object: BTreeMap<&'a ResourceRef, Vec<Difference<'a>>>,
     /// Newest first.
     journal: BTreeMap<&'a ResourceRef, Vec<&'a Change>>,
 }
 
 impl<'a> Differences<'a> {
-    pub(super) fn new(cluster: &'a Cluster) -> Self {
+    pub(crate) fn new(cluster: &'a Cluster) -> Self {
         let mut differences = Self::default();
         for drift in &cluster.drifts {
             let healthy_since = match drift.source {
@@ -57,7 +63,7 @@ impl<'a> Differences<'a> {
     }
 
     /// Returns the journal's changes of the same field, newest first.
-    pub(super) fn writes(&self, change: &Change) -> impl Iterator<Item = &'a Change> {
+    pub(crate) fn writes(&self, change: &Change) -> impl Iterator<Item = &'a Change> {
         let all = self.journal.get(&change.resource).into_iter().flatten();
         all.copied().filter(|other| other.field == change.field)
     }
@@ -72,12 +78,12 @@ impl<'a> Differences<'a> {
         }
     }
 
-    pub(super) fn of(&self, resource: &ResourceRef) -> &[Difference<'a>] {
+    pub(crate) fn of(&self, resource: &ResourceRef) -> &[Difference<'a>] {
         self.by_object.get(resource).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the objects of a kind in a namespace that have a difference.
-    pub(super) fn objects(&self, kind: &str, namespace: &str) -> Vec<&'a ResourceRef> {
+    pub(crate) fn objects(&self, kind: &str, namespace: &str) -> Vec<&'a ResourceRef> {
         let first = ResourceRef::new(kind, namespace, "");
         let later = self
             .by_object

@@ -6,13 +6,15 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
-use super::{Change, config::UsedConfig, listing::rollouts, used_config};
+use super::listing::rollouts;
 use crate::{
-    Cause, FIELD_MANAGER, ResourceRef,
-    index::Index,
-    metadata::created,
-    pod::{PERMANENT_ERRORS, containers, ready_since},
-    waiting::after,
+    facts::{
+        Index,
+        config::{UsedConfig, used_config},
+        metadata::created,
+        pod::{PERMANENT_ERRORS, containers, ready_since},
+    },
+    model::{Cause, Change, ResourceRef, remedy::FIELD_MANAGER, time::after},
 };
 
 /// Volumes get new files, and findings from signals end, within this time.

@@ -4,8 +4,11 @@ use std::{cmp::Reverse, collections::BTreeSet};
 
 use jiff::Timestamp;
 
-use super::{Change, config::UsedConfig, objects::ObjectChanges, revisions, timeline::Timeline};
-use crate::{Cause, Cluster, index::Index, metadata::namespace, workload::Workload};
+use super::{objects::ObjectChanges, timeline::Timeline};
+use crate::{
+    facts::{Cluster, Index, Workload, config::UsedConfig, metadata::namespace, revisions},
+    model::{Cause, Change},
+};
 
 /// Returns the unmasked changes from `since` on, newest first. Those without a time come last.
 pub fn list_changes(cluster: &Cluster, since: Timestamp, now: Timestamp) -> Vec<Change> {

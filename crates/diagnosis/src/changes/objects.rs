@@ -6,19 +6,31 @@ use foldhash::{HashMap, HashSet};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
-use super::{CREATED, Change, created, managers::Manager, observed::tracked_fields, restrictions};
 use crate::{
-    Cluster, ResourceRef,
-    metadata::{name, namespace},
+    facts::{
+        Cluster,
+        managers::Manager,
+        metadata::{created, name, namespace},
+        tracked::tracked_fields,
+    },
+    model::{Change, ResourceRef, change::CREATED},
 };
 
 const NODE_SETUP_TIME: SignedDuration = SignedDuration::from_mins(1);
+/// Kinds whose new objects restrict the workloads that already exist.
+pub(crate) const KINDS: &[&str] = &[
+    "LimitRange",
+    "MutatingWebhookConfiguration",
+    "NetworkPolicy",
+    "ResourceQuota",
+    "ValidatingWebhookConfiguration",
+];
 /// Bounds the work for a finding that any object of a kind can explain.
 const MAX_CHANGES_PER_KIND: usize = 100;
 
 /// The changes that watches have seen or, without them, that `managedFields` reveal.
-#[derive(Debug)]
-pub(super) struct ObjectChanges {
+#[derive(Debug, Default)]
+pub(crate) struct ObjectChanges {
     /// Newest first.
     pub changes: Vec<Change>,
     by_object: HashMap<ResourceRef, Vec<usize>>,
@@ -27,16 +39,14 @@ pub(super) struct ObjectChanges {
 
 impl ObjectChanges {
     /// Collects the changes in some namespaces. Ignores writes before `earliest`.
-    pub(super) fn new(cluster: &Cluster, namespaces: &BTreeSet<String>, earliest: Timestamp) -> Self {
+    pub(crate) fn new(cluster: &Cluster, namespaces: &BTreeSet<String>, earliest: Timestamp) -> Self {
         let mut known: Vec<_> = cluster.observed_changes.iter().rev().collect();
         let mut fields: HashSet<_> = known.iter().map(|&it| (&it.resource, &it.field)).collect();
         let drifted = cluster.drifts.iter().flat_map(|drift| &drift.changes);
         known.extend(drifted.filter(|&it| fields.insert((&it.resource, &it.field))));
         known.retain(|change| {
             let kind = change.resource.kind.as_str();
-            kind != "ConfigMap"
-                && !change.is_of_template()
-                && (change.field != CREATED || restrictions::KINDS.contains(&kind))
+            kind != "ConfigMap" && !change.is_of_template() && (change.field != CREATED || KINDS.contains(&kind))
         });
         // The changes of these objects are known with their values.
         let observed = known.iter().map(|change| &change.resource).collect();
@@ -64,13 +74,13 @@ impl ObjectChanges {
     }
 
     /// Returns the changes of an object, newest first.
-    pub(super) fn of(&self, resource: &ResourceRef) -> impl Iterator<Item = &Change> + use<'_> {
+    pub(crate) fn of(&self, resource: &ResourceRef) -> impl Iterator<Item = &Change> + use<'_> {
         let positions = self.by_object.get(resource).into_iter().flatten();
         positions.map(|position| &self.changes[*position])
     }
 
     /// Returns the changes of all objects of a kind in a namespace, newest first.
-    pub(super) fn of_kind(&self, kind: &str, namespace: &str) -> impl Iterator<Item = &Change> + use<'_> {
+    pub(crate) fn of_kind(&self, kind: &str, namespace: &str) -> impl Iterator<Item = &Change> + use<'_> {
         let namespace = if kind == "Node" { "" } else { namespace };
         let positions = self
             .by_kind
@@ -87,7 +97,7 @@ impl ObjectChanges {
 fn writes(kind: &str, metadata: &ObjectMeta, earliest: Timestamp, observed: &HashSet<&ResourceRef>) -> Vec<Change> {
     let fields = tracked_fields(kind).unwrap_or_default();
     let resource = || ResourceRef::new(kind, namespace(metadata), name(metadata));
-    let creation = created(metadata).filter(|time| restrictions::KINDS.contains(&kind) && *time >= earliest);
+    let creation = created(metadata).filter(|time| KINDS.contains(&kind) && *time >= earliest);
     let creation = creation.map(|time| Change::of_object(resource(), CREATED, time));
     let updates = later_managers(kind, metadata, earliest).filter_map(|manager| {
         let field = manager.common_path();

@@ -1,49 +1,25 @@
 //! Changes between two versions of an object.
 
 use jiff::Timestamp;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ManagedFieldsEntry, ObjectMeta};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_fields::lookup;
-use serde::Deserialize as _;
+use opsdeck_resources::built_in::Json;
 use serde_json::{Map, Value, json};
 
-use super::{CREATED, Change, DELETED, diff::diff_in_full, managers};
+use super::diff::diff_in_full;
 use crate::{
-    BuiltInKind, REVISION_ANNOTATION, ResourceRef,
-    metadata::{CHANGE_CAUSE_ANNOTATION, change_cause, created},
-    written_fields,
+    facts::{
+        BuiltInKind, managers,
+        metadata::{CHANGE_CAUSE_ANNOTATION, REVISION_ANNOTATION, change_cause, created},
+        tracked::tracked_fields,
+    },
+    model::{
+        Change, ResourceRef,
+        change::{CREATED, DELETED},
+        remedy::written_fields,
+    },
 };
 
-const WORKLOAD_FIELDS: &[&str] = &[
-    "spec.replicas",
-    "spec.paused",
-    "spec.minReadySeconds",
-    "spec.strategy",
-    "spec.updateStrategy",
-    "spec.template",
-];
-/// The built-in kinds whose changes are reported, with their fields.
-const TRACKED: &[(&str, &[&str])] = &[
-    ("Service", &["spec"]),
-    ("Ingress", &["spec"]),
-    ("NetworkPolicy", &["spec"]),
-    ("ResourceQuota", &["spec"]),
-    ("LimitRange", &["spec"]),
-    ("HorizontalPodAutoscaler", &["spec"]),
-    ("PodDisruptionBudget", &["spec"]),
-    ("Deployment", WORKLOAD_FIELDS),
-    ("StatefulSet", WORKLOAD_FIELDS),
-    ("DaemonSet", WORKLOAD_FIELDS),
-    (
-        "CronJob",
-        &["spec.schedule", "spec.timeZone", "spec.suspend", "spec.jobTemplate"],
-    ),
-    ("ConfigMap", &["data"]),
-    ("Secret", &["data"]),
-    ("Node", &["metadata.labels", "spec.taints", "spec.unschedulable"]),
-    ("Namespace", &["metadata.labels"]),
-    ("MutatingWebhookConfiguration", &["webhooks"]),
-    ("ValidatingWebhookConfiguration", &["webhooks"]),
-];
 /// Start of the taints that only repeat a condition or the cordon of a node.
 const CONDITION_TAINT: &str = "node.kubernetes.io/";
 const GENERATED_ANNOTATIONS: [&str; 3] = [
@@ -68,7 +44,7 @@ impl ObjectVersion {
         fields_of(&resource)?;
         Some(Self {
             resource,
-            metadata: ObjectMeta::deserialize(&object["metadata"]).unwrap_or_default(),
+            metadata: ObjectMeta::from_value(&object["metadata"]).unwrap_or_default(),
             manifest: clean_manifest(object),
         })
     }
@@ -142,12 +118,6 @@ impl Change {
     }
 }
 
-/// Returns the reported fields of a built-in kind.
-pub fn tracked_fields(kind: &str) -> Option<&'static [&'static str]> {
-    let (_, fields) = TRACKED.iter().find(|(tracked, _)| *tracked == kind)?;
-    Some(fields)
-}
-
 fn fields_of(resource: &ResourceRef) -> Option<&'static [&'static str]> {
     if resource.group.is_empty() {
         return tracked_fields(&resource.kind);
@@ -159,19 +129,6 @@ fn fields_of(resource: &ResourceRef) -> Option<&'static [&'static str]> {
 fn resource_of(object: &Value) -> ResourceRef {
     let text = |field| lookup(object, field).as_str().unwrap_or_default();
     ResourceRef::new(text("kind"), text("metadata.namespace"), text("metadata.name")).in_api(text("apiVersion"))
-}
-
-/// Reduces the `managedFields` of an object to what tells the time and the manager of a change.
-pub(crate) fn trim_managers(kind: &str, entries: Option<Vec<ManagedFieldsEntry>>) -> Option<Vec<ManagedFieldsEntry>> {
-    if kind == "ControllerRevision" {
-        let time = entries?.into_iter().filter_map(|entry| entry.time).max();
-        return Some(vec![ManagedFieldsEntry {
-            time,
-            ..Default::default()
-        }]);
-    }
-    tracked_fields(kind)?;
-    Some(managers::compact(kind, entries?))
 }
 
 /// Removes what the cluster has added to an object, so that the rest can create it again. A Secret
@@ -242,7 +199,7 @@ pub fn manifest_changes(old: &Value, new: Option<&Value>) -> Vec<Change> {
 
 /// Returns the changes between two versions of an object. `new` is None if the object was deleted.
 pub fn changes_between<K: BuiltInKind>(old: &K, new: Option<&K>, now: Timestamp) -> Vec<Change> {
-    let version = |object: &K| ObjectVersion::new(json!(object));
+    let version = |object: &K| ObjectVersion::new(object.to_value());
     let changes = match (version(old), new.and_then(version)) {
         (Some(old), Some(new)) => new.changes_since(&old.manifest, old.last_write(), now),
         (Some(old), None) => vec![Change::deletion(&old.manifest, Some(now))],

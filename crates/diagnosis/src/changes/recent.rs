@@ -6,15 +6,18 @@ use jiff::Timestamp;
 use opsdeck_api::Phrase;
 
 use super::{
-    Change,
-    config::UsedConfig,
     objects::ObjectChanges,
-    period::MAX_CHANGE_AGE,
-    revisions::{self, Revision},
-    rollback::can_roll_back,
     timeline::{Rollout, Timeline},
+    weight::{Distance, Facts, Fit, MAX_CHANGE_AGE, weigh},
 };
-use crate::{Cause, Distance, Facts, Fit, Reopening, ResourceRef, index::Index, weigh, workload::Workload};
+use crate::{
+    facts::{
+        Index, Workload,
+        config::UsedConfig,
+        revisions::{self, Revision, can_roll_back},
+    },
+    model::{Cause, Change, Reopening, ResourceRef},
+};
 
 const MAX_CHANGES: usize = 5;
 

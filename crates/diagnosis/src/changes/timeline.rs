@@ -1,28 +1,29 @@
 //! Tells when each revision of a workload was rolled out, and by whom.
 
 use jiff::Timestamp;
-use opsdeck_fields::WorkloadKind;
+use opsdeck_api::WorkloadKind;
 use serde_json::Value;
 
-use super::{
-    Change,
-    diff::diff,
-    managers::{self, Manager},
-    period::TIME_TOLERANCE,
-    revisions::Revision,
+use super::diff::diff;
+use crate::{
+    facts::{
+        Workload,
+        managers::{self, Manager},
+        revisions::Revision,
+    },
+    model::{Change, time::TIME_TOLERANCE},
 };
-use crate::workload::Workload;
 
 /// The rollout of a revision.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Rollout {
+pub(crate) struct Rollout {
     pub time: Option<Timestamp>,
     /// A rollback takes up an old revision again, with its old creation time.
     pub is_rollback: bool,
 }
 
 /// The revisions of a workload with its field managers.
-pub(super) struct Timeline<'t, 'a> {
+pub(crate) struct Timeline<'t, 'a> {
     workload: &'t Workload<'a>,
     /// Newest first.
     revisions: &'t [Revision<'a>],
@@ -30,7 +31,7 @@ pub(super) struct Timeline<'t, 'a> {
 }
 
 impl<'t, 'a> Timeline<'t, 'a> {
-    pub(super) fn new(workload: &'t Workload<'a>, revisions: &'t [Revision<'a>]) -> Self {
+    pub(crate) fn new(workload: &'t Workload<'a>, revisions: &'t [Revision<'a>]) -> Self {
         let managers = workload
             .metadata
             .map(|metadata| managers::managers(&workload.resource.kind, metadata));
@@ -41,13 +42,13 @@ impl<'t, 'a> Timeline<'t, 'a> {
         }
     }
 
-    pub(super) fn diff(&self, old: &Value, new: &Value) -> Vec<Change> {
+    pub(crate) fn diff(&self, old: &Value, new: &Value) -> Vec<Change> {
         let path = WorkloadKind::template_path(&self.workload.resource.kind);
         diff(&self.workload.resource, path, old, new)
     }
 
     /// Returns the rollout of the revision at a position, and its changes with time and author.
-    pub(super) fn step(&self, position: usize, old: &Value, new: &Value) -> (Rollout, Vec<Change>) {
+    pub(crate) fn step(&self, position: usize, old: &Value, new: &Value) -> (Rollout, Vec<Change>) {
         let mut changes = self.diff(old, new);
         let rollout = self.rollout(position, &changes);
         let current = self.revisions[0].template().filter(|_| position > 0);

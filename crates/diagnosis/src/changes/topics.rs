@@ -1,9 +1,9 @@
 //! The kinds of errors, each with the settings that can cause it.
 
-use super::Change;
-use crate::{
-    Cause, Finding,
+use crate::model::{
+    Cause, Change, Symptom,
     settings::{Setting, words},
+    text::has_any,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,8 +83,8 @@ const COSMETIC: &str = "log level|loglevel|logging level|log format|rust log|ver
                         git commit|build id|build number|sentry release";
 
 impl Topic {
-    pub(super) fn of(finding: &Finding) -> Option<Self> {
-        let of_cause = match finding.cause {
+    pub(crate) fn of(symptom: &Symptom) -> Option<Self> {
+        let of_cause = match symptom.cause {
             Cause::DatabaseAuthenticationFailed => return Some(Self::Login),
             Cause::DatabaseConnectionsExhausted | Cause::DiskFull | Cause::OutOfMemory | Cause::CPUOverload => {
                 return Some(Self::Capacity);
@@ -93,7 +93,7 @@ impl Topic {
             Cause::DatabaseUnreachable | Cause::DNSResolutionFailed | Cause::ServiceAddressWrong => Some(Self::Address),
             _ => None,
         };
-        let mut lines = finding.evidence.iter().filter(|fact| fact.is_from_log());
+        let mut lines = symptom.evidence.iter().filter(|fact| fact.is_from_log());
         lines.find_map(|fact| Self::of_line(&fact.text)).or(of_cause)
     }
 
@@ -105,11 +105,11 @@ impl Topic {
     }
 
     /// Returns whether another user of the same server can cause such an error.
-    pub(super) fn is_of_load(self) -> bool {
+    pub(crate) fn is_of_load(self) -> bool {
         matches!(self, Self::Capacity | Self::Delay)
     }
 
-    pub(super) fn concerns(self, change: &Change) -> bool {
+    pub(crate) fn concerns(self, change: &Change) -> bool {
         let settings = change.settings().concat();
         let starts = TOPICS
             .iter()
@@ -128,22 +128,14 @@ impl Topic {
     }
 }
 
-pub(super) fn is_cosmetic(change: &Change) -> bool {
+pub(crate) fn is_cosmetic(change: &Change) -> bool {
     let settings = change.settings().concat();
     !settings.is_empty() && settings.iter().all(|setting| has_any(&setting.name, COSMETIC))
 }
 
-/// `phrases` has sequences of words, with `|` between them.
-pub(super) fn has_any(words: &[String], phrases: &str) -> bool {
-    let text = format!(" {} ", words.join(" "));
-    phrases
-        .split('|')
-        .any(|phrase| text.contains(phrase) && text.contains(&format!(" {phrase} ")))
-}
-
 /// Returns whether a line of the log has the name of a changed setting, in any spelling.
-pub(super) fn is_setting_named(finding: &Finding, change: &Change) -> bool {
-    let lines = finding.evidence.iter().filter(|fact| fact.is_from_log());
+pub(crate) fn is_setting_named(symptom: &Symptom, change: &Change) -> bool {
+    let lines = symptom.evidence.iter().filter(|fact| fact.is_from_log());
     let line = Vec::from_iter(lines.flat_map(|fact| words(&fact.text)));
     let is_named = |name: &[String]| name.len() > 1 && line.windows(name.len()).any(|part| part == name);
     !line.is_empty()

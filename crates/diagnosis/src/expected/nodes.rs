@@ -3,16 +3,19 @@
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Node;
 
-use super::{Expectation, Reason, starts::MOVE_TIME};
 use crate::{
-    Cause, Finding, ResourceRef, Severity, claims,
-    event::event_time,
-    graph::Relation,
-    index::Index,
-    metadata::{created, name},
-    node::{MAX_REMOVAL_TIME, START_TIME, condition, is_being_removed, is_cordoned, is_ready, is_spot, taints},
-    pod_context::PodContext,
-    rules::usable_nodes,
+    facts::{
+        Index, PodContext,
+        event::event_time,
+        metadata::{created, name},
+        node::{MAX_REMOVAL_TIME, START_TIME, condition, is_being_removed, is_cordoned, is_ready, is_spot, taints},
+    },
+    graph::{Relation, claims},
+    model::{Cause, Expectation, Reason, ResourceRef, Severity, Symptom},
+    rules::{
+        moves::{MOVE_TIME, is_joining},
+        usable_nodes,
+    },
 };
 
 const MAINTENANCE_TIME: SignedDuration = SignedDuration::from_mins(30);
@@ -25,12 +28,12 @@ pub(crate) const HEARTBEAT_SPREAD: SignedDuration = SignedDuration::from_secs(15
 /// The agents of a node need this long after the node has become ready.
 const AGENT_START_TIME: SignedDuration = SignedDuration::from_mins(2);
 
-pub(super) fn of_finding(index: &Index<'_>, finding: &Finding) -> Option<Expectation> {
-    let node = (index.node(&finding.resource.name)).filter(|_| finding.resource.kind == "Node")?;
-    match finding.cause {
+pub(super) fn of_symptom(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
+    let node = (index.node(&symptom.resource.name)).filter(|_| symptom.resource.kind == "Node")?;
+    match symptom.cause {
         Cause::KubeProxyUnavailable | Cause::NodeNetworkUnavailable if is_ready(node) => just_started(node),
         Cause::KubeletUnavailable | Cause::ContainerRuntimeUnavailable | Cause::NodeNetworkUnavailable => {
-            stopped(index, node, finding.severity == Severity::Critical)
+            stopped(index, node, symptom.severity == Severity::Critical)
         }
         _ => None,
     }
@@ -87,20 +90,6 @@ pub(super) fn awaited_by(pod: &PodContext<'_, '_>) -> Option<Expectation> {
     });
     let earlier = pod.index.cluster.past.node_waits.get(&pod.workload.resource);
     reasons.max_by_key(|it| it.until).or(earlier.copied())
-}
-
-/// Returns whether an autoscaler has requested a node for a pod, or one is joining.
-pub(super) fn is_coming(pod: &PodContext<'_, '_>) -> bool {
-    let decision = pod.event(&["TriggeredScaleUp", "Nominated", "FailedScaleUp", "NotTriggerScaleUp"]);
-    let reason = decision.and_then(|event| event.reason.as_deref());
-    matches!(reason, Some("TriggeredScaleUp" | "Nominated"))
-        || usable_nodes(pod).iter().any(|node| is_joining(pod.index, node))
-}
-
-fn is_joining(index: &Index<'_>, node: &Node) -> bool {
-    let is_new = created(&node.metadata).is_some_and(|time| index.age(time) < START_TIME);
-    // The taint of a node that is not ready outlasts its condition.
-    is_new && !is_cordoned(node) && (!is_ready(node) || taints(node).iter().any(|it| it.key.ends_with("/not-ready")))
 }
 
 fn changed_at(node: &Node) -> Option<Timestamp> {

@@ -2,29 +2,30 @@
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
+use opsdeck_api::WorkloadKind;
 
-use super::{Expectation, Reason, nodes};
+use super::nodes;
 use crate::{
-    Cause, Finding, Sight,
-    event::{event_time, has_reason},
-    graph::errors::{has_own_error, may_be_of_callee, points_elsewhere},
-    index::Index,
-    metadata::{self, created, name},
-    node,
-    pod::{
-        condition, containers, finished_at, has_restarted, is_active, is_ready, is_starting, node_name,
-        not_ready_since, ready_since, revision, run_time, start_duration, started_at,
+    facts::{
+        Index, PodContext, Workload,
+        event::{event_time, has_reason},
+        metadata::{self, created},
+        node,
+        pod::{
+            condition, containers, finished_at, has_restarted, is_active, is_ready, is_starting, node_name,
+            not_ready_since, ready_since, revision, run_time, start_duration, started_at,
+        },
     },
-    pod_context::PodContext,
-    rules::{CERTAIN, MAX_BACK_OFF, fallback::controller_events},
-    waiting::{START_TIME, after},
-    workload::Workload,
+    graph::errors::{has_own_error, may_be_of_callee, points_elsewhere},
+    model::{Cause, Expectation, Reason, Sight, Symptom, time::after},
+    rules::{
+        CERTAIN, MAX_BACK_OFF,
+        fallback::controller_events,
+        moves::{MOVE_TIME, is_replacement, moved, unready},
+        waiting::START_TIME,
+    },
 };
 
-/// The time for an only replica to serve again.
-pub(super) const MOVE_TIME: SignedDuration = SignedDuration::from_mins(4);
-/// An autoscaler looks for pods without a node every ten seconds.
-const AUTOSCALER_DELAY: SignedDuration = SignedDuration::from_secs(20);
 /// A start may take half as long again as the earlier ones, and this time more.
 const START_MARGIN: SignedDuration = SignedDuration::from_secs(30);
 /// The times of a ready pod and of its first requests can differ by this much.
@@ -38,26 +39,26 @@ const RECONNECT_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// The longest back-off of a controller that cannot create its pods.
 const MAX_CREATION_BACK_OFF: SignedDuration = SignedDuration::from_secs(1000);
 
-/// Returns the workload whose pods a finding is about.
-pub(super) fn subject<'i, 'a>(index: &'i Index<'a>, finding: &Finding) -> Option<&'i Workload<'a>> {
-    let waiting = finding
+/// Returns the workload whose pods a symptom is about.
+pub(super) fn subject<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom) -> Option<&'i Workload<'a>> {
+    let waiting = symptom
         .affected
         .first()
-        .filter(|_| finding.cause == Cause::NodeCordoned);
-    index.workload(waiting.unwrap_or(&finding.resource))
+        .filter(|_| symptom.cause == Cause::NodeCordoned);
+    index.workload(waiting.unwrap_or(&symptom.resource))
 }
 
 /// Returns the reason that ends first, if each pod that is not ready has one.
-pub(super) fn waiting_pods(index: &Index<'_>, finding: &Finding) -> Option<Expectation> {
-    let workload = subject(index, finding)?;
+pub(super) fn waiting_pods(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
+    let workload = subject(index, symptom)?;
     let (moved, usual) = (moved(index, workload), usual_duration(index, workload));
-    let reasons = unready(workload).map(|pod| of_pod(&PodContext { index, workload, pod }, finding, moved, usual));
+    let reasons = unready(workload).map(|pod| of_pod(&PodContext { index, workload, pod }, symptom, moved, usual));
     reasons.min_by_key(|reason| reason.map(|it| it.until))?
 }
 
 fn of_pod(
     context: &PodContext<'_, '_>,
-    finding: &Finding,
+    symptom: &Symptom,
     moved: Option<Expectation>,
     usual: Option<SignedDuration>,
 ) -> Option<Expectation> {
@@ -67,12 +68,13 @@ fn of_pod(
     let is_rebooted = containers(pod)
         .filter_map(|it| it.terminated())
         .any(|it| it.reason.as_deref() == Some("Unknown"));
-    let stays_on_node = (workload.resource.kind == "DaemonSet" || is_rebooted) && may_be_of_callee(finding.cause);
+    let stays_on_node =
+        (WorkloadKind::runs_per_node(&workload.resource.kind) || is_rebooted) && may_be_of_callee(symptom.cause);
     let is_down = workload.ready == 0 && !workload.is_batch();
     // A volume stays attached to the former node for a while.
-    let is_wait = names_no_error(finding)
-        || finding.cause.info().seen.contains(&Sight::Pending)
-        || (finding.cause == Cause::VolumeMountFailed && context.event(&["FailedAttachVolume"]).is_some());
+    let is_wait = names_no_error(symptom)
+        || symptom.cause.info().seen.contains(&Sight::Pending)
+        || (symptom.cause == Cause::VolumeMountFailed && context.event(&["FailedAttachVolume"]).is_some());
     match node {
         Some(Some(node)) if stays_on_node && node::is_ready(node) && !is_starting(pod) => nodes::just_started(node),
         _ if !is_wait => None,
@@ -91,11 +93,11 @@ fn of_pod(
     }
 }
 
-/// Returns whether a finding only says that pods are not ready yet.
-fn names_no_error(finding: &Finding) -> bool {
-    match finding.cause {
+/// Returns whether a symptom only says that pods are not ready yet.
+fn names_no_error(symptom: &Symptom) -> bool {
+    match symptom.cause {
         Cause::UnknownCause | Cause::RolloutStuck => true,
-        Cause::ProbeFailed | Cause::ReadinessProbePort | Cause::ReadinessProbeTiming => finding.confidence < CERTAIN,
+        Cause::ProbeFailed | Cause::ReadinessProbePort | Cause::ReadinessProbeTiming => symptom.confidence < CERTAIN,
         _ => false,
     }
 }
@@ -111,56 +113,9 @@ fn usual_start(pod: &Pod, usual: Option<SignedDuration>) -> Option<Expectation> 
     Some(Reason::UsualStart.lasts(started_at(pod)?, usual? * 3 / 2 + START_MARGIN))
 }
 
-/// Returns the time for a workload that has no ready pod, because all are being replaced by equal
-/// ones.
-fn moved(index: &Index<'_>, workload: &Workload<'_>) -> Option<Expectation> {
-    let is_on_its_way = |pod: &Pod| is_starting(pod) && is_replacement(index, workload, pod);
-    if !workload.is_running() || workload.ready > 0 || !unready(workload).all(is_on_its_way) {
-        return None;
-    }
-    let served_until = index.cluster.past.served.get(&workload.resource).map(|it| it.until);
-    let Some(pod) = unready(workload).min_by_key(|pod| (node_name(pod).is_none(), created(&pod.metadata))) else {
-        // A StatefulSet creates the next pod when the last one is gone.
-        let time = if workload.pods.is_empty() {
-            AUTOSCALER_DELAY
-        } else {
-            MOVE_TIME
-        };
-        return Some(Reason::Moved.lasts(served_until?, time));
-    };
-    let (context, created) = (PodContext { index, workload, pod }, created(&pod.metadata)?);
-    if node_name(pod).is_none() && !nodes::is_coming(&context) {
-        return Some(Reason::Moved.lasts(created, AUTOSCALER_DELAY));
-    }
-    Some(Reason::Moved.lasts(served_until.unwrap_or(created), MOVE_TIME))
-}
-
-/// Returns the time by which the moved only replica of a workload must be ready.
-pub(crate) fn move_deadline(pod: &PodContext<'_, '_>) -> Option<Timestamp> {
-    // The objects alone do not tell a move from a start after scaling to zero.
-    pod.index.cluster.past.served.get(&pod.workload.resource)?;
-    moved(pod.index, pod.workload)?.until
-}
-
-/// Returns whether the revision of a pod has served before the pod was created.
-fn is_replacement(index: &Index<'_>, workload: &Workload<'_>, pod: &Pod) -> bool {
-    let Some((hash, created_at)) = revision(pod).zip(created(&pod.metadata)) else {
-        return false;
-    };
-    if let Some(served) = index.cluster.past.served.get(&workload.resource) {
-        return served.revision.as_deref() == Some(hash) && served.since <= created_at;
-    }
-    let sets = index.replica_sets(&workload.resource).iter().map(|it| &it.metadata);
-    let others = index.controller_revisions(&workload.resource);
-    let mut revisions = sets.chain(others.iter().map(|it| &it.metadata));
-    let own = revisions.find(|it| name(it).ends_with(hash));
-    own.and_then(created)
-        .is_some_and(|time| created_at.duration_since(time) > START_TIME)
-}
-
 /// Returns whether pods are only slow to start, with a revision that is known to serve.
-pub(super) fn is_of_proven_revision(index: &Index<'_>, finding: &Finding) -> bool {
-    let Some(workload) = index.workload(&finding.resource).filter(|_| names_no_error(finding)) else {
+pub(super) fn is_of_proven_revision(index: &Index<'_>, symptom: &Symptom) -> bool {
+    let Some(workload) = index.workload(&symptom.resource).filter(|_| names_no_error(symptom)) else {
         return false;
     };
     let served = index.cluster.past.served.get(&workload.resource);
@@ -172,21 +127,21 @@ pub(super) fn is_of_proven_revision(index: &Index<'_>, finding: &Finding) -> boo
 }
 
 /// Excuses the clients of an only replica while it is moved, and until they have tried again.
-pub(super) fn starting_dependency(index: &Index<'_>, finding: &Finding) -> Option<Expectation> {
-    let is_webhook = finding.cause == Cause::AdmissionWebhookUnavailable;
-    let is_own_crash = finding.cause == Cause::ApplicationCrash && !points_elsewhere(finding);
-    if !is_webhook && (!may_be_of_callee(finding.cause) || has_own_error(finding) || is_own_crash) {
+pub(super) fn starting_dependency(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
+    let is_webhook = symptom.cause == Cause::AdmissionWebhookUnavailable;
+    let is_own_crash = symptom.cause == Cause::ApplicationCrash && !points_elsewhere(symptom);
+    if !is_webhook && (!may_be_of_callee(symptom.cause) || has_own_error(symptom) || is_own_crash) {
         return None;
     }
     let client = index.workload(
-        finding
+        symptom
             .affected
             .first()
             .filter(|_| is_webhook)
-            .unwrap_or(&finding.resource),
+            .unwrap_or(&symptom.resource),
     )?;
-    let began = finding.start()?;
-    let ends = dependencies(index, finding, client).into_iter().filter_map(|server| {
+    let began = symptom.start()?;
+    let ends = dependencies(index, symptom, client).into_iter().filter_map(|server| {
         let Some((ready, pod)) = first_ready(server) else {
             let on_stopped_node = |pod| nodes::stopped(index, index.node(node_name(pod)?)?, true);
             let usual = usual_duration(index, server);
@@ -234,13 +189,13 @@ fn next_try(client: &Workload<'_>, ready: Timestamp) -> Timestamp {
 }
 
 /// Excuses a new workload while it starts, or while something that it can need does.
-pub(super) fn new_application(index: &Index<'_>, finding: &Finding) -> Option<Expectation> {
-    let workload = index.workload(&finding.resource).filter(|it| it.is_running())?;
+pub(super) fn new_application(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
+    let workload = index.workload(&symptom.resource).filter(|it| it.is_running())?;
     let created_at = created(workload.metadata.filter(|it| metadata::revision(it) <= Some(1))?)?;
     let all = || workload.pods.iter().flat_map(|pod| containers(pod));
     // A missing image or configuration is a root cause, which no wait ends.
-    let may_end = may_be_of_callee(finding.cause) || names_no_error(finding);
-    let has_given_up = all().any(|it| it.status.restart_count >= MAX_RESTARTS) && finding.serving_since.is_none();
+    let may_end = may_be_of_callee(symptom.cause) || names_no_error(symptom);
+    let has_given_up = all().any(|it| it.status.restart_count >= MAX_RESTARTS) && symptom.serving_since.is_none();
     let served = index.cluster.past.served.get(&workload.resource);
     let is_recreated = served.is_some_and(|it| it.since < created_at);
     if !may_end || has_given_up || is_recreated || index.age(created_at) >= NEW_APPLICATION_TIME {
@@ -248,7 +203,7 @@ pub(super) fn new_application(index: &Index<'_>, finding: &Finding) -> Option<Ex
     }
     // The address of a database is usually in a Secret, so each new neighbor counts. Two workloads
     // that are merely slow must not excuse each other.
-    let may_need_neighbor = served.is_none() && (points_elsewhere(finding) || !names_no_error(finding));
+    let may_need_neighbor = served.is_none() && (points_elsewhere(symptom) || !names_no_error(symptom));
     let neighbors = index.workloads_in(&workload.resource.namespace).filter(|other| {
         let time = other
             .metadata
@@ -258,15 +213,15 @@ pub(super) fn new_application(index: &Index<'_>, finding: &Finding) -> Option<Ex
             && other.is_running()
             && time.is_some_and(|time| time.duration_since(created_at).abs() <= RECONNECT_TIME)
     });
-    let needed = dependencies(index, finding, workload).into_iter().chain(neighbors);
+    let needed = dependencies(index, symptom, workload).into_iter().chain(neighbors);
     let of_needed = needed.filter_map(|server| match first_ready(server) {
-        Some((ready, _)) => (finding.start()? <= ready).then(|| next_try(workload, ready)),
+        Some((ready, _)) => (symptom.start()? <= ready).then(|| next_try(workload, ready)),
         None => unready(server).any(is_starting).then_some(Timestamp::MAX),
     });
     let has_run = all().any(|it| !it.is_init && it.terminated().and_then(run_time) >= Some(SUCCESSFUL_RUN));
     let has_ended = all().any(|it| it.terminated().is_some());
     let is_first_start = served.is_none() && !has_run && unready(workload).any(|pod| has_ended || is_starting(pod));
-    let of_itself = (is_first_start || finding.serving_since.is_some()).then(|| after(created_at, START_TIME));
+    let of_itself = (is_first_start || symptom.serving_since.is_some()).then(|| after(created_at, START_TIME));
     let until = of_needed
         .chain(of_itself)
         .max()?
@@ -274,22 +229,18 @@ pub(super) fn new_application(index: &Index<'_>, finding: &Finding) -> Option<Ex
     Some(Reason::NewApplication.until(until))
 }
 
-/// Returns the workloads that the error of a finding names, or else all that the client calls.
-fn dependencies<'i, 'a>(index: &'i Index<'a>, finding: &Finding, client: &Workload<'_>) -> Vec<&'i Workload<'a>> {
-    let mut needed = match &finding.blames {
+/// Returns the workloads that the error of a symptom names, or else all that the client calls.
+fn dependencies<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, client: &Workload<'_>) -> Vec<&'i Workload<'a>> {
+    let mut needed = match &symptom.blames {
         Some(target) => index.with_backends(target),
         None => index
             .callees(client)
             .into_iter()
-            .chain(finding.consequence_of.clone())
+            .chain(symptom.consequence_of.clone())
             .collect(),
     };
     needed.retain(|other| *other != client.resource);
     needed.iter().filter_map(|other| index.workload(other)).collect()
-}
-
-fn unready<'a>(workload: &Workload<'a>) -> impl Iterator<Item = &'a Pod> {
-    (workload.pods.iter().copied()).filter(|pod| is_active(pod) && !is_ready(pod))
 }
 
 fn first_ready<'a>(workload: &Workload<'a>) -> Option<(Timestamp, &'a Pod)> {

@@ -6,18 +6,18 @@ use k8s_openapi::{
     api::{core::v1::Container, networking::v1::Ingress},
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
-use serde_json::Value;
 
-use super::{Edge, Infrastructure, Relation, hosts};
+use super::{Edge, Relation, named_hosts};
 use crate::{
-    ResourceRef,
-    address::{NetworkAddress, variable_addresses},
-    changes::{config_maps, used_config},
-    index::Index,
-    metadata::{label, name, namespace},
-    pod::node_name,
-    rules::registry_of,
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        address::{NetworkAddress, variable_addresses},
+        config::{config_maps, used_config},
+        image::registry_of,
+        metadata::{label, name, namespace},
+        pod::node_name,
+    },
+    model::{Infrastructure, ResourceRef},
 };
 
 const NODE_GROUPS: &[(&str, Infrastructure)] = &[
@@ -30,30 +30,6 @@ const NODE_GROUPS: &[(&str, Infrastructure)] = &[
     ("doks.digitalocean.com/node-pool", Infrastructure::NodePool),
     ("kops.k8s.io/instancegroup", Infrastructure::NodePool),
 ];
-
-/// A webhook configuration, with the Services without which the API server refuses writes.
-#[derive(Clone, Debug)]
-pub struct Webhooks {
-    resource: ResourceRef,
-    services: Vec<ResourceRef>,
-}
-
-impl Webhooks {
-    /// `webhooks` is the member of that name in the configuration.
-    pub fn new(kind: &str, name: &str, webhooks: &Value) -> Self {
-        let all = webhooks.as_array().into_iter().flatten();
-        let required = all.filter(|webhook| webhook["failurePolicy"] != "Ignore");
-        let services = required.filter_map(|webhook| {
-            let service = &webhook["clientConfig"]["service"];
-            let (namespace, name) = (service["namespace"].as_str()?, service["name"].as_str()?);
-            Some(ResourceRef::new("Service", namespace, name))
-        });
-        Self {
-            resource: ResourceRef::new(kind, "", name),
-            services: services.collect(),
-        }
-    }
-}
 
 /// Returns all objects that can have a relation, with their edges.
 pub(super) fn all(index: &Index<'_>, relation: Relation) -> Vec<(ResourceRef, Vec<Edge>)> {
@@ -129,7 +105,7 @@ fn of_workload(index: &Index<'_>, workload: &Workload<'_>, relation: Relation) -
 fn calls(index: &Index<'_>, workload: &Workload<'_>) -> Vec<Edge> {
     let mut edges = Vec::new();
     let mut add = |NetworkAddress { host, port }: NetworkAddress<'_>, field: &dyn Fn() -> String| {
-        let targets = hosts::resolve(index, &workload.resource.namespace, host).into_iter();
+        let targets = named_hosts::resolve(index, &workload.resource.namespace, host).into_iter();
         edges.extend(targets.map(|to| Edge {
             port,
             ..edge(to, field())
@@ -141,7 +117,7 @@ fn calls(index: &Index<'_>, workload: &Workload<'_>) -> Vec<Edge> {
                 add(address, &|| format!("env[{}]", variable.name));
             }
         }
-        for host in arguments(container).flat_map(|argument| hosts::named_hosts(argument)) {
+        for host in arguments(container).flat_map(|argument| named_hosts(argument)) {
             add(
                 NetworkAddress {
                     host: &host,

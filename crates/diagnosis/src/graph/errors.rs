@@ -1,46 +1,13 @@
 //! The edges that only an error shows, because the address is in a Secret or in the program.
 
-use std::{collections::BTreeMap, net::Ipv4Addr};
+use std::net::Ipv4Addr;
 
-use super::{Infrastructure, Relation, hosts::resolve};
+use super::{Relation, hosts, named_hosts::resolve};
 use crate::{
-    Cause, Finding, ResourceRef,
-    cause::{Basis, Depth},
-    claims,
-    index::Index,
-    rules::{self, dns, hosts},
-    workload::Workload,
+    facts::{Index, Workload},
+    logs::{built_in::names_cause, sampled::error_text, servers},
+    model::{Basis, Cause, Depth, Infrastructure, ResourceRef, Symptom},
 };
-
-/// Notes for each finding the Service or the outside host that its error names.
-pub(crate) fn link(index: &Index<'_>, findings: &mut [Finding]) {
-    let mut names = BTreeMap::<String, BTreeMap<ResourceRef, Vec<&ResourceRef>>>::new();
-    for finding in findings.iter_mut().filter(|finding| may_be_of_callee(finding.cause)) {
-        let Some((workload, line)) = index.workload(&finding.resource).zip(logged_line(finding)) else {
-            continue;
-        };
-        if dns::gets_no_answer(index, finding) {
-            finding.blames = Some(dns::reference(index));
-            continue;
-        }
-        let target = target(index, workload, line);
-        // Some clients print the name with its address, and others only the address.
-        if let Some(host) = target.as_ref().filter(|it| is_host(it) && !is_address(&it.name)) {
-            for (address, _) in hosts::servers(line).into_iter().filter(|(it, _)| is_address(it)) {
-                let witnesses = names.entry(address).or_default().entry(host.clone()).or_default();
-                witnesses.push(&workload.resource);
-            }
-        }
-        finding.blames = target;
-    }
-    for finding in findings {
-        let address = finding.blames.as_ref().filter(|it| is_host(it));
-        let mut stated = address.and_then(|it| names.get(&it.name)).into_iter().flatten();
-        if let Some((named, _)) = stated.find(|(_, all)| claims::are_enough(all.iter().copied(), &finding.resource)) {
-            finding.consequence_of.extend(finding.blames.replace(named.clone()));
-        }
-    }
-}
 
 /// Returns the Service of another workload, or the outside host, that a line of a log names.
 pub(crate) fn target(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> Option<ResourceRef> {
@@ -49,7 +16,7 @@ pub(crate) fn target(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> 
         let target = resolve(index, &service.namespace, &service.name).pop()?;
         return (!index.with_backends(&target).contains(&workload.resource)).then_some(target);
     }
-    let servers = hosts::servers(line).into_iter().filter_map(|(name, port)| {
+    let servers = servers::servers(line).into_iter().filter_map(|(name, port)| {
         let host = resolve(index, &workload.resource.namespace, &name)
             .pop()
             .filter(is_host)?;
@@ -72,8 +39,8 @@ pub(crate) fn target(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> 
 }
 
 /// Returns whether the log of a failing workload names an error that no other server explains.
-pub(crate) fn has_own_error(finding: &Finding) -> bool {
-    !points_elsewhere(finding) && logged_line(finding).and_then(rules::error_text).is_some()
+pub(crate) fn has_own_error(symptom: &Symptom) -> bool {
+    !points_elsewhere(symptom) && logged_line(symptom).and_then(error_text).is_some()
 }
 
 /// Returns whether the failure of a server can give its clients this cause.
@@ -86,17 +53,17 @@ pub(crate) fn may_be_of_callee(cause: Cause) -> bool {
     }
 }
 
-/// Returns the ports of the servers in the error of a finding.
-pub(crate) fn ports(finding: &Finding) -> impl Iterator<Item = u16> + use<> {
-    let servers = hosts::servers(logged_line(finding).unwrap_or_default());
+/// Returns the ports of the servers in the error of a symptom.
+pub(crate) fn ports(symptom: &Symptom) -> impl Iterator<Item = u16> + use<> {
+    let servers = servers::servers(logged_line(symptom).unwrap_or_default());
     servers.into_iter().filter_map(|(_, port)| port)
 }
 
-/// Returns whether the error of a finding points to another server.
-pub(crate) fn points_elsewhere(finding: &Finding) -> bool {
-    finding.blames.is_some()
-        || !finding.consequence_of.is_empty()
-        || logged_line(finding).is_some_and(is_about_connection)
+/// Returns whether the error of a symptom points to another server.
+pub(crate) fn points_elsewhere(symptom: &Symptom) -> bool {
+    symptom.blames.is_some()
+        || !symptom.consequence_of.is_empty()
+        || logged_line(symptom).is_some_and(is_about_connection)
 }
 
 fn is_about_connection(line: &str) -> bool {
@@ -111,15 +78,15 @@ fn is_about_connection(line: &str) -> bool {
         "gateway",
     ];
     let lower = line.to_lowercase();
-    rules::names_cause(line) || WORDS.iter().any(|word| lower.contains(word))
+    names_cause(line) || WORDS.iter().any(|word| lower.contains(word))
 }
 
-fn logged_line(finding: &Finding) -> Option<&str> {
-    let fact = finding.evidence.iter().find(|fact| fact.is_from_log())?;
-    (fact.object.namespace == finding.resource.namespace).then_some(fact.text.as_str())
+pub(crate) fn logged_line(symptom: &Symptom) -> Option<&str> {
+    let fact = symptom.evidence.iter().find(|fact| fact.is_from_log())?;
+    (fact.object.namespace == symptom.resource.namespace).then_some(fact.text.as_str())
 }
 
-fn is_host(resource: &ResourceRef) -> bool {
+pub(crate) fn is_host(resource: &ResourceRef) -> bool {
     Infrastructure::of(resource) == Some(Infrastructure::Host)
 }
 

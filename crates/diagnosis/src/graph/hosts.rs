@@ -1,79 +1,124 @@
-//! The host names in variables, arguments and configuration files.
+//! Looks up the hosts and addresses in an error message among Services, pods and nodes.
 
-use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv4Addr};
 
-use super::Infrastructure;
+use k8s_openapi::api::core::v1::{Node, Pod, Service};
+
 use crate::{
-    ResourceRef,
-    address::{NetworkAddress, addresses},
-    changes::config_maps,
-    index::Index,
-    rules::hosts::by_name,
-    workload::Workload,
+    facts::{Index, Workload, address::NetworkAddress, pod::is_finished, service::offered_ports},
+    logs::servers::{DNS_PORT, HOST_STARTS, after, is_host_character},
 };
 
-/// The longest name in the DNS.
-const MAX_NAME_LENGTH: usize = 253;
-const MAX_HOSTS: usize = 50;
-/// Words after which a configuration file names a host without a port.
-const HOST_WORDS: &[&str] = &["host", "hostname", "server", "addr", "address"];
-
-/// Returns the words of a configuration file that can be the host name of a Service.
-pub fn named_hosts(text: &str) -> Vec<String> {
-    let words = text.split(|c: char| c.is_whitespace() || "\"'`=,;(){}[]<>".contains(c));
-    let words: Vec<&str> = words.filter(|word| !matches!(*word, "" | ":")).collect();
-    let with_port = words.iter().flat_map(|word| addresses(word)).map(|found| found.host);
-    let after_key = words.windows(2).filter_map(|pair| {
-        let key = pair[0].trim_end_matches(':').rsplit(['_', '.', '-']).next()?;
-        let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c);
-        (HOST_WORDS.contains(&&*key.to_ascii_lowercase()) && pair[1].chars().all(is_name)).then_some(pair[1])
-    });
-    let hosts: BTreeSet<&str> = with_port
-        .chain(after_key)
-        .filter(|host| host.len() <= MAX_NAME_LENGTH)
-        .collect();
-    hosts.into_iter().take(MAX_HOSTS).map(Into::into).collect()
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Host<'a> {
+    Service(&'a Service),
+    Node(&'a Node),
+    Pod(&'a Pod),
+    /// An address in the pod range of a node that no pod has.
+    Unassigned(IpAddr),
+    /// The pod that reports the error.
+    Loopback,
 }
 
-/// Returns what a name stands for in the pods of a namespace: a Service, an outside host, or a
-/// Service and then the host of which it is an alias.
-pub(super) fn resolve(index: &Index<'_>, own_namespace: &str, host: &str) -> Vec<ResourceRef> {
-    let outside = |host: &str| {
-        let host = host.trim_end_matches('.');
-        let service = NetworkAddress { host, port: None }.service(own_namespace);
-        let is_inside = service.is_some_and(|(_, namespace)| index.workloads_in(namespace).next().is_some())
-            || host.split('.').any(|label| label == "svc");
-        (host.contains('.') && host.len() <= MAX_NAME_LENGTH && !is_inside).then(|| Infrastructure::Host.named(host))
-    };
-    let Some(service) = by_name(index, own_namespace, host) else {
-        return Vec::from_iter(outside(host));
-    };
-    let alias = service.spec.as_ref().and_then(|spec| spec.external_name.as_deref());
-    [ResourceRef::of(service)]
-        .into_iter()
-        .chain(alias.and_then(outside))
-        .collect()
+/// The server that an error is about.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Target<'a> {
+    pub host: Host<'a>,
+    pub port: Option<u16>,
 }
 
-/// Returns whether the settings of a workload have the name of a Service, which need not exist.
-pub(crate) fn names_host(index: &Index<'_>, workload: &Workload<'_>, service: &str) -> bool {
-    let containers = workload.spec().into_iter().flat_map(|spec| &spec.containers);
-    let settings = containers.flat_map(|container| {
-        let variables = container.env.iter().flatten();
-        let variables = variables.filter_map(|it| Some(format!("{}={}", it.name, it.value.as_ref()?)));
-        variables.chain(container.command.iter().chain(&container.args).flatten().cloned())
-    });
-    let in_files = config_maps(workload).filter_map(|config_map| index.cluster.config_hosts.get(&config_map));
-    let mut hosts = (settings.flat_map(|setting| named_hosts(&setting))).chain(in_files.flatten().cloned());
-    hosts.any(|host| host.split('.').next() == Some(service))
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn only_hosts_are_kept() {
-        let text = "proxy_pass http://orders/api;\nserver cart:8080;\nDB_HOST=db\n\
-            {\"url\": \"redis://me:hunter2@cache.shop.svc\", \"password\": \"swordfish\"}";
-        assert_eq!(super::named_hosts(text), ["cache.shop.svc", "cart", "db", "orders"]);
+impl<'a> Target<'a> {
+    pub(crate) fn service(self) -> Option<&'a Service> {
+        match self.host {
+            Host::Service(service) => Some(service),
+            _ => None,
+        }
     }
+}
+
+/// Returns the server that a line in the log of a workload names. It can be in another namespace.
+pub(crate) fn look_up<'a>(index: &Index<'a>, workload: &Workload<'_>, line: &str) -> Option<Target<'a>> {
+    let line = line
+        .to_lowercase()
+        .replace("[::1]", "localhost")
+        .replace(['"', '\'', '\\'], "");
+    // nginx ends its errors with the name by which it was called.
+    let line = line.split(", host: ").next()?;
+    let stated_port = after(line, " port ").or_else(|| after(line, "port="));
+    let stated_port = stated_port.and_then(|port| port.parse().ok());
+    let names: Vec<_> = HOST_STARTS.iter().filter_map(|start| after(line, start)).collect();
+    // Go writes the client in front of an arrow: `10.0.0.5:41234->10.96.0.7:80`.
+    let words = line.split(|c| !is_host_character(c) && c != ':');
+    let targets = words.filter(|word| !word.ends_with('-')).filter_map(|word| {
+        let word = word.trim_matches([':', '.']);
+        let (name, port) = match word.rsplit_once(':') {
+            Some((name, port)) => (name, Some(port.parse().ok().filter(|port| *port != DNS_PORT)?)),
+            None => (word, None),
+        };
+        let host = match name.parse() {
+            Ok(address) => by_address(index, address, port.or(stated_port).is_some())?,
+            Err(_) if name == "localhost" => port.or(stated_port).map(|_| Host::Loopback)?,
+            Err(_) => {
+                let service = by_name(index, &workload.resource.namespace, name)?;
+                // Any word can be the name of a Service, and `cart:12` can be a line of code.
+                let has_port = offered_ports(service).any(|offered| Some(offered.port) == port.map(i32::from));
+                (has_port || names.contains(&name) || name.contains(".svc")).then_some(Host::Service(service))?
+            }
+        };
+        Some(Target { host, port })
+    });
+    // An address without a port can be that of the client.
+    let mut target = targets.min_by_key(|target| (target.port.is_none(), target.service().is_none()))?;
+    target.port = target.port.or(stated_port);
+    Some(target)
+}
+
+fn by_address<'a>(index: &Index<'a>, address: IpAddr, has_port: bool) -> Option<Host<'a>> {
+    if address.is_loopback() {
+        return has_port.then_some(Host::Loopback);
+    }
+    // A recording of some namespaces lacks the pods of the others.
+    let has_all_pods = index.cluster.pods.is_known() && index.has_system_workloads();
+    let unassigned = move || {
+        let mut nodes = index.cluster.nodes.iter();
+        (has_all_pods && nodes.any(|node| is_in_pod_range(node, address) == Some(true)))
+            .then_some(Host::Unassigned(address))
+    };
+    let (cluster, address) = (index.cluster, address.to_string());
+    let mut services = cluster.services.iter();
+    let service =
+        services.find(|service| service.spec.as_ref().and_then(|spec| spec.cluster_ip.as_ref()) == Some(&address));
+    // Pods in the network of their node share its address.
+    let node = || {
+        let node = cluster.nodes.iter().find(|node| {
+            let mut addresses = node.status.iter().flat_map(|status| status.addresses.iter().flatten());
+            addresses.any(|own| own.address == address)
+        });
+        node.map(|node| Host::Node(node))
+    };
+    let pod = || {
+        let mut pods = cluster.pods.iter().filter(|pod| !is_finished(pod));
+        let pod = pods.find(|pod| pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) == Some(&address));
+        pod.map(|pod| Host::Pod(pod))
+    };
+    match service {
+        Some(service) => Some(Host::Service(service)),
+        None if has_port => node().or_else(pod).or_else(unassigned),
+        None => None,
+    }
+}
+
+fn is_in_pod_range(node: &Node, address: IpAddr) -> Option<bool> {
+    let IpAddr::V4(address) = address else { return None };
+    let (start, length) = node.spec.as_ref()?.pod_cidr.as_ref()?.split_once('/')?;
+    let difference = start.parse::<Ipv4Addr>().ok()?.to_bits() ^ address.to_bits();
+    Some(difference.leading_zeros() >= length.parse::<u32>().ok()?)
+}
+
+/// Returns the Service that a name stands for in the pods of a namespace.
+pub(crate) fn by_name<'a>(index: &Index<'a>, own_namespace: &str, host: &str) -> Option<&'a Service> {
+    let (name, namespace) = NetworkAddress { host, port: None }.service(own_namespace)?;
+    // `mysql-0.mysql` is a pod of the headless Service mysql.
+    let of_pod = || index.service(own_namespace, namespace).filter(|_| host.contains('.'));
+    index.service(namespace, name).or_else(of_pod)
 }

@@ -6,16 +6,17 @@ mod resources;
 use foldhash::HashMap;
 use jiff::Timestamp;
 use k8s_openapi::api::{batch::v1::Job, core::v1::Event};
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
-use super::{explanation::between, logs::Messages};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Verb,
-    event::{event_evidence, event_time, first_time},
-    index::Index,
-    job::wants_pods,
-    metadata::name,
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        event::{event_evidence, event_time, first_time},
+        job::wants_pods,
+        metadata::name,
+    },
+    logs::messages::Messages,
+    model::{Cause, Evidence, Fix, ResourceRef, Symptom, Verb, text::between},
 };
 
 /// Resources of a quota, and the cause that each one stands for.
@@ -31,36 +32,36 @@ const QUOTAS: &[(&str, Cause)] = &[
 /// If a namespace refuses this many workloads, its rules are the problem, not the workloads.
 const MANY_WORKLOADS: usize = 3;
 
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let workloads = index.workloads.iter();
-    let findings: Vec<Finding> = workloads
+    let symptoms: Vec<Symptom> = workloads
         .filter_map(|workload| {
             let error = reported_error(index, workload).or_else(|| latest_error(index, workload))?;
-            let finding =
+            let symptom =
                 explain(index, workload, &error.evidence.text).filter(|_| !index.is_being_deleted(workload))?;
-            Some(finding.since(error.since).evidence([error.evidence]))
+            Some(symptom.since(error.since).evidence([error.evidence]))
         })
         .collect();
     let mut counts: HashMap<(Cause, &str), usize> = HashMap::default();
-    for finding in &findings {
-        *counts.entry((finding.cause, &finding.resource.namespace)).or_default() += 1;
+    for symptom in &symptoms {
+        *counts.entry((symptom.cause, &symptom.resource.namespace)).or_default() += 1;
     }
     let is_rule = |cause| matches!(cause, Cause::PodSecurityViolation | Cause::LimitRangeViolation);
-    let blame = |finding: &Finding| match counts.get(&(finding.cause, finding.resource.namespace.as_str())) {
-        Some(count) if is_rule(finding.cause) && *count >= MANY_WORKLOADS => blame_namespace(finding.clone()),
-        _ => finding.clone(),
+    let blame = |symptom: &Symptom| match counts.get(&(symptom.cause, symptom.resource.namespace.as_str())) {
+        Some(count) if is_rule(symptom.cause) && *count >= MANY_WORKLOADS => blame_namespace(symptom.clone()),
+        _ => symptom.clone(),
     };
-    findings.iter().map(blame).collect()
+    symptoms.iter().map(blame).collect()
 }
 
-/// Moves a finding from a workload to its namespace.
-fn blame_namespace(finding: Finding) -> Finding {
-    let namespace = ResourceRef::new("Namespace", "", &finding.resource.namespace);
+/// Moves a symptom from a workload to its namespace.
+fn blame_namespace(symptom: Symptom) -> Symptom {
+    let namespace = ResourceRef::new("Namespace", "", &symptom.resource.namespace);
     let fix = Fix::new("Correct the rules of the namespace, or all of the workloads.").describe(&namespace);
-    Finding::new(finding.cause, namespace, finding.severity, finding.detail)
-        .since(finding.since)
-        .evidence(finding.evidence)
-        .affects([finding.resource])
+    Symptom::new(symptom.cause, namespace, symptom.severity, symptom.detail)
+        .since(symptom.since)
+        .evidence(symptom.evidence)
+        .affects([symptom.resource])
         .fix(fix)
 }
 
@@ -110,10 +111,9 @@ fn latest_error(index: &Index<'_>, workload: &Workload<'_>) -> Option<CreationEr
     let jobs = index.jobs(resource).iter();
     let jobs = jobs.filter(|job| wants_pods(job) && active_pods(job) == 0);
     let jobs = jobs.map(|job| ("Job", name(&job.metadata)));
-    let has_own_pods = matches!(
-        resource.kind.as_str(),
-        "StatefulSet" | "DaemonSet" | "ReplicationController"
-    );
+    let kind = resource.kind.as_str();
+    let has_own_pods =
+        (WorkloadKind::has_rollouts(kind) && WorkloadKind::owns_pods(kind)) || kind == "ReplicationController";
     let itself = (has_own_pods && workload.ready < workload.desired).then_some((&*resource.kind, &*resource.name));
     let events = replica_sets
         .chain(jobs)
@@ -135,8 +135,8 @@ fn active_pods(job: &Job) -> i32 {
     job.status.as_ref().and_then(|status| status.active).unwrap_or(0)
 }
 
-/// Turns an error of the API server into a finding.
-pub(super) fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<Finding> {
+/// Turns an error of the API server into a symptom.
+pub(crate) fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Option<Symptom> {
     // In a deleted namespace, the remaining controllers fail until they are deleted too.
     if message.contains("because it is being terminated") {
         return None;
@@ -190,7 +190,7 @@ pub(super) fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str)
         ),
     };
     let detail = phrase!("{detail} {}", workload.replicas());
-    Some(Finding::new(cause, resource.clone(), workload.severity(), detail).fix(fix))
+    Some(Symptom::new(cause, resource.clone(), workload.severity(), detail).fix(fix))
 }
 
 /// Returns the fix for a refusal that has no cause of its own.
@@ -229,16 +229,16 @@ fn violations(reason: &str) -> String {
 }
 
 /// Reports an error that no rule knows. Many of them, such as timeouts, end within the settle time.
-fn explain_unknown(workload: &Workload<'_>) -> Finding {
+fn explain_unknown(workload: &Workload<'_>) -> Symptom {
     let resource = workload.resource.clone();
     let detail = phrase!("The pods cannot be created. {}", workload.replicas());
     let fix = Fix::new("Check the API server and its admission webhooks for this error.").describe(&resource);
-    Finding::new(Cause::UnknownCause, resource, workload.severity(), detail.trim_end()).fix(fix)
+    Symptom::new(Cause::UnknownCause, resource, workload.severity(), detail.trim_end()).fix(fix)
 }
 
 /// Explains scopes such as `[{PriorityClass In [system-node-critical]}]`. Some clusters allow such
 /// pods only in namespaces with a quota for them.
-fn explain_scopes(workload: &Workload<'_>, scopes: &str) -> Finding {
+fn explain_scopes(workload: &Workload<'_>, scopes: &str) -> Symptom {
     let resource = workload.resource.clone();
     let scopes = scopes.replace(['[', ']', '{', '}'], "");
     let detail = phrase!(
@@ -247,7 +247,7 @@ fn explain_scopes(workload: &Workload<'_>, scopes: &str) -> Finding {
     );
     let fix = Fix::new("Create a ResourceQuota for pods with this scopeSelector, or use another priority class.")
         .command(Verb::Describe.within(&resource.namespace, &["resourcequotas"]));
-    Finding::new(Cause::AdmissionDenied, resource, workload.severity(), detail.trim_end()).fix(fix)
+    Symptom::new(Cause::AdmissionDenied, resource, workload.severity(), detail.trim_end()).fix(fix)
 }
 
 /// Returns the part of an error that tells the reason, without a full stop.
@@ -258,7 +258,7 @@ fn reason(message: &str) -> &str {
 }
 
 /// Explains an error such as `compute, requested: pods=1, used: pods=10, limited: pods=10`.
-fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Finding {
+fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Symptom {
     // With several resources, the first one of each part is the same.
     let part = |start: &str| {
         let (_, part) = quota.split_once(start)?;
@@ -283,7 +283,7 @@ fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Fin
     }
     let quota_namespace = &workload.resource.namespace;
     let command = Verb::Describe.within(quota_namespace, &["resourcequota", quota_name]);
-    Finding::new(
+    Symptom::new(
         cause.map_or(Cause::AdmissionDenied, |(_, cause)| *cause),
         ResourceRef::new("Namespace", "", quota_namespace),
         workload.severity(),
@@ -299,7 +299,7 @@ fn explain_quota(index: &Index<'_>, workload: &Workload<'_>, quota: &str) -> Fin
 
 /// Explains an error such as `failed calling webhook "x": Post
 /// "https://service.namespace.svc:443/"`.
-fn explain_webhook(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Finding {
+fn explain_webhook(index: &Index<'_>, workload: &Workload<'_>, message: &str) -> Symptom {
     let webhook = message.split('"').nth(1).unwrap_or_default();
     let known = Messages::Webhooks.explain(message);
     let (cause, problem, _) = known.unwrap_or((Cause::AdmissionWebhookUnavailable, "it gets no answer", ""));
@@ -312,7 +312,7 @@ fn explain_webhook(index: &Index<'_>, workload: &Workload<'_>, message: &str) ->
     let (Some(service_name), Some(service_namespace), Some("svc")) = (labels.next(), labels.next(), labels.next())
     else {
         let fix = fix("Repair the server behind the webhook, or delete its configuration.").command(list);
-        return Finding::new(cause, workload.resource.clone(), workload.severity(), detail).fix(fix);
+        return Symptom::new(cause, workload.resource.clone(), workload.severity(), detail).fix(fix);
     };
     let resource = ResourceRef::new("Service", service_namespace, service_name);
     let service = index.service(service_namespace, service_name);
@@ -324,7 +324,7 @@ fn explain_webhook(index: &Index<'_>, workload: &Workload<'_>, message: &str) ->
         }
         false => "Repair the pods behind the Service. If they were removed on purpose, delete the webhook.",
     });
-    Finding::new(cause, resource, workload.severity(), detail)
+    Symptom::new(cause, resource, workload.severity(), detail)
         .affects([workload.resource.clone()])
         .consequence_of(service.map_or_else(Vec::new, |service| index.with_workloads(service)))
         .fix(fix.command(list))

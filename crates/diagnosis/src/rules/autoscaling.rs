@@ -4,20 +4,22 @@ use k8s_openapi::api::{autoscaling::v2::HorizontalPodAutoscaler, policy::v1::Pod
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
-    index::Index,
-    metadata::{controller, namespace},
-    node::is_cordoned,
-    pod::node_name,
+    facts::{
+        Index,
+        metadata::{controller, namespace},
+        node::is_cordoned,
+        pod::node_name,
+        selector,
+    },
+    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom},
     rules::patch,
-    selector,
 };
 
 /// Starts of the reasons with which an autoscaler that works does not scale: its target has no
 /// replicas, or it waits after a change.
 const NORMAL_REASONS: &[&str] = &["ScalingDisabled", "Backoff"];
 
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let autoscalers = index.cluster.autoscalers.iter();
     let autoscalers = autoscalers.filter_map(|autoscaler| check_autoscaler(index, autoscaler));
     let budgets = index.cluster.disruption_budgets.iter();
@@ -26,7 +28,7 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
         .collect()
 }
 
-fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> Option<Finding> {
+fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> Option<Symptom> {
     let spec = autoscaler.spec.as_ref()?;
     let conditions = autoscaler.status.as_ref()?.conditions.as_deref()?;
     let find = |type_: &str, status: &str, reason: &str| {
@@ -77,11 +79,11 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
     let owner = controller(&autoscaler.metadata).filter(|_| cause == Cause::AutoscalerMetricsUnavailable);
     consequence_of.extend(owner.map(|owner| ResourceRef::of_owner(owner, &resource.namespace)));
     let message = condition.message.as_deref().unwrap_or_default();
-    let finding = Finding::new(cause, resource, Severity::Medium, detail)
+    let symptom = Symptom::new(cause, resource, Severity::Medium, detail)
         .since(condition.last_transition_time.as_ref().map(|time| time.0))
         .evidence([Evidence::status(ResourceRef::of(autoscaler), message)])
         .fix(fix);
-    Some(finding.consequence_of(consequence_of))
+    Some(symptom.consequence_of(consequence_of))
 }
 
 /// Raises the maximum by half, unless an operator would set it back.
@@ -167,7 +169,7 @@ fn explain_missing_metrics(index: &Index<'_>, message: &str, target: ResourceRef
 
 /// Reports budgets that can never allow an eviction. This can be deliberate, but it blocks node
 /// upgrades.
-fn check_budget(index: &Index<'_>, budget: &PodDisruptionBudget) -> Option<Finding> {
+fn check_budget(index: &Index<'_>, budget: &PodDisruptionBudget) -> Option<Symptom> {
     let status = budget.status.as_ref()?;
     let expected = status.expected_pods;
     // With fewer pods than desired, the pods are the problem.
@@ -189,7 +191,7 @@ fn check_budget(index: &Index<'_>, budget: &PodDisruptionBudget) -> Option<Findi
         None => (Severity::Low, phrase!("{pods}, so their nodes cannot be drained.")),
     };
     let fix = Fix::new("Allow one unavailable pod, or add a replica.").edit(&resource);
-    Some(Finding::new(Cause::DisruptionBudgetBlocksEviction, resource, severity, detail).fix(fix))
+    Some(Symptom::new(Cause::DisruptionBudgetBlocksEviction, resource, severity, detail).fix(fix))
 }
 
 /// Returns a cordoned node that still runs a pod of the budget.

@@ -6,10 +6,12 @@ use k8s_openapi::api::networking::v1::Ingress;
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, ContainerRef, Evidence, Finding, Fix, ResourceRef, Severity,
-    event::event_evidence,
-    index::Index,
-    metadata::{created, name, namespace, namespaced_name},
+    facts::{
+        Index,
+        event::event_evidence,
+        metadata::{created, name, namespace, namespaced_name},
+    },
+    model::{Cause, ContainerRef, Evidence, Fix, ResourceRef, Severity, Symptom},
 };
 
 /// Texts of Ingress controllers about a Secret that does not exist.
@@ -21,7 +23,7 @@ const ISSUE_TIME: SignedDuration = SignedDuration::from_mins(5);
 type Secrets<'a> = Option<HashSet<(&'a str, &'a str)>>;
 
 /// Finds missing Secrets by their names, or else through the messages of the Ingress controller.
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let ingresses = &index.cluster.ingresses;
     if ingresses.is_empty() {
         return Vec::new();
@@ -47,7 +49,7 @@ fn check_ingress(
     ingress: &Ingress,
     secrets: &Secrets<'_>,
     errors: &[(&ContainerRef, &str)],
-) -> Option<Finding> {
+) -> Option<Symptom> {
     let tls = ingress.spec.as_ref()?.tls.iter().flatten();
     let ingress_namespace = namespace(&ingress.metadata);
     let events = index.events("Ingress", ingress_namespace, name(&ingress.metadata));
@@ -89,7 +91,7 @@ fn check_ingress(
         &["secrets", "--field-selector", "type=kubernetes.io/tls"],
     );
     let resource = ResourceRef::of(ingress);
-    let finding = Finding::new(Cause::TLSSecretMissing, resource, Severity::Medium, detail)
+    let symptom = Symptom::new(Cause::TLSSecretMissing, resource, Severity::Medium, detail)
         .consequence_of([ResourceRef::new("Secret", ingress_namespace, secret)]);
-    Some(finding.evidence([evidence]).fix(fix))
+    Some(symptom.evidence([evidence]).fix(fix))
 }

@@ -5,15 +5,18 @@ mod references;
 use opsdeck_api::{Phrase, phrase};
 
 use super::{
-    explanation::{Explanation, between, edit_workload, inspect_pod},
-    logs::Messages,
+    explanation::{Explanation, edit_workload, inspect_pod},
+    logs::hidden_file,
     runtime::raise_memory_limit,
 };
 use crate::{
-    Cause, Finding,
-    event::{event_evidence, event_message},
-    pod::{ContainerView, node_name},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        event::{event_evidence, event_message},
+        pod::{ContainerView, node_name},
+    },
+    logs::{built_in, messages::Messages},
+    model::{Cause, Symptom, text::between},
 };
 
 /// The reason why the kubelet or the container runtime does not start a container.
@@ -33,7 +36,7 @@ enum StartError {
     NoCommand,
 }
 
-pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let mut containers = pod.containers();
     containers
         .find_map(|container| check_container(pod, &container))
@@ -41,7 +44,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
 }
 
 /// Reports the error of a container that cannot be created or started.
-fn check_container(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Finding> {
+fn check_container(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Symptom> {
     let (message, has_reached_runtime) = start_error(container)?;
     // In recordings of `kubectl describe`, only the event has the message.
     let message = match message {
@@ -51,7 +54,7 @@ fn check_container(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> O
     let evidence = container.status_evidence(message);
     // Older runtimes quote each other's messages.
     let message = message.replace('\\', "");
-    let finding = references::check(pod, &message).or_else(|| {
+    let symptom = references::check(pod, &message).or_else(|| {
         let explanation = match Messages::ContainerStarts.class(&message) {
             Some(error) => explain(pod, container, error, &message),
             None if has_reached_runtime => unknown(pod, container),
@@ -60,7 +63,7 @@ fn check_container(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> O
         };
         Some(explanation.report(pod))
     })?;
-    Some(finding.evidence([evidence]))
+    Some(symptom.evidence([evidence]))
 }
 
 /// Returns the message of a container that does not start, and whether the runtime has tried it.
@@ -77,7 +80,7 @@ fn start_error<'a>(container: &ContainerView<'a>) -> Option<(&'a str, bool)> {
 }
 
 /// Reports the error of a pod whose containers do not exist yet.
-fn check_events(pod: &PodContext<'_, '_>) -> Option<Finding> {
+fn check_events(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let container = pod.containers().find(ContainerView::is_creating)?;
     // The latest event often tells only that the kubelet still waits for a volume.
     let mut events = pod.start_failures(&["FailedMount", "FailedCreatePodSandBox"]);
@@ -85,9 +88,9 @@ fn check_events(pod: &PodContext<'_, '_>) -> Option<Finding> {
         let message = event_message(event);
         // The other errors of the table concern programs and folders of the node here.
         let is_out_of_memory = Messages::ContainerStarts.class(message) == Some(StartError::MemoryLimit);
-        let finding = references::check(pod, message)
+        let symptom = references::check(pod, message)
             .or_else(|| is_out_of_memory.then(|| memory_limit(pod, &container).report(pod)))?;
-        Some(finding.evidence([event_evidence(event)]))
+        Some(symptom.evidence([event_evidence(event)]))
     })
 }
 
@@ -203,7 +206,7 @@ fn command(pod: &PodContext<'_, '_>, view: &ContainerView<'_>, message: &str) ->
             "Make the file executable in the image, or with defaultMode if it comes from a volume.".into(),
         ),
         Some(command) => {
-            if let Some((fact, fix)) = super::logs::hidden_file(pod, view, command) {
+            if let Some((fact, fix)) = hidden_file(pod, view, command) {
                 let detail = phrase!("The container has no command \"{command}\". {fact}");
                 return Explanation::new(Cause::CommandNotFound, detail, fix);
             }
@@ -230,7 +233,7 @@ fn unknown(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Explanati
         ),
         inspect_pod(
             pod,
-            super::logs::remedy(container.waiting_message()).unwrap_or(
+            built_in::remedy(container.waiting_message()).unwrap_or(
                 "If the pod starts on other nodes, check the runtime of this one. Otherwise check the container.",
             ),
         ),

@@ -6,15 +6,18 @@ use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::phrase;
 
 use super::{
-    hosts, logs,
-    services::{blocking_policy, named_service, offered_ports, target_in, target_number},
+    logs,
+    services::{blocking_policy, named_service},
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb, claims,
-    index::Index,
-    pod::node_name,
-    pod_context::{PodContext, needs_check},
-    workload::Workload,
+    facts::{
+        Index, PodContext, Workload,
+        pod::node_name,
+        pod_context::needs_check,
+        service::{offered_ports, target_in, target_number},
+    },
+    graph::{claims, hosts},
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb, symptom::MIN_CONFIDENCE},
 };
 
 /// Errors of connections that get no response. The cause is often on the node of the client.
@@ -57,7 +60,7 @@ impl<'a> ConnectionError<'_, 'a> {
 }
 
 /// Reports Services that their clients name in repeated connection errors.
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let errors = errors(index);
     errors.iter().filter_map(|error| explain(error, &errors)).collect()
 }
@@ -97,23 +100,23 @@ fn has_healthy_pods(index: &Index<'_>, service: &Service) -> bool {
     workloads.peek().is_some() && workloads.all(is_healthy)
 }
 
-fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> Option<Finding> {
+fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> Option<Symptom> {
     let index = error.client.index;
     let resource = ResourceRef::of(error.service);
     let port = hosts::look_up(index, error.client.workload, &error.evidence.text).and_then(|target| target.port);
     let policy = blocking_policy(index, error.client.workload, error.service, port);
-    // A line in a log must not open a finding about a policy of another namespace.
+    // A line in a log must not open a symptom about a policy of another namespace.
     if let Some(policy) = policy.filter(|it| it.resource.namespace == error.client.workload.resource.namespace) {
         return Some(policy.evidence([error.evidence.clone()]));
     }
     let similar = || all.iter().filter(|other| other.problem == error.problem);
     let same_service = || similar().filter(|other| std::ptr::eq(other.service, error.service));
     let clients = same_service().map(|other| &other.client.workload.resource);
-    let finding = match error.problem {
+    let symptom = match error.problem {
         _ if !claims::are_enough(clients, &resource) => {
             let detail = phrase!("The log repeats that connections to {resource} fail, although its pods are ready.");
             let fix = Fix::new("Check the address in the configuration, and the network policies of both sides.");
-            Finding::new(
+            Symptom::new(
                 Cause::RequestsFail,
                 error.client.workload.resource.clone(),
                 Severity::Medium,
@@ -122,8 +125,8 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
             .fix(fix)
         }
         ConnectionProblem::Refused => {
-            if let Some(finding) = silent_server(error) {
-                return Some(finding);
+            if let Some(symptom) = silent_server(error) {
+                return Some(symptom);
             }
             let targets = offered_ports(error.service).map(target_number);
             let port = match targets.collect::<Vec<_>>().as_slice() {
@@ -133,7 +136,7 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
             let detail = phrase!("The pods are ready, but refuse connections to {port}, to which the Service sends.");
             let fix = Fix::new("Compare the port of the Service with the one on which the application listens.")
                 .edit(&resource);
-            Finding::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail).fix(fix)
+            Symptom::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail).fix(fix)
         }
         ConnectionProblem::NoAnswer if same_service().all(|other| other.client_node() == error.client_node()) => {
             let node = error.client_node()?;
@@ -143,7 +146,7 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
                 &["pods", "--field-selector", &format!("spec.nodeName={node}")],
             );
             let node = ResourceRef::new("Node", "", node);
-            Finding::new(Cause::KubeProxyUnavailable, node, Severity::Medium, detail).fix(fix)
+            Symptom::new(Cause::KubeProxyUnavailable, node, Severity::Medium, detail).fix(fix)
         }
         ConnectionProblem::NoAnswer | ConnectionProblem::Slow => {
             let nodes = error.server_nodes();
@@ -155,16 +158,16 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
             }
         }
     };
-    let finding = finding
-        .confidence(Finding::MIN_CONFIDENCE)
+    let symptom = symptom
+        .confidence(MIN_CONFIDENCE)
         .evidence([error.evidence.clone()])
         .affects([error.client.workload.resource.clone()]);
-    Some(finding.consequence_of(index.with_workloads(error.service)))
+    Some(symptom.consequence_of(index.with_workloads(error.service)))
 }
 
 /// Blames the workload behind a Service if its log ends with an error, or if the Service sends to
 /// the ports that the workload declares.
-fn silent_server(error: &ConnectionError<'_, '_>) -> Option<Finding> {
+fn silent_server(error: &ConnectionError<'_, '_>) -> Option<Symptom> {
     let (index, service) = (error.client.index, ResourceRef::of(error.service));
     let server = index.selected_by(error.service).next()?;
     let declared = || server.containers().flat_map(|it| it.ports.iter().flatten());
@@ -179,26 +182,26 @@ fn silent_server(error: &ConnectionError<'_, '_>) -> Option<Finding> {
         _ => return None,
     };
     let detail = phrase!("The pods are ready, but refuse the connections to {service}.");
-    let finding = Finding::new(Cause::RequestsFail, server.resource.clone(), Severity::Medium, detail)
-        .confidence(Finding::MIN_CONFIDENCE)
+    let symptom = Symptom::new(Cause::RequestsFail, server.resource.clone(), Severity::Medium, detail)
+        .confidence(MIN_CONFIDENCE)
         .evidence(own_error.into_iter().chain([error.evidence.clone()]))
         .affects([error.client.workload.resource.clone()]);
-    Some(finding.consequence_of([service]).fix(fix))
+    Some(symptom.consequence_of([service]).fix(fix))
 }
 
 /// Reports a node that runs all pods of several slow Services.
-fn unreliable_node(node: &str) -> Finding {
+fn unreliable_node(node: &str) -> Symptom {
     let detail = phrase!("Several Services answer too slowly or not at all. All of their pods run on the node {node}.");
     let fix = Fix::new("Check the network and the load of the node, or move its pods to another one.")
         .command(Verb::Describe.with(&["node", node]));
     let node = ResourceRef::new("Node", "", node);
-    Finding::new(Cause::NodeNetworkDegraded, node, Severity::Medium, detail).fix(fix)
+    Symptom::new(Cause::NodeNetworkDegraded, node, Severity::Medium, detail).fix(fix)
 }
 
-fn slow_service(index: &Index<'_>, resource: &ResourceRef, service: &Service) -> Option<Finding> {
+fn slow_service(index: &Index<'_>, resource: &ResourceRef, service: &Service) -> Option<Symptom> {
     let workload = &index.selected_by(service).next()?.resource;
     let detail = phrase!("Clients of {resource} get no answer in time, although its pods are ready.");
     let fix = Fix::new("Check the load of the pods, and the network between them and their clients.")
         .command(Verb::Top.with(&["pods", "-n", &workload.namespace]));
-    Some(Finding::new(Cause::NetworkLatency, workload.clone(), Severity::Medium, detail).fix(fix))
+    Some(Symptom::new(Cause::NetworkLatency, workload.clone(), Severity::Medium, detail).fix(fix))
 }

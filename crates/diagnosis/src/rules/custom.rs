@@ -10,12 +10,15 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
 
 use self::objects::{Object, Objects};
-use super::{helm, logs::names_cause};
+use super::helm;
 use crate::{
-    Cause, Evidence, Finding, Fix, Severity,
-    dynamic::{Level, Problem, Product},
-    event::event_evidence,
-    index::Index,
+    facts::{
+        Index,
+        dynamic::{Level, Problem, Product},
+        event::event_evidence,
+    },
+    logs::built_in::names_cause,
+    model::{Cause, Evidence, Fix, Severity, Symptom},
 };
 
 /// This many objects of a kind with the same error have a common cause.
@@ -23,39 +26,39 @@ const MIN_COMMON_FAILURES: usize = 5;
 /// cert-manager starts a renewal within seconds, if it runs.
 const MAX_RENEWAL_DELAY: SignedDuration = SignedDuration::from_hours(1);
 
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let objects = Objects::new(index);
     let mut releases = helm::unfinished_releases(index);
-    let mut findings = Vec::new();
+    let mut symptoms = Vec::new();
     for object in objects.iter().filter(|object| !object.summary.is_run) {
-        let Some(mut finding) = check_object(index, &objects, object) else {
+        let Some(mut symptom) = check_object(index, &objects, object) else {
             continue;
         };
         if let Some(release) = object.links().and_then(|links| links.release.as_ref()) {
-            helm::link(index, release, &mut releases, &mut finding);
+            helm::link(index, release, &mut releases, &mut symptom);
         }
-        findings.push(finding);
+        symptoms.push(symptom);
     }
-    link_common_failures(&mut findings);
-    findings.extend(runs::check(index, &objects));
-    findings.extend(releases.values().map(|release| release.finding(index)));
-    findings
+    link_common_failures(&mut symptoms);
+    symptoms.extend(runs::check(index, &objects));
+    symptoms.extend(releases.values().map(|release| release.symptom(index)));
+    symptoms
 }
 
-fn check_object(index: &Index<'_>, objects: &Objects<'_>, object: &Object<'_>) -> Option<Finding> {
+fn check_object(index: &Index<'_>, objects: &Objects<'_>, object: &Object<'_>) -> Option<Symptom> {
     let Some(problem) = object.problem() else {
         return check_renewal(index, object);
     };
     let evidence = evidence(index, objects, object, problem);
-    let mut finding = advice::finding(index, object, problem, evidence).since(since(index, object, problem));
-    finding.consequence_of = objects.explanations(index, object);
-    finding
+    let mut symptom = advice::symptom(index, object, problem, evidence).since(since(index, object, problem));
+    symptom.consequence_of = objects.explanations(index, object);
+    symptom
         .affected
         .extend(object.links().and_then(|links| links.secret.clone()));
     if Product::of(object.object) == Some(Product::Gateway) && !problem.is_partial {
-        finding.affected.extend(objects.dependents(object));
+        symptom.affected.extend(objects.dependents(object));
     }
-    Some(finding)
+    Some(symptom)
 }
 
 /// Returns the start of a problem. Without a time in the status, a new object still gets its time
@@ -105,7 +108,7 @@ fn quotes(object: &Object<'_>, problem: &Problem) -> Vec<Evidence> {
 }
 
 /// Reports a certificate that cert-manager has not started to renew.
-fn check_renewal(index: &Index<'_>, object: &Object<'_>) -> Option<Finding> {
+fn check_renewal(index: &Index<'_>, object: &Object<'_>) -> Option<Symptom> {
     let links = object.links()?;
     let (renews, expires) = links.renews.zip(links.expires)?;
     if index.age(renews) < MAX_RENEWAL_DELAY {
@@ -117,29 +120,29 @@ fn check_renewal(index: &Index<'_>, object: &Object<'_>) -> Option<Finding> {
         Evidence::status(object.resource(), phrase!("renewalTime is {renews}")).named("status of the certificate");
     let fix = Fix::new("Check that cert-manager runs.")
         .list("", &["pods", "-A", "-l", "app.kubernetes.io/name=cert-manager"]);
-    let finding = Finding::new(cause, object.resource(), severity, detail).since(Some(renews));
-    Some(finding.evidence([evidence]).affects(links.secret.clone()).fix(fix))
+    let symptom = Symptom::new(cause, object.resource(), severity, detail).since(Some(renews));
+    Some(symptom.evidence([evidence]).affects(links.secret.clone()).fix(fix))
 }
 
-/// Makes the oldest of many findings with the same error the explanation of the others.
-fn link_common_failures(findings: &mut [Finding]) {
-    let mut groups: BTreeMap<_, Vec<&mut Finding>> = BTreeMap::new();
-    for finding in findings.iter_mut().filter(|finding| finding.is_relevant()) {
+/// Makes the oldest of many symptoms with the same error the explanation of the others.
+fn link_common_failures(symptoms: &mut [Symptom]) {
+    let mut groups: BTreeMap<_, Vec<&mut Symptom>> = BTreeMap::new();
+    for symptom in symptoms.iter_mut().filter(|symptom| symptom.is_relevant()) {
         // A message that wraps an error has a colon of its own. Others fit many different causes.
-        if let Some(quote) = finding
+        if let Some(quote) = symptom
             .evidence
             .first()
             .filter(|quote| quote.text.matches(": ").count() > 1)
         {
-            let key = (finding.resource.kind.clone(), quote.text.to_string());
-            groups.entry(key).or_default().push(finding);
+            let key = (symptom.resource.kind.clone(), quote.text.to_string());
+            groups.entry(key).or_default().push(symptom);
         }
     }
     for mut group in groups.into_values().filter(|group| group.len() >= MIN_COMMON_FAILURES) {
         group.sort_by(|a, b| (a.since, &a.resource).cmp(&(b.since, &b.resource)));
         let oldest = group[0].resource.clone();
-        for finding in &mut group[1..] {
-            finding.consequence_of.push(oldest.clone());
+        for symptom in &mut group[1..] {
+            symptom.consequence_of.push(oldest.clone());
         }
     }
 }

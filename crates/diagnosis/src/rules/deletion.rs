@@ -7,11 +7,11 @@ use k8s_openapi::{
     api::core::v1::{Namespace, Pod},
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb, event::event_evidence, index::Index, metadata::name,
-    node, objects::find_objects, pod::node_name, workload::Workload,
+    facts::{Index, Workload, event::event_evidence, metadata::name, node, objects::find_objects, pod::node_name},
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
 };
 
 /// Controllers may need this long to clean up. The time of a pod includes its grace period.
@@ -48,7 +48,7 @@ struct StuckObject<'a> {
     since: Timestamp,
 }
 
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     // One controller that is gone leaves many objects behind. They are one problem.
     let mut groups: BTreeMap<(String, &str), Vec<StuckObject<'_>>> = BTreeMap::new();
     let mut contents: BTreeMap<String, Vec<StuckObject<'_>>> = BTreeMap::new();
@@ -110,7 +110,7 @@ fn stuck_objects<'a>(index: &Index<'a>) -> Vec<StuckObject<'a>> {
 }
 
 /// Reports the first of the objects that wait for the same finalizer.
-fn check_group(index: &Index<'_>, group: &[StuckObject<'_>]) -> Option<Finding> {
+fn check_group(index: &Index<'_>, group: &[StuckObject<'_>]) -> Option<Symptom> {
     let (first, others) = group.split_first()?;
     let StuckObject {
         resource,
@@ -121,10 +121,10 @@ fn check_group(index: &Index<'_>, group: &[StuckObject<'_>]) -> Option<Finding> 
         "The {} should be deleted, but its finalizer {finalizer} remains.",
         resource.kind
     );
-    let finding = stuck(resource.clone(), Severity::Medium, detail, *since)
+    let symptom = stuck(resource.clone(), Severity::Medium, detail, *since)
         .evidence(index.warning(resource).map(event_evidence))
         .affects(others.iter().map(|other| other.resource.clone()));
-    Some(finding.fix(finalizer_fix(resource, finalizer)))
+    Some(symptom.fix(finalizer_fix(resource, finalizer)))
 }
 
 fn finalizer_fix(resource: &ResourceRef, finalizer: &str) -> Fix {
@@ -138,7 +138,7 @@ fn finalizer_fix(resource: &ResourceRef, finalizer: &str) -> Fix {
     }
 }
 
-fn check_namespace(index: &Index<'_>, namespace: &Namespace, content: &[StuckObject<'_>]) -> Option<Finding> {
+fn check_namespace(index: &Index<'_>, namespace: &Namespace, content: &[StuckObject<'_>]) -> Option<Symptom> {
     let since = stuck_since(index, &namespace.metadata, MAX_DELETION_TIME)?;
     let resource = ResourceRef::of(namespace);
     let conditions = namespace.status.iter().flat_map(|status| &status.conditions).flatten();
@@ -166,11 +166,11 @@ fn check_namespace(index: &Index<'_>, namespace: &Namespace, content: &[StuckObj
         ("some of its objects remain".into(), fix.describe(&resource))
     };
     let detail = phrase!("The namespace cannot be deleted, because {reason}.");
-    let finding = stuck(resource, Severity::Medium, detail, since)
+    let symptom = stuck(resource, Severity::Medium, detail, since)
         .evidence(messages().map(|message| Evidence::status(ResourceRef::of(namespace), message)))
         .affects(content.iter().map(|object| object.resource.clone()))
         .fix(fix);
-    Some(finding.consequence_of(api_services))
+    Some(symptom.consequence_of(api_services))
 }
 
 /// Parses "… list of server APIs: metrics.k8s.io/v1beta1: stale GroupVersion discovery: …".
@@ -183,10 +183,10 @@ fn failing_api_services(message: &str) -> impl Iterator<Item = ResourceRef> {
     })
 }
 
-fn check_pod(index: &Index<'_>, workload: &Workload<'_>, pod: &Pod) -> Option<Finding> {
+fn check_pod(index: &Index<'_>, workload: &Workload<'_>, pod: &Pod) -> Option<Symptom> {
     let since = stuck_since(index, &pod.metadata, MAX_DELETION_TIME)?;
     let node = node_name(pod);
-    // The finding about a failed node covers its pods.
+    // The symptom about a failed node covers its pods.
     if node
         .and_then(|node| index.node(node))
         .is_some_and(|node| !node::is_ready(node))
@@ -206,17 +206,17 @@ fn check_pod(index: &Index<'_>, workload: &Workload<'_>, pod: &Pod) -> Option<Fi
     };
     let detail = phrase!("The pod {} should be deleted, but {reason}.", resource.name);
     // Without the workload, only a pod with a fixed name is known to block its replacement.
-    let is_replaced = workload.template.is_some() || workload.resource.kind == "StatefulSet";
+    let is_replaced = workload.template.is_some() || WorkloadKind::has_ordinals(&workload.resource.kind);
     let (severity, detail) = if is_replaced && !workload.is_batch() && !index.is_being_deleted(workload) {
         (workload.severity(), phrase!("{detail} {}", workload.replicas()))
     } else {
         (Severity::Medium, detail)
     };
     let event = index.event(&resource, "FailedKillPod");
-    let finding = stuck(workload.resource.clone(), severity, detail, since);
-    Some(finding.evidence(event.map(event_evidence)).fix(fix))
+    let symptom = stuck(workload.resource.clone(), severity, detail, since);
+    Some(symptom.evidence(event.map(event_evidence)).fix(fix))
 }
 
-fn stuck(resource: ResourceRef, severity: Severity, detail: Phrase, since: Timestamp) -> Finding {
-    Finding::new(Cause::DeletionStuck, resource, severity, detail).since(Some(since))
+fn stuck(resource: ResourceRef, severity: Severity, detail: Phrase, since: Timestamp) -> Symptom {
+    Symptom::new(Cause::DeletionStuck, resource, severity, detail).since(Some(since))
 }

@@ -5,19 +5,18 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::phrase;
 
-use super::{
-    explanation::contains_any,
-    hosts,
-    services::{containers, is_headless, offered_ports, target_in, use_cluster_dns},
-};
+use super::services::{containers, use_cluster_dns};
 use crate::{
-    Cause, Finding, Fix, ResourceRef, Severity,
-    changes::{config_maps, last_config_change},
-    claims,
-    index::Index,
-    metadata::namespace,
-    pod,
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        config::{config_maps, last_config_change},
+        metadata::namespace,
+        pod,
+        service::{is_headless, offered_ports, target_in},
+    },
+    graph::{claims, hosts},
+    logs::servers::unresolved_name,
+    model::{Cause, Fix, ResourceRef, Severity, Symptom, text::contains_any},
 };
 
 /// Namespace and name of the Service of the cluster DNS in Kubernetes, OpenShift, RKE2 and
@@ -100,20 +99,20 @@ pub(crate) fn pod_ports(index: &Index<'_>) -> Vec<i32> {
     }
 }
 
-/// Replaces the findings of workloads that get no answer by one about the cluster DNS.
-pub(crate) fn merge(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
-    let (failed, mut others): (Vec<Finding>, Vec<_>) = findings.into_iter().partition(|it| gets_no_answer(index, it));
+/// Replaces the symptoms of workloads that get no answer by one about the cluster DNS.
+pub(crate) fn merge(index: &Index<'_>, symptoms: Vec<Symptom>) -> Vec<Symptom> {
+    let (failed, mut others): (Vec<Symptom>, Vec<_>) = symptoms.into_iter().partition(|it| gets_no_answer(index, it));
     let service = service(index);
     let workload = service.and_then(|service| index.selected_by(service).next());
     // The problem of a DNS server without ready pods explains those of its clients.
     let causes = || workload.map(|workload| workload.resource.clone());
-    let affected: BTreeSet<&ResourceRef> = failed.iter().map(|finding| &finding.resource).collect();
+    let affected: BTreeSet<&ResourceRef> = failed.iter().map(|symptom| &symptom.resource).collect();
     let is_confirmed = || {
         claims::are_enough(affected.iter().copied(), &reference(index))
             || workload.map_or(service.is_some(), |it| is_suspect(index, it))
     };
     if affected.len() < MIN_WORKLOADS || !is_confirmed() {
-        others.extend(failed.into_iter().map(|finding| finding.consequence_of(causes())));
+        others.extend(failed.into_iter().map(|symptom| symptom.consequence_of(causes())));
         return others;
     }
     let server = causes().unwrap_or_else(|| reference(index));
@@ -121,9 +120,9 @@ pub(crate) fn merge(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
         "{} workloads get no answer from the DNS of the cluster.",
         affected.len()
     );
-    let upstream = failed.iter().map(|finding| {
-        let error = &finding.evidence.first()?.text;
-        fix_upstream(index, &finding.resource.namespace, error)
+    let upstream = failed.iter().map(|symptom| {
+        let error = &symptom.evidence.first()?.text;
+        fix_upstream(index, &symptom.resource.namespace, error)
     });
     // If names of the cluster fail too, the upstream is not the cause.
     let fix = upstream.reduce(Option::and).flatten().unwrap_or_else(|| {
@@ -132,27 +131,27 @@ pub(crate) fn merge(index: &Index<'_>, findings: Vec<Finding>) -> Vec<Finding> {
     });
     let severity = failed
         .iter()
-        .map(|finding| finding.severity)
+        .map(|symptom| symptom.severity)
         .max()
         .unwrap_or(Severity::Medium);
-    let finding = Finding::new(Cause::DNSResolutionFailed, server, severity, detail)
-        .since(failed.iter().filter_map(|finding| finding.since).min())
+    let symptom = Symptom::new(Cause::DNSResolutionFailed, server, severity, detail)
+        .since(failed.iter().filter_map(|symptom| symptom.since).min())
         .evidence(
             failed
                 .iter()
-                .flat_map(|finding| finding.evidence.first().cloned())
+                .flat_map(|symptom| symptom.evidence.first().cloned())
                 .take(3),
         )
         .affects(affected.into_iter().cloned())
         .consequence_of(causes())
         .fix(fix);
-    others.push(finding);
+    others.push(symptom);
     others
 }
 
 /// Returns the fix for a name outside of the cluster for which the cluster DNS gets no answer.
 pub(crate) fn fix_upstream(index: &Index<'_>, own_namespace: &str, error: &str) -> Option<Fix> {
-    let host = hosts::unresolved_name(error)?;
+    let host = unresolved_name(error)?;
     let is_outside = host.contains('.')
         && !contains_any(&host, &[".svc", ".cluster.local"])
         && hosts::by_name(index, own_namespace, &host).is_none();
@@ -182,19 +181,18 @@ fn logs_upstream_errors(index: &Index<'_>) -> bool {
 }
 
 /// Returns whether the cluster DNS does not answer a client, or does not know an existing Service.
-pub(crate) fn gets_no_answer(index: &Index<'_>, finding: &Finding) -> bool {
-    let mut evidence = finding.evidence.iter();
+pub(crate) fn gets_no_answer(index: &Index<'_>, symptom: &Symptom) -> bool {
+    let mut evidence = symptom.evidence.iter();
     let is_wrong_answer = |error: &str| {
-        let service =
-            hosts::unresolved_name(error).and_then(|host| hosts::by_name(index, &finding.resource.namespace, &host));
+        let service = unresolved_name(error).and_then(|host| hosts::by_name(index, &symptom.resource.namespace, &host));
         // A headless Service has no records without ready pods.
         service.is_some_and(|service| !is_headless(service))
     };
-    let is_of_node = finding.consequence_of.iter().any(|cause| cause.kind == "Node");
-    finding.cause == Cause::DNSResolutionFailed
+    let is_of_node = symptom.consequence_of.iter().any(|cause| cause.kind == "Node");
+    symptom.cause == Cause::DNSResolutionFailed
         && !is_of_node
         && evidence.any(|evidence| is_unanswered(&evidence.text) || is_wrong_answer(&evidence.text))
-        && (index.workload(&finding.resource)).is_none_or(|client| use_cluster_dns(index, client).is_none())
+        && (index.workload(&symptom.resource)).is_none_or(|client| use_cluster_dns(index, client).is_none())
 }
 
 /// Returns whether the error of a lookup blames the DNS server, and not the name.

@@ -4,7 +4,10 @@ use std::fmt::Display;
 
 use opsdeck_api::{Phrase, phrase};
 
-use crate::{Cause, Finding, Fix, Remedy, ResourceRef, pod_context::PodContext};
+use crate::{
+    facts::PodContext,
+    model::{Cause, Fix, Remedy, ResourceRef, Symptom},
+};
 
 /// The most names that a sentence lists.
 const MAX_LISTED: usize = 5;
@@ -28,10 +31,10 @@ impl Explanation {
         self
     }
 
-    /// Creates the finding about the workload of a pod.
-    pub(super) fn report(self, pod: &PodContext<'_, '_>) -> Finding {
+    /// Creates the symptom about the workload of a pod.
+    pub(super) fn report(self, pod: &PodContext<'_, '_>) -> Symptom {
         let detail = phrase!("{} {}", self.detail, pod.workload.replicas());
-        pod.finding(self.cause, detail.trim_end()).fix(self.fix)
+        pod.symptom(self.cause, detail.trim_end()).fix(self.fix)
     }
 }
 
@@ -43,15 +46,6 @@ pub(super) fn edit_workload(pod: &PodContext<'_, '_>, text: impl Into<Phrase>) -
 /// Returns a fix that kubectl cannot apply. Its command shows the events of the pod.
 pub(super) fn inspect_pod(pod: &PodContext<'_, '_>, text: impl Into<Phrase>) -> Fix {
     Fix::new(text).describe(&ResourceRef::of(pod.pod))
-}
-
-pub(super) fn contains_any(message: &str, texts: &[&str]) -> bool {
-    texts.iter().any(|text| message.contains(text))
-}
-
-/// Returns the part of a message between the first `start` and the next `end`.
-pub(super) fn between<'m>(message: &'m str, start: &str, end: &str) -> Option<&'m str> {
-    Some(message.split_once(start)?.1.split_once(end)?.0)
 }
 
 /// Joins the first items with commas.

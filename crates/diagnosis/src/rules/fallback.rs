@@ -4,27 +4,26 @@ mod explain;
 mod shortfall;
 
 use foldhash::{HashMap, HashSet};
-use opsdeck_api::diagnosis::EvidenceOrigin;
+use opsdeck_api::{WorkloadKind, diagnosis::EvidenceOrigin};
 
 use self::shortfall::Subject;
 pub(crate) use self::shortfall::controller_events;
 pub(super) use self::{explain::evidence, shortfall::Shortfall};
-use crate::{
-    Evidence, Finding, ResourceRef,
-    cause::Basis,
-    index::Index,
-    pod_context::PodContext,
+use super::{
     settle::{has_settled, mark_undated},
     waiting::{has_start_error, is_within_startup_budget},
-    workload::Workload,
+};
+use crate::{
+    facts::{Index, PodContext, Workload},
+    model::{Basis, Evidence, ResourceRef, Symptom},
 };
 
-/// Adds a finding for each overdue workload without one. Returns the workloads that still have
+/// Adds a symptom for each overdue workload without one. Returns the workloads that still have
 /// time.
-pub(crate) fn add(index: &Index<'_>, findings: &mut Vec<Finding>) -> Vec<ResourceRef> {
-    let explained = explained(index, findings);
-    let hidden = findings.iter().filter(|finding| !finding.is_relevant());
-    let guesses: HashMap<&ResourceRef, &Finding> = hidden.map(|finding| (&finding.resource, finding)).collect();
+pub(crate) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) -> Vec<ResourceRef> {
+    let explained = explained(index, symptoms);
+    let hidden = symptoms.iter().filter(|symptom| !symptom.is_relevant());
+    let guesses: HashMap<&ResourceRef, &Symptom> = hidden.map(|symptom| (&symptom.resource, symptom)).collect();
     let mut added = Vec::new();
     let mut starting = Vec::new();
     for workload in &index.workloads {
@@ -42,39 +41,39 @@ pub(crate) fn add(index: &Index<'_>, findings: &mut Vec<Finding>) -> Vec<Resourc
         let guess = guesses.get(&workload.resource);
         let object = workload.resource.clone();
         let guess = guess.map(|guess| Evidence::new(EvidenceOrigin::Other, object, "possible cause", &guess.detail));
-        let mut finding = explain::finding(index, workload, &shortfall).evidence(guess);
+        let mut symptom = explain::symptom(index, workload, &shortfall).evidence(guess);
         if is_overdue {
-            finding.is_overdue = true;
+            symptom.is_overdue = true;
         } else {
-            mark_undated(&mut finding);
+            mark_undated(&mut symptom);
         }
-        added.push(finding);
+        added.push(symptom);
     }
-    findings.extend(added);
+    symptoms.extend(added);
     starting
 }
 
-/// Returns the workloads whose state a finding already reports, or will report in time.
+/// Returns the workloads whose state a symptom already reports, or will report in time.
 ///
-/// Other affected workloads get a finding of their own. The ranking folds it into the cause, which
+/// Other affected workloads get a symptom of their own. The ranking folds it into the cause, which
 /// takes over its severity and ends its settle time.
-fn explained<'f>(index: &Index<'_>, findings: &'f [Finding]) -> HashSet<&'f ResourceRef> {
-    let is_wait = |finding: &Finding| finding.cause.info().basis == Basis::Wait;
-    let relevant = findings.iter().filter(|finding| finding.is_relevant());
-    // A finding without a time is about a setting. It does not know whether the pods work.
-    let is_about_state = |finding: &Finding| finding.since.is_some() && has_settled(index, finding);
-    let complete = relevant.filter(|finding| is_wait(finding) || is_about_state(finding));
-    let workloads = complete.flat_map(|finding| {
-        let affected = finding.affected.iter().filter(move |affected| {
-            match finding.resource.kind.as_str() {
-                _ if is_wait(finding) => true,
+fn explained<'f>(index: &Index<'_>, symptoms: &'f [Symptom]) -> HashSet<&'f ResourceRef> {
+    let is_wait = |symptom: &Symptom| symptom.cause.info().basis == Basis::Wait;
+    let relevant = symptoms.iter().filter(|symptom| symptom.is_relevant());
+    // A symptom without a time is about a setting. It does not know whether the pods work.
+    let is_about_state = |symptom: &Symptom| symptom.since.is_some() && has_settled(index, symptom);
+    let complete = relevant.filter(|symptom| is_wait(symptom) || is_about_state(symptom));
+    let workloads = complete.flat_map(|symptom| {
+        let affected = symptom.affected.iter().filter(move |affected| {
+            match symptom.resource.kind.as_str() {
+                _ if is_wait(symptom) => true,
                 "Namespace" => true,
                 // These pods exist only for their node.
-                "Node" => matches!(affected.kind.as_str(), "DaemonSet" | "Pod"),
+                "Node" => WorkloadKind::runs_per_node(&affected.kind) || affected.kind == "Pod",
                 _ => false,
             }
         });
-        affected.chain([&finding.resource])
+        affected.chain([&symptom.resource])
     });
     workloads.collect()
 }

@@ -9,10 +9,12 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Cluster, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
-    dynamic::HelmRelease,
-    index::Index,
-    metadata::{created, label, name, namespace},
+    facts::{
+        Cluster, Index,
+        dynamic::HelmRelease,
+        metadata::{created, label, name, namespace},
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
 };
 
 const NAME_PREFIX: &str = "sh.helm.release.v1.";
@@ -124,16 +126,16 @@ fn releases(cluster: &Cluster) -> Releases<'_> {
     releases.collect()
 }
 
-/// Links the finding about a HelmRelease of Flux to its release and its workloads.
-pub(super) fn link(index: &Index<'_>, managed: &HelmRelease, releases: &mut Releases<'_>, finding: &mut Finding) {
+/// Links the symptom about a HelmRelease of Flux to its release and its workloads.
+pub(super) fn link(index: &Index<'_>, managed: &HelmRelease, releases: &mut Releases<'_>, symptom: &mut Symptom) {
     let key = (managed.storage_namespace.clone(), managed.name.clone());
     match releases.get(&key) {
-        Some(release) if release.latest.is_pending() => finding.consequence_of.push(release.latest.resource()),
+        Some(release) if release.latest.is_pending() => symptom.consequence_of.push(release.latest.resource()),
         // Only the HelmRelease has the error.
         _ => drop(releases.remove(&key)),
     }
     if let Some(namespace) = &managed.awaited_namespace {
-        finding
+        symptom
             .consequence_of
             .extend(workloads(index, namespace, &managed.name));
     }
@@ -147,7 +149,7 @@ fn workloads(index: &Index<'_>, namespace: &str, release: &str) -> Vec<ResourceR
 }
 
 impl Release<'_> {
-    pub(super) fn finding(&self, index: &Index<'_>) -> Finding {
+    pub(super) fn symptom(&self, index: &Index<'_>) -> Symptom {
         let latest = &self.latest;
         let Revision {
             release,
@@ -156,23 +158,23 @@ impl Release<'_> {
             ..
         } = *latest;
         let resource = latest.resource();
-        let finding = if latest.is_pending() {
+        let symptom = if latest.is_pending() {
             let detail = phrase!(
                 "Revision {number} of the Helm release {release} stays in {status}. Helm refuses to upgrade it, \
                  because another operation is in progress."
             );
-            Finding::new(Cause::HelmReleasePending, resource, Severity::Medium, detail)
+            Symptom::new(Cause::HelmReleasePending, resource, Severity::Medium, detail)
         } else {
             let is_old = latest.since().is_some_and(|since| index.age(since) > MAX_FAILURE_AGE);
             let severity = if is_old { Severity::Low } else { Severity::Medium };
             let detail = phrase!("Revision {number} of the Helm release {release} failed. Parts of it can be applied.");
             let members = workloads(index, &resource.namespace, release);
-            Finding::new(Cause::HelmReleaseFailed, resource, severity, detail).consequence_of(members)
+            Symptom::new(Cause::HelmReleaseFailed, resource, severity, detail).consequence_of(members)
         };
         let source = phrase!("labels of {} {}", latest.kind.to_lowercase(), name(latest.metadata));
-        let object = ResourceRef::new(latest.kind, &finding.resource.namespace, name(latest.metadata));
+        let object = ResourceRef::new(latest.kind, &symptom.resource.namespace, name(latest.metadata));
         let evidence = Evidence::spec(object, source, format!("status={status}, version={number}")).at(latest.since());
-        finding.since(latest.since()).evidence([evidence]).fix(self.fix())
+        symptom.since(latest.since()).evidence([evidence]).fix(self.fix())
     }
 
     fn fix(&self) -> Fix {

@@ -1,25 +1,27 @@
 //! Container images that cannot be pulled.
 
 mod error;
-mod reference;
 
 use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
-use self::{error::PullError, reference::Image};
+use self::error::PullError;
 use super::{
-    explanation::{Explanation, between, edit_workload, inspect_pod, list},
+    explanation::{Explanation, edit_workload, inspect_pod, list},
     patch,
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, Infrastructure, Remedy, ResourceRef, Verb,
-    event::{event_evidence, event_message},
-    metadata::{label, name, namespace},
-    pod::{ContainerView, containers, node_name},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        event::{event_evidence, event_message},
+        image::{Image, registry_of},
+        metadata::{label, name, namespace},
+        pod::{ContainerView, containers, node_name},
+    },
+    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Symptom, Verb, text::between},
 };
 
-pub(super) const NO_PULL_SECRET: &str = "The pod has no pull secret.";
+pub(crate) const NO_PULL_SECRET: &str = "The pod has no pull secret.";
 /// The most pods of a workload in which the error is looked for.
 const MAX_SEARCHED_PODS: usize = 20;
 /// Repositories that have stopped serving their images, and the places that have them now.
@@ -29,7 +31,7 @@ const MOVED: &[(&str, &str)] = &[
     ("gcr.io/kubebuilder/kube-rbac-proxy", "quay.io/brancz"),
 ];
 
-pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let container = pod.containers().find(has_image_error)?;
     let pull = Pull {
         pod,
@@ -52,28 +54,23 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
         (_, None) => PullError::Unreported,
     };
     let is_certain = !matches!(error, PullError::Unknown | PullError::Unreported);
-    let mut finding = pull.explain(error).report(pod);
+    let mut symptom = pull.explain(error).report(pod);
     if matches!(
-        finding.cause,
+        symptom.cause,
         Cause::ImagePullUnauthorized | Cause::ImagePullRateLimited
     ) {
-        finding.consequence_of.extend(pull.missing_secret());
+        symptom.consequence_of.extend(pull.missing_secret());
     }
     let is_of_registry = matches!(error, PullError::RateLimit | PullError::WebPage | PullError::Unknown);
-    if is_of_registry || finding.cause == Cause::RegistryUnreachable {
-        finding.blames = Some(registry_of(pull.image.0));
+    if is_of_registry || symptom.cause == Cause::RegistryUnreachable {
+        symptom.blames = Some(registry_of(pull.image.0));
     }
     let evidence = evidence.unwrap_or_else(|| status_evidence(&container));
     Some(
-        finding
+        symptom
             .evidence([evidence])
             .confidence(if is_certain { 0.9 } else { 0.6 }),
     )
-}
-
-pub(crate) fn registry_of(image: &str) -> ResourceRef {
-    let address = Image(image).registry();
-    Infrastructure::Registry.named(address.split_once(':').map_or(address, |(host, _)| host))
 }
 
 fn has_image_error(container: &ContainerView<'_>) -> bool {

@@ -6,29 +6,32 @@ use k8s_openapi::api::networking::v1::{Ingress, IngressBackend};
 use opsdeck_api::{Phrase, phrase};
 use serde_json::{Value, json};
 
-use super::services::{check_sync, meant_service, offered_ports, similar_service};
+use super::services::{check_sync, meant_service, similar_service};
 use crate::{
-    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
-    index::Index,
-    metadata::{INGRESS_CLASS_ANNOTATION, annotation, name, namespace},
+    facts::{
+        Index,
+        metadata::{INGRESS_CLASS_ANNOTATION, annotation, name, namespace},
+        service::offered_ports,
+    },
+    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom},
 };
 
 /// A route must have failed this often before it is reported.
 const MIN_FAILED_REQUESTS: u32 = 5;
 
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let all = &index.cluster.ingresses;
     let controller_works = all.iter().any(|ingress| has_address(ingress));
     let ingresses = all.iter().filter(|ingress| !index.is_new(&ingress.metadata));
-    let mut findings: Vec<Finding> = ingresses
+    let mut symptoms: Vec<Symptom> = ingresses
         .filter_map(|ingress| {
             check_class(index, ingress, controller_works)
                 .or_else(|| check_backends(index, ingress))
                 .or_else(|| check_sync(index, ResourceRef::of(&**ingress), has_address(ingress)))
         })
         .collect();
-    findings.extend(check_access_logs(index));
-    findings
+    symptoms.extend(check_access_logs(index));
+    symptoms
 }
 
 /// Returns whether a controller has published the address of the Ingress.
@@ -38,7 +41,7 @@ fn has_address(ingress: &Ingress) -> bool {
 }
 
 /// Reports an Ingress that no controller serves.
-fn check_class(index: &Index<'_>, ingress: &Ingress, controller_works: bool) -> Option<Finding> {
+fn check_class(index: &Index<'_>, ingress: &Ingress, controller_works: bool) -> Option<Symptom> {
     let classes = &index.cluster.ingress_classes;
     if !classes.is_known() {
         return None;
@@ -82,10 +85,10 @@ fn check_class(index: &Index<'_>, ingress: &Ingress, controller_works: bool) -> 
         ))
         .edit(&resource),
     };
-    Some(Finding::new(Cause::IngressClassMissing, resource, severity, detail).fix(fix))
+    Some(Symptom::new(Cause::IngressClassMissing, resource, severity, detail).fix(fix))
 }
 
-fn check_backends(index: &Index<'_>, ingress: &Ingress) -> Option<Finding> {
+fn check_backends(index: &Index<'_>, ingress: &Ingress) -> Option<Symptom> {
     if !index.cluster.services.is_known_in(namespace(&ingress.metadata)) {
         return None;
     }
@@ -127,7 +130,7 @@ fn check_backends(index: &Index<'_>, ingress: &Ingress) -> Option<Finding> {
         "Only this Service and port fit.",
     );
     let fix = Fix::new(advice).edit(&resource).remedies(remedy);
-    Some(Finding::new(Cause::IngressBackendMissing, resource, severity, detail).fix(fix))
+    Some(Symptom::new(Cause::IngressBackendMissing, resource, severity, detail).fix(fix))
 }
 
 /// Returns the field that corrects the name or the port of a broken backend.
@@ -191,7 +194,7 @@ struct RouteStats {
 }
 
 /// Finds routes of a gateway that only answer 404 although their path names a running Service.
-fn check_access_logs(index: &Index<'_>) -> Vec<Finding> {
+fn check_access_logs(index: &Index<'_>) -> Vec<Symptom> {
     let mut routes: BTreeMap<(&str, &str), RouteStats> = BTreeMap::new();
     for (container, line) in index.cluster.logs.all_lines() {
         if let Some((segment, status)) = parse_access_log(line) {
@@ -202,7 +205,7 @@ fn check_access_logs(index: &Index<'_>) -> Vec<Finding> {
     }
     let is_failing = |stats: &RouteStats| stats.not_found >= MIN_FAILED_REQUESTS && stats.not_found == stats.total;
     let failing = routes.into_iter().filter(|(_, stats)| is_failing(stats));
-    let findings = failing.filter_map(|((log_namespace, segment), stats)| {
+    let symptoms = failing.filter_map(|((log_namespace, segment), stats)| {
         let segment_letters = letters(segment);
         let mut services = index.cluster.services.in_namespace(log_namespace);
         let service = services.find(|service| letters(name(&service.metadata)).ends_with(&segment_letters))?;
@@ -210,11 +213,11 @@ fn check_access_logs(index: &Index<'_>) -> Vec<Finding> {
         let detail = phrase!("The gateway answers 404 to all requests for {segment}.");
         let requests = phrase!("{} requests with status 404", stats.not_found);
         let evidence = Evidence::signal(service.clone(), requests).named("access log");
-        let finding = Finding::new(Cause::GatewayMisrouted, service, Severity::Medium, detail);
+        let symptom = Symptom::new(Cause::GatewayMisrouted, service, Severity::Medium, detail);
         let fix = Fix::new("Correct the route in the configuration of the gateway.");
-        Some(finding.confidence(0.6).evidence([evidence]).fix(fix))
+        Some(symptom.confidence(0.6).evidence([evidence]).fix(fix))
     });
-    findings.collect()
+    symptoms.collect()
 }
 
 /// Returns the part of the path that names a service, and the status, of a line such as

@@ -16,14 +16,14 @@ use opsdeck_api::{Phrase, phrase};
 pub use self::schedule::next_run;
 use super::{logs, runtime};
 use crate::{
-    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
-    event::{event_evidence, event_message, event_time},
-    index::Index,
-    job::{condition, has_ended, wants_pods},
-    metadata::{self, controller, name, namespace},
-    pod::{ContainerView, containers, failure_reason, newest, not_ready_since, phase, status_evidence},
-    pod_context::PodContext,
-    workload::Workload,
+    facts::{
+        Index, PodContext, Workload,
+        event::{event_evidence, event_message, event_time},
+        job::{condition, has_ended, wants_pods},
+        metadata::{self, controller, name, namespace},
+        pod::{ContainerView, containers, failure_reason, newest, not_ready_since, phase, status_evidence},
+    },
+    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom},
 };
 
 /// A failed Job is reported for this long.
@@ -45,16 +45,16 @@ struct Failure<'a> {
     time: Option<Timestamp>,
 }
 
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
-    let mut findings: Vec<Finding> = failures(index).map(|failure| explain(index, &failure)).collect();
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
+    let mut symptoms: Vec<Symptom> = failures(index).map(|failure| explain(index, &failure)).collect();
     for cron_job in index.cluster.cron_jobs.iter() {
-        findings.extend(schedule::check(index, cron_job).or_else(|| check_deleted_job(index, cron_job)));
+        symptoms.extend(schedule::check(index, cron_job).or_else(|| check_deleted_job(index, cron_job)));
     }
-    findings.extend(sidecars::check(index));
-    findings.extend(unread::check(index));
+    symptoms.extend(sidecars::check(index));
+    symptoms.extend(unread::check(index));
     let workloads = index.workloads.iter();
-    findings.extend(workloads.filter_map(|workload| check_single_pod(index, workload)));
-    findings
+    symptoms.extend(workloads.filter_map(|workload| check_single_pod(index, workload)));
+    symptoms
 }
 
 /// Returns whether the failures of a pod are normal, because its Job will try again.
@@ -139,13 +139,13 @@ fn owner(job: &Job) -> ResourceRef {
     }
 }
 
-fn explain(index: &Index<'_>, failure: &Failure<'_>) -> Finding {
+fn explain(index: &Index<'_>, failure: &Failure<'_>) -> Symptom {
     let job = failure.job;
     let pod = last_failed_pod(index, job);
     let container = pod.as_ref().and_then(|pod| failed_container(pod.pod));
     // At the deadline, the controller stops containers that have not failed.
     let is_late = condition(job, "Failed").is_some_and(|failed| failed.reason.as_deref() == Some("DeadlineExceeded"));
-    let mut finding = match pod.as_ref().zip(container) {
+    let mut symptom = match pod.as_ref().zip(container) {
         Some((pod, container)) if !is_late || container.status.restart_count > 0 || container.is_out_of_memory() => {
             explain_container(pod, &container, &failure.problem, Cause::JobFailed)
         }
@@ -159,30 +159,30 @@ fn explain(index: &Index<'_>, failure: &Failure<'_>) -> Finding {
                 None => "Find the reason, then start the Job again.".into(),
             };
             let fix = Fix::new(advice).describe(&ResourceRef::of(job));
-            Finding::new(Cause::JobFailed, owner(job), Severity::Medium, &failure.problem)
+            Symptom::new(Cause::JobFailed, owner(job), Severity::Medium, &failure.problem)
                 .evidence(pod.as_ref().and_then(|pod| status_evidence(pod.pod)))
                 .evidence(last_log(index, job))
                 .fix(fix)
         }
     };
-    finding.severity = Severity::Medium;
-    let retry = retry(job, &finding);
-    finding.fix = finding.fix.map(|fix| fix.remedies(retry));
+    symptom.severity = Severity::Medium;
+    let retry = retry(job, &symptom);
+    symptom.fix = symptom.fix.map(|fix| fix.remedies(retry));
     let status = failure
         .message
         .map(|message| Evidence::status(ResourceRef::of(job), message).at(failure.time));
-    finding.since(failure.time).evidence(status)
+    symptom.since(failure.time).evidence(status)
 }
 
 /// Runs a Job without an owner again, if it has given up after a failure that can be temporary.
-fn retry(job: &Job, finding: &Finding) -> Option<Remedy> {
-    let can_be_transient = match finding.cause {
+fn retry(job: &Job, symptom: &Symptom) -> Option<Remedy> {
+    let can_be_transient = match symptom.cause {
         Cause::JobFailed => job.status.as_ref()?.failed.unwrap_or(0) <= MAX_FAILED_TRIES,
         cause => matches!(cause, Cause::DatabaseUnreachable | Cause::DatabaseConnectionsExhausted),
     };
     let has_given_up = condition(job, "Failed")?.reason.as_deref() == Some("BackoffLimitExceeded");
     let job = ResourceRef::of(job);
-    (can_be_transient && has_given_up && finding.resource == job && !job.name.contains(RETRY_INFIX))
+    (can_be_transient && has_given_up && symptom.resource == job && !job.name.contains(RETRY_INFIX))
         .then_some(Remedy::RetryJob { job })
 }
 
@@ -192,7 +192,7 @@ fn explain_container(
     container: &ContainerView<'_>,
     problem: &Phrase,
     cause: Cause,
-) -> Finding {
+) -> Symptom {
     let name = &container.status.name;
     let resource = pod.workload.resource.clone();
     let log = logs::deciding_line(pod.index, container);
@@ -204,7 +204,7 @@ fn explain_container(
             Some(_) if resource.kind == "CronJob" => runtime::raise_memory_limit(pod, container),
             _ => Fix::new(phrase!("Raise the memory limit of {name}.")).edit(&resource),
         };
-        return Finding::new(Cause::OutOfMemory, resource, Severity::Medium, detail)
+        return Symptom::new(Cause::OutOfMemory, resource, Severity::Medium, detail)
             .evidence([container.status_evidence("OOMKilled")])
             .evidence(log)
             .fix(fix);
@@ -221,7 +221,7 @@ fn explain_container(
             .as_ref()
             .and_then(|log| logs::fix_for_line(pod, container, &log.text));
         let fix = known.unwrap_or_else(|| Fix::new(advice).command(logs::command(container)));
-        Finding::new(cause, resource, Severity::Medium, detail)
+        Symptom::new(cause, resource, Severity::Medium, detail)
             .evidence(log)
             .fix(fix)
     })
@@ -256,7 +256,7 @@ fn failed_container(pod: &Pod) -> Option<ContainerView<'_>> {
 }
 
 /// Reports a CronJob whose last Job has failed and was deleted, by a TTL or a history limit of 0.
-fn check_deleted_job(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
+fn check_deleted_job(index: &Index<'_>, cron_job: &CronJob) -> Option<Symptom> {
     let resource = ResourceRef::of(cron_job);
     let event = index.event(&resource, "SawCompletedJob")?;
     // "Saw completed job: report-2901, condition: Failed"
@@ -276,9 +276,9 @@ fn check_deleted_job(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
     let fix =
         Fix::new("Keep failed Jobs long enough to check them: see failedJobsHistoryLimit and ttlSecondsAfterFinished.")
             .describe(&resource);
-    let finding = Finding::new(Cause::JobFailed, resource, Severity::Medium, detail);
+    let symptom = Symptom::new(Cause::JobFailed, resource, Severity::Medium, detail);
     Some(
-        finding
+        symptom
             .since(event_time(event))
             .evidence([event_evidence(event)])
             .fix(fix),
@@ -308,10 +308,10 @@ fn failed_single_pod<'a>(index: &Index<'_>, workload: &Workload<'a>) -> Option<(
     Some((pod, failed_container(pod)?))
 }
 
-fn check_single_pod<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Finding> {
+fn check_single_pod<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Symptom> {
     let (pod, container) = failed_single_pod(index, workload)?;
     let context = PodContext { index, workload, pod };
-    let mut finding = explain_container(&context, &container, &"The pod failed.".into(), Cause::PodFailed);
-    finding.severity = Severity::Medium;
-    Some(finding.since(not_ready_since(pod)))
+    let mut symptom = explain_container(&context, &container, &"The pod failed.".into(), Cause::PodFailed);
+    symptom.severity = Severity::Medium;
+    Some(symptom.since(not_ready_since(pod)))
 }

@@ -1,63 +1,48 @@
 //! Causes that applications report in their logs.
 
 mod advice;
-pub(super) mod bare;
-mod built_in;
 mod databases;
-mod deciding;
 mod files;
-mod lines;
 mod listeners;
-mod matcher;
-mod messages;
 mod named;
 mod network;
-mod pattern;
-mod pattern_file;
 mod peers;
 mod remedies;
 mod repeated;
 mod rights;
-mod sampled;
 mod sidecars;
 mod state;
-mod team;
 mod variables;
 
 use opsdeck_api::{Phrase, phrase};
 
 pub(crate) use self::{
     advice::template,
-    built_in::{cause, remedy},
-    databases::{is_database, is_error_of_database},
+    databases::{is_database, is_error_of_database, is_store},
     files::hidden_file,
-    lines::{is_usage, split_time, without_colors},
     listeners::{Listening, listening, logged_ports},
-    messages::Messages,
     named::explain_missing_objects,
     peers::explain_missing_peer,
     remedies::fix_for_line,
     repeated::{check, connection_errors},
-    sampled::{
-        continues_error, ends_service, error_text, error_weight, is_fatal_to_requests, is_incidental, names_exception,
-        team_error,
-    },
 };
-pub use self::{built_in::log_translations, messages::matching_message_ids, team::LogRules};
-use self::{
-    built_in::{is_connection_error, is_known},
-    deciding::Weight,
-    lines::{Level, is_stack_frame, readable},
-    pattern::{Blame, Pattern},
-};
-use super::{hosts, services};
+use super::services;
 use crate::{
-    Cause, Command, Evidence, Finding, Fix, ResourceRef, Verb,
-    index::Index,
-    pod::{ContainerView, containers},
-    pod_context::PodContext,
-    sources::is_output,
-    workload::Workload,
+    facts::{
+        Index, PodContext, Workload,
+        pod::{ContainerView, containers},
+        sources::is_output,
+    },
+    logs::{
+        LogRules,
+        built_in::{is_connection_error, is_known, remedy},
+        deciding::{self, Weight},
+        lines::{self, Level, is_stack_frame, readable, split_time},
+        pattern::{Blame, Pattern},
+        sampled::is_about_database,
+        servers::has_address,
+    },
+    model::{Cause, Command, Evidence, Fix, ResourceRef, Symptom, Verb},
 };
 
 /// An error of a running container is over if so many other lines follow.
@@ -194,15 +179,9 @@ pub(crate) fn remedy_for_output(container: &ContainerView<'_>, output: &str) -> 
     Some(Fix::new(remedy(output)?).command(command(container)))
 }
 
-/// Returns whether an error tells that a host cannot be resolved, reached or trusted, or names
-/// another known cause.
-pub(crate) fn names_cause(error: &str) -> bool {
-    cause(error).is_some() || is_connection_error(error)
-}
-
 /// Explains a problem of a container by the last known error of its latest run. `problem` is a
 /// sentence.
-pub(crate) fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, problem: &Phrase) -> Option<Finding> {
+pub(crate) fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, problem: &Phrase) -> Option<Symptom> {
     explain_run(pod, container, Run::latest(container), problem)
 }
 
@@ -212,7 +191,7 @@ pub(crate) fn explain_run(
     container: &ContainerView<'_>,
     run: Run,
     problem: &Phrase,
-) -> Option<Finding> {
+) -> Option<Symptom> {
     let paths = volume_paths(pod.workload, container);
     let sources = [log(pod.index, container, run), termination_message(container, run)];
     sources.iter().find_map(|lines| {
@@ -228,7 +207,7 @@ pub(crate) fn explain_line(
     container: &ContainerView<'_>,
     line: &str,
     problem: &Phrase,
-) -> Option<Finding> {
+) -> Option<Symptom> {
     let named = pod
         .index
         .cluster
@@ -245,31 +224,31 @@ fn explain_cause(
     line: &str,
     context: &str,
     problem: &Phrase,
-) -> Finding {
+) -> Symptom {
     let paths = volume_paths(pod.workload, container);
     // Only the address is taken from other lines. They can mention any other error.
-    let lacks_address = cause == Cause::DatabaseUnreachable && !hosts::has_address(line);
+    let lacks_address = cause == Cause::DatabaseUnreachable && !has_address(line);
     let error: &str = if lacks_address {
         &format!("{line}{context}")
     } else {
         line
     };
     let (reason, fix) = advice::advise(pod, container, pattern, error);
-    let mut finding = pod.finding(cause, phrase!("{problem} {reason} {}", pod.workload.replicas()));
+    let mut symptom = pod.symptom(cause, phrase!("{problem} {reason} {}", pod.workload.replicas()));
     if pattern.blames != Blame::Client
         && let Some(database) = databases::find(pod, line)
-        && database.resource != finding.resource
+        && database.resource != symptom.resource
         && (pattern.blames == Blame::Database || database.desired <= 1)
     {
-        let detail = phrase!("{reason} {} reports it in its log.", finding.resource);
-        finding = Finding::new(cause, database.resource.clone(), finding.severity, detail)
-            .since(finding.since)
-            .affects([finding.resource]);
+        let detail = phrase!("{reason} {} reports it in its log.", symptom.resource);
+        symptom = Symptom::new(cause, database.resource.clone(), symptom.severity, detail)
+            .since(symptom.since)
+            .affects([symptom.resource]);
     }
     if let Some(title) = &pattern.title {
-        finding = finding.titled(title);
+        symptom = symptom.titled(title);
     }
-    finding.link.clone_from(&pattern.link);
+    symptom.link.clone_from(&pattern.link);
     // The error can be in any field of a JSON object.
     let (_, text) = split_time(line);
     let rules = &pod.index.cluster.log_rules;
@@ -277,19 +256,19 @@ fn explain_cause(
         Some(readable(text)).filter(|short| rules.cause(short, &paths).is_some_and(|(named, _)| named == cause));
     let text = short.unwrap_or_else(|| text.to_owned()) + context;
     let evidence = quote(container, line, &text);
-    let mut finding = finding.evidence([evidence]).fix(fix);
+    let mut symptom = symptom.evidence([evidence]).fix(fix);
     if !pattern.is_of_team() {
-        services::explain_address(pod, &mut finding);
+        services::explain_address(pod, &mut symptom);
     }
     if cause == Cause::DatabaseUnreachable {
         // The address of the database can be in a Secret.
         let neighbors = pod.index.workloads_in(&pod.workload.resource.namespace);
         let databases = neighbors.filter(|workload| is_database(workload));
-        finding
+        symptom
             .consequence_of
             .extend(databases.map(|database| database.resource.clone()));
     }
-    finding
+    symptom
 }
 
 /// Returns the cause, the pattern and the position of the last known error.
@@ -325,16 +304,6 @@ fn known_error<'r>(
     let of_database = || errors.find(|((cause, other), _)| is_about_database(*cause) && !other.is_of_pool());
     let reason = pattern.is_of_pool().then(of_database);
     Some(reason.flatten().unwrap_or(last))
-}
-
-fn is_about_database(cause: Cause) -> bool {
-    matches!(
-        cause,
-        Cause::DatabaseAuthenticationFailed
-            | Cause::DatabaseConnectionsExhausted
-            | Cause::DatabaseReadOnly
-            | Cause::DatabaseUnreachable
-    )
 }
 
 /// Returns the paths at which volumes are mounted.

@@ -2,15 +2,17 @@
 
 use opsdeck_api::phrase;
 use opsdeck_fields::FieldPath;
+use opsdeck_resources::built_in::Json;
 use serde_json::{Value, json};
 
-use super::patch;
+use super::{patch, storage};
 use crate::{
-    Remedy, ResourceRef,
-    metadata::name,
-    pod_context::PodContext,
-    spelling::{is_misspelling, is_typo},
-    workload::Workload,
+    facts::{PodContext, Workload, metadata::name},
+    model::{
+        Remedy, ResourceRef,
+        remedy::written_fields,
+        spelling::{is_misspelling, is_typo},
+    },
 };
 
 const CLAIM: &str = "PersistentVolumeClaim";
@@ -38,7 +40,12 @@ struct Uses {
 impl Uses {
     fn of(workload: &Workload<'_>, kind: &str, object: &str) -> Self {
         let mut uses = Self::default();
-        uses.collect(&json!(workload.template)["spec"], "", kind, object);
+        uses.collect(
+            &workload.template.map_or(Value::Null, Json::to_value)["spec"],
+            "",
+            kind,
+            object,
+        );
         uses
     }
 
@@ -73,7 +80,7 @@ pub(super) fn of_object(pod: &PodContext<'_, '_>, missing: &ResourceRef) -> Vec<
     let is_used = |right: &str| {
         index.workloads_in(place).any(|other| {
             // The claims of a StatefulSet are only in its pods.
-            let mut claims = other.pods.iter().flat_map(|pod| super::storage::claim_names(pod));
+            let mut claims = other.pods.iter().flat_map(|pod| storage::claim_names(pod));
             let is_mounted = kind == CLAIM && other.resource != pod.workload.resource && claims.any(|it| it == right);
             is_mounted || !Uses::of(other, kind, right).names.is_empty()
         })
@@ -98,7 +105,7 @@ pub(super) fn of_key(pod: &PodContext<'_, '_>, object: &ResourceRef, wrong: &str
         .flat_map(|it| it.managed_fields.iter().flatten());
     let written = Vec::from_iter(managers.filter_map(|entry| match &entry.fields_v1.as_ref()?.0 {
         Value::String(text) => serde_json::from_str(text).ok(),
-        fields => Some(crate::written_fields(fields).clone()),
+        fields => Some(written_fields(fields).clone()),
     }));
     let fields = written
         .iter()

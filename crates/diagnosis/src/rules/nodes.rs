@@ -6,23 +6,23 @@ mod plugin;
 mod sandbox;
 
 use k8s_openapi::api::core::v1::{Node, NodeCondition, Pod};
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 
 pub(super) use self::{
     common::join_common_faults, cordon::blame_cordoned_node, plugin::blame_network_plugin,
     sandbox::check as check_sandbox,
 };
-use super::{dns, hosts, logs};
+use super::{dns, logs, waiting};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
-    index::Index,
-    metadata::{created, name, namespace},
-    node::{MAX_REMOVAL_TIME, NO_NETWORK, START_TIME, condition, is_being_removed, is_cordoned, is_ready},
-    pod::{containers, is_active, is_ready as is_pod_ready, node_name, not_ready_since},
-    pod_context::{PodContext, needs_check},
-    rank::is_root_cause,
-    waiting,
-    workload::Workload,
+    facts::{
+        Index, PodContext, Workload,
+        metadata::{created, name, namespace},
+        node::{MAX_REMOVAL_TIME, NO_NETWORK, START_TIME, condition, is_being_removed, is_cordoned, is_ready},
+        pod::{containers, is_active, is_ready as is_pod_ready, node_name, not_ready_since},
+        pod_context::needs_check,
+    },
+    graph::hosts,
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb, symptom::MIN_CONFIDENCE},
 };
 
 /// Conditions for which True is bad. Other types can come from add-ons, with any meaning.
@@ -68,14 +68,14 @@ const RESTART_RUNTIME: &str = "Restart the container runtime of the node, for ex
 const FREE_DISK: &str = "Remove large files and unused images from the node, or enlarge its disk.";
 const CHECK_NETWORK: &str = "Check the pod of the network plugin on the node.";
 
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let nodes = index.cluster.nodes.iter();
-    let mut findings: Vec<Finding> = nodes.filter_map(|node| check_node(index, node)).collect();
-    findings.extend(check_kube_proxy(index));
-    findings
+    let mut symptoms: Vec<Symptom> = nodes.filter_map(|node| check_node(index, node)).collect();
+    symptoms.extend(check_kube_proxy(index));
+    symptoms
 }
 
-fn check_node(index: &Index<'_>, node: &Node) -> Option<Finding> {
+fn check_node(index: &Index<'_>, node: &Node) -> Option<Symptom> {
     if is_being_removed(node) {
         return check_removal(index, node);
     }
@@ -140,7 +140,7 @@ fn check_node(index: &Index<'_>, node: &Node) -> Option<Finding> {
         false => Severity::High,
     };
     Some(
-        Finding::new(cause, ResourceRef::of(node), severity, detail)
+        Symptom::new(cause, ResourceRef::of(node), severity, detail)
             .since(condition.last_transition_time.as_ref().map(|time| time.0))
             .evidence([evidence(node, condition)])
             .affects(affected)
@@ -158,22 +158,22 @@ fn is_service_lost(index: &Index<'_>, affected: &[ResourceRef]) -> bool {
 }
 
 /// Reports problems of a node that still runs pods.
-fn check_agents(node: &Node) -> Option<Finding> {
+fn check_agents(node: &Node) -> Option<Symptom> {
     AGENT_PROBLEMS.iter().find_map(|(type_, status, cause)| {
         let condition = condition(node, type_).filter(|condition| condition.status == *status)?;
         let message = condition.message.as_deref().unwrap_or_default();
         let detail = phrase!("An agent on the node reports the condition {type_}={status}.");
         let resource = ResourceRef::of(node);
         let fix = Fix::new("Drain the node, then restart or replace it.").describe(&resource);
-        let finding = Finding::new(*cause, resource, Severity::Medium, detail)
+        let symptom = Symptom::new(*cause, resource, Severity::Medium, detail)
             .since(condition.last_transition_time.as_ref().map(|time| time.0))
             .evidence([Evidence::status(ResourceRef::of(node), message)]);
-        Some(finding.fix(fix))
+        Some(symptom.fix(fix))
     })
 }
 
 /// Reports a node that has stopped while it was removed, and that does not leave the cluster.
-fn check_removal(index: &Index<'_>, node: &Node) -> Option<Finding> {
+fn check_removal(index: &Index<'_>, node: &Node) -> Option<Symptom> {
     let ready = condition(node, "Ready").filter(|ready| ready.status != "True")?;
     let affected: Vec<ResourceRef> = workloads_on(index, node).collect();
     let applications = affected.iter().filter(|workload| !belongs_to_node(workload));
@@ -199,9 +199,9 @@ fn check_removal(index: &Index<'_>, node: &Node) -> Option<Finding> {
             "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute",
         ]));
     let severity = worst.unwrap_or(Severity::Medium);
-    let finding = Finding::new(not_ready_cause(ready), ResourceRef::of(node), severity, detail);
+    let symptom = Symptom::new(not_ready_cause(ready), ResourceRef::of(node), severity, detail);
     Some(
-        finding
+        symptom
             .since(since)
             .evidence([evidence(node, ready)])
             .affects(affected)
@@ -211,7 +211,7 @@ fn check_removal(index: &Index<'_>, node: &Node) -> Option<Finding> {
 
 /// Returns whether a workload is a DaemonSet or a single pod, which stay on a drained node.
 fn belongs_to_node(workload: &ResourceRef) -> bool {
-    matches!(workload.kind.as_str(), "DaemonSet" | "Pod")
+    WorkloadKind::runs_per_node(&workload.kind) || workload.kind == "Pod"
 }
 
 fn evidence(node: &Node, condition: &NodeCondition) -> Evidence {
@@ -248,7 +248,7 @@ fn workloads_on<'i>(index: &'i Index<'_>, node: &'i Node) -> impl Iterator<Item 
 /// Finds nodes where kube-proxy does not run.
 ///
 /// Clusters without kube-proxy are fine, because some network plugins replace it.
-fn check_kube_proxy(index: &Index<'_>) -> Vec<Finding> {
+fn check_kube_proxy(index: &Index<'_>) -> Vec<Symptom> {
     let workloads = index.workloads_in("kube-system");
     let pods = workloads.flat_map(|workload| workload.pods.iter().map(move |pod| (workload, *pod)));
     let broken = pods.filter(|(_, pod)| is_active(pod) && !is_pod_ready(pod));
@@ -265,7 +265,7 @@ fn check_kube_proxy(index: &Index<'_>) -> Vec<Finding> {
                 .as_ref()
                 .and_then(|line| logs::fix_for_line(&context, &container, &line.text));
             let fix = known.unwrap_or_else(|| Fix::new("Correct the configuration of kube-proxy.").command(logs));
-            let finding = Finding::new(
+            let symptom = Symptom::new(
                 Cause::KubeProxyUnavailable,
                 ResourceRef::of(node),
                 Severity::High,
@@ -275,24 +275,24 @@ fn check_kube_proxy(index: &Index<'_>) -> Vec<Finding> {
             .evidence(line)
             .affects([workload.resource.clone()])
             .fix(fix);
-            Some(finding.consequence_of([workload.resource.clone()]))
+            Some(symptom.consequence_of([workload.resource.clone()]))
         })
         .collect()
 }
 
 /// Makes kube-proxy the cause of workloads that get no connection, and fail only where it does.
-pub(super) fn blame_kube_proxy(index: &Index<'_>, findings: &mut [Finding]) {
-    // With less confidence, the finding is a guess from the errors of clients.
-    let broken = findings
+pub(super) fn blame_kube_proxy(index: &Index<'_>, symptoms: &mut [Symptom]) {
+    // With less confidence, the symptom is a guess from the errors of clients.
+    let broken = symptoms
         .iter()
-        .filter(|finding| finding.cause == Cause::KubeProxyUnavailable && finding.confidence > Finding::MIN_CONFIDENCE);
-    let nodes: Vec<ResourceRef> = broken.map(|finding| finding.resource.clone()).collect();
+        .filter(|symptom| symptom.cause == Cause::KubeProxyUnavailable && symptom.confidence > MIN_CONFIDENCE);
+    let nodes: Vec<ResourceRef> = broken.map(|symptom| symptom.resource.clone()).collect();
     if nodes.is_empty() {
         return;
     }
-    for finding in findings.iter_mut().filter(|finding| !is_root_cause(finding.cause)) {
+    for symptom in symptoms.iter_mut().filter(|symptom| !symptom.cause.is_root()) {
         let is_cut_off = |workload: &&Workload<'_>| {
-            let mut quotes = finding.evidence.iter().filter(|quote| quote.is_from_log());
+            let mut quotes = symptom.evidence.iter().filter(|quote| quote.is_from_log());
             quotes.any(|quote| {
                 let target = hosts::look_up(index, workload, &quote.text);
                 // kube-proxy serves only the addresses of Services.
@@ -300,7 +300,7 @@ pub(super) fn blame_kube_proxy(index: &Index<'_>, findings: &mut [Finding]) {
                 !is_direct && (dns::is_unanswered(&quote.text) || quote.text.contains("no route"))
             })
         };
-        let Some(workload) = index.workload(&finding.resource).filter(is_cut_off) else {
+        let Some(workload) = index.workload(&symptom.resource).filter(is_cut_off) else {
             continue;
         };
         let failing = workload.pods.iter().filter(|pod| needs_check(index, pod));
@@ -310,7 +310,7 @@ pub(super) fn blame_kube_proxy(index: &Index<'_>, findings: &mut [Finding]) {
                 .find(|node| node_name(pod) == Some(node.name.as_str()))
                 .cloned()
         });
-        finding
+        symptom
             .consequence_of
             .extend(causes.collect::<Option<Vec<_>>>().unwrap_or_default());
     }

@@ -1,11 +1,13 @@
 //! Remedies that set fields of a pod template.
 
 use k8s_openapi::api::core::v1::{Container, PodSpec};
-use opsdeck_api::{Phrase, phrase};
-use opsdeck_fields::WorkloadKind;
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use serde_json::Value;
 
-use crate::{Remedy, changes::earlier_specs, index::Index, workload::Workload};
+use crate::{
+    facts::{Index, Workload, revisions::earlier_specs},
+    model::Remedy,
+};
 
 /// A path in the specification of a pod, and its new value. Null removes the field.
 pub(super) type Field = (String, Value);

@@ -3,19 +3,20 @@
 use std::{cmp::Reverse, collections::BTreeSet, iter::repeat};
 
 use k8s_openapi::api::core::v1::Pod;
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 
 use super::{configuration, explanation::list, images, jobs, logs, nodes, probes, runtime, scheduling, storage, twins};
 use crate::{
-    ContainerRef, Finding, Severity,
-    index::Index,
-    metadata::name,
-    pod::{ContainerView, containers, is_finished, is_ready, node_name},
-    pod_context::{PodContext, needs_check},
-    workload::Workload,
+    facts::{
+        Index, PodContext, Workload,
+        metadata::name,
+        pod::{ContainerView, containers, is_finished, is_ready, node_name},
+        pod_context::needs_check,
+    },
+    model::{ContainerRef, Severity, Symptom},
 };
 
-type Rule = fn(&PodContext<'_, '_>) -> Option<Finding>;
+type Rule = fn(&PodContext<'_, '_>) -> Option<Symptom>;
 
 /// The rules for pods that do not start. The first one that finds a cause wins, so specific causes
 /// come first.
@@ -33,44 +34,46 @@ const RUN_RULES: &[Rule] = &[runtime::check, probes::check];
 /// The rules for pods that their node has stopped or refused.
 const FAILURE_RULES: &[Rule] = &[runtime::check_eviction, scheduling::check_refusal];
 
-/// Returns one finding for each workload with unhealthy pods.
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
-    let findings = index.workloads.iter().filter_map(|workload| {
+/// Returns one symptom for each workload with unhealthy pods.
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
+    let symptoms = index.workloads.iter().filter_map(|workload| {
         let pods = unhealthy_pods(index, workload);
-        let finding = pods
+        let symptom = pods
             .iter()
             .find_map(|&pod| check_pod(&PodContext { index, workload, pod }))?;
-        Some(name_nodes(workload, &pods, finding))
+        Some(name_nodes(workload, &pods, symptom))
     });
-    findings.collect()
+    symptoms.collect()
 }
 
 /// Adds the nodes on which a workload fails, if the same template works on others.
-fn name_nodes(workload: &Workload<'_>, unhealthy: &[&Pod], mut finding: Finding) -> Finding {
+fn name_nodes(workload: &Workload<'_>, unhealthy: &[&Pod], mut symptom: Symptom) -> Symptom {
     let is_twin_elsewhere = |failing: &Pod, other: &Pod| {
         is_ready(other) && other.metadata.labels == failing.metadata.labels && node_name(other) != node_name(failing)
     };
     let works_elsewhere = |failing: &&Pod| workload.pods.iter().any(|other| is_twin_elsewhere(failing, other));
-    let is_of_nodes = workload.resource.kind == "DaemonSet" || unhealthy.first().is_some_and(works_elsewhere);
-    if !is_of_nodes || workload.ready == 0 || finding.resource != workload.resource {
-        return finding;
+    let is_of_nodes =
+        WorkloadKind::runs_per_node(&workload.resource.kind) || unhealthy.first().is_some_and(works_elsewhere);
+    if !is_of_nodes || workload.ready == 0 || symptom.resource != workload.resource {
+        return symptom;
     }
     let unready = unhealthy.iter().filter(|pod| !is_ready(pod) && !is_finished(pod));
     let nodes: BTreeSet<&str> = unready.filter_map(|pod| node_name(pod)).collect();
-    if nodes.iter().any(|node| !finding.detail.contains(*node)) {
-        finding.detail = phrase!("{} It fails only on {}.", finding.detail, list(nodes));
+    let named = symptom.detail.values();
+    if nodes.iter().any(|node| !named.iter().any(|value| value.contains(node))) {
+        symptom.detail = phrase!("{} It fails only on {}.", symptom.detail, list(nodes));
     }
-    finding
+    symptom
 }
 
-fn check_pod(pod: &PodContext<'_, '_>) -> Option<Finding> {
+fn check_pod(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let apply = |rules: &[Rule]| rules.iter().find_map(|rule| rule(pod));
     if is_finished(pod.pod) {
         return apply(FAILURE_RULES);
     }
     apply(START_RULES).or_else(|| {
-        let finding = apply(RUN_RULES).filter(|_| !jobs::has_tries(pod))?;
-        Some(twins::compare(pod, logs::explain_missing_peer(pod, finding)))
+        let symptom = apply(RUN_RULES).filter(|_| !jobs::has_tries(pod))?;
+        Some(twins::compare(pod, logs::explain_missing_peer(pod, symptom)))
     })
 }
 

@@ -3,7 +3,7 @@
 mod edits;
 mod failure;
 mod mistakes;
-pub(super) mod spec;
+pub(crate) mod spec;
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Event, Probe};
@@ -16,14 +16,16 @@ use self::{
 use super::{
     logs::{self, Run},
     patch,
+    waiting::START_TIME,
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
-    event::{event_message, event_time, first_time},
-    metadata::{name, namespace},
-    pod::{ContainerView, condition, finished_at, gate_evidence, is_ready, not_ready_since, run_time},
-    pod_context::PodContext,
-    waiting::START_TIME,
+    facts::{
+        PodContext,
+        event::{event_message, event_time, first_time},
+        metadata::{name, namespace},
+        pod::{ContainerView, condition, finished_at, gate_evidence, is_ready, not_ready_since, run_time},
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
 };
 
 /// A longer initial delay of a readiness probe is a mistake.
@@ -44,7 +46,7 @@ const LIKELY: f32 = 0.7;
 pub(crate) const UNCERTAIN: f32 = 0.5;
 
 /// Finds the probe that has stopped a container.
-pub(crate) fn check_restarts(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Finding> {
+pub(crate) fn check_restarts(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Symptom> {
     let ended = container.terminated()?;
     let kind = [ProbeKind::Startup, ProbeKind::Liveness]
         .into_iter()
@@ -71,7 +73,7 @@ pub(crate) fn check_restarts(pod: &PodContext<'_, '_>, container: &ContainerView
         mistake,
         run: Run::Ended,
     };
-    Some(failure.finding(&pod.workload.replicas()))
+    Some(failure.symptom(&pod.workload.replicas()))
 }
 
 fn probe<'a>(container: &ContainerView<'a>, kind: ProbeKind) -> Option<&'a Probe> {
@@ -130,7 +132,7 @@ fn ends_at_deadline(
 }
 
 /// Finds the reason why a running container is not ready.
-pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     // Jobs do not serve, so they need not be ready.
     if is_ready(pod.pod) || pod.workload.is_batch() {
         return None;
@@ -143,7 +145,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     unready.find_map(|container| check_container(pod, container))
 }
 
-fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Option<Finding> {
+fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Option<Symptom> {
     let started = container.started_at();
     let age = started.map_or(SignedDuration::MAX, |started| pod.index.age(started));
     let failure = present_failure(pod, container);
@@ -152,11 +154,11 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
         return None;
     }
     let describe = |impact: &Phrase| match &failure {
-        Some(failure) => failure.finding(impact),
+        Some(failure) => failure.symptom(impact),
         None => not_ready(pod, &container, age, impact),
     };
-    let finding = describe(&pod.workload.replicas());
-    let is_uncertain = finding.confidence <= UNCERTAIN;
+    let symptom = describe(&pod.workload.replicas());
+    let is_uncertain = symptom.confidence <= UNCERTAIN;
     let since = not_ready_since(pod.pod);
     let unready_time = since.map_or(age, |time| pod.index.age(time).min(age));
     let min_time = if is_uncertain {
@@ -168,7 +170,7 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
         return None;
     }
     let was_ready = since.zip(started).is_some_and(|(since, started)| since > started);
-    let may_start = !was_ready && age < START_TIME && finding.confidence < CERTAIN;
+    let may_start = !was_ready && age < START_TIME && symptom.confidence < CERTAIN;
     // During a rollout, the old pods serve until the new ones are ready.
     if may_start && is_uncertain && pod.workload.ready >= pod.workload.desired {
         return None;
@@ -178,15 +180,15 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
         return Some(by_log);
     }
     // Init containers migrate or copy data. That can take minutes.
-    if may_start && finding.cause == Cause::InitContainerFailed {
+    if may_start && symptom.cause == Cause::InitContainerFailed {
         return None;
     }
     if may_start && (is_uncertain || age < MIN_UNCERTAIN_TIME) {
-        let severity = finding.severity.min(Severity::Medium);
-        let finding = describe(&"It may still be starting.".into());
-        return Some(Finding { severity, ..finding });
+        let severity = symptom.severity.min(Severity::Medium);
+        let symptom = describe(&"It may still be starting.".into());
+        return Some(Symptom { severity, ..symptom });
     }
-    Some(finding)
+    Some(symptom)
 }
 
 /// Returns the failing probe of a running container that explains most.
@@ -231,7 +233,7 @@ fn has_time_to_start(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ag
 }
 
 /// Finds pods whose containers are ready, but not a condition that another controller sets.
-fn check_readiness_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
+fn check_readiness_gates(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let ready = condition(pod.pod, "Ready")?;
     let since = ready.last_transition_time.as_ref().map(|time| time.0);
     // A load balancer needs a few minutes to find new pods healthy.
@@ -246,10 +248,10 @@ fn check_readiness_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
         pod.workload.replicas()
     );
     let command = Verb::Describe.with(&["-n", namespace(&pod.pod.metadata), "pod", name(&pod.pod.metadata)]);
-    let finding = pod.finding(Cause::ProbeFailed, detail);
+    let symptom = pod.symptom(Cause::ProbeFailed, detail);
     let fix = Fix::new("Check the controller that sets this condition, for example that of the load balancer.");
     Some(
-        finding
+        symptom
             .evidence(gate_evidence(pod.pod))
             .evidence([Evidence::status(ResourceRef::of(pod.pod), message)])
             .fix(fix.command(command)),
@@ -298,7 +300,7 @@ fn last_failure<'a>(
 }
 
 /// Explains why a container is not ready although no probe has failed yet.
-fn not_ready(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, age: SignedDuration, impact: &Phrase) -> Finding {
+fn not_ready(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, age: SignedDuration, impact: &Phrase) -> Symptom {
     let name = &container.status.name;
     let delay = probe(container, ProbeKind::Readiness).map_or(SignedDuration::ZERO, delay);
     if age < delay {
@@ -316,8 +318,8 @@ fn not_ready(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, age: Signe
             "readiness probe",
             format!("initialDelaySeconds: {seconds}"),
         );
-        let finding = pod.finding(Cause::ReadinessProbeTiming, detail);
-        return finding.confidence(CERTAIN).evidence([setting]).fix(fix);
+        let symptom = pod.symptom(Cause::ReadinessProbeTiming, detail);
+        return symptom.confidence(CERTAIN).evidence([setting]).fix(fix);
     }
     let is_sidecar = container.spec.is_some_and(|spec| spec.restart_policy.is_some());
     let (cause, problem) = if container.is_init && !is_sidecar {
@@ -331,7 +333,7 @@ fn not_ready(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, age: Signe
     };
     let quote = logs::deciding_quote(pod.index, container, Run::Current);
     let has_error = quote.as_ref().is_some_and(|quote| quote.is_error);
-    pod.finding(cause, phrase!("{problem} {impact}"))
+    pod.symptom(cause, phrase!("{problem} {impact}"))
         .confidence(UNCERTAIN)
         .evidence(quote.map(|quote| quote.evidence))
         .fix(correct_application(pod, container, Run::Current, has_error))

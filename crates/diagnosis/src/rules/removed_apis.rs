@@ -4,7 +4,7 @@
 
 use opsdeck_api::{Phrase, phrase};
 
-use super::explanation::{between, contains_any};
+use crate::model::text::{between, contains_any};
 
 /// The API version, the release that removed it, and its kinds. Specific rows come first.
 const REMOVED: &[(&str, &str, &str)] = &[

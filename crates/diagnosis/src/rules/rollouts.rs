@@ -4,22 +4,23 @@ mod dependents;
 mod unobserved;
 
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Event};
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 
 use self::dependents::Dependents;
 use super::fallback::{self, Shortfall};
 use crate::{
-    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
-    event::{event_evidence, event_time},
-    index::Index,
-    metadata::{controller, name},
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        event::{event_evidence, event_time},
+        metadata::{controller, name},
+    },
+    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom},
 };
 
 /// Starts of the names of namespaces where a cloud provider or OpenShift sets the replicas.
 const MANAGED_NAMESPACES: &[&str] = &["gke-managed-", "gmp-", "openshift-"];
 
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let deployments = index.cluster.deployments.iter();
     deployments
         .filter_map(|deployment| check_progress(index, deployment))
@@ -27,20 +28,20 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
         .collect()
 }
 
-/// Reports the workloads without replicas. The findings of other rules can tell who needs them.
+/// Reports the workloads without replicas. The symptoms of other rules can tell who needs them.
 pub(crate) fn check_stopped<'i, 'a>(
     index: &'i Index<'a>,
     workloads: impl IntoIterator<Item = &'i Workload<'a>>,
-    findings: &'i [Finding],
-) -> Vec<Finding> {
-    let dependents = Dependents::new(index, findings);
+    symptoms: &'i [Symptom],
+) -> Vec<Symptom> {
+    let dependents = Dependents::new(index, symptoms);
     workloads
         .into_iter()
         .filter_map(|workload| check_scale(index, workload, &dependents))
         .collect()
 }
 
-fn check_progress(index: &Index<'_>, deployment: &Deployment) -> Option<Finding> {
+fn check_progress(index: &Index<'_>, deployment: &Deployment) -> Option<Symptom> {
     let conditions = deployment.status.as_ref()?.conditions.as_deref()?;
     let progress = conditions
         .iter()
@@ -64,7 +65,7 @@ fn check_progress(index: &Index<'_>, deployment: &Deployment) -> Option<Finding>
     let message = progress.message.as_deref().unwrap_or_default();
     let fix = Fix::new("Find out why the new pods are not ready.").describe(&resource);
     Some(
-        Finding::new(Cause::RolloutStuck, resource, workload.severity(), detail)
+        Symptom::new(Cause::RolloutStuck, resource, workload.severity(), detail)
             .since(progress.last_transition_time.as_ref().map(|time| time.0))
             .evidence(quotes.unwrap_or_default())
             .evidence([Evidence::status(ResourceRef::of(deployment), message)])
@@ -77,8 +78,8 @@ fn check_scale<'i, 'a>(
     index: &Index<'a>,
     workload: &'i Workload<'a>,
     dependents: &Dependents<'i, 'a>,
-) -> Option<Finding> {
-    let can_scale = matches!(workload.resource.kind.as_str(), "Deployment" | "StatefulSet");
+) -> Option<Symptom> {
+    let can_scale = WorkloadKind::is_scalable(&workload.resource.kind);
     let is_managed = MANAGED_NAMESPACES
         .iter()
         .any(|start| workload.resource.namespace.starts_with(start));
@@ -115,7 +116,7 @@ fn check_scale<'i, 'a>(
         replicas,
     }]);
     Some(
-        Finding::new(Cause::ScaledToZero, resource, severity, detail)
+        Symptom::new(Cause::ScaledToZero, resource, severity, detail)
             .since(event.and_then(event_time))
             .evidence(event.map(event_evidence))
             .fix(fix),
@@ -140,8 +141,10 @@ fn stopped_ordinals(index: &Index<'_>, resource: &ResourceRef) -> Option<u32> {
         let mut events = index.events("Pod", &resource.namespace, &pod).iter();
         events.any(|event| event.reason.as_deref() == Some("Killing") && index.is_recent(event))
     };
-    let last = (0..).take_while(was_stopped).last();
-    last.filter(|_| resource.kind == "StatefulSet").map(|last| last + 1)
+    if !WorkloadKind::has_ordinals(&resource.kind) {
+        return None;
+    }
+    (0..).take_while(was_stopped).last().map(|last| last + 1)
 }
 
 /// Returns the event of the last change of the replicas, if its message has the given start. Only

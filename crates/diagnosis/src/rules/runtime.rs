@@ -18,12 +18,15 @@ use super::{
     probes, services,
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, SourceState,
-    changes::first_failure,
-    event::event_evidence,
-    pod::{ContainerView, containers, finished_at, is_ready, ready_since, run_time},
-    pod_context::{MAX_SLOW_LOOP_RUN, PodContext, restarted_recently},
-    waiting::after,
+    facts::{
+        PodContext, SourceState,
+        crash_loop::first_failure,
+        event::event_evidence,
+        pod::{ContainerView, containers, finished_at, is_ready, ready_since, run_time},
+        pod_context::{MAX_SLOW_LOOP_RUN, restarted_recently},
+    },
+    logs::{built_in, lines::is_usage},
+    model::{Cause, Evidence, Fix, ResourceRef, Symptom, time::after},
 };
 
 /// After so many restarts, the length of the last run does not predict that of the next one.
@@ -37,31 +40,31 @@ pub(crate) const MAX_BACK_OFF: SignedDuration = SignedDuration::from_mins(6);
 /// The reason of a container whose postStart hook has failed, until its back-off begins.
 const HOOK_ERROR: &str = "PostStartHookError";
 
-pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let container = pod.containers().find(|container| is_failing(pod, container))?;
     let ended = container.terminated();
-    let mut finding = if container.is_out_of_memory() {
+    let mut symptom = if container.is_out_of_memory() {
         memory::out_of_memory(pod, &container)
     } else {
         crash(pod, &container)
     };
     if is_ready(pod.pod) {
-        finding.since = ended.and_then(finished_at);
+        symptom.since = ended.and_then(finished_at);
     }
     let pods = pod.workload.pods.iter();
     let replicas = pods.clone().flat_map(|pod| containers(pod));
     let failing =
         replicas.filter(|other| other.status.name == container.status.name && restarted_recently(pod.index, other));
-    finding.first_failure = failing.filter_map(|other| first_failure(pod.index, &other)).min();
+    symptom.first_failure = failing.filter_map(|other| first_failure(pod.index, &other)).min();
     if is_ready(pod.pod) && pod.workload.has_all_replicas() {
-        finding.serving_since = pods.filter_map(|pod| ready_since(pod)).max();
+        symptom.serving_since = pods.filter_map(|pod| ready_since(pod)).max();
     }
     // A pod in a loop is ready for moments, while its workload has no replica that serves.
     if pod.workload.ready == 0 {
-        finding.severity = finding.severity.max(pod.workload.severity());
+        symptom.severity = symptom.severity.max(pod.workload.severity());
     }
-    let is_pending = retry_time(pod, &container, &finding).is_some_and(|time| pod.index.now < time);
-    (!is_pending).then_some(finding)
+    let is_pending = retry_time(pod, &container, &symptom).is_some_and(|time| pod.index.now < time);
+    (!is_pending).then_some(symptom)
 }
 
 /// Returns the time by which a container must run again, if the reason for its crash is over.
@@ -129,7 +132,7 @@ fn has_recovered(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ended:
 
 /// Returns the end of the back-off of a container that failed for lack of a workload, if that
 /// workload has become ready since then.
-fn retry_time(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, crash: &Finding) -> Option<Timestamp> {
+fn retry_time(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, crash: &Symptom) -> Option<Timestamp> {
     let failed = finished_at(container.terminated()?)?;
     let needed = crash.consequence_of.iter();
     let mut needed = needed.filter_map(|resource| pod.index.workload(resource));
@@ -140,14 +143,14 @@ fn retry_time(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, crash: &F
     is_repaired.then(|| after(failed, MAX_BACK_OFF))
 }
 
-fn crash(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Finding {
+fn crash(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Symptom {
     let problem = describe_end(container);
     let shared_port = shared_port(pod, container);
     let by_log = logs::explain_run(pod, container, Run::Ended, &problem)
-        .filter(|finding| finding.cause != Cause::PortConflict || shared_port.is_none());
+        .filter(|symptom| symptom.cause != Cause::PortConflict || shared_port.is_none());
     // An application that waits for its database does not answer its probes either.
     let by_probe = probes::check_restarts(pod, container)
-        .filter(|finding| by_log.is_none() || finding.confidence > probes::UNCERTAIN);
+        .filter(|symptom| by_log.is_none() || symptom.confidence > probes::UNCERTAIN);
     by_probe
         .or(by_log)
         .unwrap_or_else(|| explain_exit(pod, container, problem, shared_port))
@@ -159,7 +162,7 @@ fn explain_exit(
     container: &ContainerView<'_>,
     problem: Phrase,
     shared_port: Option<(&str, i32)>,
-) -> Finding {
+) -> Symptom {
     let quote = logs::deciding_quote(pod.index, container, Run::Ended);
     let has_error = quote.as_ref().is_some_and(|quote| quote.is_error);
     let hook = pod.event(&["FailedPostStartHook"]);
@@ -173,7 +176,7 @@ fn explain_exit(
         Cause::ApplicationCrash
     };
     let exit_code = container.terminated().map(|ended| ended.exit_code);
-    let remedy = quote.as_ref().and_then(|quote| logs::remedy(&quote.evidence.text));
+    let remedy = quote.as_ref().and_then(|quote| built_in::remedy(&quote.evidence.text));
     let mut title = None;
     let (cause, reason, fix) = match (shared_port, exit_code) {
         (Some((other, port)), _) => (
@@ -211,7 +214,7 @@ fn explain_exit(
             "Often, this means too little memory.".into(),
             raise_memory_limit(pod, container),
         ),
-        _ if quote.as_ref().is_some_and(|quote| logs::is_usage(&quote.evidence.text)) => (
+        _ if quote.as_ref().is_some_and(|quote| is_usage(&quote.evidence.text)) => (
             general,
             Phrase::default(),
             logs::fix_for_error(pod, container, Run::Ended),
@@ -233,16 +236,16 @@ fn explain_exit(
     };
     let sentences = [problem, reason, pod.workload.replicas()];
     let sentences: Vec<_> = sentences.into_iter().filter(|sentence| !sentence.is_empty()).collect();
-    let mut finding = pod
-        .finding(cause, Phrase::join(sentences, " "))
+    let mut symptom = pod
+        .symptom(cause, Phrase::join(sentences, " "))
         .evidence(hook.map(event_evidence).or(hook_status))
         .evidence(quote.map(|quote| quote.evidence))
         .fix(fix);
     if let Some(title) = title {
-        finding = finding.titled(title);
+        symptom = symptom.titled(title);
     }
-    services::explain_address(pod, &mut finding);
-    finding.evidence(end_evidence(container))
+    services::explain_address(pod, &mut symptom);
+    symptom.evidence(end_evidence(container))
 }
 
 /// Returns the fix for an error that no rule knows.

@@ -24,19 +24,21 @@ use self::{
     message::{Filter, Reason},
 };
 use super::{
-    explanation::{Explanation, between, edit_workload, inspect_pod},
+    explanation::{Explanation, edit_workload, inspect_pod},
     storage,
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
-    event::{event_evidence, event_message},
-    metadata::namespace,
-    node::is_cordoned,
-    pod::{condition, node_name, scheduler_name},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        event::{event_evidence, event_message},
+        metadata::namespace,
+        node::is_cordoned,
+        pod::{condition, node_name, scheduler_name},
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb, text::between},
 };
 
-pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     if let Some(node) = node_name(pod.pod) {
         return refusal::check_node_name(pod, node);
     }
@@ -45,12 +47,12 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
         return None;
     }
     let since = scheduled.and_then(|condition| condition.last_transition_time.as_ref());
-    let mut finding = unreported::check_gates(pod).or_else(|| match scheduler_message(pod) {
+    let mut symptom = unreported::check_gates(pod).or_else(|| match scheduler_message(pod) {
         Some(evidence) => Some(explain_message(pod, evidence)),
         None => unreported::check(pod),
     })?;
-    finding.since = since.map(|time| time.0).or(finding.since);
-    Some(finding)
+    symptom.since = since.map(|time| time.0).or(symptom.since);
+    Some(symptom)
 }
 
 /// Returns the latest answer of the scheduler about a pod.
@@ -66,13 +68,13 @@ fn scheduler_message(pod: &PodContext<'_, '_>) -> Option<Evidence> {
     })
 }
 
-fn explain_message(pod: &PodContext<'_, '_>, message: Evidence) -> Finding {
+fn explain_message(pod: &PodContext<'_, '_>, message: Evidence) -> Symptom {
     let reasons = message::reasons(&message.text);
     let concerns_claim = |reason: &Reason<'_>| matches!(reason.filter, Filter::Claim | Filter::FreeVolume);
     if reasons.iter().any(concerns_claim)
-        && let Some(finding) = storage::check_claims(pod, &message.text)
+        && let Some(symptom) = storage::check_claims(pod, &message.text)
     {
-        return finding.evidence([message]);
+        return symptom.evidence([message]);
     }
     let blocking = blocking_reason(&reasons);
     let explanation = match blocking {
@@ -80,26 +82,26 @@ fn explain_message(pod: &PodContext<'_, '_>, message: Evidence) -> Finding {
         None => explain_exclusion(pod, &reasons),
     };
     let lacks_room = is_shortage(explanation.cause);
-    let mut finding = autoscaler::report(pod, explanation, message.clone());
+    let mut symptom = autoscaler::report(pod, explanation, message.clone());
     // The decision of an autoscaler tells more than the plugin.
     let device = blocking.and_then(|reason| capacity::missing_device(pod, &reason));
-    if let Some(resource) = device.filter(|_| finding.evidence.len() == 1) {
-        device_plugin::explain(pod, resource, &mut finding);
+    if let Some(resource) = device.filter(|_| symptom.evidence.len() == 1) {
+        device_plugin::explain(pod, resource, &mut symptom);
     }
     // A reason without nodes concerns the pod, and stays when a failed node comes back.
     if blocking.is_none_or(|reason| reason.nodes > 0) {
-        finding.consequence_of.extend(failed_nodes(pod));
+        symptom.consequence_of.extend(failed_nodes(pod));
     }
     match blocking.map(|reason| reason.filter) {
-        Some(Filter::Claim) => finding.consequence_of = storage::claims(pod).collect(),
-        Some(Filter::HostPorts) => finding.affected.extend(neighbors::load_balancer(pod.pod)),
+        Some(Filter::Claim) => symptom.consequence_of = storage::claims(pod).collect(),
+        Some(Filter::HostPorts) => symptom.affected.extend(neighbors::load_balancer(pod.pod)),
         _ => {}
     }
     // Many clusters start more Jobs than can run at the same time.
     if pod.workload.is_batch() && lacks_room {
-        finding.severity = finding.severity.min(Severity::Medium);
+        symptom.severity = symptom.severity.min(Severity::Medium);
     }
-    finding
+    symptom
 }
 
 /// Returns the reason that keeps the pod from the nodes that it could use otherwise.

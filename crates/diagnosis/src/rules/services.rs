@@ -10,10 +10,7 @@ mod selectors;
 
 use std::cmp::Reverse;
 
-use k8s_openapi::{
-    api::core::v1::{Container, PodSpec, Service, ServicePort},
-    apimachinery::pkg::util::intstr::IntOrString,
-};
+use k8s_openapi::api::core::v1::{Container, PodSpec, Service};
 
 pub(crate) use self::{
     balancers::check_sync,
@@ -23,21 +20,23 @@ pub(crate) use self::{
     resolvers::use_cluster_dns,
 };
 use crate::{
-    Finding, ResourceRef, Severity, claims,
-    graph::Relation,
-    index::Index,
-    metadata::controller,
-    selection::{Labels, key, selector},
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        metadata::controller,
+        selection::{Labels, key, selector},
+        service::{is_headless, offered_ports},
+    },
+    graph::{Relation, claims},
+    model::{ResourceRef, Severity, Symptom},
 };
 
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let clients = clients::by_service(index);
     let services = index.cluster.services.iter();
     // Controllers correct the Services that they own.
     let services =
         services.filter(|service| !index.is_new(&service.metadata) && controller(&service.metadata).is_none());
-    let mut findings: Vec<Finding> = services
+    let mut symptoms: Vec<Symptom> = services
         .filter_map(|service| {
             let clients = clients.get(&key(service)).map(Vec::as_slice).unwrap_or_default();
             let is_needed = || {
@@ -46,18 +45,18 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
                 routes.any(|route| route.namespace.is_empty())
                     || claims::are_enough(clients.iter().map(|it| &it.workload.resource), &resource)
             };
-            let finding = check_service(index, service, is_needed)?;
-            Some(finding.affects(clients.iter().map(|client| client.workload.resource.clone())))
+            let symptom = check_service(index, service, is_needed)?;
+            Some(symptom.affects(clients.iter().map(|client| client.workload.resource.clone())))
         })
         .collect();
     let balancers = index.cluster.services.iter();
-    findings.extend(balancers.filter_map(|service| balancers::check(index, service)));
-    findings.extend(clients::check(index, &clients));
-    findings.extend(policies::check(index, &clients));
-    findings
+    symptoms.extend(balancers.filter_map(|service| balancers::check(index, service)));
+    symptoms.extend(clients::check(index, &clients));
+    symptoms.extend(policies::check(index, &clients));
+    symptoms
 }
 
-fn check_service(index: &Index<'_>, service: &Service, is_needed: impl Fn() -> bool) -> Option<Finding> {
+fn check_service(index: &Index<'_>, service: &Service, is_needed: impl Fn() -> bool) -> Option<Symptom> {
     let selector = selector(service)?;
     let selected: Vec<_> = index.selected_by(service).collect();
     if selected.is_empty() {
@@ -67,45 +66,17 @@ fn check_service(index: &Index<'_>, service: &Service, is_needed: impl Fn() -> b
         return None;
     }
     let problems = offered_ports(service).filter_map(|port| ports::check(index, service, port, &selected));
-    let problems: Vec<Finding> = problems.collect();
+    let problems: Vec<Symptom> = problems.collect();
     let works_partly = problems.len() < offered_ports(service).count();
-    let mut finding = problems.into_iter().min_by_key(|finding| Reverse(finding.severity))?;
+    let mut symptom = problems.into_iter().min_by_key(|symptom| Reverse(symptom.severity))?;
     if works_partly {
-        finding.severity = Severity::Medium;
+        symptom.severity = Severity::Medium;
     }
-    Some(finding)
-}
-
-/// Returns whether clients connect to the pods or to another host, without a port of the Service.
-pub(crate) fn is_headless(service: &Service) -> bool {
-    let spec = service.spec.as_ref();
-    spec.is_some_and(|spec| spec.cluster_ip.as_deref() == Some("None") || spec.type_.as_deref() == Some("ExternalName"))
-}
-
-pub(crate) fn offered_ports(service: &Service) -> impl Iterator<Item = &ServicePort> {
-    service.spec.iter().flat_map(|spec| spec.ports.iter().flatten())
+    Some(symptom)
 }
 
 pub(crate) fn containers(spec: &PodSpec) -> impl Iterator<Item = &Container> {
     spec.containers.iter().chain(spec.init_containers.iter().flatten())
-}
-
-/// Returns the number of the port to which a Service sends, or None for a name.
-pub(crate) fn target_number(port: &ServicePort) -> Option<i32> {
-    match &port.target_port {
-        Some(IntOrString::Int(number)) => Some(*number),
-        Some(IntOrString::String(_)) => None,
-        None => Some(port.port),
-    }
-}
-
-/// Returns the port to which a Service sends, also if it names a port of one of the containers.
-pub(crate) fn target_in<'c>(port: &ServicePort, containers: impl IntoIterator<Item = &'c Container>) -> Option<i32> {
-    let Some(IntOrString::String(name)) = &port.target_port else {
-        return target_number(port);
-    };
-    let mut declared = containers.into_iter().flat_map(|it| it.ports.iter().flatten());
-    Some(declared.find(|it| it.name.as_ref() == Some(name))?.container_port)
 }
 
 /// Returns the labels of the pods that a workload creates.

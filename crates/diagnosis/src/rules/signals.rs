@@ -1,14 +1,14 @@
 //! Workloads whose pods are ready, while their requests fail or are slow.
 //!
-//! `symptoms` compares the signals of each workload with the time before, `origins` follows the
-//! calls to the workload where the symptoms begin, and `report` writes the finding.
+//! `deviations` compares the signals of each workload with the time before, `origins` follows the
+//! calls to the workload where the deviations begin, and `report` writes the symptom.
 
 mod callees;
+mod deviations;
 mod origins;
 mod report;
 mod shift;
 mod steady;
-mod symptoms;
 mod usage;
 
 use std::collections::BTreeSet;
@@ -17,74 +17,76 @@ use jiff::Timestamp;
 use opsdeck_api::phrase;
 
 use self::{
+    deviations::{Level, RETRANSMITS},
     origins::{Origin, Trace},
-    symptoms::{Level, RETRANSMITS},
 };
+use super::settle;
 use crate::{
-    Cause, Evidence, Finding, Fix, MAX_SIGNAL_AGE, ResourceRef, SIGNAL_WINDOW, Severity, Signal,
-    index::Index,
-    pod::{containers, node_name},
-    settle,
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        pod::{containers, node_name},
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Signal, Symptom},
+    signals::{MAX_SIGNAL_AGE, SIGNAL_WINDOW},
 };
 
 /// File systems keep the last few percent for root.
 const FULL_VOLUME: f64 = 0.98;
 
-/// Adds the findings from signals. Symptoms that another finding explains are added to that one.
-pub(super) fn add(index: &Index<'_>, findings: &mut Vec<Finding>) {
-    findings.extend(full_volumes(index));
+/// Adds the symptoms from signals. Deviations that another symptom explains are added to that one.
+pub(super) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
+    symptoms.extend(full_volumes(index));
     let trace = Trace::new(index);
     let mut origins = trace.origins();
     // A timeout in a log names only the first callee, and signals can lead further.
-    let is_timeout = |finding: &Finding| finding.cause == Cause::NetworkLatency;
+    let is_timeout = |symptom: &Symptom| symptom.cause == Cause::NetworkLatency;
     origins.retain(|origin| {
         !joins_known_problem(
             &trace,
             origin,
-            findings.iter_mut().filter(|it| !is_timeout(it)).collect(),
+            symptoms.iter_mut().filter(|it| !is_timeout(it)).collect(),
         )
     });
-    findings.extend(unreliable_node(&trace, &mut origins));
+    symptoms.extend(unreliable_node(&trace, &mut origins));
     let mut origins = trace.merge_unexplained(origins);
     origins.retain(|origin| {
         !joins_known_problem(
             &trace,
             origin,
-            findings.iter_mut().filter(|it| is_timeout(it)).collect(),
+            symptoms.iter_mut().filter(|it| is_timeout(it)).collect(),
         )
     });
-    findings.retain(|it| !is_timeout(it) || origins.iter().all(|origin| !origin.victims.contains(&it.resource)));
-    findings.extend(origins.iter().map(|origin| report::finding(&trace, origin)));
+    symptoms.retain(|it| !is_timeout(it) || origins.iter().all(|origin| !origin.victims.contains(&it.resource)));
+    symptoms.extend(origins.iter().map(|origin| report::symptom(&trace, origin)));
 }
 
-/// Adds the symptoms to a recent problem of their origin, or of something that it calls.
-fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut findings: Vec<&mut Finding>) -> bool {
+/// Adds the deviations to a recent problem of their origin, or of something that it calls.
+fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut symptoms: Vec<&mut Symptom>) -> bool {
     let own = &origin.workload.resource;
     let mut related = trace.index.callees(origin.workload);
     related.extend(origin.workload.services.iter().map(|service| ResourceRef::of(*service)));
-    let explains = |finding: &Finding| {
-        let is_related = finding.resource == *own || related.contains(&finding.resource);
+    let explains = |symptom: &Symptom| {
+        let is_related = symptom.resource == *own || related.contains(&symptom.resource);
         // Not all calls are known, so a workload that stopped serving at that time counts, too.
         let has_stopped = |other: &Workload<'_>| other.ready == 0 && !other.services.is_empty();
         let is_same_start = |since| origin.start.duration_since(since).abs() <= origins::SAME_START;
         let is_concurrent = !origin.is_explained
-            && finding.resource.namespace == own.namespace
-            && trace.index.workload(&finding.resource).is_some_and(has_stopped)
-            && finding.since.is_some_and(is_same_start);
+            && symptom.resource.namespace == own.namespace
+            && trace.index.workload(&symptom.resource).is_some_and(has_stopped)
+            && symptom.since.is_some_and(is_same_start);
         let is_related = is_related || is_concurrent;
         let is_recent = |since| origin.start.duration_since(since) <= SIGNAL_WINDOW;
         // The ranking weighs what a log says about another namespace.
-        let is_foreign = ![own.namespace.as_str(), ""].contains(&finding.resource.namespace.as_str());
-        finding.is_relevant()
-            && (is_related || finding.affected.contains(own))
-            && finding.since.is_none_or(is_recent)
+        let is_foreign = ![own.namespace.as_str(), ""].contains(&symptom.resource.namespace.as_str());
+        symptom.is_relevant()
+            && (is_related || symptom.affected.contains(own))
+            && symptom.since.is_none_or(is_recent)
             && !is_foreign
- && !settle::is_premature(trace.index, finding)
+ && !settle::is_premature(trace.index, symptom)
 // Each write is unread for a moment, also that of a callee.
- && (finding.cause != Cause::ChangeNotObserved || settle::has_settled(trace.index, finding))
+ && (symptom.cause != Cause::ChangeNotObserved || settle::has_settled(trace.index, symptom))
     };
-    let Some(known) = findings
+    let Some(known) = symptoms
         .iter_mut()
         .filter(|it| explains(it))
         .max_by_key(|known| known.severity)
@@ -94,14 +96,14 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut findi
     known.severity = known.severity.max(origin.severity);
     known.is_overdue = true;
     known.affected.extend(origin.victims.iter().chain([own]).cloned());
-    // The people who see the other finding may not be allowed to read these logs.
+    // The people who see the other symptom may not be allowed to read these logs.
     if known.resource.namespace == own.namespace {
         let start = measured_start(trace, origin, known);
         report::add_signals(trace, origin, known);
-        // Each pod of the workload can have such a finding.
+        // Each pod of the workload can have such a symptom.
         let (cause, resource) = (known.cause, known.resource.clone());
-        let is_same = |it: &&mut Finding| it.cause == cause && it.resource == resource;
-        for same in findings.into_iter().filter(is_same) {
+        let is_same = |it: &&mut Symptom| it.cause == cause && it.resource == resource;
+        for same in symptoms.into_iter().filter(is_same) {
             same.since = start.or(same.since);
         }
     }
@@ -109,19 +111,21 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut findi
 }
 
 /// Returns the measured start of an error that ready pods repeat. Their status does not tell it.
-fn measured_start(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, known: &Finding) -> Option<Timestamp> {
+fn measured_start(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, known: &Symptom) -> Option<Timestamp> {
     let workload = trace.index.workload(&known.resource)?;
     let mut all = workload.pods.iter().copied().flat_map(containers);
     let is_steady = workload.has_all_replicas() && all.all(|container| container.status.restart_count == 0);
     let is_from_log = known.signals.is_empty() && known.evidence.first()?.is_from_log();
     let witnesses = origin.victims.iter().chain([&origin.workload.resource]);
-    let mut levels = witnesses.filter_map(|it| trace.symptoms(it)).flat_map(|it| it.levels());
+    let mut levels = witnesses
+        .filter_map(|it| trace.deviations(it))
+        .flat_map(|it| it.levels());
     let has_risen = levels.any(|level| level.has_risen() && level.start == origin.start);
     (is_steady && is_from_log && has_risen).then_some(origin.start)
 }
 
 /// Blames the network of a node if it loses packets, or if it runs several unrelated origins.
-fn unreliable_node(trace: &Trace<'_, '_>, origins: &mut Vec<Origin<'_, '_>>) -> Option<Finding> {
+fn unreliable_node(trace: &Trace<'_, '_>, origins: &mut Vec<Origin<'_, '_>>) -> Option<Symptom> {
     let index = trace.index;
     let is_on = |origin: &Origin<'_, '_>, node: &str| {
         !origin.is_explained && origin.workload.pods.iter().any(|pod| node_name(pod) == Some(node))
@@ -136,7 +140,8 @@ fn unreliable_node(trace: &Trace<'_, '_>, origins: &mut Vec<Origin<'_, '_>>) -> 
         let called = origins.iter().filter(|o| !o.is_explained && !o.victims.is_empty());
         // Errors have likelier common causes than the node, such as an external service.
         let called = called.filter(|origin| {
-            (trace.symptoms(&origin.workload.resource)).is_some_and(|own| own.latency.is_some() && own.error.is_none())
+            (trace.deviations(&origin.workload.resource))
+                .is_some_and(|own| own.latency.is_some() && own.error.is_none())
         });
         let pods = called.clone().flat_map(|origin| &origin.workload.pods);
         let nodes: BTreeSet<&str> = pods.filter_map(|pod| node_name(pod)).collect();
@@ -155,22 +160,22 @@ fn unreliable_node(trace: &Trace<'_, '_>, origins: &mut Vec<Origin<'_, '_>>) -> 
     let fix = Fix::new("Check the network and the load of the node, or move its pods to another one.");
     // A tenant's log must not open a critical incident of a node.
     let severity = on_node.iter().map(|origin| origin.severity).max()?.min(Severity::High);
-    let mut finding = Finding::new(Cause::NodeNetworkDegraded, resource.clone(), severity, detail)
+    let mut symptom = Symptom::new(Cause::NodeNetworkDegraded, resource.clone(), severity, detail)
         .since(on_node.iter().map(|origin| origin.start).min())
         .confidence(if lossy.is_some() { 0.8 } else { 0.6 })
         .evidence(lossy.map(|(_, level)| level.evidence(&resource)))
         .fix(fix.describe(&resource));
-    finding.is_overdue = true;
-    finding.signals.extend(lossy.map(|(_, level)| (resource, level.signal)));
+    symptom.is_overdue = true;
+    symptom.signals.extend(lossy.map(|(_, level)| (resource, level.signal)));
     for origin in &on_node {
         let workloads = origin.victims.iter().chain([&origin.workload.resource]);
-        finding.affected.extend(workloads.cloned());
-        report::add_signals(trace, origin, &mut finding);
+        symptom.affected.extend(workloads.cloned());
+        report::add_signals(trace, origin, &mut symptom);
     }
-    Some(finding)
+    Some(symptom)
 }
 
-fn full_volumes<'i>(index: &'i Index<'_>) -> impl Iterator<Item = Finding> + 'i {
+fn full_volumes<'i>(index: &'i Index<'_>) -> impl Iterator<Item = Symptom> + 'i {
     index.cluster.signals.iter().filter_map(|(claim, signal, series)| {
         let last = series.last().filter(|_| signal == Signal::VolumeUsedRatio)?;
         let full = series.iter().rev().take_while(|point| point.value >= FULL_VOLUME);
@@ -187,12 +192,12 @@ fn full_volumes<'i>(index: &'i Index<'_>) -> impl Iterator<Item = Finding> + 'i 
             false => Severity::Medium,
         };
         let evidence = Evidence::signal(claim.clone(), phrase!("volume usage: {usage}"));
-        let mut finding = Finding::new(Cause::DiskFull, claim.clone(), severity, "The volume is full.")
+        let mut symptom = Symptom::new(Cause::DiskFull, claim.clone(), severity, "The volume is full.")
             .since(Some(since))
             .evidence([evidence])
             .affects(users)
             .fix(Fix::new("Enlarge the claim, or delete data that is no longer needed.").edit(claim));
-        finding.signals.push((claim.clone(), signal));
-        Some(finding)
+        symptom.signals.push((claim.clone(), signal));
+        Some(symptom)
     })
 }

@@ -4,16 +4,16 @@ use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::phrase;
 
 use super::{
-    explanation::contains_any,
     logs::{self, Run},
     probes::UNCERTAIN,
 };
 use crate::{
-    Cause, Finding, Fix, Severity,
-    index::Index,
-    pod::{ContainerView, containers, is_active, is_ready, revision},
-    pod_context::restarted_recently,
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        pod::{ContainerView, containers, is_active, is_ready, revision},
+        pod_context::restarted_recently,
+    },
+    model::{Cause, Fix, Severity, Symptom, text::contains_any},
 };
 
 /// Messages of a replica that waits, in lower case.
@@ -37,16 +37,16 @@ const LEADING: &[&str] = &[
     "is now live",
 ];
 
-/// Hides the findings that only say that the standby replicas of a working leader are not ready.
-pub(crate) fn lower(index: &Index<'_>, findings: &mut [Finding]) {
-    for finding in findings {
-        let names_no_cause = matches!(finding.cause, Cause::UnknownCause | Cause::RolloutStuck)
-            || (finding.cause == Cause::ProbeFailed && finding.confidence <= UNCERTAIN);
-        let workload = index.workload(&finding.resource).filter(|_| names_no_cause);
+/// Hides the symptoms that only say that the standby replicas of a working leader are not ready.
+pub(crate) fn lower(index: &Index<'_>, symptoms: &mut [Symptom]) {
+    for symptom in symptoms {
+        let names_no_cause = matches!(symptom.cause, Cause::UnknownCause | Cause::RolloutStuck)
+            || (symptom.cause == Cause::ProbeFailed && symptom.confidence <= UNCERTAIN);
+        let workload = index.workload(&symptom.resource).filter(|_| names_no_cause);
         if let Some(workload) = workload.filter(|workload| has_only_standbys(index, workload)) {
-            finding.severity = Severity::Low;
-            finding.detail = phrase!("{} The others wait to become the leader.", workload.replicas());
-            finding.fix = Some(Fix::new("Nothing, if only the leader is meant to be ready."));
+            symptom.severity = Severity::Low;
+            symptom.detail = phrase!("{} The others wait to become the leader.", workload.replicas());
+            symptom.fix = Some(Fix::new("Nothing, if only the leader is meant to be ready."));
         }
     }
 }

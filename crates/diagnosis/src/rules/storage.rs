@@ -11,15 +11,18 @@ use k8s_openapi::api::core::v1::{Event, NodeSelectorTerm, PersistentVolume, Pers
 use opsdeck_api::{Phrase, phrase};
 
 pub(crate) use self::{mounts::check_mounts, resizing::check_sizes};
-use super::explanation::{Explanation, contains_any, list};
+use super::{
+    explanation::{Explanation, list},
+    names,
+};
 use crate::{
-    Cause, Finding, Fix, ResourceRef, Severity, Verb,
-    event::event_evidence,
-    index::Index,
-    metadata::{name, namespace, namespaced_name},
-    pod::{self, is_finished, node_name},
-    pod_context::PodContext,
-    workload::Workload,
+    facts::{
+        Index, PodContext, Workload,
+        event::event_evidence,
+        metadata::{name, namespace, namespaced_name},
+        pod::{self, is_finished, node_name},
+    },
+    model::{Cause, Fix, ResourceRef, Severity, Symptom, Verb, text::contains_any},
 };
 
 /// Assumed size of a claim that does not exist.
@@ -45,7 +48,7 @@ pub(super) fn claims<'a>(pod: &PodContext<'_, 'a>) -> impl Iterator<Item = Resou
 
 /// Finds the claim that keeps a pod from being scheduled. `message` is the answer of the scheduler,
 /// or empty.
-pub(super) fn check_claims(pod: &PodContext<'_, '_>, message: &str) -> Option<Finding> {
+pub(super) fn check_claims(pod: &PodContext<'_, '_>, message: &str) -> Option<Symptom> {
     claims(pod).find_map(|resource| {
         let claim = pod.index.claim(&resource.namespace, &resource.name);
         let scheduler_says = |text: &str| message.contains(&format!("\"{}\" {text}", resource.name));
@@ -55,7 +58,7 @@ pub(super) fn check_claims(pod: &PodContext<'_, '_>, message: &str) -> Option<Fi
             && !contains_any(message, &["unbound", "to bind", "binding", "deleted", "non-existent"]);
         let event = claim_event(pod.index, &resource);
         let is_deleted = claim.is_some_and(|claim| claim.metadata.deletion_timestamp.is_some());
-        let mut finding = if claim.is_none() && (is_absent || scheduler_says("not found")) {
+        let mut symptom = if claim.is_none() && (is_absent || scheduler_says("not found")) {
             missing_claim(pod, &resource)
         } else if is_deleted || scheduler_says("is being deleted") {
             deleted_claim(&resource).report(pod)
@@ -66,15 +69,15 @@ pub(super) fn check_claims(pod: &PodContext<'_, '_>, message: &str) -> Option<Fi
             };
             explanation?.report(pod).evidence(event.map(event_evidence))
         };
-        finding.consequence_of.push(resource);
-        Some(finding)
+        symptom.consequence_of.push(resource);
+        Some(symptom)
     })
 }
 
-fn missing_claim(pod: &PodContext<'_, '_>, claim: &ResourceRef) -> Finding {
+fn missing_claim(pod: &PodContext<'_, '_>, claim: &ResourceRef) -> Symptom {
     let ResourceRef { namespace, name, .. } = claim;
     let detail = phrase!("The claim {name} does not exist.");
-    let renames = super::names::of_object(pod, claim);
+    let renames = names::of_object(pod, claim);
     let mut resources = [("persistentvolumeclaims", 1), ("requests.storage", ASSUMED_CLAIM_BYTES)].into_iter();
     if let Some(quota) = resources.find_map(|(resource, needed)| pod.index.exhausted_quota(namespace, resource, needed))
         && renames.is_empty()
@@ -86,7 +89,7 @@ fn missing_claim(pod: &PodContext<'_, '_>, claim: &ResourceRef) -> Finding {
             namespace,
             quota,
         ));
-        return Finding::new(Cause::StorageQuotaExceeded, resource, pod.workload.severity(), detail)
+        return Symptom::new(Cause::StorageQuotaExceeded, resource, pod.workload.severity(), detail)
             .affects([pod.workload.resource.clone()])
             .fix(fix);
     }
@@ -228,7 +231,7 @@ fn holder<'i, 'a>(pod: &PodContext<'i, 'a>, claim: &ResourceRef) -> Option<(&'i 
 }
 
 /// Finds claims without a volume for which no pod waits.
-pub(crate) fn check_unused_claims(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check_unused_claims(index: &Index<'_>) -> Vec<Symptom> {
     let claims = index.cluster.persistent_volume_claims.iter();
     let unbound: Vec<_> = claims
         .filter(|claim| matches!(phase(claim), "Pending" | "Lost"))
@@ -246,17 +249,17 @@ pub(crate) fn check_unused_claims(index: &Index<'_>) -> Vec<Finding> {
         let (namespace, name) = namespaced_name(&claim.metadata);
         !used.contains(&(namespace, name.into()))
     });
-    let findings = unused.filter_map(|claim| {
+    let symptoms = unused.filter_map(|claim| {
         let Explanation { cause, detail, fix } = claim_problem(index, claim, false)?;
         let resource = ResourceRef::of(&**claim);
         let evidence = claim_event(index, &resource).map(event_evidence);
         let created = claim.metadata.creation_timestamp.as_ref().map(|time| time.0);
         // A claim does not tell when it has lost its volume.
         let since = created.filter(|_| phase(claim) == "Pending");
-        let finding = Finding::new(cause, resource, Severity::Medium, detail);
-        Some(finding.since(since).evidence(evidence).fix(fix))
+        let symptom = Symptom::new(cause, resource, Severity::Medium, detail);
+        Some(symptom.since(since).evidence(evidence).fix(fix))
     });
-    findings.collect()
+    symptoms.collect()
 }
 
 fn phase(claim: &PersistentVolumeClaim) -> &str {

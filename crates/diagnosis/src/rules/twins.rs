@@ -5,30 +5,33 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{logs, patch};
 use crate::{
-    Finding,
-    metadata::name,
-    pod::{ContainerView, containers, is_ready, node_name, revision},
-    pod_context::{PodContext, needs_check},
+    facts::{
+        PodContext,
+        metadata::name,
+        pod::{ContainerView, containers, is_ready, node_name, revision},
+        pod_context::needs_check,
+    },
+    model::Symptom,
 };
 
-/// Adds the difference that sets the pod of a finding apart from all of its healthy twins.
-pub(super) fn compare(pod: &PodContext<'_, '_>, mut finding: Finding) -> Finding {
+/// Adds the difference that sets the pod of a symptom apart from all of its healthy twins.
+pub(super) fn compare(pod: &PodContext<'_, '_>, mut symptom: Symptom) -> Symptom {
     let is_twin = |it: &&Pod| is_ready(it) && !needs_check(pod.index, it) && revision(it) == revision(pod.pod);
     let twins: Vec<&Pod> = pod.workload.pods.iter().copied().filter(is_twin).collect();
-    if finding.resource != pod.workload.resource || revision(pod.pod).is_none() {
-        return finding;
+    if symptom.resource != pod.workload.resource || revision(pod.pod).is_none() {
+        return symptom;
     }
-    let difference = moved_tag(pod, &twins, &mut finding)
+    let difference = moved_tag(pod, &twins, &mut symptom)
         .or_else(|| injected_container(pod, &twins))
         .or_else(|| node_software(pod, &twins));
     if let Some(difference) = difference {
-        finding.detail = phrase!("{} {difference}", finding.detail.trim_end());
+        symptom.detail = phrase!("{} {difference}", symptom.detail.trim_end());
     }
-    finding
+    symptom
 }
 
 /// Describes a tag that stands for two images, and advises the one that works.
-fn moved_tag(pod: &PodContext<'_, '_>, twins: &[&Pod], finding: &mut Finding) -> Option<Phrase> {
+fn moved_tag(pod: &PodContext<'_, '_>, twins: &[&Pod], symptom: &mut Symptom) -> Option<Phrase> {
     let failing = pod.containers().find(|it| !it.status.ready)?;
     let template = logs::template(pod, &failing);
     let spec = template.or(failing.spec)?;
@@ -50,7 +53,7 @@ fn moved_tag(pod: &PodContext<'_, '_>, twins: &[&Pod], finding: &mut Finding) ->
         "The tag of {image} has moved: the ready pod {} runs another digest.",
         name(&twin.pod.metadata)
     );
-    if let Some(fix) = finding.fix.as_mut().filter(|fix| !fix.rules_out_rollback) {
+    if let Some(fix) = symptom.fix.as_mut().filter(|fix| !fix.rules_out_rollback) {
         let pinned = format!("{image}@{good}");
         fix.text = phrase!(
             "Pin the image to {pinned}, and keep the ready pods until then. Otherwise: {}",

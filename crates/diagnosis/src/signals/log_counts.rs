@@ -10,8 +10,17 @@ use std::{
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{Point, Retention, Series, Signal, requests::Request, series::quantile};
-use crate::{ContainerRef, LogRules, ResourceRef, rules};
+use super::{Point, Retention, Series, series::quantile};
+use crate::{
+    logs::{
+        LogRules,
+        lines::split_time,
+        requests::Request,
+        sampled::{continues_error, error_text, error_weight, team_error},
+    },
+    model::{ContainerRef, ResourceRef, Signal},
+    signals,
+};
 
 /// The length of an interval in seconds.
 pub(crate) const INTERVAL: i64 = 5;
@@ -151,7 +160,7 @@ impl LogCounts {
     pub fn quoted_error(&self, workload: &ResourceRef, time: Timestamp) -> Option<Series> {
         self.containers(workload).find_map(|(_, counts)| {
             let quoted = counts.patterns.values().filter(|pattern| pattern.time == time);
-            Some(counts.errors(quoted.max_by_key(|pattern| rules::error_weight(&pattern.example))?))
+            Some(counts.errors(quoted.max_by_key(|pattern| error_weight(&pattern.example))?))
         })
     }
 
@@ -172,7 +181,7 @@ impl LogCounts {
     /// Removes the counts that are no longer needed.
     pub fn prune(&mut self, retention: &Retention) {
         let delay = if self.0.len() > MANY_WORKLOADS { PRUNE_DELAY } else { 0 };
-        let due = retention.now.as_second() - super::SIGNAL_WINDOW.as_secs() - delay;
+        let due = retention.now.as_second() - signals::SIGNAL_WINDOW.as_secs() - delay;
         self.0.retain(|workload, containers| {
             let keeps = retention.of(workload);
             let keeps_interval = |start: &i64| keeps(time_of(*start));
@@ -257,17 +266,17 @@ impl ContainerCounts {
         // A map that grows at its end has half-empty nodes, and a collected one has full ones.
         self.intervals = std::mem::take(&mut self.intervals).into_iter().collect();
         let mut durations = BTreeMap::<i64, Vec<f64>>::new();
-        for (time, text) in log.lines().map(rules::split_time) {
+        for (time, text) in log.lines().map(split_time) {
             let Some(time) = time.filter(|time| covered.contains(time)) else {
                 continue;
             };
             let request = Request::of(text);
             // Most lines of a busy log are such requests, and the search for an error is slow.
             let has_succeeded = request.status.is_some_and(|status| status < 400);
-            let (rule, message) = rules::team_error(log_rules, text).unzip();
-            let error = message.or_else(|| if has_succeeded { None } else { rules::error_text(text) });
+            let (rule, message) = team_error(log_rules, text).unzip();
+            let error = message.or_else(|| if has_succeeded { None } else { error_text(text) });
             let interval = self.intervals.entry(interval_of(time)).or_default();
-            let is_work = !request.is_probe && (request.status.is_some() || !rules::continues_error(text));
+            let is_work = !request.is_probe && (request.status.is_some() || !continues_error(text));
             interval.lines += u32::from(error.is_none() && is_work);
             interval.arrivals += u32::from(request.is_arrival);
             interval.requests += u32::from(request.status.is_some());

@@ -7,7 +7,7 @@ use crate::{
 use opsdeck_diagnosis::{Cause, Finding, Severity};
 
 /// Builds a Deployment with one pod, and its Service. `uses` is the value of a variable.
-fn application(name: &str, uses: &str, status: &str) -> String {
+pub(crate) fn application(name: &str, uses: &str, status: &str) -> String {
     let ready = status.contains("ready: true");
     let condition = if ready { "True" } else { "False" };
     format!(

@@ -2,7 +2,10 @@
 
 use opsdeck_api::{Phrase, phrase};
 
-use crate::{Fix, ResourceRef, Verb, address::is_similar, index::Index, metadata::name};
+use crate::{
+    facts::{Index, address::is_similar, metadata::name},
+    model::{Fix, ResourceRef, Verb},
+};
 
 /// Returns the detail and the fix for the error of a workload.
 pub(super) fn explain(index: &Index<'_>, resource: &ResourceRef, message: &str) -> (Phrase, Fix) {

@@ -3,13 +3,9 @@
 use k8s_openapi::api::core::v1::Container;
 
 use crate::{
-    Remedy,
-    changes::last_write,
-    index::Index,
-    metadata::created,
-    quantity,
-    rules::{explanation::between, patch, services::containers},
-    workload::Workload,
+    facts::{Index, Workload, managers::last_write, metadata::created},
+    model::{Remedy, quantity, text::between},
+    rules::{patch, services::containers},
 };
 
 /// A resource with its unit, and the request and the limit of a container whose use is not known.

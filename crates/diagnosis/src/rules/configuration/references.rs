@@ -6,12 +6,14 @@ use k8s_openapi::api::core::v1::{EnvVarSource, PodSpec, Volume};
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Finding, Fix, ResourceRef, Verb,
-    address::is_similar,
-    metadata::{name, namespace},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        address::is_similar,
+        metadata::{name, namespace},
+    },
+    model::{Cause, Fix, ResourceRef, Symptom, Verb, text::between},
     rules::{
-        explanation::{Explanation, between, edit_workload, list},
+        explanation::{Explanation, edit_workload, list},
         names,
     },
 };
@@ -58,9 +60,9 @@ impl Kind {
 }
 
 /// Reports the missing object or key that a message of the kubelet names.
-pub(super) fn check(pod: &PodContext<'_, '_>, message: &str) -> Option<Finding> {
+pub(super) fn check(pod: &PodContext<'_, '_>, message: &str) -> Option<Symptom> {
     let (explanation, object) = missing_object(pod, message).or_else(|| missing_key(pod, message))?;
-    // A controller that should write the object can have a finding of its own.
+    // A controller that should write the object can have a symptom of its own.
     Some(explanation.report(pod).consequence_of(object))
 }
 

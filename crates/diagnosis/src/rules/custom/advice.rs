@@ -5,14 +5,13 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{default_severity, objects::Object};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
-    dynamic::{Level, Problem, Product},
-    index::Index,
-    rules::{
-        dns, hosts,
-        logs::{self, Messages},
-        removed_apis,
+    facts::{
+        Index,
+        dynamic::{Level, Problem, Product},
     },
+    logs::{built_in, messages::Messages, servers::unresolved_name},
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
+    rules::{dns, removed_apis},
 };
 
 /// The texts for the problems of a kind.
@@ -143,12 +142,12 @@ fn general_advice(level: Level) -> Advice {
     }
 }
 
-pub(super) fn finding(
+pub(super) fn symptom(
     index: &Index<'_>,
     object: &Object<'_>,
     problem: &Problem,
     mut evidence: Vec<Evidence>,
-) -> Finding {
+) -> Symptom {
     let resource = object.resource();
     let product = Product::of(object.object);
     let general = general_advice(problem.level);
@@ -160,7 +159,7 @@ pub(super) fn finding(
     let known = evidence.iter().enumerate().find_map(|(position, quote)| {
         let mut tables = messages.into_iter().chain([Messages::ControllerConnections]);
         let text = tables.find_map(|table| table.advice(&quote.text));
-        Some((position, text.or_else(|| logs::remedy(&quote.text))?))
+        Some((position, text.or_else(|| built_in::remedy(&quote.text))?))
     });
     // For an unknown kind, a later quote can be about something else, such as a backup.
     let known = known.filter(|(position, _)| *position == 0 || product.is_some());
@@ -185,16 +184,15 @@ pub(super) fn finding(
     }
     // Without a time, a change cannot be told from one that was made a moment ago.
     let is_uncertain = problem.level == Level::Unobserved && problem.since.is_none();
-    let finding = Finding::new(cause, resource, severity, detail)
+    let symptom = Symptom::new(cause, resource, severity, detail)
         .evidence(evidence)
         .fix(fix);
-    if is_uncertain { finding.confidence(0.4) } else { finding }
+    if is_uncertain { symptom.confidence(0.4) } else { symptom }
 }
 
 /// Returns the advice for a controller that cannot resolve the short name of a Service.
 fn qualify_host(index: &Index<'_>, resource: &ResourceRef, error: &str) -> Option<Phrase> {
-    let host =
-        hosts::unresolved_name(error).filter(|_| error.contains("no such host") && !dns::is_unanswered(error))?;
+    let host = unresolved_name(error).filter(|_| error.contains("no such host") && !dns::is_unanswered(error))?;
     let namespace = &resource.namespace;
     index.service(namespace, &host)?;
     Some(phrase!(

@@ -6,10 +6,12 @@ use foldhash::HashMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 
 use crate::{
-    DynamicObject, ResourceRef,
-    dynamic::{Links, Problem, Summary},
-    index::Index,
-    metadata::{ObjectKey, controller, name, namespace},
+    facts::{
+        Index,
+        dynamic::{DynamicObject, Links, Problem, Summary},
+        metadata::{ObjectKey, controller, name, namespace},
+    },
+    model::ResourceRef,
 };
 
 /// An object with its summary.

@@ -12,9 +12,11 @@ use super::{
     since,
 };
 use crate::{
-    Cause, Finding, Fix, ResourceRef, Severity,
-    dynamic::{Health, Level, Problem},
-    index::Index,
+    facts::{
+        Index,
+        dynamic::{Health, Level, Problem},
+    },
+    model::{Cause, Fix, ResourceRef, Severity, Symptom},
 };
 
 /// A failure that nothing has followed for this long is history.
@@ -24,7 +26,7 @@ const MAX_LEAD_TIME: SignedDuration = SignedDuration::from_hours(1);
 /// The longest chain is CertificateRequest, Order and Challenge. Owners can also form a cycle.
 const MAX_DEPTH: usize = 3;
 
-pub(super) fn check(index: &Index<'_>, objects: &Objects<'_>) -> Vec<Finding> {
+pub(super) fn check(index: &Index<'_>, objects: &Objects<'_>) -> Vec<Symptom> {
     if !objects.has_problems() {
         return Vec::new();
     }
@@ -86,7 +88,7 @@ fn is_reported_by_owner(objects: &Objects<'_>, run: &Object<'_>) -> bool {
     is_of_rollout || objects.has_failing_owner(run)
 }
 
-fn check_run(index: &Index<'_>, objects: &Objects<'_>, run: &Object<'_>) -> Option<Finding> {
+fn check_run(index: &Index<'_>, objects: &Objects<'_>, run: &Object<'_>) -> Option<Symptom> {
     let problem = run.problem()?;
     let ended = problem.since.or_else(|| run.object.created());
     let severity = if !is_waiting(problem) && ended.is_some_and(|ended| index.age(ended) > MAX_AGE) {
@@ -95,7 +97,7 @@ fn check_run(index: &Index<'_>, objects: &Objects<'_>, run: &Object<'_>) -> Opti
         default_severity(problem)
     };
     let (kind, namespace, name) = run.key();
-    // The finding stays the same while one run after the other fails.
+    // The symptom stays the same while one run after the other fails.
     let resource = match owner(&run.object.metadata) {
         Some(owner) => ResourceRef::of_owner(owner, namespace),
         None => run.resource(),
@@ -107,12 +109,12 @@ fn check_run(index: &Index<'_>, objects: &Objects<'_>, run: &Object<'_>) -> Opti
     };
     let detail = phrase!("The {kind} {name} {state:tr}, and no later one has succeeded.");
     let fix = Fix::new(fix).describe(&run.resource());
-    let mut finding = Finding::new(cause, resource, severity, detail)
+    let mut symptom = Symptom::new(cause, resource, severity, detail)
         .since(since(index, run, problem))
         .evidence(evidence(index, objects, run, problem))
         .affects([run.resource()]);
-    finding.consequence_of = objects.explanations(index, run);
-    Some(finding.fix(fix))
+    symptom.consequence_of = objects.explanations(index, run);
+    Some(symptom.fix(fix))
 }
 
 /// Follows the latest runs that an object owns, and returns the last one with a message.

@@ -5,18 +5,20 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::shortfall::{Shortfall, Subject, controller_events};
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef,
-    event::{event_evidence, event_time, is_warning},
-    index::Index,
-    metadata::name,
-    pod::{containers, gate_evidence, newest, node_name, status_evidence, unmet_condition},
-    pod_context::PodContext,
-    rules::logs,
-    waiting::{present_warnings, waits_with_error},
-    workload::Workload,
+    facts::{
+        Index, PodContext, Workload,
+        event::{event_evidence, event_time, is_warning},
+        metadata::name,
+        pod::{containers, gate_evidence, newest, node_name, status_evidence, unmet_condition},
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Symptom},
+    rules::{
+        logs,
+        waiting::{present_warnings, waits_with_error},
+    },
 };
 
-pub(super) fn finding<'a>(index: &Index<'a>, workload: &Workload<'a>, shortfall: &Shortfall<'a>) -> Finding {
+pub(super) fn symptom<'a>(index: &Index<'a>, workload: &Workload<'a>, shortfall: &Shortfall<'a>) -> Symptom {
     let evidence = evidence(index, workload, shortfall);
     let (cause, advice) = match shortfall.subject {
         Subject::RejectedPod(_) => (
@@ -39,7 +41,7 @@ pub(super) fn finding<'a>(index: &Index<'a>, workload: &Workload<'a>, shortfall:
         Subject::RecreatedPod(_) | Subject::MissingPods => workload.resource.clone(),
     };
     let detail = phrase!("{} {}", describe(index, shortfall.subject), workload.replicas());
-    Finding::new(cause, workload.resource.clone(), workload.severity(), detail.trim_end())
+    Symptom::new(cause, workload.resource.clone(), workload.severity(), detail.trim_end())
         .since(shortfall.since)
         .evidence(evidence)
         .fix(Fix::new(advice).describe(&object))

@@ -5,21 +5,24 @@ use k8s_openapi::api::{
     batch::v1::Job,
     core::v1::{Event, Pod},
 };
+use opsdeck_api::WorkloadKind;
 
 use crate::{
-    ResourceRef,
-    event::{event_time, first_time},
-    index::Index,
-    job::awaits_first_pod,
-    metadata::name,
-    pod::{
-        condition, containers, failure_reason, is_active, is_finished, is_ready, is_working, newest, not_ready_since,
-        ready_since,
+    facts::{
+        Index, PodContext, Workload,
+        event::{event_time, first_time},
+        job::awaits_first_pod,
+        metadata::name,
+        pod::{
+            condition, containers, failure_reason, is_active, is_finished, is_ready, is_working, newest,
+            not_ready_since, ready_since,
+        },
     },
-    pod_context::PodContext,
-    rules::jobs,
-    waiting::{self, START_TIME, after},
-    workload::Workload,
+    model::{ResourceRef, time::after},
+    rules::{
+        jobs,
+        waiting::{self, START_TIME},
+    },
 };
 
 /// Reasons of pods that their node has stopped. Their replacements can run.
@@ -191,7 +194,10 @@ fn last_activity(index: &Index<'_>, workload: &Workload<'_>) -> Option<Timestamp
 
 /// Returns when the last pod of a StatefulSet was stopped. For a moment, it has no replacement.
 fn last_stop(index: &Index<'_>, workload: &Workload<'_>) -> Option<Timestamp> {
-    let resource = Some(&workload.resource).filter(|resource| resource.kind == "StatefulSet")?;
+    let resource = &workload.resource;
+    if !WorkloadKind::has_ordinals(&resource.kind) {
+        return None;
+    }
     let stops = (0..workload.desired.min(MAX_ORDINAL)).filter_map(|ordinal| {
         let pod = ResourceRef::new("Pod", &resource.namespace, &format!("{}-{ordinal}", resource.name));
         event_time(index.event(&pod, "Killing")?)

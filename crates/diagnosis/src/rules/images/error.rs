@@ -1,6 +1,6 @@
 //! Reads the pull errors of containerd, CRI-O and Docker.
 
-use crate::rules::logs::Messages;
+use crate::logs::messages::Messages;
 
 /// The reason why a pull fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]

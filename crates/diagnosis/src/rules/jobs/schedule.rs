@@ -6,10 +6,11 @@ use k8s_openapi::api::batch::v1::{CronJob, CronJobSpec};
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
-    event::{event_evidence, event_time, has_reason},
-    index::Index,
-    waiting::after,
+    facts::{
+        Index,
+        event::{event_evidence, event_time, has_reason},
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb, time::after},
 };
 
 /// With the policy Forbid, a long Job may delay the next ones for this long.
@@ -36,7 +37,7 @@ const NAMED_SCHEDULES: &[(&str, &str)] = &[
     ("@hourly", "0 * * * *"),
 ];
 
-pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
+pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Symptom> {
     let spec = cron_job.spec.as_ref().filter(|spec| spec.suspend != Some(true))?;
     let status = cron_job.status.as_ref();
     let is_running = status.is_some_and(|status| status.active.iter().flatten().next().is_some());
@@ -70,8 +71,8 @@ pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Finding> {
         None => Fix::new("Check startingDeadlineSeconds and the controller manager. Start a Job by hand if needed.")
             .describe(&resource),
     };
-    let finding = Finding::new(Cause::CronJobMissed, resource, Severity::Medium, detail);
-    Some(finding.since(Some(due)).evidence(evidence).fix(fix))
+    let symptom = Symptom::new(Cause::CronJobMissed, resource, Severity::Medium, detail);
+    Some(symptom.since(Some(due)).evidence(evidence).fix(fix))
 }
 
 fn last_start(cron_job: &CronJob) -> Option<Timestamp> {
@@ -80,7 +81,7 @@ fn last_start(cron_job: &CronJob) -> Option<Timestamp> {
 
 /// Reports a schedule that the controller cannot use. It accepts more forms than the parser here,
 /// such as `@every 1h`, and can know other time zones.
-fn check_invalid(index: &Index<'_>, cron_job: &CronJob, spec: &CronJobSpec) -> Option<Finding> {
+fn check_invalid(index: &Index<'_>, cron_job: &CronJob, spec: &CronJobSpec) -> Option<Symptom> {
     let resource = ResourceRef::of(cron_job);
     let last_start = last_start(cron_job);
     let mut events = index.events_of(&resource).iter();
@@ -103,8 +104,8 @@ fn check_invalid(index: &Index<'_>, cron_job: &CronJob, spec: &CronJobSpec) -> O
     };
     let detail = phrase!("The controller starts no Job, because it cannot use the {field} \"{value}\".");
     let fix = Fix::new(phrase!("Correct the {field}. Example: {example}.")).edit(&resource);
-    let finding = Finding::new(Cause::CronJobMissed, resource, Severity::Medium, detail);
-    Some(finding.titled("invalid schedule").evidence([evidence]).fix(fix))
+    let symptom = Symptom::new(Cause::CronJobMissed, resource, Severity::Medium, detail);
+    Some(symptom.titled("invalid schedule").evidence([evidence]).fix(fix))
 }
 
 /// Returns the next start of a CronJob. None if it is suspended, or its schedule is unknown.

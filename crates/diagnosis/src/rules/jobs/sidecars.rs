@@ -4,11 +4,12 @@ use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
-    index::Index,
-    metadata::owner,
-    pod::{ContainerView, containers, phase},
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        metadata::owner,
+        pod::{ContainerView, containers, phase},
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
 };
 
 /// Parts of the names of containers that only serve another container.
@@ -23,13 +24,13 @@ const SIDECAR_NAMES: &[&str] = &[
     "otc-container",
 ];
 
-pub(super) fn check(index: &Index<'_>) -> impl Iterator<Item = Finding> {
+pub(super) fn check(index: &Index<'_>) -> impl Iterator<Item = Symptom> {
     let workloads = index.workloads.iter();
     let owners = workloads.filter(|workload| workload.is_batch() || workload.template.is_none());
     owners.filter_map(|workload| workload.pods.iter().find_map(|pod| check_pod(workload, pod)))
 }
 
-fn check_pod(workload: &Workload<'_>, pod: &Pod) -> Option<Finding> {
+fn check_pod(workload: &Workload<'_>, pod: &Pod) -> Option<Symptom> {
     let (_, job) = owner("Pod", &pod.metadata).filter(|(kind, _)| *kind == "Job")?;
     if phase(pod) != "Running" || pod.metadata.deletion_timestamp.is_some() {
         return None;
@@ -59,7 +60,7 @@ fn check_pod(workload: &Workload<'_>, pod: &Pod) -> Option<Finding> {
          Jobs. Then delete this Job."
     ));
     let namespace = &workload.resource.namespace;
-    let finding = Finding::new(
+    let symptom = Symptom::new(
         Cause::JobBlockedBySidecar,
         workload.resource.clone(),
         Severity::Medium,
@@ -67,7 +68,7 @@ fn check_pod(workload: &Workload<'_>, pod: &Pod) -> Option<Finding> {
     )
     .since(since)
     .evidence([Evidence::status(ResourceRef::of(pod), status).at(since)]);
-    Some(finding.fix(fix.command(Verb::Delete.of(&ResourceRef::new("Job", namespace, job)))))
+    Some(symptom.fix(fix.command(Verb::Delete.of(&ResourceRef::new("Job", namespace, job)))))
 }
 
 /// Returns whether a container was injected or has the name of a sidecar. Other containers can

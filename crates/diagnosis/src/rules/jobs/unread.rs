@@ -6,19 +6,19 @@ use jiff::SignedDuration;
 
 use super::{FAILED_JOB_TTL, explain_container, failed_container, is_singled_out};
 use crate::{
-    Cause, Finding, Severity,
-    index::Index,
-    metadata::created,
-    pod::{finished_at, newest, not_ready_since, phase},
-    pod_context::PodContext,
-    settle::mark_undated,
-    workload::Workload,
+    facts::{
+        Index, PodContext, Workload,
+        metadata::created,
+        pod::{finished_at, newest, not_ready_since, phase},
+    },
+    model::{Cause, Severity, Symptom},
+    rules::settle::mark_undated,
 };
 
 /// The controller waits at most this long before it creates the next pod of a Job.
 const MAX_BACK_OFF: SignedDuration = SignedDuration::from_mins(10);
 
-pub(super) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(super) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let workloads = index.workloads.iter().filter(|workload| {
         let is_job = workload.resource.kind == "Job" && workload.metadata.is_none();
         is_job && !index.cluster.jobs.is_known_in(&workload.resource.namespace)
@@ -36,7 +36,7 @@ pub(super) fn check(index: &Index<'_>) -> Vec<Finding> {
     last.into_values().filter_map(|job| check_job(index, job)).collect()
 }
 
-fn check_job<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Finding> {
+fn check_job<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Symptom> {
     let has_only_failures = workload.pods.iter().all(|pod| phase(pod) == "Failed");
     let pod = newest(workload.pods.iter().copied()).filter(|_| has_only_failures)?;
     let container = failed_container(pod)?;
@@ -48,10 +48,10 @@ fn check_job<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Option<Finding> 
     }
     let context = PodContext { index, workload, pod };
     let problem = "Each pod of the Job has failed.";
-    let mut finding = explain_container(&context, &container, &problem.into(), Cause::JobFailed).since(Some(ended));
-    finding.severity = Severity::Medium;
+    let mut symptom = explain_container(&context, &container, &problem.into(), Cause::JobFailed).since(Some(ended));
+    symptom.severity = Severity::Medium;
     if may_retry && index.may_be_older(ended) {
-        mark_undated(&mut finding);
+        mark_undated(&mut symptom);
     }
-    Some(finding)
+    Some(symptom)
 }

@@ -5,16 +5,21 @@ use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use super::{
-    built_in, command, databases,
+    command, databases,
     network::{self, Advice},
-    pattern::{Adviser, Pattern, Tool},
     rights, sidecars, state, variables,
 };
 use crate::{
-    Fix, Remedy, ResourceRef, Verb,
-    metadata::label,
-    pod::{ContainerView, is_ready, node_name},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        metadata::label,
+        pod::{ContainerView, is_ready, node_name},
+    },
+    logs::{
+        built_in,
+        pattern::{Adviser, Pattern, Tool},
+    },
+    model::{Fix, Remedy, ResourceRef, Verb},
     rules::{
         dns,
         explanation::{edit_workload, inspect_pod},

@@ -3,83 +3,25 @@
 use jiff::SignedDuration;
 
 use crate::{
-    address::has_number,
-    claims,
-    index::Index,
-    metadata::{created, name},
-    pod_context::PodContext,
-    rules::{
-        hosts,
-        services::{self, offered_ports},
+    facts::{
+        Index, PodContext, Workload,
+        address::has_number,
+        metadata::{created, name},
+        service::offered_ports,
     },
-    workload::Workload,
+    graph::{claims, hosts},
+    logs::engines::{ENGINES, Engine},
+    model::{settings::words, text::has_any},
+    rules::services,
 };
 
 /// The objects of one installation are created within this time.
 const INSTALL_TIME: SignedDuration = SignedDuration::from_mins(2);
-
-/// A kind of database.
-struct Engine {
-    port: i32,
-    /// Names of its images, without registry and tag.
-    images: &'static [&'static str],
-    /// Texts in its errors and in those of its drivers, in lower case.
-    texts: &'static [&'static str],
-}
-
-const ENGINES: &[Engine] = &[
-    Engine::new(
-        3306,
-        &["mysql", "mariadb", "percona"],
-        &[
-            "mysql",
-            "mariadb",
-            "innodb",
-            "1040",
-            "read-only option",
-            "access denied for user",
-        ],
-    ),
-    Engine::new(
-        5432,
-        &["postgres", "postgresql", "postgis", "timescaledb"],
-        &[
-            "postgres",
-            "psycopg",
-            "pq:",
-            "too many clients",
-            "connection slots",
-            "read-only transaction",
-        ],
-    ),
-    Engine::new(
-        6379,
-        &["redis", "valkey"],
-        &[
-            "redis",
-            "max number of clients",
-            "readonly you",
-            "oom command",
-            "noreplicas",
-            "misconf ",
-            "no permissions to",
-            "wrong kind of value",
-            "timeout reading from socket",
-        ],
-    ),
-    Engine::new(27017, &["mongo", "mongodb"], &["mongo", "notwritableprimary"]),
-    Engine::new(1433, &[], &["sql server"]),
-    Engine::new(1521, &[], &["ora-0"]),
-    Engine::new(9042, &["cassandra"], &["cassandra"]),
-    Engine::new(9200, &["elasticsearch", "opensearch"], &["elasticsearch", "opensearch"]),
-    Engine::new(26257, &["cockroach"], &["cockroach"]),
-];
+/// Programs beside databases that lose data with a restart.
+const STORES: &str = "activemq|beanstalkd|consul|emqx|etcd|hazelcast|kafka|memcached|minio|mosquitto|nats|nsqd|\
+                      rabbitmq|vault|zookeeper";
 
 impl Engine {
-    const fn new(port: i32, images: &'static [&'static str], texts: &'static [&'static str]) -> Self {
-        Self { port, images, texts }
-    }
-
     fn runs_in(&self, workload: &Workload<'_>) -> bool {
         let mut containers = workload.spec().into_iter().flat_map(|spec| &spec.containers);
         containers.any(|container| {
@@ -110,11 +52,6 @@ pub(crate) fn is_error_of_database(line: &str, workload: &Workload<'_>) -> bool 
         .any(|engine| engine.texts.iter().any(is_named) && engine.runs_in(workload))
 }
 
-/// Returns whether a line contains an address with the port of a database.
-pub(super) fn names_port(line: &str) -> bool {
-    ENGINES.iter().any(|engine| line.contains(&format!(":{}", engine.port)))
-}
-
 /// Returns the database that an error of a client is about, if it runs in the cluster.
 pub(super) fn find<'i, 'a>(pod: &PodContext<'i, 'a>, error: &str) -> Option<&'i Workload<'a>> {
     let (index, client) = (pod.index, pod.workload);
@@ -127,7 +64,7 @@ pub(super) fn find<'i, 'a>(pod: &PodContext<'i, 'a>, error: &str) -> Option<&'i 
         return Some(client);
     }
     let addressed = hosts::look_up(index, client, error).and_then(hosts::Target::service);
-    // A line in a log must not open a finding in another namespace.
+    // A line in a log must not open a symptom in another namespace.
     if addressed.is_some_and(|service| service.metadata.namespace.as_ref() != Some(&client.resource.namespace)) {
         return None;
     }
@@ -199,4 +136,11 @@ pub(super) fn claim_before_secret(index: &Index<'_>, database: &Workload<'_>, se
             .and_then(|claim| created(&claim.metadata));
         time.is_some_and(|time| written.duration_since(time) > INSTALL_TIME)
     })
+}
+
+pub(crate) fn is_store(workload: &Workload<'_>) -> bool {
+    let mut programs = workload
+        .containers()
+        .flat_map(|it| it.image.iter().chain(it.command.iter().flatten().take(1)));
+    is_database(workload) || programs.any(|program| has_any(&words(program), STORES))
 }

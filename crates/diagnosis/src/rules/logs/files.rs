@@ -7,9 +7,9 @@ use opsdeck_api::phrase;
 
 use super::{advice::template, network::Advice};
 use crate::{
-    pod::ContainerView,
-    pod_context::PodContext,
-    rules::explanation::{contains_any, edit_workload},
+    facts::{PodContext, pod::ContainerView},
+    model::text::contains_any,
+    rules::explanation::edit_workload,
 };
 
 /// Texts of errors in lower case.

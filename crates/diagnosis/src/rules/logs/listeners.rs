@@ -1,11 +1,14 @@
 //! The ports on which an application says that it listens.
 
-use super::{lines::split_time, quote};
+use super::quote;
 use crate::{
-    Evidence,
-    address::{ListenAddress, has_number, is_auxiliary},
-    index::Index,
-    pod::ContainerView,
+    facts::{
+        Index,
+        address::{ListenAddress, has_number, is_auxiliary},
+        pod::ContainerView,
+    },
+    logs::lines::split_time,
+    model::Evidence,
 };
 
 /// Texts in front of the address of a server.

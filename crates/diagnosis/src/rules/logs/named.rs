@@ -2,17 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 
-use crate::{Cause, Finding, Fix, ResourceRef, index::Index, metadata::name};
+use crate::{
+    facts::{Index, metadata::name},
+    model::{Cause, Fix, ResourceRef, Symptom},
+};
 
-/// Looks up the object that the error of each finding misses. The workloads that miss the same one
+/// Looks up the object that the error of each symptom misses. The workloads that miss the same one
 /// become effects of the first.
-pub(crate) fn explain_missing_objects(index: &Index<'_>, findings: &mut [Finding]) {
-    let mut groups = BTreeMap::<_, Vec<&mut Finding>>::new();
-    for finding in findings {
-        if let Some(object) = missing_object(index, finding) {
-            groups.entry(object).or_default().push(finding);
+pub(crate) fn explain_missing_objects(index: &Index<'_>, symptoms: &mut [Symptom]) {
+    let mut groups = BTreeMap::<_, Vec<&mut Symptom>>::new();
+    for symptom in symptoms {
+        if let Some(object) = missing_object(index, symptom) {
+            groups.entry(object).or_default().push(symptom);
         }
     }
     for (object, mut group) in groups {
@@ -30,26 +33,26 @@ pub(crate) fn explain_missing_objects(index: &Index<'_>, findings: &mut [Finding
             ),
             _ => phrase!("Create {object}, or correct the name that the program asks for."),
         };
-        for finding in group {
-            finding.detail = phrase!("{} It needs {object}, which does not exist.", finding.detail.trim_end());
-            finding.fix = Some(Fix::new(&text).list(&object.namespace, &[&object.kind.to_lowercase()]));
-            finding.consequence_of.push(object.clone());
-            finding
+        for symptom in group {
+            symptom.detail = phrase!("{} It needs {object}, which does not exist.", symptom.detail.trim_end());
+            symptom.fix = Some(Fix::new(&text).list(&object.namespace, &[&object.kind.to_lowercase()]));
+            symptom.consequence_of.push(object.clone());
+            symptom
                 .consequence_of
-                .extend((finding.resource != first).then(|| first.clone()));
+                .extend((symptom.resource != first).then(|| first.clone()));
         }
     }
 }
 
 /// Reads `jobs.batch "migrate" not found`, and confirms that the cluster has no such object.
-fn missing_object(index: &Index<'_>, finding: &Finding) -> Option<ResourceRef> {
+fn missing_object(index: &Index<'_>, symptom: &Symptom) -> Option<ResourceRef> {
     if !matches!(
-        finding.cause,
+        symptom.cause,
         Cause::ApplicationCrash | Cause::InitContainerFailed | Cause::ProbeFailed
     ) {
         return None;
     }
-    let line = finding
+    let line = symptom
         .evidence
         .iter()
         .find(|it| it.is_from_log())?
@@ -57,19 +60,10 @@ fn missing_object(index: &Index<'_>, finding: &Finding) -> Option<ResourceRef> {
         .replace('\\', "");
     let (before, wanted) = line.split_once("\" not found")?.0.rsplit_once(" \"")?;
     let word = before.rsplit([' ', '"']).next()?.split('.').next()?.to_lowercase();
-    let kinds = [
-        "ConfigMap",
-        "DaemonSet",
-        "Deployment",
-        "Job",
-        "Secret",
-        "Service",
-        "StatefulSet",
-    ];
-    let kind = kinds
-        .into_iter()
+    let kind = WorkloadKind::names(WorkloadKind::has_pod_status)
+        .chain(["ConfigMap", "Secret", "Service"])
         .find(|kind| kind.eq_ignore_ascii_case(word.trim_end_matches('s')))?;
-    let (cluster, namespace) = (index.cluster, finding.resource.namespace.as_str());
+    let (cluster, namespace) = (index.cluster, symptom.resource.namespace.as_str());
     let lacks_config = || index.configs(kind, namespace).iter().all(|it| name(it) != wanted);
     let is_missing = match kind {
         "Secret" => cluster.secrets.is_known() && lacks_config(),

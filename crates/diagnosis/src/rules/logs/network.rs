@@ -7,20 +7,24 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{advice::template, command, databases};
 use crate::{
-    Finding, Fix, Remedy, ResourceRef,
-    address::{NetworkAddress, has_number},
-    metadata::{name, namespace},
-    pod::ContainerView,
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        address::{NetworkAddress, has_number},
+        metadata::{name, namespace},
+        pod::ContainerView,
+        service::{is_headless, offered_ports},
+    },
+    graph::hosts::{self, Host},
+    logs::servers::{self, unresolved_name},
+    model::{
+        Fix, Remedy, ResourceRef, Symptom,
+        text::{between, contains_any},
+    },
     rules::{
         dns,
-        explanation::{between, contains_any, edit_workload, list},
-        hosts::{self, Host},
-        patch,
-        services::{
-            blocked_dns, blocked_exit, blocking_policy, containers, is_headless, offered_ports, similar_service,
-            use_cluster_dns,
-        },
+        explanation::{edit_workload, list},
+        logs, patch,
+        services::{blocked_dns, blocked_exit, blocking_policy, containers, similar_service, use_cluster_dns},
     },
 };
 
@@ -60,7 +64,7 @@ pub(super) fn connection(pod: &PodContext<'_, '_>, container: &ContainerView<'_>
         return Some(advice);
     }
     let Some(target) = target else {
-        let (host, port) = hosts::servers(line)
+        let (host, port) = servers::servers(line)
             .into_iter()
             .find_map(|(host, port)| Some((host, port?)))?;
         return Some(name_policy(pod, blocked_exit(pod.index, pod.workload, &host, port)?));
@@ -167,7 +171,7 @@ pub(super) fn other_resolver(pod: &PodContext<'_, '_>, line: &str) -> Option<Adv
     let service = hosts::by_name(
         pod.index,
         &pod.workload.resource.namespace,
-        &before().or_else(|| hosts::unresolved_name(line))?,
+        &before().or_else(|| unresolved_name(line))?,
     )?;
     let fact = phrase!(
         "{} exists, but the pod does not ask the DNS of the cluster.",
@@ -178,8 +182,8 @@ pub(super) fn other_resolver(pod: &PodContext<'_, '_>, line: &str) -> Option<Adv
 
 /// Explains a DNS request without answer, if a policy blocks it.
 pub(super) fn blocked_lookup(pod: &PodContext<'_, '_>) -> Option<Advice> {
-    let finding = blocked_dns(pod.index, pod.workload, &dns::pod_ports(pod.index))?;
-    Some(name_policy(pod, finding))
+    let symptom = blocked_dns(pod.index, pod.workload, &dns::pod_ports(pod.index))?;
+    Some(name_policy(pod, symptom))
 }
 
 /// Explains a DNS request without answer, if the cluster DNS only passes it on.
@@ -191,11 +195,11 @@ pub(super) fn outside_name(pod: &PodContext<'_, '_>, line: &str) -> Option<Advic
     ))
 }
 
-/// Turns the finding about a policy into advice for the client that it blocks.
-fn name_policy(pod: &PodContext<'_, '_>, finding: Finding) -> Advice {
-    let fix = finding.fix.unwrap_or_default();
-    let is_own = finding.resource.namespace == pod.workload.resource.namespace;
-    let fact = phrase!("{} blocks the connection. {}", finding.resource, finding.detail);
+/// Turns the symptom about a policy into advice for the client that it blocks.
+fn name_policy(pod: &PodContext<'_, '_>, symptom: Symptom) -> Advice {
+    let fix = symptom.fix.unwrap_or_default();
+    let is_own = symptom.resource.namespace == pod.workload.resource.namespace;
+    let fact = phrase!("{} blocks the connection. {}", symptom.resource, symptom.detail);
     (fact, if is_own { fix } else { Fix::new(fix.text) })
 }
 
@@ -247,7 +251,7 @@ fn ready_service(
     let is_neighbor = server.resource.namespace == own_namespace && server.resource != pod.workload.resource;
     let fix = if is_refused
         && is_neighbor
-        && let Some((_, fix)) = super::final_error(pod.index, server)
+        && let Some((_, fix)) = logs::final_error(pod.index, server)
     {
         fix
     } else if is_refused {
@@ -326,7 +330,7 @@ pub(super) fn ready_database(pod: &PodContext<'_, '_>, container: &ContainerView
 /// Explains a name that the DNS does not know.
 pub(super) fn unknown_name(pod: &PodContext<'_, '_>, line: &str) -> Option<Advice> {
     let (index, own_namespace) = (pod.index, pod.workload.resource.namespace.as_str());
-    let host = hosts::unresolved_name(line)?;
+    let host = unresolved_name(line)?;
     if let Some(service) = hosts::by_name(index, own_namespace, &host) {
         return Some(existing_name(pod, service));
     }
@@ -409,13 +413,4 @@ pub(super) fn service_link(pod: &PodContext<'_, '_>, line: &str) -> Option<Advic
     let field = target.map(|_| ("enableServiceLinks".into(), false.into()));
     let remedy = patch::pod(pod.workload, field, &fact);
     is_enabled.then(|| (fact, edit_workload(pod, fix).remedies(remedy)))
-}
-
-/// Recognizes `https://10.96.0.1:443/api/v1/pods`. Clients in pods use the IP address of the
-/// Service `kubernetes`.
-pub(super) fn is_api_request(line: &str) -> bool {
-    let mut hosts = [":443/api", ":443/version"]
-        .into_iter()
-        .filter_map(|path| between(line, "https://", path));
-    hosts.any(|host| host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok())
 }

@@ -1,14 +1,14 @@
 //! Members of a StatefulSet that wait for a pod which starts only after them.
 
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 
 use super::{Run, deciding_quote};
 use crate::{
-    Finding, Fix, Verb,
-    metadata::{name, namespaced_name},
-    pod_context::PodContext,
-    rank::is_root_cause,
-    rules::explanation::contains_any,
+    facts::{
+        PodContext,
+        metadata::{name, namespaced_name},
+    },
+    model::{Fix, Symptom, Verb, text::contains_any},
 };
 
 /// Texts of members that miss another one, in lower case. They count if the line names the pod.
@@ -17,27 +17,30 @@ const WAITS: &[&str] = &["wait", "timeout", "connect", "resolve", "lookup", "unk
 const QUORUM_WAITS: &[&str] = &["waiting for mnesia", "master not discovered", "no cluster leader"];
 
 /// Replaces the advice for a pod that cannot get ready without the later pods of its StatefulSet.
-pub(crate) fn explain_missing_peer(pod: &PodContext<'_, '_>, finding: Finding) -> Finding {
-    let is_explained = is_root_cause(finding.cause) || finding.fix.as_ref().is_some_and(|fix| fix.rules_out_rollback);
+pub(crate) fn explain_missing_peer(pod: &PodContext<'_, '_>, symptom: Symptom) -> Symptom {
+    let is_explained = symptom.cause.is_root() || symptom.rules_out_rollback();
     if is_explained || waits_for_peer(pod) != Some(true) {
-        return finding;
+        return symptom;
     }
     let detail = phrase!(
         "{} It waits for other members, which podManagementPolicy OrderedReady creates only after it is ready.",
-        finding.detail.trim_end()
+        symptom.detail.trim_end()
     );
     let fix = Fix::new(
         "Set podManagementPolicy to Parallel. The field cannot be changed: delete the StatefulSet with \
          --cascade=orphan, which keeps pods and claims, and create it again.",
     );
-    let show = Verb::Get.of(&finding.resource).with(&["-o", "yaml"]);
-    Finding { detail, ..finding }
+    let show = Verb::Get.of(&symptom.resource).with(&["-o", "yaml"]);
+    Symptom { detail, ..symptom }
         .titled("pod waits for members that start after it")
         .fix(fix.command(show).without_rollback())
 }
 
 fn waits_for_peer(pod: &PodContext<'_, '_>) -> Option<bool> {
-    let workload = Some(pod.workload).filter(|workload| workload.resource.kind == "StatefulSet")?;
+    let workload = pod.workload;
+    if !WorkloadKind::has_ordinals(&workload.resource.kind) {
+        return None;
+    }
     let (_, namespace, set_name) = workload.resource.key();
     let mut sets = pod.index.cluster.stateful_sets.iter();
     let set = sets.find(|set| namespaced_name(&set.metadata) == (namespace, set_name))?;

@@ -2,14 +2,17 @@
 
 use opsdeck_api::phrase;
 
-use super::{
-    advice::advise,
-    built_in::{self, is_connection_error},
-    command, files, network,
-    pattern::{Condition, Kind, Pattern},
-    variables,
+use super::{advice::advise, command, files, network, variables};
+use crate::{
+    facts::{PodContext, pod::ContainerView},
+    logs::{
+        built_in::{self, is_connection_error},
+        lines::is_usage,
+        pattern::{Condition, Kind, Pattern},
+    },
+    model::Fix,
+    rules::removed_apis,
 };
-use crate::{Fix, pod::ContainerView, pod_context::PodContext, rules::removed_apis};
 
 /// Returns the fix for an error of a container, as far as the objects support it.
 pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, error: &str) -> Option<Fix> {
@@ -17,7 +20,7 @@ pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'
     if let Some(pattern) = pod.index.cluster.log_rules.of_team(error) {
         return Some(fix(pattern));
     }
-    if super::is_usage(error) {
+    if is_usage(error) {
         let text = "The program prints only its help. Set args of the container to the subcommand and the options that it needs.";
         return Some(Fix::new(text).edit(&pod.workload.resource));
     }

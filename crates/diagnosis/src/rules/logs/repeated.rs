@@ -4,27 +4,23 @@ use foldhash::HashSet;
 use jiff::{SignedDuration, civil::DateTime, tz::Offset};
 use opsdeck_api::{Phrase, phrase};
 
-use super::{
-    MAX_LATER_LINES,
-    built_in::{self, cause, is_connection_error},
-    command,
-    databases::is_database,
-    explain, explain_line,
-    lines::{is_stack_frame, split_time},
-    pattern::Kind,
-    quote,
-};
+use super::{MAX_LATER_LINES, command, databases::is_database, explain, explain_line, quote};
 use crate::{
-    Cause, Evidence, Finding, Fix,
-    cause::Basis,
-    index::Index,
-    metadata::{name, namespaced_name},
-    pod::{ContainerView, containers, is_ready},
-    pod_context::PodContext,
-    rules::{
-        explanation::{between, contains_any},
-        services,
+    facts::{
+        Index, PodContext,
+        metadata::{name, namespaced_name},
+        pod::{ContainerView, containers, is_ready},
     },
+    logs::{
+        built_in::{self, cause, is_connection_error},
+        lines::{is_stack_frame, split_time},
+        pattern::Kind,
+    },
+    model::{
+        Basis, Cause, Evidence, Fix, Symptom,
+        text::{between, contains_any},
+    },
+    rules::services,
 };
 
 /// Number of errors before a ready container is reported. Many applications log one at start.
@@ -36,7 +32,7 @@ const MIN_FAILED_REQUESTS: usize = 5;
 const ESSENTIAL_RESOURCES: &[&str] = &["pods", "services", "endpoints", "deployments"];
 
 /// Finds workloads that are ready, but whose logs repeat a known error.
-pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let in_logs = ready_pods(index).filter_map(|pod| {
         containers(pod.pod).find_map(|container| {
             if repeats_error(&pod, &container) {
@@ -48,14 +44,14 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Finding> {
             }
         })
     });
-    let mut findings: Vec<_> = in_logs.collect();
+    let mut symptoms: Vec<_> = in_logs.collect();
     for workload in index.workloads.iter().filter(|_| index.cluster.log_rules.count() > 0) {
-        if findings.iter().all(|finding| finding.resource != workload.resource) {
+        if symptoms.iter().all(|symptom| symptom.resource != workload.resource) {
             let mut ready = workload.pods.iter().filter(|pod| is_ready(pod));
-            findings.extend(ready.find_map(|&pod| check_counts(&PodContext { index, workload, pod })));
+            symptoms.extend(ready.find_map(|&pod| check_counts(&PodContext { index, workload, pod })));
         }
     }
-    findings.into_iter().map(|finding| finding.confidence(0.6)).collect()
+    symptoms.into_iter().map(|symptom| symptom.confidence(0.6)).collect()
 }
 
 fn problem(container: &ContainerView<'_>) -> Phrase {
@@ -64,7 +60,7 @@ fn problem(container: &ContainerView<'_>) -> Phrase {
 
 /// Reports a line of a sampled log that a team's rule matches. Unlike other errors in such logs, it
 /// need not be new, because the team has declared it a problem.
-fn check_counts(pod: &PodContext<'_, '_>) -> Option<Finding> {
+fn check_counts(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let cluster = pod.index.cluster;
     let mut counted = cluster.log_counts.containers(&pod.workload.resource);
     counted.find_map(|(container, counts)| {
@@ -105,7 +101,7 @@ fn blocking_refusal<'a>(index: &Index<'a>, container: &ContainerView<'_>) -> Opt
 }
 
 /// Reports a proxy that keeps failing requests for a reason that it names.
-fn check_proxy(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Finding> {
+fn check_proxy(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Symptom> {
     // Requests that name no known host come from scanners.
     let lines =
         last_lines(pod.index, container).filter(|line| line.contains("[error]") && !line.contains("server: _,"));
@@ -121,11 +117,11 @@ fn check_proxy(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Optio
         "The proxy in the container {} fails {count} of its last requests with the same error.",
         container.status.name
     );
-    let finding = pod
-        .finding(Cause::RequestsFail, detail)
+    let symptom = pod
+        .symptom(Cause::RequestsFail, detail)
         .evidence([quote(container, line, split_time(line).1)])
         .consequence_of(pod.index.callees(pod.workload));
-    Some(finding.fix(Fix::new(remedy).command(command(container))))
+    Some(symptom.fix(Fix::new(remedy).command(command(container))))
 }
 
 /// Returns the ready pods that have logs.

@@ -3,7 +3,10 @@
 use opsdeck_api::{Phrase, phrase};
 
 use super::network::Advice;
-use crate::{Fix, Verb, pod_context::PodContext};
+use crate::{
+    facts::PodContext,
+    model::{Fix, Verb},
+};
 
 /// Reads `User "system:serviceaccount:shop:web" cannot list resource "pods" in API group ""`.
 pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
@@ -28,7 +31,13 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
         [verb, resource, group.unwrap_or_default()],
         target,
     );
-    let commands = commands.filter(|_| is_own).unwrap_or_default();
+    let (offer, creations) = match commands {
+        Some(creations) if is_own => {
+            let commands = creations.join(" && ");
+            (phrase!(" If it should have this right: {commands}"), creations)
+        }
+        _ => (Phrase::default(), Vec::new()),
+    };
     let resource = match group {
         None | Some("") => Phrase::verbatim(resource),
         Some(group) => phrase!("{resource} of {group}"),
@@ -37,10 +46,11 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
         Some(target) => (phrase!("a Role in the namespace {target}"), target),
         None => ("a ClusterRole".into(), namespace),
     };
-    let fix = Fix::new(phrase!(
+    let mut fix = Fix::new(phrase!(
         "Allow {verb} on {resource} in {role}, and bind it to the service account {namespace}/{account}. \
-         If a binding exists, its subject must have exactly this name and namespace.{commands}"
+         If a binding exists, its subject must have exactly this name and namespace.{offer}"
     ));
+    fix.quoted_creations = creations;
     (
         phrase!("Its service account {account} may not {verb} {resource}."),
         fix.command(Verb::CanI.with(&[
@@ -53,7 +63,7 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
 }
 
 /// Returns the commands that allow one request in the namespace `target`, or in all.
-fn commands((namespace, account): (&str, &str), request: [&str; 3], target: Option<&str>) -> Option<Phrase> {
+fn commands((namespace, account): (&str, &str), request: [&str; 3], target: Option<&str>) -> Option<Vec<String>> {
     let [verb, resource, group] = request;
     let name = format!("{account}-{verb}-{}", resource.replace('/', "-"));
     let (plural, subresource) = resource.split_at(resource.find('/').unwrap_or(resource.len()));
@@ -75,9 +85,8 @@ fn commands((namespace, account): (&str, &str), request: [&str; 3], target: Opti
         format!("--serviceaccount={namespace}:{account}"),
     ];
     let (role, binding) = (create(role, rights), create(binding, subject));
-    let commands = format!("{role} && {binding}");
+    let commands = vec![role.to_string(), binding.to_string()];
     // With a comma, a forged line would add rights.
-    let is_single = !commands.contains(',');
-    (is_single && role.is_plausible() && binding.is_plausible())
-        .then(|| phrase!(" If it should have this right: {commands}"))
+    let is_single = !commands.iter().any(|command| command.contains(','));
+    (is_single && role.is_plausible() && binding.is_plausible()).then_some(commands)
 }

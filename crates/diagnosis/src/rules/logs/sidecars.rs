@@ -2,18 +2,16 @@
 
 use k8s_openapi::api::core::v1::Container;
 use opsdeck_api::phrase;
-use serde_json::json;
+use opsdeck_resources::built_in::Json;
 
 use crate::{
-    Remedy,
-    address::has_number,
-    pod_context::PodContext,
-    rules::{
-        patch,
-        probes::spec as probes,
-        services::{mentions_port, offered_ports, target_number},
+    facts::{
+        PodContext, Workload,
+        address::has_number,
+        service::{offered_ports, target_number},
     },
-    workload::Workload,
+    model::Remedy,
+    rules::{patch, probes::spec as probes, services::mentions_port},
 };
 
 /// Moves the sidecar to a free port, or else removes it. The container that starts later fails, so
@@ -66,7 +64,7 @@ fn claims(container: &Container, port: i32) -> bool {
 
 /// Returns whether a container is a client of a port of its pod, as proxies and exporters are.
 fn calls(container: &Container, port: i32) -> bool {
-    let settings = json!(container).to_string();
+    let settings = container.to_value().to_string();
     ["localhost", "127.0.0.1"]
         .iter()
         .any(|host| settings.contains(&format!("{host}:{port}")))

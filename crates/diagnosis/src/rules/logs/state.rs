@@ -3,7 +3,7 @@
 use opsdeck_api::{Phrase, phrase};
 
 use super::advice::template;
-use crate::{changes::earlier_specs, pod::ContainerView, pod_context::PodContext};
+use crate::facts::{PodContext, pod::ContainerView, revisions::earlier_specs};
 
 /// Returns the advice for a locked file if another pod can hold the lock.
 pub(super) fn stop_rival(pod: &PodContext<'_, '_>) -> Option<Phrase> {

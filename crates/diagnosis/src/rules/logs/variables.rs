@@ -3,8 +3,12 @@
 use k8s_openapi::api::core::v1::EnvVar;
 use opsdeck_api::phrase;
 
-use super::{advice::template, built_in::BUILT_IN, network::Advice, pattern::Condition};
-use crate::{pod::ContainerView, pod_context::PodContext, rules::explanation::edit_workload};
+use super::{advice::template, network::Advice};
+use crate::{
+    facts::{PodContext, pod::ContainerView},
+    logs::conditions::missing,
+    rules::explanation::edit_workload,
+};
 
 /// `remedy` replaces the general request to check the value.
 pub(super) fn explain(
@@ -53,37 +57,6 @@ pub(super) fn add_missing(pod: &PodContext<'_, '_>, container: &ContainerView<'_
     let variable = name.map_or("a variable".into(), |name| phrase!("the variable {name}"));
     let text = phrase!("Add {variable} to the container {}.", container.status.name);
     (phrase!("Its environment lacks {variable}."), edit_workload(pod, text))
-}
-
-/// Returns the name of a variable such as `DATABASE_URL` if a line says that it has no value. The
-/// name follows a phrase that ends with a quote, and precedes any other one. It can also follow
-/// the words "environment variable".
-pub(super) fn missing(line: &str) -> Option<&str> {
-    let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '_';
-    let patterns = BUILT_IN
-        .patterns
-        .iter()
-        .filter(|it| it.when == Some(Condition::VariableName));
-    let names = patterns.flat_map(|pattern| &pattern.any).filter_map(|phrase| {
-        let (before, after) = line.split_once(phrase.as_str())?;
-        match phrase.ends_with('\'') {
-            true => after.split(is_separator).next(),
-            false => before
-                .trim_end_matches(['"', '\'', '`', '\\'])
-                .rsplit(is_separator)
-                .next(),
-        }
-    });
-    let lower = line.to_ascii_lowercase();
-    let mention = ["env var", "environment variable"]
-        .iter()
-        .find_map(|text| lower.find(text));
-    let following = line[mention.unwrap_or(line.len())..]
-        .split(is_separator)
-        .filter(|word| word.contains('_'));
-    names.chain(following).find(|name| {
-        name.len() > 2 && name.starts_with(|c: char| c.is_ascii_uppercase()) && !name.contains(char::is_lowercase)
-    })
 }
 
 /// Names without an underscore, such as DEBUG, are also ordinary words of a log.

@@ -4,27 +4,30 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use opsdeck_api::phrase;
 
-use crate::{Cause, Finding, ResourceRef, index::Index, node::taints};
+use crate::{
+    facts::{Index, node::taints},
+    model::{Cause, ResourceRef, Symptom},
+};
 
 const UNINITIALIZED: &str = "node.cloudprovider.kubernetes.io/uninitialized";
 
-/// Moves the findings of each common fault to the first node that has it.
-pub(crate) fn join_common_faults(index: &Index<'_>, findings: &mut [Finding]) {
-    let waiting = findings
+/// Moves the symptoms of each common fault to the first node that has it.
+pub(crate) fn join_common_faults(index: &Index<'_>, symptoms: &mut [Symptom]) {
+    let waiting = symptoms
         .iter()
-        .filter(|finding| finding.cause == Cause::TaintNotTolerated);
-    let workloads: BTreeSet<_> = waiting.map(|finding| &finding.resource).collect();
+        .filter(|symptom| symptom.cause == Cause::TaintNotTolerated);
+    let workloads: BTreeSet<_> = waiting.map(|symptom| &symptom.resource).collect();
     let uninitialized = first_if_all_uninitialized(index).filter(|_| workloads.len() > 1);
-    let mut by_error = BTreeMap::<String, Vec<&mut Finding>>::new();
-    for finding in findings {
+    let mut by_error = BTreeMap::<String, Vec<&mut Symptom>>::new();
+    for symptom in symptoms {
         if let Some(node) = uninitialized
             .as_ref()
-            .filter(|_| finding.cause == Cause::TaintNotTolerated)
+            .filter(|_| symptom.cause == Cause::TaintNotTolerated)
         {
-            finding.detail = phrase!("All nodes have the taint {UNINITIALIZED}, so pods cannot be scheduled.");
-            finding.move_to(node.clone());
-        } else if let Some(error) = plugin_error(finding) {
-            by_error.entry(error).or_default().push(finding);
+            symptom.detail = phrase!("All nodes have the taint {UNINITIALIZED}, so pods cannot be scheduled.");
+            symptom.move_to(node.clone());
+        } else if let Some(error) = plugin_error(symptom) {
+            by_error.entry(error).or_default().push(symptom);
         }
     }
     for mut group in by_error.into_values() {
@@ -45,10 +48,10 @@ fn first_if_all_uninitialized(index: &Index<'_>) -> Option<ResourceRef> {
 }
 
 /// Returns the error of a network plugin without the ID of the sandbox.
-fn plugin_error(finding: &Finding) -> Option<String> {
-    let quote = finding
+fn plugin_error(symptom: &Symptom) -> Option<String> {
+    let quote = symptom
         .evidence
         .first()
-        .filter(|_| finding.cause == Cause::NodeNetworkUnavailable)?;
+        .filter(|_| symptom.cause == Cause::NodeNetworkUnavailable)?;
     Some(quote.text.split_once("failed (add): ")?.1.to_owned())
 }

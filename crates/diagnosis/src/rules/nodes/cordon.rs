@@ -2,17 +2,17 @@
 
 use opsdeck_api::phrase;
 
-use crate::{Cause, Finding};
+use crate::model::{Cause, Symptom};
 
-/// Moves a finding about cordoned nodes from the workload to the node of its fix.
-pub(crate) fn blame_cordoned_node(mut finding: Finding) -> Finding {
-    let is_on_workload = finding.cause == Cause::NodeCordoned && finding.resource.kind != "Node";
-    let fix = finding.fix.as_ref().filter(|_| is_on_workload);
+/// Moves a symptom about cordoned nodes from the workload to the node of its fix.
+pub(crate) fn blame_cordoned_node(mut symptom: Symptom) -> Symptom {
+    let is_on_workload = symptom.cause == Cause::NodeCordoned && symptom.resource.kind != "Node";
+    let fix = symptom.fix.as_ref().filter(|_| is_on_workload);
     let Some(resource) = fix.and_then(|fix| fix.command.as_ref()?.target.clone()) else {
-        return finding;
+        return symptom;
     };
 
-    finding.detail = phrase!("{} waits for a node. {}", finding.resource, finding.detail);
-    finding.move_to(resource);
-    finding
+    symptom.detail = phrase!("{} waits for a node. {}", symptom.resource, symptom.detail);
+    symptom.move_to(resource);
+    symptom
 }

@@ -2,16 +2,17 @@
 
 use foldhash::{HashMap, HashSet};
 use k8s_openapi::api::core::v1::Pod;
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 
 use super::sandbox::lacks_specific_fix;
 use crate::{
-    Cause, Finding, Fix, ResourceRef, Verb,
-    index::Index,
-    metadata::{name, namespace},
-    node::lacks_network,
-    pod::{is_ready, node_name},
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        metadata::{name, namespace},
+        node::lacks_network,
+        pod::{is_ready, node_name},
+    },
+    model::{Cause, Fix, ResourceRef, Symptom, Verb},
 };
 
 /// Parts of the names of the DaemonSets that set up the pod network.
@@ -33,47 +34,47 @@ const PLUGINS: &[&str] = &[
 ];
 
 /// Makes a failing network plugin the cause of the problems of its nodes. Otherwise names its pod.
-pub(crate) fn blame_network_plugin(index: &Index<'_>, findings: &mut [Finding]) {
-    let is_about_network = |finding: &Finding| finding.cause == Cause::NodeNetworkUnavailable;
-    if !findings.iter().any(is_about_network) {
+pub(crate) fn blame_network_plugin(index: &Index<'_>, symptoms: &mut [Symptom]) {
+    let is_about_network = |symptom: &Symptom| symptom.cause == Cause::NodeNetworkUnavailable;
+    if !symptoms.iter().any(is_about_network) {
         return;
     }
     let pods = plugin_pods(index);
     if pods.is_empty() {
-        return explain_absence(index, findings);
+        return explain_absence(index, symptoms);
     }
-    let relevant = findings.iter().filter(|finding| finding.is_relevant());
-    let failing: HashSet<ResourceRef> = relevant.map(|finding| finding.resource.clone()).collect();
-    for finding in findings.iter_mut().filter(|finding| is_about_network(finding)) {
-        let Some((plugin, pod)) = pods.get(finding.resource.name.as_str()) else {
+    let relevant = symptoms.iter().filter(|symptom| symptom.is_relevant());
+    let failing: HashSet<ResourceRef> = relevant.map(|symptom| symptom.resource.clone()).collect();
+    for symptom in symptoms.iter_mut().filter(|symptom| is_about_network(symptom)) {
+        let Some((plugin, pod)) = pods.get(symptom.resource.name.as_str()) else {
             continue;
         };
         if !is_ready(pod) && failing.contains(&plugin.resource) {
-            finding.affected.retain(|affected| *affected != plugin.resource);
-            finding.consequence_of.push(plugin.resource.clone());
+            symptom.affected.retain(|affected| *affected != plugin.resource);
+            symptom.consequence_of.push(plugin.resource.clone());
         }
-        if lacks_specific_fix(finding) {
+        if lacks_specific_fix(symptom) {
             let (namespace, pod) = (namespace(&pod.metadata), name(&pod.metadata));
             let fix = Fix::new(phrase!(
                 "Check {pod}, the pod of the network plugin on the node. A restart of it renews the plugin's \
                  configuration and credentials there."
             ))
             .command(Verb::Logs.within(namespace, &[pod, "--all-containers"]));
-            finding.fix = Some(fix);
+            symptom.fix = Some(fix);
         }
     }
 }
 
 /// Makes one problem of a cluster in which no node has a network, and no plugin has a pod.
-fn explain_absence(index: &Index<'_>, findings: &mut [Finding]) {
+fn explain_absence(index: &Index<'_>, symptoms: &mut [Symptom]) {
     let cluster = index.cluster;
     let is_visible = cluster.daemon_sets.is_known() && index.has_system_workloads();
     if !is_visible || !cluster.nodes.iter().all(|node| lacks_network(node)) {
         return;
     }
-    let of_nodes = findings
+    let of_nodes = symptoms
         .iter_mut()
-        .filter(|finding| finding.cause == Cause::NodeNetworkUnavailable);
+        .filter(|symptom| symptom.cause == Cause::NodeNetworkUnavailable);
     let mut of_nodes: Vec<_> = of_nodes.collect();
     of_nodes.sort_by(|left, right| left.resource.cmp(&right.resource));
     let Some((first, others)) = of_nodes.split_first_mut() else {
@@ -107,7 +108,7 @@ fn plugin_pods<'i, 'a>(index: &'i Index<'a>) -> HashMap<&'a str, (&'i Workload<'
 
 fn is_plugin(workload: &ResourceRef) -> bool {
     // aws-node-termination-handler is no network plugin.
-    workload.kind == "DaemonSet"
+    WorkloadKind::runs_per_node(&workload.kind)
         && PLUGINS.iter().any(|plugin| workload.name.contains(plugin))
         && !workload.name.contains("termination")
 }

@@ -4,17 +4,18 @@ use opsdeck_api::{Phrase, diagnosis::EvidenceOrigin, phrase};
 
 use super::{CHECK_NETWORK, FREE_DISK, RESTART_RUNTIME};
 use crate::{
-    Cause, Finding, Fix, ResourceRef,
-    event::{event_evidence, event_message},
-    index::Index,
-    pod::{node_name, not_ready_since},
-    pod_context::PodContext,
-    rules::{explanation::edit_workload, logs::Messages},
-    waiting::START_TIME,
+    facts::{
+        Index, PodContext,
+        event::{event_evidence, event_message},
+        pod::{node_name, not_ready_since},
+    },
+    logs::messages::Messages,
+    model::{Cause, Fix, ResourceRef, Symptom},
+    rules::{explanation::edit_workload, waiting::START_TIME},
 };
 
 /// Finds pods that wait because the container runtime or the network plugin of their node fails.
-pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let is_creating = pod.containers().any(|container| container.is_creating());
     let event = pod.start_failures(&["FailedCreatePodSandBox"]).next();
     let event = event.filter(|_| is_creating)?;
@@ -23,17 +24,17 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let node = node_name(pod.pod)?;
     if contains(&["no runtime for", "runtime handler"]) {
         let detail = phrase!("The node {node} does not have the container runtime that the RuntimeClass names.");
-        let finding = pod.finding(Cause::ContainerRuntimeUnavailable, detail);
+        let symptom = pod.symptom(Cause::ContainerRuntimeUnavailable, detail);
         let fix = Fix::new("Correct runtimeClassName in the workload, or install the runtime on the node.")
             .list("", &["runtimeclasses"]);
-        return Some(finding.evidence([event_evidence(event)]).fix(fix));
+        return Some(symptom.evidence([event_evidence(event)]).fix(fix));
     }
     let has_own_users = pod.pod.spec.as_ref().and_then(|spec| spec.host_users) == Some(false);
     if has_own_users && contains(&["idmap", "mapped mount", "user namespace"]) {
         let detail = phrase!("The node {node} cannot create the user namespace that hostUsers: false asks for.");
-        let finding = pod.finding(Cause::InvalidSecurityContext, detail);
+        let symptom = pod.symptom(Cause::InvalidSecurityContext, detail);
         let fix = "Remove hostUsers, or use nodes whose kernel, file systems and runtime support ID-mapped mounts.";
-        return Some(finding.evidence([event_evidence(event)]).fix(edit_workload(pod, fix)));
+        return Some(symptom.evidence([event_evidence(event)]).fix(edit_workload(pod, fix)));
     }
     // containerd says "failed to setup network for sandbox", CRI-O "failed to create pod network
     // sandbox". The kubelet gets the status Unavailable if nobody answers on the runtime's socket.
@@ -69,7 +70,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let resource = ResourceRef::new("Node", "", node);
     let fix = Fix::new(fix).describe(&resource);
     Some(
-        Finding::new(cause, resource, pod.workload.severity(), detail)
+        Symptom::new(cause, resource, pod.workload.severity(), detail)
             .since(not_ready_since(pod.pod))
             .evidence([event_evidence(event)])
             .affects([pod.workload.resource.clone()])
@@ -77,9 +78,9 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
     )
 }
 
-/// Returns whether a finding has no better advice than to check the network plugin.
-pub(super) fn lacks_specific_fix(finding: &Finding) -> bool {
-    let message = finding
+/// Returns whether a symptom has no better advice than to check the network plugin.
+pub(super) fn lacks_specific_fix(symptom: &Symptom) -> bool {
+    let message = symptom
         .evidence
         .first()
         .filter(|fact| fact.origin == EvidenceOrigin::Event);

@@ -10,7 +10,9 @@ use super::{
     spec::{self, ProbeKind, handler, path, port_number},
 };
 use crate::{
-    Remedy, changes::earlier_specs, event::event_message, pod::not_ready_since, rules::patch, spelling::is_misspelling,
+    facts::{event::event_message, pod::not_ready_since, revisions::earlier_specs},
+    model::{Remedy, spelling::is_misspelling},
+    rules::{patch, probes},
 };
 
 const HEALTH_PATHS: [&str; 6] = ["/healthz", "/health", "/readyz", "/ready", "/livez", "/ping"];
@@ -116,7 +118,7 @@ impl Failure<'_, '_, '_> {
     fn other_path(&self, failing: &Probe, port: i32) -> Option<&str> {
         let container = self.container.spec?;
         let works = |kind: &ProbeKind| {
-            super::last_failure(self.pod, &self.container, *kind, None)
+            probes::last_failure(self.pod, &self.container, *kind, None)
                 .is_none_or(|event| !event_message(event).contains("statuscode"))
         };
         let others = ProbeKind::ALL

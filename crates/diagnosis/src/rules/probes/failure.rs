@@ -1,4 +1,4 @@
-//! Turns a failing probe into a finding with its fix.
+//! Turns a failing probe into a symptom with its fix.
 
 use k8s_openapi::api::core::v1::{Event, Probe};
 use opsdeck_api::{Phrase, phrase};
@@ -10,16 +10,17 @@ use super::{
     spec::{self, ProbeKind, budget, failure_threshold, path, port_text, protocol, timeout_seconds},
 };
 use crate::{
-    Cause, Finding, Fix, SourceState, Verb,
-    event::{event_evidence, event_message},
-    pod::{ContainerView, run_time},
-    pod_context::PodContext,
-    quantity,
+    facts::{
+        PodContext, SourceState,
+        event::{event_evidence, event_message},
+        pod::{ContainerView, run_time},
+    },
+    model::{Cause, Fix, Symptom, Verb, quantity},
     rules::{
         logs::{self, Run},
         patch,
+        waiting::START_TIME,
     },
-    waiting::START_TIME,
 };
 
 /// The shortest timeout that a fix proposes.
@@ -39,8 +40,8 @@ pub(super) struct Failure<'p, 'i, 'a> {
 }
 
 impl Failure<'_, '_, '_> {
-    /// Returns the finding. `impact` is the last sentence of its detail.
-    pub(super) fn finding(&self, impact: &Phrase) -> Finding {
+    /// Returns the symptom. `impact` is the last sentence of its detail.
+    pub(super) fn symptom(&self, impact: &Phrase) -> Symptom {
         // Recordings can lack the probe.
         let default = Probe::default();
         let probe = self.probe().unwrap_or(&default);
@@ -58,7 +59,7 @@ impl Failure<'_, '_, '_> {
             _ => {}
         }
         self.pod
-            .finding(self.cause(), phrase!("{} {impact}", self.problem(probe)))
+            .symptom(self.cause(), phrase!("{} {impact}", self.problem(probe)))
             .confidence(confidence)
             .evidence(evidence.into_iter().flatten())
             .fix(

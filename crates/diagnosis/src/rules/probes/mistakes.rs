@@ -12,14 +12,15 @@ use super::{
     spec::{self, ProbeKind, path, port, port_number, port_text, protocol},
 };
 use crate::{
-    Evidence,
-    pod::{ContainerView, not_ready_since},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        pod::{ContainerView, not_ready_since},
+        service::{offered_ports, target_in, target_number},
+    },
+    model::{Evidence, text::contains_any},
     rules::{
-        explanation::contains_any,
         logs::{self, Listening},
         patch,
-        services::{offered_ports, target_in, target_number},
     },
 };
 

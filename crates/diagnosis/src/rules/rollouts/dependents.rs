@@ -7,11 +7,14 @@ use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Cause, Finding, ResourceRef, SIGNAL_WINDOW, claims,
-    graph::Relation,
-    index::Index,
-    metadata::{name, namespace},
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        metadata::{name, namespace},
+    },
+    graph::{Relation, claims},
+    model::{Cause, ResourceRef, Symptom},
+    rules::rollouts,
+    signals::SIGNAL_WINDOW,
 };
 
 /// Words of log lines about a problem, in lower case.
@@ -28,16 +31,16 @@ const PROBLEM_WORDS: &[&str] = &[
 /// Lookups of the users of Services. They are built on first use, because few workloads need them.
 pub(super) struct Dependents<'i, 'a> {
     index: &'i Index<'a>,
-    findings: &'i [Finding],
+    symptoms: &'i [Symptom],
     /// A running workload for each ConfigMap with variables, by namespace and name.
     readers: OnceCell<HashMap<(&'i str, &'i str), &'i ResourceRef>>,
 }
 
 impl<'i, 'a> Dependents<'i, 'a> {
-    pub(super) fn new(index: &'i Index<'a>, findings: &'i [Finding]) -> Self {
+    pub(super) fn new(index: &'i Index<'a>, symptoms: &'i [Symptom]) -> Self {
         Self {
             index,
-            findings,
+            symptoms,
             readers: OnceCell::new(),
         }
     }
@@ -70,14 +73,14 @@ impl<'i, 'a> Dependents<'i, 'a> {
     /// others fail too, or the workload has just been stopped.
     fn user(&self, workload: &Workload<'_>, service: &ResourceRef) -> Option<&'i ResourceRef> {
         let index = self.index;
-        let failing = self.findings.iter().filter(|finding| {
-            let mut named = finding.consequence_of.iter().chain(&finding.blames);
+        let failing = self.symptoms.iter().filter(|symptom| {
+            let mut named = symptom.consequence_of.iter().chain(&symptom.blames);
             let is_silent_caller = || {
-                finding.cause == Cause::ProbeFailed && index.users(service, Relation::Calls).contains(&finding.resource)
+                symptom.cause == Cause::ProbeFailed && index.users(service, Relation::Calls).contains(&symptom.resource)
             };
-            finding.is_relevant() && (named.any(|it| it == service || *it == workload.resource) || is_silent_caller())
+            symptom.is_relevant() && (named.any(|it| it == service || *it == workload.resource) || is_silent_caller())
         });
-        let mut failing = failing.map(|finding| &finding.resource);
+        let mut failing = failing.map(|symptom| &symptom.resource);
         let callers = index.users(service, Relation::Calls).iter();
         let callers = callers.filter(|caller| index.workload(caller).is_some_and(Workload::is_running));
         let mut users = failing
@@ -87,7 +90,8 @@ impl<'i, 'a> Dependents<'i, 'a> {
         users.find(|user| claims::has_say(user, service)).or_else(|| {
             let is_confirmed = claims::are_enough(failing.clone(), service)
                 || index.cluster.past.has_reported(&workload.resource, Cause::ScaledToZero)
-                || super::scale_event(index, &workload.resource, "Scaled down").is_some_and(|it| index.is_recent(it))
+                || rollouts::scale_event(index, &workload.resource, "Scaled down")
+                    .is_some_and(|it| index.is_recent(it))
                 || claims::changes_of(index, &workload.resource).any(|it| {
                     it.field == "spec.replicas" && it.time.is_some_and(|time| index.age(time) <= SIGNAL_WINDOW)
                 });

@@ -4,11 +4,12 @@ use jiff::Timestamp;
 use opsdeck_api::phrase;
 
 use crate::{
-    BuiltInKind, Cause, Evidence, Finding, Fix, ResourceRef, changes::last_write, index::Index, settle::mark_undated,
-    waiting::START_TIME, workload::Workload,
+    facts::{BuiltInKind, Index, Workload, managers::last_write},
+    model::{Cause, Evidence, Fix, ResourceRef, Symptom},
+    rules::{settle::mark_undated, waiting::START_TIME},
 };
 
-pub(super) fn check(index: &Index<'_>) -> Vec<Finding> {
+pub(super) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let cluster = index.cluster;
     let deployments = cluster.deployments.iter();
     let stateful_sets = cluster.stateful_sets.iter();
@@ -26,7 +27,7 @@ pub(super) fn check(index: &Index<'_>) -> Vec<Finding> {
         .collect()
 }
 
-fn check_object<K: BuiltInKind>(index: &Index<'_>, object: &K, observed: i64) -> Option<Finding> {
+fn check_object<K: BuiltInKind>(index: &Index<'_>, object: &K, observed: i64) -> Option<Symptom> {
     let metadata = object.metadata();
     let generation = metadata.generation.filter(|generation| *generation > observed)?;
     let workload = index.workload(&ResourceRef::of(object))?;
@@ -51,17 +52,17 @@ fn check_object<K: BuiltInKind>(index: &Index<'_>, object: &K, observed: i64) ->
     let fix = Fix::new("Check the kube-controller-manager, and the admission webhooks that can refuse its writes.")
         .list("kube-system", &["lease", "kube-controller-manager", "-o", "yaml"]);
     let resource = workload.resource.clone();
-    let mut finding = Finding::new(Cause::ChangeNotObserved, resource, workload.severity(), detail)
+    let mut symptom = Symptom::new(Cause::ChangeNotObserved, resource, workload.severity(), detail)
         .since(since)
         .evidence([Evidence::status(workload.resource.clone(), text)])
         .fix(fix);
     let system = index.workloads_in("kube-system").map(|workload| &workload.resource);
     let managers = system.filter(|resource| resource.name.starts_with("kube-controller-manager"));
-    finding.consequence_of = managers.cloned().collect();
+    symptom.consequence_of = managers.cloned().collect();
     if is_undated {
-        mark_undated(&mut finding);
+        mark_undated(&mut symptom);
     }
-    Some(finding)
+    Some(symptom)
 }
 
 /// Returns when the controller last created a pod or updated a condition of a workload.

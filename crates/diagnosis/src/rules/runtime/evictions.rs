@@ -5,19 +5,19 @@ use std::collections::BTreeMap;
 use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Event, Pod};
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use serde_json::json;
 
 use super::memory::doubled;
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity, Verb,
-    event::{event_evidence, event_time, first_time},
-    index::Index,
-    metadata::namespaced_name,
-    pod::{containers, failure_reason, finished_at, is_finished, node_name, not_ready_since, revision},
-    pod_context::PodContext,
+    facts::{
+        Index, PodContext, Workload,
+        event::{event_evidence, event_time, first_time},
+        metadata::namespaced_name,
+        pod::{containers, failure_reason, finished_at, is_finished, node_name, not_ready_since, revision},
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
     rules::patch,
-    workload::Workload,
 };
 
 /// An eviction is reported for this long. Kubernetes keeps evicted pods much longer.
@@ -113,15 +113,15 @@ impl<'a> Eviction<'a> {
         self.evidence.time
     }
 
-    /// Returns the finding about the workload. `count` is a sentence, or empty.
-    fn finding(&self, workload: &Workload<'_>, count: &Phrase) -> Finding {
+    /// Returns the symptom about the workload. `count` is a sentence, or empty.
+    fn symptom(&self, workload: &Workload<'_>, count: &Phrase) -> Symptom {
         let node = self.pod.and_then(node_name);
         let (problem, fix) = describe(self.reason, workload, node);
         let detail = phrase!("{problem} {count}{}", workload.replicas());
-        let finding = Finding::new(Cause::Evicted, workload.resource.clone(), workload.severity(), detail);
+        let symptom = Symptom::new(Cause::Evicted, workload.resource.clone(), workload.severity(), detail);
         let node = node.filter(|_| !self.reason.is_own_limit());
-        let finding = finding.consequence_of(node.map(|node| ResourceRef::new("Node", "", node)));
-        finding.evidence([self.evidence.clone()]).fix(fix)
+        let symptom = symptom.consequence_of(node.map(|node| ResourceRef::new("Node", "", node)));
+        symptom.evidence([self.evidence.clone()]).fix(fix)
     }
 }
 
@@ -187,27 +187,27 @@ fn relieve(shortage: &str) -> &'static str {
 }
 
 /// Reports an evicted pod.
-pub(crate) fn check_eviction(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(crate) fn check_eviction(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let eviction = Eviction::of_pod(pod.pod)?;
-    let mut finding = eviction
-        .finding(pod.workload, &Phrase::default())
+    let mut symptom = eviction
+        .symptom(pod.workload, &Phrase::default())
         .since(eviction.time());
     let is_old = eviction.time().is_some_and(|time| pod.index.age(time) > REPORT_TIME);
     let is_replaced = pod.workload.ready >= pod.workload.desired;
-    finding.severity = match pod.workload.resource.kind.as_str() {
+    symptom.severity = match pod.workload.resource.kind.as_str() {
         _ if is_old => Severity::Low,
         // No controller replaces a pod without an owner.
         "Pod" => Severity::Medium,
         _ if is_replaced || outdated(pod.workload)(pod.pod) => Severity::Low,
-        _ => finding.severity,
+        _ => symptom.severity,
     };
-    Some(finding)
+    Some(symptom)
 }
 
 /// Reports workloads whose pods are evicted again and again, also while a replacement serves.
-pub(crate) fn check_repeated_evictions(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check_repeated_evictions(index: &Index<'_>) -> Vec<Symptom> {
     let evictions = recent_evictions(index).into_iter();
-    let findings = evictions.filter_map(|(resource, mut evictions)| {
+    let symptoms = evictions.filter_map(|(resource, mut evictions)| {
         let workload = index.workload(resource)?;
         let is_outdated = outdated(workload);
         evictions.retain(|eviction| !eviction.pod.is_some_and(&is_outdated));
@@ -235,9 +235,9 @@ pub(crate) fn check_repeated_evictions(index: &Index<'_>) -> Vec<Finding> {
             count => phrase!("{count} pods were evicted in the last hour. "),
         };
         // The higher confidence puts these texts before those about a single pod.
-        Some(last.finding(workload, &count).since(Some(first)).confidence(0.95))
+        Some(last.symptom(workload, &count).since(Some(first)).confidence(0.95))
     });
-    findings.collect()
+    symptoms.collect()
 }
 
 /// Returns a test for pods of a revision that a newer one has replaced.
@@ -313,8 +313,8 @@ fn recent_evictions<'i, 'a>(index: &'i Index<'a>) -> BTreeMap<&'i ResourceRef, V
 /// Returns the workload of a deleted pod. Controllers append one or two parts to its name.
 fn owner_by_name<'i, 'a>(index: &'i Index<'a>, namespace: &str, pod: &str) -> Option<&'i Workload<'a>> {
     let (owner, _) = pod.rsplit_once('-')?;
-    let find = |kind, name| index.workload(&ResourceRef::new(kind, namespace, name));
-    find("StatefulSet", owner)
-        .or_else(|| find("DaemonSet", owner))
-        .or_else(|| find("Deployment", owner.rsplit_once('-')?.0))
+    let find = |kind: WorkloadKind, name| index.workload(&ResourceRef::new(kind.name(), namespace, name));
+    find(WorkloadKind::StatefulSet, owner)
+        .or_else(|| find(WorkloadKind::DaemonSet, owner))
+        .or_else(|| find(WorkloadKind::Deployment, owner.rsplit_once('-')?.0))
 }

@@ -5,12 +5,13 @@ use serde_json::json;
 
 use super::end_evidence;
 use crate::{
-    Cause, Finding, Fix, Remedy,
-    changes::measured_memory,
-    metadata::created,
-    pod::{ContainerView, node_name},
-    pod_context::PodContext,
-    quantity,
+    facts::{
+        PodContext,
+        limits::measured_memory,
+        metadata::created,
+        pod::{ContainerView, node_name},
+    },
+    model::{Cause, Fix, Remedy, Symptom, quantity},
     rules::{
         logs::{self, Run},
         patch,
@@ -34,7 +35,7 @@ fn limits<'a>(container: &ContainerView<'a>) -> (Option<&'a str>, Option<&'a str
     (container.limit("memory"), shared.map(|limit| limit.0.as_str()))
 }
 
-pub(super) fn out_of_memory(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Finding {
+pub(super) fn out_of_memory(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Symptom {
     let name = &container.status.name;
     let detail = match limits(container) {
         (Some(own), None) => phrase!("The container {name} needs more memory than its limit of {own}."),
@@ -45,7 +46,7 @@ pub(super) fn out_of_memory(pod: &PodContext<'_, '_>, container: &ContainerView<
         (None, None) => phrase!("The container {name} needs more memory than its node has left."),
     };
     let last_line = logs::deciding_quote(pod.index, container, Run::Ended);
-    pod.finding(Cause::OutOfMemory, phrase!("{detail} {}", pod.workload.replicas()))
+    pod.symptom(Cause::OutOfMemory, phrase!("{detail} {}", pod.workload.replicas()))
         .evidence(end_evidence(container))
         .evidence(last_line.map(|quote| quote.evidence))
         .fix(raise_memory_limit(pod, container))

@@ -3,22 +3,23 @@
 //! The Eviction API leaves neither a pod nor an event, so only the creations tell of it.
 
 use jiff::SignedDuration;
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 
 use crate::{
-    Cause, Finding, Fix, Severity,
-    event::{event_evidence, event_message, event_time, first_time, has_reason},
-    index::Index,
-    metadata::{created, name},
+    facts::{
+        Index, Workload,
+        event::{event_evidence, event_message, event_time, first_time, has_reason},
+        metadata::{created, name},
+    },
+    model::{Cause, Fix, Severity, Symptom},
     rules::scale_event,
-    workload::Workload,
 };
 
 /// A drain of all nodes can move each pod a few times.
 const MAX_CREATIONS_PER_REPLICA: i64 = 5;
 const MIN_DURATION: SignedDuration = SignedDuration::from_mins(2);
 
-pub(crate) fn check_replacements(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check_replacements(index: &Index<'_>) -> Vec<Symptom> {
     let serving = index
         .workloads
         .iter()
@@ -26,15 +27,16 @@ pub(crate) fn check_replacements(index: &Index<'_>) -> Vec<Finding> {
     serving.filter_map(|workload| check(index, workload)).collect()
 }
 
-fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding> {
+fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Symptom> {
     let resource = &workload.resource;
     let replica_sets = index.replica_sets(resource).iter();
     let current = replica_sets.filter(|set| set.spec.as_ref().is_some_and(|spec| spec.replicas != Some(0)));
     let mut controllers = current.map(|set| ("ReplicaSet", name(&set.metadata)));
     // The pods of a DaemonSet come and go with the nodes.
-    let (kind, controller) = match resource.kind.as_str() {
-        "StatefulSet" => ("StatefulSet", resource.name.as_str()),
-        _ => controllers.next()?,
+    let (kind, controller) = if WorkloadKind::has_ordinals(&resource.kind) {
+        (resource.kind.as_str(), resource.name.as_str())
+    } else {
+        controllers.next()?
     };
     // Events outlive an earlier installation with the same names.
     let scaled = scale_event(index, resource, "").and_then(event_time);
@@ -61,7 +63,7 @@ fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding> {
         let fix =
             Fix::new("Find out what removes them: a descheduler, an autoscaler, preemption or a NoExecute taint.")
                 .list(&resource.namespace, &["events", "--sort-by=lastTimestamp"]);
-        Finding::new(Cause::Evicted, resource.clone(), Severity::Medium, detail)
+        Symptom::new(Cause::Evicted, resource.clone(), Severity::Medium, detail)
             .titled("pods are replaced again and again")
             .since(Some(first))
             .confidence(0.6)

@@ -5,13 +5,13 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::fit::node_selector;
 use crate::{
-    Cause, Evidence, Finding, Fix, Verb,
-    event::{event_evidence, event_message},
-    pod_context::PodContext,
-    rules::{
-        explanation::{Explanation, contains_any, inspect_pod},
-        logs::Messages,
+    facts::{
+        PodContext,
+        event::{event_evidence, event_message},
     },
+    logs::messages::Messages,
+    model::{Cause, Evidence, Fix, Symptom, Verb, text::contains_any},
+    rules::explanation::{Explanation, inspect_pod},
 };
 
 const NODE_POOL_LABEL: &str = "karpenter.sh/nodepool";
@@ -32,8 +32,8 @@ pub(super) fn is_karpenter(message: &str) -> bool {
     message.starts_with("Failed to schedule pod")
 }
 
-/// Creates the finding for the scheduler's reason, completed by the decision of an autoscaler.
-pub(super) fn report(pod: &PodContext<'_, '_>, explanation: Explanation, message: Evidence) -> Finding {
+/// Creates the symptom for the scheduler's reason, completed by the decision of an autoscaler.
+pub(super) fn report(pod: &PodContext<'_, '_>, explanation: Explanation, message: Evidence) -> Symptom {
     let mut events = pod.events().filter(|event| pod.index.is_recent(event));
     let latest = events.find_map(|event| Some((decision(pod, event)?, event)));
     // A new node helps no pod that lacks its claim.
@@ -50,8 +50,8 @@ pub(super) fn report(pod: &PodContext<'_, '_>, explanation: Explanation, message
     let (cause, addition, fix) = match decision {
         Decision::NoPoolFits => {
             let detail = phrase!("{} No node pool of the autoscaler fits the pod.", explanation.detail);
-            let finding = Explanation { detail, ..explanation }.report(pod);
-            return finding.evidence([message, event_evidence(event)]);
+            let symptom = Explanation { detail, ..explanation }.report(pod);
+            return symptom.evidence([message, event_evidence(event)]);
         }
         Decision::AddsNode => (
             Cause::NodeProvisioningSlow,
@@ -82,8 +82,8 @@ pub(super) fn report(pod: &PodContext<'_, '_>, explanation: Explanation, message
                 .command(Verb::Describe.with(&["nodepools.karpenter.sh"])),
         ),
     };
-    let finding = Explanation::new(cause, phrase!("{} {addition}", explanation.detail), fix).report(pod);
-    finding.evidence([event_evidence(event), message])
+    let symptom = Explanation::new(cause, phrase!("{} {addition}", explanation.detail), fix).report(pod);
+    symptom.evidence([event_evidence(event), message])
 }
 
 fn decision(pod: &PodContext<'_, '_>, event: &Event) -> Option<Decision> {

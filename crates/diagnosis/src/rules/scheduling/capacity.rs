@@ -1,7 +1,7 @@
 //! Nodes that have too little room for a pod.
 
 use k8s_openapi::api::core::v1::Node;
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
 use super::{
     edits,
@@ -10,9 +10,8 @@ use super::{
     surge,
 };
 use crate::{
-    Cause, Fix, Verb,
-    metadata::name,
-    pod_context::PodContext,
+    facts::{PodContext, metadata::name},
+    model::{Cause, Fix, Verb},
     rules::explanation::{Explanation, edit_workload, list},
 };
 
@@ -126,7 +125,7 @@ fn pod_limit(pod: &PodContext<'_, '_>, nodes: &[&Node]) -> Explanation {
 
 fn make_room(pod: &PodContext<'_, '_>, nodes: &[&Node], alternative: &Phrase) -> Fix {
     // The pod of a DaemonSet is tied to its node, so a new node does not help it.
-    if pod.workload.resource.kind != "DaemonSet" {
+    if !WorkloadKind::runs_per_node(&pod.workload.resource.kind) {
         return Fix::new(phrase!("Add a node, or {alternative}.")).command(Verb::Describe.with(&["nodes"]));
     }
     let (node, command) = match nodes {

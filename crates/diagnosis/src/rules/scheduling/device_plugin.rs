@@ -1,24 +1,22 @@
 //! The device plugin that should offer a resource which no node has.
 
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 
 use crate::{
-    Finding, Fix, Verb,
-    pod::containers,
-    pod_context::PodContext,
+    facts::{PodContext, Workload, pod::containers},
+    model::{Fix, Symptom, Verb},
     rules::logs::{self, Run},
-    workload::Workload,
 };
 
-/// Adds the state of the plugin for a resource such as `nvidia.com/gpu` to a finding.
-pub(super) fn explain(pod: &PodContext<'_, '_>, resource: &str, finding: &mut Finding) -> Option<()> {
+/// Adds the state of the plugin for a resource such as `nvidia.com/gpu` to a symptom.
+pub(super) fn explain(pod: &PodContext<'_, '_>, resource: &str, symptom: &mut Symptom) -> Option<()> {
     let index = pod.index;
     let vendor = resource.split_once('/')?.0.rsplit('.').nth(1)?;
     let is_plugin = |workload: &&Workload<'_>| {
         let (kind, namespace, name) = workload.resource.key();
-        // A tenant's DaemonSet must not speak for the plugin in the findings of others.
+        // A tenant's DaemonSet must not speak for the plugin in the symptoms of others.
         let is_system = namespace == "kube-system" || namespace.contains("gpu") || namespace.contains(vendor);
-        kind == "DaemonSet" && is_system && name.contains(vendor) && name.contains("device-plugin")
+        WorkloadKind::runs_per_node(kind) && is_system && name.contains(vendor) && name.contains("device-plugin")
     };
     let plugins = index.workloads.iter().filter(is_plugin);
     let plugin = plugins.max_by_key(|plugin| plugin.desired)?;
@@ -34,21 +32,21 @@ pub(super) fn explain(pod: &PodContext<'_, '_>, resource: &str, finding: &mut Fi
              Container Toolkit as the default runtime, or as the runtimeClassName of the plugin.",
         ),
     };
-    finding.detail = phrase!(
+    symptom.detail = phrase!(
         "{} The device plugin {} {state:tr}.",
-        finding.detail.trim_end(),
+        symptom.detail.trim_end(),
         plugin.resource
     );
-    finding.fix = Some(Fix::new(advice).command(Verb::Describe.with(&["nodes"])));
+    symptom.fix = Some(Fix::new(advice).command(Verb::Describe.with(&["nodes"])));
     if plugin.ready == 0 {
-        finding.consequence_of.push(plugin.resource.clone());
+        symptom.consequence_of.push(plugin.resource.clone());
         return Some(());
     }
     let running = plugin.pods.iter().flat_map(|pod| containers(pod));
     let mut quotes = running.filter_map(|container| logs::deciding_quote(index, &container, Run::Current));
-    finding
+    symptom
         .evidence
         .insert(0, quotes.find(|quote| quote.is_error)?.evidence);
-    finding.affected.push(plugin.resource.clone());
+    symptom.affected.push(plugin.resource.clone());
     Some(())
 }

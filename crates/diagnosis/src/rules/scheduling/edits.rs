@@ -1,17 +1,20 @@
 //! Remedies that relax the demands of a pod that no node can meet.
 
 use k8s_openapi::api::core::v1::PodAffinityTerm;
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 use opsdeck_fields::FieldPath;
+use opsdeck_resources::built_in::Json;
 use serde_json::{Value, json};
 
 use super::fit::{container_request, label, matches_requirement, node_selector, required_terms};
 use crate::{
-    Remedy,
-    node::{is_cordoned, is_ready},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        node::{is_cordoned, is_ready},
+        selector,
+    },
+    model::{Remedy, spelling::is_misspelling},
     rules::{patch, services::containers},
-    spelling::is_misspelling,
 };
 
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
@@ -32,7 +35,10 @@ pub(super) fn selector(pod: &PodContext<'_, '_>) -> Option<Remedy> {
 /// Removes the rules of the node affinity that no node meets.
 pub(super) fn node_affinity(pod: &PodContext<'_, '_>) -> Option<Remedy> {
     // The controller of a DaemonSet writes the affinity of its pods.
-    let present = required_terms(pod).filter(|_| pod.workload.resource.kind != "DaemonSet")?;
+    if WorkloadKind::runs_per_node(&pod.workload.resource.kind) {
+        return None;
+    }
+    let present = required_terms(pod)?;
     let (mut terms, nodes) = (present.to_vec(), &pod.index.cluster.nodes);
     for rules in terms.iter_mut().filter_map(|term| term.match_expressions.as_mut()) {
         rules.retain(|rule| {
@@ -49,7 +55,13 @@ pub(super) fn node_affinity(pod: &PodContext<'_, '_>) -> Option<Remedy> {
 
 /// Turns the required terms of `podAffinity` or `podAntiAffinity` into preferences.
 pub(super) fn prefer(pod: &PodContext<'_, '_>, kind: &str) -> Option<Remedy> {
-    let affinity = json!(pod.workload.spec().filter(|_| has_all_nodes(pod))?.affinity);
+    let affinity = pod
+        .workload
+        .spec()
+        .filter(|_| has_all_nodes(pod))?
+        .affinity
+        .as_ref()?
+        .to_value();
     let mut preferred = affinity[kind][PREFERRED].as_array().cloned().unwrap_or_default();
     let required = affinity[kind][REQUIRED].as_array()?.iter();
     preferred.extend(required.map(|term| json!({"weight": 100, "podAffinityTerm": term})));
@@ -70,7 +82,7 @@ pub(super) fn awaits_workload(pod: &PodContext<'_, '_>, term: &PodAffinityTerm) 
     labels.any(|labels| {
         term.label_selector
             .as_ref()
-            .is_some_and(|rules| crate::selector::matches(rules, labels))
+            .is_some_and(|rules| selector::matches(rules, labels))
     })
 }
 
@@ -94,7 +106,10 @@ fn has_all_nodes(pod: &PodContext<'_, '_>) -> bool {
 
 /// Removes host ports from pods that their clients can reach through a Service.
 pub(super) fn host_ports(pod: &PodContext<'_, '_>, is_taken: impl Fn(i32) -> bool) -> Option<Remedy> {
-    let workload = Some(pod.workload).filter(|it| !it.services.is_empty() && it.resource.kind != "DaemonSet")?;
+    let workload = pod.workload;
+    if workload.services.is_empty() || WorkloadKind::runs_per_node(&workload.resource.kind) {
+        return None;
+    }
     let spec = workload.spec().filter(|spec| spec.host_network != Some(true))?;
     let fields = containers(spec).flat_map(|container| {
         let ports = container.ports.iter().flatten().enumerate();

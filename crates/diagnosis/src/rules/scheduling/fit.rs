@@ -9,11 +9,12 @@ use k8s_openapi::{
 };
 
 use crate::{
-    ResourceRef,
-    metadata::name,
-    node::{is_cordoned, is_ready, taints},
-    pod_context::PodContext,
-    quantity,
+    facts::{
+        PodContext,
+        metadata::name,
+        node::{is_cordoned, is_ready, taints},
+    },
+    model::{ResourceRef, quantity},
     rules::storage,
 };
 

@@ -5,10 +5,13 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::core::v1::NodeSelectorRequirement;
 use opsdeck_api::{Phrase, phrase};
 
-use super::fit::{label, matches_requirement, matches_selector, node_selector, required_terms, selected_nodes};
+use super::{
+    edits,
+    fit::{label, matches_requirement, matches_selector, node_selector, required_terms, selected_nodes},
+};
 use crate::{
-    Cause,
-    pod_context::PodContext,
+    facts::PodContext,
+    model::Cause,
     rules::explanation::{Explanation, edit_workload, list},
 };
 
@@ -31,7 +34,7 @@ pub(super) fn explain_nodes(pod: &PodContext<'_, '_>) -> Option<Explanation> {
                 phrase!("No node has all of the labels {}.", selector(pod)),
             ),
         };
-        return Some(selector_mismatch(pod, detail, &labels).remedies(super::edits::selector(pod)));
+        return Some(selector_mismatch(pod, detail, &labels).remedies(edits::selector(pod)));
     }
     let is_unmet = |rule: &&NodeSelectorRequirement| {
         !nodes
@@ -46,7 +49,7 @@ pub(super) fn explain_nodes(pod: &PodContext<'_, '_>) -> Option<Explanation> {
         ),
         None => phrase!("No node matches the required node affinity{}.", affinity(pod)),
     };
-    Some(affinity_mismatch(pod, detail).remedies(super::edits::node_affinity(pod)))
+    Some(affinity_mismatch(pod, detail).remedies(edits::node_affinity(pod)))
 }
 
 /// Explains from the pod alone why the scheduler rejects the labels of the nodes.

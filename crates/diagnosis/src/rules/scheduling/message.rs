@@ -1,6 +1,6 @@
 //! Reads the messages of the scheduler.
 
-use crate::rules::logs::Messages;
+use crate::logs::messages::Messages;
 
 /// The check of the scheduler that has excluded nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]

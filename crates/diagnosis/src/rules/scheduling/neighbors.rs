@@ -8,12 +8,14 @@ use serde_json::json;
 
 use super::{edits, fit::matching_nodes, message::Reason};
 use crate::{
-    Cause, Fix, Remedy, ResourceRef,
-    metadata::name,
-    pod::{host_ports as ports_of, node_name},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        metadata::name,
+        pod::{host_ports as ports_of, node_name},
+        selector,
+    },
+    model::{Cause, Fix, Remedy, ResourceRef},
     rules::explanation::{Explanation, edit_workload, list},
-    selector,
 };
 
 /// Returns the Service for which the load balancer of k3s and RKE2 runs a pod.

@@ -6,9 +6,11 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Verb,
-    pod::{failure_reason, node_name, not_ready_since, phase},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        pod::{failure_reason, node_name, not_ready_since, phase},
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Symptom, Verb},
     rules::{
         explanation::{Explanation, edit_workload},
         patch,
@@ -48,7 +50,7 @@ fn remove_node_name(pod: &PodContext<'_, '_>) -> Fix {
 }
 
 /// Reports a pod that is assigned to a node by name, although the node does not exist.
-pub(super) fn check_node_name(pod: &PodContext<'_, '_>, node: &str) -> Option<Finding> {
+pub(super) fn check_node_name(pod: &PodContext<'_, '_>, node: &str) -> Option<Symptom> {
     let is_new = pod.containers().next().is_none() && phase(pod.pod) == "Pending";
     if !is_new || pod.index.cluster.nodes.is_empty() || pod.index.node(node).is_some() {
         return None;
@@ -59,7 +61,7 @@ pub(super) fn check_node_name(pod: &PodContext<'_, '_>, node: &str) -> Option<Fi
 }
 
 /// Reports a pod that its node has refused to run. Its controller creates another one.
-pub(crate) fn check_refusal(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(crate) fn check_refusal(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let reason = failure_reason(pod.pod)?;
     let is_old = not_ready_since(pod.pod).is_some_and(|time| pod.index.age(time) > REFUSAL_TTL);
     if is_old || pod.workload.ready >= pod.workload.desired {
@@ -85,8 +87,8 @@ pub(crate) fn check_refusal(pod: &PodContext<'_, '_>) -> Option<Finding> {
     };
     let detail = phrase!("The node {node} refuses to run the pod, because {because:tr}.");
     let evidence = Evidence::status(ResourceRef::of(pod.pod), message);
-    let finding = Explanation::new(cause, detail, fix).report(pod);
-    Some(finding.since(first_refusal(pod, reason)).evidence([evidence]))
+    let symptom = Explanation::new(cause, detail, fix).report(pod);
+    Some(symptom.since(first_refusal(pod, reason)).evidence([evidence]))
 }
 
 /// Returns the start of the latest series of refusals. The newest pod of a series is always new.

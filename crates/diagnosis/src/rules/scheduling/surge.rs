@@ -6,11 +6,13 @@ use serde_json::json;
 
 use super::fit::{requested, usable_nodes};
 use crate::{
-    Remedy,
-    changes::earlier_specs,
-    metadata::name,
-    pod::{is_active, is_ready, node_name, revision},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        metadata::name,
+        pod::{is_active, is_ready, node_name, revision},
+        revisions::earlier_specs,
+    },
+    model::Remedy,
     rules::explanation::Explanation,
 };
 

@@ -10,11 +10,12 @@ use super::{
     message::{Filter, Reason},
 };
 use crate::{
-    Cause, Fix, Remedy, ResourceRef, Verb,
-    metadata::name,
-    node::is_cordoned,
-    pod_context::PodContext,
-    rules::explanation::{Explanation, between, contains_any, edit_workload, list},
+    facts::{PodContext, metadata::name, node::is_cordoned},
+    model::{
+        Cause, Fix, Remedy, ResourceRef, Verb,
+        text::{between, contains_any},
+    },
+    rules::explanation::{Explanation, edit_workload, list},
 };
 
 const CONTROL_PLANE_TAINTS: &[&str] = &[

@@ -4,11 +4,13 @@ use opsdeck_api::phrase;
 
 use super::fit::is_control_plane;
 use crate::{
-    Cause, Finding, Fix, ResourceRef, Severity,
-    event::event_evidence,
-    metadata::namespace,
-    pod::{DEFAULT_SCHEDULER, condition, scheduler_name},
-    pod_context::PodContext,
+    facts::{
+        PodContext,
+        event::event_evidence,
+        metadata::namespace,
+        pod::{DEFAULT_SCHEDULER, condition, scheduler_name},
+    },
+    model::{Cause, Fix, ResourceRef, Severity, Symptom},
     rules::{
         explanation::{Explanation, edit_workload, inspect_pod, list},
         patch, storage,
@@ -16,7 +18,7 @@ use crate::{
 };
 
 /// Reports a pod with scheduling gates. Gates are deliberate, so the cause has a long settle time.
-pub(super) fn check_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(super) fn check_gates(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let gates = pod.pod.spec.as_ref().and_then(|spec| spec.scheduling_gates.as_deref());
     let reason = condition(pod.pod, "PodScheduled").and_then(|condition| condition.reason.as_deref());
     let detail = match gates.unwrap_or_default() {
@@ -28,24 +30,24 @@ pub(super) fn check_gates(pod: &PodContext<'_, '_>) -> Option<Finding> {
         ),
     };
     let fix = inspect_pod(pod, "Check the controller that owns the gate, and its queue or quota.");
-    let mut finding = Explanation::new(Cause::SchedulingGated, detail, fix).report(pod);
+    let mut symptom = Explanation::new(Cause::SchedulingGated, detail, fix).report(pod);
     // Queues such as Kueue hold Jobs for hours.
     if pod.workload.is_batch() {
-        finding.severity = Severity::Low;
+        symptom.severity = Severity::Low;
     }
-    Some(finding)
+    Some(symptom)
 }
 
 /// Finds out what the scheduler waits for. It reports nothing while it waits for a new volume or
 /// for a resource claim.
-pub(super) fn check(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(super) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     storage::check_claims(pod, "")
         .or_else(|| resource_claims(pod))
         .or_else(|| unread_claims(pod))
         .or_else(|| scheduler_unavailable(pod))
 }
 
-fn resource_claims(pod: &PodContext<'_, '_>) -> Option<Finding> {
+fn resource_claims(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let claim = pod.pod.spec.as_ref()?.resource_claims.as_ref()?.first()?;
     let (kind, claim_name) = match &claim.resource_claim_template_name {
         Some(template) => ("ResourceClaimTemplate", template),
@@ -57,13 +59,13 @@ fn resource_claims(pod: &PodContext<'_, '_>) -> Option<Finding> {
     ))
     .list(namespace(&pod.pod.metadata), &["resourceclaims,resourceclaimtemplates"]);
     let event = pod.event(&["FailedResourceClaimCreation"]);
-    let finding = Explanation::new(Cause::DeviceUnavailable, detail, fix).report(pod);
+    let symptom = Explanation::new(Cause::DeviceUnavailable, detail, fix).report(pod);
     let confidence = if event.is_some() { 0.9 } else { 0.6 };
-    Some(finding.confidence(confidence).evidence(event.map(event_evidence)))
+    Some(symptom.confidence(confidence).evidence(event.map(event_evidence)))
 }
 
 /// Reports a pod whose claims were not read. Then its wait says nothing about the scheduler.
-fn unread_claims(pod: &PodContext<'_, '_>) -> Option<Finding> {
+fn unread_claims(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let claims = list(storage::claims(pod).map(|claim| claim.name));
     if claims.is_empty() || pod.index.cluster.persistent_volume_claims.is_known() {
         return None;
@@ -78,7 +80,7 @@ fn unread_claims(pod: &PodContext<'_, '_>) -> Option<Finding> {
     )
 }
 
-fn scheduler_unavailable(pod: &PodContext<'_, '_>) -> Option<Finding> {
+fn scheduler_unavailable(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let scheduler = scheduler_name(pod.pod);
     let created = pod.pod.metadata.creation_timestamp.as_ref().map(|time| time.0);
     // A scheduler that has handled newer pods works. It can hold back single pods, for example
@@ -103,7 +105,7 @@ fn scheduler_unavailable(pod: &PodContext<'_, '_>) -> Option<Finding> {
     let fix = Fix::new("Check the kube-scheduler on the control plane. It can be a pod or a service of the machine.")
         .list("kube-system", &["pods", "-l", "component=kube-scheduler"]);
     Some(
-        Finding::new(Cause::SchedulerUnavailable, resource, Severity::Critical, detail)
+        Symptom::new(Cause::SchedulerUnavailable, resource, Severity::Critical, detail)
             .since(created)
             .affects([workload.clone()])
             .fix(fix),

@@ -6,11 +6,13 @@ use opsdeck_api::phrase;
 
 use super::labels;
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
-    event::{event_evidence, event_time, first_time, has_reason, is_warning},
-    index::Index,
-    metadata::{name, namespaced_name},
-    rules::logs::Messages,
+    facts::{
+        Index,
+        event::{event_evidence, event_time, first_time, has_reason, is_warning},
+        metadata::{name, namespaced_name},
+    },
+    logs::messages::Messages,
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom},
 };
 
 /// Cloud providers need a few minutes to create a load balancer.
@@ -34,7 +36,7 @@ const SYNC_SUCCESSES: &[&str] = &["EnsuredLoadBalancer", "SuccessfullyReconciled
 const K3S_SERVICE_LABEL: &str = "svccontroller.k3s.cattle.io/svcname";
 const NO_ADDRESS: &str = "The load balancer has no address, so clients outside the cluster cannot use it.";
 
-pub(super) fn check(index: &Index<'_>, service: &Service) -> Option<Finding> {
+pub(super) fn check(index: &Index<'_>, service: &Service) -> Option<Symptom> {
     let spec = service.spec.as_ref()?;
     let status = service.status.as_ref()?;
     let addresses = status
@@ -84,15 +86,15 @@ pub(super) fn check(index: &Index<'_>, service: &Service) -> Option<Finding> {
     let fix = Fix::new(advice).describe(&resource);
     let newest = || events.first().map(|event| event_evidence(event));
     let pending = || Evidence::status(ResourceRef::of(service), phrase!("loadBalancer.ingress is empty"));
-    let finding = Finding::new(Cause::LoadBalancerPending, resource, severity, detail)
+    let symptom = Symptom::new(Cause::LoadBalancerPending, resource, severity, detail)
         .since(since)
         .evidence([error.or_else(newest).unwrap_or_else(pending)])
         .consequence_of(k3s_workloads(index, service));
-    Some(finding.fix(fix))
+    Some(symptom.fix(fix))
 }
 
 /// Reports a Service or an Ingress that its controller keeps failing to apply.
-pub(crate) fn check_sync(index: &Index<'_>, resource: ResourceRef, has_address: bool) -> Option<Finding> {
+pub(crate) fn check_sync(index: &Index<'_>, resource: ResourceRef, has_address: bool) -> Option<Symptom> {
     let events = index.events(&resource.kind, &resource.namespace, &resource.name).iter();
     let errors: Vec<&Event> = events
         .copied()
@@ -115,8 +117,8 @@ pub(crate) fn check_sync(index: &Index<'_>, resource: ResourceRef, has_address: 
     let error = event_evidence(newest);
     let fix = Fix::new(advise(&error.text)).describe(&resource);
     let detail = phrase!("{effect:tr} Its controller reports an error.");
-    let finding = Finding::new(cause, resource, severity, detail);
-    Some(finding.since(Some(since)).evidence([error]).fix(fix))
+    let symptom = Symptom::new(cause, resource, severity, detail);
+    Some(symptom.since(Some(since)).evidence([error]).fix(fix))
 }
 
 /// Returns the newest warning, or a failed condition as Cilium sets it.

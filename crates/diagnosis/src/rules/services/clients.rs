@@ -6,19 +6,22 @@ use k8s_openapi::api::core::v1::{EnvVar, Service};
 use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
-use super::{containers, is_headless, offered_ports};
+use super::{containers, resolvers};
 use crate::{
-    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity, Verb,
-    address::{NetworkAddress, has_number, is_auxiliary, is_similar, variable_addresses},
-    changes::last_write,
-    claims,
-    index::Index,
-    metadata::created,
-    pod_context::PodContext,
-    rules::{dns, hosts, patch},
-    selection::{ServiceKey, key},
-    spelling::{is_misspelling, is_typo},
-    workload::Workload,
+    facts::{
+        Index, PodContext, Workload,
+        address::{NetworkAddress, has_number, is_auxiliary, is_similar, variable_addresses},
+        managers::last_write,
+        metadata::created,
+        selection::{ServiceKey, key},
+        service::{is_headless, offered_ports},
+    },
+    graph::{claims, hosts},
+    model::{
+        Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom, Verb,
+        spelling::{is_misspelling, is_typo},
+    },
+    rules::{dns, patch},
 };
 
 /// A variable of a workload with the address of a Service.
@@ -47,19 +50,19 @@ pub(super) fn by_service<'i, 'a>(index: &'i Index<'a>) -> Clients<'i, 'a> {
 }
 
 /// Reports addresses that cannot work. Their severity rises if their workload fails.
-pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Finding> {
-    let mut findings: Vec<Finding> = clients
+pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Symptom> {
+    let mut symptoms: Vec<Symptom> = clients
         .iter()
         .flat_map(|(service, clients)| match index.service(service.0, service.1) {
             Some(service) => check_ports(index, service, clients),
             None => missing_service(index, *service, clients),
         })
         .collect();
-    findings.extend(
+    symptoms.extend(
         index
             .workloads
             .iter()
-            .filter_map(|workload| super::resolvers::check(index, workload)),
+            .filter_map(|workload| resolvers::check(index, workload)),
     );
     // Clients can get an address from elsewhere, for example from a Secret.
     let has_port = |workload: &Workload<'_>| {
@@ -69,12 +72,12 @@ pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Finding
     let running = index.workloads.iter().filter(|workload| workload.is_running());
     let servers = running.filter(|workload| workload.services.is_empty() && has_port(workload));
     let servers = servers.filter(|workload| index.cluster.services.is_known_in(&workload.resource.namespace));
-    findings.extend(servers.filter_map(|workload| refused_service(index, workload)));
-    findings
+    symptoms.extend(servers.filter_map(|workload| refused_service(index, workload)));
+    symptoms
 }
 
 /// Explains why a workload has no Service, if the quota of its namespace allows no more.
-fn refused_service(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding> {
+fn refused_service(index: &Index<'_>, workload: &Workload<'_>) -> Option<Symptom> {
     let namespace = &workload.resource.namespace;
     let quota = index.exhausted_quota(namespace, "services", 1)?;
     let detail = phrase!(
@@ -84,8 +87,8 @@ fn refused_service(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding
     let resource = ResourceRef::new("Namespace", "", namespace);
     let fix = Fix::new("Raise the quota, and create the Service.")
         .command(Verb::Describe.within(namespace, &["resourcequota", quota]));
-    let finding = Finding::new(Cause::ServiceQuotaExceeded, resource, Severity::Medium, detail);
-    Some(finding.affects([workload.resource.clone()]).fix(fix))
+    let symptom = Symptom::new(Cause::ServiceQuotaExceeded, resource, Severity::Medium, detail);
+    Some(symptom.affects([workload.resource.clone()]).fix(fix))
 }
 
 /// Returns the Services in the environment of a workload. They do not have to exist.
@@ -137,7 +140,7 @@ fn resolve<'i>(index: &Index<'_>, workload: &'i Workload<'_>, address: NetworkAd
 }
 
 /// Reports clients that use a port that the Service does not have.
-fn check_ports(index: &Index<'_>, service: &Service, clients: &[Client<'_, '_>]) -> Vec<Finding> {
+fn check_ports(index: &Index<'_>, service: &Service, clients: &[Client<'_, '_>]) -> Vec<Symptom> {
     let ports: Vec<_> = offered_ports(service).map(|port| port.port).collect();
     if is_headless(service) || ports.is_empty() {
         return Vec::new();
@@ -170,10 +173,10 @@ fn check_ports(index: &Index<'_>, service: &Service, clients: &[Client<'_, '_>])
         let fix = Fix::new(phrase!("Set the port of the Service to {port}."))
             .edit(&resource)
             .remedies(Remedy::correct(&resource, field, "All known clients use this port."));
-        let finding = Finding::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail);
+        let symptom = Symptom::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail);
         let affected = clients.iter().map(|client| client.workload.resource.clone());
         return vec![
-            finding
+            symptom
                 .confidence(0.8)
                 .evidence([first.evidence()])
                 .affects(affected)
@@ -181,7 +184,7 @@ fn check_ports(index: &Index<'_>, service: &Service, clients: &[Client<'_, '_>])
         ];
     }
     let (_, name) = key(service);
-    let findings = wrong.iter().map(|(client, port)| {
+    let symptoms = wrong.iter().map(|(client, port)| {
         let corrected = match numbers.as_slice() {
             [only] => client.corrected(&format!(":{port}"), &format!(":{only}")),
             _ => None,
@@ -193,7 +196,7 @@ fn check_ports(index: &Index<'_>, service: &Service, clients: &[Client<'_, '_>])
         )
         .confidence(0.8)
     });
-    findings.collect()
+    symptoms.collect()
 }
 
 impl Client<'_, '_> {
@@ -216,7 +219,7 @@ impl Client<'_, '_> {
     }
 }
 
-fn wrong_address(client: &Client<'_, '_>, detail: Phrase, corrected: Option<String>) -> Finding {
+fn wrong_address(client: &Client<'_, '_>, detail: Phrase, corrected: Option<String>) -> Symptom {
     let resource = client.workload.resource.clone();
     let (name, container) = (&client.variable.name, client.container);
     let fix = match corrected {
@@ -235,12 +238,12 @@ fn wrong_address(client: &Client<'_, '_>, detail: Phrase, corrected: Option<Stri
         }
         None => Fix::new(phrase!("Correct the variable {name}.")).edit(&resource),
     };
-    Finding::new(Cause::ServiceAddressWrong, resource, Severity::Medium, detail)
+    Symptom::new(Cause::ServiceAddressWrong, resource, Severity::Medium, detail)
         .evidence([client.evidence()])
         .fix(fix)
 }
 
-fn missing_service(index: &Index<'_>, service: ServiceKey<'_>, clients: &[Client<'_, '_>]) -> Vec<Finding> {
+fn missing_service(index: &Index<'_>, service: ServiceKey<'_>, clients: &[Client<'_, '_>]) -> Vec<Symptom> {
     let (namespace, name) = service;
     if !index.cluster.services.is_known_in(namespace) {
         return Vec::new();
@@ -254,8 +257,8 @@ fn missing_service(index: &Index<'_>, service: ServiceKey<'_>, clients: &[Client
         let clients = clients
             .iter()
             .filter(|client| similar.is_some() || client.value() != name);
-        let findings = clients.map(|client| unknown_service(index, client, service));
-        return findings.map(|finding| finding.confidence(confidence)).collect();
+        let symptoms = clients.map(|client| unknown_service(index, client, service));
+        return symptoms.map(|symptom| symptom.confidence(confidence)).collect();
     };
     let resource = ResourceRef::new("Service", namespace, name);
     let has_existed = claims::changes_of(index, &resource).next().is_some();
@@ -264,22 +267,22 @@ fn missing_service(index: &Index<'_>, service: ServiceKey<'_>, clients: &[Client
             .iter()
             .any(|it| claims::has_say(&it.workload.resource, &resource))
     {
-        let findings = clients.iter().map(|client| unknown_service(index, client, service));
-        return findings.map(|finding| finding.confidence(0.7)).collect();
+        let symptoms = clients.iter().map(|client| unknown_service(index, client, service));
+        return symptoms.map(|symptom| symptom.confidence(0.7)).collect();
     }
-    let finding = refused_service(index, target).unwrap_or_else(|| {
+    let symptom = refused_service(index, target).unwrap_or_else(|| {
         let detail = phrase!(
             "{} has no Service, but other workloads use its address.",
             target.resource
         );
         let fix = Fix::new("Create the Service.").remedies(expose(index, target, clients));
-        Finding::new(Cause::ServiceAddressWrong, resource, Severity::Medium, detail)
+        Symptom::new(Cause::ServiceAddressWrong, resource, Severity::Medium, detail)
             .titled("service does not exist")
             .evidence(clients.first().map(Client::evidence))
             .fix(fix)
     });
     let affected = clients.iter().map(|client| client.workload.resource.clone());
-    vec![finding.confidence(0.7).affects(affected)]
+    vec![symptom.confidence(0.7).affects(affected)]
 }
 
 /// Returns the remedy that gives a workload the Service that its clients call.
@@ -333,7 +336,7 @@ pub(crate) fn meant_service<'a>(index: &Index<'a>, service: ServiceKey<'_>, port
     .then_some(similar)
 }
 
-fn unknown_service(index: &Index<'_>, client: &Client<'_, '_>, service: ServiceKey<'_>) -> Finding {
+fn unknown_service(index: &Index<'_>, client: &Client<'_, '_>, service: ServiceKey<'_>) -> Symptom {
     let (name, similar) = (service.1, similar_service(index, service));
     let meant = meant_service(index, service, client.port.map(i32::from));
     let hint = similar.map(|similar| phrase!(" {similar} has a similar name."));
@@ -358,16 +361,16 @@ pub(crate) fn named_service<'a>(index: &Index<'a>, workload: &Workload<'_>, log:
 ///
 /// An unknown host without a Service is a wrong address. If the Service exists, its problem is the
 /// reason for the crash.
-pub(crate) fn explain_address(pod: &PodContext<'_, '_>, finding: &mut Finding) {
+pub(crate) fn explain_address(pod: &PodContext<'_, '_>, symptom: &mut Symptom) {
     let PodContext { index, workload, .. } = pod;
-    let texts: Vec<_> = finding.evidence.iter().map(|evidence| evidence.text.as_str()).collect();
+    let texts: Vec<_> = symptom.evidence.iter().map(|evidence| evidence.text.as_str()).collect();
     let log = texts.join(" ");
-    let is_unknown_host = finding.cause == Cause::DNSResolutionFailed;
+    let is_unknown_host = symptom.cause == Cause::DNSResolutionFailed;
     let addressed = || hosts::look_up(index, workload, &log)?.service();
     if let Some(service) = addressed().or_else(|| named_service(index, workload, &log)) {
         let cluster_dns = dns::service_of(index, workload).filter(|_| is_unknown_host);
         let services = [service].into_iter().chain(cluster_dns);
-        finding
+        symptom
             .consequence_of
             .extend(services.flat_map(|service| index.with_workloads(service)));
         return;
@@ -379,10 +382,10 @@ pub(crate) fn explain_address(pod: &PodContext<'_, '_>, finding: &mut Finding) {
     });
     if let Some((service, client)) = missing {
         let wrong = unknown_service(index, &client, service);
-        *finding = Finding {
-            severity: finding.severity,
-            since: finding.since,
-            evidence: [finding.evidence.as_slice(), &wrong.evidence].concat(),
+        *symptom = Symptom {
+            severity: symptom.severity,
+            since: symptom.since,
+            evidence: [symptom.evidence.as_slice(), &wrong.evidence].concat(),
             ..wrong
         };
     }

@@ -6,19 +6,21 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Container, Probe, Service, ServicePort};
 use opsdeck_api::phrase;
 
-use super::{is_headless, labels, offered_ports, target_number};
+use super::labels;
 use crate::{
-    Cluster, ContainerRef, Evidence, ResourceRef,
-    address::{ListenAddress, addresses, has_number, is_auxiliary},
-    index::Index,
-    metadata::name,
-    pod::{containers, is_ready},
+    facts::{
+        Cluster, Index, Workload,
+        address::{ListenAddress, addresses, has_number, is_auxiliary},
+        metadata::name,
+        pod::{containers, is_ready},
+        selection::Labels,
+        service::{is_headless, offered_ports, target_number},
+    },
+    model::{ContainerRef, Evidence, ResourceRef},
     rules::{
         logs::{self, Listening},
         probes::spec as probes,
     },
-    selection::Labels,
-    workload::Workload,
 };
 
 /// Variables with the address of the main server.

@@ -9,17 +9,25 @@ use k8s_openapi::{
 };
 use opsdeck_api::{Phrase, phrase};
 
-use super::{clients::Clients, containers, labels, offered_ports, target_in, target_number};
+use super::{clients::Clients, containers, labels};
 use crate::{
-    Cause, Finding, Fix, ResourceRef, Severity, claims, index::Index, metadata::name, rules::dns, selection::Labels,
-    selector, workload::Workload,
+    facts::{
+        Index, Workload,
+        metadata::name,
+        selection::Labels,
+        selector,
+        service::{offered_ports, target_in, target_number},
+    },
+    graph::claims,
+    model::{Cause, Fix, ResourceRef, Severity, Symptom},
+    rules::dns,
 };
 
 /// Each namespace has its name as this label.
 const NAME_LABEL: &str = "kubernetes.io/metadata.name";
 
 /// Reports connections that no policy allows. Some network plugins ignore policies.
-pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Finding> {
+pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Symptom> {
     if index.cluster.network_policies.is_empty() {
         return Vec::new();
     }
@@ -28,26 +36,26 @@ pub(super) fn check(index: &Index<'_>, clients: &Clients<'_, '_>) -> Vec<Finding
         let service = index.service(service_namespace, service_name);
         clients.iter().filter_map(move |client| Some((client, service?)))
     });
-    let findings = connections.filter_map(|(client, service)| {
+    let symptoms = connections.filter_map(|(client, service)| {
         let server = index.selected_by(service).next()?;
         blocked_dns(index, client.workload, &dns_ports).or_else(|| {
             // Named ports are not resolved.
             let port = target_number(offered_port(service, client.port)?)?;
-            let mut finding = blocked_ingress(index, client.workload, server, port)?;
+            let mut symptom = blocked_ingress(index, client.workload, server, port)?;
             // A policy is meant to keep other namespaces out.
-            let is_changed = claims::changes_of(index, &finding.resource).next().is_some();
-            if !is_changed && !claims::has_say(&client.workload.resource, &finding.resource) {
+            let is_changed = claims::changes_of(index, &symptom.resource).next().is_some();
+            if !is_changed && !claims::has_say(&client.workload.resource, &symptom.resource) {
                 let fix = Fix::new("Correct the address, or ask the owner of the policy to admit this workload.");
-                let detail = phrase!("{} blocks the connection. {}", finding.resource, finding.detail);
+                let detail = phrase!("{} blocks the connection. {}", symptom.resource, symptom.detail);
                 let resource = client.workload.resource.clone();
-                finding = Finding::new(Cause::ServiceAddressWrong, resource, finding.severity, detail)
-                    .confidence(finding.confidence)
+                symptom = Symptom::new(Cause::ServiceAddressWrong, resource, symptom.severity, detail)
+                    .confidence(symptom.confidence)
                     .fix(fix);
             }
-            Some(finding.evidence([client.evidence()]))
+            Some(symptom.evidence([client.evidence()]))
         })
     });
-    findings.collect()
+    symptoms.collect()
 }
 
 /// Finds the policy that blocks a connection of which a client reports that it fails.
@@ -56,7 +64,7 @@ pub(crate) fn blocking_policy(
     client: &Workload<'_>,
     service: &Service,
     port: Option<u16>,
-) -> Option<Finding> {
+) -> Option<Symptom> {
     // Policies do not apply to pods in the network of their node.
     if client.spec()?.host_network == Some(true) {
         return None;
@@ -84,7 +92,7 @@ pub(crate) fn blocking_policy(
 }
 
 /// Finds the policy that keeps a client from a host outside of the cluster.
-pub(crate) fn blocked_exit(index: &Index<'_>, client: &Workload<'_>, host: &str, port: u16) -> Option<Finding> {
+pub(crate) fn blocked_exit(index: &Index<'_>, client: &Workload<'_>, host: &str, port: u16) -> Option<Symptom> {
     let policies = policies(index, client, "Egress");
     // A private address can be that of a Service which was not read.
     let may_be_inside = host.contains(".svc") || host.parse().is_ok_and(|it: std::net::Ipv4Addr| it.is_private());
@@ -131,7 +139,7 @@ fn policies<'a>(index: &Index<'a>, workload: &Workload<'_>, direction: &str) -> 
 }
 
 /// Reports a workload whose policies allow no requests to the cluster DNS.
-pub(crate) fn blocked_dns(index: &Index<'_>, client: &Workload<'_>, ports: &[i32]) -> Option<Finding> {
+pub(crate) fn blocked_dns(index: &Index<'_>, client: &Workload<'_>, ports: &[i32]) -> Option<Symptom> {
     let policies = policies(index, client, "Egress");
     let mut rules = specs(&policies).flat_map(|spec| spec.egress.iter().flatten());
     if rules.any(|rule| ports.iter().any(|port| allows_port(rule.ports.as_deref(), *port))) {
@@ -149,7 +157,7 @@ pub(crate) fn blocked_dns(index: &Index<'_>, client: &Workload<'_>, ports: &[i32
     Some(blocked(Cause::DNSResolutionFailed, policy, client, detail, advice))
 }
 
-fn blocked_ingress(index: &Index<'_>, client: &Workload<'_>, server: &Workload<'_>, port: i32) -> Option<Finding> {
+fn blocked_ingress(index: &Index<'_>, client: &Workload<'_>, server: &Workload<'_>, port: i32) -> Option<Symptom> {
     let policies = policies(index, server, "Ingress");
     let first = policies.first()?;
     let rules = || specs(&policies).flat_map(|spec| spec.ingress.iter().flatten());
@@ -183,9 +191,9 @@ fn specs<'a>(policies: &[&'a NetworkPolicy]) -> impl Iterator<Item = &'a Network
     policies.iter().filter_map(|policy| policy.spec.as_ref())
 }
 
-fn blocked(cause: Cause, policy: ResourceRef, client: &Workload<'_>, detail: Phrase, advice: Phrase) -> Finding {
+fn blocked(cause: Cause, policy: ResourceRef, client: &Workload<'_>, detail: Phrase, advice: Phrase) -> Symptom {
     let fix = Fix::new(advice).edit(&policy);
-    Finding::new(cause, policy, Severity::Medium, detail)
+    Symptom::new(cause, policy, Severity::Medium, detail)
         .titled("blocks connections")
         .confidence(0.7)
         .affects([client.resource.clone()])

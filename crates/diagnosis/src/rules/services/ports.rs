@@ -8,18 +8,19 @@ use opsdeck_api::{Phrase, phrase};
 use serde_json::Value;
 
 use super::{
-    containers, is_headless,
+    containers,
     listeners::{self, Listener, Source, is_probed, mentions_port},
-    offered_ports, target_number,
 };
 use crate::{
-    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
-    address::is_auxiliary,
-    changes::earlier_specs,
-    index::Index,
-    pod::is_active,
+    facts::{
+        Index, Workload,
+        address::is_auxiliary,
+        pod::is_active,
+        revisions::earlier_specs,
+        service::{is_headless, offered_ports, target_number},
+    },
+    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom},
     rules::{logs::Listening, patch, probes::spec as probes},
-    workload::Workload,
 };
 
 /// Words in the names of ports that use TCP.
@@ -52,7 +53,7 @@ pub(super) fn check<'a>(
     service: &Service,
     port: &ServicePort,
     workloads: &[&Workload<'a>],
-) -> Option<Finding> {
+) -> Option<Symptom> {
     let route = Route {
         index,
         service,
@@ -76,13 +77,13 @@ pub(super) fn check<'a>(
 }
 
 impl<'a> Route<'_, 'a> {
-    fn finding(&self, cause: Cause, certainty: Certainty, detail: Phrase) -> Finding {
+    fn symptom(&self, cause: Cause, certainty: Certainty, detail: Phrase) -> Symptom {
         let (severity, confidence) = match certainty {
             Certainty::Certain => (Severity::High, 0.9),
             Certainty::Likely => (Severity::Medium, 0.6),
             Certainty::Weak => (Severity::Medium, 0.4),
         };
-        Finding::new(cause, ResourceRef::of(self.service), severity, detail).confidence(confidence)
+        Symptom::new(cause, ResourceRef::of(self.service), severity, detail).confidence(confidence)
     }
 
     /// Returns a fix that sets a field of the port of the Service.
@@ -168,7 +169,7 @@ impl<'a> Route<'_, 'a> {
         })
     }
 
-    fn wrong_protocol(&self, declared: &ContainerPort) -> Option<Finding> {
+    fn wrong_protocol(&self, declared: &ContainerPort) -> Option<Symptom> {
         // Kubernetes looks up a named port together with its protocol. For numbers, the declaration
         // is only informational.
         let is_named = target_number(self.port).is_none();
@@ -184,19 +185,19 @@ impl<'a> Route<'_, 'a> {
             || self.specs().any(|container| is_probed(container, number));
         let used = protocol(&self.port.protocol);
         let detail = phrase!("The Service uses {used} for port {number}, but the container uses {actual}.");
-        let finding = self.finding(
+        let symptom = self.symptom(
             Cause::ServiceProtocolMismatch,
             Certainty::at_least_likely(is_certain),
             detail,
         );
         Some(
-            finding
+            symptom
                 .evidence([self.declarations()])
                 .fix(self.set("protocol", actual.into())),
         )
     }
 
-    fn wrong_name(&self) -> Option<Finding> {
+    fn wrong_name(&self) -> Option<Symptom> {
         let Some(IntOrString::String(name)) = self.specs().next().and(self.port.target_port.as_ref()) else {
             return None;
         };
@@ -208,13 +209,13 @@ impl<'a> Route<'_, 'a> {
             ))
             .edit(&ResourceRef::of(self.service)),
         };
-        let finding = self.finding(Cause::ServicePortMismatch, Certainty::Certain, detail);
-        Some(finding.evidence([self.declarations()]).fix(fix))
+        let symptom = self.symptom(Cause::ServicePortMismatch, Certainty::Certain, detail);
+        Some(symptom.evidence([self.declarations()]).fix(fix))
     }
 
     /// Reports a rollout that has replaced the port, in the probes or settings too. Then the old
     /// number in a log or in another variable proves nothing.
-    fn moved_port(&self, number: i32) -> Option<Finding> {
+    fn moved_port(&self, number: i32) -> Option<Symptom> {
         let [workload] = self.workloads else { return None };
         if self.specs().any(|container| is_probed(container, number)) {
             return None;
@@ -235,13 +236,13 @@ impl<'a> Route<'_, 'a> {
         let is_declared = declared_ports(self.workloads).any(|port| port.container_port == actual);
         let text = phrase!("port {number} became {actual}");
         let evidence = Evidence::spec(workload.resource.clone(), "revisions of the pod template", text);
-        let finding = self.other_port(number, actual, Certainty::at_least_likely(is_declared));
-        Some(finding.evidence([self.declarations(), evidence]))
+        let symptom = self.other_port(number, actual, Certainty::at_least_likely(is_declared));
+        Some(symptom.evidence([self.declarations(), evidence]))
     }
 
     /// A container can listen on ports that it does not declare. The number is only wrong if a
     /// declared port is left over that no Service uses.
-    fn wrong_number(&self, number: i32) -> Option<Finding> {
+    fn wrong_number(&self, number: i32) -> Option<Symptom> {
         let left_over = self.left_overs().next()?;
         let is_logged = self.workloads.iter().any(|workload| {
             let mut specs = workload.spec().into_iter().flat_map(containers);
@@ -258,18 +259,18 @@ impl<'a> Route<'_, 'a> {
         let actual = left_over.container_port;
         // Some containers declare a port on which they do not listen.
         let is_certain = self.port.port == actual || (self.port.name.is_some() && self.port.name == left_over.name);
-        let finding = self.other_port(number, actual, Certainty::at_least_likely(is_certain));
-        Some(finding.evidence([self.declarations()]))
+        let symptom = self.other_port(number, actual, Certainty::at_least_likely(is_certain));
+        Some(symptom.evidence([self.declarations()]))
     }
 
-    fn other_port(&self, number: i32, actual: i32, certainty: Certainty) -> Finding {
+    fn other_port(&self, number: i32, actual: i32, certainty: Certainty) -> Symptom {
         let detail = phrase!("The Service sends to port {number}, but the container listens on port {actual}.");
-        self.finding(Cause::ServicePortMismatch, certainty, detail)
+        self.symptom(Cause::ServicePortMismatch, certainty, detail)
             .fix(self.set("targetPort", actual.into()))
     }
 
     /// Reports an application that listens elsewhere, whatever its container declares.
-    fn other_listener(&self, number: i32, is_declared: bool) -> Option<Finding> {
+    fn other_listener(&self, number: i32, is_declared: bool) -> Option<Symptom> {
         let ([workload], "TCP") = (self.workloads, protocol(&self.port.protocol)) else {
             return None;
         };
@@ -296,14 +297,14 @@ impl<'a> Route<'_, 'a> {
         Some(self.other_port(number, actual, certainty).evidence(evidence))
     }
 
-    fn loopback(&self, workload: &Workload<'_>, number: i32, line: Evidence) -> Finding {
+    fn loopback(&self, workload: &Workload<'_>, number: i32, line: Evidence) -> Symptom {
         let detail = phrase!(
             "The application listens on port {number} only at the loopback address, which {} cannot reach.",
             ResourceRef::of(self.service)
         );
         let resource = workload.resource.clone();
         let fix = Fix::new(phrase!("Let the application listen on 0.0.0.0:{number}.")).edit(&resource);
-        Finding::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail)
+        Symptom::new(Cause::ServicePortMismatch, resource, Severity::Medium, detail)
             .titled("application listens only on the loopback address")
             .confidence(0.6)
             .evidence([line])

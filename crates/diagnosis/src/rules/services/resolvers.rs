@@ -4,7 +4,11 @@ use opsdeck_api::phrase;
 use serde_json::json;
 
 use super::clients::used_services;
-use crate::{Cause, Evidence, Finding, Fix, Severity, index::Index, rules::patch, workload::Workload};
+use crate::{
+    facts::{Index, Workload},
+    model::{Cause, Evidence, Fix, Severity, Symptom},
+    rules::patch,
+};
 
 /// Returns the fix for pods that ask another DNS server than that of the cluster.
 pub(crate) fn use_cluster_dns(index: &Index<'_>, workload: &Workload<'_>) -> Option<Fix> {
@@ -40,7 +44,7 @@ pub(crate) fn use_cluster_dns(index: &Index<'_>, workload: &Workload<'_>) -> Opt
 }
 
 /// Reports pods that use Services, but ask a DNS server that does not know them.
-pub(super) fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Finding> {
+pub(super) fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Symptom> {
     let spec = workload.template?.spec.as_ref().filter(|_| workload.is_running())?;
     let fix = use_cluster_dns(index, workload)?;
     let (service, _) =
@@ -56,8 +60,8 @@ pub(super) fn check(index: &Index<'_>, workload: &Workload<'_>) -> Option<Findin
         spec.host_network.unwrap_or(false)
     );
     let evidence = Evidence::spec(resource.clone(), "pod template", settings);
-    let finding = Finding::new(Cause::DNSResolutionFailed, resource, Severity::Medium, detail);
-    Some(finding.confidence(0.7).evidence([evidence]).fix(fix))
+    let symptom = Symptom::new(Cause::DNSResolutionFailed, resource, Severity::Medium, detail);
+    Some(symptom.confidence(0.7).evidence([evidence]).fix(fix))
 }
 
 /// Returns whether an IP address is that of a Service, or of a DNS cache on the node.

@@ -4,18 +4,20 @@ use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::phrase;
 use serde_json::json;
 
-use super::{is_headless, labels, offered_ports};
+use super::labels;
 use crate::{
-    Cause, Evidence, Finding, Fix, Remedy, ResourceRef, Severity,
-    address::{is_auxiliary, is_similar},
-    index::Index,
-    metadata::{name, namespace},
-    selection::Labels,
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        address::{is_auxiliary, is_similar},
+        metadata::{name, namespace},
+        selection::Labels,
+        service::{is_headless, offered_ports},
+    },
+    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom},
 };
 
 /// Explains a Service that selects no workload.
-pub(super) fn check(index: &Index<'_>, service: &Service, selector: &Labels, has_clients: bool) -> Option<Finding> {
+pub(super) fn check(index: &Index<'_>, service: &Service, selector: &Labels, has_clients: bool) -> Option<Symptom> {
     selector_mismatch(index, service, selector).or_else(|| no_pods(index, service, selector, has_clients))
 }
 
@@ -25,7 +27,7 @@ fn text(labels: &Labels) -> String {
 }
 
 /// Reports a selector that misses the workload it is meant for.
-fn selector_mismatch(index: &Index<'_>, service: &Service, selector: &Labels) -> Option<Finding> {
+fn selector_mismatch(index: &Index<'_>, service: &Service, selector: &Labels) -> Option<Symptom> {
     let workloads = index.workloads_in(namespace(&service.metadata));
     let workloads = workloads.filter(|workload| !workload.is_batch());
     let candidates = workloads.filter_map(|workload| {
@@ -73,8 +75,8 @@ fn selector_mismatch(index: &Index<'_>, service: &Service, selector: &Labels) ->
         Evidence::spec(workload.resource.clone(), part, text(labels(workload)?)),
         Evidence::spec(resource.clone(), "selector of the Service", text(selector)),
     ];
-    let finding = Finding::new(Cause::ServiceSelectorMismatch, resource, severity, detail);
-    Some(finding.evidence(evidence).fix(fix))
+    let symptom = Symptom::new(Cause::ServiceSelectorMismatch, resource, severity, detail);
+    Some(symptom.evidence(evidence).fix(fix))
 }
 
 /// Returns the fix that lets a Service select the pods of a workload. `is_meant` tells that the
@@ -102,7 +104,7 @@ fn select(
 }
 
 /// Reports a Service that selects nothing. Without clients, it is probably a leftover.
-fn no_pods(index: &Index<'_>, service: &Service, selector: &Labels, has_clients: bool) -> Option<Finding> {
+fn no_pods(index: &Index<'_>, service: &Service, selector: &Labels, has_clients: bool) -> Option<Symptom> {
     // Monitoring charts add such Services for components that not every cluster runs as pods, for
     // example the scheduler.
     let is_for_discovery =
@@ -121,6 +123,6 @@ fn no_pods(index: &Index<'_>, service: &Service, selector: &Labels, has_clients:
     } else {
         (Severity::Low, 0.4)
     };
-    let finding = Finding::new(Cause::ServiceSelectorMismatch, resource, severity, detail);
-    Some(finding.confidence(confidence).evidence([evidence]).fix(fix))
+    let symptom = Symptom::new(Cause::ServiceSelectorMismatch, resource, severity, detail);
+    Some(symptom.confidence(confidence).evidence([evidence]).fix(fix))
 }

@@ -1,4 +1,4 @@
-//! The workloads to which the symptoms of a caller can lead.
+//! The workloads to which the deviations of a caller can lead.
 
 use std::{collections::BTreeMap, ptr};
 
@@ -6,17 +6,17 @@ use jiff::Timestamp;
 
 use super::origins::Trace;
 use crate::{
-    Cause, ResourceRef, Signal,
-    graph::named_hosts,
-    pod::containers,
-    rules::{
-        dns,
-        explanation::contains_any,
+    facts::{Workload, pod::containers, service::offered_ports},
+    graph::{
         hosts::{self, Host},
-        logs,
-        services::{blocking_policy, named_service, offered_ports},
+        named_hosts,
     },
-    workload::Workload,
+    logs::{built_in, servers},
+    model::{Cause, ResourceRef, Signal, text::contains_any},
+    rules::{
+        dns, logs,
+        services::{blocking_policy, named_service},
+    },
 };
 
 /// Texts of errors about a server that gives no proper response, in lower case.
@@ -41,14 +41,14 @@ const NO_RESPONSE: &[&str] = &[
 impl<'i, 'a> Trace<'i, 'a> {
     /// Returns the ready workload from which a caller gets no response, according to its error.
     pub(super) fn silent_upstream(&self, caller: &Workload<'a>, start: Timestamp) -> Option<&'i Workload<'a>> {
-        let own = self.symptoms(&caller.resource).filter(|own| own.cpu.is_none())?;
+        let own = self.deviations(&caller.resource).filter(|own| own.cpu.is_none())?;
         let line = &own
             .error
             .as_ref()
             .filter(|error| !error.predates(start))?
             .pattern
             .example;
-        if !contains_any(&line.to_lowercase(), NO_RESPONSE) || logs::cause(line).is_some() {
+        if !contains_any(&line.to_lowercase(), NO_RESPONSE) || built_in::cause(line).is_some() {
             return None;
         }
         let upstream = self.addressed(caller, line).filter(|upstream| upstream.ready > 0)?;
@@ -76,7 +76,7 @@ impl<'i, 'a> Trace<'i, 'a> {
             Some((Host::Pod(pod), Some(_))) => {
                 return neighbors.find(|it| it.pods.iter().any(|own| ptr::eq(*own, pod)));
             }
-            None if hosts::servers(&line).is_empty() => {
+            None if servers::servers(&line).is_empty() => {
                 let named = named_service(index, caller, &line);
                 (
                     named.filter(|it| index.callees(caller).contains(&ResourceRef::of(*it)))?,
@@ -93,7 +93,7 @@ impl<'i, 'a> Trace<'i, 'a> {
     /// Returns the only database whose driver reports the new error of a workload. Errors with a
     /// known cause have rules of their own.
     pub(super) fn refusing_database(&self, client: &Workload<'a>) -> Option<&'i Workload<'a>> {
-        let own = self.symptoms(&client.resource).filter(|own| own.cpu.is_none())?;
+        let own = self.deviations(&client.resource).filter(|own| own.cpu.is_none())?;
         let line = &own
             .error
             .as_ref()
@@ -104,14 +104,14 @@ impl<'i, 'a> Trace<'i, 'a> {
         databases.retain(|callee| logs::is_error_of_database(line, callee));
         databases
             .pop()
-            .filter(|_| databases.is_empty() && logs::cause(line).is_none())
+            .filter(|_| databases.is_empty() && built_in::cause(line).is_none())
     }
 
     /// Returns the callees of a workload, and those behind callees whose requests are not measured.
     pub(super) fn reached_from(&self, caller: &Workload<'a>) -> Vec<&'i Workload<'a>> {
         let (mut reached, mut open) = (BTreeMap::new(), self.called_by(caller));
         while let Some(callee) = open.pop() {
-            let is_measured = self.symptoms(&callee.resource).is_some_and(|own| own.has_requests);
+            let is_measured = self.deviations(&callee.resource).is_some_and(|own| own.has_requests);
             if callee.resource != caller.resource && reached.insert(&callee.resource, callee).is_none() && !is_measured
             {
                 open.extend(self.called_by(callee));
@@ -127,11 +127,11 @@ impl<'i, 'a> Trace<'i, 'a> {
     pub(super) fn called_by(&self, workload: &Workload<'a>) -> Vec<&'i Workload<'a>> {
         let index = self.index;
         let mut called = index.callees(workload);
-        let error = self.symptoms(&workload.resource).and_then(|own| own.error.as_ref());
+        let error = self.deviations(&workload.resource).and_then(|own| own.error.as_ref());
         let line = error.map(|error| error.pattern.example.as_str());
         // A table or a path can have the name of a Service, so only addresses count.
         let hosts = line.map(|line| {
-            if logs::cause(line).is_some() {
+            if built_in::cause(line).is_some() {
                 line.into()
             } else {
                 named_hosts(line).join(" ")
@@ -152,7 +152,7 @@ impl<'i, 'a> Trace<'i, 'a> {
             .filter(|it| it.status.restart_count > 0);
         let ends = restarted.filter_map(|it| index.cluster.logs.runs(&it.reference())?[0].last());
         let needed = ends
-            .filter(|end| logs::cause(end).is_some())
+            .filter(|end| built_in::cause(end).is_some())
             .find_map(|end| named_service(index, workload, end));
         called.extend(needed.into_iter().flat_map(|service| index.with_workloads(service)));
         // The address of a database is usually in a Secret.
@@ -160,9 +160,9 @@ impl<'i, 'a> Trace<'i, 'a> {
         let databases =
             neighbors.filter(|other| error.is_some() && !logs::is_database(workload) && logs::is_database(other));
         called.extend(databases.map(|database| database.resource.clone()));
-        let has_own_symptoms = |other: &ResourceRef| self.symptoms(other).is_some_and(|s| s.severity().is_some());
-        called.retain(|other| other.namespace == workload.resource.namespace || has_own_symptoms(other));
-        if line.and_then(logs::cause) == Some(Cause::DNSResolutionFailed) {
+        let has_own_deviations = |other: &ResourceRef| self.deviations(other).is_some_and(|s| s.severity().is_some());
+        called.retain(|other| other.namespace == workload.resource.namespace || has_own_deviations(other));
+        if line.and_then(built_in::cause) == Some(Cause::DNSResolutionFailed) {
             let server = dns::service_of(index, workload);
             called.extend(server.into_iter().flat_map(|it| index.with_workloads(it)));
         }

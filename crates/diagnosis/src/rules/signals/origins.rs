@@ -1,38 +1,38 @@
-//! Follows symptoms along the calls to the workload where they begin.
+//! Follows deviations along the calls to the workload where they begin.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::symptoms::{Level, LoggedError, OtherLines, Symptoms};
+use super::deviations::{Deviations, Level, LoggedError, OtherLines};
 use crate::{
-    Cause, Change, Distance, FIELD_MANAGER, Facts, Fit, ResourceRef, Severity, Weight,
-    changes::{RecentChanges, Topic, is_store},
+    changes::{Distance, Facts, Fit, Weight, recent::RecentChanges, topics::Topic, weigh},
+    facts::{Index, Workload, metadata::created, pod::ready_since},
     graph::Relation,
-    index::Index,
-    metadata::created,
-    pod::ready_since,
-    rules::logs,
-    weigh,
-    workload::Workload,
+    logs::{
+        built_in,
+        sampled::{ends_service, is_fatal_to_requests, team_error},
+    },
+    model::{Cause, Change, ResourceRef, Severity, remedy::FIELD_MANAGER},
+    rules::{is_store, logs},
 };
 
-/// Symptoms that begin within this time of each other can have one cause.
+/// Deviations that begin within this time of each other can have one cause.
 pub(super) const SAME_START: SignedDuration = SignedDuration::from_secs(90);
 /// The kubelet can take two minutes to deliver a ConfigMap, and a rollout takes as long.
 const MAX_DELAY: SignedDuration = SignedDuration::from_mins(4);
 /// The usual time until the kubelet has delivered a ConfigMap to a running pod.
 const DELIVERY_TIME: SignedDuration = SignedDuration::from_mins(1);
-/// The start of a symptom is known to one interval, and the clocks of nodes differ.
+/// The start of a deviation is known to one interval, and the clocks of nodes differ.
 const TIME_TOLERANCE: SignedDuration = SignedDuration::from_secs(10);
 /// A callee explains the delay of its caller if its own is at least this share of it.
 const MIN_DELAY_SHARE: f64 = 0.05;
 
-/// A workload at which symptoms begin.
+/// A workload at which deviations begin.
 #[derive(Debug)]
 pub(super) struct Origin<'i, 'a> {
     pub workload: &'i Workload<'a>,
-    /// The workloads whose symptoms lead here.
+    /// The workloads whose deviations lead here.
     pub victims: BTreeSet<ResourceRef>,
     /// The callees that have logged errors since the workload changed.
     refusing: BTreeSet<ResourceRef>,
@@ -42,17 +42,17 @@ pub(super) struct Origin<'i, 'a> {
     pub change: Option<Change>,
     /// A Service on the path that was edited shortly before the start, while no workload changed.
     pub edited_service: Option<ResourceRef>,
-    /// The workload has no symptoms, but the error of a caller names it.
+    /// The workload has no deviations, but the error of a caller names it.
     pub is_unresponsive: bool,
     /// A change, a lack of CPU or a known error shows that the cause is in this workload.
     pub is_explained: bool,
 }
 
-/// The symptoms of all workloads.
+/// The deviations of all workloads.
 pub(super) struct Trace<'i, 'a> {
     pub index: &'i Index<'a>,
     /// Boxed, because collecting a map holds its values three times.
-    pub symptoms: BTreeMap<&'i ResourceRef, (&'i Workload<'a>, Box<Symptoms<'a>>)>,
+    pub deviations: BTreeMap<&'i ResourceRef, (&'i Workload<'a>, Box<Deviations<'a>>)>,
 }
 
 impl<'i, 'a> Trace<'i, 'a> {
@@ -62,32 +62,36 @@ impl<'i, 'a> Trace<'i, 'a> {
         let known: BTreeSet<_> = known.filter(|it| cluster.covers(&it.namespace)).collect();
         let workloads = known.into_iter().filter_map(|resource| index.workload(resource));
         let serving = workloads.filter(|workload| !workload.is_batch() && workload.ready > 0);
-        let symptoms =
-            serving.map(|workload| (&workload.resource, (workload, Box::new(Symptoms::of(index, workload)))));
+        let deviations = serving.map(|workload| {
+            (
+                &workload.resource,
+                (workload, Box::new(Deviations::of(index, workload))),
+            )
+        });
         let mut trace = Self {
             index,
-            symptoms: symptoms.collect(),
+            deviations: deviations.collect(),
         };
         trace.accept_steady_failures();
         trace
     }
 
-    pub(super) fn symptoms(&self, resource: &ResourceRef) -> Option<&Symptoms<'a>> {
-        self.symptoms.get(resource).map(|(_, symptoms)| &**symptoms)
+    pub(super) fn deviations(&self, resource: &ResourceRef) -> Option<&Deviations<'a>> {
+        self.deviations.get(resource).map(|(_, deviations)| &**deviations)
     }
 
-    /// Returns the origins of all symptoms that are worth a finding.
+    /// Returns the origins of all deviations that are worth a symptom.
     pub(super) fn origins(&self) -> Vec<Origin<'i, 'a>> {
-        let all = self.symptoms.values();
-        let starts = all.filter_map(|(workload, symptoms)| Some((*workload, symptoms, symptoms.start()?)));
+        let all = self.deviations.values();
+        let starts = all.filter_map(|(workload, deviations)| Some((*workload, deviations, deviations.start()?)));
         let starts: Vec<_> = starts.collect();
         if starts.is_empty() {
             return Vec::new();
         }
         let problems: Vec<_> = starts.iter().map(|(w, _, start)| (&w.resource, *start)).collect();
         let changes = RecentChanges::new(self.index, &problems);
-        let found = starts.into_iter().filter_map(|(workload, symptoms, start)| {
-            let severity = self.severity(workload, symptoms, &changes)?;
+        let found = starts.into_iter().filter_map(|(workload, deviations, start)| {
+            let severity = self.severity(workload, deviations, &changes)?;
             Some(self.follow(workload, start, severity, &changes))
         });
         let mut found: Vec<_> = found.collect();
@@ -107,11 +111,11 @@ impl<'i, 'a> Trace<'i, 'a> {
         origins
     }
 
-    /// Returns None if the symptoms of a workload can only support those of another one.
+    /// Returns None if the deviations of a workload can only support those of another one.
     fn severity(
         &self,
         workload: &'i Workload<'a>,
-        own: &Symptoms<'a>,
+        own: &Deviations<'a>,
         changes: &RecentChanges<'_, 'a>,
     ) -> Option<Severity> {
         if let Some(severity) = own.severity() {
@@ -127,13 +131,13 @@ impl<'i, 'a> Trace<'i, 'a> {
         // Where requests are measured and succeed, errors and throttling do no harm.
         let is_harmless = own.has_requests && own.latency.is_none();
         let is_error = own.error.as_ref().is_some_and(|error| {
-            let is_fatal = logs::is_fatal_to_requests(&error.pattern.example) && !logs::is_database(workload);
+            let is_fatal = is_fatal_to_requests(&error.pattern.example) && !logs::is_database(workload);
             // An error that is as old as the pod is new if the pod is.
             let is_of_change = || change_before(changes, workload, error.level.start).is_some();
             let works = || {
                 matches!(error.other_lines, OtherLines::Continue)
                     && self.serves_callers(workload)
-                    && logs::team_error(&self.index.cluster.log_rules, &error.pattern.example).is_none()
+                    && team_error(&self.index.cluster.log_rules, &error.pattern.example).is_none()
             };
             (error.is_new
                 && !works()
@@ -146,7 +150,7 @@ impl<'i, 'a> Trace<'i, 'a> {
             !workload.services.is_empty() && (cpu.has_risen() || own.latency.is_some() || has_lower_limit())
         });
         let slows_callers = || {
-            let mut slow = self.symptoms.values().filter(|(_, other)| other.latency.is_some());
+            let mut slow = self.deviations.values().filter(|(_, other)| other.latency.is_some());
             slow.any(|(caller, _)| (self.reached_from(caller).iter()).any(|other| other.resource == workload.resource))
         };
         let is_reported = (is_error && !is_harmless) || (is_throttled && (!is_harmless || slows_callers()));
@@ -163,9 +167,9 @@ impl<'i, 'a> Trace<'i, 'a> {
         is_reported.then(
             || match error.map(|error| (error.other_lines, &error.pattern.example)) {
                 Some((OtherLines::Ended, _)) => Severity::Critical,
-                Some((OtherLines::None, line)) if logs::ends_service(line) => Severity::Critical,
+                Some((OtherLines::None, line)) if ends_service(line) => Severity::Critical,
                 Some((OtherLines::None, _)) if is_needed() => Severity::High,
-                Some((OtherLines::Continue, line)) if logs::ends_service(line) => Severity::High,
+                Some((OtherLines::Continue, line)) if ends_service(line) => Severity::High,
                 _ => Severity::Medium,
             },
         )
@@ -174,13 +178,13 @@ impl<'i, 'a> Trace<'i, 'a> {
     /// A database logs the mistakes of any script. Measured requests tell whether they matter.
     fn is_left_to_clients(&self, workload: &Workload<'a>, error: &LoggedError<'_>) -> bool {
         let neighbors = self.index.workloads_in(&workload.resource.namespace);
-        let mut symptoms = neighbors.filter_map(|other| self.symptoms(&other.resource));
+        let mut deviations = neighbors.filter_map(|other| self.deviations(&other.resource));
         logs::is_database(workload)
-            && !logs::is_fatal_to_requests(&error.pattern.example)
-            && symptoms.any(|other| other.has_requests)
+            && !is_fatal_to_requests(&error.pattern.example)
+            && deviations.any(|other| other.has_requests)
     }
 
-    /// Weighs the change of a workload shortly before the start of the symptoms.
+    /// Weighs the change of a workload shortly before the start of the deviations.
     fn weigh_change(
         &self,
         workload: &Workload<'a>,
@@ -201,8 +205,11 @@ impl<'i, 'a> Trace<'i, 'a> {
             SignedDuration::ZERO
         };
         let healthy_time = (start.duration_since(ready.or(change.time)?) - delivery).max(SignedDuration::ZERO);
-        let has_symptoms = self.symptoms(&workload.resource).and_then(Symptoms::start).is_some();
-        let distance = if has_symptoms {
+        let has_deviations = self
+            .deviations(&workload.resource)
+            .and_then(Deviations::start)
+            .is_some();
+        let distance = if has_deviations {
             Distance::Own
         } else {
             Distance::Dependency
@@ -213,7 +220,7 @@ impl<'i, 'a> Trace<'i, 'a> {
         })
     }
 
-    /// Returns the workloads from a victim to the last callee that its symptoms lead to.
+    /// Returns the workloads from a victim to the last callee that its deviations lead to.
     fn path(
         &self,
         victim: &'i Workload<'a>,
@@ -222,7 +229,7 @@ impl<'i, 'a> Trace<'i, 'a> {
     ) -> Vec<&'i Workload<'a>> {
         let weight = |workload: &Workload<'a>| self.weigh_change(workload, Fit::Possible, start, changes);
         let has_cpu_rise = |it: &Workload<'a>| {
-            self.symptoms(&it.resource)
+            self.deviations(&it.resource)
                 .and_then(|own| own.cpu)
                 .is_some_and(|cpu| cpu.has_risen())
         };
@@ -231,7 +238,7 @@ impl<'i, 'a> Trace<'i, 'a> {
             let is_unvisited = |callee: &&Workload<'a>| path.iter().all(|seen| seen.resource != callee.resource);
             let sharing = |called: Vec<&'i Workload<'a>>| {
                 let called = called.into_iter().filter(is_unvisited);
-                let sharing = called.filter_map(|callee| Some((callee, self.shared_symptoms(last, callee, start)?)));
+                let sharing = called.filter_map(|callee| Some((callee, self.shared_deviations(last, callee, start)?)));
                 // Waiting for a slow callee takes no CPU.
                 let sharing = sharing.filter(|(callee, own)| {
                     !has_cpu_rise(last) || has_cpu_rise(callee) || own.failures.is_some() || own.error.is_some()
@@ -243,7 +250,7 @@ impl<'i, 'a> Trace<'i, 'a> {
             };
             let next = sharing(self.called_by(last)).or_else(|| {
                 let best = path.iter().filter_map(|workload| weight(workload)).max();
-                let is_open = |callee: &&Workload<'a>| best <= weight_of_symptoms() && is_unvisited(callee);
+                let is_open = |callee: &&Workload<'a>| best <= weight_of_deviations() && is_unvisited(callee);
                 // A data store often logs nothing about the requests that it refuses.
                 let reached = self.reached_from(last);
                 let others = reached.iter().copied().filter(is_unvisited);
@@ -275,16 +282,16 @@ impl<'i, 'a> Trace<'i, 'a> {
         let mut path = self.path(victim, start, changes);
         // A server may restart. Its client must then connect again.
         if let [.., client, server] = path[..]
-            && let Some(error) = self.symptoms(&client.resource).and_then(|own| own.error.as_ref())
+            && let Some(error) = self.deviations(&client.resource).and_then(|own| own.error.as_ref())
             && Topic::of_line(&error.pattern.example) == Some(Topic::LostConnection)
-            && self.shared_symptoms(client, server, start).is_none()
+            && self.shared_deviations(client, server, start).is_none()
             && change_before(changes, server, start).is_some_and(|change| change.is_restart())
         {
             path.pop();
         }
         let last = path.len() - 1;
         let caller = last.checked_sub(1).map(|position| path[position]);
-        let is_failing = caller.is_some_and(|caller| self.shared_symptoms(caller, path[last], start).is_some());
+        let is_failing = caller.is_some_and(|caller| self.shared_deviations(caller, path[last], start).is_some());
         let upstream = caller.and_then(|caller| self.silent_upstream(caller, start));
         let is_named = upstream.is_some_and(|upstream| upstream.resource == path[last].resource);
         let weights = path.iter().enumerate().filter_map(|(position, workload)| {
@@ -294,7 +301,7 @@ impl<'i, 'a> Trace<'i, 'a> {
                 Fit::Possible
             };
             let weight = self.weigh_change(workload, fit, start, changes)?;
-            (position == last || Some(weight) > weight_of_symptoms()).then_some((weight, position))
+            (position == last || Some(weight) > weight_of_deviations()).then_some((weight, position))
         });
         let changed = weights.max().map(|(_, position)| position);
         let edited = path.iter().enumerate().find_map(|(position, workload)| {
@@ -306,10 +313,10 @@ impl<'i, 'a> Trace<'i, 'a> {
         let position = changed.or(edited_position).unwrap_or(last);
         let is_unresponsive = position == last && is_named && !is_failing;
         let workload = path[position];
-        let own = self.symptoms(&workload.resource);
-        let is_known = |own: &Symptoms<'_>| {
+        let own = self.deviations(&workload.resource);
+        let is_known = |own: &Deviations<'_>| {
             let error = own.error.as_ref();
-            own.cpu.is_some() || error.is_some_and(|error| logs::is_fatal_to_requests(&error.pattern.example))
+            own.cpu.is_some() || error.is_some_and(|error| is_fatal_to_requests(&error.pattern.example))
         };
         // A tenant's log must not set the start or severity of another namespace's problem.
         let (start, severity) = match own.and_then(|own| own.start().zip(own.severity())) {
@@ -318,7 +325,7 @@ impl<'i, 'a> Trace<'i, 'a> {
             None => (start, severity.min(Severity::High)),
         };
         let has_only_errors = |callee: &&&Workload<'a>| {
-            (self.symptoms(&callee.resource)).is_some_and(|own| own.latency.is_none() && own.cpu.is_none())
+            (self.deviations(&callee.resource)).is_some_and(|own| own.latency.is_none() && own.cpu.is_none())
         };
         let refusing = path[position + 1..].iter().filter(has_only_errors);
         Origin {
@@ -352,9 +359,14 @@ impl<'i, 'a> Trace<'i, 'a> {
         })
     }
 
-    /// Returns the symptoms of a callee if they can explain those of its caller.
-    fn shared_symptoms(&self, caller: &Workload<'_>, callee: &Workload<'a>, start: Timestamp) -> Option<&Symptoms<'a>> {
-        let (outer, inner) = (self.symptoms(&caller.resource)?, self.symptoms(&callee.resource)?);
+    /// Returns the deviations of a callee if they can explain those of its caller.
+    fn shared_deviations(
+        &self,
+        caller: &Workload<'_>,
+        callee: &Workload<'a>,
+        start: Timestamp,
+    ) -> Option<&Deviations<'a>> {
+        let (outer, inner) = (self.deviations(&caller.resource)?, self.deviations(&callee.resource)?);
         let is_timely = |time: Timestamp| time.duration_since(start).abs() <= SAME_START;
         let delay = outer.latency.map_or(0.0, |latency| latency.amount());
         // Requests do not fail because of a short delay.
@@ -380,8 +392,10 @@ impl<'i, 'a> Trace<'i, 'a> {
     /// Joins the origins of a namespace that began together, because not all calls are known. One
     /// that has its own explanation stays apart.
     pub(super) fn merge_unexplained(&self, mut origins: Vec<Origin<'i, 'a>>) -> Vec<Origin<'i, 'a>> {
-        let strength =
-            |origin: &Origin<'_, '_>| self.symptoms(&origin.workload.resource).map_or(0.0, Symptoms::strength);
+        let strength = |origin: &Origin<'_, '_>| {
+            self.deviations(&origin.workload.resource)
+                .map_or(0.0, Deviations::strength)
+        };
         origins.sort_by(|a, b| (b.is_explained.cmp(&a.is_explained)).then(strength(b).total_cmp(&strength(a))));
         let mut merged: Vec<Origin<'i, 'a>> = Vec::new();
         for origin in origins {
@@ -420,14 +434,14 @@ impl Origin<'_, '_> {
 }
 
 /// Returns the weight of an unchanged callee that fails. The change of a caller must exceed it.
-fn weight_of_symptoms() -> Option<Weight> {
+fn weight_of_deviations() -> Option<Weight> {
     weigh(&Facts::new(Fit::Possible, Distance::Own, None))
 }
 
 /// A database or a broker that refuses a login works as it should.
 fn is_refused_login(workload: &Workload<'_>, error: &LoggedError<'_>) -> bool {
     let line = &error.pattern.example;
-    (logs::cause(line) == Some(Cause::DatabaseAuthenticationFailed) || Topic::of_line(line) == Some(Topic::Login))
+    (built_in::cause(line) == Some(Cause::DatabaseAuthenticationFailed) || Topic::of_line(line) == Some(Topic::Login))
         && is_store(workload)
 }
 

@@ -1,28 +1,29 @@
-//! Writes the finding for the workload at which symptoms begin.
+//! Writes the symptom for the workload at which deviations begin.
 
 use opsdeck_api::{Phrase, phrase};
 
 use super::{
+    deviations::{Deviations, LoggedError},
     origins::{Origin, Trace},
-    symptoms::{LoggedError, Symptoms},
     usage::memory_shortage,
 };
 use crate::{
-    Cause, Change, Evidence, Finding, Fix, ResourceRef, Signal, Unit, Verb,
-    metadata::name,
-    pod::{ContainerView, containers, is_ready},
-    pod_context::PodContext,
+    facts::{
+        PodContext, Workload,
+        metadata::name,
+        pod::{ContainerView, containers, is_ready},
+    },
+    model::{Cause, Change, Evidence, Fix, ResourceRef, Signal, Symptom, Unit, Verb},
     rules::{dns, logs},
-    workload::Workload,
 };
 
 const MAX_SIGNALS: usize = 4;
 
-pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) -> Finding {
+pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) -> Symptom {
     let resource = &origin.workload.resource;
     let all: Vec<_> = witnesses(trace, origin).collect();
     let effect = effect(&all, resource);
-    let own = trace.symptoms(resource);
+    let own = trace.deviations(resource);
     let own_error = own.and_then(|own| own.error.as_ref().filter(|error| !error.predates(origin.start)));
     let logged = own_error.and_then(|error| source_of(trace, origin, error));
     let known_fix = logged
@@ -30,17 +31,17 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
         .and_then(|(pod, container, line)| logs::fix_for_line(pod, container, line));
     let is_failing = all
         .iter()
-        .any(|(_, symptoms)| symptoms.failures.or(symptoms.rejections).is_some());
-    let delays = all.iter().filter_map(|(_, symptoms)| symptoms.latency);
+        .any(|(_, deviations)| deviations.failures.or(deviations.rejections).is_some());
+    let delays = all.iter().filter_map(|(_, deviations)| deviations.latency);
     // Callers that stop waiting count as failures, and an error often takes a little longer.
     let is_slow = delays.clone().any(|delay| delay.amount() >= 1.0) || (delays.count() > 0 && !is_failing);
     let has_lower_limit = origin.change.as_ref().is_some_and(Change::is_of_cpu_limit);
     let inspect = |text: &str| Fix::new(text).command(Verb::Logs.of(resource).with(&["--since=5m"]));
     let general = |cause, reason: Phrase, fix| {
         let detail = phrase!("{effect} {reason}");
-        Finding::new(cause, resource.clone(), origin.severity, detail.trim_end()).fix(fix)
+        Symptom::new(cause, resource.clone(), origin.severity, detail.trim_end()).fix(fix)
     };
-    let mut finding = if let Some(service) = &origin.edited_service {
+    let mut symptom = if let Some(service) = &origin.edited_service {
         let cause = if is_slow {
             Cause::SlowResponses
         } else {
@@ -48,7 +49,7 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
         };
         let detail = "The requests through this Service have been slow or failing since it was edited.";
         let fix = Fix::new("Check that its type, selector and ports lead to the right program.").edit(service);
-        Finding::new(cause, service.clone(), origin.severity, detail)
+        Symptom::new(cause, service.clone(), origin.severity, detail)
             .affects([resource.clone()])
             .fix(fix)
     } else if own.is_some_and(|own| own.cpu.is_some()) || (has_lower_limit && is_slow) {
@@ -92,87 +93,90 @@ pub(super) fn finding<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
             }
             None => "Look for the reason in its log.",
         };
-        let finding = general(
+        let symptom = general(
             Cause::RequestsFail,
             Phrase::default(),
             known_fix.unwrap_or_else(|| inspect(advice)),
         );
         if is_failing {
-            finding
+            symptom
         } else {
-            finding.titled("new errors in the log")
+            symptom.titled("new errors in the log")
         }
     };
-    finding.severity = origin.severity;
-    finding.affected.extend(origin.victims.iter().cloned());
-    add_signals(trace, origin, &mut finding);
+    symptom.severity = origin.severity;
+    symptom.affected.extend(origin.victims.iter().cloned());
+    add_signals(trace, origin, &mut symptom);
     let is_traced = origin.is_explained || !origin.victims.is_empty();
-    finding
+    symptom
         .since(Some(origin.start))
         .confidence(if is_traced { 0.8 } else { 0.7 })
 }
 
-/// Adds the symptoms of an origin and of its victims to a finding.
-pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, finding: &mut Finding) {
-    let has_quote = finding.evidence.iter().any(Evidence::is_from_log);
-    let mut errors = witnesses(trace, origin).filter_map(|(workload, symptoms)| {
-        let error = symptoms.error.as_ref().filter(|error| !error.predates(origin.start))?;
+/// Adds the deviations of an origin and of its victims to a symptom.
+pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, symptom: &mut Symptom) {
+    let has_quote = symptom.evidence.iter().any(Evidence::is_from_log);
+    let mut errors = witnesses(trace, origin).filter_map(|(workload, deviations)| {
+        let error = deviations
+            .error
+            .as_ref()
+            .filter(|error| !error.predates(origin.start))?;
         let quote = Evidence::log(workload.clone(), &error.pattern.example).at(Some(error.pattern.time));
-        Some(match *workload == finding.resource {
+        Some(match *workload == symptom.resource {
             true => quote.in_container(error.container),
             false => quote,
         })
     });
-    // A finding about a node is visible to those who may not read the logs of its pods.
-    let quote = errors.next().filter(|_| !has_quote && finding.resource.kind != "Node");
+    // A symptom about a node is visible to those who may not read the logs of its pods.
+    let quote = errors.next().filter(|_| !has_quote && symptom.resource.kind != "Node");
     drop(errors);
-    finding.evidence.extend(quote);
+    symptom.evidence.extend(quote);
     let levels =
-        witnesses(trace, origin).flat_map(|(workload, symptoms)| symptoms.levels().map(move |l| (workload, l)));
+        witnesses(trace, origin).flat_map(|(workload, deviations)| deviations.levels().map(move |l| (workload, l)));
     let mut levels: Vec<_> = levels.collect();
     let is_enough = levels.iter().any(|(_, level)| level.signal != Signal::LogErrors);
     levels.retain(|(_, level)| level.signal != Signal::LogErrors || level.has_risen() || !is_enough);
     levels.sort_by_key(|(_, level)| level.signal == Signal::LogErrors);
-    levels.truncate(MAX_SIGNALS.saturating_sub(finding.signals.len()));
+    levels.truncate(MAX_SIGNALS.saturating_sub(symptom.signals.len()));
     for (workload, level) in levels {
-        finding.evidence.push(level.evidence(workload));
-        finding.signals.push((workload.clone(), level.signal));
+        symptom.evidence.push(level.evidence(workload));
+        symptom.signals.push((workload.clone(), level.signal));
     }
 }
 
-/// Returns the symptoms of the origin, and of the victims in its namespace.
+/// Returns the deviations of the origin, and of the victims in its namespace.
 fn witnesses<'t, 'a>(
     trace: &'t Trace<'_, 'a>,
     origin: &'t Origin<'_, '_>,
-) -> impl Iterator<Item = (&'t ResourceRef, &'t Symptoms<'a>)> {
+) -> impl Iterator<Item = (&'t ResourceRef, &'t Deviations<'a>)> {
     let own = &origin.workload.resource;
     let is_shared = is_cluster_dns(trace, origin.workload);
     let victims = (origin.victims.iter()).filter(move |victim| is_shared || victim.namespace == own.namespace);
     let all = [own].into_iter().chain(victims);
-    all.filter_map(|workload| Some((workload, trace.symptoms(workload)?)))
+    all.filter_map(|workload| Some((workload, trace.deviations(workload)?)))
 }
 
 /// Returns a sentence about the worst effect on requests.
-fn effect(witnesses: &[(&ResourceRef, &Symptoms<'_>)], origin: &ResourceRef) -> Phrase {
+fn effect(witnesses: &[(&ResourceRef, &Deviations<'_>)], origin: &ResourceRef) -> Phrase {
     let to = |workload: &ResourceRef| match workload == origin {
         true => "their requests".into(),
         false => phrase!("the requests to {workload}"),
     };
-    let failures = witnesses.iter().find_map(|(workload, symptoms)| {
-        let share = Unit::Ratio.format(symptoms.failures?.now);
+    let failures = witnesses.iter().find_map(|(workload, deviations)| {
+        let share = Unit::Ratio.format(deviations.failures?.now);
         Some(phrase!("{share} of {} fail", to(workload)))
     });
-    let rejections = witnesses.iter().find_map(|(workload, symptoms)| {
-        let share = Unit::Ratio.format(symptoms.rejections?.now);
+    let rejections = witnesses.iter().find_map(|(workload, deviations)| {
+        let share = Unit::Ratio.format(deviations.rejections?.now);
         Some(phrase!("{share} of {} are rejected with a status 4xx", to(workload)))
     });
-    let delay = witnesses.iter().find_map(|(workload, symptoms)| {
-        let shift = symptoms.latency?.shift?;
+    let delay = witnesses.iter().find_map(|(workload, deviations)| {
+        let shift = deviations.latency?.shift?;
         let [now, before] = [shift.now, shift.before].map(|seconds| Unit::Seconds.format(seconds));
         Some(phrase!("{} take {now} instead of {before}", to(workload)))
     });
-    let error = witnesses.iter().find_map(|(workload, symptoms)| {
-        let rate = symptoms.error.as_ref()?.level.now;
+    let error = witnesses.iter().find_map(|(workload, deviations)| {
+        let rate = deviations.error.as_ref()?.level.now;
         let subject = if *workload == origin {
             "they log".into()
         } else {

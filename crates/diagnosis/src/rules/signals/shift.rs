@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::{MAX_SIGNAL_AGE, Point, Series};
+use crate::signals::{MAX_SIGNAL_AGE, Point, Series};
 
 /// The present level is that of this time before the last point.
 const RECENT: SignedDuration = SignedDuration::from_secs(30);

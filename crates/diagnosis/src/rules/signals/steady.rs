@@ -3,16 +3,16 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::{
+    deviations::{Deviations, Level},
     origins::Trace,
-    symptoms::{Level, Symptoms},
 };
 use crate::{
-    Series,
-    changes::RecentChanges,
+    changes::recent::RecentChanges,
+    facts::Workload,
+    logs::sampled::{is_incidental, names_exception},
+    model::time::TIME_TOLERANCE,
     rules::logs,
-    signals::{ContainerCounts, INTERVAL},
-    weight::TIME_TOLERANCE,
-    workload::Workload,
+    signals::{ContainerCounts, INTERVAL, Series},
 };
 
 /// Less than the window of signals, so that a server still has the level from before the change.
@@ -39,7 +39,7 @@ pub(super) fn failures(level: Level, failed: &Series, requests: &Series) -> Opti
 
 /// Returns whether an error is steady, and makes up much of what its container logs.
 pub(super) fn is_dominant(line: &str, errors: &Series, counts: &ContainerCounts) -> bool {
-    let (least, other_lines) = if logs::names_exception(line) {
+    let (least, other_lines) = if names_exception(line) {
         OF_EXCEPTIONS
     } else {
         OF_OTHER_ERRORS
@@ -54,13 +54,13 @@ pub(super) fn is_dominant(line: &str, errors: &Series, counts: &ContainerCounts)
         && errors
             .mean()
             .is_some_and(|rate| rate >= least && work <= rate * other_lines)
-        && !logs::is_incidental(line)
+        && !is_incidental(line)
 }
 
 impl<'a> Trace<'_, 'a> {
     /// Counts the steady failures of workloads that have just changed as new ones.
     pub(super) fn accept_steady_failures(&mut self) {
-        let all = self.symptoms.iter();
+        let all = self.deviations.iter();
         let starts = all.filter_map(|(resource, (workload, own))| Some((*resource, self.first_seen(workload, own)?)));
         let starts = Vec::from_iter(starts);
         if starts.is_empty() {
@@ -69,7 +69,7 @@ impl<'a> Trace<'_, 'a> {
         let index = self.index;
         let changes = RecentChanges::new(index, &starts);
         for (resource, start) in starts {
-            let Some((workload, own)) = self.symptoms.get_mut(resource) else {
+            let Some((workload, own)) = self.deviations.get_mut(resource) else {
                 continue;
             };
             let (all, _) = changes.before(workload, start.checked_add(TIME_TOLERANCE).unwrap_or(start));
@@ -91,7 +91,7 @@ impl<'a> Trace<'_, 'a> {
     }
 
     /// Returns the first time of steady failures that no other rule reports.
-    fn first_seen(&self, workload: &Workload<'a>, own: &Symptoms<'a>) -> Option<Timestamp> {
+    fn first_seen(&self, workload: &Workload<'a>, own: &Deviations<'a>) -> Option<Timestamp> {
         if own.has_requests {
             return own
                 .steady_failures
@@ -109,7 +109,11 @@ impl<'a> Trace<'_, 'a> {
     pub(super) fn serves_callers(&self, workload: &Workload<'a>) -> bool {
         let callers = self.index.callers(&workload.resource).into_iter();
         let callers = callers.filter(|caller| caller.namespace == workload.resource.namespace);
-        let measured = Vec::from_iter(callers.filter_map(|it| self.symptoms(it)).filter(|it| it.has_requests));
+        let measured = Vec::from_iter(
+            callers
+                .filter_map(|it| self.deviations(it))
+                .filter(|it| it.has_requests),
+        );
         !measured.is_empty()
             && measured
                 .iter()

@@ -3,16 +3,18 @@
 use jiff::Timestamp;
 
 use super::{
+    deviations::{Level, START_TIME, THROTTLING},
     shift::{Rise, Shift},
-    symptoms::{Level, START_TIME, THROTTLING},
 };
 use crate::{
-    MAX_SIGNAL_AGE, Series, Signal,
-    index::Index,
-    limits::{of_containers, total_memory},
-    metadata::created,
-    pod::is_ready,
-    workload::Workload,
+    facts::{
+        Index, Workload,
+        limits::{of_containers, total_memory},
+        metadata::created,
+        pod::is_ready,
+    },
+    model::Signal,
+    signals::{MAX_SIGNAL_AGE, Series},
 };
 
 /// A container that uses this share of its CPU limit is throttled.

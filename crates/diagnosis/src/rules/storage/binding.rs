@@ -10,12 +10,14 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::claim_event;
 use crate::{
-    Cause, Fix, ResourceRef, Verb,
-    event::event_message,
-    index::Index,
-    metadata::{name, namespaced_name},
-    quantity,
-    rules::{explanation::Explanation, logs::Messages},
+    facts::{
+        Index,
+        event::event_message,
+        metadata::{name, namespaced_name},
+    },
+    logs::messages::Messages,
+    model::{Cause, Fix, ResourceRef, Verb, quantity},
+    rules::explanation::Explanation,
 };
 
 /// The result of comparing a claim with the volumes of its class.

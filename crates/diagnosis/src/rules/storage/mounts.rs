@@ -5,16 +5,19 @@ use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use crate::{
-    Cause, Finding, Fix, Remedy, ResourceRef, Verb,
-    event::{event_evidence, event_message},
-    metadata::{name, namespace},
-    node::is_ready,
-    pod::node_name,
-    pod_context::PodContext,
-    rules::{
-        explanation::{Explanation, between, contains_any, edit_workload, inspect_pod},
-        logs::{self, Messages},
+    facts::{
+        PodContext,
+        event::{event_evidence, event_message},
+        metadata::{name, namespace},
+        node::is_ready,
+        pod::node_name,
     },
+    logs::{built_in, messages::Messages},
+    model::{
+        Cause, Fix, Remedy, ResourceRef, Symptom, Verb,
+        text::{between, contains_any},
+    },
+    rules::explanation::{Explanation, edit_workload, inspect_pod},
 };
 
 /// Errors that say that a volume is attached elsewhere. Kubernetes 1.35 replaced the first text
@@ -31,7 +34,7 @@ const IN_USE: &[&str] = &[
 const CACHE_ERRORS: &[&str] = &["failed to sync", "\" not registered"];
 
 /// Finds volumes that the node cannot attach or mount.
-pub(crate) fn check_mounts(pod: &PodContext<'_, '_>) -> Option<Finding> {
+pub(crate) fn check_mounts(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     if !pod.containers().any(|container| container.is_creating()) {
         return None;
     }
@@ -47,12 +50,12 @@ pub(crate) fn check_mounts(pod: &PodContext<'_, '_>) -> Option<Finding> {
     }
     let volume = between(message, "for volume \"", "\"").or_else(|| between(message, "unmounted volumes=[", "]"));
     let volume = volume.map_or_else(|| "a volume of the pod".into(), |volume| phrase!("the volume {volume}"));
-    let finding = if contains_any(message, IN_USE) {
+    let symptom = if contains_any(message, IN_USE) {
         in_use(pod, &volume, message)
     } else {
         explain(pod, &volume, message).report(pod)
     };
-    Some(finding.evidence([event_evidence(event)]))
+    Some(symptom.evidence([event_evidence(event)]))
 }
 
 fn explain(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Explanation {
@@ -85,7 +88,7 @@ fn explain(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Explanat
     }
     if let Some((_, problem)) = message.split_once("hostPath type check failed: ") {
         let general = "Create the path on the node, or correct path and type of the hostPath volume.";
-        let fix = logs::remedy(problem).unwrap_or(general);
+        let fix = built_in::remedy(problem).unwrap_or(general);
         return explanation(phrase!("{failure}, because {problem}."), edit_workload(pod, fix));
     }
     if let Some(class) = between(message, "secrets-store.csi.x-k8s.io \"", "\" not found") {
@@ -113,14 +116,14 @@ fn explain(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Explanat
         ),
         None => {
             let fix = phrase!("Check {volume}, and the log of its storage driver on the node {node}.");
-            let fix = logs::remedy(message).map_or(fix, Phrase::from);
+            let fix = built_in::remedy(message).map_or(fix, Phrase::from);
             explanation(phrase!("{failure}."), inspect_pod(pod, fix))
         }
     }
 }
 
 /// Reports a volume that is still attached to another node.
-fn in_use(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Finding {
+fn in_use(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Symptom {
     let node = node_name(pod.pod).unwrap_or_default();
     let user = message.split_once("used by pod(s) ");
     let user = user.and_then(|(_, pods)| pods.split([',', ' ']).next());
@@ -135,12 +138,12 @@ fn in_use(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Finding {
         Fix::new(text).list("", &["volumeattachments"])
     });
     let detail = phrase!("The node {node} cannot attach {volume}, because another node still uses it.");
-    let finding = Explanation::new(Cause::VolumeMountFailed, detail, fix).report(pod);
+    let symptom = Explanation::new(Cause::VolumeMountFailed, detail, fix).report(pod);
     // A volume stays attached to a node that does not respond.
     let holder = sibling.and_then(node_name);
     let nodes = pod.index.cluster.nodes.iter();
     let failed = nodes.filter(|node| !is_ready(node) && holder.is_none_or(|holder| holder == name(&node.metadata)));
-    finding.consequence_of(failed.map(|node| ResourceRef::of(&**node)))
+    symptom.consequence_of(failed.map(|node| ResourceRef::of(&**node)))
 }
 
 /// Returns the fix for a Deployment whose pods compete for one volume.

@@ -5,14 +5,10 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{binding, claim_event};
 use crate::{
-    Cause, Fix, ResourceRef, Verb,
-    event::event_message,
-    index::Index,
-    metadata::name,
-    rules::{
-        explanation::{Explanation, between, list},
-        logs::Messages,
-    },
+    facts::{Index, event::event_message, metadata::name},
+    logs::messages::Messages,
+    model::{Cause, Fix, ResourceRef, Verb, text::between},
+    rules::explanation::{Explanation, list},
 };
 
 /// The provisioner of storage classes whose volumes are created by hand.

@@ -4,21 +4,22 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use opsdeck_api::phrase;
 
 use crate::{
-    Cause, Evidence, Finding, Fix, ResourceRef, Severity,
-    event::{event_evidence, first_time},
-    index::Index,
-    quantity,
+    facts::{
+        Index,
+        event::{event_evidence, first_time},
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, quantity},
 };
 
 /// Kubernetes sets these conditions since version 1.32. Older versions only write events.
 const ERROR_CONDITIONS: &[&str] = &["ControllerResizeError", "NodeResizeError"];
 
-pub(crate) fn check_sizes(index: &Index<'_>) -> Vec<Finding> {
+pub(crate) fn check_sizes(index: &Index<'_>) -> Vec<Symptom> {
     let claims = index.cluster.persistent_volume_claims.iter();
     claims.filter_map(|claim| check_claim(index, claim)).collect()
 }
 
-fn check_claim(index: &Index<'_>, claim: &PersistentVolumeClaim) -> Option<Finding> {
+fn check_claim(index: &Index<'_>, claim: &PersistentVolumeClaim) -> Option<Symptom> {
     let status = claim.status.as_ref()?;
     let size = &status.capacity.as_ref()?.get("storage")?.0;
     let requests = claim.spec.as_ref()?.resources.as_ref()?.requests.as_ref()?;
@@ -42,6 +43,6 @@ fn check_claim(index: &Index<'_>, claim: &PersistentVolumeClaim) -> Option<Findi
     let detail = phrase!("The claim requests {requested}, but its volume stays at {size}.");
     let fix = Fix::new("Correct the error that the storage driver reports. It then tries again by itself.")
         .describe(&resource);
-    let finding = Finding::new(Cause::VolumeResizeFailed, resource, Severity::Medium, detail);
-    Some(finding.since(since).evidence([evidence]).fix(fix))
+    let symptom = Symptom::new(Cause::VolumeResizeFailed, resource, Severity::Medium, detail);
+    Some(symptom.since(since).evidence([evidence]).fix(fix))
 }

@@ -134,3 +134,30 @@ fn foreign_log_blames_no_rollout() {
     assert_eq!(finding.resource.namespace, "other");
     assert_eq!((finding.cause, finding.remedies), (Cause::RequestsFail, Vec::new()));
 }
+
+/// The values are words of Opsdeck's sentences about this crash, such as "No replica serves."
+#[test]
+fn own_sentences_blame_no_variable() {
+    let finding_with = |role: &str| {
+        let old = deployment().pod(DAY, State::Ready);
+        let new = old.revise(6, |template| {
+            let container = &mut template["spec"]["containers"][0];
+            container["image"] = json!("shop/web:2");
+            container["env"] = variable("DB_ROLE", role);
+        });
+        let mut cluster = cluster(&new.pod(6, State::Crashing).objects());
+        let line = "ModuleNotFoundError: No module named 'orders'";
+        cluster
+            .logs
+            .add(ContainerRef::new("shop", "web-1", "app"), [line.to_owned()], true);
+        first_finding(&cluster)
+    };
+    let plain = finding_with("standby");
+    assert_rolls_back(&plain);
+    let words = plain.detail.split(|c: char| !c.is_alphabetic());
+    let words: Vec<_> = words.filter(|word| word.len() > 3).collect();
+    assert!(words.contains(&"replica"), "{words:?}");
+    for word in words {
+        assert_eq!(finding_with(word).remedies, plain.remedies, "DB_ROLE={word}");
+    }
+}

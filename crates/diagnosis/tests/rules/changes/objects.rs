@@ -11,7 +11,7 @@ use crate::NOW;
 /// Returns the changes that a watch has seen some minutes ago.
 fn observe<K: BuiltInKind>(minutes_ago: i64, old: &Value, new: Option<&Value>) -> Vec<Change> {
     let parse = |object: &Value| {
-        let mut object: K = serde_json::from_value(object.clone()).unwrap();
+        let mut object = K::from_value(object).unwrap();
         object.trim();
         object
     };

@@ -1,0 +1,57 @@
+//! Access to events.
+
+use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Event;
+use opsdeck_api::{diagnosis::EvidenceOrigin, phrase};
+
+use crate::model::{Evidence, ResourceRef};
+
+/// Returns the last time at which an event happened.
+pub(crate) fn event_time(event: &Event) -> Option<Timestamp> {
+    let series = event
+        .series
+        .as_ref()
+        .and_then(|series| series.last_observed_time.as_ref());
+    series
+        .map(|time| time.0)
+        .or(event.last_timestamp.as_ref().map(|time| time.0))
+        .or(event.event_time.as_ref().map(|time| time.0))
+        .or(event.first_timestamp.as_ref().map(|time| time.0))
+}
+
+/// Returns the first time at which an event happened.
+pub(crate) fn first_time(event: &Event) -> Option<Timestamp> {
+    let first = event.first_timestamp.as_ref().map(|time| time.0);
+    first
+        .or(event.event_time.as_ref().map(|time| time.0))
+        .or_else(|| event_time(event))
+}
+
+pub(crate) fn is_warning(event: &Event) -> bool {
+    event.type_.as_deref() == Some("Warning")
+}
+
+pub(crate) fn has_reason(event: &Event, reasons: &[&str]) -> bool {
+    event.reason.as_deref().is_some_and(|reason| reasons.contains(&reason))
+}
+
+/// Returns the message of an event, without the prefix that client-go adds when it merges events.
+pub(crate) fn event_message(event: &Event) -> &str {
+    let message = event.message.as_deref().unwrap_or_default();
+    message
+        .strip_prefix("(combined from similar events): ")
+        .unwrap_or(message)
+}
+
+pub(crate) fn event_evidence(event: &Event) -> Evidence {
+    let involved = &event.involved_object;
+    let kind = involved.kind.as_deref().unwrap_or("object");
+    let name = involved.name.as_deref().unwrap_or_default();
+    // The events of a node or a volume are in the namespace `default`, but do not belong to it.
+    let is_cluster_scoped = matches!(kind, "Namespace" | "Node" | "PersistentVolume");
+    let namespace = involved.namespace.as_ref().or(event.metadata.namespace.as_ref());
+    let namespace = namespace.filter(|_| !is_cluster_scoped).map_or("", String::as_str);
+    let object = ResourceRef::new(kind, namespace, name).in_api(involved.api_version.as_deref().unwrap_or_default());
+    let source = phrase!("event of {} {name}", kind.to_lowercase());
+    Evidence::new(EvidenceOrigin::Event, object, source, event_message(event)).at(event_time(event))
+}

@@ -1,0 +1,50 @@
+//! The facts from earlier diagnoses that the objects no longer show.
+
+pub(crate) mod faults;
+
+use std::{collections::BTreeMap, ops::Range};
+
+use foldhash::HashMap;
+use jiff::{SignedDuration, Timestamp};
+
+use self::faults::Faults;
+use crate::model::{Cause, Expectation, ResourceRef};
+
+/// Empty in a single diagnosis and after a restart, so each reader has a fallback.
+#[derive(Clone, Debug, Default)]
+pub struct Past {
+    pub(crate) time: Timestamp,
+    pub(crate) served: HashMap<ResourceRef, Served>,
+    /// The problems of the last diagnosis that were not expected, with their starts.
+    pub(crate) reported: BTreeMap<(ResourceRef, Cause), Option<Timestamp>>,
+    /// The workloads that have waited for a node for a good reason.
+    pub(crate) node_waits: HashMap<ResourceRef, Expectation>,
+    /// The period in which each node has been not ready, with short breaks.
+    pub(crate) stops: HashMap<String, Range<Timestamp>>,
+    pub(crate) faults: Faults,
+    /// The earliest known start of the problems of each object. Each crash gives a loop a new one.
+    pub(crate) starts: HashMap<ResourceRef, Timestamp>,
+}
+
+/// The last time at which a workload had a ready pod.
+#[derive(Clone, Debug)]
+pub(crate) struct Served {
+    pub until: Timestamp,
+    /// The last time at which it had all its replicas. A deleted pod leaves no time behind.
+    pub complete_until: Option<Timestamp>,
+    pub revision: Option<String>,
+    /// The time since which that revision has served.
+    pub since: Timestamp,
+    pub start_duration: Option<SignedDuration>,
+}
+
+impl Past {
+    /// Returns the start of the problem of an object, given the one that its present state tells.
+    pub(crate) fn start_of(&self, resource: &ResourceRef, present: Option<Timestamp>) -> Option<Timestamp> {
+        self.starts.get(resource).copied().into_iter().chain(present).min()
+    }
+
+    pub(crate) fn has_reported(&self, resource: &ResourceRef, cause: Cause) -> bool {
+        self.reported.contains_key(&(resource.clone(), cause))
+    }
+}

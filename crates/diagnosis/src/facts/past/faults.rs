@@ -1,0 +1,46 @@
+//! The starts of lasting problems, and the revisions that have caused one.
+
+use std::collections::BTreeMap;
+
+use jiff::{SignedDuration, Timestamp};
+
+use crate::model::{Cause, ResourceRef, Severity};
+
+/// A problem is not found for a moment while its pods are replaced.
+pub(crate) const MAX_GAP: SignedDuration = SignedDuration::from_secs(20);
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Faults {
+    /// A worse problem of the same object can have a cause of its own.
+    pub problems: BTreeMap<(ResourceRef, Cause, Severity), Sighting>,
+    /// The last time at which each revision was blamed, by workload and name.
+    pub revisions: BTreeMap<ResourceRef, BTreeMap<String, Timestamp>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Sighting {
+    pub first: Timestamp,
+    pub last: Timestamp,
+}
+
+impl Faults {
+    /// Returns the first diagnosis with a problem. New pods give its symptom a later start.
+    pub(crate) fn first_seen(&self, resource: &ResourceRef, cause: Cause, severity: Severity) -> Option<Timestamp> {
+        let key = |severity| (resource.clone(), cause, severity);
+        let sightings = self.problems.range(key(severity)..=key(Severity::Critical));
+        sightings.map(|(_, it)| it.first).min()
+    }
+
+    /// Returns whether the problem of a blamed revision can still last.
+    pub(crate) fn is_failing(&self, workload: &ResourceRef, revision: &str, now: Timestamp) -> bool {
+        let Some(blamed) = self.revisions.get(workload).and_then(|it| it.get(revision)) else {
+            return false;
+        };
+        let mut problems = self.problems.iter().filter(|((object, ..), _)| object == workload);
+        now.duration_since(*blamed) <= MAX_GAP || problems.any(|(_, it)| it.first <= *blamed)
+    }
+
+    pub(crate) fn has_failed(&self, workload: &ResourceRef, revision: &str) -> bool {
+        self.revisions.get(workload).is_some_and(|it| it.contains_key(revision))
+    }
+}

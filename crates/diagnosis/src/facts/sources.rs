@@ -1,0 +1,95 @@
+//! The state of a source of evidence. Only a source that was read can prove an absence.
+
+use opsdeck_api::{Phrase, phrase};
+use serde::{Deserialize, Serialize};
+
+use super::cluster::Cluster;
+use crate::model::ContainerRef;
+
+/// Starts of the answers that take the place of a log that cannot be read.
+const READ_ERRORS: &[&str] = &[
+    "unable to retrieve container logs",
+    "failed to try resolving symlinks",
+    "Error from server (BadRequest)",
+    "Error: Error from server (BadRequest)",
+];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SourceState {
+    Read,
+    Empty,
+    NotRead(Unread),
+}
+
+/// The reason why a source was not read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Unread {
+    Forbidden,
+    Failed,
+    OverBudget,
+    #[serde(other)]
+    NotRecorded,
+}
+
+impl Unread {
+    /// Returns the end of the sentence "It was not read, because".
+    fn reason(self) -> &'static str {
+        match self {
+            Self::Forbidden => "Opsdeck lacks the permission",
+            Self::Failed => "the request failed",
+            Self::OverBudget => "too many containers have problems",
+            Self::NotRecorded => "the recording is incomplete",
+        }
+    }
+}
+
+impl SourceState {
+    /// Adds to a text why the log was not read, if that is so.
+    pub(crate) fn note_on_log(self, text: impl Into<Phrase>) -> Phrase {
+        let text: Phrase = text.into();
+        match self {
+            Self::NotRead(why) => phrase!(
+                "{text} {}",
+                phrase!("The log was not read, because {:tr}.", why.reason())
+            ),
+            Self::Read | Self::Empty => text,
+        }
+    }
+
+    /// Adds to a text why the events were not read, if that is so.
+    pub(crate) fn note_on_events(self, text: Phrase) -> Phrase {
+        match self {
+            Self::NotRead(why) => phrase!(
+                "{text} {}",
+                phrase!("The events were not read, because {:tr}.", why.reason())
+            ),
+            Self::Read | Self::Empty => text,
+        }
+    }
+}
+
+impl Cluster {
+    /// Returns the state of the log of a container, with both of its runs.
+    pub fn log_state(&self, container: &ContainerRef) -> SourceState {
+        let mut lines = self.logs.lines(container);
+        if self.logs.lines(container).any(is_output) {
+            SourceState::Read
+        } else if lines.any(|line| !line.trim().is_empty()) {
+            SourceState::NotRead(Unread::Failed)
+        } else if self.logs.runs(container).is_some() {
+            SourceState::Empty
+        } else if let Some(why) = self.logs.unread.get(container) {
+            SourceState::NotRead(*why)
+        } else if self.refused_logs.contains(&container.namespace) {
+            SourceState::NotRead(Unread::Forbidden)
+        } else {
+            SourceState::NotRead(Unread::NotRecorded)
+        }
+    }
+}
+
+/// Returns whether the program in a container has written a line of its log.
+pub(crate) fn is_output(line: &str) -> bool {
+    !line.trim().is_empty() && !READ_ERRORS.iter().any(|error| line.starts_with(error))
+}

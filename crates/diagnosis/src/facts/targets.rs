@@ -1,0 +1,157 @@
+//! Chooses the workloads whose logs are sampled first.
+
+use std::collections::{BTreeSet, HashMap};
+
+use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Pod;
+
+use super::{
+    cluster::Cluster,
+    config::{config_maps, last_config_change},
+    index::Index,
+    metadata::{created, name, namespaced_name},
+    pod::{containers, is_ready, revision},
+    workload::{Workload, workloads},
+};
+use crate::{
+    logs::lines::split_time,
+    model::{ContainerRef, ResourceRef},
+    signals::SIGNAL_WINDOW,
+};
+
+/// Two pods show whether an error is that of one pod.
+const MAX_PODS: usize = 2;
+const MAX_CONTAINERS: usize = 4;
+
+/// A workload with ready pods.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LogTarget {
+    pub workload: ResourceRef,
+    /// Each container with the start of its present run.
+    pub containers: Vec<(ContainerRef, Option<Timestamp>)>,
+    /// The ConfigMaps that the pods mount, or take variables from.
+    pub config_maps: Vec<ResourceRef>,
+    pub priority: Priority,
+}
+
+/// The reason to read a log, the most urgent first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Priority {
+    /// The proof of a fix can be waiting for the log.
+    Problem,
+    /// The workload logs errors, or has changed within [`SIGNAL_WINDOW`].
+    Suspect,
+    Routine,
+}
+
+impl LogTarget {
+    pub fn is_urgent(&self) -> bool {
+        self.priority != Priority::Routine
+    }
+}
+
+/// Returns all workloads with ready pods by priority, which their callers and callees share.
+pub fn logs_to_sample(
+    cluster: &Cluster,
+    problems: &BTreeSet<ResourceRef>,
+    mut suspects: BTreeSet<ResourceRef>,
+    now: Timestamp,
+) -> Vec<LogTarget> {
+    let index = Index::new(cluster, now);
+    let serving = || (index.workloads.iter()).filter(|workload| !workload.is_batch() && workload.ready > 0);
+    let has_changed = |workload: &&Workload<'_>| {
+        // A further replica is no change, so only the first pod of the newest revision counts.
+        let newest = workload
+            .pods
+            .iter()
+            .max_by_key(|pod| created(&pod.metadata))
+            .and_then(|pod| revision(pod));
+        let pods = workload.pods.iter().filter(|pod| revision(pod) == newest);
+        let rollout = pods.filter_map(|pod| created(&pod.metadata)).min();
+        let mut times = rollout.into_iter().chain(last_config_change(&index, workload));
+        times.any(|time| index.age(time) <= SIGNAL_WINDOW)
+    };
+    suspects.extend(serving().filter(has_changed).map(|workload| workload.resource.clone()));
+    let [of_problems, of_suspects] = [problems, &suspects].map(|objects| {
+        let mut related = index.all_callers(objects);
+        let workloads = objects.iter().filter_map(|resource| index.workload(resource));
+        related.extend(workloads.flat_map(|workload| index.callees(workload)));
+        related.extend(objects.iter().cloned());
+        related
+    });
+    let targets = serving().map(|workload| LogTarget {
+        workload: workload.resource.clone(),
+        containers: sampled_containers(workload),
+        config_maps: config_maps(workload).collect(),
+        priority: match &workload.resource {
+            resource if of_problems.contains(resource) => Priority::Problem,
+            resource if of_suspects.contains(resource) => Priority::Suspect,
+            _ => Priority::Routine,
+        },
+    });
+    let mut targets: Vec<_> = targets.filter(|target| !target.containers.is_empty()).collect();
+    targets.sort_by_key(|target| (target.priority, !suspects.contains(&target.workload)));
+    targets
+}
+
+/// Returns the containers of the newest and the oldest pod, which differ during a rollout.
+fn sampled_containers(workload: &Workload<'_>) -> Vec<(ContainerRef, Option<Timestamp>)> {
+    let is_serving = |pod: &&Pod| is_ready(pod) && pod.metadata.deletion_timestamp.is_none();
+    let mut pods: Vec<&Pod> = workload.pods.iter().copied().filter(is_serving).collect();
+    pods.sort_by_key(|pod| (created(&pod.metadata), name(&pod.metadata)));
+    if pods.len() > MAX_PODS {
+        pods.drain(1..pods.len() - 1);
+    }
+    let running = pods.into_iter().rev().flat_map(containers).filter(|c| c.is_running());
+    let sampled = running.take(MAX_CONTAINERS);
+    sampled.map(|c| (c.reference(), c.started_at())).collect()
+}
+
+/// Returns the workload of each pod, by namespace and name.
+pub fn workloads_of_pods(cluster: &Cluster) -> HashMap<(&str, &str), ResourceRef> {
+    let all = workloads(cluster)
+        .into_iter()
+        .flat_map(|Workload { resource, pods, .. }| {
+            let names = pods.into_iter().map(|pod| namespaced_name(&pod.metadata));
+            names.map(move |pod| (pod, resource.clone()))
+        });
+    all.collect()
+}
+
+impl Cluster {
+    /// Returns the workloads, nodes and claims.
+    pub fn measurable_objects(&self) -> impl Iterator<Item = ResourceRef> {
+        let nodes = self.nodes.iter().map(|node| ResourceRef::of(&**node));
+        let claims = (self.persistent_volume_claims.iter()).map(|it| ResourceRef::of(&**it));
+        let all = workloads(self).into_iter().map(|workload| workload.resource);
+        all.chain(nodes).chain(claims)
+    }
+
+    /// Fills [`Cluster::log_counts`] from those recorded logs of ready pods whose lines have times.
+    pub fn count_logs(&mut self, now: Timestamp) {
+        if self.logs.pods().next().is_none() {
+            return;
+        }
+        let mut counts = self.log_counts.clone();
+        let earliest = now.checked_sub(SIGNAL_WINDOW).unwrap_or(now);
+        for workload in workloads(self).iter().filter(|workload| !workload.is_batch()) {
+            for (container, _) in sampled_containers(workload) {
+                let [_, lines] = self.logs.runs(&container).unwrap_or_default();
+                // The recording does not tell whether earlier lines were left out.
+                if let Some(first) = lines.iter().find_map(|line| split_time(line).0) {
+                    let (covered, log) = (first.max(earliest)..now, lines.join("\n"));
+                    // Findings are masked as a whole.
+                    counts.add(
+                        &workload.resource,
+                        &container,
+                        covered,
+                        &log,
+                        &self.log_rules,
+                        str::to_owned,
+                    );
+                }
+            }
+        }
+        self.log_counts = counts;
+    }
+}

@@ -1,0 +1,223 @@
+//! Removes the fields that no rule reads, to save memory while a cluster is watched.
+//!
+//! The tests of the rules run with complete and with trimmed objects, and compare the results.
+
+use k8s_openapi::{
+    api::{
+        apps::v1::ReplicaSet,
+        core::v1::{Event, Node, Pod, PodReadinessGate, PodStatus},
+    },
+    apimachinery::pkg::apis::meta::v1::{FieldsV1, LabelSelector, ObjectMeta},
+};
+use opsdeck_api::WorkloadKind;
+
+use super::{
+    config::writes_data,
+    metadata::{
+        CHANGE_CAUSE_ANNOTATION, HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REVISION_ANNOTATION,
+        controller, label,
+    },
+    pod::{has_restarted, host_ports, is_ready},
+    revisions::{HISTORY_ANNOTATIONS, ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template},
+    tracked::trim_managers,
+};
+use crate::model::remedy::written_fields;
+
+/// Trims the metadata of a built-in kind. Keeps the managers of the fields whose changes matter.
+pub(crate) fn trim_metadata_of(kind: &str, metadata: &mut ObjectMeta) {
+    let managers = trim_managers(kind, metadata.managed_fields.take());
+    trim_metadata(metadata);
+    metadata.managed_fields = managers;
+}
+
+pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
+    metadata.managed_fields = None;
+    // Finalizers can explain why an object is not deleted.
+    if metadata.deletion_timestamp.is_none() {
+        metadata.finalizers = None;
+    }
+    metadata.uid = None;
+    metadata.generate_name = None;
+    if let Some(owners) = &mut metadata.owner_references {
+        owners.shrink_to_fit();
+        owners.iter_mut().for_each(|owner| owner.uid = String::new());
+    }
+    if let Some(annotations) = &mut metadata.annotations {
+        let used = [
+            CHANGE_CAUSE_ANNOTATION,
+            IGNORE_ANNOTATION,
+            ROLLOUT_REVISION_ANNOTATION,
+            TEMPLATE_ANNOTATION,
+            REVISION_ANNOTATION,
+            INGRESS_CLASS_ANNOTATION,
+        ];
+        let lists: [&[&str]; 3] = [&used, &HISTORY_ANNOTATIONS, &HOOK_ANNOTATIONS];
+        annotations.retain(|key, _| lists.iter().any(|list| list.contains(&key.as_str())));
+        if annotations.is_empty() {
+            metadata.annotations = None;
+        }
+    }
+}
+
+/// Reduces the metadata of a Secret or ConfigMap to name, labels, owners, times and the names of
+/// its keys. Annotations can contain the values.
+pub fn trim_config_metadata(metadata: &mut ObjectMeta) {
+    metadata.annotations = None;
+    if let Some(entries) = &mut metadata.managed_fields {
+        entries.retain(writes_data);
+    }
+    for entry in metadata.managed_fields.iter_mut().flatten() {
+        let keys = entry
+            .fields_v1
+            .take()
+            .and_then(|fields| written_fields(&fields.0).get("f:data").cloned());
+        entry.fields_v1 = keys.map(|keys| FieldsV1(serde_json::json!({"f:data": keys})));
+    }
+}
+
+/// Turns the keys in trimmed metadata into JSON text, which needs a tenth of their memory.
+pub fn shrink_config_metadata(metadata: &mut ObjectMeta) {
+    for entry in metadata.managed_fields.iter_mut().flatten() {
+        (entry.api_version, entry.fields_type) = (None, None);
+        entry.fields_v1 = entry
+            .fields_v1
+            .take()
+            .map(|fields| FieldsV1(fields.0.to_string().into()));
+    }
+    // A copy has no spare capacity.
+    *metadata = metadata.clone();
+}
+
+/// Removes the only container of a trimmed, healthy pod of a Deployment. It is a third of the pod's
+/// memory, and rules read it from the template.
+pub fn shrink_pod(pod: &mut Pod) {
+    let is_of_deployment = controller(&pod.metadata).is_some_and(|owner| owner.kind == "ReplicaSet")
+        && label(&pod.metadata, "pod-template-hash").is_some();
+    let is_plain = is_of_deployment && is_ready(pod) && !has_restarted(pod) && host_ports(pod).next().is_none();
+    if let Some(spec) = pod.spec.as_mut().filter(|_| is_plain)
+        && spec.containers.len() == 1
+        && spec.init_containers.iter().all(Vec::is_empty)
+    {
+        let image = std::mem::take(&mut spec.containers).pop().and_then(|it| it.image);
+        let status = pod
+            .status
+            .as_mut()
+            .and_then(|it| it.container_statuses.as_mut()?.first_mut());
+        // The runtime can report another name of the same image.
+        if let Some((status, image)) = status.zip(image) {
+            status.image = image;
+        }
+    }
+}
+
+pub(crate) fn trim_pod(pod: &mut Pod) {
+    if let Some(status) = &mut pod.status {
+        let gates = pod.spec.as_ref().and_then(|spec| spec.readiness_gates.as_deref());
+        trim_pod_status(status, gates.unwrap_or_default());
+    }
+    let is_stable = is_ready(pod) && !has_restarted(pod);
+    // A recording can have a failing pod without its workload.
+    let keeps_mounts = !is_ready(pod) && has_restarted(pod);
+    let Some(spec) = &mut pod.spec else { return };
+    spec.preemption_policy = None;
+    spec.service_account = None;
+    let is_running = pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Running");
+    let has_template = controller(&pod.metadata).is_some_and(|owner| WorkloadKind::owns_pods(&owner.kind));
+    if is_running {
+        if let Some(volumes) = &mut spec.volumes {
+            volumes.retain(|volume| keeps_mounts || volume.persistent_volume_claim.is_some());
+            volumes.shrink_to_fit();
+        }
+        spec.volumes.take_if(|volumes| volumes.is_empty());
+        spec.affinity = None;
+        spec.tolerations = None;
+        spec.topology_spread_constraints = None;
+        if let Some(containers) = &mut spec.init_containers {
+            // Init containers with a restart policy are sidecars. They have ports and probes.
+            containers.retain(|container| container.restart_policy.is_some());
+            containers.shrink_to_fit();
+        }
+    }
+    // The template lacks the limits of an injected sidecar.
+    let has_sidecar = spec.containers.len() + spec.init_containers.as_ref().map_or(0, Vec::len) > 1;
+    for container in spec
+        .containers
+        .iter_mut()
+        .chain(spec.init_containers.iter_mut().flatten())
+    {
+        container.env_from = None;
+        container.security_context = None;
+        container.image_pull_policy = None;
+        container.termination_message_path = None;
+        container.termination_message_policy = None;
+        // Rules read these fields from the pod template of the workload, if it has one.
+        if has_template {
+            container.env = None;
+            container.volume_mounts.take_if(|_| !keeps_mounts);
+            container.args = None;
+        }
+        // Requests only matter for scheduling.
+        if is_running && let Some(resources) = &mut container.resources {
+            resources.requests = None;
+        }
+        // Limits only explain failures. Even a small map takes more than 500 bytes.
+        if is_stable && !has_sidecar {
+            container.resources = None;
+        }
+    }
+}
+
+fn trim_pod_status(status: &mut PodStatus, gates: &[PodReadinessGate]) {
+    status.host_ips = None;
+    status.host_ip = None;
+    status.pod_ips = None;
+    status.qos_class = None;
+    if let Some(conditions) = &mut status.conditions {
+        conditions.retain(|condition| {
+            let is_gate = gates.iter().any(|gate| gate.condition_type == condition.type_);
+            matches!(condition.type_.as_str(), "Ready" | "PodScheduled") || (is_gate && condition.status != "True")
+        });
+        conditions.shrink_to_fit();
+    }
+    let lists = [&mut status.init_container_statuses, &mut status.container_statuses];
+    for containers in lists.into_iter().flatten() {
+        containers.shrink_to_fit();
+        for container in containers {
+            container.allocated_resources = None;
+            container.container_id = None;
+            container.resources = None;
+            container.user = None;
+            container.volume_mounts = None;
+        }
+    }
+}
+
+pub(crate) fn trim_event(event: &mut Event) {
+    event.metadata.labels = None;
+    event.source = None;
+    event.reporting_component = None;
+    event.reporting_instance = None;
+    event.involved_object.uid = None;
+    event.involved_object.resource_version = None;
+}
+
+pub(crate) fn trim_node(node: &mut Node) {
+    if let Some(status) = &mut node.status {
+        status.images = None;
+        status.volumes_attached = None;
+        status.volumes_in_use = None;
+    }
+}
+
+/// Compacts the pod template, unless the ReplicaSet has no owner and is a workload itself.
+pub(crate) fn trim_replica_set(replica_set: &mut ReplicaSet) {
+    if controller(&replica_set.metadata).is_none() {
+        return;
+    }
+    compact_template(replica_set);
+    // Most ReplicaSets are old revisions without pods.
+    if let Some(spec) = replica_set.spec.as_mut().filter(|spec| spec.replicas == Some(0)) {
+        spec.selector = LabelSelector::default();
+        replica_set.metadata.labels = None;
+    }
+}

@@ -1,0 +1,95 @@
+//! The patterns of the folder `log-patterns`, and what they tell about a line.
+
+use std::sync::LazyLock;
+
+use aho_corasick::AhoCorasickKind;
+
+use super::{
+    matcher::Matcher,
+    messages,
+    pattern::{Kind, Pattern},
+    pattern_file,
+};
+use crate::model::Cause;
+
+/// Among patterns of the same kind, the first match wins.
+const FILES: [(&str, &str); 7] = [
+    ("network", include_str!("../../log-patterns/network.yaml")),
+    ("databases", include_str!("../../log-patterns/databases.yaml")),
+    ("state", include_str!("../../log-patterns/state.yaml")),
+    ("security", include_str!("../../log-patterns/security.yaml")),
+    ("runtime", include_str!("../../log-patterns/runtime.yaml")),
+    ("kubernetes", include_str!("../../log-patterns/kubernetes.yaml")),
+    ("connections", include_str!("../../log-patterns/connections.yaml")),
+];
+
+pub(crate) static BUILT_IN: LazyLock<Matcher> = LazyLock::new(|| {
+    let entries = FILES.into_iter().flat_map(|(name, yaml)| {
+        pattern_file::read(yaml, |_| Ok(())).unwrap_or_else(|error| panic!("{name}.yaml: {error}"))
+    });
+    let mut patterns: Vec<Pattern> = entries.map(|entry| entry.pattern).collect();
+    patterns.sort_by_key(|pattern| (pattern.cause.is_none(), pattern.kind));
+    Matcher::new(patterns, Some(AhoCorasickKind::DFA)).expect("the phrases are few and short")
+});
+
+/// Returns the English texts of the built-in log and message patterns, each with its Portuguese
+/// translation. Both have a capital first letter, like the texts of the other catalogs.
+pub fn log_translations() -> impl Iterator<Item = (String, String)> {
+    let pairs = BUILT_IN
+        .patterns
+        .iter()
+        .chain(messages::patterns())
+        .flat_map(|pattern| {
+            let portuguese = &pattern.portuguese;
+            [
+                (&*pattern.reason, &*portuguese.reason),
+                (&*pattern.advice, &*portuguese.advice),
+            ]
+        });
+    let translated = pairs.filter(|(_, translation)| !translation.is_empty());
+    translated.map(|(english, portuguese)| (capitalize(english), capitalize(portuguese)))
+}
+
+fn capitalize(text: &str) -> String {
+    let mut letters = text.chars();
+    let first = letters.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(letters).collect()
+}
+
+/// Returns the first pattern without a cause that a line matches, among those of some kinds.
+pub(crate) fn find(line: &str, kinds: &[Kind]) -> Option<&'static Pattern> {
+    let mut matching = BUILT_IN.find(line, &[]).into_iter();
+    matching.find(|pattern| pattern.cause.is_none() && kinds.contains(&pattern.kind))
+}
+
+/// Returns the pattern of an error without a cause, whose advice fits wherever the error occurs.
+pub(crate) fn known(line: &str) -> Option<&'static Pattern> {
+    find(line, &[Kind::State, Kind::Proxy, Kind::Specific])
+}
+
+/// Returns the advice for an error in a message that need not come from a container.
+pub(crate) fn remedy(message: &str) -> Option<&'static str> {
+    Some(&find(message, &[Kind::Proxy, Kind::Specific])?.advice)
+}
+
+pub(crate) fn cause(line: &str) -> Option<Cause> {
+    BUILT_IN.find(line, &[]).first()?.cause
+}
+
+pub(crate) fn is_connection_error(line: &str) -> bool {
+    find(line, &[Kind::Connection]).is_some()
+}
+
+pub(crate) fn is_known(line: &str) -> bool {
+    known(line).is_some()
+}
+
+pub(crate) fn is_wait(line: &str) -> bool {
+    known(line).is_some_and(|pattern| pattern.waits)
+}
+
+/// Returns whether an error tells that a host cannot be resolved, reached or trusted, or names
+/// another known cause.
+pub(crate) fn names_cause(error: &str) -> bool {
+    cause(error).is_some() || is_connection_error(error)
+}

@@ -1,0 +1,38 @@
+//! Runs the stages. The submodules have what a caller keeps between two runs.
+
+mod past;
+pub(crate) mod recoveries;
+pub(crate) mod scope;
+pub(crate) mod screen;
+pub(crate) mod wanted_logs;
+
+use jiff::Timestamp;
+
+use crate::{
+    expected,
+    facts::{Cluster, Index},
+    remedies,
+    report::{Diagnosis, Report},
+    roots,
+    rules::{self, Checked},
+    suspects::{self, Candidates},
+};
+
+/// Returns the problems of a cluster at the time `now`.
+pub fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
+    let index = &Index::new(cluster, now);
+    let mut decisions = Vec::new();
+
+    let Checked { symptoms, starting } = rules::check(index);
+    let assessed = expected::assess(index, symptoms, &mut decisions);
+    let roots = roots::find(index, assessed, &mut decisions);
+
+    let candidates = Candidates::new(index, &roots);
+    let mut report = Report::new(index, decisions);
+    for root in roots {
+        let suspects = suspects::search(index, &candidates, &root);
+        let remedies = remedies::choose(index, &root, &suspects);
+        report.add(root, suspects, remedies);
+    }
+    report.finish(starting)
+}

@@ -1,0 +1,178 @@
+//! Notes what the next diagnosis needs to know of this one.
+
+use std::ops::Range;
+
+use foldhash::HashMap;
+use jiff::{SignedDuration, Timestamp};
+
+use crate::{
+    facts::{
+        Cluster, Workload,
+        metadata::{created, name},
+        node,
+        past::{
+            Past, Served,
+            faults::{Faults, MAX_GAP, Sighting},
+        },
+        pod::{ready_since, revision, start_duration},
+        workload::workloads,
+    },
+    model::{Expectation, Reason, ResourceRef, time::after},
+    report::{Diagnosis, Finding},
+};
+
+/// A container without a readiness probe is ready for moments before it crashes.
+const MIN_SERVING_TIME: SignedDuration = SignedDuration::from_secs(10);
+/// A workload that is deleted and created again within this time is no new application.
+const RETENTION: SignedDuration = SignedDuration::from_mins(30);
+/// A node that has been ready for this long has recovered.
+const STABLE_TIME: SignedDuration = SignedDuration::from_mins(5);
+/// After an uncordon, or the deletion of a replaced node, its pods still wait for this long.
+const RESCHEDULING_TIME: SignedDuration = SignedDuration::from_mins(2);
+const REVISION_RETENTION: SignedDuration = SignedDuration::from_hours(24);
+/// A blamed revision that serves for this long without a problem was not at fault.
+const HEALTHY_TIME: SignedDuration = SignedDuration::from_mins(5);
+
+impl Past {
+    /// Returns the past of the next diagnosis.
+    pub fn after(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp) -> Self {
+        let served = served(cluster, now);
+        let serves = |workload: &ResourceRef, name: &str| {
+            let present = served.get(workload).filter(|it| it.until == now);
+            let hash = present.and_then(|it| it.revision.as_ref());
+            hash.is_some_and(|hash| name.ends_with(hash))
+        };
+        let faults = faults(&cluster.past.faults, diagnosis, serves, now);
+
+        let findings = diagnosis.findings.iter();
+        let reported = findings.clone().filter(|it| it.is_relevant() && it.expected.is_none());
+        let relevant = findings.chain(&diagnosis.unsettled).filter(|it| it.is_relevant());
+        let start_of = |it: &Finding| Some((it.resource.clone(), cluster.past.start_of(&it.resource, it.start)?));
+        Self {
+            time: now,
+            served,
+            faults,
+            reported: reported.map(|it| ((it.resource.clone(), it.cause), it.since)).collect(),
+            starts: relevant.filter_map(start_of).collect(),
+            node_waits: node_waits(diagnosis, now),
+            stops: stops(cluster, now),
+        }
+    }
+}
+
+/// Returns when each workload has last served.
+fn served(cluster: &Cluster, now: Timestamp) -> HashMap<ResourceRef, Served> {
+    let mut served = cluster.past.served.clone();
+    for (workload, earlier) in &mut served {
+        if cluster.covers(&workload.namespace) {
+            continue;
+        }
+        // Nothing has changed outside a part, so what served in the last diagnosis still serves.
+        if earlier.until == cluster.past.time {
+            earlier.until = now;
+        }
+        if earlier.complete_until == Some(cluster.past.time) {
+            earlier.complete_until = Some(now);
+        }
+    }
+    served.retain(|_, it| now.duration_since(it.until) < RETENTION);
+
+    for workload in workloads(cluster).into_iter().filter(|it| !it.is_batch()) {
+        if let Some(present) = serving(&workload, served.get(&workload.resource), now) {
+            served.insert(workload.resource, present);
+        } else if workload.desired == 0
+            && let Some(earlier) = served.get_mut(&workload.resource)
+        {
+            // The time without replicas is no part of an outage.
+            earlier.until = now;
+        }
+    }
+    served
+}
+
+/// Returns None if no pod of the workload serves.
+fn serving(workload: &Workload<'_>, earlier: Option<&Served>, now: Timestamp) -> Option<Served> {
+    let ready = workload.pods.iter().filter_map(|pod| Some((ready_since(pod)?, *pod)));
+    let serving = ready.filter(|(since, _)| now.duration_since(*since) >= MIN_SERVING_TIME);
+    let (since, pod) = serving.min_by_key(|(since, _)| *since)?;
+    let same_revision = earlier.filter(|it| it.revision.as_deref() == revision(pod));
+    let complete_until = if workload.has_all_replicas() {
+        Some(now)
+    } else {
+        earlier.and_then(|it| it.complete_until)
+    };
+    let durations = workload.pods.iter().filter_map(|pod| start_duration(pod));
+    Some(Served {
+        until: now,
+        complete_until,
+        revision: revision(pod).map(Into::into),
+        since: same_revision.map_or(since, |it| it.since),
+        start_duration: durations.max().or(earlier.and_then(|it| it.start_duration)),
+    })
+}
+
+/// `serves` tells whether a revision of a workload has ready pods.
+fn faults(
+    earlier: &Faults,
+    diagnosis: &Diagnosis,
+    serves: impl Fn(&ResourceRef, &str) -> bool,
+    now: Timestamp,
+) -> Faults {
+    let mut next = earlier.clone();
+    let failing = (diagnosis.findings.iter())
+        .filter(|it| it.is_relevant() && it.expected.is_none() && it.serving_since.is_none());
+    for finding in failing {
+        let key = (finding.resource.clone(), finding.cause, finding.severity);
+        let first = earlier
+            .first_seen(&finding.resource, finding.cause, finding.severity)
+            .unwrap_or(now);
+        next.problems.insert(key, Sighting { first, last: now });
+        if let Some(revision) = &finding.failed_revision {
+            next.revisions
+                .entry(finding.resource.clone())
+                .or_default()
+                .insert(revision.clone(), now);
+        }
+    }
+    next.problems.retain(|_, it| now.duration_since(it.last) <= MAX_GAP);
+    next.revisions.retain(|workload, revisions| {
+        let has_problem = diagnosis
+            .findings
+            .iter()
+            .any(|it| it.resource == *workload && it.is_relevant());
+        revisions.retain(|name, blamed| {
+            let works = !has_problem && serves(workload, name);
+            now.duration_since(*blamed) < if works { HEALTHY_TIME } else { REVISION_RETENTION }
+        });
+        !revisions.is_empty()
+    });
+    next
+}
+
+fn stops(cluster: &Cluster, now: Timestamp) -> HashMap<String, Range<Timestamp>> {
+    let mut stops = cluster.past.stops.clone();
+    stops.retain(|_, period| now.duration_since(period.end) < STABLE_TIME);
+    for node in cluster.nodes.iter().filter(|node| !node::is_ready(node)) {
+        if created(&node.metadata).is_none_or(|time| now.duration_since(time) >= node::START_TIME) {
+            stops.entry(name(&node.metadata).into()).or_insert(now..now).end = now;
+        }
+    }
+    stops
+}
+
+fn node_waits(diagnosis: &Diagnosis, now: Timestamp) -> HashMap<ResourceRef, Expectation> {
+    let is_of_node = |it: &Expectation| {
+        matches!(
+            it.reason,
+            Reason::Maintenance | Reason::Reclaimed | Reason::NodeStarting
+        )
+    };
+    let mut waits = HashMap::default();
+    for finding in diagnosis.findings.iter().chain(&diagnosis.unsettled) {
+        if let Some(mut expected) = finding.expected.filter(is_of_node) {
+            expected.until = expected.until.min(Some(after(now, RESCHEDULING_TIME)));
+            waits.extend(finding.concerns().map(|object| (object.clone(), expected)));
+        }
+    }
+    waits
+}

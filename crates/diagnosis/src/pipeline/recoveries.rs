@@ -1,0 +1,135 @@
+//! Keeps the workloads that a cause has affected with that cause while they recover.
+//!
+//! A client notices the repair of its dependency only at its next probe or restart. Until then, one
+//! diagnosis alone cannot tell its failure from a problem of its own.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::{SignedDuration, Timestamp};
+
+use crate::{
+    model::{Decision, Infrastructure, Outcome, Reason, ResourceRef, WithholdReason},
+    report::{Diagnosis, Finding},
+    rules::MAX_BACK_OFF,
+};
+
+/// The time to recover for a workload whose containers wait for no restart.
+const RECOVERY_TIME: SignedDuration = SignedDuration::from_mins(2);
+/// A container that crashes once more after the repair is ready for moments before.
+const MIN_SERVING_TIME: SignedDuration = SignedDuration::from_secs(10);
+/// An object that is rolled out again and again must not hide the problems of its callers.
+const MAX_START_TIME: SignedDuration = SignedDuration::from_mins(10);
+
+/// The affected workloads of earlier diagnoses, each with the objects of its causes.
+#[derive(Clone, Debug, Default)]
+pub struct Recoveries(BTreeMap<ResourceRef, BTreeMap<ResourceRef, Repair>>);
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Repair {
+    /// Since when the cause is not found.
+    gone_since: Option<Timestamp>,
+    /// Since when the object of the cause has its replicas.
+    at: Option<Timestamp>,
+    /// The workload has served since, so a further start of its pods is no part of the outage.
+    has_served: bool,
+}
+
+impl Recoveries {
+    /// Notes that the problem of the object `cause` affects a workload.
+    pub fn add(&mut self, workload: &ResourceRef, cause: &ResourceRef) {
+        let causes = self.0.entry(without_group(workload)).or_default();
+        causes.insert(without_group(cause), Repair::default());
+    }
+
+    /// Moves the workloads that recover from the findings to [`Diagnosis::starting`], and notes the
+    /// affected workloads for the next diagnosis.
+    pub fn apply(&mut self, diagnosis: &mut Diagnosis, now: Timestamp) {
+        self.update(diagnosis, now);
+        for findings in [&mut diagnosis.findings, &mut diagnosis.unsettled] {
+            let recovering = findings.extract_if(.., |finding| self.explains(finding, now));
+            for finding in recovering {
+                let outcome = Outcome::Withheld(WithholdReason::Recovering);
+                diagnosis
+                    .decisions
+                    .retain(|it| it.resource != finding.resource || it.cause != finding.cause);
+                diagnosis
+                    .decisions
+                    .push(Decision::new(&finding.resource, finding.cause, outcome));
+                if !is_over(&finding) {
+                    diagnosis.starting.extend(finding.affected);
+                    diagnosis.starting.push(finding.resource);
+                }
+            }
+        }
+        let waiting = diagnosis
+            .unsettled
+            .iter()
+            .filter(|it| it.expected.is_some_and(|it| it.reason == Reason::DependencyStarting));
+        let waiting = waiting.flat_map(|finding| finding.affected.iter().chain([&finding.resource]));
+        let starting: BTreeSet<_> = diagnosis.starting.iter().chain(waiting).map(without_group).collect();
+        diagnosis.recovering.clear();
+        for (workload, causes) in &mut self.0 {
+            for (cause, repair) in causes {
+                let is_starting = starting.contains(workload);
+                repair.has_served |=
+                    !is_starting && repair.at.is_some_and(|at| now.duration_since(at) >= MIN_SERVING_TIME);
+                diagnosis
+                    .recovering
+                    .extend((is_starting && !repair.has_served).then(|| cause.clone()));
+            }
+        }
+        effects(diagnosis).for_each(|(workload, cause)| self.add(workload, cause));
+    }
+
+    /// Keeps only the causes that have ended recently.
+    fn update(&mut self, diagnosis: &Diagnosis, now: Timestamp) {
+        let present: BTreeSet<_> = effects(diagnosis).map(|(a, b)| (a.key(), b.key())).collect();
+        let starting: BTreeSet<_> = diagnosis.starting.iter().map(ResourceRef::key).collect();
+        let over = diagnosis.findings.iter().filter(|finding| is_over(finding));
+        let over: BTreeSet<_> = over.map(|finding| finding.resource.key()).collect();
+        self.0.retain(|workload, causes| {
+            causes.retain(|cause, repair| {
+                let may_start = now.duration_since(*repair.gone_since.get_or_insert(now)) < MAX_START_TIME;
+                let is_starting = may_start && starting.contains(&cause.key());
+                repair.at = repair.at.or((!is_starting).then_some(now));
+                !present.contains(&(workload.key(), cause.key()))
+                    && (over.contains(&workload.key())
+                        || repair.at.is_none_or(|at| now.duration_since(at) < MAX_BACK_OFF))
+            });
+            !causes.is_empty()
+        });
+    }
+
+    /// Returns whether a finding is a symptom from before a recent repair.
+    fn explains(&self, finding: &Finding, now: Timestamp) -> bool {
+        // The kubelet repeats a failed pull with the same back-off as a crash.
+        let has_back_off = finding.situation.pods.iter().any(|pod| pod.restarts > 0)
+            || finding.blames.as_ref().and_then(Infrastructure::of) == Some(Infrastructure::Registry);
+        let limit = if has_back_off { MAX_BACK_OFF } else { RECOVERY_TIME };
+        let is_recent =
+            |at: Timestamp| finding.since <= Some(at) && (is_over(finding) || now.duration_since(at) < limit);
+        let can_follow = |cause: &ResourceRef| match Infrastructure::of(cause) {
+            _ if !finding.cause.is_root() => true,
+            Some(Infrastructure::Zone | Infrastructure::NodePool) => finding.resource.kind == "Node",
+            _ => finding.blames.as_ref() == Some(cause),
+        };
+        let mut repairs = self.0.get(&without_group(&finding.resource)).into_iter().flatten();
+        finding.is_relevant() && repairs.any(|(cause, repair)| can_follow(cause) && repair.at.is_none_or(is_recent))
+    }
+}
+
+/// Returns whether a finding only tells of an earlier failure of a run, or of serving pods.
+fn is_over(finding: &Finding) -> bool {
+    finding.serving_since.is_some() || (!finding.cause.is_root() && finding.resource.kind == "CronJob")
+}
+
+/// Returns each affected workload with the object of its cause.
+fn effects(diagnosis: &Diagnosis) -> impl Iterator<Item = (&ResourceRef, &ResourceRef)> {
+    let relevant = diagnosis.findings.iter().filter(|finding| finding.is_relevant());
+    relevant.flat_map(|finding| finding.affected.iter().map(|workload| (workload, &finding.resource)))
+}
+
+/// Stored incidents name their objects without the API group.
+fn without_group(object: &ResourceRef) -> ResourceRef {
+    ResourceRef::new(&object.kind, &object.namespace, &object.name)
+}

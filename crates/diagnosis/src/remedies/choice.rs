@@ -1,0 +1,124 @@
+//! Orders the remedies of the rule and of the suspects.
+
+use jiff::SignedDuration;
+
+use super::{commands::can_work, last_resort};
+use crate::{
+    changes::Blame,
+    facts::Index,
+    model::{Cause, NoRemedyReason, Remedy, Symptom},
+    suspects::{Suspects, Suspicion},
+};
+
+/// The failed requests of a caller show before the errors of a new pod.
+const ERROR_DELAY: SignedDuration = SignedDuration::from_secs(25);
+const MAX_REMEDIES: usize = 6;
+
+/// The remedies of one problem, some of which may not work on their object.
+pub(super) struct Choice<'s> {
+    /// The remedies, best first, or the reason why there is none.
+    pub outcome: Result<Vec<Remedy>, NoRemedyReason>,
+    /// The remedies of the rule, which the text of the rule describes.
+    pub suggested: &'s [Remedy],
+    pub by_time_alone: Vec<Remedy>,
+}
+
+impl<'s> Choice<'s> {
+    pub(super) fn new(index: &Index<'_>, symptom: &'s Symptom, suspects: &Suspects) -> Self {
+        let suggested: &[Remedy] = match &symptom.fix {
+            Some(fix) if !suspects.awaits_new_labels => &fix.remedies,
+            _ => &[],
+        };
+        let by_time_alone = by_time_alone(suspects, suggested);
+        let outcome = if by_time_alone.len() > 1 && awaits_error(index, symptom, suspects) {
+            Err(NoRemedyReason::AwaitsError)
+        } else {
+            decide(index, symptom, suspects, suggested)
+        };
+        Self {
+            outcome,
+            suggested,
+            by_time_alone,
+        }
+    }
+
+    pub(super) fn remedies(&self) -> &[Remedy] {
+        self.outcome.as_deref().unwrap_or_default()
+    }
+}
+
+fn decide(
+    index: &Index<'_>,
+    symptom: &Symptom,
+    suspects: &Suspects,
+    suggested: &[Remedy],
+) -> Result<Vec<Remedy>, NoRemedyReason> {
+    let mut remedies = in_order(index, symptom, suspects, suggested);
+    if let Some(Suspicion::OutdatedPod(deletion)) = &suspects.suspicion {
+        remedies.insert(0, deletion.clone());
+    }
+    if !remedies.is_empty() {
+        return Ok(remedies);
+    }
+    if suspects.protection.is_some() {
+        return Err(NoRemedyReason::Protection);
+    }
+    if symptom.rules_out_rollback() {
+        return Err(NoRemedyReason::RollbackRuledOut);
+    }
+    if suspects.awaits_new_labels {
+        return Err(NoRemedyReason::AwaitsRevision);
+    }
+    let is_unexplained = suspects.blame() < Some(Blame::Evidence) && suspects.suspicion.is_none();
+    if is_unexplained && let Some(remedy) = last_resort::replace_pods(index, symptom, suspects) {
+        return Ok(vec![remedy]);
+    }
+    Err(NoRemedyReason::NoneKnown)
+}
+
+/// Returns the remedies in the order of their suspects. Those of the rule come before the doubtful
+/// ones, and before those of other workloads.
+fn in_order(index: &Index<'_>, symptom: &Symptom, suspects: &Suspects, suggested: &[Remedy]) -> Vec<Remedy> {
+    let (sure, others): (Vec<_>, Vec<_>) = suspects
+        .blamed
+        .iter()
+        .map(|(_, it)| it)
+        .partition(|it| suggested.is_empty() || (it.is_own() && !it.is_doubtful));
+    let [sure, others] = [sure, others].map(|suspects| suspects.into_iter().flat_map(|it| &it.remedies));
+    let is_allowed = |remedy: &Remedy| {
+        let is_of_dns = symptom.cause == Cause::DNSResolutionFailed
+            && matches!(remedy, Remedy::Revert { resource, .. } if resource.kind == "ConfigMap");
+        !symptom.rules_out_rollback() || is_of_dns || suggested.contains(remedy)
+    };
+    let mut distinct = Vec::new();
+    for remedy in sure.chain(suggested).chain(others).filter(|it| is_allowed(it)) {
+        if distinct.len() < MAX_REMEDIES && !distinct.contains(remedy) {
+            distinct.push(remedy.clone());
+        }
+    }
+    if distinct.iter().any(|it| !it.is_last_resort() && can_work(index, it)) {
+        distinct.retain(|it| !it.is_last_resort());
+    }
+    distinct
+}
+
+/// Returns the remedies that neither the rule nor a suspect with evidence also has.
+fn by_time_alone(suspects: &Suspects, suggested: &[Remedy]) -> Vec<Remedy> {
+    let with_blame = |wanted: Blame| {
+        let blamed = suspects.blamed.iter().filter(move |(blame, _)| *blame == wanted);
+        blamed.flat_map(|(_, suspect)| &suspect.remedies)
+    };
+    let has_evidence = |remedy: &Remedy| with_blame(Blame::Evidence).chain(suggested).any(|it| it == remedy);
+    with_blame(Blame::Time)
+        .filter(|remedy| !has_evidence(remedy))
+        .cloned()
+        .collect()
+}
+
+/// Returns whether a log can soon tell which of several changes is at fault.
+fn awaits_error(index: &Index<'_>, symptom: &Symptom, suspects: &Suspects) -> bool {
+    symptom.cause.is_measured()
+        && suspects.topic.is_none()
+        && !symptom.evidence.iter().any(|fact| fact.is_from_log())
+        && symptom.since.is_some_and(|since| index.age(since) < ERROR_DELAY)
+}

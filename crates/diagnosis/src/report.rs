@@ -1,0 +1,15 @@
+//! Puts together what the stages have learned, for people and for the controllers.
+
+mod decisions;
+mod diagnosis;
+mod finding;
+pub(crate) mod health;
+pub(crate) mod inspection;
+mod path;
+pub(crate) mod profile;
+pub(crate) mod situation;
+pub(crate) mod standing;
+pub(crate) mod trends;
+
+pub(crate) use self::diagnosis::Report;
+pub use self::{diagnosis::Diagnosis, finding::Finding};

@@ -1,0 +1,192 @@
+//! A problem with all that the stages have learned about it.
+
+use jiff::Timestamp;
+use opsdeck_api::{Phrase, dependency::PathStep, phrase};
+use serde::Serialize;
+
+use super::{
+    path,
+    situation::{self, Situation},
+    trends,
+};
+use crate::{
+    changes::{Certainty, edit::Edit},
+    facts::{Index, metadata},
+    model::{Cause, Change, Evidence, Expectation, Fix, Remedy, ResourceRef, Severity, Signal, Symptom, symptom},
+    remedies::Remedies,
+    roots::Root,
+    suspects::{Suspects, certainty},
+};
+
+/// A problem with its cause.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Finding {
+    pub cause: Cause,
+    /// The object to fix.
+    pub resource: ResourceRef,
+    pub severity: Severity,
+    /// Object and cause in one line: "Deployment shop/checkout: image not found".
+    pub summary: String,
+    #[serde(skip)]
+    pub(crate) title: String,
+    pub detail: Phrase,
+    pub since: Option<Timestamp>,
+    /// The current revision, if the resource is a Deployment.
+    #[serde(skip)]
+    pub revision: Option<i64>,
+    /// From 0 to 1. Below [`Finding::MIN_CONFIDENCE`], the evidence is weak.
+    pub confidence: f32,
+    pub certainty: Certainty,
+    /// The deciding fact comes first.
+    pub evidence: Vec<Evidence>,
+    /// The changes that can explain the problem, most likely first.
+    pub changes: Vec<Change>,
+    /// Workloads that have problems because of this one.
+    pub affected: Vec<ResourceRef>,
+    /// Empty unless the finding is relevant.
+    pub path: Vec<PathStep>,
+    /// The reason why the problem is no incident.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expected: Option<Expectation>,
+    pub fix: Option<Fix>,
+    /// The web page that a team's rule names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub link: Option<String>,
+    /// The changes that can end the problem, best first.
+    #[serde(skip)]
+    pub remedies: Vec<Remedy>,
+    /// The remedies that undo a change for which nothing but its time speaks.
+    #[serde(skip)]
+    pub by_time_alone: Vec<Remedy>,
+    /// The signals on which the finding rests, the deciding one first.
+    #[serde(skip)]
+    pub signals: Vec<(ResourceRef, Signal)>,
+    /// Empty unless the finding is relevant.
+    #[serde(skip)]
+    pub situation: Situation,
+    /// The time since which all replicas are ready, if the finding lasts only because a container
+    /// may crash again.
+    #[serde(skip)]
+    pub serving_since: Option<Timestamp>,
+    /// The name of the current revision, if its rollout is the first suspect.
+    #[serde(skip)]
+    pub(crate) failed_revision: Option<String>,
+    /// The start of the problem, which for a crash loop is before the last crash.
+    #[serde(skip)]
+    pub(crate) start: Option<Timestamp>,
+    /// Resources whose problems explain this one.
+    #[serde(skip)]
+    pub(crate) consequence_of: Vec<ResourceRef>,
+    /// The Service, outside host or registry that the error names.
+    #[serde(skip)]
+    pub blames: Option<ResourceRef>,
+    /// The further objects whose owners the problem concerns.
+    #[serde(skip)]
+    backends: Vec<ResourceRef>,
+}
+
+impl Finding {
+    /// Findings with less confidence are only shown on request.
+    pub const MIN_CONFIDENCE: f32 = symptom::MIN_CONFIDENCE;
+
+    pub(super) fn new(index: &Index<'_>, root: Root, suspects: Suspects, remedies: Remedies) -> Self {
+        let Root {
+            mut symptom, expected, ..
+        } = root;
+        if let Some(sentence) = suspects.explanation() {
+            symptom.detail = phrase!("{} {sentence}", symptom.detail.trim_end());
+        }
+        let (certainty, confidence) = certainty::judge(&symptom, suspects.blame());
+        let proposed = remedies.proposed.unwrap_or_default();
+        let (mut situation, mut path) = (Situation::default(), Vec::new());
+        if symptom.is_relevant() {
+            let suspect = suspects.changes.first();
+            let changed = proposed
+                .iter()
+                .map(Remedy::resource)
+                .chain(suspect.map(|it| &it.resource));
+            situation = Situation {
+                trends: trends::of(index, &symptom),
+                edit: Edit::open(index, &symptom.resource, &changed.collect::<Vec<_>>()),
+                ..situation::of(index, &symptom.resource, &symptom.affected)
+            };
+            path = path::of(index, &symptom, suspect);
+        }
+        let workload = index.workload(&symptom.resource);
+        Self {
+            revision: workload.and_then(|workload| metadata::revision(workload.metadata?)),
+            expected,
+            changes: suspects.changes,
+            failed_revision: suspects.failed_revision,
+            fix: remedies.fix,
+            remedies: proposed,
+            by_time_alone: remedies.by_time_alone,
+            situation,
+            path,
+            ..Self::of_symptom(symptom, certainty, confidence)
+        }
+    }
+
+    /// Creates the finding for a pasted table or log, which is at most likely.
+    pub(crate) fn of_excerpt(mut symptom: Symptom) -> Self {
+        symptom.confidence = symptom.confidence.min(certainty::LIKELY);
+        let (certainty, confidence) = certainty::judge(&symptom, None);
+        Self::of_symptom(symptom, certainty, confidence)
+    }
+
+    fn of_symptom(symptom: Symptom, certainty: Certainty, confidence: f32) -> Self {
+        Self {
+            summary: format!("{}: {}", symptom.resource, symptom.title),
+            start: symptom.start(),
+            backends: symptom.backends().to_vec(),
+            cause: symptom.cause,
+            resource: symptom.resource,
+            severity: symptom.severity,
+            title: symptom.title,
+            detail: symptom.detail,
+            since: symptom.since,
+            confidence,
+            certainty,
+            evidence: symptom.evidence,
+            affected: symptom.affected,
+            fix: symptom.fix,
+            link: symptom.link,
+            signals: symptom.signals,
+            serving_since: symptom.serving_since,
+            consequence_of: symptom.consequence_of,
+            blames: symptom.blames,
+            revision: None,
+            expected: None,
+            changes: Vec::new(),
+            failed_revision: None,
+            remedies: Vec::new(),
+            by_time_alone: Vec::new(),
+            situation: Situation::default(),
+            path: Vec::new(),
+        }
+    }
+
+    /// Replaces the title of the cause by one that fits the case better.
+    #[must_use]
+    pub fn titled(mut self, title: &str) -> Self {
+        self.summary = format!("{}: {title}", self.resource);
+        self.title = title.into();
+        self
+    }
+
+    /// Returns the objects whose owners the problem concerns. Those of a cluster-wide object
+    /// include the Service behind it.
+    pub fn concerns(&self) -> impl Iterator<Item = &ResourceRef> {
+        self.affected.iter().chain([&self.resource]).chain(&self.backends)
+    }
+
+    /// Returns the summary without the object: "image not found".
+    pub fn title(&self) -> &str {
+        &self.title
+    }
+
+    /// Returns whether the finding is shown by default.
+    pub fn is_relevant(&self) -> bool {
+        symptom::is_relevant(self.severity, self.confidence)
+    }
+}

@@ -1,0 +1,67 @@
+//! The state and the recent changes of workloads with a problem that only an alert reports.
+
+use std::collections::BTreeMap;
+
+use foldhash::HashMap;
+use jiff::Timestamp;
+
+use super::situation::{self, Situation};
+use crate::{
+    changes::{
+        edit::Edit,
+        recent::{RecentChanges, SuspectRollout},
+    },
+    facts::{Cluster, Index, metadata::revision},
+    model::{Change, ResourceRef},
+};
+
+/// The facts about one workload. Their values are not masked.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Inspection {
+    pub situation: Situation,
+    /// The current revision, if the workload is a Deployment.
+    pub revision: Option<i64>,
+    /// The changes of the day before the problem.
+    pub changes: Vec<Change>,
+    pub suspect: Option<SuspectRollout>,
+}
+
+/// Inspects the first `limit` objects that are workloads of the cluster. Each object comes with the
+/// start of its problem.
+pub fn inspect(
+    cluster: &Cluster,
+    problems: &[(ResourceRef, Timestamp)],
+    limit: usize,
+    now: Timestamp,
+) -> BTreeMap<ResourceRef, Inspection> {
+    if problems.is_empty() {
+        return BTreeMap::new();
+    }
+    let index = Index::new(cluster, now);
+    // The object of an incident has no API group.
+    let workloads = index
+        .workloads
+        .iter()
+        .map(|workload| (workload.resource.key(), workload));
+    let workloads: HashMap<_, _> = workloads.collect();
+    let known = problems
+        .iter()
+        .filter(|(object, _)| workloads.contains_key(&object.key()));
+    let known: Vec<_> = known.map(|(object, since)| (object, *since)).take(limit).collect();
+    let recent = RecentChanges::new(&index, &known);
+    let inspections = known.into_iter().filter_map(|(object, since)| {
+        let workload = *workloads.get(&object.key())?;
+        let (changes, suspect) = recent.before(workload, since);
+        let inspection = Inspection {
+            situation: Situation {
+                edit: Edit::open(&index, &workload.resource, &[]),
+                ..situation::of(&index, &workload.resource, &[])
+            },
+            revision: workload.metadata.and_then(revision),
+            changes,
+            suspect,
+        };
+        Some((object.clone(), inspection))
+    });
+    inspections.collect()
+}

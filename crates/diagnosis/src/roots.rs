@@ -1,0 +1,176 @@
+//! Reduces the symptoms of all rules to the root causes, most likely first.
+
+mod fold;
+mod shared;
+mod shared_root;
+mod witnesses;
+
+use std::{
+    cmp::Reverse,
+    collections::{HashMap, HashSet},
+    ops::Deref,
+};
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+
+use self::fold::fold;
+use crate::{
+    expected::Assessed,
+    facts::{
+        Index,
+        metadata::{IGNORE_ANNOTATION, annotation},
+        objects::find_objects,
+    },
+    graph::errors::may_be_of_callee,
+    model::{Cause, Decision, Expectation, FoldReason, Infrastructure, Reason, ResourceRef, Symptom, WithholdReason},
+};
+
+/// A problem that no other one explains, with the effects that it has absorbed.
+#[derive(Debug)]
+pub(crate) struct Root {
+    pub symptom: Symptom,
+    pub expected: Option<Expectation>,
+    pub effects: Vec<Effect>,
+}
+
+/// A symptom that has become part of a root.
+#[derive(Debug)]
+pub(crate) struct Effect {
+    pub resource: ResourceRef,
+    pub cause: Cause,
+    pub link: FoldReason,
+}
+
+impl Root {
+    fn new(symptom: Symptom, expected: Option<Expectation>) -> Self {
+        Self {
+            symptom,
+            expected,
+            effects: Vec::new(),
+        }
+    }
+
+    /// Returns whether a node is cordoned for its maintenance.
+    pub(crate) fn is_maintenance(&self) -> bool {
+        self.cause == Cause::NodeCordoned && self.expected.is_some_and(|it| it.reason == Reason::Maintenance)
+    }
+
+    /// Returns whether the problem is that of a zone, a node pool, a registry or an outside host.
+    pub(crate) fn is_of_infrastructure(&self) -> bool {
+        Infrastructure::of(&self.resource).is_some()
+    }
+}
+
+impl Deref for Root {
+    type Target = Symptom;
+
+    fn deref(&self) -> &Symptom {
+        &self.symptom
+    }
+}
+
+/// Returns the roots that concern a selected namespace, most likely root cause first.
+pub(crate) fn find(index: &Index<'_>, assessed: Vec<Assessed>, decisions: &mut Vec<Decision>) -> Vec<Root> {
+    let exclusions = Exclusions::new(index);
+    // Each symptom is a root until another one explains it.
+    let mut roots: Vec<Root> = assessed
+        .into_iter()
+        .map(|it| Root::new(it.symptom, it.expected))
+        .collect();
+    let ignored = roots.extract_if(.., |root| exclusions.contain(&root.resource, root.cause));
+    decisions.extend(ignored.map(|root| Decision::withheld(&root, WithholdReason::Ignored)));
+
+    let mut roots = reduce(index, roots);
+    if shared::join(index, &mut roots, |root, cause| exclusions.contain(root, cause)) {
+        roots = reduce(index, roots);
+    }
+    shared::await_others(index, &mut roots);
+    tidy_affected(&mut roots);
+    roots.sort_by_cached_key(order);
+
+    let is_selected = |resource: &ResourceRef| index.cluster.is_selected(resource);
+    let outside = roots.extract_if(.., |root| {
+        !is_selected(&root.resource) && !root.affected.iter().any(is_selected)
+    });
+    decisions.extend(outside.map(|root| Decision::withheld(&root, WithholdReason::NotSelected)));
+    roots
+}
+
+fn reduce(index: &Index<'_>, mut roots: Vec<Root>) -> Vec<Root> {
+    roots.sort_by_cached_key(order);
+    fold(index, merge(roots))
+}
+
+/// Sorts the affected objects. Removes those of other namespaces that have kept a problem of their
+/// own, because that must not merge into this incident.
+fn tidy_affected(roots: &mut [Root]) {
+    let failing = roots
+        .iter()
+        .filter(|it| it.is_relevant() && it.expected.is_none() && may_be_of_callee(it.cause));
+    let separate: HashSet<ResourceRef> = failing.map(|it| it.resource.clone()).collect();
+    for root in roots {
+        let Symptom { affected, resource, .. } = &mut root.symptom;
+        affected.sort_unstable();
+        affected.dedup();
+        affected.retain(|affected| {
+            affected != resource && (affected.namespace == resource.namespace || !separate.contains(affected))
+        });
+    }
+}
+
+fn order(root: &Root) -> impl Ord + use<> {
+    (
+        !root.is_relevant(),
+        Reverse(root.severity),
+        Reverse(root.cause.info().depth),
+        Reverse(root.affected.len()),
+        Reverse((root.confidence * 100.0) as u8),
+        root.since,
+        root.resource.clone(),
+        root.cause,
+    )
+}
+
+/// The values of [`IGNORE_ANNOTATION`] by object.
+struct Exclusions<'a>(HashMap<ResourceRef, &'a str>);
+
+impl<'a> Exclusions<'a> {
+    fn new(index: &Index<'a>) -> Self {
+        let is_annotated = |metadata: &ObjectMeta| annotation(metadata, IGNORE_ANNOTATION).is_some();
+        let annotated = find_objects(index.cluster, is_annotated).into_iter();
+        let values = annotated.filter_map(|(object, meta)| Some((object, annotation(meta, IGNORE_ANNOTATION)?)));
+        Self(values.collect())
+    }
+
+    /// Returns whether an object, or its namespace, excludes a cause.
+    fn contain(&self, object: &ResourceRef, cause: Cause) -> bool {
+        let namespace = ResourceRef::new("Namespace", "", &object.namespace);
+        let mut causes = [object, &namespace]
+            .into_iter()
+            .filter_map(|resource| self.0.get(resource))
+            .flat_map(|value| value.split(',').map(str::trim));
+        causes.any(|name| name == "true" || name == cause.name())
+    }
+}
+
+/// Merges roots with the same object and cause. The first one keeps its texts.
+fn merge(roots: Vec<Root>) -> Vec<Root> {
+    let mut positions = HashMap::new();
+    let mut merged: Vec<Root> = Vec::new();
+    for root in roots {
+        let key = (root.cause, root.resource.clone());
+        let position = *positions.entry(key).or_insert(merged.len());
+        let Some(same) = merged.get_mut(position) else {
+            merged.push(root);
+            continue;
+        };
+        same.expected = root.expected.and(same.expected);
+        same.effects.extend(root.effects);
+        let (same, other) = (&mut same.symptom, root.symptom);
+        same.since = [same.since, other.since].into_iter().flatten().min();
+        same.is_overdue |= other.is_overdue;
+        same.affected.extend(other.affected);
+        same.consequence_of.extend(other.consequence_of);
+    }
+    merged
+}

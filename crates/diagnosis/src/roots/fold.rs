@@ -1,0 +1,225 @@
+//! Moves each problem that another one explains to the affected objects of its root.
+
+use std::{
+    cmp::{Ordering, Reverse},
+    collections::HashMap,
+};
+
+use jiff::SignedDuration;
+use opsdeck_api::{Phrase, phrase};
+
+use super::{Effect, Root};
+use crate::{
+    facts::Index,
+    graph::{
+        Relation, claims,
+        errors::{has_own_error, may_be_of_callee},
+    },
+    model::{Basis, Cause, Depth, FoldReason, ResourceRef, Severity},
+    rules::settle::{has_settled, is_premature},
+};
+
+/// Explains why workloads that call nothing are affected.
+const BLOCKING_WEBHOOK: &str = " As a result, an admission webhook does not answer, and new pods are refused.";
+/// Clients can fail this long before the status of their server shows its failure.
+pub(super) const MAX_LEAD: SignedDuration = SignedDuration::from_mins(2);
+
+/// Expects the most likely root cause first.
+pub(super) fn fold(index: &Index<'_>, problems: Vec<Root>) -> Vec<Root> {
+    let (explanations, links): (Vec<_>, Vec<_>) = explanations(index, &problems).into_iter().map(Option::unzip).unzip();
+    let explanations = without_hiding(&problems, explanations);
+    let roots: Vec<usize> = (0..problems.len())
+        .map(|position| root_of(&explanations, &problems, position))
+        .collect();
+    let mut blocks_webhook = vec![false; problems.len()];
+    let mut kept: Vec<Option<Root>> = problems.into_iter().map(Some).collect();
+    for (position, root_position) in roots.into_iter().enumerate() {
+        if position == root_position {
+            continue;
+        }
+        let effect = kept[position].take();
+        let (Some(root), Some(effect), Some(link)) = (&mut kept[root_position], effect, links[position]) else {
+            continue;
+        };
+        let is_webhook = effect.cause == Cause::AdmissionWebhookUnavailable && root.cause != effect.cause;
+        if is_webhook && !blocks_webhook[root_position] {
+            blocks_webhook[root_position] = true;
+            root.symptom.detail = phrase!("{}{BLOCKING_WEBHOOK:tr}", root.detail);
+        }
+        absorb(index, root, effect, link);
+    }
+    kept.into_iter().flatten().collect()
+}
+
+/// Makes a problem an effect of another one.
+pub(super) fn absorb(index: &Index<'_>, root: &mut Root, effect: Root, link: FoldReason) {
+    // The severity is that of the worst effect, but routine work must not raise it.
+    if effect.expected.is_none() || root.expected.is_some() {
+        root.symptom.severity = root.severity.max(effect.severity);
+    }
+    // A cause that seems new or harmless must not hide an effect that has lasted.
+    if has_settled(index, &effect) {
+        root.symptom.is_overdue = true;
+        let is_of_client = effect.resource != root.resource && may_be_of_callee(effect.cause);
+        let is_covered = is_of_client && root.expected.is_some_and(|it| it.reason.covers_clients());
+        if effect.expected.is_none() && !is_covered {
+            root.expected = None;
+        }
+    }
+    root.effects.push(Effect {
+        resource: effect.resource.clone(),
+        cause: effect.cause,
+        link,
+    });
+    root.effects.extend(effect.effects);
+
+    let (root, effect) = (&mut root.symptom, effect.symptom);
+    if root.resource == effect.resource {
+        let known: Vec<Phrase> = root.evidence.iter().map(|evidence| evidence.text.clone()).collect();
+        let others = effect.evidence.into_iter();
+        root.evidence
+            .extend(others.filter(|other| !known.contains(&other.text)));
+    }
+    root.affected.push(effect.resource);
+    root.affected.extend(effect.affected);
+}
+
+/// Returns for each problem the position of the one that explains it, and the link to that.
+fn explanations(index: &Index<'_>, problems: &[Root]) -> Vec<Option<(usize, FoldReason)>> {
+    let mut with_effect_on: HashMap<&ResourceRef, Vec<usize>> = HashMap::new();
+    // A problem that is not shown must not hide another one.
+    let relevant = problems.iter().enumerate().filter(|(_, problem)| problem.is_relevant());
+    for (position, problem) in relevant {
+        for resource in [&problem.resource].into_iter().chain(&problem.affected) {
+            with_effect_on.entry(resource).or_default().push(position);
+        }
+    }
+    let explanation = |(position, problem): (usize, &Root)| {
+        if !problem.is_relevant() {
+            return None;
+        }
+        let first = |objects: &[ResourceRef], fits: &dyn Fn(usize) -> bool| {
+            let others = objects.iter().filter_map(|object| with_effect_on.get(object)).flatten();
+            let others = others.copied().filter(|other| *other != position && fits(*other));
+            others
+                .filter(|other| !is_independent(index, problem, &problems[*other]))
+                .min()
+        };
+        let is_deeper = |other: usize| match problems[other].cause.info().depth.cmp(&problem.cause.info().depth) {
+            Ordering::Greater => true,
+            Ordering::Equal if problem.cause == Cause::DependencyUnavailable => true,
+            // The runs of a CronJob can fail in different ways. They are one problem.
+            Ordering::Equal => {
+                problem.resource.kind == "CronJob" && problems[other].resource == problem.resource && other < position
+            }
+            Ordering::Less => false,
+        };
+        // A server with ready pods explains only the errors that name it.
+        let is_failing =
+            |other: usize| problems[other].severity >= Severity::High && problems[other].expected.is_none();
+        if let Some(other) = first(std::slice::from_ref(&problem.resource), &is_deeper) {
+            return Some((other, FoldReason::DeeperCause));
+        }
+        if let Some(other) = first(&failed_dependencies(index, problem), &|_| true) {
+            return Some((other, FoldReason::Dependency));
+        }
+        let other = first(&index.with_backends(problem.blames.as_ref()?), &is_failing)?;
+        Some((other, FoldReason::NamedInError))
+    };
+    problems.iter().enumerate().map(explanation).collect()
+}
+
+/// Returns whether a problem has a reason of its own, although it is linked to another one.
+fn is_independent(index: &Index<'_>, problem: &Root, other: &Root) -> bool {
+    if has_settled(index, problem) && is_premature(index, other) {
+        return true;
+    }
+    // A stuck rollout beside pods that serve does not make their clients fail.
+    let serves = index.workload(&other.resource).is_some_and(|it| it.ready > 0);
+    let is_harmless = serves && other.severity < Severity::High && !may_be_of_callee(other.cause);
+    // The word of one namespace must not end the time that another one has.
+    let has_time = problem.expected.is_none() && other.expected.is_some_and(|it| !it.reason.covers_clients());
+    if (problem.cause == Cause::DependencyUnavailable && is_harmless) || (is_claim(problem, other) && has_time) {
+        return true;
+    }
+    let is_foreign = other.resource.namespace != problem.resource.namespace;
+    let starts = problem.start().zip(other.start());
+    let is_older = starts.is_some_and(|(own, other)| other.duration_since(own) > MAX_LEAD);
+    let is_stopped_node = matches!(other.cause, Cause::KubeletUnavailable | Cause::NodeGroupUnavailable);
+    let is_far =
+        is_claim(problem, other) || is_stopped_node || (is_foreign && other.cause == Cause::DependencyUnavailable);
+    is_far
+        && (has_own_error(problem)
+            || (is_older
+                && problem.blames.is_none()
+                && problem.resource.kind != "Node"
+                && problem.cause != Cause::UnknownCause))
+}
+
+/// Returns whether a team's variables or logs link its problem to that of another namespace.
+fn is_claim(problem: &Root, other: &Root) -> bool {
+    let is_foreign = !other.resource.namespace.is_empty() && !claims::has_say(&problem.resource, &other.resource);
+    is_foreign && may_be_of_callee(problem.cause)
+}
+
+/// Drops the links to a less severe problem of another namespace. A team's word must not raise the
+/// severity there, and its outage must not end in an incident that pages nobody.
+fn without_hiding(problems: &[Root], explanations: Vec<Option<usize>>) -> Vec<Option<usize>> {
+    let links = || explanations.iter().copied().zip(problems);
+    let trusted: Vec<_> = links()
+        .map(|(other, it)| other.filter(|other| !is_claim(it, &problems[*other])))
+        .collect();
+    let root = |position| root_of(&trusted, problems, position);
+    let mut severities: Vec<_> = problems.iter().map(|problem| problem.severity).collect();
+    for (position, problem) in problems.iter().enumerate() {
+        severities[root(position)] = severities[root(position)].max(problem.severity);
+    }
+    // The last problem of the chain can be more severe than the next one.
+    let is_covered = |position: usize, other: usize| {
+        let last = Some(root_of(&explanations, problems, other)).filter(|last| *last != position);
+        severities[root(position)] <= severities[root(other)].max(severities[root(last.unwrap_or(other))])
+    };
+    let kept = |(position, other): (usize, &Option<usize>)| other.filter(|other| is_covered(position, *other));
+    explanations.iter().enumerate().map(kept).collect()
+}
+
+/// Returns the objects that a failing workload needs. Leaves out workloads with ready pods.
+fn failed_dependencies(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
+    let can_follow =
+        matches!(problem.cause.info().depth, Depth::Effect | Depth::Symptom) && problem.cause != Cause::DeletionStuck;
+    let mut dependencies = problem.consequence_of.clone();
+    if can_follow && let Some(workload) = index.workload(&problem.resource) {
+        // An error that names one server speaks against those of other teams.
+        let is_possible = |callee: &ResourceRef| problem.blames.is_none() || claims::has_say(&problem.resource, callee);
+        dependencies.extend(index.callees(workload).into_iter().filter(is_possible));
+        if problem.cause == Cause::InitContainerFailed {
+            let jobs = index.needs(&problem.resource, Relation::WaitsFor).into_iter();
+            dependencies.extend(jobs.map(|edge| edge.to));
+        }
+    }
+    dependencies.extend(problem.blames.iter().flat_map(|target| index.with_backends(target)));
+    // One pod of the network plugin serves each node.
+    if problem.cause.info().basis != Basis::Verdict && problem.cause != Cause::NodeNetworkUnavailable {
+        dependencies.retain(|resource| index.workload(resource).is_none_or(|workload| workload.ready == 0));
+    }
+    dependencies
+}
+
+/// Follows the explanations of a problem to the last one.
+fn root_of(explanations: &[Option<usize>], problems: &[Root], position: usize) -> usize {
+    let mut path = vec![position];
+    let mut last = position;
+    while let Some(next) = explanations[last] {
+        // Workloads that need each other fail together. The most likely root cause stays.
+        if let Some(start) = path.iter().position(|known| *known == next) {
+            let cycle = path[start..].iter().copied();
+            let depth = |other: &usize| problems[*other].cause.info().depth;
+            return cycle
+                .min_by_key(|other| (Reverse(depth(other)), *other))
+                .unwrap_or(next);
+        }
+        path.push(next);
+        last = next;
+    }
+    last
+}

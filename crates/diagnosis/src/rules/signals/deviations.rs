@@ -1,0 +1,431 @@
+//! The signals of one workload that differ from the time before.
+
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::phrase;
+
+use super::{
+    shift::{Rise, Shift},
+    steady,
+    usage::{Surge, cpu_shortage},
+};
+use crate::{
+    facts::{
+        Index, Workload,
+        metadata::{created, label, name},
+    },
+    logs::{
+        built_in,
+        sampled::{error_weight, is_fatal_to_requests},
+    },
+    model::{Evidence, ResourceRef, Severity, Signal},
+    signals::{ContainerCounts, INTERVAL, Pattern, Point, SIGNAL_WINDOW, Series},
+};
+
+/// Metrics are averages over half a minute or more, so they need more points than logs.
+const OF_METRICS: [i64; 2] = [30, 20];
+const OF_LOGS: [i64; 2] = [10, 10];
+const FAILURES: Rise = rise(3.0, 0.1, OF_LOGS, true);
+const REJECTIONS: Rise = rise(3.0, 0.3, OF_LOGS, true);
+const LATENCY: Rise = rise(3.0, 0.02, [20, 20], false);
+/// Errors per minute.
+const ERRORS: Rise = rise(4.0, 6.0, OF_LOGS, true);
+pub(super) const THROTTLING: Rise = rise(3.0, 0.3, OF_METRICS, false);
+pub(super) const RETRANSMITS: Rise = rise(5.0, 1.5, OF_METRICS, false);
+
+/// Users notice a response that takes this many seconds longer.
+const NOTICED_DELAY: f64 = 0.2;
+const SEVERE_DELAY: f64 = 1.0;
+const MIN_DELAY_TIME: SignedDuration = SignedDuration::from_secs(40);
+const MIN_ERROR_SECONDS: i64 = 25;
+/// This share of failed requests is never the normal state.
+const MOST_REQUESTS: f64 = 0.5;
+/// Without the time before, only this share of rejected requests is unusual.
+const NEARLY_ALL_REQUESTS: f64 = 0.8;
+/// Checks of load balancers are often rejected, but are fewer per second.
+const MIN_REJECTION_RATE: f64 = 0.5;
+/// Metrics with few requests vary too much to tell that in a shorter time.
+const MIN_OUTAGE_OF_METRICS: SignedDuration = SignedDuration::from_mins(2);
+/// Fewer failed requests in half a minute can be chance.
+const MIN_FAILED_REQUESTS: f64 = 4.0;
+/// Errors alone are new only after this time without them, because programs start in steps.
+const MIN_QUIET_TIME: SignedDuration = SignedDuration::from_secs(45);
+/// The signals of one fault rise within this time.
+const MAX_LEAD: SignedDuration = SignedDuration::from_secs(30);
+/// With fewer requests per second, two or three slow ones decide a high percentile.
+const FEW_REQUESTS: f64 = 0.5;
+/// With fewer requests per second, a high percentile varies by up to [`CLEAR_FACTOR`].
+const MANY_REQUESTS: f64 = 2.0;
+const CLEAR_FACTOR: f64 = 5.0;
+const MIN_TIMED_REQUESTS: f64 = 8.0;
+/// The first line or the first use of CPU follows the creation of a pod within this time.
+pub(super) const START_TIME: SignedDuration = SignedDuration::from_secs(90);
+
+const fn rise(factor: f64, amount: f64, seconds: [i64; 2], is_rate: bool) -> Rise {
+    Rise {
+        factor,
+        amount,
+        seconds,
+        is_rate,
+    }
+}
+
+/// The present level of a signal, with its rise if the time before is known.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Level {
+    pub signal: Signal,
+    pub now: f64,
+    pub shift: Option<Shift>,
+    /// The start of the rise, or else of the series.
+    pub start: Timestamp,
+    /// The time of the last point.
+    pub end: Timestamp,
+}
+
+#[derive(Debug)]
+pub(super) struct LoggedError<'a> {
+    pub container: &'a str,
+    pub pattern: &'a Pattern,
+    pub level: Level,
+    /// The error is new, and did not begin with the traffic.
+    pub is_new: bool,
+    /// The error goes on, and the program logs little other work.
+    pub is_dominant: bool,
+    /// One pod writes the error, and another one does not.
+    is_of_one_pod: bool,
+    pub other_lines: OtherLines,
+}
+
+/// The lines of a log that are no errors, since an error has begun.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum OtherLines {
+    Continue,
+    /// The program wrote them steadily before.
+    Ended,
+    /// The program logs hardly anything but errors.
+    None,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Deviations<'a> {
+    /// The share of failed requests.
+    pub failures: Option<Level>,
+    /// The share of requests with a status 4xx. Clients can cause them, so they need a change.
+    pub rejections: Option<Level>,
+    /// The 90th or 95th percentile.
+    pub latency: Option<Level>,
+    pub median: Option<Level>,
+    /// The present latency if it has not risen. A new pod or a log of slow queries has no other.
+    pub steady_latency: Option<Level>,
+    pub error: Option<LoggedError<'a>>,
+    pub cpu: Option<Level>,
+    /// The use of CPU has risen steeply, but is below the limit.
+    pub has_spare_cpu: bool,
+    /// The latency rests on too few requests or points to be a problem by itself.
+    has_weak_latency: bool,
+    /// A share of failed requests that counts only after a change, because no earlier one is known.
+    pub steady_failures: Option<Level>,
+    /// The success or the duration of requests is measured.
+    pub has_requests: bool,
+}
+
+impl Level {
+    /// Returns the level if it has risen, or has been high all through the series.
+    pub(super) fn of(signal: Signal, series: &Series, rise: Rise, now: Timestamp) -> Option<Self> {
+        let shift = rise.find(series, now);
+        let present = || rise.present_level(series, now).filter(|level| *level >= rise.amount);
+        Some(Self {
+            signal,
+            now: shift.map(|shift| shift.now).or_else(present)?,
+            start: shift.map_or(series.first()?.time, |shift| shift.start),
+            end: series.last()?.time,
+            shift,
+        })
+    }
+
+    pub(super) fn has_risen(&self) -> bool {
+        self.shift.is_some()
+    }
+
+    /// A busy node delays requests a little for a shorter time.
+    fn has_lasted(&self) -> bool {
+        self.end.duration_since(self.start) >= MIN_DELAY_TIME
+    }
+
+    /// Returns the rise as a factor. A few milliseconds are added, so that they decide nothing.
+    fn factor(&self) -> f64 {
+        self.shift.map_or(1.0, |s| (s.now + 0.005) / (s.before + 0.005))
+    }
+
+    pub(super) fn amount(&self) -> f64 {
+        self.shift.map_or(0.0, |shift| shift.now - shift.before)
+    }
+
+    /// Returns for example "p90 latency: 5 s, before 12 ms".
+    pub(super) fn evidence(&self, object: &ResourceRef) -> Evidence {
+        let format = |value: f64| match self.signal {
+            Signal::SuccessRatio => self.signal.unit().format(1.0 - value),
+            signal => signal.unit().format(value),
+        };
+        let before = self.shift.map(|shift| phrase!(", before {}", format(shift.before)));
+        let (title, now) = (self.signal.title(), format(self.now));
+        let text = phrase!("{title:tr}: {now}{}", before.unwrap_or_default());
+        Evidence::signal(object.clone(), text).at(self.shift.map(|shift| shift.start))
+    }
+}
+
+impl LoggedError<'_> {
+    /// Returns whether the error is older than a deviation, and so does not explain it.
+    pub(super) fn predates(&self, start: Timestamp) -> bool {
+        !self.level.has_risen() && start.duration_since(self.level.start).as_secs() > 20
+    }
+}
+
+impl<'a> Deviations<'a> {
+    pub(super) fn of(index: &Index<'a>, workload: &Workload<'_>) -> Self {
+        let (cluster, resource) = (index.cluster, &workload.resource);
+        if !cluster.signals.has_metrics(resource) && cluster.log_counts.containers(resource).next().is_none() {
+            return Self::default();
+        }
+        let level = |signal: Signal, series: &Series, rise: Rise| {
+            let is_measured = cluster.metric(resource, signal).is_some();
+            let seconds = if is_measured { OF_METRICS } else { rise.seconds };
+            Level::of(signal, series, Rise { seconds, ..rise }, index.now)
+        };
+        // Some exporters report a latency of 0 for a time without requests.
+        let latency = |signal| {
+            map(&cluster.series(resource, signal), |value| {
+                (value > 0.0).then_some(value)
+            })
+        };
+        let slow = |signal| level(signal, &latency(signal), LATENCY).filter(Level::has_risen);
+        let is_measured = cluster.metric(resource, Signal::LatencyP95).is_some();
+        let high = if is_measured {
+            Signal::LatencyP95
+        } else {
+            Signal::LatencyP90
+        };
+        let failed = map(&cluster.series(resource, Signal::SuccessRatio), |v| Some(1.0 - v));
+        let error = logged_error(index, workload);
+        let is_from_logs = cluster.metric(resource, Signal::SuccessRatio).is_none();
+        let is_failure = |level: &Level| {
+            let requests = cluster.series(resource, Signal::Requests).within(level.start..).mean();
+            let is_real = |shift| !is_from_logs || is_beyond_chance(shift, &cluster.series(resource, Signal::Requests));
+            let is_unusual = level.shift.is_some_and(is_real)
+                || (level.now >= MOST_REQUESTS && (is_from_logs || index.age(level.start) >= MIN_OUTAGE_OF_METRICS))
+                || error.as_ref().is_some_and(|error| error.is_of_one_pod);
+            is_unusual && requests.is_none_or(|rate| rate * 30.0 * level.now >= MIN_FAILED_REQUESTS)
+        };
+        let is_rejection = |level: &Level| {
+            let requests = cluster.series(resource, Signal::Requests).within(level.start..).mean();
+            let has_reason = error
+                .as_ref()
+                .is_some_and(|error| built_in::remedy(&error.pattern.example).is_some());
+            // An older series begins with the window, and not with the pod.
+            let is_new =
+                (level.now >= NEARLY_ALL_REQUESTS || has_reason) && index.age(level.start) < SIGNAL_WINDOW * 2 / 3;
+            (level.has_risen() || is_new) && requests.is_none_or(|rate| rate * level.now >= MIN_REJECTION_RATE)
+        };
+        // People try keys and roles right after an upgrade of Opsdeck, which refuses some.
+        let is_opsdeck =
+            (workload.pods.iter()).any(|pod| label(&pod.metadata, "app.kubernetes.io/name") == Some("opsdeck"));
+        let rejected = cluster.series(resource, Signal::RejectedRatio);
+        let high_latency = level(high, &latency(high), LATENCY);
+        let median = slow(Signal::LatencyP50);
+        let requests = cluster.series(resource, Signal::Requests);
+        let failing = level(Signal::SuccessRatio, &failed, FAILURES);
+        let delay = high_latency.filter(Level::has_risen).or(median);
+        let is_sound = |level: Level| {
+            let is_metric = cluster.metric(resource, level.signal).is_some();
+            let rate = request_rate(&requests, level.start);
+            let seconds = level.end.duration_since(level.start).as_secs_f64() + if is_metric { 60.0 } else { 0.0 };
+            let least = match level.signal {
+                Signal::LatencyP50 => 0.0,
+                _ if level.factor() < CLEAR_FACTOR => MANY_REQUESTS,
+                _ => FEW_REQUESTS,
+            };
+            rate.is_none_or(|rate| rate >= least && rate * seconds >= MIN_TIMED_REQUESTS)
+                && (!is_metric || has_enough_points(level, &latency(level.signal)))
+        };
+        let new_error = error.as_ref().map(|error| error.level).filter(Level::has_risen);
+        // A request that ends in an exception often gets no line in the access log.
+        let have_ended = new_error.is_some_and(|error| have_ended(&requests, error.start));
+        let mut deviations = Self {
+            failures: failing.filter(is_failure),
+            steady_failures: failing.and_then(|level| steady::failures(level, &failed, &requests)),
+            rejections: level(Signal::RejectedRatio, &rejected, REJECTIONS)
+                .filter(|it| !is_opsdeck && is_rejection(it)),
+            latency: delay,
+            has_weak_latency: !delay.into_iter().chain(median).any(is_sound),
+            median,
+            steady_latency: high_latency.filter(|level| !level.has_risen()),
+            error,
+            cpu: cpu_shortage(index, workload),
+            has_spare_cpu: false,
+            has_requests: (!failed.is_empty() || !latency(high).is_empty()) && !have_ended,
+        };
+        if let Some(surge) = Surge::of(index, workload) {
+            deviations.add_surge(surge, surge.slowdown(high, &latency(high)), &requests);
+        }
+        deviations
+    }
+
+    fn add_surge(&mut self, surge: Surge, slowdown: Option<Level>, requests: &Series) {
+        // Exceptions and retries cost CPU, too.
+        let has_errors = self.failures.is_some() || self.error.as_ref().is_some_and(|error| error.is_new);
+        if !surge.reaches_limit && (slowdown.is_none() || has_errors) {
+            return;
+        }
+        self.has_spare_cpu = self.cpu.is_none() && !surge.reaches_limit;
+        self.cpu = self.cpu.filter(Level::has_risen).or(Some(surge.level));
+        if self.has_weak_latency {
+            (self.latency, self.has_weak_latency) = (slowdown, false);
+        }
+        // A few requests do not show that a lack of CPU is harmless.
+        self.has_requests &= request_rate(requests, surge.level.start).is_none_or(|rate| rate >= FEW_REQUESTS);
+    }
+
+    /// Returns the effect on users, if the requests of this workload show one.
+    pub(super) fn severity(&self) -> Option<Severity> {
+        let of_failures = self.failures.map(|level| match level.now {
+            0.9.. => Severity::Critical,
+            _ => Severity::High,
+        });
+        let of_latency = self.latency.and_then(|level| match level.amount() {
+            SEVERE_DELAY.. => Some(Severity::High),
+            amount => (amount >= NOTICED_DELAY && level.has_lasted()).then_some(Severity::Medium),
+        });
+        of_failures.max(of_latency.filter(|_| !self.has_weak_latency))
+    }
+
+    /// Returns the levels, the one that matters most to users first.
+    pub(super) fn levels(&self) -> impl Iterator<Item = Level> {
+        let error = self.error.as_ref().map(|error| error.level);
+        [self.failures, self.latency, self.rejections, self.cpu, error]
+            .into_iter()
+            .flatten()
+    }
+
+    /// Returns the first rise, or else the time from which the deviations are known.
+    pub(super) fn start(&self) -> Option<Timestamp> {
+        let rises = || self.levels().filter(Level::has_risen).map(|level| level.start);
+        // An earlier rise of a lesser signal did no harm, and would hide the change in between.
+        let worst = rises().next();
+        let related = rises().filter(|start| worst.is_some_and(|worst| worst.duration_since(*start) <= MAX_LEAD));
+        related.min().or_else(|| self.levels().map(|level| level.start).max())
+    }
+
+    /// Compares workloads whose calls are unknown. Where a delay begins, nearly all requests have
+    /// it, and it is large against their usual duration. Callers have it in some requests only.
+    pub(super) fn strength(&self) -> f64 {
+        let [high, median] = [self.latency, self.median].map(|level| level.map_or(1.0, |level| level.factor()));
+        let failures = self.failures.map_or(0.0, |level| level.now);
+        high * median * median * (1.0 + 10.0 * failures)
+    }
+}
+
+/// Returns whether a share of failed requests has risen by three standard errors. In a log with few
+/// requests, a short time without failures is common.
+fn is_beyond_chance(shift: Shift, requests: &Series) -> bool {
+    let count = |part: Series| part.iter().map(|point| point.value * INTERVAL as f64).sum::<f64>();
+    let (before, after) = (
+        count(requests.within(..shift.start)),
+        count(requests.within(shift.start..)),
+    );
+    let pooled = (shift.before * before + shift.now * after) / (before + after);
+    shift.now - shift.before >= 3.0 * (pooled * (1.0 - pooled) * (1.0 / before + 1.0 / after)).sqrt()
+}
+
+/// Returns the higher of the rates before and after a time. Clients that wait send fewer requests.
+fn request_rate(requests: &Series, start: Timestamp) -> Option<f64> {
+    let parts = [requests.within(..start), requests.within(start..)];
+    parts.iter().filter_map(Series::mean).reduce(f64::max)
+}
+
+/// Returns whether three points show the earlier level, and the last three are all above it.
+fn has_enough_points(level: Level, series: &Series) -> bool {
+    let is_raised = |point: &Point| level.shift.is_some_and(|shift| point.value >= 2.0 * shift.before);
+    series.within(..level.start).len() >= 3 && series.iter().rev().take(3).all(is_raised)
+}
+
+/// Returns whether a steady flow of responses has ended at a time.
+fn have_ended(requests: &Series, start: Timestamp) -> bool {
+    let (usual, later) = (requests.within(..start).quantile(0.5), requests.within(start..));
+    later.len() >= 5 && usual > Some(0.0) && later.iter().skip(2).all(|point| point.value == 0.0)
+}
+
+fn map(series: &Series, change: impl Fn(f64) -> Option<f64>) -> Series {
+    let changed = |point: &Point| change(point.value).map(|value| Point { value, ..*point });
+    series.iter().filter_map(changed).collect()
+}
+
+/// Returns the error that tells most: a new one, with a known cause, and frequent.
+fn logged_error<'a>(index: &Index<'a>, workload: &Workload<'_>) -> Option<LoggedError<'a>> {
+    let containers = index.cluster.log_counts.containers(&workload.resource);
+    let errors = containers.flat_map(|(container, counts)| {
+        let patterns = counts.patterns.values();
+        patterns.filter_map(move |pattern| ongoing(workload, container, counts, pattern, index.now))
+    });
+    errors.max_by_key(|error| {
+        let is_known = is_fatal_to_requests(&error.pattern.example);
+        let weight = error_weight(&error.pattern.example);
+        (error.level.has_risen(), is_known, weight, error.level.now as u64)
+    })
+}
+
+fn ongoing<'a>(
+    workload: &Workload<'_>,
+    container: &'a str,
+    counts: &ContainerCounts,
+    pattern: &'a Pattern,
+    now: Timestamp,
+) -> Option<LoggedError<'a>> {
+    // A busy pod is read less far back than a quiet sibling. Its errors did not begin there.
+    let unknown_before = |pod: &String| {
+        let from = *counts.read_from.get(pod)?;
+        let pod = workload.pods.iter().find(|other| name(&other.metadata) == pod)?;
+        (from.duration_since(created(&pod.metadata)?) > START_TIME).then_some(from)
+    };
+    let from = pattern.pods.iter().map(unknown_before).min().flatten();
+    let errors = counts.errors(pattern).within(from.unwrap_or_default()..);
+    let level = Level::of(Signal::LogErrors, &errors, ERRORS, now)?;
+    // The last interval is rarely complete, so three of them can be one burst.
+    let busy = errors.within(level.start..).iter().filter(|p| p.value > 0.0).count();
+    let is_new = level.shift.is_some_and(|shift| {
+        let activity = counts.activity();
+        let (earlier, later) = (activity.within(..shift.start), activity.within(shift.start..));
+        let is_new_traffic = earlier.mean() < Some(0.1) && later.mean() > Some(1.0);
+        shift.lead >= MIN_QUIET_TIME && busy as i64 * INTERVAL >= MIN_ERROR_SECONDS && !is_new_traffic
+    });
+    let is_current = |time: &&Timestamp| now.duration_since(**time).as_secs() <= 60;
+    let is_of_one_pod = pattern.pods.len() == 1 && counts.read_until.values().filter(is_current).count() > 1;
+    Some(LoggedError {
+        container,
+        pattern,
+        level,
+        is_new,
+        is_dominant: steady::is_dominant(&pattern.example, &errors.within(level.start..), counts),
+        is_of_one_pod,
+        other_lines: if is_of_one_pod {
+            OtherLines::Continue
+        } else {
+            other_lines(counts, level.start)
+        },
+    })
+}
+
+fn other_lines(counts: &ContainerCounts, start: Timestamp) -> OtherLines {
+    /// Fewer missing lines can be chance.
+    const MIN_MISSING: f64 = 4.0;
+    let activity = counts.activity();
+    let usual = activity.within(..start).quantile(0.75).unwrap_or_default();
+    // The first interval has lines from before the error.
+    let later = Vec::from_iter(activity.iter().filter(|it| it.time > start).map(|it| it.value));
+    let (written, due) = (later.iter().sum::<f64>(), usual * later.len() as f64);
+    if later.len() < 3 || written > due / 10.0 {
+        OtherLines::Continue
+    } else if due >= MIN_MISSING {
+        OtherLines::Ended
+    } else {
+        OtherLines::None
+    }
+}
