@@ -7,6 +7,8 @@ SHELL := bash
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),$(CURDIR)/target)
 # A selection of packages would change the features of dependencies, and compile them again.
 CARGO_TEST := cargo test --workspace --locked
+# Incremental compilation slows down a first build, and fills gigabytes. While you edit, set it to 1.
+export CARGO_INCREMENTAL ?= 0
 LINTS := format lint_shell lint_workflows lint_python lint_js chart
 
 help: ## List all targets
@@ -15,6 +17,8 @@ help: ## List all targets
 # With --examples, Cargo enables the features of the dev-dependencies, so the tests can use the same
 # compiled dependencies.
 run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--samples all'
+	@echo "== Builds the dashboard and the server, then serves sample data."
+	@echo "== The first time takes about 8 minutes on 2 cores, and nearly twice as long on a slow machine."
 	@scripts/bundle.sh dev
 	@echo "== Building the server"
 	@cargo build --locked --workspace --bin opsdeck --examples
@@ -32,6 +36,8 @@ dist: build ## Write the release archive to target/dist
 	@scripts/dist.sh "$(TARGET_DIR)/release/opsdeck" "$(TARGET_DIR)/dist"
 
 test: ## Run the Rust, conformance and browser tests, and the lints other than Clippy
+	@echo "== Installs missing tools, runs the lints, then the Rust tests beside the browser tests."
+	@echo "== After make run, this takes about 16 minutes on 2 cores, and nearly twice as long on a slow machine."
 	@scripts/test.sh $(LINTS) bundle build +conformance,agents,e2e rust
 
 # Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.
