@@ -39,7 +39,7 @@ mod roots;
 // Which change or state explains the root, and how surely?
 mod suspects;
 
-// What would help?
+// Which suggestion of the rule or a suspect comes first?
 mod remedies;
 
 // What do people and controllers get?
