@@ -26,7 +26,6 @@ pub(crate) mod selection;
 pub(crate) mod selector;
 pub(crate) mod service;
 pub(crate) mod sources;
-pub(crate) mod targets;
 pub(crate) mod tracked;
 pub(crate) mod trim;
 pub(crate) mod webhooks;

@@ -39,7 +39,7 @@ mod roots;
 // Which change or state explains the root, and how surely?
 mod suspects;
 
-// Which suggestion of the rule or a suspect comes first?
+// Which remedy comes first?
 mod remedies;
 
 // What do people and controllers get?
@@ -79,7 +79,6 @@ pub use crate::{
         selection::{DNS_LABEL, DNS_NAMESPACE, is_of_cluster_dns, workloads_of_services},
         selector::matches as selects,
         sources::{SourceState, Unread},
-        targets::{LogTarget, Priority, logs_to_sample, workloads_of_pods},
         tracked::tracked_fields,
         trim::{shrink_config_metadata, shrink_pod, trim_config_metadata},
         webhooks::Webhooks,
@@ -111,6 +110,7 @@ pub use crate::{
         recoveries::Recoveries,
         scope::Scope,
         screen::{Problems, Screen},
+        targets::{LogTarget, Priority, logs_to_sample, workloads_of_pods},
         wanted_logs::containers_to_explain,
     },
     report::{

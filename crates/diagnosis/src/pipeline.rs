@@ -1,9 +1,10 @@
-//! Runs the stages. The submodules have what a caller keeps between two runs.
+//! Runs the stages. The submodules have what a caller reads before a run, and keeps after it.
 
 mod past;
 pub(crate) mod recoveries;
 pub(crate) mod scope;
 pub(crate) mod screen;
+pub(crate) mod targets;
 pub(crate) mod wanted_logs;
 
 use jiff::Timestamp;

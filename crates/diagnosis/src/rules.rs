@@ -49,7 +49,7 @@ use crate::{
     model::{Cause, ResourceRef, Symptom},
 };
 
-/// The rules that look at the objects alone, each without the results of the others.
+/// The rules that need no result of another rule.
 const RULES: &[fn(&Index<'_>) -> Vec<Symptom>] = &[
     nodes::check,
     pods::check,

@@ -111,11 +111,6 @@ impl Change {
             ..Self::new(resource, DELETED)
         }
     }
-
-    /// Returns whether the change is a creation or a deletion.
-    pub fn is_of_whole_object(&self) -> bool {
-        [CREATED, DELETED].contains(&self.field.as_str())
-    }
 }
 
 fn fields_of(resource: &ResourceRef) -> Option<&'static [&'static str]> {

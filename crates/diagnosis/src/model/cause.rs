@@ -113,7 +113,7 @@ impl Cause {
         Duration::from_secs(self.info().settle)
     }
 
-    /// Returns whether the cause is no mere effect or symptom of another one.
+    /// Returns whether the cause does not usually follow from another one.
     pub(crate) fn is_root(self) -> bool {
         self.info().depth == Depth::Root
     }

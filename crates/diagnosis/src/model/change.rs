@@ -93,6 +93,11 @@ impl Change {
         }
     }
 
+    /// Returns whether the change is a creation or a deletion.
+    pub fn is_of_whole_object(&self) -> bool {
+        [CREATED, DELETED].contains(&self.field.as_str())
+    }
+
     /// Returns whether the change sets or lowers a CPU limit.
     pub(crate) fn is_of_cpu_limit(&self) -> bool {
         let [from, to] = [&self.from, &self.to].map(|amount| quantity::millicores(amount.as_ref()?));

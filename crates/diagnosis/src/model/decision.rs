@@ -50,7 +50,7 @@ opsdeck_api::words! {
         WeakEvidence = "its evidence is weak",
         Unsettled = "it has not lasted for the settle time of its cause",
         Starting = "its pods show no error, and still have time to start",
-        Recovering = "its cause was repaired, and it still has time to recover",
+        Recovering = "it is left over from a cause that was repaired",
     }
 }
 
@@ -61,11 +61,11 @@ opsdeck_api::words! {
         Maintenance = "the node is in maintenance",
         Infrastructure = "no change of an object repairs a zone, a node pool, a registry or a host",
         Protection = "the suspected change restricts access or replaces a credential",
-        RollbackRuledOut = "an earlier pod template would fail in the same way",
+        RollbackRuledOut = "an earlier pod template would not help, or could do harm",
         AwaitsError = "several changes are suspected by their time alone, and no log has named the error yet",
         AwaitsRevision = "the new labels of the workload are in no revision yet",
         CannotWork = "the API server would refuse the change, or a controller would undo it",
-        CreatedByOwner = "Helm or a controller has to create the missing object",
+        CreatedByOwner = "Helm or a controller probably creates the missing object",
         NoneKnown = "neither a rule nor a suspected change gives a value that would end the problem",
     }
 }

@@ -10,7 +10,7 @@ use crate::{
 };
 
 const MAX_PATCH_LENGTH: usize = 500;
-/// Kinds beside workloads and Services whose values everybody who sees a symptom may read.
+/// Kinds beside workloads and Services whose values everybody who sees a finding may read.
 const PUBLIC_KINDS: &[&str] = &[
     "HorizontalPodAutoscaler",
     "Ingress",

@@ -11,23 +11,32 @@ use crate::{
 
 /// Returns the decisions about a root, and about the symptoms that it has absorbed.
 pub(super) fn of_root(root: &Root, remedies: &Remedies, has_settled: bool) -> Vec<Decision> {
-    let outcome = if root.severity == Severity::Low {
-        Some(Outcome::Withheld(WithholdReason::NoEffect))
-    } else if !root.is_relevant() {
-        Some(Outcome::Withheld(WithholdReason::WeakEvidence))
-    } else if let Some(expected) = root.expected {
-        Some(Outcome::Expected(expected.reason))
-    } else if !has_settled {
-        Some(Outcome::Withheld(WithholdReason::Unsettled))
-    } else {
-        remedies.proposed.as_ref().err().copied().map(Outcome::NoRemedy)
-    };
-    let own = outcome.map(|outcome| Decision::new(&root.resource, root.cause, outcome));
+    let outcomes = outcomes(root, remedies, has_settled).into_iter();
+    let own = outcomes.map(|outcome| Decision::new(&root.resource, root.cause, outcome));
     let effects = root
         .effects
         .iter()
         .map(|effect| folded(&effect.resource, effect.cause, &root.resource, effect.link));
-    own.into_iter().chain(effects).collect()
+    own.chain(effects).collect()
+}
+
+fn outcomes(root: &Root, remedies: &Remedies, has_settled: bool) -> Vec<Outcome> {
+    if root.severity == Severity::Low {
+        return vec![Outcome::Withheld(WithholdReason::NoEffect)];
+    }
+    if !root.is_relevant() {
+        return vec![Outcome::Withheld(WithholdReason::WeakEvidence)];
+    }
+    let mut outcomes = Vec::new();
+    if let Some(expected) = root.expected {
+        outcomes.push(Outcome::Expected(expected.reason));
+    }
+    if !has_settled {
+        outcomes.push(Outcome::Withheld(WithholdReason::Unsettled));
+    } else if let Err(reason) = remedies.proposed {
+        outcomes.push(Outcome::NoRemedy(reason));
+    }
+    outcomes
 }
 
 /// Returns a decision for each affected object without a symptom of its own. The rule of its root
@@ -47,12 +56,15 @@ pub(super) fn of_affected(findings: &[&Finding], known: &[Decision]) -> Vec<Deci
     decisions
 }
 
-pub(super) fn starting(workload: &ResourceRef) -> Decision {
-    Decision::new(
-        workload,
-        Cause::UnknownCause,
-        Outcome::Withheld(WithholdReason::Starting),
-    )
+/// Returns a decision for each starting workload that has no symptom at all.
+pub(super) fn of_starting(starting: &[ResourceRef], findings: &[&Finding], known: &[Decision]) -> Vec<Decision> {
+    let mut explained: HashSet<&ResourceRef> = known.iter().map(|it| &it.resource).collect();
+    explained.extend(findings.iter().map(|finding| &finding.resource));
+    let outcome = Outcome::Withheld(WithholdReason::Starting);
+    let without_symptom = starting.iter().filter(|workload| !explained.contains(workload));
+    without_symptom
+        .map(|workload| Decision::new(workload, Cause::UnknownCause, outcome.clone()))
+        .collect()
 }
 
 fn folded(resource: &ResourceRef, cause: Cause, root: &ResourceRef, link: FoldReason) -> Decision {

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use super::{Finding, decisions};
 use crate::{
     facts::{Index, Workload},
-    model::{Decision, Expectation, Reason, ResourceRef},
+    model::{Decision, Expectation, Outcome, Reason, ResourceRef},
     remedies::Remedies,
     roots::Root,
     rules::settle::has_settled,
@@ -21,6 +21,10 @@ impl Diagnosis {
         let is_withheld = |it: Expectation| it.reason != Reason::SingleRun || !reports_single_runs;
         let withheld = self.findings.extract_if(.., |it| it.expected.is_some_and(is_withheld));
         self.unsettled.extend(withheld);
+        if reports_single_runs {
+            self.decisions
+                .retain(|it| it.outcome != Outcome::Expected(Reason::SingleRun));
+        }
         self.unsettled.iter().filter_map(|it| it.expected?.until).min()
     }
 }
@@ -100,11 +104,8 @@ impl<'i, 'a> Report<'i, 'a> {
         let relevant: Vec<&Finding> = all.filter(|finding| finding.is_relevant()).collect();
         let affected = decisions::of_affected(&relevant, &diagnosis.decisions);
         diagnosis.decisions.extend(affected);
-        // A workload whose symptom has not settled has that decision already.
-        let without_symptom = starting
-            .iter()
-            .filter(|it| relevant.iter().all(|finding| finding.resource != **it));
-        diagnosis.decisions.extend(without_symptom.map(decisions::starting));
+        let waiting = decisions::of_starting(&starting, &relevant, &diagnosis.decisions);
+        diagnosis.decisions.extend(waiting);
         diagnosis.starting = starting;
         diagnosis
     }

@@ -105,7 +105,7 @@ fn explain(error: &ConnectionError<'_, '_>, all: &[ConnectionError<'_, '_>]) -> 
     let resource = ResourceRef::of(error.service);
     let port = hosts::look_up(index, error.client.workload, &error.evidence.text).and_then(|target| target.port);
     let policy = blocking_policy(index, error.client.workload, error.service, port);
-    // A line in a log must not open a symptom about a policy of another namespace.
+    // A line in a log must not cause a finding about a policy of another namespace.
     if let Some(policy) = policy.filter(|it| it.resource.namespace == error.client.workload.resource.namespace) {
         return Some(policy.evidence([error.evidence.clone()]));
     }

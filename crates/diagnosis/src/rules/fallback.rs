@@ -55,8 +55,8 @@ pub(crate) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) -> Vec<Resourc
 
 /// Returns the workloads whose state a symptom already reports, or will report in time.
 ///
-/// Other affected workloads get a symptom of their own. The ranking folds it into the cause, which
-/// takes over its severity and ends its settle time.
+/// Other affected workloads get a symptom of their own. The stage `roots` folds it into the cause,
+/// which takes over its severity and ends its settle time.
 fn explained<'f>(index: &Index<'_>, symptoms: &'f [Symptom]) -> HashSet<&'f ResourceRef> {
     let is_wait = |symptom: &Symptom| symptom.cause.info().basis == Basis::Wait;
     let relevant = symptoms.iter().filter(|symptom| symptom.is_relevant());

@@ -76,7 +76,7 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut sympt
             && symptom.since.is_some_and(is_same_start);
         let is_related = is_related || is_concurrent;
         let is_recent = |since| origin.start.duration_since(since) <= SIGNAL_WINDOW;
-        // The ranking weighs what a log says about another namespace.
+        // The stage `roots` weighs what a log says about another namespace.
         let is_foreign = ![own.namespace.as_str(), ""].contains(&symptom.resource.namespace.as_str());
         symptom.is_relevant()
             && (is_related || symptom.affected.contains(own))
@@ -96,7 +96,7 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut sympt
     known.severity = known.severity.max(origin.severity);
     known.is_overdue = true;
     known.affected.extend(origin.victims.iter().chain([own]).cloned());
-    // The people who see the other symptom may not be allowed to read these logs.
+    // The people who see the other finding may not be allowed to read these logs.
     if known.resource.namespace == own.namespace {
         let start = measured_start(trace, origin, known);
         report::add_signals(trace, origin, known);

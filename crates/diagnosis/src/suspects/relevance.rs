@@ -211,8 +211,8 @@ fn is_in_evidence(symptom: &Symptom, change: &Change) -> bool {
     })
 }
 
-/// Returns the revisions like [`revisions::of`]. A ready pod proves its revision only if the symptom is about
-/// pods of this workload that are not ready.
+/// Returns the revisions like [`revisions::of`]. A ready pod proves its revision only if the
+/// symptom is about pods of this workload that are not ready.
 pub(super) fn revisions_for<'a>(index: &Index<'a>, workload: &Workload<'a>, symptom: &Symptom) -> Vec<Revision<'a>> {
     let is_bystander =
         index.workload(&symptom.resource).is_some() && symptom.concerns().all(|it| *it != workload.resource);

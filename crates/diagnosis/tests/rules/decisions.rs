@@ -88,7 +88,7 @@ fn starting_workload_is_withheld() {
 fn new_application_is_expected() {
     let yaml = crash().replace("restartCount: 12", "restartCount: 2");
     let diagnosis = diagnosis(&with_metadata(&yaml, "creationTimestamp: '2026-01-01T11:57:30Z'"));
-    assert_eq!(about(&diagnosis, "checkout"), ["expected: the application is new"]);
+    assert_eq!(about(&diagnosis, "checkout")[0], "expected: the application is new");
 }
 
 #[test]
@@ -100,7 +100,7 @@ fn recovering_client_has_only_that_decision() {
     recoveries.apply(&mut diagnosis, NOW.parse().unwrap());
     assert_eq!(
         about(&diagnosis, "checkout"),
-        ["withheld: its cause was repaired, and it still has time to recover"]
+        ["withheld: it is left over from a cause that was repaired"]
     );
 }
 
@@ -137,6 +137,6 @@ fn fault_in_stored_data_rules_out_rollback() {
     );
     assert_eq!(
         about(&diagnose(&cluster, NOW.parse().unwrap()), "checkout"),
-        ["no remedy: an earlier pod template would fail in the same way"]
+        ["no remedy: an earlier pod template would not help, or could do harm"]
     );
 }

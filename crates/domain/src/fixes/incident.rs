@@ -161,6 +161,9 @@ impl<'a> Incident<'a> {
     /// Returns the remedies of the finding and the rollback of an alerted workload, or the reason
     /// why there is none.
     fn proposals_of_rules(&self, issue: &Issue) -> Result<Vec<Proposed>, NoFix> {
+        if self.is_escalated() {
+            return Err(NoFix::Escalated);
+        }
         let mut proposals = Vec::new();
         let found = self.finding_with_proposals();
         if origin::is_diagnosed(issue)
@@ -175,13 +178,11 @@ impl<'a> Incident<'a> {
         if proposals.is_empty() {
             return Err(match found {
                 _ if !origin::is_diagnosed(issue) => NoFix::NotDiagnosed,
+                None if !self.has_say() => NoFix::OutOfScope,
                 None => NoFix::NoFinding,
                 Some((finding, _)) if finding.remedies.is_empty() => NoFix::NoRemedy,
                 Some(_) => NoFix::NoAction,
             });
-        }
-        if self.is_escalated() {
-            return Err(NoFix::Escalated);
         }
         Ok(proposals)
     }

@@ -17,13 +17,13 @@ pub enum NoFix {
     Contained,
     #[error("Too many fixes have not helped, so a person must act.")]
     Escalated,
-    #[error("The diagnosis does not find the problem, and no runbook applies.")]
+    #[error("The diagnosis does not find the problem, and no runbook is left to try.")]
     NoFinding,
-    #[error("The diagnosis has no remedy, and no runbook applies.")]
+    #[error("The diagnosis has no remedy, and no runbook is left to try.")]
     NoRemedy,
-    #[error("No action can apply the remedy to this object, and no runbook applies.")]
+    #[error("No action can apply the remedy to this object, and no runbook is left to try.")]
     NoAction,
-    #[error("The incident is not from the diagnosis, and neither a rollback nor a runbook applies.")]
+    #[error("The incident is not from the diagnosis, and neither a rollback nor a runbook is left to try.")]
     NotDiagnosed,
     #[error("The fix would change an object outside the scope of the incident.")]
     OutOfScope,

@@ -128,6 +128,15 @@ pub fn stored(insight: &AIInsight) -> IncidentDiagnosis {
 }
 
 /// The mark becomes a part of the report, so that the signature of a new graph does not remove it.
+/// Returns whether the stored facts are those of another fix than the stored one.
+pub(crate) fn has_stale_facts(insight: &AIInsight) -> bool {
+    read(insight).is_some_and(|report| {
+        report
+            .command_facts
+            .is_some_and(|facts| facts.checked_at != report.checked_at)
+    })
+}
+
 fn read(insight: &AIInsight) -> Option<IncidentDiagnosis> {
     let mut report = RECORD.read(insight).ok().flatten()?;
     if insight.annotation(DIGEST) == Some(UNVERIFIED) {

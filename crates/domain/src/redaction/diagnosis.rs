@@ -42,7 +42,8 @@ pub fn insight(insight: &AIInsight) -> Option<AIInsight> {
     if let Some(status) = &mut status {
         limit_status(status, &full, &limited, &affected(&full, Some(insight)), &scope);
     }
-    (limited != full || status != insight.status).then(|| {
+    // The annotation can still have the facts of a fix that an earlier release has replaced.
+    (limited != full || stored::has_stale_facts(insight) || status != insight.status).then(|| {
         let mut copy = AIInsight {
             status,
             ..insight.clone()

@@ -295,6 +295,19 @@ fn facts_of_replaced_command_are_ignored() {
 }
 
 #[test]
+fn facts_of_replaced_command_are_redacted() {
+    let mut insight = insight_with(CommandVerb::Top.with(&["pods", "-n", "bank"]));
+    edit_report(&mut insight, |report| {
+        report["checkedAt"] = "2030-01-01T00:00:00Z".into();
+        report["fix"]["command"] = "kubectl top pods -n shop".into();
+    });
+    insight.status = None;
+    let redacted = redaction::insight(&insight).unwrap();
+    assert!(!json!(redacted).to_string().contains("bank"));
+    assert_eq!(redaction::insight(&redacted), None);
+}
+
+#[test]
 fn words_of_new_command_decide_nothing() {
     let report = report::stored(&insight_with(CommandVerb::Delete.with(&[
         "clusterrole",

@@ -64,7 +64,7 @@ pub(super) fn find<'i, 'a>(pod: &PodContext<'i, 'a>, error: &str) -> Option<&'i 
         return Some(client);
     }
     let addressed = hosts::look_up(index, client, error).and_then(hosts::Target::service);
-    // A line in a log must not open a symptom in another namespace.
+    // A line in a log must not cause a finding in another namespace.
     if addressed.is_some_and(|service| service.metadata.namespace.as_ref() != Some(&client.resource.namespace)) {
         return None;
     }

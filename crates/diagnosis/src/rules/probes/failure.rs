@@ -92,45 +92,47 @@ impl Failure<'_, '_, '_> {
         let is_known = self.probe().is_some();
         match &self.mistake {
             Mistake::UnknownPortName => {
-                phrase!("The {name} probe checks the port \"{port}\", but no port of the container has this name.")
+                phrase!("The {name:tr} probe checks the port \"{port}\", but no port of the container has this name.")
             }
             Mistake::Port(used, _) => {
                 phrase!(
-                    "The {name} probe checks port {port}, but the container uses port {}.",
+                    "The {name:tr} probe checks port {port}, but the container uses port {}.",
                     list(used)
                 )
             }
             Mistake::Loopback(_) => phrase!(
-                "The application listens on port {port} only at the loopback address, which the {name} probe \
+                "The application listens on port {port} only at the loopback address, which the {name:tr} probe \
                  cannot reach."
             ),
-            Mistake::Protocol(_) if !is_known => phrase!("The {name} probe uses another protocol than the container."),
+            Mistake::Protocol(_) if !is_known => {
+                phrase!("The {name:tr} probe uses another protocol than the container.")
+            }
             Mistake::Protocol(scheme) => phrase!(
-                "The {name} probe uses {}, but the container uses {} on port {port}.",
+                "The {name:tr} probe uses {}, but the container uses {} on port {port}.",
                 protocol(probe),
                 Phrase::from(scheme.unwrap_or("another protocol"))
             ),
-            Mistake::MissingCommand => phrase!("The image does not contain the command of the {name} probe."),
+            Mistake::MissingCommand => phrase!("The image does not contain the command of the {name:tr} probe."),
             Mistake::TooEarly => phrase!(
-                "The container does not answer on port {port}. The {name} probe stops it after {} s.",
+                "The container does not answer on port {port}. The {name:tr} probe stops it after {} s.",
                 budget(probe).as_secs()
             ),
-            Mistake::Timeout if !is_known => phrase!("The container does not answer the {name} probe in time."),
-            Mistake::Timeout => phrase!("The container does not answer the {name} probe within {timeout} s."),
+            Mistake::Timeout if !is_known => phrase!("The container does not answer the {name:tr} probe in time."),
+            Mistake::Timeout => phrase!("The container does not answer the {name:tr} probe within {timeout} s."),
             Mistake::Overload => {
                 let limit = self.container.limit("cpu");
                 let limit = limit.map(|limit| phrase!(" It may use {limit} CPU."));
                 phrase!(
-                    "The container no longer answers the {name} probe within {timeout} s, so it is overloaded.{}",
+                    "The container no longer answers the {name:tr} probe within {timeout} s, so it is overloaded.{}",
                     limit.unwrap_or_default()
                 )
             }
             Mistake::Status(status) => {
                 let path = path(probe).map(|path| phrase!(" of {path}")).unwrap_or_default();
-                phrase!("The application answers the {name} probe{path} with status {status}.")
+                phrase!("The application answers the {name:tr} probe{path} with status {status}.")
             }
             Mistake::NotListening => {
-                phrase!("The container does not listen on port {port}, which the {name} probe checks.")
+                phrase!("The container does not listen on port {port}, which the {name:tr} probe checks.")
             }
             Mistake::Unrecorded => {
                 let events = self
@@ -140,12 +142,12 @@ impl Failure<'_, '_, '_> {
                     .events
                     .state_in(&self.pod.workload.resource.namespace);
                 events.note_on_events(phrase!(
-                    "The container is killed at the time when its {name} probe gives up: {} s after its start, plus \
+                    "The container is killed at the time when its {name:tr} probe gives up: {} s after its start, plus \
                      the grace period. No events tell why the probe fails.",
                     budget(probe).as_secs()
                 ))
             }
-            Mistake::Unknown => phrase!("The {name} probe fails."),
+            Mistake::Unknown => phrase!("The {name:tr} probe fails."),
         }
     }
 

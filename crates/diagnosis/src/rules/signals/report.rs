@@ -127,7 +127,7 @@ pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, sympto
             false => quote,
         })
     });
-    // A symptom about a node is visible to those who may not read the logs of its pods.
+    // A finding about a node is visible to those who may not read the logs of its pods.
     let quote = errors.next().filter(|_| !has_quote && symptom.resource.kind != "Node");
     drop(errors);
     symptom.evidence.extend(quote);

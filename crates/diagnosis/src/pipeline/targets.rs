@@ -5,15 +5,15 @@ use std::collections::{BTreeSet, HashMap};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 
-use super::{
-    cluster::Cluster,
-    config::{config_maps, last_config_change},
-    index::Index,
-    metadata::{created, name, namespaced_name},
-    pod::{containers, is_ready, revision},
-    workload::{Workload, workloads},
-};
 use crate::{
+    facts::{
+        cluster::Cluster,
+        config::{config_maps, last_config_change},
+        index::Index,
+        metadata::{created, name, namespaced_name},
+        pod::{containers, is_ready, revision},
+        workload::{Workload, workloads},
+    },
     logs::lines::split_time,
     model::{ContainerRef, ResourceRef},
     signals::SIGNAL_WINDOW,
