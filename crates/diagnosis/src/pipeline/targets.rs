@@ -7,12 +7,11 @@ use k8s_openapi::api::core::v1::Pod;
 
 use crate::{
     facts::{
-        cluster::Cluster,
+        Cluster, Index, Workload,
         config::{config_maps, last_config_change},
-        index::Index,
         metadata::{created, name, namespaced_name},
         pod::{containers, is_ready, revision},
-        workload::{Workload, workloads},
+        workload::workloads,
     },
     logs::lines::split_time,
     model::{ContainerRef, ResourceRef},
