@@ -129,7 +129,7 @@ fn remedy_below_operator_cannot_work() {
 #[test]
 fn fault_in_stored_data_rules_out_rollback() {
     let mut cluster = cluster(&crash());
-    let line = "FATAL: could not write to file \"pg_wal/xlogtemp.31\": No space left on device";
+    let line = "error: Dirty database version 120. Fix and force version.";
     cluster.logs.add(
         ContainerRef::new("shop", "checkout-7d4b-x2x7p", "app"),
         [line.to_owned()],
