@@ -97,13 +97,15 @@ pub(super) enum ListState {
     Failed(String),
 }
 
+/// Lists the objects of a kind, and then watches them.
+type Watch<K> = Box<dyn Fn(&Source, watcher::Config) -> Events<K> + Send + Sync>;
+
 /// The treatment of a kind whose objects arrive as `K`, and are stored as `S`.
 pub(super) struct Handling<K, S> {
     /// The diagnosis can run without optional kinds.
     pub(super) is_optional: bool,
     pub(super) page_size: u32,
-    /// Lists the objects, and then watches them.
-    pub(super) events: Box<dyn Fn(&Source, watcher::Config) -> Events<K> + Send + Sync>,
+    pub(super) events: Watch<K>,
     pub(super) convert: Box<dyn Fn(K) -> S + Send + Sync>,
     /// Removes the details that a long list has no memory for. Also gets the objects before it.
     pub(super) shrink: fn(&mut S, &[&S]),
