@@ -304,6 +304,8 @@ async fn useless_fixes_are_undone_and_escalated(case: &Case<'_>) {
     let replaced = case.proposal(&incident, 1).await;
     for (tag, line, status) in [("bad-2", "approve", 0), ("bad-3", "approve --wait", 1)] {
         let fix = case.propose_image(&incident, tag).await;
+        // Until then, two fixes wait, and the command asks which one is meant.
+        case.wait_for_state(&replaced, "Withdrawn").await;
         let mut terminal = team::ask_in_terminal(case, line, &incident).await;
         terminal.type_line("y");
         case.wait_for("Issue", &incident, "/status/state", json!("Remediating"))
@@ -322,7 +324,6 @@ async fn useless_fixes_are_undone_and_escalated(case: &Case<'_>) {
         )
         .await;
     }
-    case.wait_for_state(&replaced, "Withdrawn").await;
     case.wait_for("Issue", &incident, "/status/state", json!("Escalated"))
         .await;
     case.settle(&incident).await;
