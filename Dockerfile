@@ -16,7 +16,7 @@ COPY . .
 RUN --mount=type=cache,target=/root/.cargo/registry \
     --mount=type=cache,target=/src/target \
     make build-static \
- && install -D target/release/opsdeck /image/opsdeck \
+ && install -D target/dist/opsdeck /image/opsdeck \
  && install -d /image/data
 
 # scripts/node.sh copies the same files for the tests, and reads the settings from this stage.

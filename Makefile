@@ -18,7 +18,7 @@ help: ## List all targets
 # compiled dependencies.
 run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--samples all'
 	@echo "== Builds the dashboard and the server, then serves sample data."
-	@echo "== The first time takes about 8 minutes on 2 cores, and nearly twice as long on a slow machine."
+	@echo "== The first time takes about 10 minutes on 2 cores, and nearly twice as long on a slow machine."
 	@scripts/bundle.sh dev
 	@echo "== Building the server"
 	@cargo build --locked --workspace --bin opsdeck --examples
@@ -30,14 +30,16 @@ build: ## Build the release binary target/release/opsdeck
 
 # Only for the container image: static glibc can fail to load a host's NSS modules.
 build-static:
-	@cargo rustc --release --locked --package opsdeck --bin opsdeck -- -C target-feature=+crt-static
+	@cargo rustc --profile dist --locked --package opsdeck --bin opsdeck -- -C target-feature=+crt-static
 
-dist: build ## Write the release archive to target/dist
-	@scripts/dist.sh "$(TARGET_DIR)/release/opsdeck" "$(TARGET_DIR)/dist"
+dist: ## Write the release archive to target/dist
+	@scripts/tools.sh build
+	@cargo build --profile dist --locked --package opsdeck
+	@scripts/dist.sh "$(TARGET_DIR)/dist/opsdeck" "$(TARGET_DIR)/dist"
 
 test: ## Run the Rust, conformance and browser tests, and the lints other than Clippy
 	@echo "== Installs missing tools, runs the lints, then the Rust tests beside the browser tests."
-	@echo "== After make run, this takes about 16 minutes on 2 cores, and nearly twice as long on a slow machine."
+	@echo "== After make run, this takes about 20 minutes on 2 cores, and nearly twice as long on a slow machine."
 	@scripts/test.sh $(LINTS) bundle build +conformance,agents,e2e rust
 
 # Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.

@@ -247,7 +247,7 @@ static() {
 
 # Runs the tutorials with the binary of the image.
 image() {
-  local binary=${OPSDECK_STATIC_BIN:-$TARGET/release/opsdeck}
+  local binary=${OPSDECK_STATIC_BIN:-$TARGET/dist/opsdeck}
   can scripts/node.sh --check || return 0
   static
   ! needs_libraries "$binary" || die "$binary needs shared libraries, which the image lacks: use make build-static"
