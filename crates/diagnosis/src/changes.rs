@@ -1,4 +1,4 @@
-//! What has changed in a cluster, when and by whom, whether or not anything fails.
+//! The changes of a cluster with their times and authors, independent of any failure.
 //!
 //! Pod templates are compared between revisions, which also works in recordings. Other objects keep
 //! no history: their changes come from watches, or without values from `managedFields`.

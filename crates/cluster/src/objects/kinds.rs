@@ -350,7 +350,7 @@ impl Visitor for RequiredStarter<'_> {
 
 type SharedObject = Arc<dyn Any + Send + Sync>;
 
-/// Starts the lists of a kind that the rules have a type for. Only `parse` and `add` know that type.
+/// Starts the lists of a kind that has a Rust type. Only `parse` and `add` know that type.
 fn built_in(
     reader: &Arc<Reader>,
     resource: &ApiResource,

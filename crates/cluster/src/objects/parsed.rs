@@ -149,7 +149,7 @@ impl Trimmed {
         });
         object.trim();
         Ok(Self {
-            // The lists of a copy have no spare capacity. A parsed pod has room for four containers.
+            // A copy has no spare capacity. A parsed pod has room for four containers.
             object: Box::new(object.clone()),
             journal_metadata,
         })

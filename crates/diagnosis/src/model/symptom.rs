@@ -1,4 +1,4 @@
-//! What is wrong with one object, as a rule reports it.
+//! The problem of one object, as a rule reports it.
 
 use jiff::Timestamp;
 use opsdeck_api::Phrase;
