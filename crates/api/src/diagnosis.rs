@@ -1,7 +1,12 @@
 //! The diagnosis: its state, and what it knows about an incident.
 
 use crate::{
-    Number, ResourceRef, alert::IncidentAlert, dependency::PathStep, fleet::FailureElsewhere, graph::IncidentGraph,
+    Number, ResourceRef,
+    alert::IncidentAlert,
+    clue::{IncidentCheck, IncidentClue},
+    dependency::PathStep,
+    fleet::FailureElsewhere,
+    graph::IncidentGraph,
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt};
@@ -208,6 +213,12 @@ pub struct IncidentDiagnosis {
     pub link: Option<String>,
     /// The deciding fact comes first. At most 5.
     pub evidence: Vec<IncidentEvidence>,
+    /// The most telling facts, found without knowing the program. At most 3.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub clues: Vec<IncidentClue>,
+    /// The checks that had data, and have found nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ruled_out: Vec<IncidentCheck>,
     /// Objects that fail because of this problem. At most 20.
     pub affected: Vec<ResourceRef>,
     /// Number of all affected objects.

@@ -16,6 +16,7 @@ pub mod approval;
 pub mod audit;
 pub mod bulk;
 pub mod change;
+pub mod clue;
 pub mod cluster;
 pub mod controller;
 pub mod dependency;

@@ -27,6 +27,9 @@ mod graph;
 // What has changed, when and by whom?
 mod changes;
 
+// Which facts tell most, and what is ruled out?
+mod clues;
+
 // What is wrong with this one object?
 mod rules;
 
@@ -92,6 +95,7 @@ pub use crate::{
             Change,
             drift::{Drift, GoodState},
         },
+        clue::{Clue, RuledOut},
         command::{Command, Verb, quote},
         decision::{Decision, FoldReason, NoRemedyReason, Outcome, WithholdReason},
         evidence::Evidence,

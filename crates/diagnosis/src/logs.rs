@@ -6,6 +6,7 @@ mod client_text;
 pub(crate) mod conditions;
 pub(crate) mod deciding;
 pub(crate) mod engines;
+pub(crate) mod judge;
 pub(crate) mod lines;
 mod matcher;
 pub(crate) mod messages;

@@ -3,6 +3,7 @@
 pub(crate) mod access;
 pub(crate) mod cause;
 pub(crate) mod change;
+pub(crate) mod clue;
 pub(crate) mod command;
 pub(crate) mod decision;
 pub(crate) mod evidence;

@@ -10,7 +10,7 @@ pub(crate) mod wanted_logs;
 use jiff::Timestamp;
 
 use crate::{
-    expected,
+    clues, expected,
     facts::{Cluster, Index},
     remedies,
     report::{Diagnosis, Report},
@@ -31,9 +31,10 @@ pub fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     let candidates = Candidates::new(index, &roots);
     let mut report = Report::new(index, decisions);
     for root in roots {
+        let clues = clues::collect(index, &root);
         let suspects = suspects::search(index, &candidates, &root);
         let remedies = remedies::choose(index, &root, &suspects);
-        report.add(root, suspects, remedies);
+        report.add(root, clues, suspects, remedies);
     }
     report.finish(starting)
 }

@@ -191,7 +191,7 @@ fn is_complaint(text: &str) -> bool {
     has_form && !text.trim_start().starts_with('-') && weight(text) >= Weight::Error
 }
 
-fn is_vague(text: &str) -> bool {
+pub(super) fn is_vague(text: &str) -> bool {
     let lower = readable(text).to_lowercase();
     let mut words = lower
         .split(|c: char| !c.is_alphabetic())

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 
 use super::{Finding, decisions};
 use crate::{
+    clues::Clues,
     facts::{Index, Workload},
     model::{Decision, Expectation, Outcome, Reason, ResourceRef},
     remedies::Remedies,
@@ -65,12 +66,12 @@ impl<'i, 'a> Report<'i, 'a> {
         Self { index, diagnosis }
     }
 
-    pub(crate) fn add(&mut self, root: Root, suspects: Suspects, remedies: Remedies) {
+    pub(crate) fn add(&mut self, root: Root, clues: Clues, suspects: Suspects, remedies: Remedies) {
         let has_settled = has_settled(self.index, &root);
         self.diagnosis
             .decisions
             .extend(decisions::of_root(&root, &remedies, has_settled));
-        let mut finding = Finding::new(self.index, root, suspects, remedies);
+        let mut finding = Finding::new(self.index, root, clues, suspects, remedies);
         if has_settled {
             // The first failure is an estimate, so it has decided neither cause nor changes.
             finding.since = finding.start;

@@ -11,8 +11,13 @@ use super::{
 };
 use crate::{
     changes::{Certainty, edit::Edit},
+    clues::Clues,
     facts::{Index, metadata},
-    model::{Cause, Change, Evidence, Expectation, Fix, Remedy, ResourceRef, Severity, Signal, Symptom, symptom},
+    model::{
+        Cause, Change, Evidence, Expectation, Fix, Remedy, ResourceRef, Severity, Signal, Symptom,
+        clue::{Clue, RuledOut},
+        symptom,
+    },
     remedies::Remedies,
     roots::Root,
     suspects::{Suspects, certainty},
@@ -39,6 +44,11 @@ pub struct Finding {
     pub certainty: Certainty,
     /// The deciding fact comes first.
     pub evidence: Vec<Evidence>,
+    /// The most telling facts, found without knowing the program. Empty unless the finding is
+    /// relevant.
+    pub clues: Vec<Clue>,
+    #[serde(rename = "ruledOut")]
+    pub ruled_out: Vec<RuledOut>,
     /// The changes that can explain the problem, most likely first.
     pub changes: Vec<Change>,
     /// Workloads that have problems because of this one.
@@ -89,7 +99,7 @@ impl Finding {
     /// Findings with less confidence are only shown on request.
     pub const MIN_CONFIDENCE: f32 = symptom::MIN_CONFIDENCE;
 
-    pub(super) fn new(index: &Index<'_>, root: Root, suspects: Suspects, remedies: Remedies) -> Self {
+    pub(super) fn new(index: &Index<'_>, root: Root, clues: Clues, suspects: Suspects, remedies: Remedies) -> Self {
         let Root {
             mut symptom, expected, ..
         } = root;
@@ -116,6 +126,8 @@ impl Finding {
         Self {
             revision: workload.and_then(|workload| metadata::revision(workload.metadata?)),
             expected,
+            clues: clues.best,
+            ruled_out: clues.ruled_out,
             changes: suspects.changes,
             failed_revision: suspects.failed_revision,
             fix: remedies.fix,
@@ -157,6 +169,8 @@ impl Finding {
             blames: symptom.blames,
             revision: None,
             expected: None,
+            clues: Vec::new(),
+            ruled_out: Vec::new(),
             changes: Vec::new(),
             failed_revision: None,
             remedies: Vec::new(),
