@@ -15,7 +15,7 @@ static HEAD: LazyLock<Regex> = LazyLock::new(|| {
           | (?:client|jwt)[_-]?secret | (?-i:_SECRET)
           | (?P<vague> secret | credentials? | (?:\b|_)(?:pass|pwd) ) )
         (?P<close> \\*["']\]? | \] )?
-        (?P<separator> [\ \t]*(?:=>|:=|->|=|:)[\ \t]* | > | ,\ ?(?:\\*["']value\\*["']:\ ?)? | [\ \t]+(?:is:?\ )? )
+        (?P<separator> [\ \t]*(?:=>|:=|->|=|:)[\ \t]* | ,\ ?(?:\\*["']value\\*["']:\ ?)? | [\ \t]+(?:is:?\ )? )
         (?: (?:[bu]|Some\()? (?P<open> \\*["'`] ) )?"#;
     Regex::new(pattern).expect("the pattern is tested")
 });
@@ -44,7 +44,7 @@ pub(crate) const EXPLANATIONS: &[&str] = &[
     "yes",
 ];
 /// Characters that follow the last quote of a string in JSON.
-const AFTER_STRING: [char; 7] = [',', ':', '}', ']', ' ', '\r', '\n'];
+pub(crate) const AFTER_STRING: [char; 7] = [',', ':', '}', ']', ' ', '\r', '\n'];
 const MAX_NAME_CHARS: usize = 256;
 /// A word is judged by its start, so that a long one with many names takes linear time.
 const MAX_JUDGED_BYTES: usize = 256;
@@ -83,7 +83,6 @@ fn value_length(before: &str, head: &Captures<'_>, rest: &str) -> Option<usize> 
         let is_value = match separator {
             "," => is_argument && has("close") && !rest[word.len()..].starts_with("\":"),
             "" => is_argument || (!has("close") && (is_password || (is_random(word) && !word.contains('-')))),
-            ">" => false,
             _ => true,
         };
         let is_paired = head.name("close").is_some_and(|close| close.as_str() == open.as_str());
@@ -91,11 +90,6 @@ fn value_length(before: &str, head: &Captures<'_>, rest: &str) -> Option<usize> 
         return (is_value && !ends_string).then(|| quoted_length(rest, open.as_str()));
     }
     let is_value = match separator {
-        ">" => {
-            return start
-                .find(['<', '"', '\\', '\n'])
-                .filter(|end| start[*end..].starts_with("</"));
-        }
         // `password= host=db` has an empty value, and a traceback shows `token = read()`.
         "=" | ":=" | "=>" => spaced == separator || (spaced != "= " && !word.contains(['(', '[', '{'])),
         // Opsdeck names a caller as `Ana (api-key: ci-2)`.

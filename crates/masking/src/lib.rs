@@ -7,6 +7,7 @@ mod assignments;
 mod credentials;
 mod errors;
 mod files;
+mod markup;
 mod names;
 mod personal;
 mod policy;

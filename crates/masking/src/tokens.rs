@@ -98,5 +98,6 @@ fn mask_shapes(text: &str) -> Cow<'_, str> {
         let shown = REGEXES[index].replace_all(&masked, "${keep}***${rest}");
         masked = shown.into_owned().into();
     }
+    let masked = crate::markup::mask(&masked).map_or(masked, Cow::Owned);
     crate::assignments::mask(&masked).map_or(masked, Cow::Owned)
 }

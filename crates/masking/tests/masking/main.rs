@@ -3,6 +3,7 @@
 mod assignments;
 mod credentials;
 mod files;
+mod markup;
 mod names;
 mod objects;
 mod policy;
