@@ -9,6 +9,7 @@
 # pod, by       the label with the pod, or else those that name the workload
 # targetInfo    namespace and pod are labels of target_info
 # served, successful   label matchers
+# abandoned     matches the requests whose caller gave up. They fail if they are half of all
 # sample        for the tests: the labels of all requests, of a success and of a failure
 
 - &istio
@@ -87,6 +88,28 @@
   served: 'k8s_pod_name=""'
   sample: ['job="rpc-otlp",instance="1"', 'rpc_response_status_code="OK"', 'rpc_response_status_code="DEADLINE_EXCEEDED"']
 
+# The names before the stable conventions of OpenTelemetry. Python still uses them by default.
+- &oldHttp
+  id: otel-old
+  histogram: http_server_duration_milliseconds
+  milliseconds: true
+  namespace: k8s_namespace_name
+  pod: k8s_pod_name
+  served: 'k8s_pod_name!=""'
+  successful: 'http_status_code!~"5.."'
+  sample: ['k8s_namespace_name="shop",k8s_pod_name="$pod"', 'http_status_code="404"', 'http_status_code="500"']
+- <<: *oldHttp
+  id: otel-old-scraped
+  namespace: namespace
+  pod: pod
+  served: 'k8s_pod_name="", exported_job=""'
+  sample: ['namespace="shop",pod="$pod"', 'http_status_code="404"', 'http_status_code="500"']
+- <<: *oldHttp
+  id: otel-old-otlp
+  targetInfo: true
+  served: 'k8s_pod_name=""'
+  sample: ['job="otel-old-otlp",instance="1"', 'http_status_code="404"', 'http_status_code="500"']
+
 - id: grpc
   counter: grpc_server_handled_total
   histogram: grpc_server_handling_seconds
@@ -131,6 +154,7 @@
   by: [exported_service, service]
   served: 'ingress!="", exported_namespace!=""'
   successful: 'status!~"5.."'
+  abandoned: 'status="499"'
   sample:
     - 'namespace="monitoring",service="controller",exported_namespace="shop",exported_service="nginx",ingress="a"'
     - 'status="200"'
@@ -147,6 +171,7 @@
   by: [exported_service, service]
   served: 'protocol!~"websocket|sse"'
   successful: 'code!~"5.."'
+  abandoned: 'code="499"'
   sample: ['namespace="monitoring",service="shop-traefik-80@kubernetes",protocol="http"', 'code="200"', 'code="502"']
 - id: envoy-gateway
   counter: envoy_cluster_upstream_rq_xx

@@ -5,3 +5,4 @@ mod objects;
 pub mod points;
 pub mod queries;
 pub mod response;
+mod traefik;

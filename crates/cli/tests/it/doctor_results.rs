@@ -62,7 +62,7 @@ fn found_metrics_hide_no_failure() {
     let coverage = Coverage {
         workloads: [("istio", 2)].into(),
         failure: Some("Some metrics are missing.".into()),
-        untrusted: Some("beyla".into()),
+        untrusted: ["beyla".into(), "kong".into()].into(),
     };
-    assert_eq!(metrics(Some(&coverage)), [Works, Failed, Warning]);
+    assert_eq!(metrics(Some(&coverage)), [Works, Failed, Warning, Warning]);
 }

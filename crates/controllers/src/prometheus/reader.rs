@@ -202,16 +202,16 @@ impl SignalReader {
             Some(Target::Service(_, it)) => format!("the Service {}/{}", it.namespace, it.name),
         };
         self.has_failed = failure.is_some();
+        let untrusted: Vec<_> = self.mapper.untrusted.iter().map(String::as_str).collect();
         let line = match failure {
             Some(reason) if self.has_points => format!("Some metrics from {name} are missing. {reason}"),
             Some(reason) => format!("Metrics from {name} are missing. {reason}"),
-            None => match &self.mapper.untrusted {
-                Some(namespace) => format!(
-                    "Reading metrics from {name}, but not what the namespace {namespace} reports about others. If no \
-                     team can write there, add it to --monitoring-namespaces."
-                ),
-                None => format!("Reading metrics from {name}."),
-            },
+            None if untrusted.is_empty() => format!("Reading metrics from {name}."),
+            None => format!(
+                "Reading metrics from {name}, but not what these namespaces report about others: {}. Add those in \
+                 which no team can write to --monitoring-namespaces.",
+                untrusted.join(", ")
+            ),
         };
         if line != self.reported {
             (self.settings.report)(&line);

@@ -43,6 +43,7 @@ signals! {
     Requests: "requests_per_second", "requests", PerSecond;
     SuccessRatio: "success_ratio", "successful requests", Ratio;
     RejectedRatio: "rejected_ratio", "rejected requests", Ratio;
+    LatencyMean: "latency_mean_seconds", "mean latency", Seconds;
     LatencyP50: "latency_p50_seconds", "median latency", Seconds;
     LatencyP90: "latency_p90_seconds", "p90 latency", Seconds;
     LatencyP95: "latency_p95_seconds", "p95 latency", Seconds;

@@ -19,9 +19,10 @@ const TIMEOUT_FACTOR: i32 = 4;
 const END_TOLERANCE: SignedDuration = SignedDuration::from_mins(1);
 /// The signals that can prove a fix, each with its best value and the distance from that value
 /// which counts as a problem.
-const PROVING_SIGNALS: [(Signal, f64, f64); 3] = [
+const PROVING_SIGNALS: [(Signal, f64, f64); 4] = [
     (Signal::SuccessRatio, 1.0, 0.02),
     (Signal::LatencyP90, 0.0, 0.25),
+    (Signal::LatencyMean, 0.0, 0.25),
     (Signal::LogErrors, 0.0, 10.0),
 ];
 /// A signal has recovered if at most this share of its problem is left.

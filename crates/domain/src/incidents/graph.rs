@@ -79,8 +79,14 @@ pub(super) fn is_due(issue: &Issue, stored: Option<&IncidentGraph>, now: Timesta
 /// Returns the series of a workload that only an alert reports.
 pub(super) fn trends_of_alert(workload: &ResourceRef, cluster: &Cluster) -> Vec<Trend> {
     use Signal as S;
-    let trends =
-        [S::ReadyReplicas, S::SuccessRatio, S::LatencyP90, S::LogErrors].map(|signal| trend(workload, signal, cluster));
+    let signals = [
+        S::ReadyReplicas,
+        S::SuccessRatio,
+        S::LatencyP90,
+        S::LatencyMean,
+        S::LogErrors,
+    ];
+    let trends = signals.map(|signal| trend(workload, signal, cluster));
     trends.into_iter().filter(|trend| trend.series.len() > 1).collect()
 }
 

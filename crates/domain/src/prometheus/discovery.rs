@@ -4,7 +4,8 @@ use k8s_openapi::api::core::v1::Service;
 
 /// The usual namespaces of Prometheus, of exporters and of collectors.
 pub const MONITORING_NAMESPACES: &str = "monitoring,observability,prometheus,kube-prometheus-stack,thanos,\
-    openshift-monitoring,cattle-monitoring-system,istio-system,linkerd-viz,opentelemetry,ingress-nginx,kube-system";
+    openshift-monitoring,cattle-monitoring-system,istio-system,linkerd-viz,opentelemetry,ingress-nginx,kube-system,\
+    traefik,envoy-gateway-system";
 
 const NAME: &str = "app.kubernetes.io/name";
 const COMPONENT: &str = "app.kubernetes.io/component";

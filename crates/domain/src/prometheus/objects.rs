@@ -1,9 +1,12 @@
 //! Finds the objects that the labels of a series name.
 
-use super::{queries::GENERATED, response::RangeSeries};
+use super::{queries::GENERATED, response::RangeSeries, traefik};
 use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{Cluster, ResourceRef, Signal, workloads_of_pods, workloads_of_services};
-use std::collections::{HashMap, HashSet};
+use std::{
+    cell::OnceCell,
+    collections::{HashMap, HashSet},
+};
 
 const CLAIM: &str = "PersistentVolumeClaim";
 const WITH_REPLICA_SETS: &[&str] = &[WorkloadKind::Deployment.name(), "Rollout"];
@@ -32,6 +35,7 @@ pub(super) struct Objects<'a> {
     claims: HashSet<(&'a str, &'a str)>,
     /// The name of each node, by name and by address.
     nodes: HashMap<&'a str, &'a str>,
+    traefik: OnceCell<traefik::Names<'a>>,
     cluster: &'a Cluster,
 }
 
@@ -76,6 +80,7 @@ impl<'a> Objects<'a> {
             workloads,
             claims: claims.collect(),
             nodes,
+            traefik: OnceCell::new(),
             cluster,
         }
     }
@@ -113,11 +118,10 @@ impl<'a> Objects<'a> {
         only(all.filter(|it| it.name == name && SERVING.contains(&it.kind.as_str()))).cloned()
     }
 
-    /// Reads `NAMESPACE-SERVICE-PORT@kubernetes`, in which each part can have dashes.
-    fn of_traefik(&self, name: &str) -> Option<Vec<ResourceRef>> {
-        let (stem, _port) = name.split_once("@kubernetes")?.0.rsplit_once('-')?;
-        let splits = stem.match_indices('-').map(|(at, _)| (&stem[..at], &stem[at + 1..]));
-        only(splits.filter_map(|(namespace, name)| self.of_service(namespace, name)))
+    fn of_traefik(&self, label: &str) -> Option<Vec<ResourceRef>> {
+        let names = self.traefik.get_or_init(|| traefik::Names::new(self.cluster));
+        let (namespace, name) = names.service(label)?;
+        self.of_service(namespace, name)
     }
 
     /// A team's route must not make the Service of another namespace look broken.

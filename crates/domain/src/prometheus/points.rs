@@ -8,13 +8,14 @@ use super::{
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Cluster, Point, ResourceRef, SIGNAL_WINDOW, Signal, Signals, Unit};
 use std::{
-    collections::{BTreeMap, HashMap, HashSet},
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
     ops::RangeInclusive,
 };
 
 pub const STEP_SECONDS: i64 = 15;
 /// The newest points are read again: VictoriaMetrics hides 30 seconds, and remote writes lag.
 const REREAD_SECONDS: i64 = 120;
+const MAX_UNTRUSTED: usize = 10;
 
 /// The results of the queries of one source.
 #[derive(Debug)]
@@ -33,8 +34,8 @@ pub struct Mapper {
     monitoring_namespaces: Vec<String>,
     /// The only namespace for which this Prometheus is trusted.
     pub only_namespace: Option<String>,
-    /// The first other namespace whose series were dropped, because they are about foreign objects.
-    pub untrusted: Option<String>,
+    /// The other namespaces whose series were dropped, because they are about foreign objects.
+    pub untrusted: BTreeSet<String>,
     /// The rank of the source, and the time of its last answer with points.
     chosen: HashMap<(ResourceRef, Signal), (usize, Timestamp)>,
 }
@@ -46,7 +47,7 @@ pub struct Coverage {
     pub workloads: BTreeMap<&'static str, usize>,
     pub failure: Option<String>,
     /// See [`Mapper::untrusted`].
-    pub untrusted: Option<String>,
+    pub untrusted: BTreeSet<String>,
 }
 
 /// The weighted sum of the values at one time, and the sum of the weights.
@@ -141,7 +142,9 @@ impl Mapper {
         if let Some(tenant) = series.label(&["namespace"]).filter(is_tenant)
             && objects.iter().any(|it| it.namespace != tenant)
         {
-            self.untrusted.get_or_insert_with(|| tenant.to_owned());
+            if self.untrusted.len() < MAX_UNTRUSTED {
+                self.untrusted.insert(tenant.to_owned());
+            }
             objects.clear();
         }
         objects
@@ -154,12 +157,19 @@ fn totals(
     mut objects_of: impl FnMut(&RangeSeries, Signal) -> Vec<ResourceRef>,
     answer: &Answer,
 ) -> HashMap<(ResourceRef, Signal), Totals> {
-    let requests = answer.results.iter().filter(|(signal, _)| *signal == Signal::Requests);
-    let requests = requests.flat_map(|(_, matrix)| &matrix.result);
-    let requests: HashMap<_, _> = requests.map(|series| (&series.metric, series)).collect();
+    let by_labels = |wanted: Signal| -> HashMap<_, _> {
+        let results = answer.results.iter().filter(|(signal, _)| *signal == wanted);
+        let all = results.flat_map(|(_, matrix)| &matrix.result);
+        all.map(|series| (&series.metric, series)).collect()
+    };
+    let (requests, percentiles) = (by_labels(Signal::Requests), by_labels(Signal::LatencyP90));
     let mut totals: HashMap<_, Totals> = HashMap::new();
     for (signal, matrix) in &answer.results {
         for series in &matrix.result {
+            // The mean only stands in for the percentiles of a metric without buckets.
+            if *signal == Signal::LatencyMean && percentiles.contains_key(&series.metric) {
+                continue;
+            }
             let weights = requests.get(&series.metric).filter(|_| !is_sum(*signal));
             let weights = weights.map(|weights| values(weights, answer)).unwrap_or_default();
             let values = values(series, answer);

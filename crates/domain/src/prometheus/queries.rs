@@ -8,6 +8,8 @@ use std::sync::LazyLock;
 const WINDOW: &str = "2m";
 /// More namespaces would make the URL too long, so the query then covers all.
 const MAX_NAMESPACES: usize = 20;
+/// Some callers always give up, so their requests count as failed only from this share on.
+const MIN_ABANDONED_SHARE: f64 = 0.5;
 /// The characters of the names that Kubernetes generates.
 pub(super) const GENERATED: &str = "bcdfghjklmnpqrstvwxz2456789";
 
@@ -41,6 +43,7 @@ pub struct Requests {
     pub target_info: bool,
     served: String,
     successful: String,
+    abandoned: Option<String>,
     pub sample: Vec<String>,
 }
 
@@ -133,8 +136,10 @@ pub fn built_in(namespaces: &[String], labels: &[(String, String)]) -> Vec<Sourc
     });
     let shares = LIMITS.map(|(signal, resource, metric)| {
         // Any pod can export such a series, but Prometheus labels it with that pod's namespace.
+        let matchers = format!(r#"{{resource="{resource}", {selected}}}"#);
+        // The services of Google and Azure refuse a pattern for the name of a metric.
         let limit = of_container(format!(
-            r#"{{__name__=~"kube_pod_(init_)?container_resource_limits", resource="{resource}", {selected}}}"#
+            "kube_pod_container_resource_limits{matchers} or kube_pod_init_container_resource_limits{matchers}"
         ));
         let shares = with_pod_group(&format!("{} / {limit}", used(metric)), "pod");
         vec![(signal, format!("max by (namespace, pod_group) ({shares})"))]
@@ -197,10 +202,17 @@ impl Requests {
         let buckets = sum(&format!("{}_bucket", self.histogram), "", ", le");
         let per_second = if self.milliseconds { 1000 } else { 1 };
         let quantile = |share: f64| format!("histogram_quantile({share}, {buckets}) / {per_second}");
+        let [duration, count] = ["sum", "count"].map(|part| sum(&format!("{}_{part}", self.histogram), "", ""));
+        // There is no series of successful requests if all have failed.
+        let mut success = format!("({successful} or 0 * {all}) / {all}");
+        if let Some(matchers) = &self.abandoned {
+            let abandoned = sum(&self.counter(), matchers, "");
+            success = format!("{success} - ({abandoned} / {all} >= {MIN_ABANDONED_SHARE} or 0 * {all})");
+        }
         vec![
-            (Signal::Requests, all.clone()),
-            // There is no series of successful requests if all have failed.
-            (Signal::SuccessRatio, format!("({successful} or 0 * {all}) / {all}")),
+            (Signal::Requests, all),
+            (Signal::SuccessRatio, success),
+            (Signal::LatencyMean, format!("{duration} / {count} / {per_second}")),
             (Signal::LatencyP50, quantile(0.5)),
             (Signal::LatencyP90, quantile(0.9)),
         ]

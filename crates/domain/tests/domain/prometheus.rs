@@ -4,7 +4,7 @@ use opsdeck_diagnosis::{Cluster, Signal, Signals};
 use opsdeck_domain::prometheus::{
     discovery,
     points::{Answer, Mapper, is_out_of_range, period},
-    queries::{OwnQuery, Source},
+    queries::{self, OwnQuery, Source},
     response::{self, Matrix},
 };
 use opsdeck_testkit::fixtures::noon;
@@ -202,14 +202,77 @@ fn percentages_are_out_of_range() {
 }
 
 #[test]
-fn untrusted_exporter_is_named() {
-    let mut mapper = Mapper::default();
-    let labels = json!({"namespace": "traefik", "service": "shop-front-80@kubernetes"});
-    assert_eq!(
-        values(&read(&mut mapper, 0, vec![result(Signal::Requests, &[(labels, "1")])])),
-        []
-    );
-    assert_eq!(mapper.untrusted.as_deref(), Some("traefik"));
+fn each_untrusted_exporter_is_named() {
+    let series = |by: &str| (json!({"namespace": by, "service": "shop-front-80@kubernetes"}), "1");
+    let mut mapper = Mapper::new(discovery::MONITORING_NAMESPACES.split(',').map(Into::into).collect());
+    let reported = ["edge", "traefik", "envoy-gateway-system", "bank"].map(series);
+    let signals = read(&mut mapper, 0, vec![result(Signal::Requests, &reported)]);
+    assert_eq!(values(&signals), [("web", 2.0)]);
+    assert_eq!(mapper.untrusted, ["bank".to_owned(), "edge".to_owned()].into());
+}
+
+#[test]
+fn traefik_names_lead_to_their_service() {
+    let service = |name: &str, kind: &str, port: &str| {
+        let spec = json!({"selector": {"kind": kind}, "ports": [{"name": port, "port": 8080}]});
+        json!({"metadata": {"namespace": "shop", "name": name}, "spec": spec})
+    };
+    let backend = |name: &str, port: Value| json!({"service": {"name": name, "port": port}});
+    let paths = [
+        backend("api", json!({"number": 8080})),
+        backend("api-grpc", json!({"name": "main"})),
+    ];
+    let paths = paths.map(|backend| json!({"pathType": "Prefix", "backend": backend}));
+    let spec =
+        json!({"rules": [{"http": {"paths": paths}}], "defaultBackend": backend("api", json!({"number": 8080}))});
+    let mut cluster = cluster();
+    let services = vec![
+        service("api", "ReplicaSet", "grpc-web"),
+        service("api-grpc", "StatefulSet", "main"),
+        service("www-site-api", "DaemonSet", "main"),
+        service("twin", "ReplicaSet", "a-b"),
+        service("twin-a", "StatefulSet", "b"),
+    ];
+    cluster.add("Service", services).unwrap();
+    let ingress = json!({"metadata": {"namespace": "shop", "name": "www.site"}, "spec": spec});
+    cluster.add("Ingress", vec![ingress]).unwrap();
+    for (name, expected) in [
+        ("shop-api-8080@kubernetes", Some("web")),
+        ("shop-api-grpc-web@kubernetes", Some("web")),
+        ("shop-api-grpc-main@kubernetes", Some("db")),
+        ("shop-api-0a1b2c@kubernetescrd", Some("web")),
+        ("shop-www-site-api-8080@kubernetes", Some("agent")),
+        ("shop-www-site-api-8080@kubernetesingressnginx", Some("web")),
+        ("shop-www.site-api-grpc-main@kubernetesingressnginx", Some("db")),
+        ("shop-www-site-default-backend@kubernetesingressnginx", Some("web")),
+        ("shop-twin-a-b@kubernetes", None),
+        ("bank-api-8080@kubernetes", None),
+        ("shop-api-8080@file", None),
+    ] {
+        let results = vec![result(Signal::Requests, &[(json!({"service": name}), "1")])];
+        let (rank, period) = (0, period(None, noon()));
+        let signals = Mapper::default().signals(&cluster, vec![Answer { rank, period, results }], noon());
+        assert_eq!(values(&signals).first().map(|found| found.0), expected, "{name}");
+    }
+}
+
+#[test]
+fn mean_latency_is_kept_only_without_buckets() {
+    let results = vec![
+        result(Signal::LatencyMean, &[(pod("db-0"), "4"), (pod("web-"), "1")]),
+        result(Signal::LatencyP90, &[(pod("web-"), "2")]),
+    ];
+    let signals = read(&mut Mapper::default(), 0, results);
+    let mut found = values(&signals);
+    found.sort_by_key(|it| it.0);
+    assert_eq!(found, [("db", 4.0), ("web", 2.0)]);
+}
+
+#[test]
+fn queries_name_each_metric_exactly() {
+    for (_, query) in queries::built_in(&[], &[]).into_iter().flat_map(|it| it.queries) {
+        assert!(!query.contains("__name__"), "{query}");
+    }
 }
 
 #[test]

@@ -11,7 +11,13 @@ use crate::model::{change::DATA, signal::Signal};
 
 const REQUESTS: &[Signal] = &[Signal::SuccessRatio, Signal::LogErrors];
 const RESTARTS: &[Signal] = &[Signal::Restarts, Signal::SuccessRatio];
-const LATENCY: &[Signal] = &[Signal::LatencyP90, Signal::LatencyP95, Signal::SuccessRatio];
+const LATENCY: &[Signal] = &[
+    Signal::LatencyP90,
+    Signal::LatencyP95,
+    Signal::LatencyMean,
+    Signal::SuccessRatio,
+];
+const TRAFFIC: &[Signal] = &[Signal::Requests, Signal::LatencyP90, Signal::SuccessRatio];
 const CPU: &[Signal] = &[Signal::CpuCores, Signal::CpuThrottled, Signal::LatencyP90];
 const MEMORY: &[Signal] = &[Signal::MemoryBytes, Signal::Restarts, Signal::SuccessRatio];
 const VOLUME: &[Signal] = &[Signal::VolumeUsedRatio, Signal::SuccessRatio, Signal::LogErrors];
@@ -370,6 +376,10 @@ causes! {
     CPUOverload: "not enough CPU time", pt: "tempo de CPU insuficiente", seen: [Slow],
         signal: "cpu_high", settle: 0, depth: Symptom, basis: Signals, lacks: Limit, graph: CPU,
         changes: on(&["limits.cpu"]).or(PROGRAM);
+    /// The pods became slow or failed their probes after their requests had at least doubled.
+    TrafficOverload: "overloaded by requests", pt: "sobrecarregado por requisições", seen: [Slow, NotReady],
+        signal: "latency", settle: 0, depth: Root, basis: Signals, lacks: Limit, graph: TRAFFIC,
+        changes: NO_FIELD.or_callee();
     /// The pods are ready, but failed requests or errors in the log have risen.
     RequestsFail: "requests fail", pt: "requisições falham", seen: [Errors],
         signal: "error_rate", settle: 0, depth: Effect, basis: Signals, lacks: Nothing, graph: REQUESTS,

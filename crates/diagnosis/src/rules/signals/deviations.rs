@@ -43,6 +43,8 @@ const MOST_REQUESTS: f64 = 0.5;
 const NEARLY_ALL_REQUESTS: f64 = 0.8;
 /// Checks of load balancers are often rejected, but are fewer per second.
 const MIN_REJECTION_RATE: f64 = 0.5;
+/// Rejections count if the other requests have fallen by this share.
+const MIN_LOST_SUCCESSES: f64 = 0.2;
 /// Metrics with few requests vary too much to tell that in a shorter time.
 const MIN_OUTAGE_OF_METRICS: SignedDuration = SignedDuration::from_mins(2);
 /// Fewer failed requests in half a minute can be chance.
@@ -111,7 +113,7 @@ pub(super) struct Deviations<'a> {
     pub failures: Option<Level>,
     /// The share of requests with a status 4xx. Clients can cause them, so they need a change.
     pub rejections: Option<Level>,
-    /// The 90th or 95th percentile.
+    /// The 90th or 95th percentile, or the mean of metrics without buckets.
     pub latency: Option<Level>,
     pub median: Option<Level>,
     /// The present latency if it has not risen. A new pod or a log of slow queries has no other.
@@ -198,12 +200,10 @@ impl<'a> Deviations<'a> {
             })
         };
         let slow = |signal| level(signal, &latency(signal), LATENCY).filter(Level::has_risen);
-        let is_measured = cluster.metric(resource, Signal::LatencyP95).is_some();
-        let high = if is_measured {
-            Signal::LatencyP95
-        } else {
-            Signal::LatencyP90
-        };
+        let high = [Signal::LatencyP95, Signal::LatencyP90, Signal::LatencyMean]
+            .into_iter()
+            .find(|signal| cluster.metric(resource, *signal).is_some())
+            .unwrap_or(Signal::LatencyP90);
         let failed = map(&cluster.series(resource, Signal::SuccessRatio), |v| Some(1.0 - v));
         let error = logged_error(index, workload);
         let is_from_logs = cluster.metric(resource, Signal::SuccessRatio).is_none();
@@ -219,7 +219,7 @@ impl<'a> Deviations<'a> {
             let requests = cluster.series(resource, Signal::Requests).within(level.start..).mean();
             let has_reason = error
                 .as_ref()
-                .is_some_and(|error| built_in::remedy(&error.pattern.example).is_some());
+                .is_some_and(|error| built_in::specific_remedy(&error.pattern.example).is_some());
             // An older series begins with the window, and not with the pod.
             let is_new =
                 (level.now >= NEARLY_ALL_REQUESTS || has_reason) && index.age(level.start) < SIGNAL_WINDOW * 2 / 3;
@@ -240,6 +240,8 @@ impl<'a> Deviations<'a> {
             let seconds = level.end.duration_since(level.start).as_secs_f64() + if is_metric { 60.0 } else { 0.0 };
             let least = match level.signal {
                 Signal::LatencyP50 => 0.0,
+                // A single slow request raises the mean of a few.
+                Signal::LatencyMean if level.amount() < SEVERE_DELAY => MANY_REQUESTS,
                 _ if level.factor() < CLEAR_FACTOR => MANY_REQUESTS,
                 _ => FEW_REQUESTS,
             };
@@ -253,7 +255,7 @@ impl<'a> Deviations<'a> {
             failures: failing.filter(is_failure),
             steady_failures: failing.and_then(|level| steady::failures(level, &failed, &requests)),
             rejections: level(Signal::RejectedRatio, &rejected, REJECTIONS)
-                .filter(|it| !is_opsdeck && is_rejection(it)),
+                .filter(|it| !is_opsdeck && is_rejection(it) && !successes_continue(it, &requests, &rejected)),
             latency: delay,
             has_weak_latency: !delay.into_iter().chain(median).any(is_sound),
             median,
@@ -333,6 +335,33 @@ fn is_beyond_chance(shift: Shift, requests: &Series) -> bool {
     );
     let pooled = (shift.before * before + shift.now * after) / (before + after);
     shift.now - shift.before >= 3.0 * (pooled * (1.0 - pooled) * (1.0 / before + 1.0 / after)).sqrt()
+}
+
+/// Returns whether as many requests pass as before the rejections began. The rejected ones are then
+/// additional, such as those of a scanner.
+fn successes_continue(rejections: &Level, requests: &Series, rejected: &Series) -> bool {
+    let passed = |point: &Point| {
+        let share = rejected
+            .iter()
+            .rfind(|it| it.time <= point.time)
+            .map_or(0.0, |it| it.value);
+        let value = point.value * (1.0 - share);
+        Point { value, ..*point }
+    };
+    // The last interval is rarely complete.
+    let passed: Series = requests.within(..rejections.end).iter().map(passed).collect();
+    let (earlier, later) = (passed.within(..rejections.start), passed.within(rejections.start..));
+    let (Some(before), Some(now)) = (earlier.mean(), later.mean()) else {
+        return false;
+    };
+    // A new pod has no requests in its first seconds, which tells nothing about the usual rate.
+    if !rejections.has_risen() && (earlier.len() as i64) * INTERVAL < START_TIME.as_secs() {
+        return false;
+    }
+    let seconds = rejections.end.duration_since(rejections.start).as_secs_f64();
+    // Random arrivals vary by the root of their number.
+    let is_chance = now > 0.0 && (before - now) * seconds < 2.0 * (before * seconds).sqrt();
+    before - now <= before * MIN_LOST_SUCCESSES || is_chance
 }
 
 /// Returns the higher of the rates before and after a time. Clients that wait send fewer requests.

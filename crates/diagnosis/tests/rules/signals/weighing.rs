@@ -200,3 +200,21 @@ fn earlier_crash_shows_the_call() {
         .add(container, ["dial tcp: lookup mail: no such host".to_owned()], true);
     shop.only("mail", Cause::SlowResponses);
 }
+
+#[test]
+fn mean_latency_counts_without_percentiles() {
+    let shop = |latency, requests| {
+        Shop::unchanged()
+            .metric(&workload("store"), Signal::LatencyMean, 0.02, latency)
+            .metric(&workload("store"), Signal::Requests, requests, requests)
+    };
+    for requests in [1.0, 20.0] {
+        let findings = shop(4.0, requests).findings();
+        assert_eq!(findings[0].signals[0], (workload("store"), Signal::LatencyMean));
+        crate::assert_says(&findings[0], &["take 4 s instead of 20 ms"]);
+    }
+    assert_eq!(shop(0.5, 20.0).findings().len(), 1);
+    shop(0.5, 1.0).is_quiet();
+    shop(0.03, 20.0).is_quiet();
+    shop(4.0, 20.0).slow("store", 0.03, 0.03).is_quiet();
+}

@@ -40,7 +40,24 @@ node_cpu_seconds_total{namespace="monitoring",instance="192.0.2.1:9100",cpu="0",
 node_memory_MemAvailable_bytes{instance="worker"} 20
 node_memory_MemTotal_bytes{instance="worker"} 100
 node_netstat_Tcp_RetransSegs{node="worker"} +7
+container_memory_working_set_bytes{namespace="shop",pod="grpc-7d4b9c8f6d-x7k2p",container="sidecar"} 100
+kube_pod_init_container_resource_limits{namespace="shop",pod="grpc-7d4b9c8f6d-x7k2p",container="sidecar",resource="memory"} 200
+http_server_requests_seconds_count{namespace="shop",pod="no-buckets-7d4b9c8f6d-x7k2p",uri="/",status="200"} +4
+http_server_requests_seconds_sum{namespace="shop",pod="no-buckets-7d4b9c8f6d-x7k2p",uri="/",status="200"} +12
+nginx_ingress_controller_requests{namespace="shop",service="few-give-up",ingress="a",status="200"} +3
+nginx_ingress_controller_requests{namespace="shop",service="few-give-up",ingress="a",status="499"} +1
+nginx_ingress_controller_requests{namespace="shop",service="most-give-up",ingress="a",status="200"} +1
+nginx_ingress_controller_requests{namespace="shop",service="most-give-up",ingress="a",status="499"} +3
+traefik_service_requests_total{service="shop-all-give-up-80@kubernetes",code="499"} +4
 "#;
+
+/// The workloads whose requests are in [`RESOURCES`], with the share of successful ones.
+const WITHOUT_BUCKETS: [(&str, f64); 4] = [
+    ("no-buckets", 1.0),
+    ("few-give-up", 1.0),
+    ("most-give-up", 0.25),
+    ("all-give-up", 0.0),
+];
 
 fn workloads() -> impl Iterator<Item = &'static str> {
     REQUESTS.iter().map(|form| form.id.as_str())
@@ -128,9 +145,10 @@ pub(super) fn cluster() -> Cluster {
     let service =
         |name: &str| json!({"metadata": {"namespace": "shop", "name": name}, "spec": {"selector": {"app": name}}});
     let addresses = json!([{"type": "InternalIP", "address": "192.0.2.1"}]);
+    let names = || workloads().chain(WITHOUT_BUCKETS.map(|it| it.0));
     let objects: [(&str, Vec<Value>); 4] = [
-        ("Pod", workloads().map(pod).collect()),
-        ("Service", workloads().map(service).collect()),
+        ("Pod", names().map(pod).collect()),
+        ("Service", names().map(service).collect()),
         (
             "Node",
             vec![json!({"metadata": {"name": "worker"}, "status": {"addresses": addresses}})],
@@ -191,6 +209,9 @@ async fn assert_signals(service: &Service, start: Timestamp) {
         (deployment("istio"), Signal::CpuLimitRatio, 0.25),
         (deployment("istio"), Signal::CpuThrottled, 0.3),
         (deployment("grpc"), Signal::CpuThrottled, 0.6),
+        (deployment("grpc"), Signal::MemoryBytes, 100.0),
+        (deployment("grpc"), Signal::MemoryLimitRatio, 0.5),
+        (deployment("no-buckets"), Signal::LatencyMean, 3.0),
         (
             ResourceRef::new("PersistentVolumeClaim", "shop", "data"),
             Signal::VolumeUsedRatio,
@@ -208,6 +229,12 @@ async fn assert_signals(service: &Service, start: Timestamp) {
             (deployment(name), Signal::LatencyP90, 0.18),
         ]);
     }
+    for (name, share) in WITHOUT_BUCKETS {
+        expected.extend([
+            (deployment(name), Signal::Requests, 4.0),
+            (deployment(name), Signal::SuccessRatio, share),
+        ]);
+    }
     let settings = settings(service.address, |line| {
         assert_eq!(line, "Reading metrics from Prometheus.")
     });
@@ -222,7 +249,7 @@ async fn assert_signals(service: &Service, start: Timestamp) {
         let found = reader.coverage(start + SignedDuration::from_mins(4)).unwrap().workloads;
         let measured = expected.iter().filter(|(_, signal, _)| *signal == Signal::Requests);
         assert_eq!(found.values().sum::<usize>(), measured.count(), "{found:?}");
-        assert_eq!((found["linkerd"], found["traefik"]), (1, 1));
+        assert_eq!((found["linkerd"], found["traefik"]), (1, 2));
         assert_eq!(signals.iter().count(), expected.len(), "{signals:?}");
         for (resource, signal, value) in &expected {
             let last = signals.get(resource, *signal).and_then(|series| series.last());
