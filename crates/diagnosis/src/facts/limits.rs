@@ -19,9 +19,9 @@ pub(crate) fn of_containers(workload: &Workload<'_>, pod: &Pod, resource: &str) 
     let running = containers(pod).filter(|it| !it.has_completed());
     let limits = running.map(|container| {
         let declared = workload.containers().find(|it| it.name == container.status.name);
-        let mut specs = container.spec.into_iter().chain(declared);
-        let limit = specs.find_map(|spec| spec.resources.as_ref()?.limits.as_ref()?.get(resource))?;
-        Some(quantity::millicores(&limit.0)? as f64 / 1000.0).filter(|limit| *limit > 0.0)
+        let declared = declared.and_then(|spec| spec.resources.as_ref()?.limits.as_ref()?.get(resource));
+        let limit = container.limit(resource).or(declared.map(|it| it.0.as_str()))?;
+        Some(quantity::millicores(limit)? as f64 / 1000.0).filter(|limit| *limit > 0.0)
     });
     limits.collect()
 }

@@ -12,6 +12,9 @@ use crate::model::{ContainerRef, Evidence, ResourceRef};
 
 pub(crate) const DEFAULT_SCHEDULER: &str = "default-scheduler";
 
+/// The conditions of a pod whose resize in place is not complete.
+pub(crate) const RESIZE_CONDITIONS: [&str; 2] = ["PodResizePending", "PodResizeInProgress"];
+
 /// Reasons of a waiting container that do not end by themselves.
 pub const PERMANENT_ERRORS: &[&str] = &[
     "CreateContainerConfigError",
@@ -68,7 +71,15 @@ impl<'a> ContainerView<'a> {
         self.terminated().and_then(|ended| ended.reason.as_deref()) == Some("OOMKilled")
     }
 
+    /// Returns the limit in force. After a resize in place, the spec has only the wanted one.
     pub(crate) fn limit(&self, resource: &str) -> Option<&'a str> {
+        let limits = self.status.resources.as_ref().and_then(|it| it.limits.as_ref());
+        let applied = limits.and_then(|limits| limits.get(resource));
+        applied.map(|it| it.0.as_str()).or_else(|| self.wanted_limit(resource))
+    }
+
+    /// Returns the limit in the spec of the pod.
+    pub(crate) fn wanted_limit(&self, resource: &str) -> Option<&'a str> {
         let limits = self.spec?.resources.as_ref()?.limits.as_ref()?;
         Some(limits.get(resource)?.0.as_str())
     }
@@ -209,8 +220,19 @@ pub(crate) fn gate_evidence(pod: &Pod) -> Option<Evidence> {
 /// Quotes a condition of a pod that is not true.
 pub(crate) fn unmet_condition(pod: &Pod, type_: &str) -> Option<Evidence> {
     let unmet = condition(pod, type_).filter(|condition| condition.status != "True")?;
+    quote_condition(pod, unmet)
+}
+
+/// Quotes the reason why a resize in place is not complete.
+pub(crate) fn resize_evidence(pod: &Pod) -> Option<Evidence> {
+    let mut conditions = RESIZE_CONDITIONS.iter().filter_map(|type_| condition(pod, type_));
+    quote_condition(pod, conditions.find(|condition| condition.status == "True")?)
+}
+
+fn quote_condition(pod: &Pod, condition: &PodCondition) -> Option<Evidence> {
+    let type_ = &condition.type_;
     let source = phrase!("condition {type_} of pod {}", name(&pod.metadata));
-    let text = unmet.message.as_deref().or(unmet.reason.as_deref())?;
+    let text = condition.message.as_deref().or(condition.reason.as_deref())?;
     Some(Evidence::status(ResourceRef::of(pod), text).named(source))
 }
 

@@ -5,7 +5,7 @@
 use k8s_openapi::{
     api::{
         apps::v1::ReplicaSet,
-        core::v1::{Event, Node, Pod, PodReadinessGate, PodStatus},
+        core::v1::{Event, Node, Pod, PodSpec, PodStatus},
     },
     apimachinery::pkg::apis::meta::v1::{FieldsV1, LabelSelector, ObjectMeta},
 };
@@ -13,11 +13,12 @@ use opsdeck_api::WorkloadKind;
 
 use super::{
     config::writes_data,
+    identity::IDENTITY_ANNOTATIONS,
     metadata::{
         CHANGE_CAUSE_ANNOTATION, HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REVISION_ANNOTATION,
         controller, label,
     },
-    pod::{has_restarted, host_ports, is_ready},
+    pod::{RESIZE_CONDITIONS, has_restarted, host_ports, is_ready},
     revisions::{HISTORY_ANNOTATIONS, ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template},
     tracked::trim_managers,
 };
@@ -51,7 +52,7 @@ pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
             REVISION_ANNOTATION,
             INGRESS_CLASS_ANNOTATION,
         ];
-        let lists: [&[&str]; 3] = [&used, &HISTORY_ANNOTATIONS, &HOOK_ANNOTATIONS];
+        let lists: [&[&str]; 4] = [&used, &HISTORY_ANNOTATIONS, &HOOK_ANNOTATIONS, &IDENTITY_ANNOTATIONS];
         annotations.retain(|key, _| lists.iter().any(|list| list.contains(&key.as_str())));
         if annotations.is_empty() {
             metadata.annotations = None;
@@ -112,8 +113,7 @@ pub fn shrink_pod(pod: &mut Pod) {
 
 pub(crate) fn trim_pod(pod: &mut Pod) {
     if let Some(status) = &mut pod.status {
-        let gates = pod.spec.as_ref().and_then(|spec| spec.readiness_gates.as_deref());
-        trim_pod_status(status, gates.unwrap_or_default());
+        trim_pod_status(status, pod.spec.as_ref());
     }
     let is_stable = is_ready(pod) && !has_restarted(pod);
     // A recording can have a failing pod without its workload.
@@ -167,7 +167,8 @@ pub(crate) fn trim_pod(pod: &mut Pod) {
     }
 }
 
-fn trim_pod_status(status: &mut PodStatus, gates: &[PodReadinessGate]) {
+fn trim_pod_status(status: &mut PodStatus, spec: Option<&PodSpec>) {
+    let gates = spec.and_then(|it| it.readiness_gates.as_deref()).unwrap_or_default();
     status.host_ips = None;
     status.host_ip = None;
     status.pod_ips = None;
@@ -175,7 +176,9 @@ fn trim_pod_status(status: &mut PodStatus, gates: &[PodReadinessGate]) {
     if let Some(conditions) = &mut status.conditions {
         conditions.retain(|condition| {
             let is_gate = gates.iter().any(|gate| gate.condition_type == condition.type_);
-            matches!(condition.type_.as_str(), "Ready" | "PodScheduled") || (is_gate && condition.status != "True")
+            matches!(condition.type_.as_str(), "Ready" | "PodScheduled")
+                || RESIZE_CONDITIONS.contains(&condition.type_.as_str())
+                || (is_gate && condition.status != "True")
         });
         conditions.shrink_to_fit();
     }
@@ -185,7 +188,12 @@ fn trim_pod_status(status: &mut PodStatus, gates: &[PodReadinessGate]) {
         for container in containers {
             container.allocated_resources = None;
             container.container_id = None;
-            container.resources = None;
+            // The limits in force differ from those of the spec only during a resize in place.
+            let wanted = (spec.iter())
+                .flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()))
+                .find(|it| it.name == container.name)
+                .and_then(|it| it.resources.as_ref()?.limits.as_ref());
+            container.resources.take_if(|it| it.limits.as_ref() == wanted);
             container.user = None;
             container.volume_mounts = None;
         }

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::{
     facts::{Index, Workload, revisions::earlier_specs},
-    model::Remedy,
+    model::{Remedy, quantity},
 };
 
 /// A path in the specification of a pod, and its new value. Null removes the field.
@@ -44,6 +44,12 @@ pub(super) fn field(workload: &Workload<'_>, container: &str, path: &str, value:
 }
 
 pub(super) fn limit(workload: &Workload<'_>, container: &str, resource: &str, amount: &str) -> Option<Remedy> {
+    // The amount follows from the limit of a pod, which a vertical autoscaler can have lowered.
+    let spec = workload.containers().find(|it| it.name == container);
+    let declared = spec.and_then(|it| it.resources.as_ref()?.limits.as_ref()?.get(resource));
+    if declared.and_then(|it| quantity::millicores(&it.0)) >= quantity::millicores(amount) {
+        return None;
+    }
     let limit = field(workload, container, &format!("resources.limits.{resource}"), amount);
     pod(
         workload,

@@ -65,6 +65,38 @@ fn exceeded_memory_limit_is_named() {
     );
 }
 
+/// Builds a pod that runs out of memory, with the limits of its template, its spec and its status.
+fn resized(template: &str, wanted: &str, applied: &str) -> String {
+    let limited = |limit: &str| format!("name: app, resources: {{limits: {{memory: {limit}}}}}");
+    let status = crashing("exitCode: 137, reason: OOMKilled").replacen("name: app", &limited(applied), 1);
+    checkout(&format!("{{{}}}", limited(template)), &status).replace(
+        &format!("one, containers: [{{{}", limited(template)),
+        &format!("one, containers: [{{{}", limited(wanted)),
+    )
+}
+
+#[test]
+fn raise_never_lowers_the_template() {
+    let finding = assert_cause(&resized("3Gi", "700Mi", "700Mi"), "checkout", Cause::OutOfMemory);
+    assert_says(&finding, &["limit of 700Mi, but its template has 3Gi"]);
+    assert_eq!(finding.remedies, []);
+
+    let finding = assert_cause(&resized("512Mi", "1Gi", "1Gi"), "checkout", Cause::OutOfMemory);
+    assert_says(&finding, &["from 1Gi to 2Gi"]);
+    let finding = assert_cause(&resized("1024Mi", "1Gi", "1Gi"), "checkout", Cause::OutOfMemory);
+    assert_says(&finding, &["from 1Gi to 2Gi"]);
+}
+
+#[test]
+fn pending_resize_keeps_the_old_limit() {
+    let pending = "  conditions:\n  - {type: PodResizePending, status: 'True', message: Node is too small}";
+    let yaml = resized("300Mi", "4Gi", "300Mi").replace("  conditions:", pending);
+    let finding = assert_cause(&yaml, "checkout", Cause::OutOfMemory);
+    assert_says(&finding, &["its limit of 300Mi", "to 4Gi is not applied"]);
+    assert!(finding.evidence.iter().any(|it| it.text.contains("Node is too small")));
+    assert_eq!(finding.remedies, []);
+}
+
 #[test]
 fn old_memory_kill_is_healthy() {
     let end = "exitCode: 137, reason: OOMKilled, finishedAt: '2025-12-31T23:00:00Z'";

@@ -1,5 +1,6 @@
 //! Containers that need more memory than they may use.
 
+use k8s_openapi::api::core::v1::ResourceRequirements;
 use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
@@ -9,7 +10,7 @@ use crate::{
         PodContext,
         limits::measured_memory,
         metadata::created,
-        pod::{ContainerView, node_name},
+        pod::{ContainerView, node_name, resize_evidence},
     },
     model::{Cause, Fix, Remedy, Symptom, quantity},
     rules::{
@@ -31,8 +32,7 @@ const MIN_RAISE_PERCENT: i64 = 25;
 /// Returns the memory limit of a container, and the one that all containers of its pod share.
 fn limits<'a>(container: &ContainerView<'a>) -> (Option<&'a str>, Option<&'a str>) {
     let resources = container.pod.spec.as_ref().and_then(|spec| spec.resources.as_ref());
-    let shared = resources.and_then(|resources| resources.limits.as_ref()?.get("memory"));
-    (container.limit("memory"), shared.map(|limit| limit.0.as_str()))
+    (container.limit("memory"), memory_limit(resources))
 }
 
 pub(super) fn out_of_memory(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Symptom {
@@ -48,12 +48,16 @@ pub(super) fn out_of_memory(pod: &PodContext<'_, '_>, container: &ContainerView<
     let last_line = logs::deciding_quote(pod.index, container, Run::Ended);
     pod.symptom(Cause::OutOfMemory, phrase!("{detail} {}", pod.workload.replicas()))
         .evidence(end_evidence(container))
+        .evidence(resize_evidence(container.pod))
         .evidence(last_line.map(|quote| quote.evidence))
         .fix(raise_memory_limit(pod, container))
 }
 
 /// Returns the fix for a lack of memory. Names a heap that leaves too little for the rest.
 pub(crate) fn raise_memory_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Fix {
+    if let Some(fix) = apply_higher_limit(pod, container) {
+        return fix;
+    }
     let fix = double_limit(pod, container);
     let sizes = heap(pod, container).zip(container.limit("memory").and_then(quantity::bytes));
     let fits = |heap: i64, limit: i64| heap / MAX_HEAP_PERCENT <= limit / 100;
@@ -68,6 +72,35 @@ pub(crate) fn raise_memory_limit(pod: &PodContext<'_, '_>, container: &Container
         return Fix { text, ..fix };
     }
     Fix::new(phrase!("{advice}, or raise the memory limit well above it.")).edit(&pod.workload.resource)
+}
+
+/// Returns the advice if a higher limit is already set, but is not in force. Twice the present
+/// limit could then be less than that one.
+fn apply_higher_limit(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Fix> {
+    let is_higher = |(present, set): &(&str, &str)| {
+        let sizes = quantity::bytes(present).zip(quantity::bytes(set));
+        sizes.is_some_and(|(present, set)| set > present)
+    };
+    let (own, shared) = limits(container);
+    if let Some((_, wanted)) = own.zip(container.wanted_limit("memory")).filter(is_higher) {
+        let text = phrase!(
+            "The resize of the pod to {wanted} is not applied yet. Make room on its node, or start a new pod with \
+             that limit on another one."
+        );
+        return Some(Fix::new(text).edit(&pod.workload.resource));
+    }
+    let of_container = logs::template(pod, container).and_then(|it| memory_limit(it.resources.as_ref()));
+    let of_pod = memory_limit(pod.workload.template?.spec.as_ref()?.resources.as_ref());
+    let pairs = [own.zip(of_container), shared.zip(of_pod)];
+    let (present, declared) = pairs.into_iter().flatten().find(is_higher)?;
+    Some(Fix::new(phrase!(
+        "The pod has a memory limit of {present}, but its template has {declared}. If a VerticalPodAutoscaler lowers \
+         it, raise minAllowed there. Otherwise, replace the pod."
+    )))
+}
+
+fn memory_limit(resources: Option<&ResourceRequirements>) -> Option<&str> {
+    Some(&resources?.limits.as_ref()?.get("memory")?.0)
 }
 
 /// Returns the option that sets the size of the heap, and the size in bytes.
