@@ -1,10 +1,6 @@
 //! Stores the journal of changes. Every replica reads it at its start, and the leader writes it.
 
-use crate::{
-    document::{Location, write_private},
-    fixes::Control,
-    source::BoxError,
-};
+use crate::{document::Location, fixes::Control, source::BoxError};
 use futures_util::future::try_join_all;
 use jiff::Timestamp;
 use k8s_openapi::{ByteString, api::core::v1::Secret};
@@ -12,12 +8,13 @@ use kube::{
     Api, Client,
     api::{Patch, PatchParams, PostParams},
 };
+use opsdeck_cluster::files::{self, Access};
 use opsdeck_cluster::journal::{
     Journal, MAX_SEGMENT_BYTES, MAX_SHARD_BYTES, SEGMENTS, SHARD_KEY, SHARDS, Shard, shard_names,
 };
 use opsdeck_domain::fixes::signature::Signer;
 use serde_json::json;
-use std::{io, path::PathBuf, time::Duration};
+use std::{io, path::PathBuf, pin::pin, time::Duration};
 use tokio::{
     task::spawn_blocking,
     time::{Instant, sleep, timeout},
@@ -31,6 +28,7 @@ const MAX_RETRY_PAUSE: Duration = Duration::from_secs(300);
 /// Replaces shards that others have damaged or deleted.
 const REWRITE_INTERVAL: Duration = Duration::from_mins(30);
 const ROUND_TIMEOUT: Duration = Duration::from_secs(60);
+/// Applies to the round that is running at a shutdown, and again to the last save.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_BYTES_PER_SECOND: usize = 30_000;
 // etcd holds the shards, and their earlier versions of up to ten minutes.
@@ -83,9 +81,23 @@ impl MemoryStore {
 
     /// Keeps the stored journal current until `stop`, and then saves the last changes.
     pub async fn run(mut self, is_leader: impl Fn() -> bool + Sync, stop: impl Future<Output = ()>) {
-        tokio::select! {
-            () = self.sync_periodically(&is_leader) => {}
-            () = stop => {}
+        let (mut stop, mut failures) = (pin!(stop), 0);
+        loop {
+            let mut round = pin!(self.round(&is_leader, &mut failures));
+            let pause = tokio::select! {
+                pause = &mut round => pause,
+                () = &mut stop => {
+                    // After a cancelled round, the last save would have to write all shards again.
+                    if timeout(SHUTDOWN_TIMEOUT, round).await.is_err() {
+                        return;
+                    }
+                    break;
+                }
+            };
+            tokio::select! {
+                () = sleep(pause) => {}
+                () = &mut stop => break,
+            }
         }
         if self.journal.is_stored() {
             // The next leader finds unsaved changes by comparing the objects.
@@ -93,31 +105,29 @@ impl MemoryStore {
         }
     }
 
-    async fn sync_periodically(&mut self, is_leader: &(dyn Fn() -> bool + Sync)) {
-        let mut failures = 0;
-        loop {
-            let mut written = 0;
-            let synced = timeout(ROUND_TIMEOUT, self.sync(is_leader, &mut written)).await;
-            let synced = synced.unwrap_or_else(|elapsed| Err(elapsed.into()));
-            self.journal.set_stored(synced.is_ok());
-            failures = if synced.is_ok() { 0 } else { failures + 1 };
-            let pause = match synced {
-                Ok(()) => Duration::ZERO,
-                Err(error) => {
-                    // The first attempt of a new installation can precede the key.
-                    if failures == 2 {
-                        tracing::warn!(
-                            %error,
-                            "cannot store the memory of changes, so a restart loses it. `opsdeck rbac` prints the \
-                             Secrets and the permissions, and `helm upgrade` creates them again"
-                        );
-                    }
-                    MAX_RETRY_PAUSE.min(Duration::from_secs(2_u64.saturating_pow(failures)))
+    /// Syncs once, and returns the pause before the next round.
+    async fn round(&mut self, is_leader: &(dyn Fn() -> bool + Sync), failures: &mut u32) -> Duration {
+        let mut written = 0;
+        let synced = timeout(ROUND_TIMEOUT, self.sync(is_leader, &mut written)).await;
+        let synced = synced.unwrap_or_else(|elapsed| Err(elapsed.into()));
+        self.journal.set_stored(synced.is_ok());
+        *failures = if synced.is_ok() { 0 } else { *failures + 1 };
+        let pause = match synced {
+            Ok(()) => Duration::ZERO,
+            Err(error) => {
+                // The first attempt of a new installation can precede the key.
+                if *failures == 2 {
+                    tracing::warn!(
+                        %error,
+                        "cannot store the memory of changes, so a restart loses it. `opsdeck rbac` prints the \
+                         Secrets and the permissions, and `helm upgrade` creates them again"
+                    );
                 }
-            };
-            // A retry writes all shards again, so it must keep to the rate, too.
-            sleep(pause.max(write_pause(written))).await;
-        }
+                MAX_RETRY_PAUSE.min(Duration::from_secs(2_u64.saturating_pow(*failures)))
+            }
+        };
+        // A retry writes all shards again, so it must keep to the rate, too.
+        pause.max(write_pause(written))
     }
 
     /// Adds the stored bytes to `written`, also if another write fails.
@@ -210,7 +220,7 @@ impl MemoryStore {
             Place::Secrets(api, _) => api,
             Place::Beside(store) => {
                 let path = store.with_file_name(name);
-                return Ok(spawn_blocking(move || write_private(&path, &encoded)).await??);
+                return Ok(spawn_blocking(move || files::replace(&path, &encoded, Access::Private)).await??);
             }
         };
         let key = self.key.as_ref().ok_or("the key is not read yet")?;

@@ -82,6 +82,18 @@ async fn killed_server_has_stored_each_edit() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn shutdown_during_first_write_loses_nothing() {
+    let (journal, folder) = (Journal::default(), tempfile::tempdir().unwrap());
+    (0..=1).for_each(|tag| deploy(&journal, 0, tag, Timestamp::now()));
+    let store = MemoryStore::beside(journal.clone(), folder.path().join("store"));
+    store.run(|| true, async {}).await;
+    let files = shard_names("memory")
+        .into_iter()
+        .filter_map(|name| fs::read(folder.path().join(name)).ok());
+    assert_eq!(stored_changes(files, Timestamp::now()), 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn retries_keep_to_the_write_rate() {
     let (journal, folder) = (Journal::default(), tempfile::tempdir().unwrap());
     let [shard, segment] = ["memory-0", "memory-16"].map(|name| folder.path().join(name));

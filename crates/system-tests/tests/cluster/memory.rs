@@ -18,7 +18,7 @@ use kube::{
 };
 use opsdeck_cluster::{
     ObjectWatches, Permissions,
-    journal::{SHARD_KEY, shard_names},
+    journal::{Journal, SHARD_KEY, shard_names},
 };
 use opsdeck_controllers::diagnoser::Diagnoser;
 use opsdeck_store::memory::MemoryStore;
@@ -42,6 +42,22 @@ async fn set_mode(client: &Client, manager: &str, mode: &str) {
     maps.patch("web", &PatchParams::apply(manager).force(), &map)
         .await
         .unwrap();
+}
+
+/// Returns whether a replica that starts now finds a change of this manager in the Secrets.
+async fn is_stored(client: &Client, manager: &str) -> bool {
+    let journal = Journal::default();
+    let store = MemoryStore::in_secrets(
+        journal.clone(),
+        client.clone(),
+        NAMESPACE,
+        "opsdeck-memory",
+        "opsdeck-fixes",
+    );
+    let read = wait_until("the Secrets are read", async || journal.is_stored());
+    store.run(|| false, read).await;
+    let changes = journal.entries(|change| change.manager.as_deref() == Some(manager));
+    !changes.is_empty()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -155,6 +171,8 @@ async fn journal_survives_restart_unless_forged() {
         .await;
     set_mode(&client, "first-editor", "beta").await;
     wait_until("the edit is shown", async || shows(&first, "first-editor")).await;
+    // The save at a shutdown has a time limit, which a busy machine can miss.
+    wait_until("the edit is stored", async || is_stored(&client, "first-editor").await).await;
     first.terminate();
 
     set_mode(&client, "second-editor", "gamma").await;
