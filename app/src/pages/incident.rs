@@ -1,6 +1,7 @@
 //! The page of one incident: a sentence, the path, the graph and the fix. The rest is folded.
 
 mod alerts;
+mod clues;
 mod deadlines;
 pub(crate) mod diagnosis;
 mod elsewhere;
@@ -188,9 +189,10 @@ fn cause_and_fix(details: &IncidentDetails) -> AnyView {
     let errors = (details.errors.iter().cloned()).map(|(what, error)| view! { <ErrorNotice what=what error=error /> });
     let reported = details.audit.iter().find(|event| event.event_type == REPORTED_FIX);
     let (summary, analysis) = work_of_operator(details);
+    let open_clues = needs_clues(details).then(|| clues::panels(diagnosis));
     view! {
         {errors.collect_view()} {judgement::notes(incident, diagnosis.earlier_correction.clone())} {summary}
-        {path::path(incident, diagnosis)} {elsewhere::notes(diagnosis)}
+        {path::path(incident, diagnosis)} {elsewhere::notes(diagnosis)} {open_clues}
         {alerts::alerts_panel(diagnosis).filter(|_| incident.cause == ALERT_CAUSE)}
         <div class="beside">
             {graph::of_incident(incident, diagnosis, &graph::fix_times(fixes))}
@@ -199,6 +201,11 @@ fn cause_and_fix(details: &IncidentDetails) -> AnyView {
         </div>
         {analysis}
     }
+}
+
+/// Returns whether the clues are unfolded. They must not push a waiting fix off the screen.
+fn needs_clues(details: &IncidentDetails) -> bool {
+    details.incident.status.ended_at.is_none() && fix::waiting(&details.fixes).is_none()
 }
 
 /// Returns the summary and the panels of the analyses and plans that Opsdeck has not made.
@@ -243,6 +250,7 @@ fn folds(details: &IncidentDetails) -> AnyView {
         {deadlines::deadlines_panel(&details.notifications)} {facts::facts(incident)}
         {may_snooze_all.then(|| bulk::workload_actions(incident))} {state_history(details.history.clone())}
     };
+    let folded_clues = (!needs_clues(details)).then(|| fold(tr("Clues"), false, clues::panels(report)));
     let link = |href: String, label: &'static str| view! { <a class="go" href=href>{label}</a> };
     let logs = object_href("/incidents", &incident.namespace, &incident.name) + "/logs";
     view! {
@@ -251,6 +259,7 @@ fn folds(details: &IncidentDetails) -> AnyView {
             {(!report.pods.is_empty()).then(|| link(logs, tr("Logs")))}
             {fold(tr("Alerts"), is_open, alerts::alerts_panel(report).filter(|_| incident.cause != ALERT_CAUSE))}
             {fold(tr("Changes"), is_open || incident.is_symptom() || !report.unread.is_empty(), changes)}
+            {folded_clues}
             {fold(tr("Evidence"), is_open, diagnosis::evidence_panel(report))}
             {fold(tr("Model"), is_open || needs_model, model)}
             {fold(tr("Earlier incidents"), is_open, diagnosis::earlier_panel(incident, report))}

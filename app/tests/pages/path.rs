@@ -62,6 +62,28 @@ async fn suspects_are_dashed_and_not_blamed() {
 }
 
 #[tokio::test]
+async fn clues_are_listed_unless_cause_is_shown() {
+    let (mut report, web) = (report(), object("Deployment", "web"));
+    report["clues"] = json!([{
+        "source": "log", "text": "<b>no key", "origin": "log", "object": web, "count": 38, "reasons": ["notInHealthyPods"],
+    }]);
+    report["ruledOut"] = json!([{"check": "memory", "text": "41% of the limit", "object": web}]);
+    let page = render(report.clone(), incident().status, "/incidents/shop/web").await;
+    page.assert_lacks("<h2>What is new</h2>");
+    report["certainty"] = "unknown".into();
+    let page = render(report, incident().status, "/incidents/shop/web").await;
+    for text in [
+        "<h2>What is new</h2>",
+        "&lt;b&gt;no key",
+        "Not in healthy pods",
+        "38 occurrences",
+        "<dt>Memory</dt>",
+    ] {
+        page.assert_contains(text);
+    }
+}
+
+#[tokio::test]
 async fn hidden_cause_is_announced() {
     let mut report = report();
     report["path"].as_array_mut().unwrap().remove(0);

@@ -15,6 +15,9 @@ const MAX_FACT_BYTES: usize = 280;
 const MAX_NAME_BYTES: usize = 120;
 const MAX_TEXT_BYTES: usize = 1200;
 const MAX_DETAIL_BYTES: usize = 800;
+/// If the details of an incident are larger together, each gets the smaller limit.
+const MAX_ALL_DETAILS_BYTES: usize = 4700;
+const MAX_CROWDED_DETAIL_BYTES: usize = 550;
 const MAX_LINK_BYTES: usize = 1000;
 const MAX_SUMMARY_BYTES: usize = 6000;
 const MAX_SUMMARY_LINE_BYTES: usize = 500;
@@ -92,6 +95,13 @@ impl Content {
         }
         clean(&mut content.facts, |value| line(value, MAX_FACT_BYTES));
         clean(&mut content.details, |value| paragraph(value, MAX_DETAIL_BYTES));
+        let characters = content.details.iter().flat_map(|(_, value)| value.chars());
+        let is_crowded = characters.map(json_width).sum::<usize>() > MAX_ALL_DETAILS_BYTES;
+        if is_crowded && matches!(message.subject, Subject::Incident(..)) {
+            clean(&mut content.details, |value| {
+                cut(value, MAX_CROWDED_DETAIL_BYTES, json_width)
+            });
+        }
         content
     }
 
@@ -157,7 +167,7 @@ fn facts(incident: &IncidentFacts) -> [Field; 8] {
     ]
 }
 
-fn details(incident: &IncidentFacts, message: &Message) -> [Field; 7] {
+fn details(incident: &IncidentFacts, message: &Message) -> [Field; 9] {
     let unless_in = |shown: &[&String], text: &String| match shown.iter().any(|shown| shown.contains(text)) {
         true => String::new(),
         false => text.clone(),
@@ -175,6 +185,8 @@ fn details(incident: &IncidentFacts, message: &Message) -> [Field; 7] {
         ("Cause", cause.clone()),
         ("Certainty", certainty.map_or("", Certainty::name).into()),
         ("Evidence", unless_in(&[&cause], &incident.evidence)),
+        ("Clues", incident.clues.join("\n")),
+        ("Ruled out", one_line(&incident.ruled_out)),
         ("What changed", incident.changes.join("\n")),
         (fix_label, unless_in(&[&message.text], &incident.fix)),
     ]

@@ -32,7 +32,9 @@ const RESERVED_HEADERS: [&str; 5] = ["connection", "content-length", "host", "tr
 const MAX_NAME_BYTES: usize = 320;
 const MAX_TEXT_BYTES: usize = 1500;
 const MAX_LINE_BYTES: usize = 400;
-const MAX_CHANGES: usize = 10;
+/// Applies to the clues and the changes together.
+const MAX_LINES: usize = 10;
+const MAX_CLUES: usize = 3;
 
 pub(crate) struct Webhook {
     pub(crate) endpoint: Endpoint,
@@ -153,10 +155,9 @@ fn payload(message: &Message) -> Value {
             },
         )
     };
-    let changes = incident
-        .changes
-        .iter()
-        .take(if content.lines.is_empty() { MAX_CHANGES } else { 0 });
+    let room = if content.lines.is_empty() { MAX_LINES } else { 0 };
+    let clues = incident.clues.iter().take(MAX_CLUES.min(room));
+    let changes = incident.changes.iter().take(room - clues.len());
     let mut payload = json!({
         "title": content.title,
         "body": body,
@@ -184,6 +185,13 @@ fn payload(message: &Message) -> Value {
         if !value.is_empty() {
             payload[member] = json!(name(value));
         }
+    }
+    let clues: Vec<_> = clues.map(|clue| fit(clue, MAX_LINE_BYTES)).collect();
+    if !clues.is_empty() {
+        payload["clues"] = clues.into();
+    }
+    if content.lines.is_empty() && !incident.ruled_out.is_empty() {
+        payload["ruledOut"] = fit(&incident.ruled_out, MAX_LINE_BYTES).into();
     }
     if let Some(certainty) = incident.certainty {
         payload["certainty"] = certainty.name().into();

@@ -10,7 +10,7 @@ use opsdeck_api::access::Scope;
 use opsdeck_domain::{
     audit::Author,
     duration::later,
-    incidents::report::deciding_line,
+    incidents::report::quoted_facts,
     object::is_managed,
     postmortem::{
         content::Facts,
@@ -110,7 +110,7 @@ async fn write_postmortem(context: &Context, issue: &Issue, cluster: &str, since
             plans,
             events: of_incident(&snapshot, namespace, issue.name()),
             cluster,
-            evidence: deciding_line(&report),
+            evidence: &quoted_facts(&report),
         };
         let stored = of_incident::<PostMortem>(&snapshot, namespace, issue.name());
         let stored = stored.first().map(|stored| Arc::new(PostMortem::clone(stored)));

@@ -28,3 +28,18 @@ pub fn shorten(text: &str, max_chars: usize) -> String {
         None => text.to_owned(),
     }
 }
+
+/// Stands for a part of a text that is left out.
+pub(crate) const GAP: &str = " … ";
+
+/// Leaves out the middle of a text above `max_chars` characters. Nested errors end with their
+/// cause.
+pub fn shorten_middle(text: &str, max_chars: usize) -> String {
+    let characters: Vec<char> = text.chars().collect();
+    if characters.len() <= max_chars {
+        return text.to_owned();
+    }
+    let half = max_chars / 2;
+    let parts = [&characters[..half], &characters[characters.len() - half..]];
+    parts.map(String::from_iter).join(GAP)
+}

@@ -78,6 +78,11 @@ impl ApiRequest {
             // A fact without values is a quote from the cluster.
             texts.extend(phrases.get(&fact.text).has_values().then_some(&mut fact.text));
         }
+        for clue in &mut report.clues {
+            texts.push(&mut clue.source);
+            texts.extend(phrases.get(&clue.text).has_values().then_some(&mut clue.text));
+        }
+        texts.extend(report.ruled_out.iter_mut().map(|check| &mut check.text));
         self.translate(texts.into_iter(), &phrases);
     }
 

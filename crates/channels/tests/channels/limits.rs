@@ -58,6 +58,8 @@ fn messages(text: &str, link_length: usize, count: usize) -> [Message; 3] {
         fix: text() + "!",
         is_over: false,
         evidence: text() + "?",
+        clues: vec![text(); count.min(3)],
+        ruled_out: text(),
         is_fix_applied: false,
         approval_link: link.as_ref().map(|link| link.replace("incidents", "approvals")),
         approved_by: text(),

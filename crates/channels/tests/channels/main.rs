@@ -152,6 +152,22 @@ async fn every_channel_gets_all_facts() {
 }
 
 #[tokio::test]
+async fn every_channel_gets_clues_and_checks() {
+    let message = incident_with(EventKind::Opened, |facts| {
+        facts.clues = vec!["unknown key".into(), "queue full".into()];
+        facts.ruled_out = "CPU: not throttled".into();
+    });
+    for vendor in VENDORS {
+        let fixture = Fixture::new(vendor);
+        fixture.deliver(&message, None).await;
+        let body = fixture.last().body;
+        for fact in ["unknown key", "queue full", "CPU: not throttled"] {
+            assert!(body.contains(fact), "{vendor:?} lacks {fact}: {body}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn summary_counts_the_lines_left_out() {
     for vendor in VENDORS {
         let fixture = Fixture::new(vendor);

@@ -49,6 +49,11 @@ fn sanitize(finding: &mut Finding, credentials_of: &mut impl FnMut(&str) -> Arc<
         mask(&mut fact.text, &of_fact);
         quoted = quoted.and(&of_fact);
     }
+    let clues = finding.clues.iter_mut().map(|clue| (&mut clue.text, &clue.object));
+    let checks = (finding.ruled_out.iter_mut()).map(|check| (&mut check.text, &check.object));
+    for (text, object) in clues.chain(checks) {
+        mask(text, &credentials.clone().and(&credentials_of(&object.namespace)));
+    }
     mask(&mut finding.detail, &quoted);
     let pods = finding.situation.pods.iter();
     let of_pods = pods.fold(quoted.clone(), |all, pod| all.and(&credentials_of(&pod.namespace)));

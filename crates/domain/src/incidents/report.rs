@@ -3,13 +3,19 @@
 //! A report is JSON in an annotation of the incident's AIInsight. The Issue stays small, and people
 //! who change it do not conflict with updates of the evidence.
 
+mod additions;
+mod clues;
 pub(crate) mod commands;
 mod legacy;
 mod log;
 pub(crate) mod mentions;
 mod phrases;
 
-pub use self::phrases::phrases;
+pub use self::{
+    additions::{Additions, Told, headline},
+    clues::{checks, clues},
+    phrases::phrases,
+};
 pub(crate) use self::{
     legacy::{command_namespaces, parse_resource},
     phrases::encode_slots,
@@ -90,6 +96,18 @@ pub fn deciding_line(report: &IncidentDiagnosis) -> &str {
     (line.or(report.evidence.first().map(|fact| &fact.text))).map_or("", |line| line.trim())
 }
 
+/// Returns the deciding fact and the clues that add something to it, each as a paragraph.
+pub fn quoted_facts(report: &IncidentDiagnosis) -> String {
+    let mut facts = vec![deciding_line(report).to_owned()];
+    facts.extend(
+        Additions::of_report(report)
+            .clues
+            .iter()
+            .map(|clue| headline(&clue.text)),
+    );
+    facts.join("\n\n").trim().to_owned()
+}
+
 /// Returns the facts from logs and the other facts, as the status of an insight quotes them.
 pub(crate) fn quotes(facts: &[IncidentEvidence]) -> (String, String) {
     let (mut logs, mut others) = (String::new(), String::new());
@@ -161,8 +179,7 @@ pub(super) fn annotations(
         ..report(finding, cluster, now)
     };
     let mut annotations = to_annotations(insight, &report, &digest(finding), now)?;
-    let advice = finding.fix.as_ref().map(|fix| &fix.text);
-    annotations[keys::REPORT_SLOTS] = encode_slots(&finding.detail, advice, facts(finding)).into();
+    annotations[keys::REPORT_SLOTS] = phrases::slots_of_finding(finding).into();
     Some(annotations)
 }
 
@@ -207,7 +224,14 @@ pub(super) fn is_outdated(
     now: Timestamp,
 ) -> bool {
     let has_old_cause = cause_changed_at.is_some() && written_at(insight) <= cause_changed_at;
-    (has_old_cause || may_update(insight, now)) && insight.annotation(DIGEST) != Some(digest(finding).as_str())
+    (has_old_cause || may_update(insight, now))
+        && (insight.annotation(DIGEST) != Some(digest(finding).as_str()) || has_new_clues(insight, finding, now))
+}
+
+/// Beside a cause that is shown, clues are not worth a write of their own.
+fn has_new_clues(insight: &AIInsight, finding: &Finding, now: Timestamp) -> bool {
+    let age = written_at(insight).map_or(SignedDuration::MAX, |at| now.duration_since(at));
+    finding.certainty != Certainty::Shown && read(insight).is_some_and(|stored| clues::have_news(&stored, finding, age))
 }
 
 /// Returns whether the stored report has another digest, and may be written already.
@@ -292,6 +316,8 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
         }),
         link: finding.link.clone(),
         evidence: facts(finding).map(evidence).collect(),
+        clues: clues(finding),
+        ruled_out: checks(finding),
         affected: finding.affected.iter().take(MAX_AFFECTED).map(resource).collect(),
         affected_count: finding.affected.len(),
         path: finding.path.iter().cloned().map(step).collect(),

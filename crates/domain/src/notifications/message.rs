@@ -65,6 +65,10 @@ pub struct IncidentFacts {
     pub certainty: Option<opsdeck_api::diagnosis::Certainty>,
     /// The deciding fact.
     pub evidence: String,
+    /// The clues that add something to the cause and the evidence, each as one line.
+    pub clues: Vec<String>,
+    /// The checks that have found nothing, as one line.
+    pub ruled_out: String,
     pub changes: Vec<String>,
     pub fix: String,
     /// `fix` has run, or is running.

@@ -15,7 +15,7 @@ use crate::{
     incidents::{
         ending::{self, Ending},
         impact::Impact,
-        report::deciding_line,
+        report::{self, Additions, deciding_line},
         triage,
     },
     owners, redaction,
@@ -26,6 +26,7 @@ use crate::{
 };
 use opsdeck_api::{
     access::Scope,
+    clue::IncidentClue,
     diagnosis::{IncidentDiagnosis, SuggestedFix},
     incident::NUMBER_LABEL,
     notification::EventKind,
@@ -37,6 +38,8 @@ use opsdeck_resources::{
 
 const MAX_TITLE_CHARS: usize = 200;
 const MAX_TEXT_CHARS: usize = 1500;
+/// Three clues fit into one part of a message.
+const MAX_CLUE_CHARS: usize = 200;
 const MAX_CHANGES: usize = 3;
 const MAX_ALERTS: usize = 3;
 /// The labels of an alert that a message has as facts.
@@ -56,6 +59,7 @@ pub(super) fn headline(entry: &Entry) -> &'static str {
         _ if ends_summary(entry) => "Summary closed",
         _ if entry.is_merge() => "Incident merged",
         EventKind::Opened if entry.is_notice => "Workloads affected",
+        EventKind::Escalated if entry.is_notice => "Workloads still affected",
         EventKind::Resolved if entry.is_notice => "Workloads no longer affected",
         EventKind::Opened if entry.subject == AFTER_SILENCE => "Incident no longer silenced",
         EventKind::Opened => "Incident opened",
@@ -217,6 +221,11 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
     });
     let acknowledged_by = issue.annotation(annotation::ACKNOWLEDGED_BY);
     let acknowledged_by = acknowledged_by.filter(|_| triage::is_acknowledged(issue));
+    let additions = if topic.is_over {
+        Additions::default()
+    } else {
+        Additions::of_report(&report)
+    };
     IncidentFacts {
         page_key: PageKey::Plain,
         buttons: Buttons::default(),
@@ -244,6 +253,8 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
         cause: text(cause.map_or(&*first_cause, String::as_str)),
         certainty: report.certainty,
         evidence: text(if topic.is_over { "" } else { deciding_line(&report) }),
+        clues: additions.clues.iter().copied().map(clue_line).collect(),
+        ruled_out: text(&additions.ruled_out_line()),
         changes: (report.commits.iter().take(MAX_CHANGES))
             .map(|commit| text(&commit.summary()))
             .chain((report.changes.iter().take(MAX_CHANGES)).map(|change| text(&change.line())))
@@ -259,6 +270,14 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
                 .unwrap_or_default(),
         ),
         outage: outage.map(duration::format).unwrap_or_default(),
+    }
+}
+
+fn clue_line(clue: &IncidentClue) -> String {
+    let quote = text::shorten_middle(&report::headline(&clean(&clue.text)), MAX_CLUE_CHARS);
+    match clue.count {
+        0 | 1 => format!("{quote} ({})", text(&clue.source)),
+        count => format!("{quote} ({}, {count} times)", text(&clue.source)),
     }
 }
 

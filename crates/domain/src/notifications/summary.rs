@@ -110,6 +110,7 @@ fn line(member: &Member<'_>, facts: &IncidentFacts) -> SummaryLine {
     if is_open(facts) && is_news(member) && facts.severity == Severity::Critical {
         let cause = shorten(&facts.cause, MAX_CAUSE_CHARS);
         let evidence = Some(facts.evidence.as_str()).filter(|evidence| !cause.contains(evidence));
+        let evidence = evidence.or(facts.clues.first().map(String::as_str));
         text = format!(
             "{text} {cause} {}",
             shorten(evidence.unwrap_or_default(), MAX_CAUSE_CHARS)

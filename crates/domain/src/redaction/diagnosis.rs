@@ -8,7 +8,7 @@ use crate::{
 use opsdeck_api::{
     ResourceRef,
     access::Scope,
-    diagnosis::{EvidenceOrigin, IncidentDiagnosis, IncidentEvent, IncidentEvidence},
+    diagnosis::{EvidenceOrigin, IncidentDiagnosis, IncidentEvent},
     insight::{QuotedEvidence, RULES_PROVIDER},
 };
 use opsdeck_resources::{AIInsight, AIInsightStatus, Issue, Typed as _};
@@ -75,7 +75,7 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
         .into_iter()
         .partition(|object| includes(scope, object));
     let is_complete = own.len() + foreign.len() >= report.affected_count;
-    (report.evidence).retain(|fact| is_own_fact(fact, is_complete.then_some(&foreign), scope));
+    limit_facts(&mut report, is_complete.then_some(foreign.as_slice()), scope);
     if !foreign.is_empty() || !is_complete {
         report.affected_count = own.len();
         own.truncate(MAX_AFFECTED);
@@ -104,7 +104,14 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     let known = mentions::stored(&report).map(<[_]>::to_vec);
     let facts = report.evidence.iter_mut().map(|fact| &mut fact.text);
     let advice = report.fix.iter_mut().map(|fix| &mut fix.text);
-    for text in facts.chain(advice).chain([&mut report.cause]) {
+    let clues = (report.clues.iter_mut()).flat_map(|clue| [&mut clue.source, &mut clue.text]);
+    let checks = report.ruled_out.iter_mut().map(|check| &mut check.text);
+    for text in facts
+        .chain(clues)
+        .chain(checks)
+        .chain(advice)
+        .chain([&mut report.cause])
+    {
         *text = mask_objects(text, known.as_deref(), scope).into_owned();
     }
     limit_commands(&mut report, scope);
@@ -135,13 +142,25 @@ fn limit_commands(report: &mut IncidentDiagnosis, scope: &Scope) {
     }
 }
 
-/// Returns whether a fact stays. `foreign` has the affected objects outside the scope, and is None
-/// if some of them are unknown.
-fn is_own_fact(fact: &IncidentEvidence, foreign: Option<&Vec<ResourceRef>>, scope: &Scope) -> bool {
-    let Some(object) = &fact.object else {
+/// Removes the foreign evidence, clues and checks. `foreign` has the affected objects outside the
+/// scope, and is None if some of them are unknown.
+fn limit_facts(report: &mut IncidentDiagnosis, foreign: Option<&[ResourceRef]>, scope: &Scope) {
+    report.evidence.retain(|fact| match &fact.object {
+        Some(object) => is_own_fact(object, fact.origin, &fact.text, foreign, scope),
         // Earlier releases quoted affected objects without telling which.
-        return foreign.is_some_and(Vec::is_empty);
-    };
+        None => foreign.is_some_and(<[_]>::is_empty),
+    });
+    (report.clues).retain(|clue| is_own_fact(&clue.object, Some(clue.origin), &clue.text, foreign, scope));
+    (report.ruled_out).retain(|check| is_own_fact(&check.object, None, &check.text, foreign, scope));
+}
+
+fn is_own_fact(
+    object: &ResourceRef,
+    origin: Option<EvidenceOrigin>,
+    text: &str,
+    foreign: Option<&[ResourceRef]>,
+    scope: &Scope,
+) -> bool {
     // A controller can report on the objects of other namespaces, in any form. Pods have the name
     // of their workload as a prefix.
     let names = |other: &ResourceRef| {
@@ -149,14 +168,12 @@ fn is_own_fact(fact: &IncidentEvidence, foreign: Option<&Vec<ResourceRef>>, scop
             word.strip_prefix(&other.name)
                 .is_some_and(|end| end.is_empty() || end.starts_with('-'))
         };
-        let words = fact
-            .text
-            .split(|c: char| !c.is_ascii_alphanumeric() && !"-.".contains(c));
+        let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"-.".contains(c));
         let mut words = words.flat_map(|word| word.split('.').chain([word.trim_end_matches('.')]));
         words.any(|word| is_name(word) || (!word.is_empty() && word == other.namespace))
     };
     // The caller can read the whole log of its own pod.
-    let is_log = fact.origin == Some(EvidenceOrigin::Log);
+    let is_log = origin == Some(EvidenceOrigin::Log);
     includes(scope, object) && (is_log || foreign.is_some_and(|foreign| !foreign.iter().any(names)))
 }
 

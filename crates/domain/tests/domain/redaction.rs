@@ -2,15 +2,16 @@
 
 use opsdeck_api::{
     access::Scope,
+    clue::Check,
     diagnosis::{CommandFacts, EvidenceOrigin},
     fix::FixSettings,
     request::EditBody,
 };
 use opsdeck_diagnosis::{
-    Cluster, Command, ContainerRef, Evidence, Finding, ResourceRef, Verb as CommandVerb, diagnose,
+    Clue, Cluster, Command, ContainerRef, Evidence, Finding, ResourceRef, RuledOut, Verb as CommandVerb, diagnose,
 };
 use opsdeck_domain::{
-    incidents::report,
+    incidents::{findings::sanitized, report},
     postmortem::{
         PostMortemError,
         content::Facts,
@@ -214,6 +215,87 @@ fn limited_caller_loses_only_foreign_facts() {
         "{text}"
     );
     assert_eq!(redaction::insight(&redacted), None);
+}
+
+fn clue(origin: EvidenceOrigin, (kind, namespace, name): (&str, &str, &str), text: &str) -> Clue {
+    Clue {
+        source: format!("place in {name}").into(),
+        text: text.into(),
+        origin,
+        object: ResourceRef::new(kind, namespace, name),
+        container: None,
+        count: 1,
+        first_time: None,
+        last_time: None,
+        reasons: Vec::new(),
+    }
+}
+
+fn check((kind, namespace, name): (&str, &str, &str), text: &str) -> RuledOut {
+    RuledOut {
+        check: Check::Calls,
+        text: text.into(),
+        object: ResourceRef::new(kind, namespace, name),
+    }
+}
+
+#[test]
+fn limited_caller_loses_foreign_clues_and_checks() {
+    let (cluster, mut finding) = crash("panic: no key");
+    let own = ("Pod", "shop", "checkout");
+    finding.clues = vec![
+        clue(EvidenceOrigin::Log, ("Pod", "bank", "teller-0"), "refused"),
+        clue(EvidenceOrigin::Event, own, "Preempted by Pod bank/teller-1"),
+        clue(EvidenceOrigin::Log, own, REQUEST),
+    ];
+    finding.ruled_out = vec![
+        check(("Node", "", "worker"), "17 other pods healthy"),
+        check(("Deployment", "bank", "teller"), "healthy"),
+        check(own, "Pod bank/teller-2 is ready"),
+    ];
+    let insight = insight_of(&finding, &cluster);
+    let texts = |scope: Scope| {
+        let report = redaction::report(&issue(), Some(&insight), &scope);
+        let checks = report.ruled_out.into_iter().map(|check| check.text);
+        report
+            .clues
+            .into_iter()
+            .map(|clue| clue.text)
+            .chain(checks)
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(
+        texts(scope(&["shop"])),
+        ["Preempted by Pod ***", REQUEST, "Pod *** is ready"]
+    );
+    assert_eq!(texts(Scope::Cluster).len(), 6);
+    let redacted = redaction::insight(&insight).unwrap();
+    let text = json!(redacted).to_string();
+    assert!(
+        ["teller", "worker", "refused"].iter().all(|word| !text.contains(word)),
+        "{text}"
+    );
+    assert_eq!(redaction::insight(&redacted), None);
+}
+
+#[test]
+fn clues_lose_credentials_of_their_namespace() {
+    let (mut cluster, mut finding) = crash("panic: no key");
+    let container = json!({"name": "app", "env": [{"name": "TOKEN", "value": "swordfish"}]});
+    let pod = json!({"metadata": {"name": "teller", "namespace": "bank"}, "spec": {"containers": [container]}});
+    cluster.add("Pod", vec![pod]).unwrap();
+    let teller = ("Pod", "bank", "teller");
+    finding.clues = vec![clue(
+        EvidenceOrigin::Log,
+        teller,
+        "swordfish: \x1b[36mpassword\x1b[0m=hunter2",
+    )];
+    finding.ruled_out = vec![check(teller, "postgres://app:hunter2@db takes swordfish")];
+    let mut diagnosis = diagnose(&cluster, noon());
+    diagnosis.findings = vec![finding];
+    let finding = sanitized(diagnosis, &cluster).findings.remove(0);
+    assert_eq!(finding.clues[0].text, "***: password=***");
+    assert_eq!(finding.ruled_out[0].text, "postgres://app:***@db takes ***");
 }
 
 #[test]

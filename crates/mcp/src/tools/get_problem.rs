@@ -8,7 +8,8 @@ use crate::{
 };
 use opsdeck_api::{
     List, StringMap,
-    diagnosis::{IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentPod},
+    clue::{IncidentCheck, IncidentClue},
+    diagnosis::{Certainty, IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentPod},
     fix::{ActionInfo, ActionParam, Fix, FixSettings, IncidentFixes},
     graph::{IncidentGraph, SeriesView},
     incident::IncidentItem,
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 
 /// Applies to each list of facts, and to the fixes.
 const MAX_ITEMS: usize = 5;
+const MAX_CHECKS: usize = 10;
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -58,6 +60,12 @@ struct Facts {
     signals: Vec<String>,
     /// The deciding fact comes first.
     evidence: Vec<String>,
+    /// The most telling facts, best first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    clues: Vec<String>,
+    /// Checks that have found nothing.
+    #[serde(rename = "ruledOut", skip_serializing_if = "Vec::is_empty")]
+    ruled_out: Vec<String>,
     /// The changes that can explain the problem, most likely first.
     changes: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -137,6 +145,10 @@ impl From<&IncidentDiagnosis> for Facts {
         let alerts = (diagnosis.alerts.iter()).map(|alert| format!("{}: {}", alert.name, alert.summary));
         let earlier = (diagnosis.earlier.iter()).map(|it| format!("{}: {}", it.resolved_at, it.resolution));
         let signals = diagnosis.graph.iter().flat_map(IncidentGraph::views);
+        let is_repeated = |clue: &IncidentClue| {
+            diagnosis.certainty == Some(Certainty::Shown) && diagnosis.evidence.iter().any(|it| it.text == clue.text)
+        };
+        let clues = diagnosis.clues.iter().filter(|it| !is_repeated(it));
         Self {
             // The report limits these two texts, and their end matters.
             explanation: Some(for_model(&diagnosis.cause)).filter(|cause| !cause.is_empty()),
@@ -145,6 +157,8 @@ impl From<&IncidentDiagnosis> for Facts {
             replicas: (diagnosis.replicas).map(|count| format!("{} of {} ready", count.ready, count.desired)),
             signals: first_lines(signals.map(SeriesView::summary), MAX_ITEMS),
             evidence: first_lines(evidence, MAX_ITEMS),
+            clues: clues.take(MAX_ITEMS).map(clue).collect(),
+            ruled_out: first_lines(diagnosis.ruled_out.iter().map(check), MAX_CHECKS),
             changes: first_lines(diagnosis.changes.iter().map(change), MAX_ITEMS),
             commits: first_lines(diagnosis.commits.iter().map(|commit| commit.summary()), MAX_ITEMS),
             pods: first_lines(diagnosis.pods.iter().map(pod), MAX_ITEMS),
@@ -175,6 +189,19 @@ impl From<&Fix> for FixSummary {
             message: text::non_empty(&fix.message),
         }
     }
+}
+
+fn clue(clue: &IncidentClue) -> String {
+    let first = clue.first_time.as_ref().map(|time| format!(", first at {time}"));
+    let reasons = clue.reasons.iter().map(|reason| format!("; {}", reason.text()));
+    let (first, reasons) = (first.unwrap_or_default(), reasons.collect::<String>());
+    let place = text::short(&format!("{} ({}×{first}{reasons})", clue.source, clue.count));
+    // The report limits the text, and a stack trace can end with its cause.
+    format!("{place}: {}", for_model(&clue.text))
+}
+
+fn check(check: &IncidentCheck) -> String {
+    format!("{}: {}", check.check.label(), check.text)
 }
 
 fn change(change: &IncidentChange) -> String {

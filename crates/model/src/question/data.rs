@@ -5,12 +5,15 @@ use crate::{Facts, text::quoted, was_tried};
 use opsdeck_api::{
     ResourceRef,
     alert::IncidentAlert,
+    clue::IncidentClue,
     diagnosis::{IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentEvidence, IncidentLog, IncidentPod},
     fix::Fix,
     graph::{IncidentGraph, SeriesView},
 };
+use opsdeck_domain::incidents::report::headline;
 
 const MAX_LINE_BYTES: usize = 600;
+/// The clues and the checks take their room from the log.
 const MAX_LOG_BYTES: usize = 4500;
 /// Leaves room for the changes of fields.
 const MAX_COMMITS: usize = 3;
@@ -22,16 +25,21 @@ pub(super) fn incident(facts: &Facts) -> String {
     let is_in_log = |fact: &&IncidentEvidence| is_in_log(&fact.text, diagnosis.log.as_ref());
     let evidence = diagnosis.evidence.iter().filter(|fact| !is_in_log(fact));
     let evidence = evidence.map(|fact| format!("{}: {}", fact.source, fact.text));
+    let checks = (diagnosis.ruled_out.iter()).map(|it| format!("{}: {}", it.check.label(), it.text));
+    let clues = section("Clues, most telling first", 1300, diagnosis.clues.iter().map(clue))
+        + &section("Ruled out", 400, checks);
+    let log_bytes = MAX_LOG_BYTES.saturating_sub(clues.len());
     [
         section("Incident", 1300, summary(facts)),
         finding_of_rules(facts),
         section("Changes, most likely cause first", 1800, changes),
         section("Evidence", 1300, evidence),
+        clues,
         section("Pods", 700, diagnosis.pods.iter().map(pod)),
         section("Events, newest first", 1500, diagnosis.events.iter().map(event)),
         section("Alerts", 700, diagnosis.alerts.iter().map(alert)),
         section("Also affected", 400, diagnosis.affected.iter().map(object)),
-        diagnosis.log.as_ref().map(log).unwrap_or_default(),
+        diagnosis.log.as_ref().map(|it| log(it, log_bytes)).unwrap_or_default(),
     ]
     .concat()
 }
@@ -57,12 +65,12 @@ fn section(heading: &str, max_bytes: usize, items: impl IntoIterator<Item = Stri
 }
 
 /// Keeps the lines that are closest to the deciding one, or else the last lines.
-fn log(log: &IncidentLog) -> String {
+fn log(log: &IncidentLog, max_bytes: usize) -> String {
     let lines: Vec<_> = log.lines.iter().map(|text| line(text)).collect();
     let center = log.deciding_line.unwrap_or(lines.len());
     let mut kept: Vec<_> = (0..lines.len()).collect();
     kept.sort_by_key(|index| index.abs_diff(center));
-    kept.truncate(count_fitting(kept.iter().map(|&index| &lines[index]), MAX_LOG_BYTES));
+    kept.truncate(count_fitting(kept.iter().map(|&index| &lines[index]), max_bytes));
     let (Some(&first), Some(&last)) = (kept.iter().min(), kept.iter().max()) else {
         return String::new();
     };
@@ -145,6 +153,12 @@ fn change(change: &IncidentChange) -> String {
     };
     let text = format!("{}: {} changed{values}", object(&change.resource), change.field);
     timed(change.time.as_deref(), text)
+}
+
+fn clue(clue: &IncidentClue) -> String {
+    let reasons: String = clue.reasons.iter().map(|it| format!("; {}", it.text())).collect();
+    let text = format!("{} ({}x{reasons}): {}", clue.source, clue.count, headline(&clue.text));
+    timed(clue.first_time.as_deref(), text)
 }
 
 fn pod(pod: &IncidentPod) -> String {

@@ -141,6 +141,12 @@ fn huge_incident_is_cut_and_says_so() {
         text: long,
         ..IncidentEvidence::default()
     };
+    let clue = serde_json::json!({
+        "source": "log", "text": fact.text, "origin": "log", "object": facts.resource, "count": 38, "reasons": ["error"],
+    });
+    diagnosis.clues = vec![serde_json::from_value(clue).unwrap(); 3];
+    let check = serde_json::json!({"check": "cpu", "text": "not throttled", "object": facts.resource});
+    diagnosis.ruled_out = vec![serde_json::from_value(check).unwrap(); 50];
     diagnosis.evidence = vec![fact; 5];
     let log = diagnosis.log.as_mut().unwrap();
     (log.lines[10], log.deciding_line) = ("the deciding line".into(), Some(10));
@@ -150,7 +156,9 @@ fn huge_incident_is_cut_and_says_so() {
         " [cut]\"",
         "(8 more left out)",
         "the deciding line",
-        "(92 other lines left out)",
+        "(95 other lines left out)",
+        "Clues, most telling first:\n\"log (38x; Error): ",
+        "Ruled out:\n\"CPU: not throttled\"",
     ] {
         assert!(user.contains(expected), "{expected}: {user}");
     }

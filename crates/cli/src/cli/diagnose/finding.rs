@@ -2,10 +2,16 @@
 
 use crate::cli::terminal::{BOLD, Text, severity_style};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{diagnosis::change_remarks, graph::IncidentGraph};
+use opsdeck_api::{clue::IncidentClue, diagnosis::change_remarks, graph::IncidentGraph};
 use opsdeck_cluster::ClusterAccess;
-use opsdeck_diagnosis::{Change, Finding};
-use opsdeck_domain::incidents::graph;
+use opsdeck_diagnosis::{Change, Evidence, Finding};
+use opsdeck_domain::{
+    incidents::{
+        graph,
+        report::{self, Additions, Told},
+    },
+    text::shorten_middle,
+};
 use opsdeck_store::fixes::commands::{add_context_to_text, split_advice};
 use std::fmt;
 
@@ -15,6 +21,8 @@ const MAX_LISTED: usize = 5;
 const MAX_CHANGES: usize = 3;
 const MAX_EVIDENCE_LINES: usize = 5;
 const MAX_EVIDENCE_LINE_LENGTH: usize = 600;
+/// Reasons for the rank of a clue that the text output prints.
+const MAX_REASONS: usize = 2;
 
 /// Writes a finding without its fix.
 pub(crate) fn write_problem(text: &mut Text, finding: &Finding, now: Timestamp) {
@@ -30,7 +38,9 @@ pub(crate) fn write_problem(text: &mut Text, finding: &Finding, now: Timestamp) 
         text.entry("", [format!("Since {start} ({age}){revision}.")]);
     }
     text.entry("", graph::of_finding(finding, now).iter().flat_map(graph_lines));
-    text.entry("Evidence: ", deciding_evidence(finding));
+    let evidence = deciding_evidence(finding);
+    text.entry("Evidence: ", &evidence);
+    write_clues(text, finding, &evidence, now);
     text.entry("Changed: ", changes(finding, now));
     if !finding.affected.is_empty() {
         text.entry("Affected: ", [join(finding.affected.iter())]);
@@ -101,30 +111,56 @@ fn changes(finding: &Finding, now: Timestamp) -> Vec<String> {
     first.map(describe).chain(more).collect()
 }
 
+fn first_evidence(finding: &Finding) -> Option<&Evidence> {
+    (finding.evidence.iter()).find(|evidence| !evidence.text.trim().is_empty())
+}
+
 /// Returns the end of the first evidence and its source, unless the detail already quotes it.
 fn deciding_evidence(finding: &Finding) -> Vec<String> {
-    let first = finding
-        .evidence
-        .iter()
-        .find(|evidence| !evidence.text.trim().is_empty());
+    let first = first_evidence(finding);
     let Some(evidence) = first.filter(|evidence| !finding.detail.contains(evidence.text.trim())) else {
         return Vec::new();
     };
     let lines: Vec<_> = evidence.text.lines().filter(|line| !line.trim().is_empty()).collect();
     let last = &lines[lines.len().saturating_sub(MAX_EVIDENCE_LINES)..];
     let source = format!("({})", evidence.source);
-    last.iter().map(|line| shorten(line)).chain([source]).collect()
+    let last = last.iter().map(|line| shorten_middle(line, MAX_EVIDENCE_LINE_LENGTH));
+    last.chain([source]).collect()
 }
 
-/// Leaves out the middle of a long line. Nested errors end with their cause.
-fn shorten(line: &str) -> String {
-    let characters: Vec<char> = line.chars().collect();
-    if characters.len() <= MAX_EVIDENCE_LINE_LENGTH {
-        return line.to_owned();
+/// Writes the clues and the checks that add something to the detail and the printed evidence.
+fn write_clues(text: &mut Text, finding: &Finding, printed: &[String], now: Timestamp) {
+    let told = Told {
+        certainty: Some(finding.certainty),
+        text: &format!("{}\n{}", finding.detail, printed.join("\n")),
+        evidence: first_evidence(finding).map_or("", |evidence| evidence.text.as_str()),
+        is_bare_log: finding.resource.kind == "Log",
+    };
+    let (clues, checks) = (report::clues(finding), report::checks(finding));
+    write_additions(text, &Additions::select(told, &clues, &checks), now);
+}
+
+pub(crate) fn write_additions(text: &mut Text, additions: &Additions<'_>, now: Timestamp) {
+    for clue in &additions.clues {
+        let quote = shorten_middle(&report::headline(&clue.text), MAX_EVIDENCE_LINE_LENGTH);
+        text.entry("Clue: ", [quote, clue_remarks(clue, now)]);
     }
-    let half = MAX_EVIDENCE_LINE_LENGTH / 2;
-    let parts = [&characters[..half], &characters[characters.len() - half..]];
-    parts.map(String::from_iter).join(" … ")
+    text.entry("Ruled out: ", [additions.ruled_out_line()]);
+}
+
+/// For example `(log of container app, 38 times since 14:25 UTC; not in healthy pods, error)`.
+fn clue_remarks(clue: &IncidentClue, now: Timestamp) -> String {
+    let first = clue.first_time.as_deref().and_then(|time| time.parse().ok());
+    let frequency = match (clue.count, first.map(|time| format_start(time, now))) {
+        (0 | 1, None) => String::new(),
+        (0 | 1, Some(time)) => format!(", at {time}"),
+        (count, None) => format!(", {count} times"),
+        (count, Some(time)) => format!(", {count} times since {time}"),
+    };
+    let reasons = clue.reasons.iter().take(MAX_REASONS);
+    let reasons: Vec<_> = reasons.map(|reason| reason.text().to_lowercase()).collect();
+    let separator = if reasons.is_empty() { "" } else { "; " };
+    format!("({}{frequency}{separator}{})", clue.source, reasons.join(", "))
 }
 
 /// Lists the first items, and counts the others.
@@ -167,7 +203,11 @@ mod tests {
         terminal::Text,
     };
     use jiff::{SignedDuration, Timestamp};
-    use opsdeck_diagnosis::{Cluster, Evidence, Finding, Fix, Point, Signal, Trend, Verb, diagnose};
+    use opsdeck_api::{
+        clue::{Check, ClueReason},
+        diagnosis::{Certainty, EvidenceOrigin},
+    };
+    use opsdeck_diagnosis::{Clue, Cluster, Evidence, Finding, Fix, Point, RuledOut, Signal, Trend, Verb, diagnose};
     use serde_json::json;
 
     const NOW: &str = "2026-01-01T12:00:00Z";
@@ -181,6 +221,8 @@ mod tests {
         let mut finding = diagnose(&cluster, NOW.parse().unwrap()).findings.remove(0);
         (finding.detail, finding.since, finding.fix) = ("It is down.".into(), None, None);
         finding.evidence.clear();
+        finding.clues.clear();
+        finding.ruled_out.clear();
         finding
     }
 
@@ -210,7 +252,7 @@ mod tests {
             source: "log of container app".into(),
             text: text.into(),
             time: None,
-            origin: opsdeck_api::diagnosis::EvidenceOrigin::Log,
+            origin: EvidenceOrigin::Log,
             object: finding.resource.clone(),
             container: Some("app".into()),
         });
@@ -228,6 +270,37 @@ mod tests {
             ]
         );
         assert_eq!(lines(with_evidence("It is down")), [""; 0]);
+    }
+
+    #[test]
+    fn unknown_cause_has_clues_and_checks() {
+        let mut finding = finding();
+        finding.clues = vec![Clue {
+            source: "log of container app".into(),
+            text: "gateway refused: unknown key".into(),
+            origin: EvidenceOrigin::Log,
+            object: finding.resource.clone(),
+            container: None,
+            count: 38,
+            first_time: "2026-01-01T11:25:04Z".parse().ok(),
+            last_time: None,
+            reasons: vec![ClueReason::NotInHealthyPods, ClueReason::Error, ClueReason::Specific],
+        }];
+        for (check, text) in [(Check::Memory, "41% of the limit"), (Check::Cpu, "0% throttled")] {
+            let (text, object) = (text.into(), finding.resource.clone());
+            finding.ruled_out.push(RuledOut { check, text, object });
+        }
+        finding.certainty = Certainty::Unknown;
+        assert_eq!(
+            lines(finding.clone()),
+            [
+                "Clue: gateway refused: unknown key",
+                "      (log of container app, 38 times since 11:25 UTC; not in healthy pods, error)",
+                "Ruled out: Memory: 41% of the limit; CPU: 0% throttled",
+            ]
+        );
+        finding.certainty = Certainty::Shown;
+        assert_eq!(lines(finding), [""; 0]);
     }
 
     /// Returns a finding whose latency rose 20 seconds ago.

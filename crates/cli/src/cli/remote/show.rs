@@ -4,12 +4,14 @@ use super::{
     client::{Client, in_namespace},
     incidents::{IncidentArgs, write_incident},
 };
+use crate::cli::diagnose::finding::write_additions;
 use axum::BoxError;
+use jiff::Timestamp;
 use opsdeck_api::{
     diagnosis::{IncidentChange, IncidentCommit, IncidentDiagnosis, UnreadKind},
     fix::IncidentFixes,
 };
-use opsdeck_domain::incidents::report::deciding_line;
+use opsdeck_domain::incidents::report::{Additions, deciding_line};
 use serde_json::json;
 
 pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
@@ -28,6 +30,7 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
             text.entry("Earlier: ", [format!("corrected by {}: {parts}", earlier.by)]);
         }
         text.entry("Evidence: ", [deciding_line(&diagnosis)]);
+        write_additions(text, &Additions::of_report(&diagnosis), Timestamp::now());
         let commits = diagnosis.commits.iter().map(IncidentCommit::summary);
         text.entry(
             "Changed: ",

@@ -2,12 +2,18 @@
 
 use super::*;
 use crate::{
+    agents,
     log_rules::{ADVICE, LINK, RULES},
-    test_app::{TestApp, VIEWER},
+    test_app::{ABOUT, KEYS, TestApp, VIEWER, access_control, load},
+};
+use opsdeck_api::{
+    clue::{Check, ClueReason},
+    diagnosis::{Certainty, EvidenceOrigin},
 };
 use opsdeck_cluster::recording::Recording;
 use opsdeck_controllers::incidents::import_recording;
-use opsdeck_diagnosis::{LogRules, Point, ResourceRef, Signal};
+use opsdeck_diagnosis::{Clue, Finding, LogRules, Point, ResourceRef, RuledOut, Signal};
+use opsdeck_server::{state::App, telemetry::metrics::Metrics};
 use opsdeck_store::catalog::Indexed;
 use serde::Serialize;
 
@@ -122,6 +128,87 @@ async fn new_log_lines_cause_no_write() {
     assert_eq!(test.catalog.snapshot().revision(), revision);
 }
 
+/// Returns the finding of an unknown cause with one clue and one check.
+fn with_clue(start: Timestamp, text: &str, count: u32) -> Vec<Finding> {
+    let mut findings = missing_image("checkout", start);
+    let finding = &mut findings[0];
+    finding.certainty = Certainty::Unknown;
+    finding.clues = vec![Clue {
+        source: opsdeck_api::phrase!("log of container {}", "app"),
+        text: text.into(),
+        origin: EvidenceOrigin::Log,
+        object: finding.resource.clone(),
+        container: None,
+        count,
+        first_time: Some(start),
+        last_time: Some(start + MINUTE * count.cast_signed()),
+        reasons: vec![ClueReason::NotInHealthyPods],
+    }];
+    finding.ruled_out = vec![RuledOut {
+        check: Check::Memory,
+        text: format!("{count}% of the limit, token=hunter2").into(),
+        object: finding.resource.clone(),
+    }];
+    findings
+}
+
+#[tokio::test]
+async fn only_new_clue_causes_write() {
+    let mut test = Test::new();
+    let start = test.now;
+    let mut without = with_clue(start, "", 1);
+    without[0].clues.clear();
+    test.after(1, &without).await;
+    test.after(1, &with_clue(start, "order 17 refused", 1)).await;
+    assert_eq!(test.report().await["clues"][0]["text"], "order 17 refused");
+    let revision = test.catalog.snapshot().revision();
+    test.after(1, &with_clue(start, "queue full", 2)).await;
+    test.after(10, &with_clue(start, "order 99 refused", 40)).await;
+    assert_eq!(test.catalog.snapshot().revision(), revision);
+    test.after(1, &with_clue(start, "queue full", 41)).await;
+    assert_eq!(test.report().await["clues"][0]["text"], "queue full");
+}
+
+#[tokio::test]
+async fn stored_clues_are_masked_cut_and_translated() {
+    let mut test = Test::new();
+    let text = format!("password=hunter2 {}: denied", "ä".repeat(9000));
+    test.after(1, &with_clue(test.now, &text, 38)).await;
+    let stored = json!(test.objects::<AIInsight>()).to_string();
+    assert!(!stored.contains("hunter2") && stored.len() < 8000, "{stored}");
+    let english = test.report().await;
+    assert_eq!(english["ruledOut"][0]["text"], "38% of the limit, token=***");
+    assert!(english["clues"][0]["text"].as_str().unwrap().ends_with(": denied"));
+    let path = format!("/incidents/{}/diagnosis?lang=pt-BR", test.incidents()[0].name());
+    let portuguese = get(&test.restart().await, &path).await["spec"].take();
+    assert_ne!(portuguese["clues"][0]["source"], english["clues"][0]["source"]);
+    assert_eq!(portuguese["clues"][0]["text"], english["clues"][0]["text"]);
+}
+
+#[tokio::test]
+async fn agent_gets_clues_and_checks() {
+    let mut test = Test::new();
+    test.after(1, &with_clue(test.now, "no route to 10.1.2.3", 38)).await;
+    let (catalog, store) = load([test.objects::<Issue>(), test.objects::<AIInsight>()].concat()).await;
+    let app = App {
+        mcp: true,
+        ..App::new(
+            catalog,
+            Arc::new(store),
+            access_control(KEYS, ""),
+            Metrics::default(),
+            ABOUT,
+        )
+    };
+    let arguments = json!({"problem": test.incidents()[0].name(), "namespace": "shop"});
+    let problem = agents::call(&TestApp::from_app(app, None), VIEWER, "get_problem", &arguments)
+        .await
+        .unwrap();
+    let start = format!("log of container app (38×, first at {START}; Not in healthy pods): no route to [ip-");
+    assert!(problem["clues"][0].as_str().unwrap().starts_with(&start), "{problem}");
+    assert_eq!(problem["ruledOut"], json!(["Memory: 38% of the limit, token=***"]));
+}
+
 #[tokio::test]
 async fn new_impact_leaves_issue_unchanged() {
     let mut test = Test::new();
@@ -212,6 +299,7 @@ async fn import_is_named_after_restart() {
     assert_eq!(get(&test.restart().await, "/diagnosis").await["spec"]["origin"], "none");
     let recording = Recording {
         is_truncated: false,
+        has_damage: false,
         name: "bundle.zip".into(),
         cluster: crashing_pod("checkout", DENIED),
         time: test.now + MINUTE * 6,

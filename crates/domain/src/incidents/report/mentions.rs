@@ -44,10 +44,13 @@ pub(super) fn find(report: &IncidentDiagnosis, command: Option<&Command>, cluste
     };
     let own = [&report.cause]
         .into_iter()
-        .chain(report.fix.iter().map(|fix| &fix.text));
+        .chain(report.fix.iter().map(|fix| &fix.text))
+        .chain(report.clues.iter().map(|clue| &clue.source))
+        .chain(report.ruled_out.iter().map(|check| &check.text));
+    let clues = (report.clues.iter()).map(|clue| (&clue.text, clue.origin == EvidenceOrigin::Log));
     let facts = (report.evidence.iter()).map(|fact| (&fact.text, fact.origin == Some(EvidenceOrigin::Log)));
     let mut objects = BTreeSet::new();
-    for (text, is_log) in own.map(|text| (text, false)).chain(facts) {
+    for (text, is_log) in own.map(|text| (text, false)).chain(facts).chain(clues) {
         for (object, place) in candidates(text) {
             // Controllers also name kinds that Opsdeck does not read. Logs are full of paths.
             let is_path = is_log || text[place.end..].starts_with('/');

@@ -3,24 +3,43 @@
 //! The record has only numbers. It reveals nothing if the report is redacted, or is replaced by a
 //! release that does not know the record: slots that do not fit a text give no known template.
 
-use super::{changes, stored};
+use super::{
+    NO_DATA, changes,
+    clues::{kept_checks, kept_clues},
+    facts, stored,
+};
 use crate::stored::{RecordKind, keys};
 use opsdeck_api::{Phrase, Phrases, phrases::Slots};
-use opsdeck_diagnosis::Evidence;
+use opsdeck_diagnosis::Finding;
 use opsdeck_resources::{AIInsight, Issue};
 
-/// The slots of the cause, of the advice, and of the source and the text of each fact.
+/// The slots of the cause, of the advice, of the source and the text of each fact and clue, and of
+/// the text of each check.
 const RECORD: RecordKind<Vec<Slots>> = RecordKind::new(keys::REPORT_SLOTS, 1, 4096);
 
-/// Returns the value of the annotation. It has no slots if they are too many.
+/// Returns the value of the annotation. If the slots are too many, the last ones are left out.
 pub(crate) fn encode_slots<'a>(
     cause: &Phrase,
     advice: Option<&Phrase>,
-    facts: impl IntoIterator<Item = &'a Evidence>,
+    others: impl IntoIterator<Item = &'a Phrase>,
 ) -> String {
     let mut slots = vec![cause.slots(), advice.map(Phrase::slots).unwrap_or_default()];
-    slots.extend((facts.into_iter()).flat_map(|fact| [fact.source.slots(), fact.text.slots()]));
-    RECORD.encode(None, &slots).unwrap_or_else(|_| "[]".into())
+    slots.extend(others.into_iter().map(Phrase::slots));
+    while !slots.is_empty() {
+        if let Ok(text) = RECORD.encode(None, &slots) {
+            return text;
+        }
+        slots.pop();
+    }
+    "[]".into()
+}
+
+pub(super) fn slots_of_finding(finding: &Finding) -> String {
+    let facts = facts(finding).flat_map(|fact| [&fact.source, &fact.text]);
+    let clues = kept_clues(finding).flat_map(|clue| [&clue.source, &clue.text]);
+    let checks = kept_checks(finding).map(|check| &check.text);
+    let advice = finding.fix.as_ref().map(|fix| &fix.text);
+    encode_slots(&finding.detail, advice, facts.chain(clues).chain(checks))
 }
 
 /// Returns the phrases of the report and of the changes of an incident.
@@ -28,8 +47,19 @@ pub fn phrases(issue: &Issue, insight: Option<&AIInsight>) -> Phrases {
     let report = insight.map(stored).unwrap_or_default();
     let slots = insight.map(|it| RECORD.read_or_default(it)).unwrap_or_default();
     let mut texts = vec![report.cause, report.fix.map(|fix| fix.text).unwrap_or_default()];
-    texts.extend(report.evidence.into_iter().flat_map(|fact| [fact.source, fact.text]));
-    let of_report = texts.into_iter().zip(slots).map(|(text, slots)| slots.of(text));
+    // The note about a lack of data is added later, and has no slots.
+    let facts = (report.evidence.into_iter()).filter(|fact| !NO_DATA.contains(&fact.text.as_str()));
+    texts.extend(facts.flat_map(|fact| [fact.source, fact.text]));
+    let first_clue = texts.len();
+    texts.extend(report.clues.into_iter().flat_map(|clue| [clue.source, clue.text]));
+    texts.extend(report.ruled_out.into_iter().map(|check| check.text));
+    let mut of_report: Vec<_> = texts
+        .into_iter()
+        .zip(slots)
+        .map(|(text, slots)| slots.of(text))
+        .collect();
+    // The number of phrases is limited, and the changes matter more.
+    let of_clues = of_report.split_off(first_clue.min(of_report.len()));
     let of_changes = changes::stored(issue).into_iter().map(|change| change.summary());
-    of_report.chain(of_changes).collect()
+    of_report.into_iter().chain(of_changes).chain(of_clues).collect()
 }

@@ -98,6 +98,28 @@ fn channel_of_namespace_gets_no_other() {
 }
 
 #[test]
+fn team_gets_only_own_masked_clues() {
+    let pod = |namespace| json!({"kind": "Pod", "namespace": namespace, "name": "web"});
+    let clue = |namespace, text, count| json!({"source": "log", "text": text, "origin": "log", "object": pod(namespace), "count": count, "reasons": []});
+    let stored = json!({
+        "cause": "Requests fail.", "certainty": "unknown",
+        "clues": [clue("bank", "vault is sealed", 1), clue("shop", "refused password=hunter2", 38)],
+        "ruledOut": [{"check": "memory", "text": "41% of the limit", "object": pod("shop")}],
+    });
+    let insight = fixtures::insight().annotated(keys::REPORT, &stored.to_string());
+    let all = ["vault is sealed (log)", "refused password=*** (log, 38 times)"];
+    for (namespace, expected) in [(None, &all[..]), (Some("shop".to_owned()), &all[1..])] {
+        let mut case = Case::new(&[Slack]);
+        case.routes[0].namespace = namespace;
+        let Subject::Incident(_, facts) = last_message(&mut case, Some(&insight)).subject else {
+            panic!("not about an incident");
+        };
+        assert_eq!(facts.clues, expected);
+        assert_eq!(facts.ruled_out, "Memory: 41% of the limit");
+    }
+}
+
+#[test]
 fn approval_message_links_to_the_request() {
     let mut case = Case::new(&[Slack]);
     case.send();

@@ -1,0 +1,98 @@
+//! Decides which clues and checks a short text adds to its cause and its evidence.
+
+use super::{clues::have_same_words, deciding_line};
+use crate::text::GAP;
+use opsdeck_api::{
+    clue::{ClueReason, IncidentCheck, IncidentClue},
+    diagnosis::{Certainty, IncidentDiagnosis},
+};
+
+/// The parts of a text about a problem that precede its clues.
+#[derive(Clone, Copy, Debug)]
+pub struct Told<'a> {
+    pub certainty: Option<Certainty>,
+    /// The cause and the quoted part of the evidence.
+    pub text: &'a str,
+    /// The whole deciding fact.
+    pub evidence: &'a str,
+    /// The input is only a log, so nothing else can tell which of its errors matters.
+    pub is_bare_log: bool,
+}
+
+/// The clues and the checks that are worth showing.
+#[derive(Debug, Default)]
+pub struct Additions<'a> {
+    pub clues: Vec<&'a IncidentClue>,
+    pub ruled_out: &'a [IncidentCheck],
+}
+
+impl<'a> Additions<'a> {
+    pub fn select(told: Told<'_>, clues: &'a [IncidentClue], checks: &'a [IncidentCheck]) -> Self {
+        if told.certainty == Some(Certainty::Shown) {
+            return Self::default();
+        }
+        let mut untold: Vec<_> = clues.iter().filter(|clue| !told.contains(clue)).collect();
+        let mut is_explained = told.certainty != Some(Certainty::Unknown);
+        if let Some(first) = clues.first()
+            && told.contains(first)
+            && !told.is_bare_log
+            && untold.iter().all(|clue| is_weak(clue))
+        {
+            untold.clear();
+            is_explained |= first.reasons.contains(&ClueReason::Specific) || first.reasons.contains(&ClueReason::Fatal);
+        }
+        Self {
+            clues: untold,
+            ruled_out: if is_explained { &[] } else { checks },
+        }
+    }
+
+    /// Selects for a text that has the cause and the [`deciding_line`] of a report.
+    pub fn of_report(report: &'a IncidentDiagnosis) -> Self {
+        let told = Told {
+            certainty: report.certainty,
+            text: &format!("{}\n{}", report.cause, deciding_line(report)),
+            evidence: report.evidence.first().map_or("", |fact| &fact.text),
+            is_bare_log: false,
+        };
+        Self::select(told, &report.clues, &report.ruled_out)
+    }
+
+    /// Returns the checks as one line: `Memory: 41% of the limit; CPU: 0% throttled`.
+    pub fn ruled_out_line(&self) -> String {
+        let checks = self.ruled_out.iter();
+        let parts: Vec<_> = checks.map(|it| format!("{}: {}", it.check.label(), it.text)).collect();
+        parts.join("; ")
+    }
+}
+
+impl Told<'_> {
+    fn contains(&self, clue: &IncidentClue) -> bool {
+        let headline = headline(&clue.text);
+        let is_in = |text: &str| headline.split(GAP).all(|part| text.contains(part.trim()));
+        let start = headline.split(GAP).next().unwrap_or_default();
+        let is_evidence = self.evidence.trim_start().starts_with(start) && is_in(self.evidence);
+        is_in(self.text) || is_evidence || have_same_words(self.evidence, &clue.text)
+    }
+}
+
+/// Returns whether a clue only follows from another, is usual or ended, or has nothing but its
+/// level to speak for it.
+fn is_weak(clue: &IncidentClue) -> bool {
+    use ClueReason as R;
+    let is_against = |it: &R| matches!(it, R::FollowsEarlierError | R::AlsoWhenHealthy | R::EndedBySuccess);
+    let is_general = |it: &R| matches!(it, R::Fatal | R::Error | R::Warning | R::AtEndOfLog);
+    clue.reasons.iter().any(is_against) || clue.reasons.iter().all(is_general)
+}
+
+/// Returns a text as one line. Of a stack trace, the first and the last message stay.
+pub fn headline(text: &str) -> String {
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    let first = lines.next().unwrap_or_default().trim();
+    let is_message = |line: &&str| !line.starts_with(char::is_whitespace) && line.contains(": ");
+    match (lines.clone().rfind(is_message), lines.next()) {
+        (Some(last), _) => format!("{first}{GAP}{}", last.trim()),
+        (None, Some(second)) if first.ends_with(':') => format!("{first}{GAP}{}", second.trim()),
+        (None, _) => first.to_owned(),
+    }
+}
