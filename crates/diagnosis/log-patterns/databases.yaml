@@ -246,6 +246,7 @@
     - "unable to connect to redis"
     - "error occurred while establishing a connection to sql server"
     - 'fatal:  database "'
+  unless: ["does not support ssl", "ssl is not enabled", "scram authentication requires"]
   cause: DatabaseUnreachable
   reason: It cannot connect to its database.
   advice: Check that the database runs, and its address in the configuration.
@@ -270,6 +271,8 @@
     - "RedisConnectionFailureException: Unable to connect to Redis"
     - A network-related or instance-specific error occurred while establishing a connection to SQL Server.
     - 'FATAL:  database "shop" is not currently accepting connections'
+  misses:
+    - 'connection to server at "db" (10.96.0.7), port 5432 failed: server does not support SSL, but SSL was required'
 
 - id: data-directory-not-empty
   any: ["exists but is not empty", "data directory has files in it"]
@@ -304,6 +307,13 @@
     - "schema-validation: missing"
     - 'pq: relation "'
     - "no such table: "
+    - "no such column:"
+    - "42p01"
+    - "42s02"
+    - "unknown column '"
+    - "invalid object name '"
+    - "invalid column name '"
+    - "ora-00942"
   advice: >-
     The database lacks a table or a column. Run the migrations of this version, and check the name
     of the database.
@@ -318,9 +328,46 @@
     - "SchemaManagementException: Schema-validation: missing table [orders]"
     - 'pq: relation "orders" does not exist'
     - "sqlite3.OperationalError: no such table: orders"
+    - "sqlite3.OperationalError: no such column: total"
+    - 'ERROR: relation "orders" does not exist (SQLSTATE 42P01)'
+    - "SQLSTATE[42S02]: Base table or view not found: 1146"
+    - "ERROR 1054 (42S22): Unknown column 'total' in 'field list'"
+    - "SqlException: Invalid object name 'dbo.Orders'."
+    - "SqlException: Invalid column name 'Total'."
+    - "ORA-00942: table or view does not exist"
+
+- id: table-missing
+  any: ['relation "', 'relation \"', 'column "', 'column \"', "table '", "table `"]
+  with: ["does not exist", "doesn't exist"]
+  unless: ["skipping", "iptables"]
+  advice: >-
+    The database lacks a table or a column. Run the migrations of this version, and check the name
+    of the database.
+  pt-BR:
+    advice: >-
+      Falta uma tabela ou uma coluna no banco de dados. Execute as migrações desta versão e confira
+      o nome do banco.
+  matches:
+    - 'ERROR:  relation "orders" does not exist at character 23'
+    - '{"level":"error","error":"relation \"orders\" does not exist"}'
+    - 'ERROR:  column "total" does not exist'
+    - 'err="column \"total\" does not exist"'
+    - "Error 1146: Table 'shop.orders' doesn't exist"
+    - "The table `public.orders` does not exist in the current database."
+  misses:
+    - 'NOTICE:  table "orders" does not exist, skipping'
 
 - id: database-right-missing
-  any: ["permission denied for schema", "permission denied for table"]
+  any:
+    - "permission denied for schema"
+    - "permission denied for table"
+    - "permission denied for relation"
+    - "permission denied for database"
+    - "permission denied for sequence"
+    - "must be owner of"
+    - "command denied to user"
+    - "ora-01031"
+    - "noperm"
   advice: Grant the database user this right, or make it the owner of the database or schema.
   pt-BR:
     advice: >-
@@ -328,6 +375,13 @@
   matches:
     - "ERROR:  permission denied for schema public"
     - "ERROR:  permission denied for table orders"
+    - "ERROR:  permission denied for relation orders"
+    - 'FATAL:  permission denied for database "shop"'
+    - "ERROR:  permission denied for sequence orders_id_seq"
+    - "ERROR:  must be owner of table orders"
+    - "ERROR 1142 (42000): INSERT command denied to user 'shop'@'10.42.0.7' for table 'orders'"
+    - "ORA-01031: insufficient privileges"
+    - "NOPERM this user has no permissions to run the 'set' command"
 
 - id: search-disk-watermark
   any: ["flood-stage watermark", "flood stage disk watermark"]

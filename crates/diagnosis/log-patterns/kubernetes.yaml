@@ -49,7 +49,7 @@
     - 'Error registering network: failed to acquire lease: node "one" pod cidr not assigned'
 
 - id: lease-lost
-  any: ["leader election lost", "leaderelection lost"]
+  any: ["leader election lost", "leaderelection lost", "failed to renew lease"]
   advice: >-
     The application cannot renew its Lease in time. Check the latency of the API server and the CPU
     limit of the container, or lengthen the lease.
@@ -60,6 +60,7 @@
   matches:
     - 'ERROR setup problem running manager {"error": "leader election lost"}'
     - F0101 11:58:40.000000 1 server.go:215] leaderelection lost
+    - "E0101 11:58:40.000000 1 leaderelection.go:285] failed to renew lease shop/operator"
 
 - id: service-link-disturbs
   any: ["port is deprecated. please use"]
@@ -74,7 +75,10 @@
     - port is deprecated. Please use KAFKA_ADVERTISED_LISTENERS instead.
 
 - id: token-not-mounted
-  any: ["serviceaccount/token: no such file", "try setting kubernetes_master"]
+  any:
+    - "serviceaccount/token: no such file"
+    - "try setting kubernetes_master"
+    - "service token file does not exist"
   advice: The pod has no token of its service account. Set automountServiceAccountToken to true.
   adviser: token
   pt-BR:
@@ -83,6 +87,7 @@
   matches:
     - "open /var/run/secrets/kubernetes.io/serviceaccount/token: no such file or directory"
     - "invalid configuration: no configuration has been provided, try setting KUBERNETES_MASTER environment variable"
+    - "kubernetes.config.config_exception.ConfigException: Service token file does not exist."
 
 - id: bgp-not-established
   any: ["bgp not established"]

@@ -1,6 +1,15 @@
 # Host names, ports, proxies and connections.
 # CONTRIBUTING.md describes the keys under "Add a log pattern".
 
+- id: lookup-unanswered
+  any: ["temporary failure in name resolution", "getaddrinfo eai_again"]
+  cause: DNSResolutionFailed
+  adviser: lookup
+  fault: unansweredLookup
+  matches:
+    - "socket.gaierror: [Errno -3] Temporary failure in name resolution"
+    - "Error: getaddrinfo EAI_AGAIN payments"
+
 - id: host-not-resolved
   any:
     - "host not found in "
@@ -9,19 +18,21 @@
     - "name or service not known"
     - "name does not resolve"
     - "no address associated with hostname"
-    - "temporary failure in name resolution"
     - "could not translate host name"
     - "unknown mysql server host"
     - "getaddrinfo enotfound"
-    - "getaddrinfo eai_again"
     - "could not resolve host*"
     - "dns resolution failed"
     - "dial tcp: lookup "
     - "nslookup: can't resolve"
     - "server can't find"
     - "bad address '"
+    - "failed to lookup address"
+    - "getaddrinfo failed"
+    - "nodename nor servname"
   cause: DNSResolutionFailed
   adviser: lookup
+  fault: unresolved
   matches:
     - 'nginx: [emerg] host not found in upstream "cart" in /etc/nginx/conf.d/default.conf:12'
     - "java.net.UnknownHostException: payments"
@@ -29,17 +40,19 @@
     - "socket.gaierror: [Errno -2] Name or service not known"
     - "socket.gaierror: [Errno -2] Name does not resolve"
     - "socket.gaierror: [Errno -5] No address associated with hostname"
-    - "socket.gaierror: [Errno -3] Temporary failure in name resolution"
     - 'psycopg2.OperationalError: could not translate host name "db" to address: Try again'
     - "ERROR 2005 (HY000): Unknown MySQL server host 'db' (-2)"
     - "Error: getaddrinfo ENOTFOUND payments"
-    - "Error: getaddrinfo EAI_AGAIN payments"
     - "curl: (6) Could not resolve host: payments"
     - "ssh: Could not resolve hostname git.example.com: Try again"
     - "Error: 14 UNAVAILABLE: DNS resolution failed for cart:7070"
     - "nslookup: can't resolve 'payments'"
     - "** server can't find payments.shop.svc.cluster.local: NXDOMAIN"
     - "wget: bad address 'payments'"
+    - "System.Net.Sockets.SocketException: No such host is known."
+    - "dns error: failed to lookup address information: Try again"
+    - "php_network_getaddresses: getaddrinfo failed: Unknown error"
+    - "SocketError: getaddrinfo: nodename nor servname provided, or not known"
 
 - id: port-in-use
   any:
@@ -47,7 +60,9 @@
     - "address in use"
     - "eaddrinuse"
     - "was already in use"
-    - "failed to bind to address"
+    - "failed to bind to address http"
+    - "port is already allocated"
+  unless: ["not supported", "permission denied", "cannot assign"]
   cause: PortConflict
   reason: Another process already uses its port.
   adviser: port
@@ -59,8 +74,12 @@
     - "Error: listen EADDRINUSE :::8080"
     - Web server failed to start. Port 8080 was already in use.
     - "System.IO.IOException: Failed to bind to address http://[::]:8080."
+    - "Bind for 0.0.0.0:8080 failed: port is already allocated"
   misses:
-    - ERROR no address in user profile 42
+    - "ERROR no address in user profile 42"
+    - "failed to bind to address [::1]:9000: Address family not supported (os error 97)"
+    - "Failed to bind to address http://[::]:80: Permission denied"
+    - "failed to bind to address 10.0.0.9:80: no such device"
 
 - id: proxy-header-too-big
   any: ["upstream sent too big header"]
@@ -112,6 +131,7 @@
   advice: >-
     The proxy has marked all servers of the upstream as failed. Check them and their addresses.
     nginx resolves their names only when it starts or reloads.
+  fault: failed
   pt-BR:
     advice: >-
       O proxy marcou todos os servidores do upstream como em falha. Verifique-os e confira seus
@@ -147,12 +167,27 @@
     - '[FATAL] plugin/loop: Loop (127.0.0.1:55953 -> :53) detected for zone "."'
 
 - id: no-ipv6
-  any: ["address family not supported"]
+  any: ["address family not supported", "eafnosupport", "protocol family unavailable"]
   advice: The node has no IPv6. Let the application listen on 0.0.0.0 instead of [::].
   pt-BR:
     advice: O nó não tem IPv6. Faça a aplicação escutar em 0.0.0.0 em vez de [::].
   matches:
     - "nginx: [emerg] socket() [::]:80 failed (97: Address family not supported by protocol)"
+    - "Error: listen EAFNOSUPPORT :::8080"
+    - "java.net.SocketException: Protocol family unavailable"
+    - "failed to bind to address [::1]:9000: Address family not supported (os error 97)"
+
+- id: address-not-local
+  any: ["cannot assign requested address", "eaddrnotavail"]
+  with: ["bind*", "listen"]
+  advice: The address on which it wants to listen is not one of the pod. Let it listen on 0.0.0.0.
+  pt-BR:
+    advice: O endereço em que ele quer escutar não é do pod. Faça-o escutar em 0.0.0.0.
+  matches:
+    - "listen tcp 10.0.0.9:8080: bind: cannot assign requested address"
+    - "Error: listen EADDRNOTAVAIL: address not available 10.0.0.9:8080"
+  misses:
+    - "dial tcp 10.0.0.9:80: connect: cannot assign requested address"
 
 - id: tls-on-one-side
   any:
@@ -186,29 +221,3 @@
       tenha um cabeçalho Host.
   matches:
     - "Invalid HTTP_HOST header: '10.42.0.7:8000'. You may need to add '10.42.0.7' to ALLOWED_HOSTS."
-
-- id: rate-limited
-  any:
-    - "too many requests"
-    - "rate limit"
-    - "rate limited"
-    - "rate limits"
-    - "due to rate limiting"
-    - "rate exceeded"
-  unless: ["must be"]
-  kind: general
-  advice: A server limits the requests. Send fewer, retry with a back-off, or raise the quota there.
-  pt-BR:
-    advice: >-
-      Um servidor limita as requisições. Envie menos, repita com intervalos crescentes ou aumente a
-      cota nele.
-  matches:
-    - "ERROR request failed: 429 Too Many Requests"
-    - ERROR 403 API rate limit exceeded for installation 42
-    - ERROR the request was rate limited, retry after 30s
-    - ERROR the account has exceeded its rate limits
-    - ERROR request dropped due to rate limiting
-    - "ThrottlingException: Rate exceeded"
-  misses:
-    - "panic: rate limiter: burst must be positive"
-    - "panic: rate limit must be positive"

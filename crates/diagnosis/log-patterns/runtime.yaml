@@ -141,6 +141,7 @@
     - "(13)permission denied"
     - "[errno 13] permission denied"
     - "eacces: permission denied"
+    - "permission denied (os error 13)"
   with: ["/proc/sys/", "/sys/fs/", "sysctl*"]
   cause: InvalidSecurityContext
   reason: It changes a setting of the kernel, which containers may not do.
@@ -188,6 +189,7 @@
     - "nginx: [emerg] bind() to 0.0.0.0:80 failed (13: Permission denied)"
     - "(13)Permission denied: AH00072: make_sock: could not bind to address 0.0.0.0:80"
     - "Error: listen EACCES: permission denied 0.0.0.0:80"
+    - "failed to bind to address 0.0.0.0:80: Permission denied (os error 13)"
   misses:
     - "listen unix /run/shop.sock: bind: permission denied"
 
@@ -215,6 +217,13 @@
     - " is missing"
     - "KeyError: '"
     - "resolve placeholder '"
+    - " is undefined"
+    - " is unset"
+    - " must be defined"
+    - " must be provided"
+    - " must not be empty"
+    - ": unbound variable"
+    - ": parameter not set"
   unless: ["warn*", "default*"]
   when: variableName
   cause: ConfigKeyMissing
@@ -228,6 +237,13 @@
     - "fatal: SMTP_HOST is missing"
     - "KeyError: 'DATABASE_URL'"
     - Failed to resolve placeholder 'DB_URL'
+    - "Environment variable DEPLOY_STAGE is undefined"
+    - "fatal: QUEUE_URL is unset"
+    - "Error: QUEUE_URL must be defined"
+    - "Error: QUEUE_URL must be provided"
+    - "Error: QUEUE_URL must not be empty"
+    - "/entrypoint.sh: line 4: QUEUE_URL: unbound variable"
+    - "/entrypoint.sh: 4: QUEUE_URL: parameter not set"
   misses:
     - WARN TRACING_URL is not set, tracing is off
     - LOG_LEVEL is not set, using the default
@@ -263,7 +279,7 @@
     - "Error: ENOSPC: no space left on device, watch '/app/src'"
 
 - id: too-many-open-files
-  any: ["too many open files", "inotify watch limit", "number of file watchers"]
+  any: ["too many open files", "inotify watch limit", "number of file watchers", "emfile"]
   advice: >-
     Raise the limit of open files. If the application watches files, raise the sysctls
     fs.inotify.max_user_instances and fs.inotify.max_user_watches on the node.
@@ -275,6 +291,7 @@
     - "failed to create fsnotify watcher: too many open files"
     - "OSError: [Errno 28] inotify watch limit reached"
     - "Error: ENOSPC: System limit for number of file watchers reached, watch '/app/src'"
+    - "Error: EMFILE, open '/app/cache/a'"
 
 - id: gpu-not-requested
   any: ["cuda driver version is insufficient", "found no nvidia driver"]
@@ -309,6 +326,11 @@
     - "no module named"
     - "could not find or load main class"
     - "unable to access jarfile"
+    - "cannot load such file"
+    - "err_module_not_found"
+    - "could not load file or assembly"
+    - "failed opening required"
+    - "bundler::gemnotfound"
   advice: >-
     Add the missing module to the image, or correct the path in the command. A volume can also hide
     it.
@@ -321,9 +343,21 @@
     - "ModuleNotFoundError: No module named 'flask'"
     - "Error: Could not find or load main class com.example.Shop"
     - "Error: Unable to access jarfile /app/shop.jar"
+    - "LoadError: cannot load such file -- pg"
+    - "Error [ERR_MODULE_NOT_FOUND]: Cannot find package 'express'"
+    - "System.IO.FileNotFoundException: Could not load file or assembly 'Npgsql'"
+    - "PHP Fatal error: Failed opening required 'vendor/autoload.php'"
+    - "Could not find pg-1.5.4 in locally installed gems (Bundler::GemNotFound)"
 
 - id: runtime-differs
-  any: ["unsupportedclassversionerror", "version `glibc*", "error while loading shared libraries"]
+  any:
+    - "unsupportedclassversionerror"
+    - "version `glibc*"
+    - "error while loading shared libraries"
+    - "cannot open shared object file"
+    - "error loading shared library"
+    - "unsatisfiedlinkerror"
+    - "you must install or update .net"
   advice: Use a base image with the runtime and the libraries for which the program was built.
   pt-BR:
     advice: >-
@@ -332,6 +366,10 @@
     - "java.lang.UnsupportedClassVersionError: com/example/Shop has been compiled by a more recent version of the Java Runtime"
     - "/shop: /lib/x86_64-linux-gnu/libstdc++.so.6: version `GLIBCXX_3.4.30' not found (required by /shop)"
     - "/shop: error while loading shared libraries: libssl.so.3: cannot open shared object file"
+    - "ImportError: libGL.so.1: cannot open shared object file: No such file or directory"
+    - "Error loading shared library libstdc++.so.6: No such file or directory"
+    - "java.lang.UnsatisfiedLinkError: no snappyjava in java.library.path"
+    - "You must install or update .NET to run this application."
 
 - id: cpu-instruction-missing
   any: ["illegal instruction", "cpu does not support x86-64-v"]
@@ -412,7 +450,14 @@
     - '/usr/bin/env: ‘bash\r’: No such file or directory'
 
 - id: gpu-memory-full
-  any: ["cuda out of memory", "cuda error: out of memory", "can be stored in kv cache"]
+  any:
+    - "cuda out of memory"
+    - "cuda error: out of memory"
+    - "can be stored in kv cache"
+    - "hip out of memory"
+    - "oom when allocating tensor"
+    - "cudamalloc failed"
+    - "cublas_status_alloc_failed"
   advice: >-
     The GPU memory is full, so a higher memory limit does not help. Use a smaller or quantized
     model, a smaller batch or context, or a larger GPU.
@@ -424,6 +469,10 @@
     - "torch.OutOfMemoryError: CUDA out of memory. Tried to allocate 2.00 GiB."
     - "RuntimeError: CUDA error: out of memory"
     - "ValueError: The model's max seq len (32768) is larger than the maximum number of tokens that can be stored in KV cache (8192)."
+    - "torch.OutOfMemoryError: HIP out of memory."
+    - "ResourceExhaustedError: OOM when allocating tensor with shape[64,512]"
+    - "ggml_backend_cuda_buffer_type_alloc_buffer: cudaMalloc failed: out of memory"
+    - "RuntimeError: CUBLAS_STATUS_ALLOC_FAILED when calling cublasCreate(handle)"
 
 - id: dependencies-differ
   any:
@@ -561,39 +610,3 @@
   misses:
     - "Azure Service Bus error: the messaging entity could not be found"
     - "ERROR message bus error: no handler"
-
-- id: setting-invalid
-  any:
-    - "numberformatexception"
-    - "invalid literal for"
-    - "strconv."
-    - "unknown field*"
-    - "unknown setting*"
-    - "unknown variable"
-    - "unknown option*"
-    - "unrecognized option*"
-    - "unrecognized vm option"
-    - "bad directive"
-    - "invalid configuration"
-    - "unrecognized configuration"
-  kind: general
-  advice: >-
-    Correct the setting that the error names. Its value and syntax must fit the version of the
-    image.
-  pt-BR:
-    advice: >-
-      Corrija a configuração citada no erro. O valor e a sintaxe devem ser compatíveis com a versão
-      da imagem.
-  matches:
-    - 'java.lang.NumberFormatException: For input string: "30s"'
-    - "ValueError: invalid literal for int() with base 10: '30s'"
-    - 'panic: strconv.Atoi: parsing "30s": invalid syntax'
-    - 'error: json: unknown field "workers"'
-    - "java.lang.IllegalArgumentException: unknown setting [node.master]"
-    - "[ERROR] [MY-000067] [Server] unknown variable 'query_cache_size=0'."
-    - "error: unknown option '--workers'"
-    - "Unrecognized option: --workers"
-    - Unrecognized VM option 'UseConcMarkSweepGC'
-    - Bad directive or wrong number of arguments
-    - "Error: invalid configuration: no receiver is defined"
-    - 'FATAL:  unrecognized configuration parameter "wal_keep_segments"'

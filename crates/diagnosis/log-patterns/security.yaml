@@ -2,7 +2,13 @@
 # CONTRIBUTING.md describes the keys under "Add a log pattern".
 
 - id: certificate-expired
-  any: ["certificate has expired", "certificateexpiredexception"]
+  any:
+    - "certificate has expired"
+    - "certificateexpiredexception"
+    - "cert_has_expired"
+    - "certificate expired"
+    - "expired certificate"
+    - "nottimevalid"
   cause: CertificateExpired
   reason: A certificate has expired.
   advice: Renew the certificate.
@@ -12,6 +18,10 @@
   matches:
     - "x509: certificate has expired or is not yet valid"
     - "java.security.cert.CertificateExpiredException: NotAfter: Wed Dec 31 00:00:00 UTC 2025"
+    - "Error: CERT_HAS_EXPIRED"
+    - "invalid peer certificate: certificate expired"
+    - "remote error: tls: expired certificate"
+    - "The remote certificate is invalid because of errors in the certificate chain: NotTimeValid"
 
 - id: certificate-expires
   any: ["certificate will expire", "certificate expires in", "certificate is about to expire"]
@@ -34,6 +44,11 @@
     - "x509: certificate relies on legacy common name"
     - "certificate verify failed: hostname mismatch"
     - "certificate verify failed: ip address mismatch"
+    - "err_tls_cert_altname_invalid"
+    - "no subject alternative"
+    - "no alternative certificate subject name"
+    - "remotecertificatenamemismatch"
+    - "notvalidforname"
   cause: CertificateUntrusted
   reason: The certificate of a server is not valid for the address that the container connects to.
   advice: >-
@@ -50,6 +65,11 @@
     - "x509: certificate relies on legacy Common Name field, use SANs instead"
     - "certificate verify failed: Hostname mismatch, certificate is not valid for 'cart'. (_ssl.c:1006)"
     - "certificate verify failed: IP address mismatch, certificate is not valid for '10.0.1.7'. (_ssl.c:1006)"
+    - "Error [ERR_TLS_CERT_ALTNAME_INVALID]: Hostname/IP does not match certificate's altnames"
+    - "java.security.cert.CertificateException: No subject alternative DNS name matching cart found."
+    - "curl: (60) SSL: no alternative certificate subject name matches target host name 'cart'"
+    - "The remote certificate is invalid: RemoteCertificateNameMismatch"
+    - "invalid peer certificate: NotValidForName"
 
 - id: certificate-of-unknown-issuer
   any:
@@ -59,6 +79,11 @@
     - "unable to get local issuer certificate"
     - "unable to verify the first certificate"
     - "self-signed certificate in certificate chain"
+    - "self signed certificate in certificate chain"
+    - "depth_zero_self_signed_cert"
+    - "unable to find valid certification path"
+    - "untrustedroot"
+    - "unknownissuer"
   cause: CertificateUntrusted
   reason: It does not trust the issuer of the certificate of a server.
   advice: Add the certificate of the issuer to those that the container trusts.
@@ -72,6 +97,11 @@
     - "curl: (60) SSL certificate problem: unable to get local issuer certificate"
     - "Error: unable to verify the first certificate"
     - "Error: self-signed certificate in certificate chain"
+    - "Error: self signed certificate in certificate chain"
+    - "code: 'DEPTH_ZERO_SELF_SIGNED_CERT'"
+    - "SunCertPathBuilderException: unable to find valid certification path to requested target"
+    - "The remote certificate is invalid because of errors in the certificate chain: UntrustedRoot"
+    - "invalid peer certificate: UnknownIssuer"
 
 - id: api-request-forbidden
   any: ['forbidden: user "system:serviceaccount:', 'forbidden: user \"system:serviceaccount:']
@@ -81,13 +111,8 @@
     - 'pods is forbidden: User "system:serviceaccount:shop:web" cannot list resource "pods" in API group "" in the namespace "shop"'
     - 'err="pods is forbidden: User \"system:serviceaccount:shop:web\" cannot list resource \"pods\" in API group \"\" at the cluster scope"'
 
-- id: cloud-role-missing
-  any:
-    - "assumerolewithwebidentity"
-    - "nocredentialproviders"
-    - "unable to locate credentials"
-    - "could not find default credentials"
-    - "aadsts70021*"
+- id: cloud-role-distrusts
+  any: ["assumerolewithwebidentity", "aadsts70021*"]
   advice: >-
     Check the cloud role of the service account, and that the role trusts this namespace and
     account.
@@ -96,10 +121,80 @@
       Verifique a função de nuvem da conta de serviço e se ela confia neste namespace e nesta conta.
   matches:
     - An error occurred (AccessDenied) when calling the AssumeRoleWithWebIdentity operation
+    - "AADSTS700213: No matching federated identity record found for presented assertion subject"
+
+- id: aws-identity-missing
+  any:
+    - "nocredentialproviders"
+    - "unable to locate credentials"
+    - "credentialsprovidererror"
+    - "missing credentials in config"
+    - "unable to load credentials from any"
+    - "unable to load aws credentials"
+    - "missingcredentialserror"
+    - "unable to get iam security credentials"
+    - "credentials from the instance profile"
+  adviser: awsIdentity
+  advice: >-
+    It finds no credentials for the cloud. Bind its service account to a cloud role, and check that
+    the pod runs as this account.
+  pt-BR:
+    advice: >-
+      Ele não encontra credenciais para a nuvem. Vincule sua conta de serviço a uma função de nuvem
+      e verifique se o pod usa essa conta.
+  matches:
     - "NoCredentialProviders: no valid providers in chain. Deprecated."
     - "botocore.exceptions.NoCredentialsError: Unable to locate credentials"
+    - "CredentialsProviderError: Could not load credentials from any providers"
+    - "CredentialsError: Missing credentials in config"
+    - "SdkClientException: Unable to load credentials from any of the providers in the chain"
+    - "SdkClientException: Unable to load AWS credentials from any provider in the chain"
+    - "Aws::Errors::MissingCredentialsError: unable to sign request without credentials set"
+    - "AmazonServiceException: Unable to get IAM security credentials from EC2 Instance Metadata Service."
+    - "CredentialsException: Error retrieving credentials from the instance profile metadata service."
+
+- id: azure-identity-missing
+  any:
+    - "defaultazurecredential"
+    - "workloadidentitycredential"
+    - "managedidentitycredential"
+    - "azure_federated_token_file"
+    - "no client id specified"
+  unless: ["succeeded", "acquired a token"]
+  adviser: azureIdentity
+  advice: >-
+    It finds no credentials for the cloud. Bind its service account to a cloud role, and check that
+    the pod runs as this account.
+  pt-BR:
+    advice: >-
+      Ele não encontra credenciais para a nuvem. Vincule sua conta de serviço a uma função de nuvem
+      e verifique se o pod usa essa conta.
+  matches:
+    - "DefaultAzureCredential failed to retrieve a token from the included credentials."
+    - "WorkloadIdentityCredential authentication unavailable. The workload options are not fully configured."
+    - "ManagedIdentityCredential authentication failed: Identity not found"
+    - "no token file specified. Check pod configuration or set AZURE_FEDERATED_TOKEN_FILE"
+    - "no client ID specified. Check pod configuration or set ClientID in the options"
+
+- id: google-identity-missing
+  any:
+    - "could not find default credentials"
+    - "defaultcredentialserror"
+    - "could not load the default credentials"
+    - "application default credentials are not available"
+  adviser: googleIdentity
+  advice: >-
+    It finds no credentials for the cloud. Bind its service account to a cloud role, and check that
+    the pod runs as this account.
+  pt-BR:
+    advice: >-
+      Ele não encontra credenciais para a nuvem. Vincule sua conta de serviço a uma função de nuvem
+      e verifique se o pod usa essa conta.
+  matches:
     - "google: could not find default credentials."
-    - "AADSTS700213: No matching federated identity record found for presented assertion subject"
+    - "google.auth.exceptions.DefaultCredentialsError: Your default credentials were not found."
+    - "Error: Could not load the default credentials."
+    - "java.io.IOException: The Application Default Credentials are not available."
 
 - id: vault-not-initialized
   any:
@@ -175,6 +270,7 @@
   advice: >-
     The pod gets no answer from the metadata service. Give it a cloud role and its region, or raise
     the hop limit of IMDSv2 on the node to 2.
+  adviser: awsIdentity
   pt-BR:
     advice: >-
       O pod não recebe resposta do serviço de metadados. Forneça a ele uma função de nuvem e a
@@ -190,7 +286,6 @@
     - "iam.serviceaccounts.getaccesstoken"
     - "googleapi: error 403"
     - "authorizationpermissionmismatch"
-    - "defaultazurecredential"
   advice: >-
     The pod lacks a cloud identity with this right. Bind its service account with Workload Identity,
     and grant the IAM role.
@@ -203,7 +298,6 @@
     - Permission 'iam.serviceAccounts.getAccessToken' denied on resource (or it may not exist).
     - "googleapi: Error 403: Caller does not have storage.objects.get access, forbidden"
     - "RESPONSE 403: ERROR CODE: AuthorizationPermissionMismatch"
-    - DefaultAzureCredential failed to retrieve a token from the included credentials.
 
 - id: credential-expired
   any: ["aadsts7000222", "expiredtoken", "token has expired", "token is expired"]
@@ -277,6 +371,34 @@
     - 'nginx: [emerg] SSL_CTX_use_PrivateKey("/etc/tls/tls.key") failed (SSL: x509 certificate routines::key values mismatch)'
     - "tls: private key does not match public key"
 
+- id: certificate-missing
+  any: ["certificate*", ".crt", ".pem", "tls.key", "keystore", "truststore"]
+  with:
+    - "no such file"
+    - "enoent"
+    - "filenotfound"
+    - "nosuchfile"
+    - "file is missing"
+    - "certificate not found"
+  unless: ["serviceaccount/"]
+  adviser: mount
+  advice: >-
+    A certificate or its key is missing. Mount its Secret at the path in the configuration, and
+    check that the certificate has been issued.
+  pt-BR:
+    advice: >-
+      Falta um certificado ou sua chave. Monte o Secret dele no caminho da configuração e verifique
+      se o certificado foi emitido.
+  matches:
+    - 'nginx: [emerg] cannot load certificate "/etc/tls/tls.crt": BIO_new_file() failed (No such file or directory)'
+    - "open /etc/tls/tls.crt: no such file or directory"
+    - "Error: ENOENT, open '/etc/tls/key.pem'"
+    - "FileNotFoundError: /etc/tls/tls.key"
+    - "java.io.FileNotFoundException: /etc/tls/keystore.p12"
+    - "java.nio.file.NoSuchFileException: /etc/tls/truststore.jks"
+    - "ERROR the certificate file is missing"
+    - "ERROR TLS certificate not found"
+
 - id: ssh-host-key-unknown
   any: ["host key verification failed", "knownhosts: key"]
   advice: Git does not trust the SSH server. Add its present host key to known_hosts.
@@ -305,32 +427,3 @@
     - Permissions 0644 for '/etc/ssh-key/id_ed25519' are too open.
     - 'FATAL:  private key file "/etc/tls/tls.key" has group or world access'
     - 'Exiting: error loading config file: config file ("filebeat.yml") can only be writable by the owner'
-
-- id: credentials-refused
-  any:
-    - "unauthorized"
-    - "unauthenticated"
-    - "invalid api key"
-    - "invalid token"
-    - "bad credentials"
-    - "invalid_client"
-    - "authentication failed"
-  unless: ["unauthorizedaccessexception"]
-  kind: general
-  advice: >-
-    A server refuses the credentials. Renew or correct the token, key or password in its Secret, and
-    restart the pods.
-  pt-BR:
-    advice: >-
-      Um servidor recusa as credenciais. Renove ou corrija o token, a chave ou a senha no Secret e
-      reinicie os pods.
-  matches:
-    - "ERROR request failed: 401 Unauthorized"
-    - "rpc error: code = Unauthenticated desc = no token"
-    - ERROR Invalid API key provided
-    - "ERROR the server responded: invalid token"
-    - "ERROR GET https://api.github.com/user: 401 Bad credentials"
-    - 'oauth2: "invalid_client" "Client not found"'
-    - "fatal: Authentication failed for 'https://git.example.com/shop.git/'"
-  misses:
-    - "System.UnauthorizedAccessException: Access to the path is denied."

@@ -5,6 +5,7 @@
 
 pub(crate) mod certainty;
 mod history;
+mod inert;
 mod intent;
 mod limits;
 mod nearby;

@@ -1,9 +1,12 @@
 //! The kinds of errors, each with the settings that can cause it.
 
-use crate::model::{
-    Cause, Change, Symptom,
-    settings::{Setting, words},
-    text::has_any,
+use crate::{
+    logs::{built_in::connection_fault, pattern::ConnectionFault},
+    model::{
+        Cause, Change, Symptom,
+        settings::{Setting, words},
+        text::has_any,
+    },
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +31,7 @@ const LOAD: &str = "batch buffer cache client concurren conn count delay instanc
 const ADDRESS: &str = "addr backend bind broker dsn endpoint host listen port server upstream uri url";
 
 /// Each topic has the words of its errors, and the starts of words in the names of its settings.
-/// The first one that matches counts.
+/// The first one that matches counts. The errors of connections are in `connections.yaml`.
 const TOPICS: &[(Topic, &str, &str)] = &[
     (
         Topic::Code,
@@ -54,21 +57,11 @@ const TOPICS: &[(Topic, &str, &str)] = &[
          slots|full|out of memory|oom|no space|slow consumer|overloaded|throttled|too large|too big",
         LOAD,
     ),
-    (
-        Topic::Address,
-        "connection refused|econnrefused|no such host|no route|unreachable|ehostunreach|not resolve|name resolution|\
-         service not known|enotfound|unknown host|no server available|no live upstreams|bind",
-        ADDRESS,
-    ),
-    (
-        Topic::Delay,
-        "timeout|timed out|etimedout|deadline|locked|deadlock|lock wait|busy|backlog|lag",
-        LOAD,
-    ),
+    (Topic::Address, "bind", ADDRESS),
+    (Topic::Delay, "locked|deadlock|lock wait|busy|backlog|lag", LOAD),
     (
         Topic::LostConnection,
-        "broken pipe|epipe|connection reset|econnreset|closed|not connected|gone away|eof|connection lost|\
-         lost connection|stale|not open|no connection",
+        "closed|eof|stale|not open",
         "conn idle keep lifetime timeout",
     ),
     (
@@ -89,7 +82,7 @@ impl Topic {
             Cause::DatabaseConnectionsExhausted | Cause::DiskFull | Cause::OutOfMemory | Cause::CPUOverload => {
                 return Some(Self::Capacity);
             }
-            Cause::SlowResponses => Some(Self::Delay),
+            Cause::SlowResponses | Cause::TrafficOverload => Some(Self::Delay),
             Cause::DatabaseUnreachable | Cause::DNSResolutionFailed | Cause::ServiceAddressWrong => Some(Self::Address),
             _ => None,
         };
@@ -100,8 +93,26 @@ impl Topic {
     pub(crate) fn of_line(line: &str) -> Option<Self> {
         // Python's HTTP client names its pool in each error.
         let words = words(&line.replace("ConnectionPool(", " "));
-        let (topic, ..) = TOPICS.iter().find(|(_, errors, _)| has_any(&words, errors))?;
+        let of_fault = connection_fault(line).and_then(Self::of_fault);
+        let (topic, ..) = TOPICS
+            .iter()
+            .find(|(topic, errors, _)| of_fault == Some(*topic) || has_any(&words, errors))?;
         Some(*topic)
+    }
+
+    fn of_fault(fault: ConnectionFault) -> Option<Self> {
+        match fault {
+            ConnectionFault::UnansweredLookup
+            | ConnectionFault::Refused
+            | ConnectionFault::Unreachable
+            | ConnectionFault::Unresolved
+            | ConnectionFault::Failed => Some(Self::Address),
+            ConnectionFault::ConnectTimeout | ConnectionFault::ResponseTimeout | ConnectionFault::Timeout => {
+                Some(Self::Delay)
+            }
+            ConnectionFault::Lost => Some(Self::LostConnection),
+            ConnectionFault::Unavailable | ConnectionFault::Unspecified => None,
+        }
     }
 
     /// Returns whether another user of the same server can cause such an error.

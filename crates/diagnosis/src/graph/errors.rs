@@ -5,7 +5,11 @@ use std::net::Ipv4Addr;
 use super::{Relation, hosts, named_hosts::resolve};
 use crate::{
     facts::{Index, Workload},
-    logs::{built_in::names_cause, sampled::error_text, servers},
+    logs::{
+        built_in::{cause, connection_fault},
+        sampled::error_text,
+        servers,
+    },
     model::{Basis, Cause, Depth, Infrastructure, ResourceRef, Symptom},
 };
 
@@ -67,18 +71,7 @@ pub(crate) fn points_elsewhere(symptom: &Symptom) -> bool {
 }
 
 fn is_about_connection(line: &str) -> bool {
-    const WORDS: &[&str] = &[
-        "connect",
-        "econn",
-        "timedout",
-        "timeout",
-        "unreach",
-        "unavailable",
-        "upstream",
-        "gateway",
-    ];
-    let lower = line.to_lowercase();
-    names_cause(line) || WORDS.iter().any(|word| lower.contains(word))
+    cause(line).is_some() || connection_fault(line).is_some()
 }
 
 pub(crate) fn logged_line(symptom: &Symptom) -> Option<&str> {

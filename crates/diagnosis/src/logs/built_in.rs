@@ -5,21 +5,22 @@ use std::sync::LazyLock;
 use aho_corasick::AhoCorasickKind;
 
 use super::{
-    matcher::Matcher,
+    matcher::{self, Matcher},
     messages,
-    pattern::{Kind, Pattern},
+    pattern::{ConnectionFault, Kind, Pattern},
     pattern_file,
 };
 use crate::model::Cause;
 
 /// Among patterns of the same kind, the first match wins.
-const FILES: [(&str, &str); 7] = [
+const FILES: [(&str, &str); 8] = [
     ("network", include_str!("../../log-patterns/network.yaml")),
     ("databases", include_str!("../../log-patterns/databases.yaml")),
     ("state", include_str!("../../log-patterns/state.yaml")),
     ("security", include_str!("../../log-patterns/security.yaml")),
     ("runtime", include_str!("../../log-patterns/runtime.yaml")),
     ("kubernetes", include_str!("../../log-patterns/kubernetes.yaml")),
+    ("classes", include_str!("../../log-patterns/classes.yaml")),
     ("connections", include_str!("../../log-patterns/connections.yaml")),
 ];
 
@@ -28,6 +29,13 @@ pub(crate) static BUILT_IN: LazyLock<Matcher> = LazyLock::new(|| {
         pattern_file::read(yaml, |_| Ok(())).unwrap_or_else(|error| panic!("{name}.yaml: {error}"))
     });
     let mut patterns: Vec<Pattern> = entries.map(|entry| entry.pattern).collect();
+    let unanswered = patterns
+        .iter()
+        .filter(|pattern| pattern.fault.is_some_and(ConnectionFault::is_unanswered));
+    let connection_errors: Vec<String> = unanswered.flat_map(|pattern| pattern.any.clone()).collect();
+    for pattern in patterns.iter_mut().filter(|pattern| pattern.any_connection_error) {
+        pattern.any.clone_from(&connection_errors);
+    }
     patterns.sort_by_key(|pattern| (pattern.cause.is_none(), pattern.kind));
     Matcher::new(patterns, Some(AhoCorasickKind::DFA)).expect("the phrases are few and short")
 });
@@ -67,8 +75,22 @@ pub(crate) fn known(line: &str) -> Option<&'static Pattern> {
     find(line, &[Kind::State, Kind::Proxy, Kind::Specific])
 }
 
-/// Returns the advice for an error in a message that need not come from a container.
+/// Returns the advice for the class of an error in a log, a condition or an event of any object.
 pub(crate) fn remedy(message: &str) -> Option<&'static str> {
+    let matching = BUILT_IN.find(message, &[]);
+    // The advice for most causes is about the container that has logged the line.
+    let fits = |pattern: &&Pattern| {
+        let is_of_certificate = matches!(
+            pattern.cause,
+            Some(Cause::CertificateExpired | Cause::CertificateUntrusted)
+        );
+        (pattern.cause.is_none() || is_of_certificate) && !pattern.advice.is_empty()
+    };
+    Some(&matching.into_iter().find(fits)?.advice)
+}
+
+/// Like [`remedy`], but without the classes whose words also occur in other messages.
+pub(crate) fn specific_remedy(message: &str) -> Option<&'static str> {
     Some(&find(message, &[Kind::Proxy, Kind::Specific])?.advice)
 }
 
@@ -76,8 +98,14 @@ pub(crate) fn cause(line: &str) -> Option<Cause> {
     BUILT_IN.find(line, &[]).first()?.cause
 }
 
+/// Returns the way in which a connection or a lookup fails, according to a line.
+pub(crate) fn connection_fault(line: &str) -> Option<ConnectionFault> {
+    matcher::fault(&BUILT_IN.find(line, &[]))
+}
+
+/// Returns whether a line says that a connection is refused or gets no answer.
 pub(crate) fn is_connection_error(line: &str) -> bool {
-    find(line, &[Kind::Connection]).is_some()
+    connection_fault(line).is_some_and(ConnectionFault::is_unanswered)
 }
 
 pub(crate) fn is_known(line: &str) -> bool {

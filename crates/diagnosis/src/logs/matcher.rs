@@ -6,7 +6,7 @@ use aho_corasick::{AhoCorasick, AhoCorasickKind, BuildError};
 
 use super::{
     lines::{is_echo_of_options, split_time},
-    pattern::Pattern,
+    pattern::{ConnectionFault, Pattern},
 };
 
 #[derive(Debug)]
@@ -88,8 +88,18 @@ impl Matcher {
             let has_phrases = (pattern.with.is_empty() || has(List::With)) && !has(List::Unless);
             (has_phrases && pattern.meets_condition(line, volume_paths)).then_some(pattern)
         });
-        matching.collect()
+        let mut matching: Vec<&Pattern> = matching.collect();
+        // Copied phrases lack the `with` and `unless` of their own patterns.
+        if !fault(&matching).is_some_and(ConnectionFault::is_unanswered) {
+            matching.retain(|pattern| !pattern.any_connection_error);
+        }
+        matching
     }
+}
+
+/// Returns the fault that counts among the patterns of one line.
+pub(super) fn fault(matching: &[&Pattern]) -> Option<ConnectionFault> {
+    matching.iter().filter_map(|pattern| pattern.fault).min()
 }
 
 /// Returns a phrase without the marks at its ends.

@@ -14,6 +14,9 @@ pub(crate) struct Pattern {
     pub id: String,
     /// A line needs one of these phrases.
     pub any: Vec<String>,
+    /// True if `any` is filled with the phrases of the faults for which a connection is not made or
+    /// gets no answer.
+    pub any_connection_error: bool,
     /// Unless the list is empty, a line also needs one of these phrases.
     pub with: Vec<String>,
     pub unless: Vec<String>,
@@ -24,6 +27,7 @@ pub(crate) struct Pattern {
     /// For a message: the variant of the enum that its rule tells apart.
     pub class: serde_json::Value,
     pub kind: Kind,
+    pub fault: Option<ConnectionFault>,
     /// True if applications repeat the message at any level while they cannot start.
     pub waits: bool,
     pub blames: Blame,
@@ -69,10 +73,56 @@ pub(crate) enum Kind {
     Proxy,
     #[default]
     Specific,
-    /// A connection fails. The objects behind its address give the advice.
-    Connection,
     /// Many programs use these words. They do not make a line the deciding one.
     General,
+    /// A connection fails. The objects behind its address give better advice than the pattern.
+    Connection,
+}
+
+/// The way in which a connection fails. If a line names several, the first one counts.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum ConnectionFault {
+    /// The DNS server reports a failure of its own.
+    UnansweredLookup,
+    Refused,
+    /// The network has no route to the address.
+    Unreachable,
+    ConnectTimeout,
+    /// The server takes longer than the client waits.
+    ResponseTimeout,
+    /// The DNS does not know the name.
+    Unresolved,
+    /// A timeout that need not be that of a connection.
+    Timeout,
+    /// A connection has ended while it was in use.
+    Lost,
+    /// The server or a proxy before it gives no proper response.
+    Unavailable,
+    /// No connection is made, and the line does not tell why.
+    Failed,
+    /// The line only mentions a connection.
+    Unspecified,
+}
+
+impl ConnectionFault {
+    /// Returns whether a request to an address is refused or gets no answer.
+    pub(crate) fn is_unanswered(self) -> bool {
+        matches!(
+            self,
+            Self::Refused | Self::Unreachable | Self::ConnectTimeout | Self::ResponseTimeout
+        )
+    }
+
+    /// Returns whether the packets of a client do not arrive at the server.
+    pub(crate) fn is_of_network(self) -> bool {
+        matches!(self, Self::Unreachable | Self::ConnectTimeout)
+    }
+
+    /// Returns whether a server that hangs or has ended can be the reason.
+    pub(crate) fn is_of_silent_server(self) -> bool {
+        self.is_unanswered() || matches!(self, Self::Timeout | Self::Lost | Self::Unavailable)
+    }
 }
 
 /// The workload that has to be repaired.
@@ -100,8 +150,11 @@ pub(crate) enum Tool {
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Adviser {
     Architecture,
+    AwsIdentity,
+    AzureIdentity,
     Database,
     Disk,
+    GoogleIdentity,
     Gpu,
     Heap,
     Iptables,
@@ -109,6 +162,7 @@ pub(crate) enum Adviser {
     Login,
     Lookup,
     Memory,
+    Mount,
     NewerImage,
     Path,
     Port,

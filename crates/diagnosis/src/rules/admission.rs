@@ -1,6 +1,7 @@
 //! Pods that the API server refuses to create.
 
 mod accounts;
+mod host_access;
 mod resources;
 
 use foldhash::HashMap;
@@ -189,6 +190,7 @@ pub(crate) fn explain(index: &Index<'_>, workload: &Workload<'_>, message: &str)
             correct_refusal(resource, message),
         ),
     };
+    let fix = host_access::keep(index, workload, message).unwrap_or(fix);
     let detail = phrase!("{detail} {}", workload.replicas());
     Some(Symptom::new(cause, resource.clone(), workload.severity(), detail).fix(fix))
 }

@@ -15,7 +15,7 @@ use crate::{
         service::{is_headless, offered_ports, target_in},
     },
     graph::{claims, hosts},
-    logs::servers::unresolved_name,
+    logs::{built_in::connection_fault, pattern::ConnectionFault, servers::unresolved_name},
     model::{Cause, Fix, ResourceRef, Severity, Symptom, text::contains_any},
 };
 
@@ -32,16 +32,6 @@ const PORT: i32 = 53;
 /// Ports of DNS pods that do not run as root.
 const UNPRIVILEGED_PORTS: [i32; 3] = [5353, 1053, 8053];
 
-/// Errors of clients that get no answer from their DNS server.
-const NO_ANSWER: &[&str] = &[
-    "i/o timeout",
-    "server misbehaving",
-    "servfail",
-    "connection refused",
-    "temporary failure in name resolution",
-    "eai_again",
-    "timed out",
-];
 /// Number of failing workloads that points to the cluster DNS. One workload alone can be blocked by
 /// a network policy.
 const MIN_WORKLOADS: usize = 2;
@@ -197,6 +187,5 @@ pub(crate) fn gets_no_answer(index: &Index<'_>, symptom: &Symptom) -> bool {
 
 /// Returns whether the error of a lookup blames the DNS server, and not the name.
 pub(crate) fn is_unanswered(error: &str) -> bool {
-    let lower = error.to_lowercase();
-    NO_ANSWER.iter().any(|text| lower.contains(text))
+    connection_fault(error).is_some_and(|fault| fault == ConnectionFault::UnansweredLookup || fault.is_unanswered())
 }

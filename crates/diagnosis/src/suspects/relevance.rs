@@ -2,6 +2,7 @@
 
 use jiff::SignedDuration;
 
+use super::inert::is_inert;
 use crate::{
     changes::{
         Fit,
@@ -79,7 +80,7 @@ pub(super) fn relevance(symptom: &Symptom, change: &Change) -> Fit {
     let is_noticed = || change.field == DATA || (names.contains(".template.spec.") && !touches(PLACEMENT));
     if touches(dependencies.direct) {
         Fit::Direct
-    } else if !(touches(dependencies.possible) || (is_general(symptom) && is_noticed())) {
+    } else if is_inert(symptom, change) || !(touches(dependencies.possible) || (is_general(symptom) && is_noticed())) {
         Fit::Unrelated
     } else if is_in_evidence(symptom, change) || is_setting_named(symptom, change) {
         Fit::Direct
@@ -107,9 +108,9 @@ pub(super) fn is_harmless(symptom: &Symptom, change: &Change) -> bool {
     let is_exit = matches!(symptom.cause, Cause::ApplicationCrash | Cause::InitContainerFailed);
     // More lines fill a disk, and cost time.
     let can_be_of_log = symptom.cause == Cause::DiskFull || symptom.cause.info().lacks == Lack::Limit;
-    has_error
-        && ((is_exit && change.field.touches(OUTSIDE_OF_PROCESS))
-            || (is_cosmetic(change) && !can_be_of_log && !symptom.mentions("level")))
+    let is_only_cosmetic = is_cosmetic(change) && !can_be_of_log && !symptom.mentions("level");
+    is_inert(symptom, change)
+        || (has_error && ((is_exit && change.field.touches(OUTSIDE_OF_PROCESS)) || is_only_cosmetic))
 }
 
 /// Lowers a fit that rests on time alone, if the settings have worked and the error is

@@ -1,5 +1,6 @@
 //! Divides the changes of an object into the parts to set back, smallest first.
 
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_fields::{FieldPath, Step};
 
 use super::relevance::{can_explain, relevance};
@@ -20,6 +21,15 @@ const COUPLED: &[&[&str]] = &[
     &["readinessProbe"],
     &["startupProbe"],
 ];
+
+/// Texts up to this length also occur by chance inside of times and addresses.
+const MAX_SHORT_LENGTH: usize = 5;
+/// Short values that are also ordinary words of a log.
+const COMMON_VALUES: &[&str] = &[
+    "all", "debug", "error", "false", "fatal", "http", "https", "info", "json", "no", "none", "null", "off", "on",
+    "tcp", "text", "trace", "true", "udp", "warn", "yes",
+];
+const MAX_NAMED_EDITS: usize = 8;
 
 /// Returns the parts of the changes of a pod template: the blamed fields, those about the error,
 /// all that can explain it, and everything. The change that fits best comes first in each part.
@@ -53,17 +63,69 @@ pub(super) fn of_template<'c>(symptom: &Symptom, changes: &'c [Change]) -> Vec<V
     ])
 }
 
-/// Returns the parts of the changes of another object: those that the evidence names, then all.
+/// Returns the parts of the changes of another object: those that the evidence names, or else those
+/// about its error, and then all.
 pub(super) fn of_object<'c>(symptom: &Symptom, changes: &'c [Change]) -> Vec<Vec<&'c Change>> {
-    let named = changes.iter().filter(|change| is_named(symptom, change));
-    distinct([named.collect(), changes.iter().collect()])
+    let mut blamed: Vec<_> = changes.iter().filter(|change| is_named(symptom, change)).collect();
+    if blamed.is_empty()
+        && let Some(topic) = Topic::of(symptom)
+    {
+        blamed.extend(changes.iter().filter(|change| topic.concerns(change)));
+    }
+    distinct([blamed, changes.iter().collect()])
 }
 
 /// Returns whether the evidence has the key or the new value of a change.
 pub(super) fn is_named(symptom: &Symptom, change: &Change) -> bool {
     let key = change.field.steps().last().map(Step::text);
     let mut words = key.into_iter().chain(change.to.as_deref());
-    words.any(|word| word.len() > "false".len() && symptom.mentions(word)) || is_setting_named(symptom, change)
+    words.any(|word| word.len() > MAX_SHORT_LENGTH && symptom.mentions(word))
+        || change
+            .to
+            .as_deref()
+            .is_some_and(|value| is_short_value_logged(symptom, value))
+        || is_setting_named(symptom, change)
+}
+
+/// Returns whether a log has a short value as a word, a host or a port. A part of a time or of an IP
+/// address does not count.
+fn is_short_value_logged(symptom: &Symptom, value: &str) -> bool {
+    if !(2..=MAX_SHORT_LENGTH).contains(&value.len()) || COMMON_VALUES.contains(&value.to_lowercase().as_str()) {
+        return false;
+    }
+    let is_number = value.starts_with(|c: char| c.is_ascii_digit());
+    let is_value = |word: &str| {
+        let (host, port) = word.split_once(':').unwrap_or((word, ""));
+        let is_host = !is_number && host.split('.').next() == Some(value);
+        let is_port = port == value && host.contains(|c: char| !c.is_ascii_digit());
+        word == value || is_host || is_port
+    };
+    let lines = symptom.evidence.iter().filter(|fact| fact.is_from_log());
+    let mut words = lines.flat_map(|fact| fact.text.split(|c: char| !c.is_alphanumeric() && !"-_.:/".contains(c)));
+    words.any(|word| {
+        // The parts of a date are no values, but those of a URL are.
+        let parts = if word.contains("://") { usize::MAX } else { 1 };
+        word.splitn(parts, '/')
+            .any(|part| is_value(part.trim_matches(['.', ':'])))
+    })
+}
+
+/// Names each edit, so that nobody undoes one without knowing.
+fn subjects(changes: &[&Change]) -> Phrase {
+    let mut subjects = Vec::new();
+    for subject in changes.iter().map(|change| change.subject()) {
+        if !subjects.contains(&subject) {
+            subjects.push(subject);
+        }
+    }
+    let others = subjects.len().saturating_sub(MAX_NAMED_EDITS);
+    subjects.truncate(MAX_NAMED_EDITS);
+    let named = Phrase::join(subjects, " and the ");
+    if others == 0 {
+        named
+    } else {
+        phrase!("{named} and {others} more")
+    }
 }
 
 /// Returns the remedy that sets changes of one object back. None if an earlier value is unknown.
@@ -76,7 +138,7 @@ pub(super) fn revert(changes: &[&Change], restarts: Vec<ResourceRef>) -> Option<
     Some(Remedy::Revert {
         resource: first.resource.clone(),
         fields,
-        subject: first.subject(),
+        subject: subjects(changes),
         restarts,
     })
 }

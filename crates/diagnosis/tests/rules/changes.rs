@@ -7,6 +7,7 @@ mod objects;
 mod restraint;
 mod revisions;
 mod weights;
+mod undone;
 mod workload;
 
 use opsdeck_diagnosis::{Cluster, Finding};

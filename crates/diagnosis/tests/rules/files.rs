@@ -32,7 +32,7 @@ fn path_is_compared_with_mounts() {
             "No volume is mounted at /database/a",
         ),
         ("panic: open /var/log/a: permission denied", "user that owns the path"),
-        ("ERROR route /cart not found", "Correct the error"),
+        ("ERROR route /cart not found", "Look up the quoted error"),
     ] {
         assert_says(&findings(&yaml, &[line])[0], &[advice]);
     }

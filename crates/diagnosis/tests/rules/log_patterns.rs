@@ -103,7 +103,11 @@ fn samples_get_translated_advice() {
         }
         let has_advice = entry["advice"].is_string() || entry["adviser"].is_string();
         assert!(has_advice || entry["kind"] == "connection", "{entry}");
-        let finding = crash(&container, "", texts(&entry["matches"]).next().unwrap());
+        // The words of a class do not make a line an error.
+        let is_class = entry["kind"] == "general" || entry["kind"] == "connection";
+        let level = if is_class { "ERROR " } else { "" };
+        let sample = texts(&entry["matches"]).next().unwrap();
+        let finding = crash(&container, "", &format!("{level}{sample}"));
         let cause = entry["cause"].as_str().unwrap_or("ApplicationCrash");
         assert_eq!(finding.cause.name(), cause, "{entry}");
         if let Some(advice) = entry["advice"].as_str().filter(|_| entry["adviser"].is_null()) {
@@ -115,19 +119,13 @@ fn samples_get_translated_advice() {
 #[test]
 fn service_bus_is_no_memory_fault() {
     let finding = crash("{name: app}", "", "Azure Service Bus error: the queue was not found");
-    assert_eq!(
-        finding.fix.unwrap().text,
-        "Correct the error that the container reports."
-    );
+    assert_says(&finding, &["The queue, topic, bucket or index"]);
 }
 
 #[test]
 fn own_rate_limiter_is_no_quota() {
     let finding = crash("{name: app}", "", "panic: rate limiter: burst must be positive");
-    assert_eq!(
-        finding.fix.unwrap().text,
-        "Correct the error that the container reports."
-    );
+    assert_says(&finding, &["Look up the quoted error"]);
 }
 
 #[test]

@@ -5,13 +5,14 @@ use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use super::{
-    command, databases,
+    command, databases, files, identity,
     network::{self, Advice},
     rights, sidecars, state, variables,
 };
 use crate::{
     facts::{
         PodContext,
+        identity::Cloud,
         metadata::label,
         pod::{ContainerView, is_ready, node_name},
     },
@@ -59,15 +60,26 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, pa
     }
     let reason = || Phrase::from(&pattern.reason);
     let written_or = |specific: Option<Phrase>| fix(specific.unwrap_or_else(|| Phrase::from(&pattern.advice)));
+    let with_fact = |advice: Option<Advice>| match advice {
+        Some((fact, fix)) => Fix {
+            text: phrase!("{fact} {}", fix.text),
+            ..fix
+        },
+        None => written_or(None),
+    };
+    let of_identity = |cloud| (reason(), with_fact(identity::explain(pod, container, cloud)));
     let (reason, fix) = match pattern.adviser {
         None => (reason(), written_or(None)),
         Some(Adviser::Architecture) => wrong_architecture(pod),
+        Some(Adviser::AwsIdentity) => of_identity(Cloud::Aws),
+        Some(Adviser::AzureIdentity) => of_identity(Cloud::Azure),
         Some(Adviser::Database) => {
             let specific = network::connection(pod, container, line);
             let specific = specific.or_else(|| network::ready_database(pod, container, line));
             fitted(&pattern.reason, specific, written_or(None))
         }
         Some(Adviser::Disk) => (reason(), free_disk(pod, container)),
+        Some(Adviser::GoogleIdentity) => of_identity(Cloud::Google),
         Some(Adviser::Gpu) => (reason(), written_or(install_driver(pod, container))),
         Some(Adviser::Heap) => (reason(), edit_workload(pod, runtime::enlarge_heap(container))),
         Some(Adviser::Iptables) => (reason(), written_or(load_modules(pod, container))),
@@ -78,6 +90,13 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, pa
         }
         Some(Adviser::Lookup) => failed_lookup(pod, line),
         Some(Adviser::Memory) => (reason(), runtime::raise_memory_limit(pod, container)),
+        Some(Adviser::Mount) => {
+            let fact = files::explain(pod, container, line).map(|(fact, _)| fact);
+            (
+                reason(),
+                with_fact(fact.map(|fact| (fact, edit_workload(pod, &pattern.advice)))),
+            )
+        }
         Some(Adviser::NewerImage) => (reason(), written_or(state::run_newer_image(pod, container))),
         Some(Adviser::Path) => forbidden_path(pod, line).unwrap_or_else(|| (reason(), written_or(None))),
         Some(Adviser::Port) => {
@@ -86,7 +105,10 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, pa
         }
         Some(Adviser::ReadOnlyVolume) => (reason(), make_writable(pod, container, line)),
         Some(Adviser::Rights) => rights::grant_access(pod, line),
-        Some(Adviser::Token) => (reason(), written_or(None).remedies(mount_token(pod))),
+        Some(Adviser::Token) => (
+            reason(),
+            with_fact(identity::withheld_token(pod)).remedies(mount_token(pod)),
+        ),
         Some(Adviser::Variable) => variables::add_missing(pod, container, line),
         Some(Adviser::VolumeOwner) => (reason(), allow_volume(pod, container, line)),
     };

@@ -9,7 +9,7 @@ use super::{advice::template, network::Advice};
 use crate::{
     facts::{PodContext, pod::ContainerView},
     model::text::contains_any,
-    rules::explanation::edit_workload,
+    rules::{explanation::edit_workload, services::containers},
 };
 
 /// Texts of errors in lower case.
@@ -28,6 +28,9 @@ pub(super) fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, e
     let (path, lower) = (named_path(line)?, line.to_lowercase());
     let is_missing = contains_any(&lower, MISSING);
     let Some(mount) = mount_of(spec, path) else {
+        if is_missing && let Some(advice) = forgotten_mount(pod, path) {
+            return Some(advice);
+        }
         let context = spec.security_context.as_ref();
         let is_read_only = context.is_some_and(|context| context.read_only_root_filesystem == Some(true));
         let text = if is_read_only && contains_any(&lower, NOT_WRITABLE) {
@@ -41,6 +44,35 @@ pub(super) fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, e
     };
     let flaw = lower.contains("is a directory").then_some(Flaw::IsDirectory);
     explain_mount(pod, mount, flaw.or(is_missing.then_some(Flaw::Missing))?)
+}
+
+/// Explains a missing file by a volume that only another container mounts there, or that none does.
+fn forgotten_mount(pod: &PodContext<'_, '_>, path: &str) -> Option<Advice> {
+    let spec = pod.workload.template?.spec.as_ref()?;
+    let of_other = containers(spec).find_map(|other| Some((other, mount_of(other, path)?)));
+    let fact = if let Some((other, mount)) = of_other {
+        phrase!(
+            "The container {} mounts the volume {} at {}, but this one does not.",
+            other.name,
+            mount.name,
+            mount.mount_path
+        )
+    } else {
+        let mounts = || containers(spec).flat_map(|it| it.volume_mounts.iter().flatten());
+        let mut volumes = spec.volumes.iter().flatten();
+        let unused = volumes.find(|volume| mounts().all(|mount| mount.name != volume.name))?;
+        phrase!(
+            "No volume is mounted at {path}, and no container mounts the volume {}.",
+            unused.name
+        )
+    };
+    Some((
+        fact,
+        edit_workload(
+            pod,
+            "If the file is on this volume, add it to volumeMounts of the container.",
+        ),
+    ))
 }
 
 /// Explains a missing file if a volume is mounted above it.

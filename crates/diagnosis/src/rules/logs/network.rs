@@ -15,7 +15,11 @@ use crate::{
         service::{is_headless, offered_ports},
     },
     graph::hosts::{self, Host},
-    logs::servers::{self, unresolved_name},
+    logs::{
+        built_in::connection_fault,
+        pattern::ConnectionFault,
+        servers::{self, unresolved_name},
+    },
     model::{
         Fix, Remedy, ResourceRef, Symptom,
         text::{between, contains_any},
@@ -245,9 +249,9 @@ fn ready_service(
     let mut policies = pod.index.cluster.network_policies.iter();
     let has_policies =
         policies.any(|policy| [own_namespace, namespace(&service.metadata)].contains(&namespace(&policy.metadata)));
-    let lower = line.to_lowercase();
+    let fault = connection_fault(line);
     let inspect = |text: &str| Fix::new(text).command(command(container));
-    let is_refused = lower.contains("refused");
+    let is_refused = fault == Some(ConnectionFault::Refused);
     let is_neighbor = server.resource.namespace == own_namespace && server.resource != pod.workload.resource;
     let fix = if is_refused
         && is_neighbor
@@ -259,10 +263,7 @@ fn ready_service(
     } else if has_policies {
         Fix::new("Check that the network policies of both sides allow this connection.")
             .list(own_namespace, &["networkpolicies"])
-    } else if contains_any(
-        &lower,
-        &["i/o timeout", "no route", "connect timed", "connection timed"],
-    ) {
+    } else if fault.is_some_and(ConnectionFault::is_of_network) {
         inspect("Check kube-proxy, the network plugin and the firewalls between the nodes of the two.")
     } else {
         inspect("Check the load and the log of the server, and that both sides agree on TLS.")

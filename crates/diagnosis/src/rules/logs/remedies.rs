@@ -8,11 +8,15 @@ use crate::{
     logs::{
         built_in::{self, is_connection_error},
         lines::is_usage,
-        pattern::{Condition, Kind, Pattern},
+        pattern::{Condition, ConnectionFault, Kind, Pattern},
     },
     model::Fix,
     rules::removed_apis,
 };
+
+/// The next step for an error that fits no class.
+pub(crate) const UNKNOWN_ERROR_ADVICE: &str = "Look up the quoted error in the documentation of the program, and compare what it names with the \
+    settings, files and servers that the program uses. The lines before it show what the program was doing.";
 
 /// Returns the fix for an error of a container, as far as the objects support it.
 pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, error: &str) -> Option<Fix> {
@@ -41,8 +45,12 @@ pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'
     };
     let general = built_in::find(error, &[Kind::General]);
     let of_variable = || variables::explain(pod, container, error, general.map(|pattern| &*pattern.advice));
-    let Some((fact, fix)) = advice.or_else(of_variable) else {
-        return general.map(fix);
+    let of_address = || {
+        let has_no_reason = general.is_none() && built_in::connection_fault(error) == Some(ConnectionFault::Failed);
+        has_no_reason.then(|| network::connection(pod, container, error))?
+    };
+    let Some((fact, fix)) = advice.or_else(of_address).or_else(of_variable) else {
+        return Some(Fix::new(built_in::remedy(error)?).command(command(container)));
     };
     let text = phrase!("{fact} {}", fix.text);
     Some(Fix { text, ..fix })

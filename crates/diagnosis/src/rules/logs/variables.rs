@@ -1,12 +1,13 @@
 //! Advice for errors that name a variable of the container, or quote its value.
 
 use k8s_openapi::api::core::v1::EnvVar;
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, phrase};
 
 use super::{advice::template, network::Advice};
 use crate::{
-    facts::{PodContext, pod::ContainerView},
+    facts::{PodContext, address::is_similar, pod::ContainerView},
     logs::conditions::missing,
+    model::text::join,
     rules::explanation::edit_workload,
 };
 
@@ -56,7 +57,21 @@ pub(super) fn add_missing(pod: &PodContext<'_, '_>, container: &ContainerView<'_
     }
     let variable = name.map_or("a variable".into(), |name| phrase!("the variable {name}"));
     let text = phrase!("Add {variable} to the container {}.", container.status.name);
-    (phrase!("Its environment lacks {variable}."), edit_workload(pod, text))
+    let hint = name.and_then(|name| misplaced(pod, container, name));
+    let reason = join([phrase!("Its environment lacks {variable}."), hint.unwrap_or_default()]);
+    (reason, edit_workload(pod, text))
+}
+
+/// Names a variable that is spelled nearly like a missing one, or the container that has it.
+fn misplaced(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, name: &str) -> Option<Phrase> {
+    let mut variables = template(pod, container)?.env.iter().flatten();
+    let plain = |name: &str| name.to_lowercase().replace(['_', '-', '.'], "");
+    if let Some(similar) = variables.find(|it| plain(&it.name) == plain(name) || is_similar(&it.name, name)) {
+        return Some(phrase!("{} has a similar name.", similar.name));
+    }
+    let mut all = pod.workload.containers();
+    let other = all.find(|other| other.env.iter().flatten().any(|it| it.name == name))?;
+    Some(phrase!("The container {} has it.", other.name))
 }
 
 /// Names without an underscore, such as DEBUG, are also ordinary words of a log.

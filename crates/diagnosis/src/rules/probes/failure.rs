@@ -113,6 +113,9 @@ impl Failure<'_, '_, '_> {
                 Phrase::from(scheme.unwrap_or("another protocol"))
             ),
             Mistake::MissingCommand => phrase!("The image does not contain the command of the {name:tr} probe."),
+            Mistake::MissingProgram(program) => {
+                phrase!("The image does not contain {program}, which the {name:tr} probe calls.")
+            }
             Mistake::TooEarly => phrase!(
                 "The container does not answer on port {port}. The {name:tr} probe stops it after {} s.",
                 budget(probe).as_secs()
@@ -185,7 +188,12 @@ impl Failure<'_, '_, '_> {
             Mistake::Protocol(_) => self.edit(phrase!(
                 "Let the {name} probe use the protocol of the container. A TCP probe works with any protocol."
             )),
-            Mistake::MissingCommand => self.edit(phrase!("Use a command of the image in the {name} probe.")),
+            Mistake::MissingCommand => self.edit(phrase!(
+                "Use a command of the image in the {name} probe, or httpGet, tcpSocket or grpc, which need no program."
+            )),
+            Mistake::MissingProgram(program) => self.edit(phrase!(
+                "Add {program} to the image, or let the {name} probe use httpGet, tcpSocket or grpc, which need no program."
+            )),
             Mistake::Status(401 | 403) => self.edit(phrase!(
                 "Let the {name} probe check a path that needs no login instead of {path}."
             )),

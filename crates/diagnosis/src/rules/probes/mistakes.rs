@@ -82,6 +82,8 @@ pub(super) enum Mistake {
     /// The container speaks another protocol, with this scheme if it is known.
     Protocol(Option<&'static str>),
     MissingCommand,
+    /// The shell of the probe does not find this program.
+    MissingProgram(String),
     /// The probe stops the container before it listens.
     TooEarly,
     Timeout,
@@ -97,7 +99,7 @@ pub(super) enum Mistake {
 impl Mistake {
     pub(super) fn confidence(&self) -> f32 {
         match self {
-            Self::UnknownPortName | Self::Protocol(_) | Self::MissingCommand => CERTAIN,
+            Self::UnknownPortName | Self::Protocol(_) | Self::MissingCommand | Self::MissingProgram(_) => CERTAIN,
             // An application that is not ready answers with 5xx, and one that is busy with 429.
             Self::Status(400..429) => CERTAIN,
             Self::Port(..) | Self::Loopback(_) => LIKELY,
@@ -107,7 +109,10 @@ impl Mistake {
 
     /// Returns whether the probe fails however long the application has to start.
     pub(super) fn is_permanent(&self) -> bool {
-        matches!(self, Self::UnknownPortName | Self::Protocol(_) | Self::MissingCommand)
+        matches!(
+            self,
+            Self::UnknownPortName | Self::Protocol(_) | Self::MissingCommand | Self::MissingProgram(_)
+        )
     }
 }
 
@@ -147,6 +152,8 @@ pub(super) fn find(
         )
     {
         Mistake::MissingCommand
+    } else if let Some(program) = missing_program(message) {
+        Mistake::MissingProgram(program.into())
     } else if let Some(status) = status(message) {
         Mistake::Status(status)
     } else if is_late {
@@ -156,6 +163,19 @@ pub(super) fn find(
     } else {
         Mistake::Unknown
     }
+}
+
+/// Reads `sh: 1: curl: not found` and `bash: curl: command not found`. A script can go on after
+/// such an error, so only the last line counts.
+fn missing_program(message: &str) -> Option<&str> {
+    let line = message.trim_end().lines().next_back()?;
+    let endings = [": not found", ": command not found"];
+    let start = endings.iter().find_map(|ending| line.strip_suffix(ending))?;
+    let (shell, program) = start.rsplit_once(": ")?;
+    let is_of_shell = shell
+        .split(": ")
+        .any(|part| part.ends_with("sh") || part.starts_with("line "));
+    (is_of_shell && !program.contains(' ')).then_some(program)
 }
 
 /// Compares a probe whose error is not known with the ports and the log of its container.
