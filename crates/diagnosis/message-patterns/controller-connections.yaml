@@ -18,6 +18,17 @@
     - "dial tcp 10.0.3.7:8200: connect: connection refused"
     - "dial tcp 10.0.3.7:443: i/o timeout"
 
+- id: exceeded-quota
+  any: ["exceeded quota", "quota exceeded", "quotaexceeded", "quota_exceeded"]
+  advice: Raise the quota that the error names, or ask for less.
+  pt-BR:
+    advice: Aumente a cota citada no erro ou solicite menos.
+  matches:
+    - 'services "db" is forbidden: exceeded quota: objects, requested: services=1'
+    - "googleapi: Error 429: Quota exceeded for quota metric"
+    - "api error QuotaExceeded"
+    - "operation failed with QUOTA_EXCEEDED"
+
 - id: refused-credentials
   any:
     - "authentication required"
@@ -28,6 +39,7 @@
     - "permission denied"
     - "forbidden"
     - "iam role*"
+    - "invalid username or password"
   advice: Correct the credentials that the controller uses for this object, or grant them the right.
   pt-BR:
     advice: Corrija as credenciais que o controlador usa para este objeto ou conceda a elas a permissão.
@@ -39,4 +51,5 @@
     - "remote: HTTP Basic: Access denied"
     - "Code: 403. Errors: * permission denied"
     - "unexpected status code 403 Forbidden"
+    - "login failed: Invalid username or password"
     - "an IAM role must be associated with service account reader"

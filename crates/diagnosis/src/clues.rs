@@ -1,8 +1,15 @@
 //! Collects the facts around a failing object along the graph, and keeps the most telling ones.
 //! Nothing here knows a program: the rules give the facts their names.
 
+mod counted;
+mod differences;
 pub(crate) mod logs;
+pub(crate) mod objects;
+pub(crate) mod ruled_out;
+pub(crate) mod runs;
+mod subject;
 
+use self::subject::Subject;
 use crate::{
     facts::Index,
     model::{
@@ -13,7 +20,7 @@ use crate::{
 
 const MAX_CLUES: usize = 3;
 
-const SOURCES: &[fn(&Index<'_>, &Symptom) -> Vec<Fact>] = &[logs::facts];
+const SOURCES: &[fn(&Index<'_>, &Symptom) -> Vec<Fact>] = &[logs::facts, objects::facts];
 
 /// The result of this stage.
 #[derive(Debug, Default)]
@@ -27,10 +34,14 @@ pub(crate) fn collect(index: &Index<'_>, symptom: &Symptom) -> Clues {
     if !symptom.is_relevant() {
         return Clues::default();
     }
-    let facts = SOURCES.iter().flat_map(|source| source(index, symptom));
+    let mut facts: Vec<Fact> = SOURCES.iter().flat_map(|source| source(index, symptom)).collect();
+    let subject = Subject::of(index, symptom);
+    facts.extend(subject.iter().flat_map(|subject| differences::facts(index, subject)));
+    let best = best(facts);
+    let ruled_out = subject.map(|subject| ruled_out::checks(index, symptom, &subject, &best));
     Clues {
-        best: best(facts.collect()),
-        ruled_out: Vec::new(),
+        best,
+        ruled_out: ruled_out.unwrap_or_default(),
     }
 }
 

@@ -5,9 +5,11 @@ mod autoscaling;
 mod certificates;
 mod configuration;
 mod connections;
+mod controller_errors;
 mod custom;
 mod deletion;
 pub(crate) mod dns;
+mod effects;
 mod explanation;
 pub(crate) mod fallback;
 pub(crate) mod helm;
@@ -22,6 +24,8 @@ mod nodes;
 mod patch;
 pub(crate) mod pods;
 mod probes;
+mod queues;
+mod reasons;
 mod removed_apis;
 mod rollouts;
 mod runtime;
@@ -36,6 +40,8 @@ pub(crate) mod waiting;
 
 pub use self::jobs::next_run;
 pub(crate) use self::{
+    effects::names_error,
+    named_servers::silent_host,
     logs::is_store,
     pods::containers_to_explain,
     probes::{CERTAIN, spec::budget as probe_budget},
@@ -89,11 +95,15 @@ pub(crate) fn check(index: &Index<'_>) -> Checked {
     let stopped = rollouts::check_stopped(index, &index.workloads, &symptoms);
     symptoms.extend(stopped);
     signals::add(index, &mut symptoms);
+    controller_errors::add(index, &mut symptoms);
     named_servers::link(index, &mut symptoms);
+    signals::blame_load(index, &mut symptoms);
     check_unused_again(index, &mut symptoms);
     let mut symptoms = dns::merge(index, symptoms);
     settle::reveal_undated(index, &mut symptoms);
+    effects::lower(index, &mut symptoms);
     let starting = fallback::add(index, &mut symptoms);
+    reasons::add(index, &mut symptoms);
     standby::lower(index, &mut symptoms);
     Checked { symptoms, starting }
 }

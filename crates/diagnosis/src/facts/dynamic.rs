@@ -3,6 +3,7 @@
 mod conditions;
 mod health;
 mod json;
+mod notes;
 mod products;
 mod states;
 mod words;
@@ -64,6 +65,9 @@ pub(crate) struct Summary {
     /// True for the record of a task that runs once, such as a backup.
     pub is_run: bool,
     pub links: Option<Box<Links>>,
+    /// Further messages in the status of an object that is not known to work.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<health::Quote>,
 }
 
 /// A trimmed object in a recording. It is a type of its own, so that no object of a cluster can
@@ -135,19 +139,26 @@ impl DynamicObject {
         }
     }
 
-    fn summarize(&self) -> Summary {
-        let product = Product::of(self);
+    /// Returns whether the object is of a kind whose problems are reported, and is meant to exist.
+    pub(crate) fn is_judged(&self) -> bool {
         let is_custom = !self.resource().group.is_empty() && self.group() != OWN_GROUP;
         // The status of a report describes other objects.
         let is_report = self.kind.ends_with("Report") || self.kind.ends_with("Result");
-        let is_deleted = self.metadata.deletion_timestamp.is_some();
-        if product.is_none() && (!is_custom || is_report) || is_deleted || products::is_idle(self) {
+        (Product::of(self).is_some() || (is_custom && !is_report)) && self.metadata.deletion_timestamp.is_none()
+    }
+
+    fn summarize(&self) -> Summary {
+        let product = Product::of(self);
+        if !self.is_judged() || products::is_idle(self) {
             return Summary::default();
         }
         let health = product.map_or_else(|| health::judge(self), |product| product.judge(self));
         let links = product.map(|product| product.links(self, health.problem()));
         let mut links = links.unwrap_or_default();
         links.backends = products::backends(self);
+        if product.is_none() && health.problem().is_some() {
+            links.references = notes::references(self);
+        }
         // Kinds such as SealedSecret write a Secret of their own name.
         if product.is_none() && self.kind.ends_with("Secret") {
             links.secret = Some(ResourceRef::new(
@@ -159,6 +170,7 @@ impl DynamicObject {
         Summary {
             links: (links != Links::default()).then(|| Box::new(links)),
             is_run: product.is_none() && states::is_run(self),
+            notes: notes::messages(self, &health),
             health,
         }
     }

@@ -1,31 +1,20 @@
 //! Lookups between the objects of a cluster, built once per diagnosis.
 
+mod related;
 mod start;
 
-use std::{cell::OnceCell, cmp::Reverse, collections::BTreeMap, sync::Arc};
+use std::{cell::{OnceCell, RefCell}, cmp::Reverse, collections::BTreeMap, rc::Rc, sync::Arc};
 
 use foldhash::{HashMap, HashMapExt as _, HashSet};
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::{
-    api::{
-        apps::v1::{ControllerRevision, Deployment, DeploymentCondition, ReplicaSet},
-        batch::v1::Job,
-        core::v1::{Event, Node, Pod, Service},
-    },
-    apimachinery::pkg::{api::resource::Quantity, apis::meta::v1::ObjectMeta},
-};
+use k8s_openapi::{api::{apps::v1::{ControllerRevision, Deployment, DeploymentCondition, ReplicaSet}, batch::v1::Job, core::v1::{Event, Node, Pod, Service}}, apimachinery::pkg::{api::resource::Quantity, apis::meta::v1::ObjectMeta}};
 use opsdeck_api::dependency::Relation;
 
-use super::{
-    cluster::{BuiltInKind, Cluster},
-    event::{event_time, has_reason, is_warning},
-    metadata::{ObjectKey, created, name, namespace, namespaced_name, owner},
-    node,
-    old_revision::OldRevision,
-    selection::{ServiceBackends, select_workloads},
-    workload::{Workload, workloads},
-};
-use crate::model::{Groups, ResourceRef, quantity};
+use crate::{logs::summary::Summary, model::{ContainerRef, Groups, ResourceRef, quantity}};
+use super::{cluster::{BuiltInKind, Cluster}, event::{event_time, has_reason, is_warning}, metadata::{ObjectKey, created, name, namespace, namespaced_name, owner}, node, old_revision::OldRevision, selection::{ServiceBackends, select_workloads}, workload::{Workload, workloads}};
+
+
+
 
 /// The objects of a cluster with lookups between them.
 #[derive(Debug)]
@@ -50,7 +39,10 @@ pub(crate) struct Index<'a> {
     /// The time of the newest event or heartbeat, if `now` is only a lower limit.
     last_report: Option<Timestamp>,
     start: start::Lookups<'a>,
+    related: related::Lookups,
     pub users: Users,
+    /// The ranked logs, by container and by whether the run is the previous one.
+    pub summaries: RefCell<BTreeMap<(ContainerRef, bool), Rc<Summary>>>,
 }
 
 impl<'a> Index<'a> {
@@ -106,7 +98,9 @@ impl<'a> Index<'a> {
                 .collect(),
             last_report: cluster.time_is_lower_limit.then(|| last_report(cluster)).flatten(),
             start: start::Lookups::new(cluster),
+            related: related::Lookups::default(),
             users: Users::default(),
+            summaries: RefCell::default(),
         }
     }
 
@@ -274,6 +268,10 @@ fn last_report(cluster: &Cluster) -> Option<Timestamp> {
         Some(ready.last_heartbeat_time.as_ref()?.0)
     });
     let events = cluster.events.iter().filter_map(|event| event_time(event));
+    // The newest of a selection of events can be old.
+    if !cluster.events.is_known() {
+        return heartbeats.max();
+    }
     heartbeats.chain(events).max()
 }
 

@@ -30,6 +30,11 @@ pub(crate) fn controller(metadata: &ObjectMeta) -> Option<&OwnerReference> {
     owners.iter().find(|owner| owner.controller == Some(true))
 }
 
+/// Returns the owner of an object. Not all operators mark it as the controller.
+pub(crate) fn any_owner(metadata: &ObjectMeta) -> Option<&OwnerReference> {
+    controller(metadata).or_else(|| metadata.owner_references.as_ref()?.first())
+}
+
 /// Returns kind and name of the owner that manages an object.
 ///
 /// Recordings can lack the reference to the owner, but the built-in controllers also add labels.

@@ -11,10 +11,10 @@ use super::{
 };
 use crate::{
     changes::{Certainty, edit::Edit},
-    clues::Clues,
+    clues::{Clues, ruled_out::is_contradicted},
     facts::{Index, metadata},
     model::{
-        Cause, Change, Evidence, Expectation, Fix, Remedy, ResourceRef, Severity, Signal, Symptom,
+        Cause, Change, Evidence, Expectation, Fix, NoRemedyReason, Remedy, ResourceRef, Severity, Signal, Symptom,
         clue::{Clue, RuledOut},
         symptom,
     },
@@ -106,6 +106,10 @@ impl Finding {
         if let Some(sentence) = suspects.explanation() {
             symptom.detail = phrase!("{} {sentence}", symptom.detail.trim_end());
         }
+        // The failure of whatever should create a missing object is a second explanation.
+        if remedies.proposed == Err(NoRemedyReason::CreatedByOwner) {
+            symptom.confidence = symptom.confidence.min(certainty::LIKELY);
+        }
         let (certainty, confidence) = certainty::judge(&symptom, suspects.blame());
         let proposed = remedies.proposed.unwrap_or_default();
         let (mut situation, mut path) = (Situation::default(), Vec::new());
@@ -122,12 +126,14 @@ impl Finding {
             };
             path = path::of(index, &symptom, suspect);
         }
+        let mut ruled_out = clues.ruled_out;
+        ruled_out.retain(|result| !suspects.changes.iter().any(|change| is_contradicted(result, change)));
         let workload = index.workload(&symptom.resource);
         Self {
             revision: workload.and_then(|workload| metadata::revision(workload.metadata?)),
             expected,
             clues: clues.best,
-            ruled_out: clues.ruled_out,
+            ruled_out,
             changes: suspects.changes,
             failed_revision: suspects.failed_revision,
             fix: remedies.fix,

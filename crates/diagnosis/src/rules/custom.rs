@@ -1,23 +1,26 @@
 //! Custom resources and APIServices whose status reports a problem.
 
 mod advice;
+mod explanation;
 mod objects;
 mod runs;
+mod warnings;
 
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
 
-use self::objects::{Object, Objects};
+use self::{
+    explanation::Explanation,
+    objects::{Object, Objects},
+};
 use super::helm;
 use crate::{
     facts::{
         Index,
         dynamic::{Level, Problem, Product},
-        event::event_evidence,
     },
-    logs::built_in::names_cause,
     model::{Cause, Evidence, Fix, Severity, Symptom},
 };
 
@@ -47,11 +50,11 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
 
 fn check_object(index: &Index<'_>, objects: &Objects<'_>, object: &Object<'_>) -> Option<Symptom> {
     let Some(problem) = object.problem() else {
-        return check_renewal(index, object);
+        return check_renewal(index, object).or_else(|| warnings::check(index, object));
     };
-    let evidence = evidence(index, objects, object, problem);
+    let Explanation { evidence, causes } = Explanation::of(index, objects, object, problem);
     let mut symptom = advice::symptom(index, object, problem, evidence).since(since(index, object, problem));
-    symptom.consequence_of = objects.explanations(index, object);
+    symptom.consequence_of = causes;
     symptom
         .affected
         .extend(object.links().and_then(|links| links.secret.clone()));
@@ -66,45 +69,6 @@ fn check_object(index: &Index<'_>, objects: &Objects<'_>, object: &Object<'_>) -
 fn since(index: &Index<'_>, object: &Object<'_>, problem: &Problem) -> Option<Timestamp> {
     let is_new = |created: &Timestamp| index.age(*created).unsigned_abs() < Cause::ResourceStuck.settle_time();
     problem.since.or_else(|| object.object.created().filter(is_new))
-}
-
-/// Returns the facts about a problem. The failed task of an object tells more than the object.
-fn evidence(index: &Index<'_>, objects: &Objects<'_>, object: &Object<'_>, problem: &Problem) -> Vec<Evidence> {
-    let mut evidence = quotes(object, problem);
-    // Controllers retry less and less often, so the event can be old.
-    let event = index.warning(&object.resource()).map(event_evidence);
-    let is_news = |event: &Evidence| {
-        let is_current = event.time.is_none_or(|time| Some(time) >= problem.since);
-        is_current && !problem.mentions(&[&event.text])
-    };
-    if let Some(event) = event.filter(is_news) {
-        // External Secrets keeps the error of the provider out of the status.
-        let hides_error = matches!(
-            Product::of(object.object),
-            Some(Product::ExternalSecret | Product::SecretStore)
-        );
-        let is_more_specific = names_cause(&event.text) && !evidence.iter().any(|quote| names_cause(&quote.text));
-        let position = if hides_error || is_more_specific {
-            0
-        } else {
-            evidence.len()
-        };
-        evidence.insert(position, event);
-    }
-    if let Some((run, problem)) = runs::deepest_failure(objects, object) {
-        // The failed backup of a database does not explain why the database is down.
-        let explains = object.summary.is_run || Product::of(object.object).is_some();
-        let position = if explains { 0 } else { evidence.len() };
-        evidence.splice(position..position, quotes(run, problem).into_iter().take(1));
-    }
-    evidence
-}
-
-fn quotes(object: &Object<'_>, problem: &Problem) -> Vec<Evidence> {
-    let quotes = problem.quotes.iter();
-    quotes
-        .map(|quote| Evidence::status(object.resource(), &quote.text).at(quote.time))
-        .collect()
 }
 
 /// Reports a certificate that cert-manager has not started to renew.

@@ -37,6 +37,11 @@ pub(crate) fn check(finding: &Finding) {
         texts.push(&fact.source);
         texts.extend(fact.text.has_values().then_some(&fact.text));
     }
+    for clue in &finding.clues {
+        texts.push(&clue.source);
+        texts.extend(clue.text.has_values().then_some(&clue.text));
+    }
+    texts.extend(finding.ruled_out.iter().map(|result| &result.text));
     for remedy in &finding.remedies {
         if let Remedy::Correct { reason, .. } = remedy {
             texts.push(reason);

@@ -11,7 +11,7 @@ use super::{DynamicObject, conditions::Conditions, states};
 
 /// Messages can contain a whole manifest or stack trace.
 const MAX_QUOTE_BYTES: usize = 1000;
-const MAX_QUOTES: usize = 3;
+const MAX_QUOTES: usize = 5;
 
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) enum Health {

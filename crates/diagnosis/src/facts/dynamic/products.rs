@@ -47,6 +47,10 @@ pub(crate) enum Product {
 pub(crate) struct Links {
     /// Objects whose problems explain a problem of this one.
     pub needs: Vec<ResourceRef>,
+    /// The objects in the specification of a failing object of another kind than the known ones.
+    /// Their kinds can be abbreviated.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub references: Vec<ResourceRef>,
     /// The Services to which the object sends requests.
     pub backends: Vec<ResourceRef>,
     /// The Secret that the object creates.

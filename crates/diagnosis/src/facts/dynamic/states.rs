@@ -25,6 +25,7 @@ const ERROR_FIELDS: &[&str] = &[
     "errorReason",
     "problems",
 ];
+const LAST_ERROR_FIELDS: &[&str] = &["lastError", "lastErrorMessage"];
 /// Fields that explain the state next to them.
 const MESSAGE_FIELDS: &[&str] = &[
     "message",
@@ -106,6 +107,9 @@ pub(super) fn problems(object: &DynamicObject, is_good: bool) -> Vec<Problem> {
     let status = &object.status;
     let mut problems = Vec::new();
     add_bad_states(status, "", 0, is_good, &mut problems);
+    if !is_run(object) {
+        problems.extend(failed_item(status, "", 0));
+    }
     if !is_good {
         problems.extend(error(status));
         problems.extend(false_flag(status));
@@ -129,6 +133,62 @@ fn add_bad_states(parent: &Value, path: &str, depth: usize, is_good: bool, probl
     for (field, child) in children {
         add_bad_states(child, &format!("{path}{field}."), depth + 1, is_good, problems);
     }
+}
+
+/// Returns whether a part of a status has a state that names a failure.
+pub(super) fn has_failed(parent: &Value) -> bool {
+    states(parent).any(|(_, state)| level(state) >= Some(Level::NotReady) || state.starts_with("Not"))
+}
+
+/// Returns the name of an item of a list in the status, or else its position.
+pub(super) fn item_name(item: &Value, position: usize) -> String {
+    let name = ["name", "id", "type"].iter().find_map(|field| item[*field].as_str());
+    name.map_or_else(|| position.to_string(), Into::into)
+}
+
+/// Returns the first item of a list that has failed and tells why, such as a task of a connector.
+fn failed_item(parent: &Value, path: &str, depth: usize) -> Option<Problem> {
+    let has_verdict = depth > 0 || states(parent).next().is_some() || has_conditions(parent);
+    let mut current =
+        members(parent).filter(|(field, value)| (value.is_array() || value.is_object()) && is_current(field));
+    current.find_map(|(list, value)| {
+        if value.is_object() && depth == 0 {
+            return failed_item(value, &format!("{list}."), 1);
+        }
+        items(value).iter().enumerate().find_map(|(position, item)| {
+            let error = first_error(item["trace"].as_str().unwrap_or_default());
+            // Beside a verdict on the whole object, a list can be that of earlier attempts. A stack
+            // trace is only kept while its task is down.
+            let error = if error.is_empty() && !has_verdict {
+                message(item).into()
+            } else {
+                error
+            };
+            if error.is_empty() || end_time(item).is_some() {
+                return None;
+            }
+            let (field, state) = states(item).find(|(_, state)| level(state) == Some(Level::Failed))?;
+            let state = format!("{path}{list}[{}].{field} is {state}", item_name(item, position));
+            Some(Problem::new(Level::Failed, state, &error, None).partial(true))
+        })
+    })
+}
+
+/// Returns the first line of a message. Of a stack trace, adds the innermost cause.
+pub(super) fn first_error(message: &str) -> String {
+    let mut lines = message.lines().map(str::trim);
+    let first = lines.next().unwrap_or_default();
+    match lines.rfind(|line| line.starts_with("Caused by: ")) {
+        Some(cause) => format!("{first} {cause}"),
+        None => first.into(),
+    }
+}
+
+/// Returns whether a status has conditions. OLM lists the earlier phases under that name.
+fn has_conditions(status: &Value) -> bool {
+    items(&status["conditions"])
+        .iter()
+        .any(|condition| condition["type"].is_string())
 }
 
 /// Returns whether a nested object describes the present. The latest reconciliation does.
@@ -163,7 +223,10 @@ fn message_in(value: &Value) -> Option<&str> {
 }
 
 fn error(status: &Value) -> Option<Problem> {
-    ERROR_FIELDS.iter().find_map(|field| {
+    // The last error stays after a success, which a state or a condition would tell.
+    let has_state = has_conditions(status) || states(status).next().is_some();
+    let last_errors: &[&str] = if has_state { &[] } else { LAST_ERROR_FIELDS };
+    ERROR_FIELDS.iter().chain(last_errors).find_map(|field| {
         let message = message_in(&status[*field])?;
         let since = time(&status[*field]["time"]);
         Some(Problem::new(Level::Failed, format!("{field} is set"), message, since))
@@ -188,9 +251,7 @@ fn first_phase(object: &DynamicObject) -> Option<Problem> {
     let (field, state) = states(status).find(|(_, state)| Words::new(state).is_one_of(FIRST_PHASES))?;
     // After a change, the time at which the phase began is unknown.
     let is_unchanged = object.metadata.generation.is_none_or(|generation| generation <= 1);
-    let since = object
-        .created()
-        .filter(|_| is_unchanged && items(&status["conditions"]).is_empty())?;
+    let since = object.created().filter(|_| is_unchanged && !has_conditions(status))?;
     let state = format!("{field} is {state}");
     Some(Problem::new(Level::Progressing, state, message(status), Some(since)))
 }

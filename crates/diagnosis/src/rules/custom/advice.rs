@@ -9,9 +9,9 @@ use crate::{
         Index,
         dynamic::{Level, Problem, Product},
     },
-    logs::{built_in, messages::Messages, servers::unresolved_name},
+    logs::{messages::Messages, servers::unresolved_name},
     model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
-    rules::{dns, removed_apis},
+    rules::{dns, reasons, removed_apis},
 };
 
 /// The texts for the problems of a kind.
@@ -157,9 +157,8 @@ pub(super) fn symptom(
     let advice = specific.filter(|_| problem.level >= Level::NotReady).unwrap_or(general);
 
     let known = evidence.iter().enumerate().find_map(|(position, quote)| {
-        let mut tables = messages.into_iter().chain([Messages::ControllerConnections]);
-        let text = tables.find_map(|table| table.advice(&quote.text));
-        Some((position, text.or_else(|| built_in::remedy(&quote.text))?))
+        let text = messages.and_then(|table| table.advice(&quote.text));
+        Some((position, text.or_else(|| reasons::advice(&quote.text))?))
     });
     // For an unknown kind, a later quote can be about something else, such as a backup.
     let known = known.filter(|(position, _)| *position == 0 || product.is_some());

@@ -3,13 +3,13 @@
 use std::borrow::Cow;
 
 use foldhash::HashMap;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use crate::{
     facts::{
         Index,
         dynamic::{DynamicObject, Links, Problem, Summary},
-        metadata::{ObjectKey, controller, name, namespace},
+        metadata::{ObjectKey, any_owner, name, namespace},
     },
     model::ResourceRef,
 };
@@ -74,7 +74,8 @@ impl<'a> Objects<'a> {
     }
 
     fn add_owners(&mut self, index: &Index<'a>) {
-        let key = |metadata: &'a ObjectMeta| owner(metadata).map(|owner| (owner.kind.as_str(), owner.name.as_str()));
+        let key =
+            |metadata: &'a ObjectMeta| any_owner(metadata).map(|owner| (owner.kind.as_str(), owner.name.as_str()));
         for (position, object) in index.cluster.dynamic_objects.iter().enumerate() {
             if let Some(key) = key(&object.metadata) {
                 self.children.entry(key).or_default().push(position);
@@ -117,7 +118,7 @@ impl<'a> Objects<'a> {
 
     /// Returns whether the owner of an object has a problem.
     pub(super) fn has_failing_owner(&self, object: &Object<'_>) -> bool {
-        owner(&object.object.metadata).is_some_and(|owner| {
+        any_owner(&object.object.metadata).is_some_and(|owner| {
             let key = (owner.kind.as_str(), object.key().1, owner.name.as_str());
             !self.failing(key).is_empty()
         })
@@ -152,11 +153,6 @@ impl<'a> Objects<'a> {
         explanations.extend(index.workload(&resource).map(|workload| workload.resource.clone()));
         explanations
     }
-}
-
-/// Returns the owner of an object. Not all operators mark it as the controller.
-pub(super) fn owner(metadata: &ObjectMeta) -> Option<&OwnerReference> {
-    controller(metadata).or_else(|| metadata.owner_references.as_ref()?.first())
 }
 
 /// Returns whether an owner is in the namespace of an object, or has none.

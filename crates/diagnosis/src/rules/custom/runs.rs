@@ -7,16 +7,19 @@ use jiff::SignedDuration;
 use opsdeck_api::phrase;
 
 use super::{
-    default_severity, evidence,
-    objects::{Object, Objects, owner},
+    default_severity,
+    explanation::Explanation,
+    objects::{Object, Objects},
     since,
 };
 use crate::{
     facts::{
         Index,
         dynamic::{Health, Level, Problem},
+        metadata::any_owner,
     },
     model::{Cause, Fix, ResourceRef, Severity, Symptom},
+    rules::reasons,
 };
 
 /// A failure that nothing has followed for this long is history.
@@ -67,7 +70,7 @@ fn order<'a>(run: &Object<'a>) -> impl Ord + use<'a> {
 /// Returns kind, namespace, and the name that the runs of a series share.
 fn series<'a>(run: &Object<'a>) -> (&'a str, &'a str, &'a str) {
     let (kind, namespace, mut name) = run.key();
-    if let Some(owner) = owner(&run.object.metadata) {
+    if let Some(owner) = any_owner(&run.object.metadata) {
         return (kind, namespace, &owner.name);
     }
     while let Some((stem, _)) = name.rsplit_once('-').filter(|(_, suffix)| is_generated(suffix)) {
@@ -84,7 +87,7 @@ fn is_generated(part: &str) -> bool {
 
 fn is_reported_by_owner(objects: &Objects<'_>, run: &Object<'_>) -> bool {
     // A Rollout keeps its failed analyses after it has recovered.
-    let is_of_rollout = owner(&run.object.metadata).is_some_and(|owner| owner.kind == "Rollout");
+    let is_of_rollout = any_owner(&run.object.metadata).is_some_and(|owner| owner.kind == "Rollout");
     is_of_rollout || objects.has_failing_owner(run)
 }
 
@@ -98,7 +101,7 @@ fn check_run(index: &Index<'_>, objects: &Objects<'_>, run: &Object<'_>) -> Opti
     };
     let (kind, namespace, name) = run.key();
     // The symptom stays the same while one run after the other fails.
-    let resource = match owner(&run.object.metadata) {
+    let resource = match any_owner(&run.object.metadata) {
         Some(owner) => ResourceRef::of_owner(owner, namespace),
         None => run.resource(),
     };
@@ -108,12 +111,14 @@ fn check_run(index: &Index<'_>, objects: &Objects<'_>, run: &Object<'_>) -> Opti
         (Cause::RunFailed, "has failed", "Correct the error, and run it again.")
     };
     let detail = phrase!("The {kind} {name} {state:tr}, and no later one has succeeded.");
-    let fix = Fix::new(fix).describe(&run.resource());
+    let Explanation { evidence, causes } = Explanation::of(index, objects, run, problem);
+    let known = evidence.first().and_then(|quote| reasons::advice(&quote.text));
+    let fix = Fix::new(known.unwrap_or(fix)).describe(&run.resource());
     let mut symptom = Symptom::new(cause, resource, severity, detail)
         .since(since(index, run, problem))
-        .evidence(evidence(index, objects, run, problem))
+        .evidence(evidence)
         .affects([run.resource()]);
-    symptom.consequence_of = objects.explanations(index, run);
+    symptom.consequence_of = causes;
     Some(symptom.fix(fix))
 }
 

@@ -1,0 +1,131 @@
+//! Tells a summary of a controller from a message with a reason.
+
+use std::sync::LazyLock;
+
+use foldhash::HashSet;
+
+use crate::{
+    logs::{built_in, judge},
+    model::{clue::Specificity, text::contains_any},
+};
+
+/// The words in which any controller can say that an object does not work.
+const SUMMARY_WORDS: &str = "a active after again all an and any application applied apply applying are at attach \
+    attempt attempts availability available back backoff be become been being but by can cannot check checks claim \
+    cluster code complete completed component components composite condition conditions container containers context \
+    controller could create created creating current custom deadline degraded dependencies dependency dependent \
+    deployment desc desired details did do does due during encountered err error errors event events exceeded fail \
+    failed failing fails failure false following for from has have health healthy in incomplete initializing install \
+    instance instances internal is issue issues it its job last least limit log logs managed minimum more mount \
+    mounted no not object objects occurred of on one operation operator or out pending phase please pod pods problem \
+    process processing progress progressing provision provisioning reached ready reason reconcile reconciled \
+    reconciler reconciliation reconciling replica replicas replicaset resource resources restarting retry retrying \
+    rpc run running see service some specified stalled start starting state statefulset status still succeeded \
+    successfully sync synced syncing that the there this time timed timeout to unable unavailable unhealthy unknown \
+    unready unsynced up update updating upgrade volume volumes wait waiting was were while will with workload yet";
+
+/// Parts of the texts in which any program says why something has failed.
+const CAUSE_TEXTS: &[&str] = &[
+    "already exists",
+    "already in use",
+    "denied",
+    "does not exist",
+    "doesn't exist",
+    "expired",
+    "forbidden",
+    "immutable",
+    "insufficient",
+    "invalid",
+    "is required",
+    "mismatch",
+    "missing",
+    "must be",
+    "must not",
+    "no space",
+    "no such",
+    "not allowed",
+    "not authorized",
+    "not enough",
+    "not found",
+    "not permitted",
+    "not supported",
+    "notfound",
+    "quota",
+    "refused",
+    "too large",
+    "too many",
+    "unauthorized",
+    "unsupported",
+];
+
+/// A shorter sentence only names the part that fails.
+const MIN_REASON_WORDS: usize = 4;
+
+/// How much a message of an object tells.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Detail {
+    /// Tells only that the object, or a part of it, does not work.
+    Vague,
+    /// Tells what has failed.
+    Plain,
+    /// Passes on the error of a step, or describes the fault.
+    Reason,
+    /// Has an error of a known class.
+    Cause,
+}
+
+impl From<Detail> for Specificity {
+    fn from(detail: Detail) -> Self {
+        match detail {
+            Detail::Vague => Self::Vague,
+            Detail::Plain => Self::Plain,
+            Detail::Reason | Detail::Cause => Self::Reason,
+        }
+    }
+}
+
+/// Judges a message about the object with the name `subject`.
+pub(crate) fn detail(message: &str, subject: &str) -> Detail {
+    let own_words = own_words(message, subject);
+    if own_words == 0 {
+        return Detail::Vague;
+    }
+    if contains_any(&message.to_lowercase(), CAUSE_TEXTS) {
+        return Detail::Cause;
+    }
+    match judge::message(message).specificity {
+        Specificity::Vague => Detail::Vague,
+        Specificity::Plain => Detail::Plain,
+        Specificity::Reason if built_in::names_cause(message) || built_in::is_known(message) => Detail::Cause,
+        Specificity::Reason if own_words >= MIN_REASON_WORDS => Detail::Reason,
+        Specificity::Reason if own_words > 1 && message.contains(": ") => Detail::Reason,
+        Specificity::Reason => Detail::Plain,
+    }
+}
+
+/// Counts the words that are neither names nor numbers nor those of a summary.
+fn own_words(message: &str, subject: &str) -> usize {
+    static WORDS: LazyLock<HashSet<&str>> = LazyLock::new(|| SUMMARY_WORDS.split(' ').collect());
+    // The kubelet adds the names of the container and of the pod.
+    if message.contains("restarting failed container") || message.starts_with("Back-off pulling image") {
+        return 0;
+    }
+    // In "Unready resources: bucket, role", the list has only names.
+    let message = match message.split_once("resources: ") {
+        Some((heading, names))
+            if names
+                .split(", ")
+                .all(|name| !name.trim_start_matches("and ").contains(' ')) =>
+        {
+            heading
+        }
+        _ => message,
+    };
+    let is_general = |token: &&str| {
+        let word = token.trim_matches(|c: char| !c.is_alphanumeric());
+        let is_enclosed = token.starts_with(['"', '\'', '[']) && token[1..].contains(['"', '\'', ']']);
+        let is_name = word.contains(|c: char| c.is_ascii_digit() || "-/.".contains(c)) || word == subject;
+        word.is_empty() || is_enclosed || is_name || WORDS.contains(word.to_lowercase().as_str())
+    };
+    message.split_whitespace().filter(|token| !is_general(token)).count()
+}

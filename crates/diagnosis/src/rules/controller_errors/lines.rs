@@ -1,0 +1,165 @@
+//! Reads the errors about other objects from the logs of ready pods.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::{MAX_PAUSE, MIN_REPETITIONS, subjects::Subjects};
+use crate::{
+    facts::{
+        Index, Workload,
+        metadata::namespaced_name,
+        pod::{ContainerView, containers, is_ready},
+    },
+    logs::{
+        built_in, judge,
+        lines::{Line, split_time},
+    },
+    model::{Evidence, ResourceRef, clue::Weight, text::contains_any, time::after},
+};
+
+/// The most lines of a container that are read, from its last one.
+const MAX_LINES: usize = 300;
+/// A controller that has just started does not know all objects yet.
+const START_TIME: SignedDuration = SignedDuration::from_mins(1);
+/// Parts of the words that mark an error. Searching for names in all lines would be slow.
+const ERROR_MARKS: &[&str] = &["rror", "ERR", "ail", "warn", "WARN", "WRN", "nvalid", "not ", "nable"];
+/// Errors that a retry ends, and those about endpoints, which other rules judge by the pods.
+const PASSING: &[&str] = &[
+    "has been modified",
+    "context canceled",
+    "operation cannot be fulfilled",
+    "endpoint",
+    "subset",
+];
+/// Words with which a controller gives up an object until it changes.
+const REJECTIONS: &[&str] = &[
+    "does not exist",
+    "ignoring",
+    "invalid",
+    "not allowed",
+    "not found",
+    "reject",
+    "skipping",
+];
+
+/// The errors of one controller about one object, since its last other line about it.
+#[derive(Debug)]
+pub(super) struct Error {
+    pub subject: ResourceRef,
+    /// The last line, with its time.
+    pub quote: Evidence,
+    pub count: usize,
+    pub first: Option<Timestamp>,
+    /// True if the controller will not try again by itself.
+    pub is_rejection: bool,
+}
+
+/// Returns the workloads with a ready pod whose log was read, or is sampled.
+pub(super) fn logged_workloads<'i, 'a>(index: &'i Index<'a>) -> Vec<&'i Workload<'a>> {
+    let pods: BTreeSet<(&str, &str)> = index.cluster.logs.pods().collect();
+    let namespaces: BTreeSet<&str> = pods.iter().map(|(namespace, _)| *namespace).collect();
+    let near = namespaces.into_iter().flat_map(|it| index.workloads_in(it));
+    let read = near.filter(|workload| {
+        let mut ready = workload.pods.iter().filter(|pod| is_ready(pod));
+        ready.any(|pod| pods.contains(&namespaced_name(&pod.metadata)))
+    });
+    let counts = &index.cluster.log_counts;
+    let sampled = counts
+        .workloads()
+        .filter(|it| counts.containers(it).any(|(_, it)| !it.patterns.is_empty()));
+    let all = read.chain(sampled.filter_map(|it| index.workload(it)));
+    let distinct: BTreeMap<_, _> = all.map(|workload| (&workload.resource, workload)).collect();
+    distinct.into_values().collect()
+}
+
+pub(super) fn errors(index: &Index<'_>, controller: &Workload<'_>, subjects: &Subjects<'_, '_>) -> Vec<Error> {
+    let mut errors = BTreeMap::new();
+    let ready = controller.pods.iter().filter(|pod| is_ready(pod));
+    for container in ready.flat_map(|pod| containers(pod)) {
+        for error in of_log(index, &container, subjects) {
+            errors.entry(error.subject.clone()).or_insert(error);
+        }
+    }
+    for error in of_samples(index, controller, subjects) {
+        errors.entry(error.subject.clone()).or_insert(error);
+    }
+    errors.into_values().collect()
+}
+
+/// Returns whether a line is an error that can last, and whether it is a rejection.
+fn judge_line(line: &str) -> Option<bool> {
+    let lower = line.to_lowercase();
+    let is_rejection = contains_any(&lower, REJECTIONS) && !built_in::is_connection_error(line);
+    let is_error = match judge::message(line).weight {
+        Weight::Error | Weight::Fatal => true,
+        Weight::Hint | Weight::Notice => is_rejection && lower.contains("warn"),
+        Weight::None => false,
+    };
+    // controller-runtime tries again after each error that it logs.
+    (is_error && !contains_any(&lower, PASSING)).then(|| is_rejection && !lower.contains("reconciler error"))
+}
+
+fn of_log(index: &Index<'_>, container: &ContainerView<'_>, subjects: &Subjects<'_, '_>) -> Vec<Error> {
+    let [_, lines] = index.cluster.logs.runs(&container.reference()).unwrap_or_default();
+    let has_started = container.started_at().map(|time| after(time, START_TIME));
+    let mut errors: BTreeMap<ResourceRef, Error> = BTreeMap::new();
+    for line in &lines[lines.len().saturating_sub(MAX_LINES)..] {
+        let (time, text) = split_time(line);
+        if errors.is_empty() && !contains_any(text, ERROR_MARKS) {
+            continue;
+        }
+        let Some(subject) = subjects.named_in(text) else {
+            continue;
+        };
+        let Some(is_rejection) = judge_line(text) else {
+            // Controllers also log the start of each attempt, which ends nothing.
+            if contains_any(
+                &text.to_lowercase(),
+                &["success", "reconciled", "synced", "added", "updated"],
+            ) {
+                errors.remove(&subject);
+            }
+            continue;
+        };
+        let earlier = errors.remove(&subject);
+        let quote = Evidence::log(ResourceRef::of(container.pod), Line::parse(text).readable().to_owned());
+        let error = Error {
+            subject: subject.clone(),
+            quote: quote.in_container(&container.status.name).at(time),
+            count: earlier.as_ref().map_or(0, |it| it.count) + 1,
+            first: earlier.map_or(time, |it| it.first),
+            is_rejection: is_rejection && time > has_started,
+        };
+        errors.insert(subject, error);
+    }
+    errors.into_values().collect()
+}
+
+/// Returns the errors that go on in the sampled lines, of which only one example is kept.
+fn of_samples(index: &Index<'_>, controller: &Workload<'_>, subjects: &Subjects<'_, '_>) -> Vec<Error> {
+    let mut errors = Vec::new();
+    for (container, counts) in index.cluster.log_counts.containers(&controller.resource) {
+        let Some(end) = counts.read_until.values().max().copied() else {
+            continue;
+        };
+        let period = after(index.now, -MAX_PAUSE)..end;
+        for pattern in counts.patterns.values() {
+            let text = &pattern.example;
+            if pattern.goes_on(period.clone(), MIN_REPETITIONS)
+                && let Some(subject) = subjects.named_in(text)
+                && judge_line(text).is_some()
+            {
+                let quote = Evidence::log(controller.resource.clone(), Line::parse(text).readable().to_owned());
+                errors.push(Error {
+                    subject,
+                    quote: quote.in_container(container),
+                    count: MIN_REPETITIONS,
+                    first: Some(pattern.time),
+                    is_rejection: false,
+                });
+            }
+        }
+    }
+    errors
+}

@@ -1,0 +1,97 @@
+//! Errors of a ready controller that name another object.
+
+use opsdeck_diagnosis::Cause;
+use serde_json::json;
+
+use super::{only, shown};
+use crate::{
+    assert_says,
+    custom::{not_ready, object},
+    fixtures::{checkout, running},
+};
+
+const INGRESS: &str = "
+---
+kind: Ingress
+metadata: {name: web, namespace: shop, generation: 1, creationTimestamp: '2026-01-01T11:30:00Z'}
+spec: {}
+status: {loadBalancer: {ingress: [{ip: 192.0.2.7}]}}
+";
+const MISSING: &str =
+    r#"ERR error="middleware \"shop-auth@kubernetescrd\" does not exist" routerName=shop-web-example-com@kubernetes"#;
+
+/// Builds a controller in the namespace `edge` with an address, and a line at each time of day.
+fn controller(address: &str, times: &[&str], line: &str) -> String {
+    let lines: Vec<_> = times
+        .iter()
+        .map(|time| format!("2026-01-01T{time}:00Z {line}"))
+        .collect();
+    let log = json!({
+        "kind": "Log", "namespace": "edge", "pod": "checkout-7d4b-x2x7p", "container": "app",
+        "current": lines.join("\n"),
+    });
+    let pods = checkout("{name: app}", &running("11:00:00", true)).replace("shop", "edge");
+    format!(
+        "{pods}---
+kind: Service
+metadata: {{name: proxy, namespace: edge}}
+spec: {{type: LoadBalancer, selector: {{app: checkout}}}}
+status: {{loadBalancer: {{ingress: [{{ip: {address}}}]}}}}
+---
+{log}
+"
+    )
+}
+
+#[test]
+fn rejected_ingress_is_reported() {
+    let middleware = object("traefik.io/Middleware", "auth", "", "spec: {}");
+    let rejected = controller("192.0.2.7", &["11:30"], MISSING) + INGRESS;
+    let finding = only(&(rejected.clone() + &middleware.replace("shop", "edge")));
+    assert_eq!(
+        (finding.resource.name.as_str(), finding.cause),
+        ("web", Cause::RouteNotAccepted)
+    );
+    assert_says(&finding, &["The object of this name is Middleware edge/auth."]);
+
+    assert_eq!(shown(&(rejected.clone() + &middleware)), []);
+    assert_eq!(shown(&rejected.replace("generation: 1", "generation: 2")), []);
+    for time in ["11:00", "11:58"] {
+        assert_eq!(shown(&(controller("192.0.2.7", &[time], MISSING) + INGRESS)), []);
+    }
+}
+
+#[test]
+fn log_of_stranger_stays_in_its_namespace() {
+    let finding = only(&(controller("192.0.2.99", &["11:30"], MISSING) + INGRESS));
+    assert_eq!(
+        (finding.resource.namespace.as_str(), finding.affected.len()),
+        ("edge", 0)
+    );
+}
+
+#[test]
+fn only_lasting_errors_are_reported() {
+    let with = |times: &[&str], error: &str| {
+        let line = format!(r#"level=error msg="sync failed" ingress=shop/web error="{error}""#);
+        shown(&(controller("192.0.2.7", times, &line) + INGRESS)).len()
+    };
+    let lasting = ["11:40", "11:50", "11:58"];
+    assert_eq!(with(&lasting, "two rules have the same path"), 1);
+    assert_eq!(with(&["11:31", "11:33", "11:35"], "two rules have the same path"), 0);
+    assert_eq!(with(&lasting, "the object has been modified"), 0);
+}
+
+#[test]
+fn log_explains_status_without_reason() {
+    let line = r#"level=error msg="Reconciler error" kind=Queue namespace=shop name=orders error="access denied""#;
+    let queue = object(
+        "example.com/Queue",
+        "orders",
+        "",
+        &not_ready("Failed", "Reconciliation failed"),
+    );
+    let finding = only(&(controller("192.0.2.7", &["11:58"], line) + &queue));
+    assert!(finding.evidence[0].text.contains("access denied"), "{finding:#?}");
+    assert_says(&finding, &["credentials", "log of Pod edge/"]);
+}
