@@ -21,7 +21,7 @@ const ofServer = { ...translations, ...JSON.parse(readFileSync(SERVER_FILE, "utf
 const PHRASES = /\b(?:phrase!|Evidence::new)\(\s*"((?:[^"\\]|\\.)*)"/gs;
 // The rules also have constant sentences. Only the terminal shows those about tables and bare logs.
 const SENTENCES = /"([A-Z](?:[^"\\\n]|\\.)* \S*\.)"/gs;
-const TERMINAL_ONLY = /^diagnosis\/src\/excerpts\/(table|log)\.rs$/;
+const TERMINAL_ONLY = /^diagnosis\/src\/excerpts\/(ends|log|rows)\.rs$/;
 for (const name of readdirSync("crates", { recursive: true }).filter((name) => /\/src\/.*\.rs$/.test(name))) {
   if (TERMINAL_ONLY.test(name)) continue;
   const [code] = readFileSync(`crates/${name}`, "utf8").replace(/^ *\/\/.*/gm, "").split("mod tests {");

@@ -8,11 +8,14 @@
 
 mod clock;
 mod collector;
+mod command;
 mod compression;
 mod coverage;
 mod describe;
 mod event_rows;
+mod excerpt;
 mod file;
+mod frame;
 mod input;
 mod kinds;
 mod layout;
@@ -20,6 +23,7 @@ mod logs;
 mod loose;
 mod manifest;
 mod masks;
+mod mend;
 mod node_logs;
 mod object;
 mod prefixes;
@@ -28,14 +32,15 @@ mod repair;
 mod signals;
 mod split;
 mod text;
+mod transcript;
 mod upgrade;
 mod warnings;
 mod writer;
 mod yaml;
 
 pub use self::{
+    excerpt::Excerpt,
     input::{Content, Input},
-    text::Excerpt,
     writer::write,
 };
 use self::{kinds::KINDS, reader::Reader};
@@ -81,6 +86,8 @@ pub struct Recording {
     pub skipped: BTreeMap<String, usize>,
     /// Files, objects and fields that could not be read. The last line counts those not listed.
     pub warnings: Vec<String>,
+    /// True if a file or an object was skipped, and not only a field.
+    pub has_damage: bool,
     /// True if an archive could not be read to its end.
     pub is_truncated: bool,
 }
@@ -97,7 +104,7 @@ pub enum RecordingError {
     )]
     Empty(PathBuf),
     #[error("{0} has only tables or logs, and no objects. `opsdeck diagnose -f` prints what they show")]
-    Excerpt(PathBuf, Excerpt),
+    Excerpt(PathBuf, Box<Excerpt>),
     #[error("{0} has only signals. Add the objects with a further -f, or put both into one folder")]
     OnlySignals(PathBuf),
     #[error("{0} is too large: a recording may have 1 GiB after it was unpacked")]

@@ -56,6 +56,7 @@ mod excerpts;
 
 pub use opsdeck_resources::built_in::InvalidField;
 
+pub use crate::facts::sources::is_output;
 pub use crate::{
     changes::{
         declared::{LiveObjects, NamespacedKind, Release},
@@ -66,9 +67,11 @@ pub use crate::{
         weight::{Blame, Certainty, Distance, Facts, Fit, Weight, weigh},
     },
     excerpts::{
-        events::{BareEvent, diagnose_events},
+        events::{BareEvent, diagnose_events, recent_events},
+        join::join_findings,
         log::{diagnose_log, is_log},
-        table::Table,
+        rows::{RowState, diagnose_pod_count},
+        table::{Row, Table},
     },
     facts::{
         cluster::{BuiltInKind, Cluster, Logs, MetadataList, ObjectList, Visitor, visit_kinds},
@@ -87,7 +90,7 @@ pub use crate::{
         webhooks::Webhooks,
     },
     graph::{callers, dependents, named_hosts},
-    logs::{built_in::log_translations, messages::matching_message_ids, team::LogRules},
+    logs::{built_in::log_translations, grouping::{LogPattern, LogPatterns, MAX_PATTERNS}, lines::{Level as LogLevel, MAX_LINE_BYTES, split_time}, records::{Record as LogRecord, records as log_records}, messages::matching_message_ids, team::LogRules},
     model::{
         access::{Reopening, reopening},
         cause::{Cause, CauseInfo, Sight},

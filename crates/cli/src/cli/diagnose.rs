@@ -187,13 +187,17 @@ fn read_recording(args: &DiagnoseArgs, rules: LogRules) -> Result<Recording, Rec
     let recording = recording::read_all(&args.file, rules);
     show_progress("");
     let mut recording = recording?;
-    for warning in &recording.warnings {
-        let _ = writeln!(io::stderr(), "warning: {}", printable(warning));
-    }
+    print_warnings(&recording.warnings);
     if let Some(namespace) = &args.namespace {
         recording.select_namespace(namespace)?;
     }
     Ok(recording)
+}
+
+fn print_warnings(warnings: &[String]) {
+    for warning in warnings {
+        let _ = writeln!(io::stderr(), "warning: {}", printable(warning));
+    }
 }
 
 async fn diagnose_recording(
@@ -203,7 +207,7 @@ async fn diagnose_recording(
 ) -> Result<bool, BoxError> {
     let started = Instant::now();
     let recording = match read_recording(args, rules) {
-        Err(RecordingError::Excerpt(_, excerpt)) if args.object.is_none() => return excerpt::report(args, excerpt),
+        Err(RecordingError::Excerpt(_, excerpt)) if args.object.is_none() => return excerpt::report(args, *excerpt),
         recording => recording?,
     };
     let scope = Scope::find(args.namespace.clone(), args.object.as_ref(), None, &recording.cluster)?;
@@ -216,13 +220,20 @@ async fn diagnose_recording(
         unrecorded: recording.missing_kinds(),
         skipped: recording.skipped,
         warnings: recording.warnings,
+        has_damage: recording.has_damage,
         ..Report::new(&scope, args.all, diagnosis, &recording.cluster)
     };
+    let has_lost_objects = recording.excerpt.has_lost_objects;
     if args.object.is_none() {
         excerpt::add_to(&mut report, args, recording.excerpt);
     }
     if recording.is_truncated && recording.cluster.pods.is_empty() && !report.has_problems() {
         return Err("the recording is cut off before its pods, so they were not checked. Copy it again".into());
+    }
+    let has_checked =
+        report.healthy_workloads > 0 || !recording.cluster.pods.is_empty() || !recording.cluster.nodes.is_empty();
+    if has_lost_objects && !has_checked && !report.has_problems() {
+        return Err(excerpt::UNREADABLE.into());
     }
     print_first(args, &report, &recording.cluster, explainer).await?;
     Ok(report.has_problems())

@@ -26,6 +26,8 @@ pub(super) struct Clock {
     /// The newest of the times that a cluster renews even if nothing changes.
     heartbeat: Option<Timestamp>,
     is_stated: bool,
+    /// True if only the events of some objects were recorded, without their ages.
+    pub has_selected_events: bool,
     /// The time in the last line of each log.
     log_times: Vec<Timestamp>,
 }
@@ -123,7 +125,8 @@ impl Clock {
     /// Returns whether the recording can have been made long after [`Clock::time`].
     pub(super) fn is_lower_limit(&self) -> bool {
         let times = self.newest.zip(self.heartbeat);
-        let has_heartbeat = times.is_some_and(|(newest, beat)| newest.duration_since(beat) <= MAX_QUIET_TIME);
+        let has_heartbeat = !self.has_selected_events
+            && times.is_some_and(|(newest, beat)| newest.duration_since(beat) <= MAX_QUIET_TIME);
         self.exact
             .map_or(!self.is_stated && !has_heartbeat, |(_, is_lower_limit)| is_lower_limit)
     }

@@ -9,6 +9,7 @@ use super::{
     logs::LogCollector,
     object::{Identity, Object, Outline},
     repair, signals, upgrade,
+    warnings::Warnings,
 };
 use opsdeck_diagnosis::{Cluster, LogCounts, MAX_SIGNAL_AGE, MetricsSource, ResourceRef, named_hosts};
 use opsdeck_resources::GROUP;
@@ -123,6 +124,17 @@ impl Collector {
         self.known.clear();
     }
 
+    /// Returns whether an object may exist, although it was not recorded.
+    pub(super) fn lacks(&self, object: &ResourceRef) -> bool {
+        match Kind::find(&object.kind, None) {
+            Some(kind) => {
+                let key = [group(kind.api_version), kind.name, &object.namespace, &object.name].join("/");
+                !self.known.contains(&key) && !(kind.is_known_in)(&self.cluster, &object.namespace)
+            }
+            None => !self.cluster.dynamic_objects.iter().any(|it| it.kind == object.kind),
+        }
+    }
+
     pub(super) fn count(&self) -> usize {
         self.known.len()
     }
@@ -145,7 +157,9 @@ impl Collector {
         self.logs.add(&mut self.cluster, file, lines);
     }
 
-    pub(super) fn finish(mut self, name: String, excerpt: Excerpt, mut warnings: Vec<String>) -> Recording {
+    pub(super) fn finish(mut self, name: String, excerpt: Excerpt, warnings: Warnings) -> Recording {
+        let has_damage = warnings.has_damage();
+        let mut warnings = warnings.into_lines();
         self.logs.assign_namespaces(&mut self.cluster);
         self.coverage.apply(&mut self.cluster);
         warnings.extend(signals::keep_recorded(&mut self.cluster));
@@ -172,6 +186,7 @@ impl Collector {
             excerpt,
             skipped: self.skipped,
             warnings,
+            has_damage,
             is_truncated: self.coverage.is_truncated,
         }
     }

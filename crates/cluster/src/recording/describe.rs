@@ -5,6 +5,7 @@
 pub(super) mod events;
 mod field;
 mod indentation;
+pub(super) mod other;
 mod pod;
 
 use self::{
@@ -12,6 +13,7 @@ use self::{
     field::{Field, time},
 };
 use jiff::Timestamp;
+use opsdeck_diagnosis::{Finding, diagnose_pod_count};
 use opsdeck_remediation::WorkloadKind;
 use serde_json::{Value, json};
 
@@ -201,6 +203,13 @@ impl Description {
             "updatedReplicas": replicas.count("updated"), "readyReplicas": ready, "availableReplicas": ready,
         });
         (spec, status)
+    }
+
+    /// Returns a finding for a node that has no room for another pod.
+    pub(super) fn full_node(&self) -> Option<Finding> {
+        let root = self.root();
+        let pods = root.get("Non-terminated Pods").count("in total")?;
+        diagnose_pod_count(root.text("Name")?, pods, root.get("Allocatable").number("pods")?)
     }
 
     /// Returns whether running pods count as ready, although they may crash.

@@ -3,7 +3,7 @@
 
 use super::{
     describe::events::{Event, MAX_MESSAGE_LINES, duration},
-    kinds::KINDS,
+    kinds::Kind,
     text::Output,
 };
 use opsdeck_diagnosis::ResourceRef;
@@ -41,7 +41,7 @@ pub(super) fn partition<'a>(mut lines: &'a [String], namespace: &str) -> (Vec<Ro
 
 /// Returns the events of an output. Those without an object get the one that the output is about.
 pub(super) fn read<'a>(output: &Output<'a>) -> Vec<Row<'a>> {
-    let namespace = output.namespace().unwrap_or_default();
+    let namespace = output.command.namespace().unwrap_or_default();
     let (mut rows, _) = partition(output.lines, namespace);
     let field = |key: &str| {
         output
@@ -96,8 +96,7 @@ pub(super) fn parse<'a>(line: &'a str, namespace: &str) -> Option<Row<'a>> {
         .split_once('/')
         .filter(|(kind, _)| kind.starts_with(char::is_alphabetic));
     let object = object.map(|(kind, name)| {
-        let known = KINDS.iter().find(|known| known.name.eq_ignore_ascii_case(kind));
-        let kind = known.map_or(kind, |known| known.name);
+        let kind = &Kind::name_of_type(kind.split('.').next().unwrap_or(kind));
         ResourceRef::new(kind, if kind == "Node" { "" } else { namespace }, name)
     });
     let rest = line

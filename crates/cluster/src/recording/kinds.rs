@@ -10,6 +10,15 @@ pub(super) static KINDS: LazyLock<Vec<Kind>> = LazyLock::new(|| {
     table.0
 });
 
+/// The short names that kubectl takes, with their plurals.
+#[rustfmt::skip]
+const SHORT_NAMES: &[(&str, &str)] = &[
+    ("cj", "cronjobs"), ("deploy", "deployments"), ("ds", "daemonsets"), ("ep", "endpoints"), ("ev", "events"),
+    ("hpa", "horizontalpodautoscalers"), ("ing", "ingresses"), ("no", "nodes"), ("ns", "namespaces"), ("po", "pods"),
+    ("pv", "persistentvolumes"), ("pvc", "persistentvolumeclaims"), ("rs", "replicasets"), ("sc", "storageclasses"),
+    ("sts", "statefulsets"), ("svc", "services"),
+];
+
 /// A built-in kind, with the operations on its list in a [`Cluster`].
 pub(super) struct Kind {
     pub name: &'static str,
@@ -20,6 +29,7 @@ pub(super) struct Kind {
     pub mark_incomplete: fn(&mut Cluster, Option<&str>),
     pub to_json: fn(&Cluster) -> Vec<Value>,
     pub is_known: fn(&Cluster) -> bool,
+    pub is_known_in: fn(&Cluster, &str) -> bool,
     pub is_missing: fn(&Cluster) -> bool,
     pub has_objects_in: fn(&Cluster, &str) -> bool,
     /// Removes the objects of all other namespaces.
@@ -39,6 +49,30 @@ impl Kind {
         is_built_in.then_some(kind)
     }
 
+    /// Returns the kind for a type in a command, such as `deploy`. That of a custom resource is a
+    /// guess, which kubectl also takes.
+    pub(super) fn name_of_type(name: &str) -> String {
+        let short = SHORT_NAMES.iter().find(|(short, _)| *short == name);
+        let name = short.map_or(name, |(_, plural)| plural);
+        let is_named = |kind: &&Self| kind.plural == name || kind.name.eq_ignore_ascii_case(name);
+        if let Some(kind) = KINDS.iter().find(is_named) {
+            return kind.name.to_owned();
+        }
+        let singular = match name.strip_suffix("ies") {
+            Some(stem) => format!("{stem}y"),
+            None if name.ends_with("sses") => name[..name.len() - "es".len()].to_owned(),
+            None if ["ss", "us", "is"].iter().any(|end| name.ends_with(end)) => name.to_owned(),
+            None => name.strip_suffix('s').unwrap_or(name).to_owned(),
+        };
+        let mut letters = singular.chars();
+        letters
+            .next()
+            .map(|first| first.to_ascii_uppercase())
+            .into_iter()
+            .chain(letters)
+            .collect()
+    }
+
     fn new<K: BuiltInKind>() -> Self {
         Self {
             name: K::KIND,
@@ -54,6 +88,7 @@ impl Kind {
             mark_incomplete: |cluster, namespace| K::list_mut(cluster).mark_incomplete(namespace),
             to_json: |cluster| K::list(cluster).iter().map(|object| object.to_value()).collect(),
             is_known: |cluster| K::list(cluster).is_known(),
+            is_known_in: |cluster, namespace| K::list(cluster).is_known_in(namespace),
             is_missing: |cluster| !K::list(cluster).is_known() && K::list(cluster).is_empty(),
             has_objects_in: |cluster, namespace| K::list(cluster).iter().any(|object| is_in::<K>(object, namespace)),
             select_namespace: |cluster, namespace| {

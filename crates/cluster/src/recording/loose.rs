@@ -4,17 +4,20 @@ use super::{
     collector::Collector,
     describe::{self, Description},
     event_rows,
+    excerpt::Excerpt,
     file::FileReader,
     kinds::Kind,
     layout::LogFile,
     node_logs::NodeLogs,
     prefixes,
-    text::{Excerpt, Output, outputs},
+    text::{Output, outputs},
     warnings::Warnings,
 };
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
-use opsdeck_diagnosis::{BareEvent, Cluster, ContainerRef, ResourceRef, diagnose_log, is_log};
+use opsdeck_diagnosis::{
+    BareEvent, Cluster, ContainerRef, ResourceRef, diagnose_events, diagnose_log, is_log, is_output, recent_events,
+};
 use serde_json::json;
 use std::{
     collections::BTreeMap,
@@ -24,45 +27,47 @@ use std::{
 /// A shorter text without an error or a time is refused, and not called a healthy log.
 const MIN_PLAIN_LOG_LINES: usize = 3;
 
+/// Starts of the lines with which kubectl says that a command has failed.
+const COMMAND_ERRORS: [&str; 4] = [
+    "Error from server",
+    "error: the server doesn't have a resource type",
+    "Unable to connect to the server",
+    "The connection to the server",
+];
+
 #[derive(Default)]
 pub(super) struct LooseFiles {
-    /// Each text with the warnings from the attempt to read it as JSON or YAML.
-    pub texts: Vec<(PathBuf, Vec<String>, Warnings)>,
+    pub texts: Vec<Text>,
     pub node_logs: NodeLogs,
+    /// True if a text is a transcript, which has only the objects that somebody has asked for.
+    pub has_commands: bool,
+    pub has_lost_objects: bool,
+}
+
+pub(super) struct Text {
+    pub path: PathBuf,
+    pub lines: Vec<String>,
+    /// The warnings from the attempt to read the lines as JSON or YAML.
+    pub damage: Warnings,
+    /// True if the file has no objects beside these lines.
+    pub is_all: bool,
 }
 
 impl LooseFiles {
     /// Adds the objects and their logs to a recording. Returns what the other logs and tables show.
     pub(super) fn add_to(self, collector: &mut Collector, warnings: &mut Warnings) -> Excerpt {
-        add_descriptions(&self.texts, collector, warnings);
-        let (mut excerpt, rules) = (Excerpt::default(), &collector.cluster.log_rules.clone());
-        for (path, lines, damage) in self.texts {
-            let (known, file) = (excerpt.tables + excerpt.logs, name_of(&path));
-            let (mut is_used, mut logs) = (false, Logs::new());
-            for output in outputs(&lines) {
-                let is_description = describe::is_start(output.lines);
-                if !is_description || Description::new(output.lines, None).is_none() {
-                    is_used |= add_events(&path, &output, collector, &mut excerpt, warnings);
-                }
-                if !is_description {
-                    add_logs(&file, &output, &collector.cluster, &mut excerpt, &mut logs);
-                }
-                is_used |= is_description;
-            }
-            is_used |= !logs.is_empty() || excerpt.tables + excerpt.logs > known;
-            for ((container, is_previous), lines) in logs {
-                collector.add_log(LogFile { container, is_previous }, lines);
-            }
-            if !is_used {
-                let is_long =
-                    lines.iter().filter(|line| line.contains(char::is_alphabetic)).count() >= MIN_PLAIN_LOG_LINES;
-                let is_plain = collector.count() == 0 && !damage.has_damage();
-                if is_plain && (is_long || diagnose_log(file.clone(), &lines, rules).is_some()) {
-                    excerpt.add_log(file, "", &lines, rules);
-                }
-                warnings.append(damage);
-            }
+        let mut excerpt = Excerpt {
+            has_lost_objects: self.has_lost_objects,
+            ..Excerpt::default()
+        };
+        if self.has_commands || collector.cluster.pods.is_empty() {
+            add_events_of_absent_objects(collector, &mut excerpt);
         }
+        add_descriptions(&self.texts, collector, &mut excerpt, warnings);
+        for text in self.texts {
+            add_text(text, collector, &mut excerpt, warnings);
+        }
+        let rules = &collector.cluster.log_rules.clone();
         for (container, runs) in self.node_logs.0 {
             let has_restarted = runs.len() > 1;
             for (lines, is_previous) in runs.into_values().rev().zip([false, true]) {
@@ -79,15 +84,88 @@ impl LooseFiles {
     }
 }
 
-fn add_descriptions(texts: &[(PathBuf, Vec<String>, Warnings)], collector: &mut Collector, warnings: &mut Warnings) {
+fn add_text(text: Text, collector: &mut Collector, excerpt: &mut Excerpt, warnings: &mut Warnings) {
+    let (path, lines) = (&text.path, &text.lines);
+    let (known, file) = (excerpt.tables + excerpt.logs, name_of(path));
+    let (mut is_used, mut logs, mut errors) = (false, Logs::new(), Vec::new());
+    for output in outputs(lines) {
+        if let Some(error) = command_error(&output) {
+            errors.push(error);
+            continue;
+        }
+        let is_description = describe::is_start(output.lines);
+        if output.command.logged_pod().is_none() && (!is_description || Description::new(output.lines, None).is_none())
+        {
+            is_used |= add_events(path, &output, collector, excerpt, warnings);
+        }
+        if !is_description {
+            add_logs(&file, &output, &collector.cluster, excerpt, &mut logs);
+        }
+        is_used |= is_description;
+    }
+    is_used |= !logs.is_empty() || excerpt.tables + excerpt.logs > known;
+    for ((container, is_previous), lines) in logs {
+        collector.add_log(LogFile { container, is_previous }, lines);
+    }
+    for error in &errors {
+        if is_used || !text.is_all {
+            warnings.add_repair(path, error);
+        } else {
+            warnings.add_damage(path, error);
+        }
+    }
+    if !is_used && errors.is_empty() {
+        let rules = &collector.cluster.log_rules;
+        let is_long = lines.iter().filter(|line| line.contains(char::is_alphabetic)).count() >= MIN_PLAIN_LOG_LINES;
+        let is_plain = text.is_all && collector.count() == 0 && !text.damage.has_damage();
+        if is_plain && (is_long || diagnose_log(file.clone(), lines, rules).is_some()) {
+            excerpt.add_log(file, "", lines, rules);
+        }
+        warnings.append(text.damage);
+    }
+}
+
+/// Returns a warning if kubectl has printed only its own error.
+fn command_error(output: &Output<'_>) -> Option<String> {
+    let (pod, verb) = (output.command.logged_pod(), output.command.verb());
+    let is_error = |line: &str| {
+        // A container that runs kubectl can log such an error about any other object.
+        let is_own =
+            verb.is_some() && pod.is_none_or(|pod| line.contains(pod) || !line.starts_with("Error from server"));
+        !is_output(line) || (is_own && COMMAND_ERRORS.iter().any(|start| line.starts_with(start)))
+    };
+    let mut lines = output.lines.iter().filter(|line| !line.trim().is_empty());
+    let last = opsdeck_masking::text(lines.clone().next_back()?);
+    lines.all(|line| is_error(line)).then(|| match (pod, verb) {
+        (Some(pod), _) => format!("the log of {pod} was not read: {last}"),
+        (None, Some(_)) => format!("a command has failed: {last}"),
+        (None, None) => format!("the log was not read: {last}"),
+    })
+}
+
+/// Explains recorded warnings about objects that were not recorded, like those in a table.
+fn add_events_of_absent_objects(collector: &mut Collector, excerpt: &mut Excerpt) {
+    collector.coverage.apply(&mut collector.cluster);
+    for (object, events) in recent_events(&collector.cluster, collector.clock.time()) {
+        if collector.lacks(&object) {
+            excerpt.add_finding(diagnose_events(object, &events));
+        }
+    }
+}
+
+fn add_descriptions(texts: &[Text], collector: &mut Collector, excerpt: &mut Excerpt, warnings: &mut Warnings) {
     let (mut paths, mut all) = (Vec::<&Path>::new(), Vec::new());
-    for (path, lines, _) in texts {
+    for Text { path, lines, .. } in texts {
         for output in outputs(lines).iter().filter(|output| describe::is_start(output.lines)) {
-            if let Some(description) = Description::new(output.lines, output.namespace()) {
+            if let Some(description) = Description::new(output.lines, output.command.namespace()) {
+                excerpt.add_finding(description.full_node());
                 paths.push(path);
                 all.push(description);
+            } else if let Some(object) = describe::other::object(output.lines) {
+                FileReader::new(path, collector, warnings).read(&mut format!("{object:#}").as_bytes());
+                collector.coverage.add_gap(object["kind"].as_str(), None);
             } else {
-                let message = "skipped a description. Only those of pods, workloads and nodes are read, if not cut";
+                let message = "skipped a description, because it is cut or has no state. Only its events count";
                 warnings.add_damage(path, message);
             }
         }
@@ -172,8 +250,12 @@ fn add_events(
 
 /// Gives the logs of an output to their containers, and tables and other logs to the excerpt.
 fn add_logs(file: &ResourceRef, output: &Output<'_>, cluster: &Cluster, excerpt: &mut Excerpt, logs: &mut Logs) {
-    let (namespace, pod) = (output.namespace().unwrap_or_default(), output.logged_pod());
-    let (events, mut lines) = event_rows::partition(output.lines, namespace);
+    let command = &output.command;
+    let (namespace, pod) = (command.namespace().unwrap_or_default(), command.logged_pod());
+    let (events, mut lines) = match pod {
+        Some(_) => (Vec::new(), output.lines.iter().collect()),
+        None => event_rows::partition(output.lines, namespace),
+    };
     let mut prefixed = BTreeMap::<_, Vec<_>>::new();
     for (pod, container, text) in lines.iter().copied().filter_map(|line| prefixes::split(line)) {
         prefixed.entry((pod, container)).or_default().push(text.to_owned());
@@ -184,19 +266,24 @@ fn add_logs(file: &ResourceRef, output: &Output<'_>, cluster: &Cluster, excerpt:
     } else {
         prefixed.clear();
     }
-    let named = pod.and_then(|pod| find_container(cluster, namespace, pod, output.flag(["-c", "--container"])));
-    let rest = match named {
+    let named = pod.and_then(|pod| find_container(cluster, namespace, pod, command.container()));
+    let mut rest = match pod {
         Some(_) => lines.into_iter().cloned().collect(),
-        None => excerpt.add_tables(&lines, namespace),
+        None => excerpt.add_tables(&lines, command),
     };
+    rest.retain(|line| line.trim().is_empty() || is_output(line));
     let is_announced =
         (pod.is_some() || output.is_called_log) && prefixed.is_empty() && events.is_empty() && !rest.is_empty();
     let mut add = |container: Option<ContainerRef>, resource: ResourceRef, lines: Vec<String>| match container {
         Some(container) => logs
-            .entry((container, output.is_previous_log()))
+            .entry((container, command.is_previous_log()))
             .or_default()
             .extend(lines),
-        None => excerpt.add_log(resource, namespace, &lines, &cluster.log_rules),
+        None => {
+            let (mut lines, credentials) = (lines, cluster.credentials(namespace));
+            lines.iter_mut().for_each(|line| credentials.mask_repeats(line));
+            excerpt.add_log(resource, namespace, &lines, &cluster.log_rules);
+        }
     };
     for ((pod, container), lines) in prefixed {
         add(

@@ -4,7 +4,7 @@ use super::{
     split::{Fragment, MAX_FRAGMENT_SIZE, Syntax, decode},
     yaml,
 };
-use serde::Deserialize;
+use serde::{Deserialize, de::IgnoredAny};
 use serde_json::Value;
 use std::fmt;
 
@@ -37,6 +37,8 @@ pub(super) struct Outline {
     kind: Value,
     pub metadata: Option<Metadata>,
     pub status: Value,
+    #[serde(alias = "regarding")]
+    involved_object: Option<IgnoredAny>,
     // The times of an Event.
     pub event_time: Value,
     #[serde(alias = "deprecatedLastTimestamp")]
@@ -94,7 +96,8 @@ impl<'a> Object<'a> {
         let metadata = outline.metadata.as_ref();
         let identity = Identity {
             api_version: text(&outline.api_version),
-            kind: text(&outline.kind),
+            // Client libraries leave out the kind of the items of a list.
+            kind: text(&outline.kind).or(outline.involved_object.map(|_| "Event".to_owned())),
             namespace: metadata.and_then(|metadata| text(&metadata.namespace)),
             name: metadata.and_then(|metadata| text(&metadata.name)),
         };

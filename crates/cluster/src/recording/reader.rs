@@ -7,10 +7,11 @@ use super::{
     file::FileReader,
     input::check_size,
     layout::{self, LogFile},
-    loose::LooseFiles,
+    loose::{LooseFiles, Text},
     manifest::{self, Manifest},
     node_logs, signals, split,
     text::{MAX_TEXT_SIZE, Tail},
+    transcript::Transcript,
     warnings::Warnings,
 };
 use opsdeck_diagnosis::LogRules;
@@ -60,28 +61,48 @@ impl Reader {
 
     /// Adds the objects of a text. Keeps a text without objects for the end.
     fn add_pasted(&mut self, path: PathBuf, input: &mut dyn Read) {
-        let (mut tail, mut warnings, count) = (Tail::new(input), Warnings::default(), self.collector.count());
-        FileReader::new(&path, &mut self.collector, &mut warnings).read(&mut tail);
-        let is_cut = tail.is_cut;
-        let has_objects = self.collector.count() > count;
-        match tail.into_lines(has_objects) {
-            Some(lines) => {
-                if has_objects {
-                    self.warnings.append(std::mem::take(&mut warnings));
-                    let has_description = (0..lines.len()).any(|first| describe::is_start(&lines[first..]));
-                    // A manifest has no status, so it would look like a workload without pods.
-                    if has_description && count == 0 && !self.collector.has_state {
-                        self.collector.forget_objects();
-                    }
-                }
-                if is_cut {
-                    let message = format!("only the last {} MiB were read", MAX_TEXT_SIZE >> 20);
-                    self.warnings.add_repair(&path, &message);
-                }
-                self.loose.texts.push((path, lines, warnings));
+        let (mut tail, mut damage, count) = (Tail::new(input), Warnings::default(), self.collector.count());
+        let is_whole = tail.is_whole();
+        if !is_whole {
+            FileReader::new(&path, &mut self.collector, &mut damage).read(&mut tail);
+            if self.collector.count() > count {
+                return self.warnings.append(damage);
             }
-            None => self.warnings.append(warnings),
         }
+        let transcript = Transcript::new(split::read_text(&mut tail.bytes).unwrap_or_default());
+        if is_whole {
+            let (objects, has_losses) = transcript.objects();
+            FileReader::new(&path, &mut self.collector, &mut damage).read(&mut objects.as_bytes());
+            if has_losses {
+                damage.add_repair(&path, "ignored annotations or other members that are masked");
+            }
+        }
+        let has_objects = self.collector.count() > count;
+        self.collector.clock.has_selected_events |= transcript.add_gaps(&mut self.collector.coverage);
+        self.loose.has_commands |= transcript.has_commands();
+        let is_all = !has_objects && !transcript.has_object_text();
+        self.loose.has_lost_objects |= !is_all && damage.has_damage();
+        let Some(lines) = transcript.other_lines(has_objects) else {
+            return self.warnings.append(damage);
+        };
+        if !is_all {
+            self.warnings.append(std::mem::take(&mut damage));
+            let has_description = (0..lines.len()).any(|first| describe::is_start(&lines[first..]));
+            // A manifest has no status, so it would look like a workload without pods.
+            if has_description && count == 0 && !self.collector.has_state {
+                self.collector.forget_objects();
+            }
+        }
+        if tail.is_cut {
+            let message = format!("only the last {} MiB were read", MAX_TEXT_SIZE >> 20);
+            self.warnings.add_repair(&path, &message);
+        }
+        self.loose.texts.push(Text {
+            path,
+            lines,
+            damage,
+            is_all,
+        });
     }
 
     /// Adds a file of a folder or archive.
@@ -188,14 +209,15 @@ impl Reader {
     pub(super) fn finish(mut self) -> Result<Recording, RecordingError> {
         // Bundles also contain the output of arbitrary commands, which need not be valid JSON.
         let is_in_bundle = |path: &Path| self.bundles.iter().any(|bundle| path.starts_with(bundle));
-        self.loose.texts.retain(|(path, ..)| !is_in_bundle(path));
+        self.loose.texts.retain(|text| !is_in_bundle(&text.path));
         if self.bundles.is_empty() {
             self.warnings.append(self.other_warnings);
         }
-        let excerpt = self.loose.add_to(&mut self.collector, &mut self.warnings);
+        let mut excerpt = self.loose.add_to(&mut self.collector, &mut self.warnings);
         if !self.collector.has_state {
             if excerpt.tables + excerpt.logs > 0 {
-                return Err(RecordingError::Excerpt(self.root, excerpt));
+                excerpt.warnings = self.warnings.into_lines();
+                return Err(RecordingError::Excerpt(self.root, Box::new(excerpt)));
             }
             return Err(match self.warnings.into_first_damage() {
                 Some((path, message)) => RecordingError::Damaged(path, message),
@@ -204,8 +226,6 @@ impl Reader {
             });
         }
         let name = self.root.file_name().unwrap_or(self.root.as_os_str()).to_string_lossy();
-        Ok(self
-            .collector
-            .finish(name.into_owned(), excerpt, self.warnings.into_lines()))
+        Ok(self.collector.finish(name.into_owned(), excerpt, self.warnings))
     }
 }

@@ -116,9 +116,13 @@ pub(super) fn split(input: &mut dyn Read, sink: &mut Sink<'_>) -> io::Result<boo
 
 /// Reads the lines of a log.
 pub(super) fn read_lines(input: &mut dyn Read) -> io::Result<Vec<String>> {
+    Ok(read_text(input)?.lines().map(str::to_owned).collect())
+}
+
+pub(super) fn read_text(input: &mut dyn Read) -> io::Result<String> {
     let mut bytes = Vec::new();
     decoded(input).read_to_end(&mut bytes)?;
-    Ok(decode(&bytes).lines().map(str::to_owned).collect())
+    Ok(decode(&bytes).into_owned())
 }
 
 /// Returns a line without what terminals and web pages add to it.

@@ -142,7 +142,7 @@ fn recording_without_readable_object_is_refused() {
         (b"\x7fELF\0\0", "is damaged: it is neither text nor"),
         (b"\x1f\x8b\x08", "is damaged"),
         (b"PK\x03\x04", "is damaged"),
-        (b"NAME READY\ncart 1/1\n", "contains no recorded objects"),
+        (b"cart is ready\n", "contains no recorded objects"),
     ] {
         let error = try_read(content).unwrap_err().to_string();
         assert!(error.contains(message), "{error}");

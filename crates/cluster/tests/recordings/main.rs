@@ -11,8 +11,10 @@ mod pasted;
 mod released;
 mod round_trip;
 mod signals;
+mod tables;
 mod text;
 mod time;
+mod transcripts;
 
 use opsdeck_cluster::recording::{self, Recording, RecordingError};
 use serde_json::{Value, json};

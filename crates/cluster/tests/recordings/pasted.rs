@@ -68,7 +68,7 @@ Events:
 ";
 const DENIED: &str = "FATAL: password authentication failed for user \"cart\"";
 
-fn causes(findings: &[Finding]) -> Vec<(&str, Cause)> {
+pub(super) fn causes(findings: &[Finding]) -> Vec<(&str, Cause)> {
     let findings = findings.iter();
     findings
         .map(|finding| (finding.resource.name.as_str(), finding.cause))
@@ -76,9 +76,9 @@ fn causes(findings: &[Finding]) -> Vec<(&str, Cause)> {
 }
 
 #[track_caller]
-fn excerpt(result: Result<Recording, RecordingError>) -> Excerpt {
+pub(super) fn excerpt(result: Result<Recording, RecordingError>) -> Excerpt {
     match result {
-        Err(RecordingError::Excerpt(_, excerpt)) => excerpt,
+        Err(RecordingError::Excerpt(_, excerpt)) => *excerpt,
         other => panic!("{other:?}"),
     }
 }

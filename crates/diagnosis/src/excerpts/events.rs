@@ -1,11 +1,16 @@
 //! Applies the rules to the events of an object whose state is unknown.
 
+use std::collections::BTreeMap;
+
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::diagnosis::EvidenceOrigin;
 use serde_json::json;
 
 use crate::{
-    facts::{Cluster, Index},
+    facts::{
+        Cluster, Index,
+        event::{event_message, event_time, is_warning},
+    },
     model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, text::between},
     report::Finding,
     rules::{admission, images::NO_PULL_SECRET, pods},
@@ -15,6 +20,8 @@ use crate::{
 const UNNAMED: &str = "of this pod";
 /// A probe that has not failed for this long, and only right after the start, has succeeded since.
 const PROBE_PAUSE: SignedDuration = SignedDuration::from_mins(1);
+/// Kubernetes keeps events for an hour, usually longer than their problem lasts.
+const MAX_AGE: SignedDuration = SignedDuration::from_mins(10);
 /// Reasons with their cause and advice, for messages that no rule knows. The first ones tell most.
 #[rustfmt::skip]
 const REASONS: &[(&str, Cause, &str)] = &[
@@ -58,6 +65,29 @@ impl BareEvent {
         let is_restart = |it: &Self| it.reason == "BackOff" || it.message.contains("will be restarted");
         self.reason == "Unhealthy" && self.age > PROBE_PAUSE && all.iter().any(is_start) && !all.iter().any(is_restart)
     }
+}
+
+/// Returns the recent events of each object, with masked messages.
+pub fn recent_events(cluster: &Cluster, now: Timestamp) -> BTreeMap<ResourceRef, Vec<BareEvent>> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for event in cluster.events.iter() {
+        let object = &event.involved_object;
+        let age = now.duration_since(event_time(event).unwrap_or(now));
+        if let (Some(kind), Some(name)) = (&object.kind, &object.name)
+            && age <= MAX_AGE
+        {
+            let namespace = object.namespace.as_deref().unwrap_or_default();
+            all.entry(ResourceRef::new(kind, namespace, name))
+                .or_default()
+                .push(BareEvent {
+                    is_warning: is_warning(event),
+                    reason: event.reason.clone().unwrap_or_default(),
+                    message: cluster.credentials(namespace).mask(event_message(event)),
+                    age,
+                });
+        }
+    }
+    all
 }
 
 /// Returns the failure that the events of one object show, unless a success has followed it.

@@ -1,154 +1,208 @@
-//! Explains the rows of the tables that `kubectl get` prints.
+//! Reads the tables that kubectl and other tools print, by the names of their columns.
 
 use opsdeck_api::WorkloadKind;
 
-use crate::{
-    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom},
-    report::Finding,
-};
+use crate::model::ResourceRef;
 
-/// Parts of the column STATUS, with their cause and meaning. The first match counts.
+/// The kind of the rows of a table that neither its columns nor its command tell.
+pub(super) const UNKNOWN_KIND: &str = "Resource";
+pub(super) const HELM_RELEASE: &str = "HelmRelease";
+const ARGO_APPLICATION: &str = "Application";
+/// The first columns of each kind. Without a header, the first entry of a kind applies.
 #[rustfmt::skip]
-const STATUSES: &[(&str, Cause, &str)] = &[
-    ("InvalidImageName", Cause::InvalidImageName, "The name of an image is invalid."),
-    ("Image", Cause::ImagePullFailed, "An image cannot be pulled. Check its name, the login and the registry."),
-    ("OOMKilled", Cause::OutOfMemory, "A container was killed, because it ran out of memory."),
-    ("ConfigError", Cause::ContainerStartFailed, "A Secret, ConfigMap or key is missing, or a setting is invalid."),
-    ("ContainerError", Cause::ContainerStartFailed, "The runtime cannot start a container."),
-    ("StartError", Cause::ContainerStartFailed, "The runtime cannot start a container."),
-    ("Init:CrashLoop", Cause::InitContainerFailed, "An init container fails again and again. Its log tells why."),
-    ("Init:Error", Cause::InitContainerFailed, "An init container has failed. Its log tells why."),
-    ("Init", Cause::UnknownCause, "The pod waits for its init containers, or for a volume or image."),
-    ("CrashLoop", Cause::ApplicationCrash, "A container ends again and again. Its previous log tells why."),
-    ("Error", Cause::PodFailed, "A container has ended with an error. Its log tells why."),
-    ("Evicted", Cause::Evicted, "The node has evicted the pod, usually for lack of memory or disk space."),
-    ("Pending", Cause::UnknownCause, "The pod has not started. Usually no node fits it, or a claim has no volume."),
-    ("Creating", Cause::UnknownCause, "The pod waits for a volume, an image or its network."),
-    ("Terminating", Cause::UnknownCause, "The pod is being deleted. A finalizer or a lost node can delay this."),
-    ("Unknown", Cause::UnknownCause, "The node does not report the state."),
-    ("Running", Cause::UnknownCause, "A container is not ready. It still starts, or fails its readiness probe."),
-    ("SchedulingDisabled", Cause::NodeCordoned, "The node is cordoned, and gets no new pods."),
+const LAYOUTS: &[(&str, &[&str])] = &[
+    ("Pod", &["READY", "STATUS", "RESTARTS", "AGE"]),
+    ("Node", &["STATUS", "ROLES", "AGE"]),
+    (WorkloadKind::Deployment.name(), &["READY", "UP-TO-DATE", "AVAILABLE", "AGE"]),
+    (WorkloadKind::StatefulSet.name(), &["READY", "AGE"]),
+    (WorkloadKind::DaemonSet.name(), &["DESIRED", "CURRENT", "READY", "UP-TO-DATE"]),
+    (WorkloadKind::ReplicaSet.name(), &["DESIRED", "CURRENT", "READY", "AGE"]),
+    (WorkloadKind::Job.name(), &["STATUS", "COMPLETIONS", "DURATION", "AGE"]),
+    ("PersistentVolumeClaim", &["STATUS", "VOLUME"]),
+    ("HorizontalPodAutoscaler", &["REFERENCE", "TARGETS", "MINPODS", "MAXPODS", "REPLICAS", "AGE"]),
+    (HELM_RELEASE, &["REVISION", "UPDATED", "STATUS", "CHART"]),
+    (ARGO_APPLICATION, &["SYNC STATUS", "HEALTH STATUS"]),
+    (ARGO_APPLICATION, &["CLUSTER", "PROJECT", "STATUS", "HEALTH"]),
 ];
+/// Columns that tell nothing about the kind. k9s adds PF.
+const COMMON_COLUMNS: [&str; 3] = ["NAMESPACE", "NAME", "PF"];
 
 /// The header of a table, and the kind of its objects.
 #[derive(Debug)]
-pub struct Table<'a> {
-    kind: &'static str,
-    columns: Vec<&'a str>,
+pub struct Table {
+    kind: String,
+    /// The names, each with the number of characters before it. They are 0 without a header.
+    columns: Vec<(usize, String)>,
 }
 
-impl<'a> Table<'a> {
+/// An object in a table.
+#[derive(Debug)]
+pub struct Row {
+    pub resource: ResourceRef,
+    /// The text of each column.
+    pub(super) cells: Vec<(String, String)>,
+}
+
+impl Table {
     /// Returns whether a line is the header of a table of any kind.
     pub fn is_header(line: &str) -> bool {
-        line.split_whitespace().any(|column| column == "NAME") && !line.contains(char::is_lowercase)
+        // `kubectl top` prints units such as `CPU(cores)`.
+        let mut words = line.split_whitespace().filter_map(|word| word.split('(').next());
+        words.clone().any(|word| column_name(word) == "NAME") && words.all(|word| !word.contains(char::is_lowercase))
     }
 
-    /// Reads the header of a table of pods, workloads, claims or nodes.
-    pub fn new(header: &'a str) -> Option<Self> {
-        let columns: Vec<_> = header.split_whitespace().collect();
-        let kind = match columns.strip_prefix(&["NAMESPACE"]).unwrap_or(&columns) {
-            ["NAME", "READY", "STATUS", "RESTARTS", ..] => "Pod",
-            ["NAME", "STATUS", "ROLES", ..] => "Node",
-            ["NAME", "READY", "UP-TO-DATE", ..] => WorkloadKind::Deployment.name(),
-            ["NAME", "READY", "AGE", ..] => WorkloadKind::StatefulSet.name(),
-            ["NAME", "DESIRED", "CURRENT", "READY", "UP-TO-DATE", ..] => WorkloadKind::DaemonSet.name(),
-            ["NAME", "STATUS", "COMPLETIONS", ..] => WorkloadKind::Job.name(),
-            ["NAME", "STATUS", "VOLUME", ..] => "PersistentVolumeClaim",
-            _ => return None,
-        };
-        Some(Self { kind, columns })
+    /// Reads a header. `listed` is the kind that the command names.
+    pub fn new(header: &str, listed: Option<&str>) -> Self {
+        let mut cells = cells(header);
+        if cells.len() == 1 {
+            let joined = header.replace("SYNC STATUS", "SYNC").replace("HEALTH STATUS", "HEALTH");
+            cells = joined.split_whitespace().map(|word| (0, word.to_owned())).collect();
+        }
+        let columns: Vec<_> = cells
+            .iter()
+            .map(|(at, name)| (*at, column_name(name).to_owned()))
+            .collect();
+        let names = columns.iter().map(|(_, name)| name.as_str());
+        let own: Vec<_> = names.filter(|name| !COMMON_COLUMNS.contains(name)).collect();
+        // People cut off the last columns.
+        let fits = |layout: &[&str]| own.len() > 1 && own.iter().zip(layout).take(3).all(|(own, known)| own == known);
+        let is_exact = |layout: &[&str]| own.starts_with(layout);
+        let exact = LAYOUTS.iter().find(|(_, layout)| is_exact(layout));
+        let known = exact.or_else(|| LAYOUTS.iter().find(|(_, layout)| fits(layout)));
+        let kind = listed.or(known.map(|(kind, _)| *kind)).unwrap_or(UNKNOWN_KIND);
+        Self {
+            kind: kind.to_owned(),
+            columns,
+        }
     }
 
-    /// Returns the table of a pod's row whose header was left out, for example by `grep`.
+    /// Returns the table that kubectl prints for a kind, for rows without their header.
+    pub fn of_kind(kind: &str, has_namespaces: bool) -> Self {
+        let layout = LAYOUTS.iter().find(|(known, _)| *known == kind && kind != HELM_RELEASE);
+        let first = &COMMON_COLUMNS[usize::from(!has_namespaces || kind == "Node")..2];
+        let names = first.iter().chain(layout.into_iter().flat_map(|(_, names)| *names));
+        Self {
+            kind: kind.to_owned(),
+            columns: names.map(|name| (0, (*name).to_owned())).collect(),
+        }
+    }
+
+    /// Returns the table of a pod's row whose header and command were left out.
     pub fn of_row(row: &str) -> Option<Self> {
-        let is_number = |text: &str| text.parse::<u32>().is_ok();
-        let cells: Vec<_> = row.split_whitespace().collect();
+        let cells: Vec<_> = row.split_whitespace().take(5).collect();
         let position = cells.windows(4).position(|cells| {
             cells[0].starts_with(char::is_lowercase)
-                && cells[1]
-                    .split_once('/')
-                    .is_some_and(|(ready, all)| is_number(ready) && is_number(all))
+                && ratio(cells[1]).is_some()
                 && cells[2].starts_with(char::is_uppercase)
-                && is_number(cells[3])
+                && cells[3].parse::<u32>().is_ok()
         })?;
-        match position {
-            0 => Self::new("NAME READY STATUS RESTARTS"),
-            1 => Self::new("NAMESPACE NAME READY STATUS RESTARTS"),
-            _ => None,
-        }
+        Some(Self::of_kind("Pod", position > 0))
     }
 
-    /// Returns the namespace of a row that is not empty. `default` applies without that column.
-    pub fn namespace<'r>(&self, row: &'r str, default: &'r str) -> Option<&'r str> {
-        let first = row.split_whitespace().next()?;
-        let has_column = self.columns.contains(&"NAMESPACE");
-        Some(if has_column { first } else { default })
+    /// Tells a row from the prose or the log that can follow a table.
+    pub fn has_row(&self, line: &str) -> bool {
+        let cells = self.split(line);
+        let is_name = |name: &str| {
+            let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-./:".contains(c);
+            name.contains(char::is_alphabetic) && !name.ends_with(':') && name.chars().all(is_allowed)
+        };
+        let cell = |name: &str| cells.get(self.columns.iter().position(|(_, column)| column == name)?);
+        let has_gaps = line.trim().contains("  ") || line.contains(['\t', '|']);
+        let has_state = cell("READY").is_some_and(|ready| ratio(ready).is_some());
+        let has_form = has_gaps || has_state || line.split_whitespace().count() <= self.columns.len();
+        cell("NAME").is_some_and(|name| is_name(name))
+            && cells.len() > 1
+            && has_form
+            && (self.kind != "Pod" || has_state || cell("READY").is_none())
     }
 
-    /// Returns the problem that a row shows. `namespace` applies to a table without that column.
-    pub fn diagnose(&self, row: &str, namespace: &str) -> Option<Finding> {
-        // Only cells after those that are read can contain spaces.
-        let cells: Vec<_> = row.split_whitespace().collect();
-        let cell = |name: &str| {
-            cells
-                .get(self.columns.iter().position(|column| *column == name)?)
-                .copied()
+    /// Reads a row. `namespace` applies to a table without that column, and `kind_of` converts the
+    /// type in a name such as `deployment.apps/cart`.
+    pub fn row(&self, line: &str, namespace: &str, kind_of: fn(&str) -> String) -> Option<Row> {
+        let names = self.columns.iter().map(|(_, name)| name.clone());
+        let mut row = Row {
+            resource: ResourceRef::default(),
+            cells: names.zip(self.split(line)).collect(),
         };
-        let status = cell("STATUS").unwrap_or_default();
-        let meaning = || {
-            let known = STATUSES.iter().find(|(part, ..)| status.contains(part));
-            known.map_or((Cause::UnknownCause, "The pod does not run."), |&(_, cause, text)| {
-                (cause, text)
-            })
+        let namespace = row.cell("NAMESPACE").unwrap_or(namespace);
+        let name = row.cell("NAME")?;
+        let resource = match name.split_once('/') {
+            // The column NAMESPACE of Argo CD has the destination.
+            Some((namespace, name)) if row.cell("PROJECT").is_some() => ResourceRef::new(&self.kind, namespace, name),
+            Some((type_, name)) => ResourceRef::new(&kind_of(type_.split('.').next()?), namespace, name),
+            None if self.kind == "Node" => ResourceRef::new("Node", "", name),
+            None => ResourceRef::new(&self.kind, namespace, name),
         };
-        let (title, (cause, detail)) = match self.kind {
-            "Node" if status.starts_with("NotReady") => {
-                let detail = "The kubelet does not respond, or reports a fault of the runtime or the network.";
-                (status.to_owned(), (Cause::UnknownCause, detail))
-            }
-            "Node" if status == "Unknown" || status.starts_with("Ready,") => (status.to_owned(), meaning()),
-            "Job" if status == "Failed" => (status.to_owned(), (Cause::JobFailed, "The logs of its pods tell why.")),
-            "PersistentVolumeClaim" if matches!(status, "Pending" | "Lost") => {
-                (status.to_owned(), (Cause::VolumePending, "The claim has no volume."))
-            }
-            "Pod" if status == "Running" && keeps_restarting(&cells) => (
-                "restarts".to_owned(),
-                (Cause::ApplicationCrash, "A container ends again and again."),
-            ),
-            "Node" => return None,
-            _ => {
-                let ready = cell("READY")?;
-                let (ready, desired) = ready.split_once('/').or_else(|| Some((ready, cell("DESIRED")?)))?;
-                let is_ready = ready.parse::<u32>().ok()? >= desired.parse::<u32>().ok()?;
-                let count = format!("{ready} of {desired} ready");
-                match status {
-                    "Completed" | "Succeeded" => return None,
-                    "" | "Running" if is_ready => return None,
-                    "" => (count, (Cause::UnknownCause, "Fewer replicas are ready than desired.")),
-                    _ => (format!("{status}, {count}"), meaning()),
-                }
-            }
-        };
-        let namespace = cell("NAMESPACE").unwrap_or(if self.kind == "Node" { "" } else { namespace });
-        // `kubectl get all` prints the kind before the name.
-        let resource = ResourceRef::new(self.kind, namespace, cell("NAME")?.rsplit('/').next()?);
-        let mut fix = Fix::new("Look at its state and events.");
-        let is_name = |name: &str| name.chars().all(|c| c.is_ascii_alphanumeric() || "-.".contains(c));
-        if is_name(&resource.name) && is_name(namespace) {
-            fix = fix.describe(&resource);
+        row.resource = resource;
+        Some(row)
+    }
+
+    /// Returns the cells of a row. A cell can be empty or contain spaces.
+    fn split(&self, line: &str) -> Vec<String> {
+        let cells = cells(line);
+        let column_of = |at: usize| self.columns.iter().position(|(start, _)| *start == at);
+        if cells.len() > 1 && cells.len() < self.columns.len() && cells.iter().all(|(at, _)| column_of(*at).is_some()) {
+            let text = |start: usize| cells.iter().find(|(at, _)| *at == start).map(|(_, text)| text.clone());
+            return self
+                .columns
+                .iter()
+                .map(|(start, _)| text(*start).unwrap_or_default())
+                .collect();
         }
-        let evidence = Evidence::status(resource.clone(), cells.join("  ")).named("table");
-        let symptom = Symptom::new(cause, resource, Severity::Medium, detail).titled(&title);
-        Some(Finding::of_excerpt(symptom.evidence([evidence]).fix(fix)))
+        if cells.len() >= self.columns.len().max(2) {
+            return cells.into_iter().map(|(_, text)| text).collect();
+        }
+        // Web pages reduce each gap to one space. The restarts are `5 (2m ago)`.
+        let mut words = Vec::<String>::new();
+        for word in line.split_whitespace() {
+            let is_rest = words.len() == self.columns.len() || word.starts_with('(') || word == "ago)";
+            match words.last_mut() {
+                Some(last) if is_rest => last.extend([" ", word]),
+                _ => words.push(word.to_owned()),
+            }
+        }
+        words
     }
 }
 
-/// Recognizes `12 (40s ago)`. A crashing container waits up to five minutes for its next start, and
-/// kubectl prints seconds for ages below ten minutes.
-fn keeps_restarting(cells: &[&str]) -> bool {
-    const MIN_RESTARTS: u32 = 3;
-    cells.windows(2).any(|pair| {
-        let is_recent = pair[1].starts_with('(') && pair[1].ends_with('s');
-        is_recent && pair[0].parse().is_ok_and(|count: u32| count >= MIN_RESTARTS)
-    })
+impl Row {
+    /// Returns the text in a column, unless it is empty.
+    pub fn cell(&self, column: &str) -> Option<&str> {
+        let (_, text) = self.cells.iter().find(|(name, _)| name == column)?;
+        (!text.is_empty()).then_some(text.as_str())
+    }
+
+    pub fn mask(&mut self, mask: impl Fn(&str) -> String) {
+        for (_, text) in &mut self.cells {
+            *text = mask(text);
+        }
+    }
+}
+
+/// Parses `1/3`.
+pub(super) fn ratio(text: &str) -> Option<(u32, u32)> {
+    let (part, whole) = text.split_once('/')?;
+    part.parse().ok().zip(whole.parse().ok())
+}
+
+/// Removes the arrow with which k9s marks the sorted column, and the bars of Markdown.
+fn column_name(word: &str) -> &str {
+    word.trim_matches(['↑', '↓', '|'])
+}
+
+/// Cuts a line at each wide gap. Returns the texts, each with the number of characters before it.
+fn cells(line: &str) -> Vec<(usize, String)> {
+    if line.contains('\t') || line.starts_with('|') {
+        let separator = if line.starts_with('|') { '|' } else { '\t' };
+        let parts = line.trim().trim_matches('|').split(separator);
+        return parts.map(|text| (0, text.trim().to_owned())).collect();
+    }
+    let (mut cells, mut position) = (Vec::new(), 0);
+    for part in line.split("  ") {
+        if !part.trim().is_empty() {
+            cells.push((position + usize::from(part.starts_with(' ')), part.trim().to_owned()));
+        }
+        position += part.chars().count() + 2;
+    }
+    cells
 }

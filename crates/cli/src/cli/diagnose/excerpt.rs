@@ -2,14 +2,17 @@
 
 use super::{
     DiagnoseArgs, DiagnoseFormat,
-    finding::{write_advice, write_problem},
+    finding::{join, write_advice, write_problem},
+    print_warnings,
     report::Report,
 };
 use crate::cli::{print, terminal::Text};
 use axum::BoxError;
 use jiff::Timestamp;
-use opsdeck_api::diagnosis::EvidenceOrigin;
 use opsdeck_cluster::recording::{Excerpt, RecordingError};
+use opsdeck_diagnosis::join_findings;
+
+pub(super) const UNREADABLE: &str = "no pod, workload or node could be read, so none was checked. See the warnings";
 
 fn select_namespace(excerpt: &mut Excerpt, args: &DiagnoseArgs) {
     if let Some(selected) = &args.namespace {
@@ -17,17 +20,16 @@ fn select_namespace(excerpt: &mut Excerpt, args: &DiagnoseArgs) {
         excerpt
             .findings
             .retain(|finding| is_selected(&finding.resource.namespace));
+        excerpt.starting.retain(|object| is_selected(&object.namespace));
     }
 }
 
-/// Adds the errors of logs and events to the problems of the objects. Other tables mostly repeat
-/// those problems, so they count only if there are none.
+/// Adds what the tables, events and logs show to the problems of the objects.
 pub(super) fn add_to(report: &mut Report, args: &DiagnoseArgs, mut excerpt: Excerpt) {
     select_namespace(&mut excerpt, args);
-    excerpt.findings.retain(|finding| {
-        finding.evidence.iter().any(|it| it.origin != EvidenceOrigin::Status) || !report.has_problems()
-    });
-    report.findings.append(&mut excerpt.findings);
+    join_findings(&mut report.findings, excerpt.findings);
+    excerpt.starting.extend(report.starting.drain(..));
+    report.starting.extend(excerpt.starting);
 }
 
 /// Prints what an excerpt shows. Returns whether there are problems.
@@ -37,7 +39,13 @@ pub(super) fn report(args: &DiagnoseArgs, mut excerpt: Excerpt) -> Result<bool, 
         return Err(RecordingError::UnknownNamespace(selected.clone()).into());
     }
     select_namespace(&mut excerpt, args);
+    print_warnings(&excerpt.warnings);
+    let findings = std::mem::take(&mut excerpt.findings);
+    join_findings(&mut excerpt.findings, findings);
     let has_problems = !excerpt.findings.is_empty();
+    if excerpt.has_lost_objects && !has_problems {
+        return Err(UNREADABLE.into());
+    }
     if args.output == DiagnoseFormat::Text {
         let mut text = Text::for_stdout();
         write(&mut text, &excerpt);
@@ -45,6 +53,8 @@ pub(super) fn report(args: &DiagnoseArgs, mut excerpt: Excerpt) -> Result<bool, 
     } else {
         let report = Report {
             findings: excerpt.findings,
+            starting: excerpt.starting.into_iter().collect(),
+            warnings: excerpt.warnings,
             unrecorded: vec!["pods", "events", "nodes"],
             ..Report::default()
         };
@@ -58,7 +68,7 @@ fn write(text: &mut Text, excerpt: &Excerpt) {
     let (input, calm) = match (excerpt.tables, excerpt.logs) {
         (0, 1) => ("a log", "Its end has no error."),
         (0, _) => ("logs", "None ends with an error."),
-        (_, 0) => ("a table", "No pod, workload, claim or node in it shows a failure."),
+        (_, 0) => ("a table", "None of its rows shows a failure."),
         _ => ("tables and logs", "They show no failure."),
     };
     let result = if findings.is_empty() { calm } else { "It shows this:" };
@@ -69,6 +79,9 @@ fn write(text: &mut Text, excerpt: &Excerpt) {
         text.line("");
         write_problem(text, finding, Timestamp::now());
         write_advice(text, finding);
+    }
+    if !excerpt.starting.is_empty() {
+        text.line(format!("\nStill starting: {}", join(excerpt.starting.iter())));
     }
     text.line("\nA full recording also has the state of the pods, their events, logs and recent changes:");
     text.command(

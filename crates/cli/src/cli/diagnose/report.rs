@@ -57,6 +57,8 @@ pub(super) struct Report {
     pub(super) skipped: BTreeMap<String, usize>,
     /// Metrics, and files and objects of a recording, that could not be read.
     pub(super) warnings: Vec<String>,
+    /// True if files or objects of a recording were skipped.
+    pub(super) has_damage: bool,
 }
 
 impl Report {
@@ -152,7 +154,11 @@ impl Report {
         if let Some(unknown) = self.basis.unknown_result().filter(|_| is_live && !self.has_problems()) {
             return (BOLD, unknown);
         }
-        let problems = count_problems(self.findings.len());
+        let problems = if self.has_damage && !self.has_problems() {
+            "Partly unreadable. The rest shows no problem".to_owned()
+        } else {
+            count_problems(self.findings.len())
+        };
         let result = match (&self.object, self.healthy_workloads) {
             (Some(object), _) => format!("{problems} with {object}"),
             (None, 1) => format!("{problems}, 1 workload healthy"),

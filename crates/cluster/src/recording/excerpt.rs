@@ -1,0 +1,116 @@
+//! The findings in tables, events and logs whose objects a recording lacks.
+
+use super::{command::Command, describe::events::duration, kinds::Kind};
+use opsdeck_diagnosis::{BareEvent, Finding, LogRules, ResourceRef, RowState, Table, diagnose_events, diagnose_log};
+use std::collections::BTreeSet;
+
+/// The result for tables and logs without their objects. It tells nothing else about a cluster.
+#[derive(Debug, Default)]
+pub struct Excerpt {
+    pub findings: Vec<Finding>,
+    /// The objects of rows that are not ready, but still have time to start.
+    pub starting: BTreeSet<ResourceRef>,
+    pub tables: usize,
+    pub logs: usize,
+    /// The namespaces of the rows and logs. An empty name stands for an unknown one.
+    pub namespaces: BTreeSet<String>,
+    /// The parts that could not be read. A recording with objects has them itself.
+    pub warnings: Vec<String>,
+    /// True if the text has objects that could not be read.
+    pub has_lost_objects: bool,
+}
+
+impl Excerpt {
+    /// Adds the tables among some lines. Returns the other lines.
+    pub(super) fn add_tables(&mut self, lines: &[&String], command: &Command<'_>) -> Vec<String> {
+        let kinds = command.kinds();
+        let kind = if let [only] = &kinds[..] {
+            Some(only.as_str())
+        } else {
+            None
+        };
+        // `grep` and `--no-headers` drop the header.
+        let mut table = kind.map(|kind| Table::of_kind(kind, command.has_all_namespaces()));
+        let mut other_lines = Vec::new();
+        for &line in lines {
+            if Table::is_header(line) {
+                table = Some(Table::new(line, kind));
+                self.tables += 1;
+                continue;
+            }
+            let headless = Table::of_row(line);
+            let own = table.as_ref().filter(|table| table.has_row(line));
+            match own.or(headless.as_ref()) {
+                Some(table) => self.add_row(table, line, command.namespace().unwrap_or_default()),
+                None => other_lines.push(line.clone()),
+            }
+        }
+        other_lines
+    }
+
+    fn add_row(&mut self, table: &Table, line: &str, namespace: &str) {
+        self.tables = self.tables.max(1);
+        let Some(mut row) = table.row(line, namespace, Kind::name_of_type) else {
+            return;
+        };
+        row.mask(|text| opsdeck_masking::text(text).into_owned());
+        self.namespaces.insert(row.resource.namespace.clone());
+        let is_known = self.findings.iter().any(|it| it.resource == row.resource);
+        match row.state(row.cell("AGE").and_then(duration)) {
+            RowState::Failing(finding) if !is_known => self.findings.push(*finding),
+            RowState::Starting => self.starting.extend([row.resource]),
+            RowState::Failing(_) | RowState::Fine => {}
+        }
+    }
+
+    pub(super) fn add_log(&mut self, resource: ResourceRef, namespace: &str, lines: &[String], rules: &LogRules) {
+        self.logs += 1;
+        self.namespaces.insert(namespace.to_owned());
+        self.add_finding(diagnose_log(resource, &masked(lines), rules));
+    }
+
+    pub(super) fn add_events(&mut self, object: ResourceRef, events: &[BareEvent]) {
+        self.tables += 1;
+        self.namespaces.insert(object.namespace.clone());
+        let finding = diagnose_events(object, events);
+        if let Some(finding) = &finding {
+            // The events tell more than the row of the object in another table.
+            self.findings
+                .retain(|it| it.resource != finding.resource || it.evidence.iter().any(|fact| fact.is_from_log()));
+        }
+        self.add_finding(finding);
+    }
+
+    /// Makes one finding of the replicas that fail with the same words.
+    pub(super) fn add_finding(&mut self, finding: Option<Finding>) {
+        fn key(it: &Finding) -> impl PartialEq {
+            let (kind, namespace, name) = it.resource.key();
+            let workload = name.rsplit_once('-').map_or(name, |(start, _)| start);
+            (kind, namespace, workload, it.evidence.first().map(|fact| &fact.text))
+        }
+        let Some(finding) = finding else { return };
+        match self.findings.iter_mut().find(|it| key(it) == key(&finding)) {
+            Some(same) if same.resource == finding.resource => {}
+            Some(same) => same.affected.push(finding.resource),
+            None => self.findings.push(finding),
+        }
+    }
+
+    /// Adds the latest log of a container on a node.
+    pub(super) fn add_container(&mut self, pod: ResourceRef, lines: &[String], has_restarted: bool, rules: &LogRules) {
+        self.logs += 1;
+        self.namespaces.insert(pod.namespace.clone());
+        // Healthy programs log errors too, above all while a cluster starts, and then go on.
+        let last = &lines[lines.len().saturating_sub(1)..];
+        if has_restarted || diagnose_log(pod.clone(), last, rules).is_some() {
+            self.findings.extend(diagnose_log(pod, &masked(lines), rules));
+        }
+    }
+}
+
+fn masked(lines: &[String]) -> Vec<String> {
+    opsdeck_masking::text(&lines.join("\n"))
+        .lines()
+        .map(str::to_owned)
+        .collect()
+}

@@ -1,0 +1,84 @@
+//! Explains the reasons and exit codes of ended containers in any text.
+
+use crate::model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom};
+
+/// The end of a container in earlier lines is not the subject of a text.
+const LAST_LINES: usize = 40;
+/// Exit codes with their meaning and advice. Above 128, they are 128 plus the number of a signal.
+#[rustfmt::skip]
+const EXIT_CODES: &[(&str, &str, &str)] = &[
+    ("126", "the command cannot be executed", "Check the permissions and the format of the program in the image."),
+    ("127", "the command was not found", "Correct the command, or use an image that has it."),
+    ("132", "illegal instruction (SIGILL)", "Use an image that is built for the processor of the node."),
+    ("134", "the program aborted itself (SIGABRT)", "Look for a failed assertion or allocation at the end of the previous log."),
+    ("135", "bus error (SIGBUS)", "Check the free space of /dev/shm and of the files that the program maps."),
+    ("137", "the process was killed (SIGKILL)", "Compare its use of memory with the limit, and check the liveness probe."),
+    ("139", "segmentation fault (SIGSEGV)", "The program used invalid memory. Check its native libraries, or return to an earlier image."),
+];
+/// The words before an exit code, without spaces and punctuation.
+const CODE_LABELS: [&str; 5] = ["exitcode", "exitstatus", "exited", "withcode", "withstatus"];
+
+/// Explains a line in which Kubernetes gives the reason of an end, such as `OOMKilled 137`. It
+/// tells more than the errors around it.
+pub(super) fn stated_end(resource: &ResourceRef, lines: &[String]) -> Option<Symptom> {
+    last_lines(lines).find_map(|line| {
+        let words = words(line);
+        let reason = words.iter().position(|word| *word == "OOMKilled");
+        // Docker prints `"OOMKilled": false`.
+        if reason.is_some_and(|at| !matches!(words.get(at + 1), Some(&("false" | "False" | "0")))) {
+            let detail = "A container was killed, because it ran out of memory.";
+            let advice = "Raise the memory limit of the container, or reduce its use of memory.";
+            return Some(symptom(Cause::OutOfMemory, resource, line, detail, advice));
+        }
+        match words[..] {
+            [.., "Error", code] => of_exit_code(resource, line, code),
+            _ => None,
+        }
+    })
+}
+
+/// Explains an exit code or a crash loop, for a text without an error of the program.
+pub(super) fn mentioned_end(resource: &ResourceRef, lines: &[String]) -> Option<Symptom> {
+    let by_code = last_lines(lines).find_map(|line| {
+        words(line).windows(3).find_map(|words| {
+            let label = words[..2].concat().to_lowercase();
+            if !CODE_LABELS.iter().any(|known| label.ends_with(known)) {
+                return None;
+            }
+            of_exit_code(resource, line, words[2])
+        })
+    });
+    by_code.or_else(|| {
+        let line = last_lines(lines).find(|line| words(line).contains(&"CrashLoopBackOff"))?;
+        let advice = "Paste the whole output of kubectl describe pod, and the log of the last run.";
+        Some(symptom(
+            Cause::ApplicationCrash,
+            resource,
+            line,
+            "A container ends again and again.",
+            advice,
+        ))
+    })
+}
+
+fn last_lines(lines: &[String]) -> impl Iterator<Item = &String> {
+    lines.iter().rev().take(LAST_LINES)
+}
+
+fn words(line: &str) -> Vec<&str> {
+    let words = line.split(|c: char| !c.is_alphanumeric());
+    // The empty word lets a label of one word begin the line.
+    [""].into_iter().chain(words.filter(|word| !word.is_empty())).collect()
+}
+
+fn of_exit_code(resource: &ResourceRef, line: &str, code: &str) -> Option<Symptom> {
+    let (_, meaning, advice) = EXIT_CODES.iter().find(|(known, ..)| *known == code)?;
+    let detail = format!("A process has ended with exit code {code}: {meaning}.");
+    Some(symptom(Cause::ApplicationCrash, resource, line, &detail, advice))
+}
+
+fn symptom(cause: Cause, resource: &ResourceRef, line: &str, detail: &str, advice: &'static str) -> Symptom {
+    let evidence = Evidence::log(resource.clone(), line.trim().replace('\t', " ")).named("text");
+    let symptom = Symptom::new(cause, resource.clone(), Severity::Medium, detail.to_owned());
+    symptom.evidence([evidence]).fix(Fix::new(advice))
+}
