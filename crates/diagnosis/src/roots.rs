@@ -4,6 +4,7 @@ mod fold;
 mod shared;
 mod shared_root;
 mod witnesses;
+mod workers;
 
 use std::{
     cmp::Reverse,

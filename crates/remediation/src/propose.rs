@@ -1,5 +1,7 @@
 //! Turns the remedies of a finding into actions.
 
+mod edits;
+
 use crate::{
     actions::{MAX_ACTIONS, WHOLE_OBJECT},
     effects,
@@ -19,6 +21,8 @@ pub struct Proposal {
     pub reason: Phrase,
     /// Nothing but its time speaks against the change that the actions undo, so a person decides.
     pub is_by_time_alone: bool,
+    /// One of these edits can be deliberate, so a person decides.
+    pub undoes_several_edits: bool,
 }
 
 impl Proposal {
@@ -28,6 +32,7 @@ impl Proposal {
             actions: vec![action(kind, params)],
             reason,
             is_by_time_alone: false,
+            undoes_several_edits: false,
         }
     }
 
@@ -53,9 +58,13 @@ pub fn treats_symptom(actions: &[Action]) -> bool {
 
 /// Returns the remedies for a finding, best first. Empty if any remedy would be a guess.
 pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
-    let proposal = |remedy| match of_remedy(remedy, finding, cluster)? {
-        proposal if finding.by_time_alone.contains(remedy) => Some(proposal.by_time_alone()),
-        proposal => Some(proposal),
+    let proposal = |remedy| {
+        let mut proposal = of_remedy(remedy, finding, cluster)?;
+        if finding.by_time_alone.contains(remedy) {
+            proposal = proposal.by_time_alone();
+        }
+        proposal.undoes_several_edits = edits::undoes_several(remedy, finding);
+        Some(proposal)
     };
     finding.remedies.iter().filter_map(proposal).collect()
 }
@@ -208,6 +217,7 @@ fn set_fields(
         actions,
         reason,
         is_by_time_alone: false,
+        undoes_several_edits: false,
     }
 }
 
@@ -215,6 +225,7 @@ fn scale(workload: &ResourceRef, replicas: &str, finding: &Finding) -> Option<Pr
     let scale = effects::setter(built_in_kind(workload)?, "spec.replicas");
     let reason = match finding.cause {
         Cause::ScaledToZero => "The replicas were set to 0, so the Service has no pods.",
+        Cause::TrafficOverload => "The requests have risen beyond what the replicas can serve.",
         _ if finding.cause.is_lack_of_room() => "The replicas were raised beyond what the cluster has room for.",
         _ => "The problem began after the replicas were raised.",
     };

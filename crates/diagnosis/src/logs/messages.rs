@@ -77,6 +77,12 @@ impl Messages {
         Some((pattern.cause?, &pattern.reason, &pattern.advice))
     }
 
+    /// Returns the variants of all entries that match, the deciding one first.
+    pub(crate) fn classes<T: DeserializeOwned>(self, message: &str) -> Vec<T> {
+        let matching = self.matcher().find(message, &[]).into_iter();
+        matching.filter_map(|it| T::deserialize(&it.class).ok()).collect()
+    }
+
     /// Returns the variant that the key `class` names.
     pub(crate) fn class<T: DeserializeOwned>(self, message: &str) -> Option<T> {
         let class = |pattern: &Pattern| T::deserialize(&pattern.class).ok();

@@ -8,7 +8,7 @@ use std::{
 use jiff::SignedDuration;
 use opsdeck_api::{Phrase, phrase};
 
-use super::{Effect, Root};
+use super::{Effect, Root, workers};
 use crate::{
     facts::Index,
     graph::{
@@ -123,8 +123,13 @@ fn explanations(index: &Index<'_>, problems: &[Root]) -> Vec<Option<(usize, Fold
         if let Some(other) = first(&failed_dependencies(index, problem), &|_| true) {
             return Some((other, FoldReason::Dependency));
         }
-        let other = first(&index.with_backends(problem.blames.as_ref()?), &is_failing)?;
-        Some((other, FoldReason::NamedInError))
+        let named = problem.blames.as_ref().map(|server| index.with_backends(server));
+        if let Some(other) = first(&named.unwrap_or_default(), &is_failing) {
+            return Some((other, FoldReason::NamedInError));
+        }
+        let has_stopped = |other: usize| workers::explains(index, &problems[other], problem);
+        let other = first(&workers::candidates(index, problem), &has_stopped)?;
+        Some((other, FoldReason::Dependency))
     };
     problems.iter().enumerate().map(explanation).collect()
 }

@@ -7,7 +7,7 @@ use opsdeck_api::phrase;
 
 use super::{
     logs,
-    services::{blocking_policy, named_service},
+    services::{blocked_endpoint, blocking_policy, named_service},
 };
 use crate::{
     facts::{
@@ -17,21 +17,15 @@ use crate::{
         service::{offered_ports, target_in, target_number},
     },
     graph::{claims, hosts},
+    logs::{built_in::connection_fault, pattern::ConnectionFault},
     model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb, symptom::MIN_CONFIDENCE},
 };
-
-/// Errors of connections that get no response. The cause is often on the node of the client.
-const NO_ANSWER: &[&str] = &[
-    "i/o timeout",
-    "no route to host",
-    "connect timed out",
-    "connection timed out",
-];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ConnectionProblem {
     /// The connection reaches a pod that does not listen on the port.
     Refused,
+    /// The cause is often on the node of the client.
     NoAnswer,
     /// The server takes longer than the client waits.
     Slow,
@@ -61,26 +55,30 @@ impl<'a> ConnectionError<'_, 'a> {
 
 /// Reports Services that their clients name in repeated connection errors.
 pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
-    let errors = errors(index);
-    errors.iter().filter_map(|error| explain(error, &errors)).collect()
+    let (mut symptoms, mut logged) = (Vec::new(), Vec::new());
+    for (client, evidence) in logs::connection_errors(index) {
+        match blocked_endpoint(&client) {
+            Some(policy) => symptoms.push(policy),
+            None => logged.push((client, evidence)),
+        }
+    }
+    let errors = errors(index, logged);
+    symptoms.extend(errors.iter().filter_map(|error| explain(error, &errors)));
+    symptoms
 }
 
-fn errors<'i, 'a>(index: &'i Index<'a>) -> Vec<ConnectionError<'i, 'a>> {
-    let errors = logs::connection_errors(index);
-    let errors = errors.filter_map(|(client, evidence)| {
+fn errors<'i, 'a>(index: &'i Index<'a>, logged: Vec<(PodContext<'i, 'a>, Evidence)>) -> Vec<ConnectionError<'i, 'a>> {
+    let errors = logged.into_iter().filter_map(|(client, evidence)| {
         let addressed = hosts::look_up(index, client.workload, &evidence.text).and_then(|target| {
             let offers =
                 |service: &&Service| offered_ports(service).any(|it| Some(it.port) == target.port.map(i32::from));
             target.service().filter(offers)
         });
         let service = addressed.or_else(|| named_service(index, client.workload, &evidence.text))?;
-        let text = evidence.text.to_lowercase();
-        let problem = if text.contains("refused") {
-            ConnectionProblem::Refused
-        } else if NO_ANSWER.iter().any(|error| text.contains(error)) && !text.contains("while reading") {
-            ConnectionProblem::NoAnswer
-        } else {
-            ConnectionProblem::Slow
+        let problem = match connection_fault(&evidence.text) {
+            Some(ConnectionFault::Refused) => ConnectionProblem::Refused,
+            Some(fault) if fault.is_of_network() => ConnectionProblem::NoAnswer,
+            _ => ConnectionProblem::Slow,
         };
         has_healthy_pods(index, service).then_some(ConnectionError {
             client,

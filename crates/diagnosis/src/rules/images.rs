@@ -9,6 +9,7 @@ use self::error::PullError;
 use super::{
     explanation::{Explanation, edit_workload, inspect_pod, list},
     patch,
+    probes::{CERTAIN, ONE_OF_SEVERAL},
 };
 use crate::{
     facts::{
@@ -53,7 +54,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
         (_, Some(evidence)) => PullError::classify(&evidence.text),
         (_, None) => PullError::Unreported,
     };
-    let is_certain = !matches!(error, PullError::Unknown | PullError::Unreported);
+    let confidence = pull.confidence(error, evidence.as_ref().map_or("", |it| it.text.as_str()));
     let mut symptom = pull.explain(error).report(pod);
     if matches!(
         symptom.cause,
@@ -66,11 +67,7 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
         symptom.blames = Some(registry_of(pull.image.0));
     }
     let evidence = evidence.unwrap_or_else(|| status_evidence(&container));
-    Some(
-        symptom
-            .evidence([evidence])
-            .confidence(if is_certain { 0.9 } else { 0.6 }),
-    )
+    Some(symptom.evidence([evidence]).confidence(confidence))
 }
 
 fn has_image_error(container: &ContainerView<'_>) -> bool {
@@ -127,6 +124,25 @@ impl Pull<'_, '_, '_> {
             .into_iter()
             .chain(event.map(|event| event_evidence(event)))
             .collect()
+    }
+
+    fn confidence(&self, error: PullError, message: &str) -> f32 {
+        // A message can have the errors of several mirrors. Most of them end with "not found".
+        let others = PullError::all(message)
+            .into_iter()
+            .filter(|it| *it != error && *it != PullError::NotFound);
+        let has_rival = others
+            .map(|other| self.explain(other).cause)
+            .any(|it| it != self.explain(error).cause);
+        match error {
+            PullError::Unknown | PullError::Unreported => 0.6,
+            // Registries also refuse a name that does not exist, and a wrong name is unreachable.
+            PullError::Denied | PullError::DeniedOrMissing | PullError::UnknownHost | PullError::Network => {
+                ONE_OF_SEVERAL
+            }
+            _ if has_rival => ONE_OF_SEVERAL,
+            _ => CERTAIN,
+        }
     }
 
     fn explain(&self, error: PullError) -> Explanation {

@@ -1,16 +1,21 @@
 //! Links each symptom to the server that its error names.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, net::Ipv4Addr};
 
-use super::dns;
+use opsdeck_api::phrase;
+
+use super::{dns, services::blocked_exit};
 use crate::{
-    facts::Index,
+    facts::{Index, Workload},
     graph::{
-        claims,
+        Relation, claims,
         errors::{is_address, is_host, logged_line, may_be_of_callee, target},
     },
-    logs::servers,
-    model::{ResourceRef, Symptom},
+    logs::{built_in, pattern::ConnectionFault, servers},
+    model::{
+        Fix, ResourceRef, Symptom,
+        text::{has_word, join},
+    },
 };
 
 /// Notes for each symptom the Service or the outside host that its error names.
@@ -24,7 +29,7 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
             symptom.blames = Some(dns::reference(index));
             continue;
         }
-        let target = target(index, workload, line);
+        let target = target(index, workload, line).or_else(|| configured_host(index, workload, line));
         // Some clients print the name with its address, and others only the address.
         if let Some(host) = target.as_ref().filter(|it| is_host(it) && !is_address(&it.name)) {
             for (address, _) in servers::servers(line).into_iter().filter(|(it, _)| is_address(it)) {
@@ -40,5 +45,64 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
         if let Some((named, _)) = stated.find(|(_, all)| claims::are_enough(all.iter().copied(), &symptom.resource)) {
             symptom.consequence_of.extend(symptom.blames.replace(named.clone()));
         }
+        name_host(index, symptom);
     }
+}
+
+/// Returns the outside host of a workload's settings that a timeout names without port or scheme.
+fn configured_host(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> Option<ResourceRef> {
+    let called = index.needs(&workload.resource, Relation::Calls).into_iter();
+    let host = called
+        .map(|edge| edge.to)
+        .find(|it| is_host(it) && has_word(line, &it.name))?;
+    is_timeout(line).then_some(host)
+}
+
+fn is_timeout(line: &str) -> bool {
+    use ConnectionFault::{ConnectTimeout, ResponseTimeout, Timeout};
+    matches!(
+        built_in::connection_fault(line),
+        Some(ConnectTimeout | ResponseTimeout | Timeout)
+    )
+}
+
+/// Returns the outside host for which the error of a workload has waited in vain.
+pub(crate) fn silent_host(symptom: &Symptom) -> Option<&ResourceRef> {
+    let host = symptom.blames.as_ref().filter(|it| is_host(it))?;
+    // A private address can be that of a Service which was not read.
+    let may_be_inside = host.name.parse().is_ok_and(|it: Ipv4Addr| it.is_private());
+    let names_no_cause = symptom.cause.info().changes.is_general && !symptom.cause.is_root();
+    (names_no_cause && !may_be_inside && is_timeout(logged_line(symptom)?)).then_some(host)
+}
+
+/// Names an outside host as the cause. The problem stays that of the client, because the word of
+/// one namespace opens no incident for all.
+fn name_host(index: &Index<'_>, symptom: &mut Symptom) {
+    let (Some(host), Some(line)) = (silent_host(symptom), logged_line(symptom)) else {
+        return;
+    };
+    let Some(client) = index.workload(&symptom.resource) else {
+        return;
+    };
+    let (name, port) = (
+        &host.name,
+        servers::servers(line).into_iter().find_map(|(_, port)| port),
+    );
+    let sentence = phrase!("Its calls to {name}, which is outside of the cluster, time out.");
+    let own = symptom.fix.clone().unwrap_or_default();
+    let policy = port.and_then(|port| blocked_exit(index, client, name, port));
+    let advice = phrase!("The host gives no answer. Check the status of {name}, and the firewalls on the way to it.");
+    let has_advice = built_in::is_known(line) || !own.remedies.is_empty();
+    symptom.detail = phrase!("{} {sentence}", symptom.detail.trim_end());
+    if let Some(policy) = policy {
+        symptom.fix = policy.fix;
+        return;
+    }
+    let text = if has_advice {
+        join([advice, own.text.clone()])
+    } else {
+        advice
+    };
+    symptom.title = "outside host does not answer".into();
+    symptom.fix = Some(Fix { text, ..own });
 }

@@ -40,6 +40,8 @@ const MIN_UNCERTAIN_TIME: SignedDuration = SignedDuration::from_mins(1);
 const FAILURE_WINDOW: SignedDuration = SignedDuration::from_mins(5);
 /// Confidence in a probe that cannot succeed.
 pub(crate) const CERTAIN: f32 = 0.9;
+/// Confidence in a reported cause, if a second explanation fits the same report.
+pub(crate) const ONE_OF_SEVERAL: f32 = 0.8;
 /// Confidence in a probe that probably checks the wrong port.
 const LIKELY: f32 = 0.7;
 /// Confidence in a probe that fails because of the probe or of the application.
@@ -50,6 +52,7 @@ pub(crate) fn check_restarts(pod: &PodContext<'_, '_>, container: &ContainerView
     let ended = container.terminated()?;
     let kind = [ProbeKind::Startup, ProbeKind::Liveness]
         .into_iter()
+        .filter(|kind| *kind != ProbeKind::Startup || !had_started(pod, container, ended))
         .find(|kind| is_stopped_by(pod, container, ended, *kind))?;
     let event = last_failure(pod, container, kind, None);
     // Events merge the failures of all runs, so only the length of the run tells about this one.
@@ -78,6 +81,19 @@ pub(crate) fn check_restarts(pod: &PodContext<'_, '_>, container: &ContainerView
 
 fn probe<'a>(container: &ContainerView<'a>, kind: ProbeKind) -> Option<&'a Probe> {
     kind.probe(container.spec?)
+}
+
+/// Returns whether the startup probe had succeeded in a run. It usually fails a few times at each
+/// start, so its events do not tell that.
+fn had_started(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ended: &ContainerStateTerminated) -> bool {
+    let started = ended.started_at.as_ref().map(|time| time.0);
+    // The other probes begin after its success.
+    let has_other_failure = [ProbeKind::Liveness, ProbeKind::Readiness]
+        .into_iter()
+        .any(|kind| last_failure(pod, container, kind, started).is_some_and(|event| event_time(event).is_some()));
+    let limit = probe(container, ProbeKind::Startup).map(|probe| budget(probe).saturating_add(START_TIME));
+    let has_outlasted = run_time(ended).zip(limit).is_some_and(|(time, limit)| time > limit);
+    (started.is_some() && has_other_failure) || has_outlasted
 }
 
 fn is_stopped_by(

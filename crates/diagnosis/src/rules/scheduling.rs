@@ -25,6 +25,7 @@ use self::{
 };
 use super::{
     explanation::{Explanation, edit_workload, inspect_pod},
+    probes::ONE_OF_SEVERAL,
     storage,
 };
 use crate::{
@@ -82,7 +83,11 @@ fn explain_message(pod: &PodContext<'_, '_>, message: Evidence) -> Symptom {
         None => explain_exclusion(pod, &reasons),
     };
     let lacks_room = is_shortage(explanation.cause);
+    let has_rival = has_second_explanation(pod, explanation.cause, &reasons);
     let mut symptom = autoscaler::report(pod, explanation, message.clone());
+    if has_rival {
+        symptom.confidence = symptom.confidence.min(ONE_OF_SEVERAL);
+    }
     // The decision of an autoscaler tells more than the plugin.
     let device = blocking.and_then(|reason| capacity::missing_device(pod, &reason));
     if let Some(resource) = device.filter(|_| symptom.evidence.len() == 1) {
@@ -102,6 +107,18 @@ fn explain_message(pod: &PodContext<'_, '_>, message: Evidence) -> Symptom {
         symptom.severity = symptom.severity.min(Severity::Medium);
     }
     symptom
+}
+
+/// Returns whether the message names another obstacle than the one that the cause explains.
+fn has_second_explanation(pod: &PodContext<'_, '_>, cause: Cause, reasons: &[Reason<'_>]) -> bool {
+    let obstacles: Vec<_> = reasons
+        .iter()
+        .filter(|it| !taints::is_of_control_plane(pod, it))
+        .collect();
+    // The scheduler reports only the first obstacle of each node, so a taint hides the labels.
+    let is_of_labels = matches!(cause, Cause::NodeSelectorMismatch | Cause::NodeAffinityMismatch);
+    let is_hidden = is_of_labels && obstacles.iter().any(|reason| reason.filter != Filter::Labels);
+    obstacles.len() > 1 || is_hidden
 }
 
 /// Returns the reason that keeps the pod from the nodes that it could use otherwise.
@@ -185,7 +202,15 @@ fn explain_exclusion(pod: &PodContext<'_, '_>, reasons: &[Reason<'_>]) -> Explan
             nodes.retain(|node| !is_free(node) && !is_control_plane(node));
         }
         if nodes.is_empty() {
-            return labels::explain_pod(pod);
+            let mut explanation = labels::explain_pod(pod);
+            let is_tainted = |it: &Reason<'_>| it.filter == Filter::Taint && !taints::is_of_control_plane(pod, it);
+            if pod.index.cluster.nodes.is_empty() && reasons.iter().any(is_tainted) {
+                explanation.fix.text = phrase!(
+                    "{} If the tainted nodes have these labels, add a toleration instead.",
+                    explanation.fix.text
+                );
+            }
+            return explanation;
         }
     }
     taints::explain_nodes(pod, &nodes)

@@ -2,6 +2,7 @@
 
 mod balancers;
 mod clients;
+mod endpoints;
 mod listeners;
 mod policies;
 mod ports;
@@ -15,6 +16,7 @@ use k8s_openapi::api::core::v1::{Container, PodSpec, Service};
 pub(crate) use self::{
     balancers::check_sync,
     clients::{explain_address, meant_service, named_service, similar_service},
+    endpoints::blocked_endpoint,
     listeners::{containers_to_confirm, mentions_port},
     policies::{blocked_dns, blocked_exit, blocking_policy},
     resolvers::use_cluster_dns,

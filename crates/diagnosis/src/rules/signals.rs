@@ -9,6 +9,7 @@ mod origins;
 mod report;
 mod shift;
 mod steady;
+mod traffic;
 mod usage;
 
 use std::collections::BTreeSet;
@@ -16,6 +17,7 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use opsdeck_api::phrase;
 
+pub(super) use self::traffic::blame_load;
 use self::{
     deviations::{Level, RETRANSMITS},
     origins::{Origin, Trace},

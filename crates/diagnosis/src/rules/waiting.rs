@@ -8,13 +8,13 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Container, Event, Probe};
 use opsdeck_api::WorkloadKind;
 
-use super::{moves::move_deadline, probe_budget, retry_deadline};
+use super::{moves::move_deadline, probe_budget, queues, retry_deadline};
 use crate::{
     facts::{
         PodContext,
         event::{event_message, event_time, first_time, has_reason, is_warning},
         node,
-        pod::{ContainerView, condition, node_name, not_ready_since, runs_to_completion},
+        pod::{ContainerView, condition, node_name, not_ready_since},
     },
     model::time::after,
 };
@@ -24,8 +24,6 @@ pub(crate) const START_TIME: SignedDuration = SignedDuration::from_mins(5);
 /// The kubelet repeats a failed step several times in this period.
 const RETRY_TIME: SignedDuration = SignedDuration::from_mins(2);
 const MAX_PULL_TIME: SignedDuration = SignedDuration::from_mins(15);
-/// Queues such as Kueue hold back the pods of batch work with scheduling gates.
-const MAX_QUEUE_TIME: SignedDuration = SignedDuration::from_hours(24);
 /// Some probes have a threshold that stands for "no limit".
 const MAX_PROBE_BUDGET: SignedDuration = SignedDuration::from_hours(2);
 /// After this many restarts, another start of a container earns no more time.
@@ -43,7 +41,7 @@ const HARMLESS_WARNINGS: &[&str] = &[
 /// Good reasons for a pod to wait. Each function returns the end of the wait. That time must not
 /// advance while the pod makes no progress.
 const REASONS: &[fn(&PodContext<'_, '_>) -> Option<Timestamp>] = &[
-    queue,
+    queues::deadline,
     node_in_transition,
     last_progress,
     container_start,
@@ -105,12 +103,6 @@ pub(crate) fn is_within_startup_budget(pod: &PodContext<'_, '_>) -> bool {
 /// Returns the time after which a probe that never succeeds has failed.
 fn budget(probe: &Probe) -> SignedDuration {
     probe_budget(probe).clamp(SignedDuration::ZERO, MAX_PROBE_BUDGET)
-}
-
-fn queue(pod: &PodContext<'_, '_>) -> Option<Timestamp> {
-    let reason = condition(pod.pod, "PodScheduled")?.reason.as_deref();
-    let is_queued = reason == Some("SchedulingGated") && runs_to_completion(pod.pod);
-    Some(after(not_ready_since(pod.pod)?, MAX_QUEUE_TIME)).filter(|_| is_queued)
 }
 
 /// Waits for a node that joins the cluster. The pods of DaemonSets also stay on a node that leaves.

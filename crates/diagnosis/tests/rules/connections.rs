@@ -166,3 +166,36 @@ fn error_of_callee_explains_refusals() {
     let undeclared = applications().replace(", ports: [{containerPort: 80}]", "");
     assert_eq!(findings(&undeclared, &[refused])[0].cause, Cause::ServicePortMismatch);
 }
+
+#[test]
+fn policy_is_tested_with_dialled_port() {
+    let cart =
+        application("cart", "two", "10.96.0.3").replace("phase: Running", "phase: Running\n  podIP: 10.244.1.23");
+    let with_ports = |ports: &str| {
+        let policy = format!(
+            "---\n{{kind: NetworkPolicy, metadata: {{name: only-http, namespace: shop}},
+              spec: {{podSelector: {{matchLabels: {{app: cart}}}}, ingress: [{{ports: [{ports}]}}]}}}}"
+        );
+        application("web", "one", "10.96.0.1") + &cart + &policy
+    };
+    for (error, port) in [
+        (
+            "WARN proxy{addr=10.96.0.3:80}:endpoint{addr=10.244.1.23:4143}: error=connect timed out",
+            "4143",
+        ),
+        (
+            "error access src.addr=10.244.0.9:51234 dst.addr=10.244.1.23:15008 connection timed out",
+            "15008",
+        ),
+    ] {
+        let found = findings(&with_ports("{port: 80}"), &[("web", error)]);
+        assert_eq!(found.len(), 1, "{found:#?}");
+        assert_eq!(found[0].resource.name, "only-http");
+        assert_says(&found[0], &[&format!("to port {port}")]);
+        let allowed = findings(
+            &with_ports(&format!("{{port: 80}}, {{port: {port}}}")),
+            &[("web", error)],
+        );
+        assert!(allowed.iter().all(|it| it.resource.kind != "NetworkPolicy"));
+    }
+}

@@ -1,6 +1,7 @@
 //! Tests of failing and slow requests while all pods are ready.
 
 mod sampling;
+mod traffic;
 mod weighing;
 
 use std::ops::Range;

@@ -35,10 +35,15 @@ pub(super) enum PullError {
 
 impl PullError {
     pub(super) fn classify(message: &str) -> Self {
+        Self::all(message).first().copied().unwrap_or(Self::Unknown)
+    }
+
+    /// Returns each error that a message names, the deciding one first.
+    pub(super) fn all(message: &str) -> Vec<Self> {
         // Images and URLs can contain any word.
         let is_address = |word: &str| word.starts_with('"') || (word.contains('/') && word.contains(['.', ':']));
         let words = message.split(' ').map(|word| if is_address(word) { ":" } else { word });
         let text = words.collect::<Vec<_>>().join(" ");
-        Messages::ImagePulls.class(&text).unwrap_or(Self::Unknown)
+        Messages::ImagePulls.classes(&text)
     }
 }

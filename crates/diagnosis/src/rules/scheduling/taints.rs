@@ -93,6 +93,14 @@ pub(super) fn explain_reasons(pod: &PodContext<'_, '_>, reasons: &[Reason<'_>]) 
     })
 }
 
+/// Returns whether a reason is only the taint of the control plane, which most messages have.
+pub(super) fn is_of_control_plane(pod: &PodContext<'_, '_>, reason: &Reason<'_>) -> bool {
+    // Newer schedulers do not name the taint.
+    let nodes = pod.index.cluster.nodes.iter();
+    let is_unnamed = !reason.text.contains('{') && reason.nodes <= nodes.filter(|it| is_control_plane(it)).count();
+    reason.filter == Filter::Taint && (is_unnamed || contains_any(reason.text, CONTROL_PLANE_TAINTS))
+}
+
 fn pair(key: &str, value: &str) -> String {
     if value.is_empty() {
         key.into()

@@ -30,12 +30,7 @@ pub(super) fn check_gates(pod: &PodContext<'_, '_>) -> Option<Symptom> {
         ),
     };
     let fix = inspect_pod(pod, "Check the controller that owns the gate, and its queue or quota.");
-    let mut symptom = Explanation::new(Cause::SchedulingGated, detail, fix).report(pod);
-    // Queues such as Kueue hold Jobs for hours.
-    if pod.workload.is_batch() {
-        symptom.severity = Severity::Low;
-    }
-    Some(symptom)
+    Some(Explanation::new(Cause::SchedulingGated, detail, fix).report(pod))
 }
 
 /// Finds out what the scheduler waits for. It reports nothing while it waits for a new volume or

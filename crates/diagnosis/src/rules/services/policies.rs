@@ -65,13 +65,24 @@ pub(crate) fn blocking_policy(
     service: &Service,
     port: Option<u16>,
 ) -> Option<Symptom> {
+    let server = index.selected_by(service).next();
+    let serving = server.and_then(Workload::spec).into_iter().flat_map(containers);
+    let port = target_in(offered_port(service, port)?, serving)?;
+    blocked_connection(index, client, server, &ResourceRef::of(service), port)
+}
+
+/// Finds the policy that keeps a client from a port of the pods behind `target`.
+pub(super) fn blocked_connection(
+    index: &Index<'_>,
+    client: &Workload<'_>,
+    server: Option<&Workload<'_>>,
+    target: &ResourceRef,
+    port: i32,
+) -> Option<Symptom> {
     // Policies do not apply to pods in the network of their node.
     if client.spec()?.host_network == Some(true) {
         return None;
     }
-    let server = index.selected_by(service).next();
-    let serving = server.and_then(Workload::spec).into_iter().flat_map(containers);
-    let port = target_in(offered_port(service, port)?, serving)?;
     let policies = policies(index, client, "Egress");
     let mut rules = specs(&policies).flat_map(|spec| spec.egress.iter().flatten());
     let is_allowed = rules.any(|rule| {
@@ -82,12 +93,9 @@ pub(crate) fn blocking_policy(
     let Some(policy) = policies.first().filter(|_| !is_allowed) else {
         return blocked_ingress(index, client, server?, port);
     };
-    let (policy, service) = (ResourceRef::of(*policy), ResourceRef::of(service));
-    let detail = phrase!(
-        "The policy allows no connections from {} to {service}.",
-        client.resource
-    );
-    let advice = phrase!("Allow egress to port {port} of the endpoints of {service}.");
+    let policy = ResourceRef::of(*policy);
+    let detail = phrase!("The policy allows no connections from {} to {target}.", client.resource);
+    let advice = phrase!("Allow egress to port {port} of the endpoints of {target}.");
     Some(blocked(Cause::ServiceSelectorMismatch, policy, client, detail, advice))
 }
 

@@ -1,0 +1,89 @@
+//! Links a service to the workers for which it waits. Neither calls the other: both use a queue.
+
+use std::collections::BTreeSet;
+
+use jiff::SignedDuration;
+
+use super::{Root, fold::MAX_LEAD};
+use crate::{
+    changes::topics::Topic,
+    facts::{Index, Workload},
+    graph::{Relation, errors::logged_line},
+    model::{
+        Cause, ResourceRef, Sight,
+        settings::words,
+        text::{has_any, has_word},
+    },
+};
+
+/// A queue can fill for this long before its producer fails.
+const MAX_BACKLOG_TIME: SignedDuration = SignedDuration::from_mins(15);
+const BROKERS: &str = "activemq|artemis|beanstalkd|dragonfly|emqx|gearmand|kafka|keydb|mosquitto|nats|nsqd|pulsar|\
+                       rabbitmq|redis|redpanda|temporal|valkey";
+/// Words of errors about work that was handed over, and that nobody has done.
+const HANDED_OVER: &str = "queue|queued|worker|workers|consumer|consumers|responders|subscribers|backlog|job|jobs|\
+                           task|tasks|no reply|no result";
+
+/// Returns the workloads that share a queue with a service whose requests wait in vain.
+pub(super) fn candidates(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
+    let can_wait = matches!(
+        problem.cause,
+        Cause::RequestsFail | Cause::SlowResponses | Cause::NetworkLatency | Cause::ProbeFailed
+    );
+    let (true, Some(service)) = (can_wait, index.workload(&problem.resource)) else {
+        return Vec::new();
+    };
+    let line = logged_line(problem);
+    let names_queue = line.is_some_and(|line| has_any(&words(line), HANDED_OVER));
+    let waits = line.is_none_or(|line| Topic::of_line(line).is_some_and(Topic::is_of_load));
+    if !names_queue && !waits {
+        return Vec::new();
+    }
+    // An error that names the broker can have made that the object of the problem.
+    let mut used = inputs(index, service);
+    used.insert(service.resource.clone());
+    let is_broker = |object: &ResourceRef| {
+        let containers = index.workload(object).into_iter().flat_map(Workload::containers);
+        let mut programs = containers.flat_map(|it| it.image.iter().chain(it.command.iter().flatten().take(1)));
+        programs.any(|program| has_any(&words(program), BROKERS))
+    };
+    // A database can be the queue, and a Secret can have its address. Only the error tells that.
+    used.retain(|object| names_queue || is_broker(object));
+    let callees = index.callees(service);
+    let neighbors = index.workloads_in(&service.resource.namespace);
+    let others =
+        neighbors.filter(|it| it.is_running() && it.resource != service.resource && !callees.contains(&it.resource));
+    let workers = others.filter(|it| {
+        let is_named = names_queue && line.is_some_and(|line| has_word(line, &it.resource.name));
+        is_named || (!used.is_empty() && !serves_requests(index, it) && !inputs(index, it).is_disjoint(&used))
+    });
+    workers.map(|worker| worker.resource.clone()).collect()
+}
+
+/// Returns whether the problem of a worker has stopped its work in time to explain another one.
+pub(super) fn explains(index: &Index<'_>, worker: &Root, problem: &Root) -> bool {
+    let Some(workload) = index.workload(&worker.resource) else {
+        return false;
+    };
+    // A worker without a probe is ready between its crashes.
+    let crashes = worker.cause.info().seen.contains(&Sight::Crashing) && worker.first_failure.is_some();
+    let delay = problem
+        .start()
+        .zip(worker.start())
+        .map(|(own, other)| own.duration_since(other));
+    (workload.ready == 0 || crashes) && delay.is_none_or(|delay| (-MAX_LEAD..=MAX_BACKLOG_TIME).contains(&delay))
+}
+
+/// Returns what a workload calls, and the Secrets and ConfigMaps that it reads.
+fn inputs(index: &Index<'_>, workload: &Workload<'_>) -> BTreeSet<ResourceRef> {
+    let edges = [Relation::Calls, Relation::Reads].map(|relation| index.needs(&workload.resource, relation));
+    let objects = edges.into_iter().flatten().map(|edge| edge.to);
+    objects.chain(index.callees(workload)).collect()
+}
+
+/// A worker can have a Service for its metrics, but nothing calls it.
+fn serves_requests(index: &Index<'_>, workload: &Workload<'_>) -> bool {
+    let mut services = index.users(&workload.resource, Relation::Selects).iter();
+    services.any(|service| !index.users(service, Relation::RoutesTo).is_empty())
+        || !index.callers(&workload.resource).is_empty()
+}

@@ -1,0 +1,79 @@
+//! Runs that wait for their turn, as they do with Kueue, Volcano or YuniKorn.
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::scheduling::usable_nodes;
+use crate::{
+    facts::{
+        PodContext,
+        event::event_message,
+        pod::{
+            DEFAULT_SCHEDULER, condition, is_working, node_name, not_ready_since, runs_to_completion, scheduler_name,
+        },
+    },
+    model::{settings::words, text::has_any, time::after},
+};
+
+/// A queue that has not reached a run in this time is stuck.
+pub(super) const MAX_QUEUE_TIME: SignedDuration = SignedDuration::from_hours(24);
+
+/// Phrases with which a queue holds work back while other work has its share.
+const QUEUED: &str = "unused quota|queue resource quota|queue quota|over quota|elastic quota|is overused|is queued|\
+                      in queue|in the queue|waiting for quota|waiting for admission|not enqueued";
+/// Phrases about a wait that the end of other work does not end.
+const DEAD_END: &str = "not found|not exist|doesn t exist|inactive|closed|maximum capacity|invalid";
+/// Phrases about a lack of room, which is a queue only if other runs have that room.
+const NO_ROOM: &str = "insufficient|too many pods|gang|pod group|podgroup|sibling pods";
+
+/// Returns whether a message says that work waits in a queue that will reach it.
+pub(super) fn tells_of_queue(message: &str) -> bool {
+    let words = words(message);
+    has_any(&words, QUEUED) && !has_any(&words, DEAD_END)
+}
+
+/// Returns whether a pod waits for its turn, and has not done so for too long.
+pub(super) fn is_queued(pod: &PodContext<'_, '_>) -> bool {
+    deadline(pod).is_some_and(|deadline| pod.index.now < deadline)
+}
+
+/// Returns the time by which a queue must have admitted a pod. None if the pod is in no queue.
+pub(super) fn deadline(pod: &PodContext<'_, '_>) -> Option<Timestamp> {
+    if node_name(pod.pod).is_some() || !runs_to_completion(pod.pod) || !is_held_back(pod) {
+        return None;
+    }
+    Some(after(not_ready_since(pod.pod)?, MAX_QUEUE_TIME))
+}
+
+fn is_held_back(pod: &PodContext<'_, '_>) -> bool {
+    let scheduled = condition(pod.pod, "PodScheduled");
+    let mut gates = pod
+        .pod
+        .spec
+        .iter()
+        .flat_map(|spec| spec.scheduling_gates.iter().flatten());
+    if gates.next().is_some() || scheduled.is_some_and(|it| it.reason.as_deref() == Some("SchedulingGated")) {
+        return true;
+    }
+    let in_status = scheduled.and_then(|it| it.message.as_deref());
+    let Some(message) = in_status.or_else(|| pod.events().next().map(event_message)) else {
+        return false;
+    };
+    if tells_of_queue(message) {
+        return true;
+    }
+    let words = words(message);
+    has_any(&words, NO_ROOM) && !has_any(&words, DEAD_END) && follows_other_runs(pod)
+}
+
+/// Returns whether a pod gets room when runs of its own Job or batch scheduler end.
+fn follows_other_runs(pod: &PodContext<'_, '_>) -> bool {
+    // The pods of a group wait for each other, so only those of a Job take turns.
+    if pod.workload.is_batch() && pod.workload.pods.iter().any(|other| is_working(other)) {
+        return true;
+    }
+    let scheduler = scheduler_name(pod.pod);
+    let mut others = pod.index.cluster.pods.iter();
+    scheduler != DEFAULT_SCHEDULER
+        && others.any(|other| scheduler_name(other) == scheduler && is_working(other))
+        && !usable_nodes(pod).is_empty()
+}

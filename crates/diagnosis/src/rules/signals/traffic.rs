@@ -1,0 +1,201 @@
+//! Blames the load if a workload became slow or failed its probes after its requests had risen.
+
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
+
+use crate::{
+    changes::topics::Topic,
+    facts::{
+        Index, Workload,
+        config::last_config_change,
+        metadata::controller,
+        pod::{is_active, node_name},
+        revisions,
+    },
+    graph::{Relation, errors::logged_line},
+    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Signal, Symptom},
+    rules::{CERTAIN, is_store},
+    signals::{Point, Series},
+};
+
+/// The rate of requests must grow by this factor, and by this many per second.
+const MIN_FACTOR: f64 = 2.0;
+const MIN_AMOUNT: f64 = 2.0;
+/// A shorter rise is a burst.
+const MIN_POINTS: usize = 3;
+/// The usual rate must be known for this long.
+const MIN_LEAD: SignedDuration = SignedDuration::from_secs(30);
+/// A later rise can be the retries of clients, which follow from the failure.
+const MAX_LAG: SignedDuration = SignedDuration::from_secs(15);
+/// A saturated server logs fewer and fewer requests, so its rate this long before a failure counts.
+const MAX_FALL_TIME: SignedDuration = SignedDuration::from_mins(3);
+/// Pods that have served a load for longer fail for another reason.
+const MAX_ENDURED_TIME: SignedDuration = SignedDuration::from_mins(5);
+/// Clients also retry the requests that a change breaks within this time.
+const CHANGE_TIME: SignedDuration = SignedDuration::from_mins(2);
+const MIN_ADDED_REPLICAS: i32 = 2;
+
+/// A rise of the requests per second.
+struct Increase {
+    start: Timestamp,
+    before: f64,
+    now: f64,
+}
+
+/// Replaces the cause of each symptom that a rise of the traffic explains.
+pub(in crate::rules) fn blame_load(index: &Index<'_>, symptoms: &mut [Symptom]) {
+    for symptom in symptoms
+        .iter_mut()
+        .filter(|it| it.is_relevant() && is_of_saturation(it))
+    {
+        if let Some(workload) = index.workload(&symptom.resource).filter(|it| it.is_running()) {
+            explain(index, workload, symptom);
+        }
+    }
+}
+
+/// Returns whether a symptom is what too many requests would cause.
+fn is_of_saturation(symptom: &Symptom) -> bool {
+    let line = logged_line(symptom);
+    let is_of_load = line.and_then(Topic::of_line).is_some_and(Topic::is_of_load);
+    let is_slow = |(_, signal): &(ResourceRef, Signal)| {
+        matches!(signal, Signal::LatencyP50 | Signal::LatencyP90 | Signal::LatencyP95)
+    };
+    // An error that names another server shows where the requests wait.
+    if symptom
+        .blames
+        .as_ref()
+        .is_some_and(|it| it.name != symptom.resource.name)
+    {
+        return false;
+    }
+    match symptom.cause {
+        Cause::CPUOverload | Cause::SlowResponses | Cause::NetworkLatency => true,
+        Cause::LivenessProbeTiming | Cause::ReadinessProbeTiming | Cause::StartupProbeFailed | Cause::ProbeFailed => {
+            symptom.confidence < CERTAIN
+        }
+        Cause::RequestsFail => is_of_load || symptom.signals.iter().any(is_slow),
+        _ => false,
+    }
+}
+
+fn explain(index: &Index<'_>, workload: &Workload<'_>, symptom: &mut Symptom) {
+    let began = symptom.start().unwrap_or(index.now);
+    // A server logs only the requests that it answers, so its callers can show more. Those of other
+    // namespaces must not be able to have it scaled.
+    let callers = index.callers(&workload.resource).into_iter();
+    let callers = callers.filter(|caller| caller.namespace == workload.resource.namespace);
+    let callers: Vec<_> = callers.filter_map(|caller| index.workload(caller)).collect();
+    let found = [workload].into_iter().chain(callers.iter().copied()).find_map(|it| {
+        let requests = index.cluster.series(&it.resource, Signal::Requests);
+        Some((&it.resource, Increase::find(&requests, began)?))
+    });
+    // The earlier rate leaves the window of the signals while the incident lasts.
+    let is_known = index
+        .cluster
+        .past
+        .has_reported(&workload.resource, Cause::TrafficOverload);
+    let start = found.as_ref().map_or(began, |(_, increase)| increase.start);
+    let is_changed = has_changed(index, workload, start, began);
+    if !is_known && (found.is_none() || is_changed) {
+        return;
+    }
+    let mut load = Phrase::from("The pods still get more requests than they can serve.");
+    if let Some((measured, increase)) = &found {
+        let [now, before] = [increase.now, increase.before].map(|rate| Signal::Requests.unit().format(rate));
+        load = phrase!("The requests to {measured} have risen from {before} to {now}, and the pods cannot keep up.");
+        let (title, earlier) = (Signal::Requests.title(), phrase!(", before {}", before));
+        let fact = Evidence::signal((*measured).clone(), phrase!("{title:tr}: {now}{}", earlier));
+        symptom.evidence.insert(0, fact.at(Some(increase.start)));
+        symptom.signals.push(((*measured).clone(), Signal::Requests));
+    }
+    let mut fix = add_replicas(index, workload);
+    if symptom.cause == Cause::CPUOverload {
+        fix = fix.remedies(symptom.fix.take().into_iter().flat_map(|own| own.remedies));
+    }
+    // The release of a caller can be what sends the requests.
+    if !is_changed && !callers.iter().any(|caller| has_changed(index, caller, start, began)) {
+        fix = fix.without_rollback();
+    }
+    symptom.cause = Cause::TrafficOverload;
+    symptom.title = symptom.cause.title().into();
+    symptom.detail = phrase!("{load} {}", symptom.detail);
+    symptom.confidence = 0.8;
+    symptom.fix = Some(fix);
+}
+
+/// Returns whether the template or the configuration of a workload has changed shortly before
+/// the rise of its requests, or between that and the start of its problem.
+fn has_changed(index: &Index<'_>, workload: &Workload<'_>, rise: Timestamp, began: Timestamp) -> bool {
+    let all = revisions::of(index, workload);
+    let rollouts = all.iter().filter_map(revisions::Revision::rolled_out);
+    let mut changes = rollouts.chain(last_config_change(index, workload));
+    changes.any(|change| rise.duration_since(change) <= CHANGE_TIME && change.duration_since(began) <= MAX_LAG)
+}
+
+fn add_replicas(index: &Index<'_>, workload: &Workload<'_>) -> Fix {
+    let resource = &workload.resource;
+    let is_stateless =
+        resource.kind == "Deployment" && !is_store(workload) && index.needs(resource, Relation::Mounts).is_empty();
+    if !is_stateless {
+        let text =
+            "Reduce the requests, or give the pods more resources. Add replicas only if the program supports them.";
+        return Fix::new(text).edit(resource);
+    }
+    if workload
+        .pods
+        .iter()
+        .any(|pod| is_active(pod) && node_name(pod).is_none())
+    {
+        return Fix::new("Add a node for the replicas that wait, or reduce the requests.").describe(resource);
+    }
+    // The measured rate ends at the capacity of the pods, so it does not tell how many are needed.
+    let replicas = workload
+        .desired
+        .saturating_add(workload.desired.max(MIN_ADDED_REPLICAS));
+    let Some(autoscaler) = index.cluster.autoscalers_of(resource).next() else {
+        let text = phrase!(
+            "Scale up from {} to {replicas} replicas, or reduce the requests.",
+            workload.desired
+        );
+        let workload = resource.clone();
+        return Fix::new(text).remedies([Remedy::Scale { workload, replicas }]);
+    };
+    let is_at_maximum = autoscaler
+        .spec
+        .as_ref()
+        .is_some_and(|spec| spec.max_replicas <= workload.desired);
+    let is_editable = controller(&autoscaler.metadata).is_none();
+    let autoscaler = ResourceRef::of(autoscaler);
+    if !is_at_maximum || !is_editable {
+        return Fix::new(phrase!(
+            "Let {autoscaler} add replicas: check its metrics, and raise its limits."
+        ))
+        .describe(&autoscaler);
+    }
+    let text = phrase!("Raise the maximum of {autoscaler} to {replicas}, or reduce the requests.");
+    Fix::new(text).remedies([Remedy::RaiseMaximum {
+        autoscaler,
+        maximum: replicas,
+    }])
+}
+
+impl Increase {
+    /// Returns the rise that has led to the highest rate around the start of a problem.
+    fn find(requests: &Series, began: Timestamp) -> Option<Self> {
+        let lowest = |points: &[Point]| points.iter().map(|point| point.value).fold(f64::MAX, f64::min);
+        let recent = requests.within(began.checked_sub(MAX_FALL_TIME).ok()?..);
+        let now = recent.windows(MIN_POINTS).map(lowest).reduce(f64::max)?;
+        // On a ramp, the load has begun to rise long before its peak.
+        let first = requests.first()?.time;
+        let usual = requests.within(..=first.checked_add(MIN_LEAD).ok()?).mean()?;
+        let raised = (usual * MIN_FACTOR).max(usual + MIN_AMOUNT).max(now / 4.0);
+        let start = requests.windows(MIN_POINTS).find(|points| lowest(points) >= raised)?[0].time;
+        let before = requests.within(..start).quantile(0.5)?;
+        // Without earlier requests, the service has only begun its work.
+        let has_risen = before > 0.0 && now >= before * MIN_FACTOR && now - before >= MIN_AMOUNT;
+        let is_timely = start.duration_since(first) >= MIN_LEAD
+            && (-MAX_LAG..=MAX_ENDURED_TIME).contains(&began.duration_since(start));
+        (has_risen && is_timely).then_some(Self { start, before, now })
+    }
+}
