@@ -5,7 +5,7 @@ use http::{Request, StatusCode};
 use http_body_util::BodyExt as _;
 use hyper::body::Bytes;
 use kube::{Client, client::Body};
-use opsdeck_diagnosis::{Cluster, ContainerRef, Unread, containers_to_explain};
+use opsdeck_diagnosis::{Cluster, ContainerRef, Unread, containers_to_explain, split_time};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -92,8 +92,16 @@ impl LogCache {
                 cluster.logs.unread.insert(container.clone(), why);
                 continue;
             }
-            cluster.logs.add(container.clone(), log.previous.iter().cloned(), true);
-            cluster.logs.add(container.clone(), log.current.iter().cloned(), false);
+            // With a time in front of each line, a credential of several lines would not be masked.
+            let [(previous_times, previous), (current_times, current)] = [&log.previous, &log.current].map(|lines| {
+                let split = lines.iter().map(|line| split_time(line));
+                split
+                    .map(|(time, text)| (time, text.to_owned()))
+                    .unzip::<_, _, Vec<_>, Vec<_>>()
+            });
+            cluster.logs.add(container.clone(), previous, true);
+            cluster.logs.add(container.clone(), current, false);
+            cluster.logs.set_times(container, [previous_times, current_times]);
         }
     }
 
@@ -178,7 +186,8 @@ impl LogCache {
             true => (LOG_LINES, MAX_LOG_BYTES),
             false => (FURTHER_LOG_LINES, MAX_FURTHER_LOG_BYTES),
         };
-        let query = format!("container={container}&previous={previous}&tailLines={lines}&limitBytes={bytes}");
+        let query =
+            format!("container={container}&previous={previous}&tailLines={lines}&limitBytes={bytes}&timestamps=true");
         let response = request_log(&self.client, namespace, pod, &query);
         match timeout_at(deadline, response).await {
             Ok(Some((StatusCode::FORBIDDEN, _))) => Err(Unread::Forbidden),

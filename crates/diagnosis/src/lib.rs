@@ -90,7 +90,14 @@ pub use crate::{
         webhooks::Webhooks,
     },
     graph::{callers, dependents, named_hosts},
-    logs::{built_in::log_translations, grouping::{LogPattern, LogPatterns, MAX_PATTERNS}, lines::{Level as LogLevel, MAX_LINE_BYTES, split_time}, records::{Record as LogRecord, records as log_records}, messages::matching_message_ids, team::LogRules},
+    logs::{
+        built_in::log_translations,
+        grouping::{LogPattern, LogPatterns, MAX_PATTERNS},
+        lines::{Level as LogLevel, MAX_LINE_BYTES, split_time},
+        messages::matching_message_ids,
+        records::{Record as LogRecord, records as log_records},
+        team::LogRules,
+    },
     model::{
         access::{Reopening, reopening},
         cause::{Cause, CauseInfo, Sight},

@@ -1,20 +1,32 @@
-//! Reads the text of logs: the parts of a line, the patterns that it matches, and the line that
-//! names the error. Nothing here knows the objects of a cluster.
+//! Reads the text of logs. Nothing here knows the objects of a cluster.
+//!
+//! `lines` parses a line by the formats of `formats`, and `records` joins it with its continuation
+//! lines. `grouping` counts the records that say the same. `judge` tells how severe and specific a
+//! record is, and `summary` ranks the records of a whole log. `built_in` and `team` then name them.
 
 pub(crate) mod built_in;
+pub(crate) mod bursts;
 mod client_text;
 pub(crate) mod conditions;
-pub(crate) mod deciding;
 pub(crate) mod engines;
+mod fields;
+mod formats;
+pub(crate) mod grouping;
 pub(crate) mod judge;
 pub(crate) mod lines;
 mod matcher;
 pub(crate) mod messages;
 pub(crate) mod pattern;
 mod pattern_file;
+pub(crate) mod quotes;
+pub(crate) mod records;
 pub(crate) mod requests;
 pub(crate) mod sampled;
 pub(crate) mod servers;
+pub(crate) mod stacks;
+pub(crate) mod summary;
 pub(crate) mod team;
+mod times;
+mod words;
 
 pub(crate) use self::team::LogRules;

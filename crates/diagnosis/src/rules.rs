@@ -41,8 +41,8 @@ pub(crate) mod waiting;
 pub use self::jobs::next_run;
 pub(crate) use self::{
     effects::names_error,
-    named_servers::silent_host,
     logs::is_store,
+    named_servers::silent_host,
     pods::containers_to_explain,
     probes::{CERTAIN, spec::budget as probe_budget},
     rollouts::{previous_replicas, scale_event},

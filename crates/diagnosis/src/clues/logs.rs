@@ -1,14 +1,245 @@
-//! The facts in the logs of a failing workload, and of those around it.
+//! The facts in the logs of a failing workload, of what it calls, and of those that name it.
 
+use std::collections::BTreeSet;
+
+use jiff::Timestamp;
+use opsdeck_api::phrase;
+
+use super::{
+    counted,
+    runs::{self, Run},
+};
 use crate::{
-    facts::Index,
-    logs::judge,
-    model::{Symptom, clue::Fact},
+    facts::{
+        Index, Workload,
+        pod::{ContainerView, containers, is_ready},
+        pod_context::restarted_recently,
+        selection::DNS_NAMESPACE,
+    },
+    graph::claims::has_say,
+    logs::{
+        built_in::connection_fault,
+        grouping::signature,
+        judge::{self, is_incidental},
+        summary::{LogFact, Summary},
+    },
+    model::{
+        Evidence, ResourceRef, Symptom,
+        clue::{self, Fact, Novelty, Order, Place, Specificity, Weight},
+        text::has_word,
+    },
 };
 
-pub(super) fn facts(_: &Index<'_>, symptom: &Symptom) -> Vec<Fact> {
-    let quotes = symptom.evidence.iter().filter(|evidence| evidence.is_from_log());
-    quotes
-        .map(|evidence| Fact::new(evidence.clone(), judge::message(&evidence.text)))
-        .collect()
+const MAX_PODS: usize = 3;
+const MAX_SUBJECTS: usize = 2;
+const MAX_CALLEES: usize = 10;
+const MAX_OBSERVERS: usize = 5;
+/// The facts of the failing workload leave one of the three places to another workload.
+const MAX_OWN_FACTS_BESIDE_OTHERS: usize = 2;
+/// Beside a better one, a fact needs the points of a warning that gives a reason.
+const MIN_FURTHER_SCORE: i32 = 25;
+const MAX_QUOTE_CHARS: usize = 1000;
+
+pub(super) fn facts(index: &Index<'_>, symptom: &Symptom) -> Vec<Fact> {
+    let subjects = subjects(index, symptom);
+    let of_subjects = subjects
+        .iter()
+        .flat_map(|workload| of_workload(index, workload, symptom.start()));
+    let mut own = telling(of_subjects.collect());
+    let mut others = of_callees(index, symptom, &subjects);
+    // A caller knows only that it has got no answer, so the message of the callee comes first.
+    let lacks_reason = own.first().is_none_or(tells_of_callee);
+    if lacks_reason
+        && let Some(first) = others.first_mut()
+        && first.traits.is_new()
+    {
+        let is_error = first.traits.weight >= Weight::Error;
+        first.traits.order = if is_error { Order::First } else { Order::Explains };
+        for fact in &mut own {
+            fact.traits.order = Order::Unknown;
+        }
+    }
+    if lacks_reason {
+        others.extend(of_observers(index, symptom, &subjects));
+    }
+    if !others.is_empty() {
+        own.truncate(MAX_OWN_FACTS_BESIDE_OTHERS);
+    }
+    own.append(&mut others);
+    own
+}
+
+/// Returns the workloads whose logs are those of a problem.
+fn subjects<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom) -> Vec<&'i Workload<'a>> {
+    if let Some(workload) = index.workload(&symptom.resource) {
+        return vec![workload];
+    }
+    let backends = index.with_backends(&symptom.resource);
+    let workloads = backends
+        .iter()
+        .chain(&symptom.affected)
+        .filter_map(|it| index.workload(it));
+    workloads.take(MAX_SUBJECTS).collect()
+}
+
+/// Returns the facts of the failing containers of a workload, or else those of its ready pods.
+fn of_workload(index: &Index<'_>, workload: &Workload<'_>, start: Option<Timestamp>) -> Vec<Fact> {
+    let has_log = |container: &ContainerView<'_>| index.cluster.logs.runs(&container.reference()).is_some();
+    let is_failing = |container: &ContainerView<'_>| {
+        let is_done = container.has_completed() && (container.is_init || container.status.restart_count == 0);
+        !is_done && (!container.status.ready || restarted_recently(index, container))
+    };
+    let mut facts = Vec::new();
+    let pods = workload.pods.iter().map(|pod| {
+        let failing = containers(pod).filter(|container| is_failing(container) && has_log(container));
+        failing.collect::<Vec<_>>()
+    });
+    for container in pods.filter(|failing| !failing.is_empty()).take(MAX_PODS).flatten() {
+        let run = if restarted_recently(index, &container) {
+            Run::Ended
+        } else {
+            Run::latest(&container)
+        };
+        facts.extend(of_container(&container, &runs::log(index, &container, run).summary));
+    }
+    if facts.is_empty() {
+        facts = counted::facts(index, &workload.resource, start);
+    }
+    // A recording can have the whole logs of ready pods, and lines without times are not counted.
+    if facts.is_empty() {
+        let ready = workload.pods.iter().filter(|pod| is_ready(pod)).take(MAX_PODS);
+        for container in ready.flat_map(|pod| containers(pod)).filter(ContainerView::is_running) {
+            facts.extend(of_container(&container, &runs::read(index, &container, false).summary));
+        }
+    }
+    facts
+}
+
+fn of_container(container: &ContainerView<'_>, log: &Summary) -> Vec<Fact> {
+    let evidence =
+        |text: String| Evidence::log(ResourceRef::of(container.pod), text).in_container(&container.status.name);
+    of_log(log, evidence)
+}
+
+/// Returns the facts of one log. `evidence` gives a text its source.
+pub(crate) fn of_log(log: &Summary, evidence: impl Fn(String) -> Evidence) -> Vec<Fact> {
+    let fact = |fact: &LogFact| Fact {
+        evidence: evidence(shorten(&log.quote(fact))).at(fact.first_time),
+        count: fact.count,
+        last_time: fact.last_time,
+        traits: fact.traits,
+    };
+    log.facts.iter().take(super::MAX_CLUES).map(fact).collect()
+}
+
+/// Ranks facts, adds up those that several pods have logged, and drops those that tell little.
+pub(crate) fn telling(mut facts: Vec<Fact>) -> Vec<Fact> {
+    clue::rank(&mut facts, |fact| fact.traits);
+    let mut kept: Vec<(u64, Fact)> = Vec::new();
+    for fact in facts {
+        let key = signature(&fact.evidence.text);
+        let is_repeated = |(other, of): &&mut (u64, Fact)| *other == key && of.evidence.object != fact.evidence.object;
+        if let Some((_, same)) = kept.iter_mut().find(is_repeated) {
+            same.count += fact.count;
+            same.evidence.time = same.evidence.time.into_iter().chain(fact.evidence.time).min();
+            same.last_time = same.last_time.max(fact.last_time);
+        } else if fact.traits.score() >= if kept.is_empty() { 1 } else { MIN_FURTHER_SCORE } {
+            kept.push((key, fact));
+        }
+    }
+    kept.into_iter().map(|(_, fact)| fact).collect()
+}
+
+/// Returns whether an error leaves the reason to another workload.
+fn tells_of_callee(fact: &Fact) -> bool {
+    let text = fact.evidence.text.to_lowercase();
+    let is_unanswered = connection_fault(&text).is_some() || text.contains("timeout") || text.contains("timed out");
+    let has_status = ["500", "502", "503", "504"]
+        .iter()
+        .any(|status| has_word(&text, status));
+    is_unanswered || has_status || fact.traits.specificity < Specificity::Reason
+}
+
+/// Returns the messages of the called workloads that were not always there, the best one first.
+fn of_callees(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) -> Vec<Fact> {
+    let mut callees: BTreeSet<ResourceRef> = subjects.iter().flat_map(|workload| index.callees(workload)).collect();
+    let named = symptom.consequence_of.iter().chain(&symptom.blames);
+    callees.extend(named.flat_map(|object| index.with_backends(object)));
+    // Any team can name a foreign Service in its variables, and must not get its log for that.
+    callees.retain(|callee| has_say(&symptom.resource, callee) && subjects.iter().all(|it| it.resource != *callee));
+    let mut facts = Vec::new();
+    for callee in callees
+        .iter()
+        .filter_map(|callee| index.workload(callee))
+        .take(MAX_CALLEES)
+    {
+        for mut fact in of_workload(index, callee, symptom.start()) {
+            let traits = fact.traits;
+            let is_present = traits.novelty != Novelty::Usual && traits.order != Order::Passed && !traits.has_ended;
+            if is_present && (traits.is_new() || traits.weight >= Weight::Hint) && !is_incidental(&fact.evidence.text) {
+                (fact.traits.place, fact.traits.order) = (Place::Callee, Order::Unknown);
+                fact.evidence.source = phrase!("log of {}", callee.resource);
+                facts.push(fact);
+            }
+        }
+    }
+    let mut facts = telling(facts);
+    facts.truncate(1);
+    facts
+}
+
+/// Returns the best error of a proxy or a controller that names the failing object.
+fn of_observers(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) -> Option<Fact> {
+    let object = &symptom.resource;
+    let services = subjects.iter().flat_map(|workload| &workload.services);
+    let mut names: BTreeSet<&str> = services
+        .filter_map(|service| service.metadata.name.as_deref())
+        .collect();
+    names.insert(&object.name);
+    let names_object = |text: &str| {
+        let has_place = object.namespace.is_empty() || has_word(text, &object.namespace);
+        has_place
+            && names
+                .iter()
+                .any(|name| *name != object.namespace && has_word(text, name))
+    };
+    // A rule has found these lines, and has checked who can write them.
+    let is_foreign = |pod: &ResourceRef| {
+        let mut pods = subjects.iter().flat_map(|workload| &workload.pods);
+        !pods.any(|own| ResourceRef::of(*own) == *pod)
+    };
+    let quoted = symptom
+        .evidence
+        .iter()
+        .filter(|it| it.is_from_log() && names_object(&it.text) && is_foreign(&it.object));
+    let mut facts: Vec<Fact> = quoted
+        .map(|it| Fact::new(it.clone(), judge::message(&it.text)))
+        .collect();
+    for fact in &mut facts {
+        fact.traits.place = Place::Observer;
+    }
+
+    // Another team could put any text into the incident.
+    let is_trusted = |observer: &ResourceRef| has_say(observer, object) || observer.namespace == DNS_NAMESPACE;
+    let is_other = |observer: &ResourceRef| *observer != *object && !symptom.affected.contains(observer);
+    let observers: BTreeSet<&ResourceRef> = names
+        .iter()
+        .flat_map(|name| index.cluster.log_counts.naming(name))
+        .collect();
+    let observers = observers.into_iter().filter(|it| is_trusted(it) && is_other(it));
+    for observer in observers.filter_map(|it| index.workload(it)).take(MAX_OBSERVERS) {
+        for mut fact in of_workload(index, observer, symptom.start()) {
+            if fact.traits.weight >= Weight::Hint && !fact.traits.has_ended && names_object(&fact.evidence.text) {
+                (fact.traits.place, fact.traits.order) = (Place::Observer, Order::Unknown);
+                fact.evidence.source = phrase!("log of {}", observer.resource);
+                facts.push(fact);
+            }
+        }
+    }
+    telling(facts).into_iter().next()
+}
+
+/// Cuts a text off. Replaces tabs, which separate the fields in the logs of zap and Envoy.
+pub(crate) fn shorten(text: &str) -> String {
+    text.replace('\t', " ").chars().take(MAX_QUOTE_CHARS).collect()
 }

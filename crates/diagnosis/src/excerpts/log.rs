@@ -5,17 +5,17 @@ use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
 use crate::{
+    clues::{self, runs},
     facts::{Cluster, Index, PodContext, pod::containers},
     logs::{
-        LogRules,
-        built_in::is_connection_error,
-        deciding::{Weight, weight},
-        lines::{is_usage, level, split_time},
-        requests::is_failed_request,
+        LogRules, judge::weight_of, lines::is_usage, records::records, requests::is_failed_request, summary::Summary,
     },
-    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom},
+    model::{
+        Cause, Evidence, Fix, ResourceRef, Severity, Symptom,
+        clue::{Novelty, Weight},
+    },
     report::Finding,
-    rules::logs::{Run, deciding_quote, explain, fix_for_error},
+    rules::logs::{Run, deciding_quote, explain, fix_for_error, fix_for_line},
 };
 
 /// Completes the words "the container" in advice. The real name is unknown.
@@ -29,26 +29,34 @@ pub fn is_log(lines: &[String], rules: &LogRules) -> bool {
         let mut words = line.split(|c: char| !c.is_ascii_digit() && c != ':');
         words.any(|word| word.split(':').filter(|part| part.len() == 2).count() >= 3)
     };
-    let entries = lines.iter().filter(|line| has_time(line) || level(line).is_some());
-    let is_error = |line: &String| rules.cause(line, &[]).is_some() || weight(split_time(line).1) == Weight::Fatal;
-    // Programs put a colon before the reason. Prose seldom has one, and YAML is short or indented.
-    let is_complaint = |line: &String| {
-        let has_form = line.contains(": ") && !line.starts_with([' ', '\t']) && line.split_whitespace().count() > 3;
-        is_usage(line) || (has_form && weight(line) == Weight::Error)
-    };
-    entries.count() * 4 > lines.len() || lines.iter().any(|line| is_error(line) || is_complaint(line))
+    let (mut entries, mut count) = (0, 0);
+    for record in records(lines.iter().map(String::as_str)) {
+        let (text, weight) = (&*record.line.text, weight_of(&record));
+        // Programs put a colon before the reason. Prose seldom has one, and YAML is short or indented.
+        let has_form = text.contains(": ") && !text.starts_with([' ', '\t']) && text.split_whitespace().count() > 3;
+        if weight == Weight::Fatal || is_usage(text) || (has_form && weight == Weight::Error) {
+            return true;
+        }
+        entries += usize::from(has_time(&lines[record.position]) || record.level().is_some());
+        count += 1;
+    }
+    entries * 4 > count || lines.iter().any(|line| rules.cause(line, &[]).is_some())
 }
 
-/// Returns the error at the end of a log. The finding says nothing about the state of a pod.
+/// Returns the most telling error or warning of a log. The finding says nothing about the state of
+/// a pod. One about a warning, or about an error that is over, has the severity low.
 pub fn diagnose_log(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Finding> {
-    check(resource, lines, rules).map(Finding::of_excerpt)
+    let summary = Summary::of(lines, &[], |_| Novelty::Unknown);
+    let facts = clues::logs::of_log(&summary, |text| Evidence::log(resource.clone(), text).named("log"));
+    let mut finding = Finding::of_excerpt(check(resource, lines, rules)?);
+    finding.clues = clues::best(clues::logs::telling(facts));
+    Some(finding)
 }
 
 fn check(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Symptom> {
-    if let Some(symptom) = ended_container(&resource, lines, "OOMKilled", Cause::OutOfMemory) {
+    if let Some(symptom) = super::ends::stated_end(&resource, lines) {
         return Some(symptom);
     }
-    let lines = &without_overcome_errors(lines);
     // The rules read a log through its container, so it gets one of which nothing else is known.
     let status = json!({"containerStatuses": [{"name": CONTAINER, "state": {"running": {}}}]});
     let mut cluster = Cluster {
@@ -73,55 +81,54 @@ fn check(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Sy
             (symptom, known.evidence.into_iter().next()?, known.fix?.text)
         }
         None => {
-            let Some(quote) = deciding_quote(index, &container, Run::Current)
-                .filter(|quote| quote.is_error || is_usage(&quote.evidence.text))
-            else {
-                let crash = ended_container(&resource, lines, "CrashLoopBackOff", Cause::ApplicationCrash);
-                return crash.or_else(|| failed_requests(resource, lines));
+            let quote = deciding_quote(index, &container, Run::Current)?;
+            let summary = runs::log(index, &container, Run::Current).summary;
+            let (severity, title, detail) = if quote.is_error || is_usage(&quote.evidence.text) {
+                (
+                    Severity::Medium,
+                    "error in the log",
+                    "The log reports an error near its end.",
+                )
+            } else if let Some(other) =
+                super::ends::mentioned_end(&resource, lines).or_else(|| failed_requests(resource.clone(), lines))
+            {
+                return Some(other);
+            } else if summary
+                .worth_quoting()
+                .filter(|fact| !fact.traits.has_ended)?
+                .traits
+                .weight
+                >= Weight::Error
+            {
+                (
+                    Severity::Low,
+                    "earlier error in the log",
+                    "The program went on after this error.",
+                )
+            } else {
+                (
+                    Severity::Low,
+                    "hint in the log",
+                    "No line has the level of an error. This one tells most.",
+                )
             };
-            let detail = "The log reports an error near its end.";
-            let symptom = Symptom::new(Cause::UnknownCause, resource, Severity::Medium, detail);
-            let advice = fix_for_error(&pod, &container, Run::Current).text;
-            (symptom.titled("error in the log"), quote.evidence, advice)
+            let symptom = Symptom::new(Cause::UnknownCause, resource, severity, detail);
+            let advice = if quote.is_error {
+                fix_for_error(&pod, &container, Run::Current).text
+            } else {
+                let known = fix_for_line(&pod, &container, &quote.evidence.text);
+                known.map_or_else(
+                    || "Check whether the line began with the problem.".into(),
+                    |fix| fix.text,
+                )
+            };
+            (symptom.titled(title), quote.evidence, advice)
         }
     };
     let evidence = Evidence::log(symptom.resource.clone(), quote.text)
         .named("log")
         .at(quote.time);
     Some(symptom.evidence([evidence]).fix(Fix::new(advice)))
-}
-
-/// Leaves out the failed connections before a line that tells of a successful one.
-fn without_overcome_errors(lines: &[String]) -> Vec<String> {
-    let is_success = |line: &String| {
-        let lower = line.to_lowercase();
-        weight(split_time(line).1) == Weight::None
-            && !lower.contains("not ")
-            && [" connected to", "reconnected", "connection established"]
-                .iter()
-                .any(|text| lower.contains(text))
-    };
-    let (before, after) = lines.split_at(lines.iter().rposition(is_success).unwrap_or(0));
-    before
-        .iter()
-        .filter(|line| !is_connection_error(line))
-        .chain(after)
-        .cloned()
-        .collect()
-}
-
-/// Reads the state of a container that was cut out of `kubectl describe`.
-fn ended_container(resource: &ResourceRef, lines: &[String], reason: &str, cause: Cause) -> Option<Symptom> {
-    let is_state = |pair: &[String]| pair[0].contains("State:") && pair[1].split_whitespace().eq(["Reason:", reason]);
-    lines.windows(2).find(|pair| is_state(pair))?;
-    let symptom = Symptom::new(
-        cause,
-        resource.clone(),
-        Severity::Medium,
-        "The text has the state of a container that has ended.",
-    );
-    let fix = Fix::new("Paste the whole output of kubectl describe pod, and the log of the last run.");
-    Some(symptom.evidence([Evidence::status(resource.clone(), reason)]).fix(fix))
 }
 
 fn failed_requests(resource: ResourceRef, lines: &[String]) -> Option<Symptom> {

@@ -7,6 +7,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+use jiff::Timestamp;
 use k8s_openapi::{
     ListableResource, Metadata,
     api::{
@@ -364,6 +365,8 @@ pub struct Logs {
 struct ContainerLog {
     previous: Vec<String>,
     current: Vec<String>,
+    /// The times of the lines of both runs, if they are known and not part of the lines.
+    times: [Vec<Option<Timestamp>>; 2],
 }
 
 impl Logs {
@@ -376,6 +379,18 @@ impl Logs {
             &mut log.current
         }
         .extend(lines);
+    }
+
+    /// Sets the times of the lines of the previous and of the current run.
+    pub fn set_times(&mut self, container: &ContainerRef, times: [Vec<Option<Timestamp>>; 2]) {
+        if let Some(log) = self.read.get_mut(container) {
+            log.times = times;
+        }
+    }
+
+    pub(crate) fn times(&self, container: &ContainerRef, is_previous: bool) -> &[Option<Timestamp>] {
+        let log = self.read.get(container);
+        log.map_or(&[], |log| &log.times[usize::from(!is_previous)])
     }
 
     /// Returns the lines of a container, oldest first.

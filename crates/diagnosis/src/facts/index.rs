@@ -3,18 +3,39 @@
 mod related;
 mod start;
 
-use std::{cell::{OnceCell, RefCell}, cmp::Reverse, collections::BTreeMap, rc::Rc, sync::Arc};
+use std::{
+    cell::{OnceCell, RefCell},
+    cmp::Reverse,
+    collections::BTreeMap,
+    rc::Rc,
+    sync::Arc,
+};
 
 use foldhash::{HashMap, HashMapExt as _, HashSet};
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::{api::{apps::v1::{ControllerRevision, Deployment, DeploymentCondition, ReplicaSet}, batch::v1::Job, core::v1::{Event, Node, Pod, Service}}, apimachinery::pkg::{api::resource::Quantity, apis::meta::v1::ObjectMeta}};
+use k8s_openapi::{
+    api::{
+        apps::v1::{ControllerRevision, Deployment, DeploymentCondition, ReplicaSet},
+        batch::v1::Job,
+        core::v1::{Event, Node, Pod, Service},
+    },
+    apimachinery::pkg::{api::resource::Quantity, apis::meta::v1::ObjectMeta},
+};
 use opsdeck_api::dependency::Relation;
 
-use crate::{logs::summary::Summary, model::{ContainerRef, Groups, ResourceRef, quantity}};
-use super::{cluster::{BuiltInKind, Cluster}, event::{event_time, has_reason, is_warning}, metadata::{ObjectKey, created, name, namespace, namespaced_name, owner}, node, old_revision::OldRevision, selection::{ServiceBackends, select_workloads}, workload::{Workload, workloads}};
-
-
-
+use super::{
+    cluster::{BuiltInKind, Cluster},
+    event::{event_time, has_reason, is_warning},
+    metadata::{ObjectKey, created, name, namespace, namespaced_name, owner},
+    node,
+    old_revision::OldRevision,
+    selection::{ServiceBackends, select_workloads},
+    workload::{Workload, workloads},
+};
+use crate::{
+    logs::summary::Summary,
+    model::{ContainerRef, Groups, ResourceRef, quantity},
+};
 
 /// The objects of a cluster with lookups between them.
 #[derive(Debug)]

@@ -1,42 +1,78 @@
-//! Judges single lines from the logs of ready pods.
+//! Judges the records in the logs of ready pods.
 
 use super::{
-    built_in::cause,
-    deciding::{Weight, weight},
-    lines::{Level, is_stack_frame, level, readable},
+    built_in::cause, grouping::signature, judge, lines::Level, quotes, records::Record, stacks::is_frame,
     team::LogRules,
 };
-use crate::model::{Basis, Cause, text::contains_any};
+use crate::model::{Basis, Cause, clue::Weight};
+
+/// The lines below an error that its example keeps.
+const MAX_DETAILS: usize = 2;
+
+/// The kinds of records that are counted by their patterns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Problem {
+    Error,
+    Warning,
+}
+
+pub(crate) fn problem(record: &Record<'_>) -> Option<Problem> {
+    let (weight, text) = (judge::weight_of(record), &*record.line.text);
+    // nginx logs an error for each request that it answers with 404.
+    if weight == Weight::None || text.contains("(2: No such file or directory), client: ") {
+        return None;
+    }
+    let is_routine = record.level() == Some(Level::Info);
+    // Many programs only warn when their database fails.
+    if weight >= Weight::Error || (!is_routine && !text.contains(" HTTP/") && cause(text).is_some()) {
+        return Some(Problem::Error);
+    }
+    (!is_routine).then_some(Problem::Warning)
+}
+
+/// Returns the first line of a record for people.
+fn heading(record: &Record<'_>) -> String {
+    let (short, whole) = (quotes::first_line(record), record.line.text.trim());
+    // The error can be in any field of a JSON object.
+    if short != whole && cause(whole).is_some_and(|named| cause(&short) != Some(named)) {
+        return whole.to_owned();
+    }
+    short
+}
+
+/// Returns the text that stands for the pattern of a record.
+pub(crate) fn example(record: &Record<'_>) -> String {
+    let details = record
+        .details()
+        .skip(usize::from(record.is_heading()))
+        .take(MAX_DETAILS);
+    details.fold(heading(record), |text, line| text + "\n" + line.readable())
+}
+
+pub(crate) fn signature_of(record: &Record<'_>) -> u64 {
+    signature(&heading(record))
+}
 
 /// Returns the message of a line without time if it reports an error.
 pub(crate) fn error_text(text: &str) -> Option<String> {
-    // Many programs only warn when their database fails.
-    let is_known = || level(text) != Some(Level::Info) && !text.contains(" HTTP/") && cause(text).is_some();
-    // .NET indents the exception below the line with the level.
-    let is_error = || match text.starts_with("  ") {
-        true => weight(text) == Weight::Fatal,
-        false => weight(text) >= Weight::Error || is_known(),
-    };
-    // nginx logs an error for each request that it answers with 404.
-    let is_dead_link = || text.contains("(2: No such file or directory), client: ");
-    if is_stack_frame(text) || !is_error() || is_dead_link() {
-        return None;
-    }
-    // The error can be in any field of a JSON object.
-    let short = Some(readable(text)).filter(|short| cause(short) == cause(text));
-    Some(short.unwrap_or_else(|| text.to_owned()))
+    let record = Record::of(text);
+    (problem(&record) == Some(Problem::Error)).then(|| heading(&record))
 }
 
 /// Returns the id of the team's rule that a line without time matches, and the message of the line.
 pub(crate) fn team_error<'r>(rules: &'r LogRules, text: &str) -> Option<(&'r str, String)> {
-    let id = rules.of_team(text).filter(|_| !is_stack_frame(text))?.id.as_str();
-    let short = Some(readable(text)).filter(|short| rules.of_team(short).is_some_and(|rule| rule.id == id));
-    Some((id, short.unwrap_or_else(|| text.to_owned())))
+    let id = rules.of_team(text)?.id.as_str();
+    let line = Record::of(text).line;
+    if is_frame(&line) {
+        return None;
+    }
+    let has_phrase = rules.of_team(line.readable()).is_some_and(|rule| rule.id == id);
+    Some((id, if has_phrase { line.readable() } else { text }.to_owned()))
 }
 
 /// Orders errors by how much they tell. An exception tells more than the line that announces it.
 pub(crate) fn error_weight(text: &str) -> impl Ord + use<> {
-    (weight(text), text.contains(": "))
+    (judge::weight_of(&Record::of(text)), text.contains(": "))
 }
 
 /// Returns whether a program that repeats a line cannot do its work.
@@ -51,47 +87,12 @@ pub(crate) fn ends_service(line: &str) -> bool {
     cause(line).is_some_and(|cause| is_about_database(cause) || cause == Cause::DiskFull)
 }
 
-/// Returns whether a line without time belongs to the stack trace of another line.
-pub(crate) fn continues_error(text: &str) -> bool {
-    const STARTS: &[&str] = &[
-        "  ",
-        "\t",
-        "#",
-        "Traceback ",
-        "Stack trace",
-        "During handling",
-        "The above exception",
-    ];
-    STARTS.iter().any(|start| text.starts_with(start)) || !text.contains(char::is_alphanumeric) || is_stack_frame(text)
-}
-
 pub(crate) fn names_exception(line: &str) -> bool {
     let is_class = |word: &str| word.ends_with("Exception") || (word.ends_with("Error") && word != "Error");
-    weight(line) == Weight::Fatal
+    judge::weight_of(&Record::of(line)) == Weight::Fatal
         || line
             .split(|c: char| !c.is_alphanumeric())
             .any(|it| is_class(it) || it == "panic")
-}
-
-/// Returns whether working programs also log an error: it is about telemetry, or a client has left.
-pub(crate) fn is_incidental(line: &str) -> bool {
-    const TEXTS: &[&str] = &[
-        "telemetry",
-        "otlp",
-        "exporter",
-        "traces",
-        "spans",
-        "metrics",
-        "statsd",
-        "sentry",
-        "deprecat",
-        "broken pipe",
-        "reset by peer",
-        "handshake error",
-        "falling back",
-        "fallback",
-    ];
-    contains_any(&line.to_lowercase(), TEXTS)
 }
 
 pub(crate) fn is_about_database(cause: Cause) -> bool {

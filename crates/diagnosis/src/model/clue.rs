@@ -71,6 +71,8 @@ pub(crate) struct Traits {
 pub(crate) enum Weight {
     #[default]
     None,
+    /// Mentions a failure at a level below warning.
+    Remark,
     /// A warning that names no failure.
     Notice,
     /// Mentions a failure, but is no error.
@@ -119,6 +121,8 @@ pub(crate) enum Order {
     First,
     /// The only error at the end of a log.
     Last,
+    /// A warning that comes before a failure for which no error gives a reason.
+    Explains,
 }
 
 /// The relation of the source of a fact to the failing object.
@@ -137,10 +141,11 @@ impl Traits {
     pub(crate) fn score(self) -> i32 {
         let weight = match self.weight {
             Weight::None => 0,
+            Weight::Remark => 8,
             Weight::Notice => 15,
             Weight::Hint => 25,
             Weight::Error => 40,
-            Weight::Fatal => 50,
+            Weight::Fatal => 52,
         };
         let specificity = match self.specificity {
             Specificity::Vague => -30,
@@ -149,7 +154,8 @@ impl Traits {
         };
         let novelty = match self.novelty {
             Novelty::Unknown => 0,
-            Novelty::NotInHealthyPods | Novelty::NotInEarlierRevision | Novelty::NotInEarlierLog => 20,
+            Novelty::NotInEarlierLog => 10,
+            Novelty::NotInHealthyPods | Novelty::NotInEarlierRevision => 20,
             Novelty::JustBefore => 30,
             Novelty::Usual => -35,
         };
@@ -157,6 +163,7 @@ impl Traits {
             Order::Unknown | Order::Follows => 0,
             Order::Passed => -20,
             Order::First | Order::Last => 11,
+            Order::Explains => 37,
         };
         let place = match self.place {
             Place::Own | Place::Observer => 0,
@@ -164,6 +171,10 @@ impl Traits {
         };
         let ended = if self.has_ended { -45 } else { 0 };
         weight + specificity + novelty + order + place + ended
+    }
+
+    pub(crate) fn is_new(self) -> bool {
+        !matches!(self.novelty, Novelty::Unknown | Novelty::Usual)
     }
 
     fn reasons(self) -> Vec<ClueReason> {
@@ -181,15 +192,15 @@ impl Traits {
             Place::Observer => Some(ClueReason::NamesObject),
         };
         let weight = match self.weight {
-            Weight::None => None,
-            Weight::Notice | Weight::Hint => Some(ClueReason::Warning),
+            Weight::None | Weight::Remark | Weight::Notice => None,
+            Weight::Hint => Some(ClueReason::Warning),
             Weight::Error => Some(ClueReason::Error),
             Weight::Fatal => Some(ClueReason::Fatal),
         };
         let order = match self.order {
             Order::Unknown | Order::Passed => None,
             Order::Follows => Some(ClueReason::FollowsEarlierError),
-            Order::First => Some(ClueReason::FirstOfBurst),
+            Order::First | Order::Explains => Some(ClueReason::FirstOfBurst),
             Order::Last => Some(ClueReason::AtEndOfLog),
         };
         let ended = self.has_ended.then_some(ClueReason::EndedBySuccess);

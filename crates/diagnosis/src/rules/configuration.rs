@@ -233,7 +233,7 @@ fn unknown(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Explanati
         ),
         inspect_pod(
             pod,
-            built_in::remedy(container.waiting_message()).unwrap_or(
+            built_in::specific_remedy(container.waiting_message()).unwrap_or(
                 "If the pod starts on other nodes, check the runtime of this one. Otherwise check the container.",
             ),
         ),

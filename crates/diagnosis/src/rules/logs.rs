@@ -3,8 +3,10 @@
 mod advice;
 mod databases;
 mod files;
+mod identity;
 mod listeners;
 mod named;
+mod naming;
 mod network;
 mod peers;
 mod remedies;
@@ -16,6 +18,7 @@ mod variables;
 
 use opsdeck_api::{Phrase, phrase};
 
+use self::naming::known_error;
 pub(crate) use self::{
     advice::template,
     databases::{is_database, is_error_of_database, is_store},
@@ -23,110 +26,111 @@ pub(crate) use self::{
     listeners::{Listening, listening, logged_ports},
     named::explain_missing_objects,
     peers::explain_missing_peer,
-    remedies::fix_for_line,
+    remedies::{UNKNOWN_ERROR_ADVICE, fix_for_line},
     repeated::{check, connection_errors},
 };
 use super::services;
+pub(crate) use crate::clues::runs::Run;
 use crate::{
+    clues::{
+        logs::shorten,
+        runs::{self, RunLog},
+    },
     facts::{
         Index, PodContext, Workload,
         pod::{ContainerView, containers},
-        sources::is_output,
     },
     logs::{
-        LogRules,
-        built_in::{is_connection_error, is_known, remedy},
-        deciding::{self, Weight},
-        lines::{self, Level, is_stack_frame, readable, split_time},
+        built_in::{is_connection_error, is_known, remedy, specific_remedy},
+        bursts::LAST_RECORDS,
+        lines::{Line, split_time},
         pattern::{Blame, Pattern},
-        sampled::is_about_database,
+        quotes,
         servers::has_address,
+        summary::Summary,
     },
-    model::{Cause, Command, Evidence, Fix, ResourceRef, Symptom, Verb},
+    model::{
+        Cause, Command, Evidence, Fix, ResourceRef, Symptom, Verb,
+        clue::{Novelty, Order, Specificity},
+    },
 };
 
 /// An error of a running container is over if so many other lines follow.
 const MAX_LATER_LINES: usize = 50;
-const MAX_EVIDENCE_CHARS: usize = 1000;
+/// These are the other clues of a finding, so the advice is about an error that the reader sees.
+const MAX_RELATED_ERRORS: usize = 2;
 
-/// A run of a container.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Run {
-    /// The run that goes on now.
-    Current,
-    /// The last run that has ended. Its log is the same in each phase of a crash loop.
-    Ended,
-}
-
-impl Run {
-    fn latest(container: &ContainerView<'_>) -> Self {
-        if container.is_running() {
-            Self::Current
-        } else {
-            Self::Ended
-        }
-    }
-}
-
-/// Returns the lines of a run, oldest first. If only another run was recorded, returns its lines.
-fn log<'a>(index: &Index<'a>, container: &ContainerView<'_>, run: Run) -> Vec<&'a str> {
-    let [previous, current] = index.cluster.logs.runs(&container.reference()).unwrap_or_default();
-    let runs = match run {
-        Run::Ended if container.is_running() => [previous, current],
-        _ => [current, previous],
+/// Returns the termination message as a log. The application writes it, or the kubelet fills it with
+/// the end of the log.
+fn termination_message(container: &ContainerView<'_>, run: Run) -> (Vec<String>, Summary) {
+    let message = match (run, container.terminated()) {
+        (Run::Ended, Some(ended)) => ended.message.as_deref().unwrap_or_default(),
+        _ => "",
     };
-    let [first, second] = runs.map(|lines| {
-        let lines = if lines.iter().any(|line| is_output(line)) {
-            lines
-        } else {
-            &[]
-        };
-        lines.iter().map(String::as_str).collect::<Vec<_>>()
-    });
-    let has_error = |lines: &[&str]| deciding::find(lines).is_some_and(|found| found.weight > Weight::None);
-    // Status and log are read at different times, so the next run can have begun in between.
-    let is_next_run = run == Run::Ended && !container.is_running() && !has_error(&first) && has_error(&second);
-    if first.is_empty() || is_next_run { second } else { first }
-}
-
-/// Returns the lines of the termination message. The application writes it, or the kubelet fills it
-/// with the end of the log.
-fn termination_message<'a>(container: &ContainerView<'a>, run: Run) -> Vec<&'a str> {
-    let ended = container.terminated().filter(|_| run == Run::Ended);
-    let message = ended.and_then(|ended| ended.message.as_deref());
-    message.unwrap_or_default().lines().collect()
+    let lines: Vec<String> = message.lines().map(str::to_owned).collect();
+    let summary = Summary::of(&lines, &[], |_| Novelty::Unknown);
+    (lines, summary)
 }
 
 /// The line that tells most about a failure.
 #[derive(Debug)]
 pub(crate) struct Quote {
     pub evidence: Evidence,
-    /// False if the line is only the last one.
+    /// False if the line is a hint, or only the last one.
     pub is_error: bool,
+    /// True for a warning, and for an error after which the program went on.
+    pub is_hint: bool,
 }
 
-/// Returns the line of the log or of the termination message that names the error of a run, or else
-/// the last line.
+/// Returns the best fact of the log or of the termination message of a run, or else the last line.
 pub(crate) fn deciding_quote(index: &Index<'_>, container: &ContainerView<'_>, run: Run) -> Option<Quote> {
-    let from_log = deciding::find(&log(index, container, run));
-    let from_log = from_log.map(|found| (found.weight, quote(container, found.line, &found.text)));
-    let message = termination_message(container, run);
-    let from_status = deciding::find(&message).map(|found| {
-        let source = phrase!("termination message of container {}", container.status.name);
-        // A single line is not the end of a log, so the application has written it as its reason.
-        let weight = if message.len() == 1 {
-            Weight::Fatal
-        } else {
-            found.weight
-        };
-        (weight, container.status_evidence(shorten(&found.text)).named(source))
+    let log = runs::log(index, container, run);
+    let from_log = best_line(&log.summary).map(|line| {
+        let evidence = quote(container, &log.lines[line.position], &line.text);
+        (line, evidence)
     });
-    let (weight, evidence) = from_log
-        .into_iter()
-        .chain(from_status)
-        .max_by_key(|(weight, _)| *weight)?;
-    let is_error = weight >= Weight::Error;
-    Some(Quote { evidence, is_error })
+    let (message, summary) = termination_message(container, run);
+    let from_status = best_line(&summary).map(|mut line| {
+        // A single line is not the end of a log, so the application has written it as its reason.
+        if message.len() == 1 {
+            (line.is_error, line.score) = (true, i32::MAX);
+        }
+        let source = phrase!("termination message of container {}", container.status.name);
+        let evidence = container.status_evidence(shorten(&line.text)).named(source);
+        (line, evidence)
+    });
+    let candidates = from_log.into_iter().chain(from_status);
+    let (line, evidence) = candidates.max_by_key(|(line, _)| (line.is_error, line.score))?;
+    Some(Quote {
+        evidence,
+        is_error: line.is_error,
+        is_hint: !line.is_error && line.score > 0,
+    })
+}
+
+struct BestLine {
+    position: usize,
+    text: String,
+    is_error: bool,
+    score: i32,
+}
+
+fn best_line(log: &Summary) -> Option<BestLine> {
+    if let Some(fact) = log.worth_quoting() {
+        return Some(BestLine {
+            position: log.record(fact).position,
+            text: log.quote(fact),
+            is_error: fact.is_error(),
+            score: fact.traits.score(),
+        });
+    }
+    let last = log.last_record()?;
+    Some(BestLine {
+        position: last.position,
+        text: quotes::first_line(last),
+        is_error: false,
+        score: 0,
+    })
 }
 
 /// Returns the line that names the error of the latest run of a container, or else the last line.
@@ -136,10 +140,8 @@ pub(crate) fn deciding_line(index: &Index<'_>, container: &ContainerView<'_>) ->
 
 /// Returns the fix for a log without errors that ends with a known warning.
 pub(crate) fn fix_for_warning(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, run: Run) -> Option<Fix> {
-    let mut last = log(pod.index, container, run)
-        .into_iter()
-        .rev()
-        .take(deciding::MAX_MESSAGES_AFTER_WAIT);
+    let lines = runs::log(pod.index, container, run).lines;
+    let mut last = lines.iter().rev().take(LAST_RECORDS);
     if let Some(warning) = last.clone().find(|line| is_connection_error(line) || is_known(line)) {
         return fix_for_line(pod, container, warning);
     }
@@ -154,16 +156,15 @@ pub(crate) fn final_error(index: &Index<'_>, server: &Workload<'_>) -> Option<(E
     let all = server.pods.iter().flat_map(|pod| containers(pod));
     all.filter(ContainerView::is_running).find_map(|container| {
         let reference = container.reference();
-        let [_, current] = index.cluster.logs.runs(&reference)?;
-        let lines: Vec<_> = current.iter().map(String::as_str).collect();
-        let found = deciding::find(&lines).filter(|found| found.weight >= Weight::Error)?;
-        let has_gone_on = lines[found.position..].iter().any(|line| lines::level(split_time(line).1) == Some(Level::Info));
+        let RunLog { lines, summary } = runs::read(index, &container, false);
+        let error = summary.best().filter(|fact| fact.is_error() && !summary.has_gone_on(fact))?;
+        let evidence = quote(&container, &lines[summary.record(error).position], &summary.quote(error));
         let text = phrase!(
             "The log of {} ends with an error, but its process stays. Restart it once the reason is gone. A liveness probe on its port would do that.",
             server.resource
         );
         let show = Verb::Logs.within(&reference.namespace, &[&reference.pod, "-c", &reference.container]);
-        (!has_gone_on).then(|| (quote(&container, found.line, &found.text), Fix::new(text).command(show)))
+        Some((evidence, Fix::new(text).command(show)))
     })
 }
 
@@ -171,12 +172,23 @@ pub(crate) fn final_error(index: &Index<'_>, server: &Workload<'_>) -> Option<(E
 pub(crate) fn fix_for_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, run: Run) -> Fix {
     let quote = deciding_quote(pod.index, container, run);
     let fix = quote.and_then(|quote| fix_for_line(pod, container, &quote.evidence.text));
-    fix.unwrap_or_else(|| Fix::new("Correct the error that the container reports.").command(command(container)))
+    // Another error of the same burst can have a known class.
+    let fix = fix.or_else(|| {
+        let log = runs::log(pod.index, container, run).summary;
+        let best = log.best().filter(|best| !log.record(best).is_exception)?;
+        let mut related = log.facts.iter().skip(1).take(MAX_RELATED_ERRORS);
+        let known = related.find(|fact| {
+            let has_reason = fact.traits.specificity == Specificity::Reason && fact.traits.order != Order::Follows;
+            fact.burst == best.burst && fact.is_error() && has_reason && remedy(&log.quote(fact)).is_some()
+        })?;
+        fix_for_line(pod, container, &log.quote(known))
+    });
+    fix.unwrap_or_else(|| Fix::new(UNKNOWN_ERROR_ADVICE).command(command(container)))
 }
 
 /// Returns the fix for a known error in the output of a command that ran in a container.
 pub(crate) fn remedy_for_output(container: &ContainerView<'_>, output: &str) -> Option<Fix> {
-    Some(Fix::new(remedy(output)?).command(command(container)))
+    Some(Fix::new(specific_remedy(output)?).command(command(container)))
 }
 
 /// Explains a problem of a container by the last known error of its latest run. `problem` is a
@@ -193,11 +205,21 @@ pub(crate) fn explain_run(
     problem: &Phrase,
 ) -> Option<Symptom> {
     let paths = volume_paths(pod.workload, container);
-    let sources = [log(pod.index, container, run), termination_message(container, run)];
-    sources.iter().find_map(|lines| {
-        let (named, position) = known_error(&pod.index.cluster.log_rules, lines, run, &paths)?;
-        let context = deciding::context(lines, position);
-        Some(explain_cause(pod, container, named, lines[position], &context, problem))
+    let explain = |lines: &[String], summary: &Summary| {
+        let (named, position) = known_error(&pod.index.cluster.log_rules, lines, summary, run, &paths)?;
+        Some(explain_cause(
+            pod,
+            container,
+            named,
+            &lines[position],
+            &summary.context(position),
+            problem,
+        ))
+    };
+    let log = runs::log(pod.index, container, run);
+    explain(log.lines, &log.summary).or_else(|| {
+        let (lines, summary) = termination_message(container, run);
+        explain(&lines, &summary)
     })
 }
 
@@ -250,11 +272,16 @@ fn explain_cause(
     }
     symptom.link.clone_from(&pattern.link);
     // The error can be in any field of a JSON object.
-    let (_, text) = split_time(line);
-    let rules = &pod.index.cluster.log_rules;
-    let short =
-        Some(readable(text)).filter(|short| rules.cause(short, &paths).is_some_and(|(named, _)| named == cause));
-    let text = short.unwrap_or_else(|| text.to_owned()) + context;
+    let parsed = Line::parse(line);
+    let named = pod.index.cluster.log_rules.cause(parsed.readable(), &paths);
+    let has_error = named.is_some_and(|(named, _)| named == cause);
+    let text = if has_error {
+        parsed.readable()
+    } else {
+        parsed.text.trim()
+    }
+    .to_owned()
+        + context;
     let evidence = quote(container, line, &text);
     let mut symptom = symptom.evidence([evidence]).fix(fix);
     if !pattern.is_of_team() {
@@ -269,41 +296,6 @@ fn explain_cause(
             .extend(databases.map(|database| database.resource.clone()));
     }
     symptom
-}
-
-/// Returns the cause, the pattern and the position of the last known error.
-fn known_error<'r>(
-    rules: &'r LogRules,
-    log: &[&str],
-    run: Run,
-    volume_paths: &[&str],
-) -> Option<((Cause, &'r Pattern), usize)> {
-    let count = match run {
-        Run::Current => MAX_LATER_LINES,
-        Run::Ended => usize::MAX,
-    };
-    let deciding = deciding::find(log);
-    let is_fatal = deciding.as_ref().is_some_and(|found| found.weight == Weight::Fatal);
-    // An application that gets as far as an error with a remedy has overcome the earlier ones.
-    let specific = deciding.filter(|found| found.weight >= Weight::Error && is_known(found.line));
-    let start = specific.filter(|_| run == Run::Ended).map_or(0, |found| found.position);
-    let lines = log.iter().enumerate().skip(start).rev();
-    let lines = lines.filter(|(_, line)| !is_stack_frame(line)).take(count);
-    // An application goes on after a warning. Only for its database, it often warns and then ends
-    // with an error that does not name the database. The rules of a team apply at any level.
-    let is_survived = |cause: Cause, line: &str| {
-        is_fatal
-            && !is_about_database(cause)
-            && cause != Cause::TeamRuleMatched
-            && lines::level(split_time(line).1).is_some_and(|level| level < Level::Error)
-    };
-    let errors = lines.filter_map(|(position, line)| Some((rules.cause(line, volume_paths)?, position)));
-    let mut errors = errors.filter(|((cause, _), position)| !is_survived(*cause, log[*position]));
-    let last @ ((_, pattern), _) = errors.next()?;
-    // A pool also runs empty if the database refuses new connections.
-    let of_database = || errors.find(|((cause, other), _)| is_about_database(*cause) && !other.is_of_pool());
-    let reason = pattern.is_of_pool().then(of_database);
-    Some(reason.flatten().unwrap_or(last))
 }
 
 /// Returns the paths at which volumes are mounted.
@@ -334,9 +326,4 @@ pub(crate) fn command(container: &ContainerView<'_>) -> Command {
 fn quote(container: &ContainerView<'_>, line: &str, text: &str) -> Evidence {
     let evidence = Evidence::log(ResourceRef::of(container.pod), shorten(text));
     evidence.in_container(&container.status.name).at(split_time(line).0)
-}
-
-/// Cuts a text off. Replaces tabs, which separate the fields in the logs of zap and Envoy.
-fn shorten(text: &str) -> String {
-    text.replace('\t', " ").chars().take(MAX_EVIDENCE_CHARS).collect()
 }

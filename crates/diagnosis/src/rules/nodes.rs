@@ -297,7 +297,7 @@ pub(super) fn blame_kube_proxy(index: &Index<'_>, symptoms: &mut [Symptom]) {
                 let target = hosts::look_up(index, workload, &quote.text);
                 // kube-proxy serves only the addresses of Services.
                 let is_direct = target.is_some_and(|target| target.service().is_none());
-                !is_direct && (dns::is_unanswered(&quote.text) || quote.text.contains("no route"))
+                !is_direct && dns::is_unanswered(&quote.text)
             })
         };
         let Some(workload) = index.workload(&symptom.resource).filter(is_cut_off) else {

@@ -26,7 +26,7 @@ use crate::{
         pod_context::{MAX_SLOW_LOOP_RUN, restarted_recently},
     },
     logs::{built_in, lines::is_usage},
-    model::{Cause, Evidence, Fix, ResourceRef, Symptom, time::after},
+    model::{Cause, Evidence, Fix, ResourceRef, Symptom, text::has_word, time::after},
 };
 
 /// After so many restarts, the length of the last run does not predict that of the next one.
@@ -165,6 +165,15 @@ fn explain_exit(
 ) -> Symptom {
     let quote = logs::deciding_quote(pod.index, container, Run::Ended);
     let has_error = quote.as_ref().is_some_and(|quote| quote.is_error);
+    // A declared port need not be in use, so any other error of the container comes first.
+    let shared_port = shared_port.filter(|(_, port)| {
+        let error = quote
+            .as_ref()
+            .filter(|quote| quote.is_error)
+            .map(|quote| &quote.evidence.text);
+        error.is_none_or(|text| built_in::cause(text) == Some(Cause::PortConflict) || has_word(text, &port.to_string()))
+    });
+    let is_hint = quote.as_ref().is_some_and(|quote| quote.is_hint);
     let hook = pod.event(&["FailedPostStartHook"]);
     let hook = hook.filter(|event| pod.index.is_recent(event));
     let hook_status =
@@ -230,9 +239,13 @@ fn explain_exit(
         _ if container.is_init => (
             general,
             "The other containers wait for it.".into(),
-            correct_error(pod, container, has_error),
+            correct_error(pod, container, has_error, is_hint),
         ),
-        _ => (general, Phrase::default(), correct_error(pod, container, has_error)),
+        _ => (
+            general,
+            Phrase::default(),
+            correct_error(pod, container, has_error, is_hint),
+        ),
     };
     let sentences = [problem, reason, pod.workload.replicas()];
     let sentences: Vec<_> = sentences.into_iter().filter(|sentence| !sentence.is_empty()).collect();
@@ -249,13 +262,16 @@ fn explain_exit(
 }
 
 /// Returns the fix for an error that no rule knows.
-fn correct_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, has_error: bool) -> Fix {
+fn correct_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, has_error: bool, is_hint: bool) -> Fix {
     let fix = if has_error {
         logs::fix_for_error(pod, container, Run::Ended)
     } else if let Some(fix) = logs::fix_for_warning(pod, container, Run::Ended) {
         fix
     } else {
         let text = match pod.index.cluster.log_state(&container.reference()) {
+            SourceState::Read if is_hint => {
+                "Check whether the quoted line explains the end. If not, check the command and the configuration of the container.".into()
+            }
             SourceState::Read => {
                 "The log names no error. Check the command and the configuration of the container.".into()
             }

@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash as _, Hasher as _},
+    hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
     ops::Range,
     sync::Arc,
 };
@@ -15,8 +15,9 @@ use crate::{
     logs::{
         LogRules,
         lines::split_time,
+        records::{Record, records},
         requests::Request,
-        sampled::{continues_error, error_text, error_weight, team_error},
+        sampled::{Problem, error_weight, example, problem, signature_of, team_error},
     },
     model::{ContainerRef, ResourceRef, Signal},
     signals,
@@ -28,8 +29,8 @@ pub(crate) const INTERVAL: i64 = 5;
 /// when they return. Each rule of a team has a pattern beyond this limit.
 const MAX_PATTERNS: usize = 24;
 const OTHER_PATTERNS: u64 = 0;
-/// Lines with the same first words are one pattern.
-const PATTERN_WORDS: usize = 12;
+/// Further warnings of a container are not counted.
+const MAX_WARNINGS: usize = 16;
 const MAX_EXAMPLE_CHARS: usize = 500;
 /// Seconds by which a repeated error can be late, and still go on.
 const PAUSE_TOLERANCE: i64 = 30;
@@ -64,7 +65,11 @@ pub(crate) struct ContainerCounts {
     last_failures: BTreeMap<String, Timestamp>,
     /// All intervals that were read, by their start in Unix time.
     intervals: BTreeMap<i64, Interval>,
+    /// The errors by their signatures.
     pub patterns: BTreeMap<u64, Pattern>,
+    /// They open no incident, but a new one can be the clue to the failure of a caller.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub warnings: BTreeMap<u64, Pattern>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize, Serialize)]
@@ -84,7 +89,7 @@ struct Interval {
     latency: [f32; 2],
 }
 
-/// Error lines that differ only in numbers and identifiers.
+/// Records that differ only in numbers and identifiers.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 pub(crate) struct Pattern {
     /// The first line, masked. For the errors over the limit of patterns, a recent line.
@@ -172,7 +177,7 @@ impl LogCounts {
     pub fn mask(&mut self, mask: impl Fn(&ResourceRef, &str) -> String) {
         for (workload, containers) in &mut self.0 {
             let all = Arc::make_mut(containers).values_mut();
-            for pattern in all.flat_map(|counts| counts.patterns.values_mut()) {
+            for pattern in all.flat_map(|counts| counts.patterns.values_mut().chain(counts.warnings.values_mut())) {
                 pattern.example = mask(workload, &pattern.example);
             }
         }
@@ -193,10 +198,12 @@ impl LogCounts {
                     counts.read_until.retain(|_, time| keeps(*time));
                     counts.read_from.retain(|pod, _| counts.read_until.contains_key(pod));
                     counts.intervals.retain(|start, _| keeps_interval(start));
-                    counts.patterns.retain(|_, pattern| {
-                        pattern.counts.retain(|start, _| keeps_interval(start));
-                        !pattern.counts.is_empty()
-                    });
+                    for patterns in [&mut counts.patterns, &mut counts.warnings] {
+                        patterns.retain(|_, pattern| {
+                            pattern.counts.retain(|start, _| keeps_interval(start));
+                            !pattern.counts.is_empty()
+                        });
+                    }
                     !counts.intervals.is_empty()
                 });
             }
@@ -207,6 +214,10 @@ impl LogCounts {
     pub(crate) fn containers(&self, workload: &ResourceRef) -> impl Iterator<Item = (&String, &ContainerCounts)> {
         let containers = self.0.get(workload).into_iter().flat_map(|containers| &**containers);
         containers.map(|(name, counts)| (name, &**counts))
+    }
+
+    pub(crate) fn of_container(&self, workload: &ResourceRef, name: &str) -> Option<&ContainerCounts> {
+        self.0.get(workload)?.get(name).map(Box::as_ref)
     }
 
     pub(crate) fn series(&self, workload: &ResourceRef, signal: Signal) -> Series {
@@ -266,47 +277,75 @@ impl ContainerCounts {
         // A map that grows at its end has half-empty nodes, and a collected one has full ones.
         self.intervals = std::mem::take(&mut self.intervals).into_iter().collect();
         let mut durations = BTreeMap::<i64, Vec<f64>>::new();
-        for (time, text) in log.lines().map(split_time) {
-            let Some(time) = time.filter(|time| covered.contains(time)) else {
-                continue;
-            };
-            let request = Request::of(text);
-            // Most lines of a busy log are such requests, and the search for an error is slow.
-            let has_succeeded = request.status.is_some_and(|status| status < 400);
-            let (rule, message) = team_error(log_rules, text).unzip();
-            let error = message.or_else(|| if has_succeeded { None } else { error_text(text) });
-            let interval = self.intervals.entry(interval_of(time)).or_default();
-            let is_work = !request.is_probe && (request.status.is_some() || !continues_error(text));
-            interval.lines += u32::from(error.is_none() && is_work);
-            interval.arrivals += u32::from(request.is_arrival);
-            interval.requests += u32::from(request.status.is_some());
-            interval.failed += u32::from(request.has_failed());
-            interval.rejected += u32::from(request.is_rejected());
-            interval.not_found += u32::from(request.status == Some(404));
-            durations.entry(interval_of(time)).or_default().extend(request.seconds);
-            if error.is_some() || request.has_failed() {
-                self.last_failures.insert(pod.into(), time);
-            }
-            if let Some(error) = error {
-                let mut key = rule.map_or_else(|| pattern_key(&error), rule_key);
-                if rule.is_none() && self.patterns.len() >= MAX_PATTERNS && !self.patterns.contains_key(&key) {
-                    key = OTHER_PATTERNS;
+        let timed = log
+            .lines()
+            .map(split_time)
+            .filter_map(|(time, text)| Some((time?, text)));
+        let lines: Vec<(Timestamp, &str)> = timed.filter(|(time, _)| covered.contains(time)).collect();
+        for record in records(lines.iter().map(|(_, text)| *text)) {
+            let own = &lines[record.position..=record.position + record.continuation.len()];
+            for (position, &(time, text)) in own.iter().enumerate() {
+                let request = Request::of(text);
+                let is_first = position == 0;
+                // Most lines of a busy log are such requests, and the search for an error is slow.
+                let has_succeeded = request.status.is_some_and(|status| status < 400);
+                let problem = if is_first && !has_succeeded {
+                    problem(&record)
+                } else {
+                    None
+                };
+                let of_team = team_error(log_rules, text);
+                let is_error = of_team.is_some() || problem == Some(Problem::Error);
+
+                let interval = self.intervals.entry(interval_of(time)).or_default();
+                let is_work = !request.is_probe && (request.status.is_some() || is_first);
+                interval.lines += u32::from(!is_error && is_work);
+                interval.arrivals += u32::from(request.is_arrival);
+                interval.requests += u32::from(request.status.is_some());
+                interval.failed += u32::from(request.has_failed());
+                interval.rejected += u32::from(request.is_rejected());
+                interval.not_found += u32::from(request.status == Some(404));
+                durations.entry(interval_of(time)).or_default().extend(request.seconds);
+                if is_error || request.has_failed() {
+                    self.last_failures.insert(pod.into(), time);
                 }
-                let pattern = self.patterns.entry(key).or_default();
-                let is_outdated = key == OTHER_PATTERNS && !pattern.counts.contains_key(&interval_of(time));
-                if pattern.counts.is_empty() || is_outdated {
-                    pattern.example = mask(&error).chars().take(MAX_EXAMPLE_CHARS).collect();
-                    pattern.time = time;
-                }
-                *pattern.counts.entry(interval_of(time)).or_default() += 1;
-                if pattern.pods.len() < 2 {
-                    pattern.pods.insert(pod.into());
+
+                if let Some((rule, message)) = of_team {
+                    self.patterns
+                        .entry(rule_key(rule))
+                        .or_default()
+                        .count(pod, time, || mask(&message));
+                } else if let Some(pattern) = problem.and_then(|problem| self.pattern_of(&record, problem, time)) {
+                    pattern.count(pod, time, || mask(&example(&record)));
                 }
             }
         }
         for (start, durations) in durations {
             self.intervals.entry(start).or_default().add_durations(&durations);
         }
+    }
+
+    /// Returns None for a warning beyond the limit.
+    fn pattern_of(&mut self, record: &Record<'_>, problem: Problem, time: Timestamp) -> Option<&mut Pattern> {
+        let key = signature_of(record);
+        if problem == Problem::Warning {
+            let has_room = self.warnings.len() < MAX_WARNINGS || self.warnings.contains_key(&key);
+            return has_room.then(|| self.warnings.entry(key).or_default());
+        }
+        if self.patterns.len() < MAX_PATTERNS || self.patterns.contains_key(&key) {
+            return Some(self.patterns.entry(key).or_default());
+        }
+        let others = self.patterns.entry(OTHER_PATTERNS).or_default();
+        if !others.counts.contains_key(&interval_of(time)) {
+            others.example.clear();
+            others.time = time;
+        }
+        Some(others)
+    }
+
+    /// Returns the start of the earliest interval that was read.
+    pub(crate) fn start(&self) -> Option<Timestamp> {
+        self.intervals.keys().next().copied().map(time_of)
     }
 
     /// Returns the start of the time in which requests arrive as before, but none gets a response.
@@ -381,6 +420,29 @@ impl Interval {
 }
 
 impl Pattern {
+    fn count(&mut self, pod: &str, time: Timestamp, example: impl FnOnce() -> String) {
+        if self.counts.is_empty() {
+            self.time = time;
+        }
+        if self.example.is_empty() {
+            self.example = example().chars().take(MAX_EXAMPLE_CHARS).collect();
+        }
+        *self.counts.entry(interval_of(time)).or_default() += 1;
+        if self.pods.len() < 2 {
+            self.pods.insert(pod.into());
+        }
+    }
+
+    pub(crate) fn total(&self) -> u32 {
+        self.counts.values().fold(0, |sum, count| sum.saturating_add(*count))
+    }
+
+    /// Returns the time of the last line, to the interval.
+    pub(crate) fn last_time(&self) -> Timestamp {
+        let last = self.counts.keys().next_back().copied().map(time_of);
+        last.map_or(self.time, |last| last.max(self.time))
+    }
+
     /// Returns whether a period has at least `count` lines, and does not end with a pause that is
     /// much longer than those between them.
     pub(crate) fn goes_on(&self, period: Range<Timestamp>, count: usize) -> bool {
@@ -410,23 +472,6 @@ impl From<LogCounts> for Listed {
         let all = counts.0.into_iter();
         all.map(|(key, counts)| (key, Arc::unwrap_or_clone(counts))).collect()
     }
-}
-
-/// Returns a hash of the first words that have only letters, or name an exception.
-///
-/// The crates for the Drain algorithm keep unmasked words of each line, and their patterns depend
-/// on the order in which pods are read.
-fn pattern_key(line: &str) -> u64 {
-    let words = line.split(|c: char| c.is_whitespace() || c == '"');
-    let words = words.map(|word| word.trim_matches(|c: char| c.is_ascii_punctuation()));
-    let words = words.filter(|word| {
-        // With `Mon`, `Jan` or `PM` in its key, every error would be new at midnight.
-        let is_of_date = word.len() <= 3 && !word.starts_with(char::is_lowercase);
-        !is_of_date && (word.chars().all(char::is_alphabetic) || word.ends_with("Error") || word.ends_with("Exception"))
-    });
-    let mut hasher = DefaultHasher::new();
-    words.take(PATTERN_WORDS).for_each(|word| word.hash(&mut hasher));
-    hasher.finish()
 }
 
 fn rule_key(id: &str) -> u64 {

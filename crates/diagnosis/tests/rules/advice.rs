@@ -343,7 +343,7 @@ fn early_status_503_suggests_startup_probe() {
     );
     let yaml = checkout(container, &crashing("exitCode: 137")) + &failure;
     assert_says(&findings(&yaml, &["loading"])[0], &["startup probe"]);
-    assert_says(&findings(&yaml, &["ERROR no shards"])[0], &["Correct the error"]);
+    assert_says(&findings(&yaml, &["ERROR no shards"])[0], &["Look up the quoted error"]);
 }
 
 #[test]
@@ -411,7 +411,7 @@ fn error_leads_to_its_variable() {
         ),
         ("panic: parse \"${HOST}/a\": bad URL", "expands only the form $(NAME)"),
         ("panic: API_KEY is too short", "API_KEY from the Secret keys"),
-        ("panic: WAIT ended after 30s", "Correct the error"),
+        ("panic: WAIT ended after 30s", "Look up the quoted error"),
     ] {
         assert_says(&findings(&yaml, &[line])[0], &[advice]);
     }
@@ -463,7 +463,7 @@ fn known_error_precedes_the_final_exception() {
     let (known, last) = ("ERROR: insufficient shared memory", "RuntimeError: worker is gone");
     assert_eq!(findings(&yaml, &[known, last])[0].evidence[0].text, known);
     assert_eq!(
-        findings(&yaml, &[known, "INFO using files", last])[0].evidence[0].text,
+        findings(&yaml, &[known, "INFO listening on :8080", last])[0].evidence[0].text,
         last
     );
     assert_eq!(

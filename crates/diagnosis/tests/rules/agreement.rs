@@ -9,6 +9,7 @@ const MANUAL: &[&str] = &[
     " serviceaccount ",
     " create secret ",
     " create configmap ",
+    "pod-security.kubernetes.io/enforce",
     // Data can be lost, or reach another workload.
     "kubectl delete ",
     " persistentvolume/",

@@ -25,7 +25,7 @@ fn ready_server_changes_advice() {
         ),
         ("dial tcp [::1]:5432: connect: connection refused", "Set the host to db"),
         ("FATAL:  database \"shop\" does not exist", "lacks the database"),
-        ("ERROR db:12 pay.example refused the card", "Correct the error"),
+        ("ERROR db:12 pay.example refused the card", "Look up the quoted error"),
     ] {
         assert_says(&beside_database(line), &[advice]);
     }
@@ -101,7 +101,7 @@ fn service_link_names_variable() {
     let finding = beside_database("ValueError: invalid literal for int() with base 10: 'tcp://10.96.0.7:5432'");
     assert_says(&finding, &["DB_PORT", "enableServiceLinks: false"]);
     let finding = beside_database("Error: cannot connect to tcp://10.96.0.7:5432");
-    assert_says(&finding, &["Correct the error"]);
+    assert_says(&finding, &["Service shop/db has ready pods"]);
 }
 
 #[test]

@@ -201,7 +201,13 @@ fn survived_error_gets_no_remedy() {
     ] {
         let finding = findings(&checkout("{name: app}", &crashing("exitCode: 1")), &log).remove(0);
         assert_eq!(finding.evidence[0].text, log[1]);
-        assert_says(&finding, &["Correct the error that the container reports."]);
+        let is_timeout = log[1].ends_with("i/o timeout");
+        let advice = if is_timeout {
+            "pay.example"
+        } else {
+            "Look up the quoted error"
+        };
+        assert_says(&finding, &[advice]);
     }
 }
 

@@ -1,5 +1,10 @@
 //! The output of `opsdeck diagnose` for pasted tables and logs.
 
+use axum::BoxError;
+use jiff::Timestamp;
+use opsdeck_cluster::recording::{Excerpt, RecordingError};
+use opsdeck_diagnosis::{Evidence, Finding, join_findings};
+
 use super::{
     DiagnoseArgs, DiagnoseFormat,
     finding::{join, write_advice, write_problem},
@@ -7,10 +12,6 @@ use super::{
     report::Report,
 };
 use crate::cli::{print, terminal::Text};
-use axum::BoxError;
-use jiff::Timestamp;
-use opsdeck_cluster::recording::{Excerpt, RecordingError};
-use opsdeck_diagnosis::join_findings;
 
 pub(super) const UNREADABLE: &str = "no pod, workload or node could be read, so none was checked. See the warnings";
 
@@ -24,9 +25,15 @@ fn select_namespace(excerpt: &mut Excerpt, args: &DiagnoseArgs) {
     }
 }
 
+/// Returns whether a finding only quotes a warning, or an error that the program has survived.
+fn is_hint(finding: &Finding) -> bool {
+    !finding.is_relevant() && finding.evidence.first().is_some_and(Evidence::is_from_log)
+}
+
 /// Adds what the tables, events and logs show to the problems of the objects.
 pub(super) fn add_to(report: &mut Report, args: &DiagnoseArgs, mut excerpt: Excerpt) {
     select_namespace(&mut excerpt, args);
+    excerpt.findings.retain(|finding| !is_hint(finding));
     join_findings(&mut report.findings, excerpt.findings);
     excerpt.starting.extend(report.starting.drain(..));
     report.starting.extend(excerpt.starting);
@@ -42,7 +49,7 @@ pub(super) fn report(args: &DiagnoseArgs, mut excerpt: Excerpt) -> Result<bool, 
     print_warnings(&excerpt.warnings);
     let findings = std::mem::take(&mut excerpt.findings);
     join_findings(&mut excerpt.findings, findings);
-    let has_problems = !excerpt.findings.is_empty();
+    let has_problems = !excerpt.findings.iter().all(is_hint);
     if excerpt.has_lost_objects && !has_problems {
         return Err(UNREADABLE.into());
     }

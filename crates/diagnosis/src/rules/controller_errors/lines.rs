@@ -94,7 +94,7 @@ fn judge_line(line: &str) -> Option<bool> {
     let is_error = match judge::message(line).weight {
         Weight::Error | Weight::Fatal => true,
         Weight::Hint | Weight::Notice => is_rejection && lower.contains("warn"),
-        Weight::None => false,
+        Weight::None | Weight::Remark => false,
     };
     // controller-runtime tries again after each error that it logs.
     (is_error && !contains_any(&lower, PASSING)).then(|| is_rejection && !lower.contains("reconciler error"))

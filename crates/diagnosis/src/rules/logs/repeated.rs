@@ -6,6 +6,7 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{MAX_LATER_LINES, command, databases::is_database, explain, explain_line, quote};
 use crate::{
+    clues::runs::{self, Run},
     facts::{
         Index, PodContext,
         metadata::{name, namespaced_name},
@@ -13,8 +14,9 @@ use crate::{
     },
     logs::{
         built_in::{self, cause, is_connection_error},
-        lines::{is_stack_frame, split_time},
+        lines::split_time,
         pattern::Kind,
+        stacks::is_stack_frame,
     },
     model::{
         Basis, Cause, Evidence, Fix, Symptom,
@@ -150,7 +152,11 @@ pub(crate) fn connection_errors<'i, 'a>(index: &'i Index<'a>) -> impl Iterator<I
             if others.count() < MIN_REPETITIONS - 1 {
                 return None;
             }
-            is_recent(index, last).then(|| quote(&container, last, split_time(last).1))
+            let log = runs::log(index, &container, Run::Current);
+            let position = log.lines.iter().rposition(|line| line == last);
+            let fact = position.and_then(|position| log.summary.fact_at(position));
+            let goes_on = is_recent(index, last) && fact.is_none_or(|fact| !fact.traits.has_ended);
+            goes_on.then(|| quote(&container, last, split_time(last).1))
         })?;
         Some((pod, error))
     })

@@ -11,32 +11,13 @@ use crate::{
         hosts::{self, Host},
         named_hosts,
     },
-    logs::{built_in, servers},
-    model::{Cause, ResourceRef, Signal, text::contains_any},
+    logs::{built_in, pattern::ConnectionFault, servers},
+    model::{Cause, ResourceRef, Signal},
     rules::{
         dns, logs,
         services::{blocking_policy, named_service},
     },
 };
-
-/// Texts of errors about a server that gives no proper response, in lower case.
-const NO_RESPONSE: &[&str] = &[
-    "timeout",
-    "timed out",
-    "timedout",
-    "deadline",
-    "hang up",
-    "prematurely closed",
-    "connection reset",
-    "econnreset",
-    "connection refused",
-    "econnrefused",
-    "unavailable",
-    "bad gateway",
-    "no response",
-    "not respond",
-    "not answer",
-];
 
 impl<'i, 'a> Trace<'i, 'a> {
     /// Returns the ready workload from which a caller gets no response, according to its error.
@@ -48,7 +29,8 @@ impl<'i, 'a> Trace<'i, 'a> {
             .filter(|error| !error.predates(start))?
             .pattern
             .example;
-        if !contains_any(&line.to_lowercase(), NO_RESPONSE) || built_in::cause(line).is_some() {
+        let is_silent = built_in::connection_fault(line).is_some_and(ConnectionFault::is_of_silent_server);
+        if !is_silent || built_in::cause(line).is_some() {
             return None;
         }
         let upstream = self.addressed(caller, line).filter(|upstream| upstream.ready > 0)?;

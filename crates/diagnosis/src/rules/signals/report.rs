@@ -87,7 +87,7 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
         general(Cause::SlowResponses, Phrase::default(), known_fix.unwrap_or(fix))
     } else {
         let advice = match own_error {
-            Some(_) => "Correct the error that the log reports.",
+            Some(_) => logs::UNKNOWN_ERROR_ADVICE,
             None if logs::is_database(origin.workload) => {
                 "Check its users, settings and data for the error of its client."
             }

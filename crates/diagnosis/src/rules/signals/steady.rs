@@ -9,7 +9,7 @@ use super::{
 use crate::{
     changes::recent::RecentChanges,
     facts::Workload,
-    logs::sampled::{is_incidental, names_exception},
+    logs::{judge::is_incidental, sampled::names_exception},
     model::time::TIME_TOLERANCE,
     rules::logs,
     signals::{ContainerCounts, INTERVAL, Series},

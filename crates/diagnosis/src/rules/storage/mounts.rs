@@ -88,7 +88,7 @@ fn explain(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Explanat
     }
     if let Some((_, problem)) = message.split_once("hostPath type check failed: ") {
         let general = "Create the path on the node, or correct path and type of the hostPath volume.";
-        let fix = built_in::remedy(problem).unwrap_or(general);
+        let fix = built_in::specific_remedy(problem).unwrap_or(general);
         return explanation(phrase!("{failure}, because {problem}."), edit_workload(pod, fix));
     }
     if let Some(class) = between(message, "secrets-store.csi.x-k8s.io \"", "\" not found") {
@@ -116,7 +116,7 @@ fn explain(pod: &PodContext<'_, '_>, volume: &Phrase, message: &str) -> Explanat
         ),
         None => {
             let fix = phrase!("Check {volume}, and the log of its storage driver on the node {node}.");
-            let fix = built_in::remedy(message).map_or(fix, Phrase::from);
+            let fix = built_in::specific_remedy(message).map_or(fix, Phrase::from);
             explanation(phrase!("{failure}."), inspect_pod(pod, fix))
         }
     }

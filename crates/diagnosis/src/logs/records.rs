@@ -1,0 +1,223 @@
+//! Joins the lines of a log into records: a line with its continuation, such as a stack trace.
+
+use std::borrow::Cow;
+
+use jiff::Timestamp;
+
+use super::{
+    fields::{Fields, unquote},
+    lines::{Level, Line, is_usage},
+    stacks,
+};
+
+/// Further continuation lines become records of their own.
+const MAX_CONTINUATION_LINES: usize = 500;
+/// A space more can be the padding of a column.
+const MIN_INDENTATION: usize = 2;
+/// Labels of the lines with which PostgreSQL and others explain the line above.
+const EXPLAINING_LABELS: &[&str] = &["DETAIL: ", "HINT: ", "detail: ", "hint: "];
+
+/// One message of a program.
+#[derive(Clone, Debug)]
+pub struct Record<'a> {
+    /// The position of the first line in the log.
+    pub(crate) position: usize,
+    pub(crate) line: Line<'a>,
+    pub(crate) continuation: Vec<Line<'a>>,
+    /// True for an exception or a panic.
+    pub(crate) is_exception: bool,
+    /// True if the record is the exception or the cause of the one before it.
+    pub(crate) is_cause: bool,
+}
+
+/// The records of a log. It holds one record at a time.
+#[derive(Debug)]
+pub struct Records<'a, I> {
+    lines: I,
+    position: usize,
+    open: Option<Record<'a>>,
+    /// The place in a traceback of Python, which ends with its exception.
+    traceback: Traceback,
+    /// True after a line that announces a further exception of a chain.
+    is_in_chain: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Traceback {
+    Outside,
+    Inside,
+    /// The next line is source code.
+    AfterFrame,
+}
+
+/// Reads lines in any format, with or without the times of `kubectl logs --timestamps`.
+pub fn records<'a, I: IntoIterator<Item = &'a str>>(lines: I) -> Records<'a, I::IntoIter> {
+    Records {
+        lines: lines.into_iter(),
+        position: 0,
+        open: None,
+        traceback: Traceback::Outside,
+        is_in_chain: false,
+    }
+}
+
+impl<'a, I: Iterator<Item = &'a str>> Iterator for Records<'a, I> {
+    type Item = Record<'a>;
+
+    fn next(&mut self) -> Option<Record<'a>> {
+        while let Some(text) = self.lines.next() {
+            let (line, position) = (Line::parse(text), self.position);
+            self.position += 1;
+            let was_in_traceback = self.traceback != Traceback::Outside;
+            let is_of_traceback = self.follow_traceback(&line);
+            let ends_traceback = was_in_traceback && !is_of_traceback;
+            if let Some(open) = &mut self.open
+                && open.continuation.len() < MAX_CONTINUATION_LINES
+                && (is_of_traceback || (!ends_traceback && open.is_continued_by(&line)))
+            {
+                self.is_in_chain |= stacks::joins_exceptions(&line);
+                open.continuation.push(line);
+                continue;
+            }
+            let mut record = Record::new(line, position);
+            record.is_exception |= ends_traceback && record.line.level.is_none_or(|level| level >= Level::Error);
+            let is_announced = self.open.as_ref().is_some_and(|open| open.announces(&record));
+            record.is_cause |= is_announced || (record.is_exception && self.is_in_chain);
+            self.is_in_chain = false;
+            if let Some(complete) = self.open.replace(record) {
+                return Some(complete);
+            }
+        }
+        self.open.take()
+    }
+}
+
+impl<I> Records<'_, I> {
+    /// Returns whether a line is a frame or the source code of a traceback.
+    fn follow_traceback(&mut self, line: &Line<'_>) -> bool {
+        let is_source = || {
+            if line.has_header {
+                self.traceback == Traceback::AfterFrame && !stacks::is_exception(&line.message)
+            } else {
+                line.indentation() >= MIN_INDENTATION
+            }
+        };
+        self.traceback = if stacks::is_python_frame(line) {
+            Traceback::AfterFrame
+        } else if stacks::begins_traceback(line)
+            || (self.traceback != Traceback::Outside && (is_source() || is_blank(&line.message)))
+        {
+            Traceback::Inside
+        } else {
+            Traceback::Outside
+        };
+        self.traceback != Traceback::Outside
+    }
+}
+
+impl<'a> Record<'a> {
+    fn new(line: Line<'a>, position: usize) -> Self {
+        let is_cause = stacks::is_cause(&line.message);
+        let text = line.text.trim_start();
+        let is_crash = text.starts_with("panic: ") || (line.level.is_none() && stacks::is_exception(&line.message));
+        Self {
+            position,
+            is_exception: is_cause || is_crash || text.starts_with("Error: "),
+            is_cause,
+            line,
+            continuation: Vec::new(),
+        }
+    }
+
+    /// Creates the record of a single line, or of the message of an event.
+    pub(crate) fn of(text: &'a str) -> Self {
+        Self::new(Line::parse(text), 0)
+    }
+
+    pub(super) fn into_owned(self) -> Record<'static> {
+        Record {
+            position: self.position,
+            line: self.line.into_owned(),
+            continuation: self.continuation.into_iter().map(Line::into_owned).collect(),
+            is_exception: self.is_exception,
+            is_cause: self.is_cause,
+        }
+    }
+
+    fn is_continued_by(&self, line: &Line<'_>) -> bool {
+        if is_blank(&line.text) || stacks::is_frame(line) {
+            return true;
+        }
+        if EXPLAINING_LABELS.iter().any(|label| line.message.starts_with(label)) {
+            return true;
+        }
+        let is_indented = line.indentation() >= self.line.indentation() + MIN_INDENTATION;
+        if line.has_header {
+            // `  error: true` is a member of a printed object.
+            let is_member = line.text.trim_start().starts_with(char::is_lowercase) && line.clock.is_none();
+            return is_indented && is_member && line.text.ends_with(',');
+        }
+        if stacks::is_cause(&line.message) || (stacks::is_exception(&line.message) && !self.lacks_message()) {
+            return false;
+        }
+        is_indented || (self.lacks_message() && !is_usage(&self.line.text))
+    }
+
+    /// Returns whether the record is a heading whose message has not come yet.
+    fn lacks_message(&self) -> bool {
+        self.is_heading() && self.continuation.iter().all(|line| is_blank(&line.text))
+    }
+
+    pub(crate) fn is_heading(&self) -> bool {
+        self.line.message.is_empty() || self.line.message.ends_with(':')
+    }
+
+    /// Returns whether the record is an error that was logged together with an exception.
+    fn announces(&self, next: &Self) -> bool {
+        let is_raw_exception = next.is_exception && !next.line.has_header && !next.line.text.starts_with("panic");
+        is_raw_exception && !self.is_exception && self.line.level >= Some(Level::Error)
+    }
+
+    /// Returns the continuation lines that are no stack trace.
+    pub(crate) fn details(&self) -> impl Iterator<Item = &Line<'a>> {
+        let before_stack = self.continuation.iter().take_while(|line| !stacks::is_frame(line));
+        before_stack.filter(|line| !is_blank(&line.text))
+    }
+
+    /// Returns the time, if the line has one with a date and a zone.
+    pub fn time(&self) -> Option<Timestamp> {
+        self.line.time
+    }
+
+    pub fn level(&self) -> Option<Level> {
+        self.line.level
+    }
+
+    /// Returns the message. That of a heading includes the line below it.
+    pub fn message(&self) -> Cow<'_, str> {
+        let message = &*self.line.message;
+        if self.is_heading()
+            && let Some(below) = self.details().next()
+        {
+            return format!("{message} {}", below.readable()).trim_start().to_owned().into();
+        }
+        message.into()
+    }
+
+    /// Returns the fields of a record in JSON or logfmt.
+    pub fn fields(&self) -> impl Iterator<Item = (&str, Cow<'_, str>)> {
+        let fields = Fields::of(self.line.text.trim_start()).into_iter().flatten();
+        fields.map(|(key, value)| (key, unquote(value)))
+    }
+
+    /// Returns all lines, without colors and prefixes.
+    pub fn lines(&self) -> impl Iterator<Item = &str> {
+        let lines = [&self.line].into_iter().chain(&self.continuation);
+        lines.map(|line| &*line.text)
+    }
+}
+
+/// Recognizes an empty line, a closing bracket, and a ruler.
+fn is_blank(text: &str) -> bool {
+    !text.contains(char::is_alphanumeric)
+}

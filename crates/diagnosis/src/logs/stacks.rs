@@ -1,0 +1,76 @@
+//! Recognizes the lines of stack traces, and the exceptions between them.
+
+use super::lines::Line;
+
+/// Lines with which Python joins two exceptions.
+const CHAIN_STARTS: &[&str] = &["During handling of the above", "The above exception was"];
+const FRAME_STARTS: &[&str] = &[
+    "goroutine ",
+    "created by ",
+    "Traceback (most",
+    "Stack trace",
+    "stack backtrace:",
+];
+const INDENTED_FRAME_STARTS: &[&str] = &["at ", "... ", "from ", "/"];
+
+/// Returns whether a line is part of a stack trace.
+pub(crate) fn is_stack_frame(line: &str) -> bool {
+    is_frame(&Line::parse(line))
+}
+
+/// Recognizes the frames of Java, .NET, Node.js, Python, Ruby, PHP, Go and C++. Some programs put
+/// their time and level in front of each frame.
+pub(super) fn is_frame(line: &Line<'_>) -> bool {
+    let message = &*line.message;
+    let starts = |starts: &[&str]| starts.iter().any(|start| message.starts_with(start));
+    if starts(FRAME_STARTS) || starts(CHAIN_STARTS) || is_python_frame(line) {
+        return true;
+    }
+    if line.indentation() > 0 && !line.has_header {
+        let text = line.text.trim_start();
+        return INDENTED_FRAME_STARTS.iter().any(|start| text.starts_with(start));
+    }
+    let is_numbered = message.starts_with('#') && message[1..].starts_with(|c: char| c.is_ascii_digit());
+    if is_numbered || (message.starts_with("at ") && message.ends_with(')')) {
+        return true;
+    }
+    let is_ruby_call = message.ends_with('\'') && message.contains(":in ");
+    let is_go_call = message.ends_with(')') && message.split_once('(').is_some_and(|(name, _)| !name.contains(' '));
+    let is_go_source = message.starts_with('/') && message.contains(".go:");
+    // "mkdir() failed (13: Permission denied)" is a message.
+    !line.has_header && (is_go_call || is_ruby_call || is_go_source) && !message.contains(": ")
+}
+
+pub(super) fn is_python_frame(line: &Line<'_>) -> bool {
+    let start = &line.message[..line.message.floor_char_boundary(80)];
+    start.contains('"') && start.contains("File \"") && line.readable().contains("\", line ")
+}
+
+pub(super) fn begins_traceback(line: &Line<'_>) -> bool {
+    line.message.ends_with("(most recent call last):")
+}
+
+pub(super) fn joins_exceptions(line: &Line<'_>) -> bool {
+    CHAIN_STARTS.iter().any(|start| line.message.starts_with(start))
+}
+
+/// Returns whether a message is the cause of the exception above it.
+pub(super) fn is_cause(message: &str) -> bool {
+    message.starts_with("Caused by:") || message.starts_with("---> ")
+}
+
+/// Recognizes `KeyError: 'id'`, `java.io.IOException`, `app.errors.BadConfig: …` and
+/// `… (NameError)`.
+pub(super) fn is_exception(message: &str) -> bool {
+    let text = message.trim_start_matches("---> ");
+    let word = text.split(' ').next().unwrap_or_default();
+    let name = word.trim_end_matches(':');
+    if !name.chars().all(|c| c.is_ascii_alphanumeric() || "._$".contains(c)) {
+        return text.ends_with("Error)");
+    }
+    let has_message = word.ends_with(':');
+    let class = name.rsplit_once('.').map(|(_, class)| class);
+    let is_class = class.is_some_and(|class| class.starts_with(|c: char| c.is_ascii_uppercase()));
+    let is_error = name.ends_with("Error") || name.ends_with("Exception");
+    (is_error && (has_message || is_class)) || (is_class && has_message)
+}

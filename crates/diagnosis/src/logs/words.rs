@@ -1,0 +1,125 @@
+//! Finds the words of `log-words.yaml` in a message, with one pass over it.
+
+use std::{collections::BTreeMap, sync::LazyLock};
+
+use aho_corasick::{AhoCorasick, AhoCorasickKind};
+use foldhash::HashSet;
+use serde::Deserialize;
+
+static VOCABULARY: LazyLock<Vocabulary> = LazyLock::new(|| {
+    let file: File = serde_saphyr::from_str(include_str!("../../log-words.yaml")).expect("a test reads log-words.yaml");
+    let lists = file.phrases.iter();
+    let phrases: Vec<_> = lists
+        .flat_map(|(class, list)| list.iter().map(|phrase| (*class, phrase)))
+        .collect();
+    let searcher = AhoCorasick::builder()
+        .ascii_case_insensitive(true)
+        .kind(Some(AhoCorasickKind::DFA))
+        .build(phrases.iter().map(|(_, phrase)| phrase));
+    Vocabulary {
+        searcher: searcher.expect("the phrases are few and short"),
+        classes: phrases.iter().map(|(class, _)| *class).collect(),
+        generic: file.generic.split_whitespace().map(str::to_owned).collect(),
+    }
+});
+
+/// The file explains each class.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Class {
+    Crash,
+    Failure,
+    Reason,
+    Trouble,
+    Farewell,
+    Signal,
+    Cleanup,
+    Consequence,
+    Child,
+    Serving,
+    Success,
+    Negation,
+    Incidental,
+}
+
+#[derive(Deserialize)]
+struct File {
+    phrases: BTreeMap<Class, Vec<String>>,
+    generic: String,
+}
+
+struct Vocabulary {
+    searcher: AhoCorasick,
+    /// In the order of the phrases of the searcher.
+    classes: Vec<Class>,
+    generic: HashSet<String>,
+}
+
+/// The classes of the phrases that a message has.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Words(u16);
+
+impl Words {
+    pub(super) fn of(message: &str) -> Self {
+        let mut classes = 0;
+        for hit in VOCABULARY.searcher.find_overlapping_iter(message) {
+            let class = VOCABULARY.classes[hit.pattern().as_usize()];
+            let (before, phrase) = message.split_at(hit.start());
+            let counts = match class {
+                Class::Negation => true,
+                Class::Failure => starts_word(before, phrase) && !is_harmless(before, &message[hit.end()..]),
+                _ => starts_word(before, phrase),
+            };
+            if counts {
+                classes |= 1 << class as u16;
+            }
+        }
+        Self(classes)
+    }
+
+    pub(super) fn has(self, class: Class) -> bool {
+        self.0 & (1 << class as u16) != 0
+    }
+
+    /// Returns whether the message tells of a success, or of the end of the start.
+    pub(super) fn affirms(self, class: Class) -> bool {
+        self.has(class) && !self.has(Class::Negation)
+    }
+}
+
+/// An upper-case letter also starts a word in `ReadTimeoutError` and `ECONNREFUSED`.
+fn starts_word(before: &str, phrase: &str) -> bool {
+    !before.ends_with(char::is_alphabetic) || phrase.starts_with(char::is_uppercase)
+}
+
+/// Recognizes `--exit-on-error`, `0 failed` and `failures=0`.
+fn is_harmless(before: &str, after: &str) -> bool {
+    let is_option = before.rsplit(' ').next().is_some_and(|word| word.starts_with('-'));
+    let is_none = [" 0 ", " no ", " without "].iter().any(|count| before.ends_with(count));
+    let value = after.trim_start_matches('s').trim_start_matches(['=', ':', ' ', '"']);
+    let is_zero = value
+        .strip_prefix('0')
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', ',']));
+    is_option || is_none || is_zero
+}
+
+/// Returns the words that tell something about an error, in lower case.
+pub(super) fn informative(message: &str) -> impl Iterator<Item = String> {
+    let tokens = message.split(|c: char| c.is_whitespace() || "\"'=,;()[]{}<>".contains(c));
+    let words = tokens.map(|token| token.trim_matches(|c: char| !c.is_alphanumeric()));
+    let words = words.filter(|word| word.len() > 1 && word.contains(char::is_alphabetic) && !is_general_class(word));
+    let words = words.map(str::to_lowercase);
+    words.filter(|word| !word.split(|c: char| !c.is_alphabetic()).all(is_generic))
+}
+
+fn is_generic(word: &str) -> bool {
+    word.len() < 2 || VOCABULARY.generic.contains(word)
+}
+
+fn is_general_class(word: &str) -> bool {
+    let class = word.rsplit('.').next().unwrap_or(word);
+    matches!(
+        class,
+        "Exception" | "RuntimeError" | "RuntimeException" | "IllegalStateException"
+    )
+}
