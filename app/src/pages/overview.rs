@@ -126,7 +126,8 @@ fn on_call() -> AnyView {
     let describe = move |calendar: &OnCall| {
         let shift = calendar.now.first();
         let label = (calendar.owner.as_ref()).map_or(tr("On call").into(), |it| tr_format!("On call for {}", it));
-        let absent = calendar.error.as_ref().map_or(tr("nobody"), |_| tr("unknown"));
+        let problem = calendar.error.as_ref().or(calendar.warning.as_ref());
+        let absent = problem.map_or(tr("nobody"), |_| tr("unknown"));
         let end = shift.and_then(|it| parse_time(&it.ends_at));
         view! {
             <span class="dim">

@@ -18,7 +18,8 @@ pub(super) fn section() -> AnyView {
 
 fn shifts(calendar: &OnCall) -> AnyView {
     let gap = calendar.now.is_empty().then(|| tr("Nobody is on call now.").to_owned());
-    let problem = (calendar.error.clone().or(gap)).map(|text| view! { <p class="warn">{text}</p> });
+    let problem = calendar.error.clone().or(calendar.warning.clone()).or(gap);
+    let problem = problem.map(|text| view! { <p class="warn">{text}</p> });
     let shifts = calendar.now.iter().chain(&calendar.next).cloned().map(|it| {
         view! { <p><b>{it.person}</b> " " <DateTime at=it.starts_at /> " – " <DateTime at=it.ends_at /></p> }
     });

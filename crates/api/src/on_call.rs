@@ -14,6 +14,9 @@ pub struct OnCall {
     pub next: Vec<Shift>,
     /// The reason why the last read has failed. The shifts are then those of an earlier read.
     pub error: Option<String>,
+    /// The reason why events of the calendar are left out. The other events count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -1,11 +1,18 @@
 //! The on-call calendars. Every replica reads them in the background, so no page waits for one.
 
 mod calendar;
+mod person;
+mod properties;
+mod recurrence;
+mod zones;
 
 use bytes::Bytes;
-use calendar::Shift;
+use calendar::{Schedule, Shift};
 use futures_util::future::join_all;
-use http::{Request, header::LOCATION};
+use http::{
+    HeaderValue, Request,
+    header::{LOCATION, USER_AGENT},
+};
 use jiff::{Timestamp, Zoned, tz::TimeZone};
 use opsdeck_api::{access::Scope, on_call};
 use opsdeck_domain::{
@@ -19,7 +26,7 @@ use opsdeck_store::{lock, source::BoxError};
 use serde::Deserialize;
 use std::{
     sync::{Arc, Mutex},
-    time::Duration,
+    time::{Duration, Instant},
 };
 use tokio::task::spawn_blocking;
 use url::Url;
@@ -31,6 +38,7 @@ const LIMITS: Limits = Limits {
     timeout: Duration::from_secs(30),
     max_response_bytes: 4 << 20,
 };
+const MAX_PARSE_TIME: Duration = Duration::from_secs(10);
 const MAX_SHOWN_SHIFTS: usize = 5;
 const NOT_READ: &str = "The calendar has not been read yet.";
 
@@ -44,26 +52,39 @@ pub struct Calendars {
 }
 
 #[derive(Deserialize, OpaqueDebug)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Calendar {
     url: String,
+    /// Microsoft 365 can refuse each client that does not name itself like a browser.
+    user_agent: Option<String>,
     owner: Option<String>,
     /// The tenants that may see the calendar of an owner. A label of theirs is not enough.
     #[serde(default)]
     namespaces: Vec<String>,
     /// The last shifts that could be read, and the error of the last read.
     #[serde(skip)]
-    state: Mutex<Option<(Vec<Shift>, Option<String>)>>,
+    state: Mutex<Option<(Schedule, Option<String>)>>,
+}
+
+/// A calendar at one time.
+struct Status {
+    present: Vec<Shift>,
+    next: Vec<Shift>,
+    error: Option<String>,
+    warning: Option<String>,
 }
 
 impl Calendars {
     /// Returns the first mistake in the file. It quotes no value, because a URL is a credential.
     pub fn mistake(&self) -> Option<&'static str> {
         let is_id = |id: &String| !id.is_empty() && id.chars().all(|c| c.is_ascii_uppercase() || c.is_ascii_digit());
+        let mut user_agents = self.calendars.iter().flat_map(|it| &it.user_agent);
         if self.calendars.iter().any(|it| it.url().is_none()) {
             Some("each url must start with https:// or webcal://, and have no user name")
         } else if !(self.calendars.iter().flat_map(|it| &it.owner)).all(|it| owners::is_name(it)) {
             Some("each owner must be the value of a label, such as payments")
+        } else if user_agents.any(|it| it.is_empty() || HeaderValue::from_str(it).is_err()) {
+            Some("each userAgent must be one line of text")
         } else {
             (!self.slack_ids.values().all(is_id)).then_some("slackIds must have member IDs such as U024BE7LH")
         }
@@ -80,17 +101,18 @@ impl Calendars {
 
     pub fn list(&self, scope: &Scope, now: Timestamp) -> Vec<on_call::OnCall> {
         let item = |shift: &Shift| on_call::Shift {
-            person: shift.person.clone(),
+            person: shift.person.name.clone(),
             starts_at: moment::format(shift.start),
             ends_at: moment::format(shift.end),
         };
         let calendars = self.calendars.iter().filter(|it| it.is_visible(scope)).map(|calendar| {
-            let (present, next, error) = calendar.at(now);
+            let status = calendar.at(now);
             on_call::OnCall {
                 owner: calendar.owner.clone(),
-                now: present.iter().map(item).collect(),
-                next: next.iter().take(MAX_SHOWN_SHIFTS).map(item).collect(),
-                error,
+                now: status.present.iter().map(item).collect(),
+                next: status.next.iter().take(MAX_SHOWN_SHIFTS).map(item).collect(),
+                error: status.error,
+                warning: status.warning,
             }
         });
         calendars.collect()
@@ -105,13 +127,16 @@ impl Calendars {
             Some(&*facts.owner).filter(|owner| self.calendars.iter().any(|it| it.owner.as_deref() == Some(owner)));
         let applies = |it: &&Calendar| it.owner.as_deref() == owner && it.is_visible(scope) && !facts.is_over;
         let (mut names, mut mentions) = (Vec::new(), Vec::new());
-        for (present, _, error) in self.calendars.iter().filter(applies).map(|it| it.at(now)) {
-            for shift in present.iter().take(MAX_SHOWN_SHIFTS) {
+        for status in self.calendars.iter().filter(applies).map(|it| it.at(now)) {
+            for Shift { person, .. } in status.present.iter().take(MAX_SHOWN_SHIFTS) {
                 let id = |key: &str| self.slack_ids.iter().find(|it| it.0.eq_ignore_ascii_case(key));
-                mentions.extend(id(&shift.person).or_else(|| id(&shift.email)).map(|it| it.1.clone()));
-                names.push(shift.person.clone());
+                mentions.extend(id(&person.name).or_else(|| id(&person.email)).map(|it| it.1.clone()));
+                names.push(person.name.clone());
             }
-            match (present.is_empty(), error) {
+            match (status.present.is_empty(), status.error) {
+                (true, None) if status.warning.is_some() => {
+                    names.push("unknown, an event of the calendar cannot be read".into());
+                }
                 (true, None) => names.push("nobody, the calendar has a gap".into()),
                 (true, Some(_)) => names.push("unknown, the calendar cannot be read".into()),
                 (false, error) => names.extend(error.map(|_| "as the calendar was last read".into())),
@@ -135,11 +160,16 @@ impl Calendar {
         is_public || *scope == Scope::Cluster || self.namespaces.iter().any(|it| scope.contains(it))
     }
 
-    /// Returns the present shifts, the coming ones, and the error of the last read.
-    fn at(&self, now: Timestamp) -> (Vec<Shift>, Vec<Shift>, Option<String>) {
-        let (shifts, error) = lock(&self.state).clone().unwrap_or((Vec::new(), Some(NOT_READ.into())));
+    fn at(&self, now: Timestamp) -> Status {
+        let state = lock(&self.state).clone();
+        let (Schedule { shifts, warning }, error) = state.unwrap_or((Schedule::default(), Some(NOT_READ.into())));
         let (present, next) = (shifts.into_iter().filter(|it| now < it.end)).partition(|it| it.start <= now);
-        (present, next, error)
+        Status {
+            present,
+            next,
+            error,
+            warning,
+        }
     }
 
     async fn follow(&self, client: &Client, zone: &TimeZone) {
@@ -154,7 +184,7 @@ impl Calendar {
 
     async fn read(&self, client: &Client, now: &Zoned) {
         match self.fetch(client, now.clone()).await {
-            Ok(shifts) => *lock(&self.state) = Some((shifts, None)),
+            Ok(schedule) => *lock(&self.state) = Some((schedule, None)),
             Err(error) => {
                 tracing::warn!(owner = self.owner, %error, "cannot read an on-call calendar");
                 lock(&self.state).get_or_insert_default().1 = Some(error.to_string());
@@ -162,16 +192,29 @@ impl Calendar {
         }
     }
 
-    async fn fetch(&self, client: &Client, now: Zoned) -> Result<Vec<Shift>, BoxError> {
+    async fn fetch(&self, client: &Client, now: Zoned) -> Result<Schedule, BoxError> {
         let mut url = self.url().ok_or("The URL is invalid.")?;
         for _ in 0..=MAX_REDIRECTS {
-            let request = Request::get(url.as_str()).body(Bytes::new())?;
-            let response = client.send(request, LIMITS).await?;
+            let mut request = Request::get(url.as_str());
+            if let Some(user_agent) = &self.user_agent {
+                request = request.header(USER_AGENT, user_agent);
+            }
+            let response = client.send(request.body(Bytes::new())?, LIMITS).await?;
             let target = (response.headers().get(LOCATION)).and_then(|it| url.join(it.to_str().ok()?).ok());
             match (response.status().as_u16(), target) {
-                (200, _) => return Ok(spawn_blocking(move || calendar::shifts(response.body(), &now)).await??),
+                (200, _) => {
+                    let read = move || calendar::read(response.body(), &now, Instant::now() + MAX_PARSE_TIME);
+                    return Ok(spawn_blocking(read).await??);
+                }
                 // The path is a credential, so it must stay encrypted.
                 (301..=308, Some(target)) if ["https", url.scheme()].contains(&target.scheme()) => url = target,
+                (status @ (400 | 403 | 406 | 417 | 500..), _) => {
+                    let reason = format!(
+                        "The calendar responds with status {status}. If its URL works in a browser, set userAgent of \
+                         the calendar to that of the browser."
+                    );
+                    return Err(reason.into());
+                }
                 (status, _) => return Err(format!("The calendar responds with status {status}. Check its URL.").into()),
             }
         }

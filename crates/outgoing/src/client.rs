@@ -166,7 +166,7 @@ impl Client {
     pub async fn send(&self, mut request: Request<Bytes>, limits: Limits) -> Result<Response<Bytes>, Error> {
         let host = request.uri().host().unwrap_or_default().to_owned();
         let user_agent = HeaderValue::from_static(USER_AGENT);
-        request.headers_mut().insert(header::USER_AGENT, user_agent);
+        request.headers_mut().entry(header::USER_AGENT).or_insert(user_agent);
         match timeout(limits.timeout, self.exchange(request, limits)).await {
             Ok(response) => response.map_err(|error| match find_cause::<LengthLimitError>(&*error) {
                 Some(_) => Error::TooLarge {

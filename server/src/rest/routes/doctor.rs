@@ -14,7 +14,7 @@ use opsdeck_api::{
     notification::ChannelState,
 };
 use opsdeck_controllers::doctor::{fix_rights, model, repositories};
-use opsdeck_domain::doctor;
+use opsdeck_domain::{doctor, incidents::write_outage::WriteOutage};
 use std::time::Duration;
 
 /// The terminal and many load balancers wait 30 seconds for a response.
@@ -49,14 +49,20 @@ async fn in_time(part: CheckedPart, checks: impl Future<Output = Vec<PartCheck>>
 
 fn latest_results(request: &ApiRequest) -> Vec<PartCheck> {
     let (app, latest, status) = (&request.app, request.app.observed(), current_status(request));
+    let outage = app.controllers.fallback.problem().map(WriteOutage::explanation);
     let mut checks = doctor::controllers(&app.controllers.report().controllers);
-    let warnings = warnings(request);
+    let mut warnings = warnings(request);
+    if let Some(outage) = outage {
+        warnings.retain(|it| it.message != outage);
+        checks.retain(|it| it.state == Failed);
+        checks.insert(0, Server.check("", Failed, outage));
+    }
     checks.extend(warnings.iter().map(|it| Server.check("", Warning, &it.message)));
     let provider = app.access.single_sign_on.as_ref().map(|it| it.describe());
     checks.extend(provider.and_then(|it| Some(Server.check(&it.issuer, Failed, it.error?))));
     let calendars = app.notifications.on_call.list(&request.scope(), request.now);
-    let errors = calendars.into_iter().filter_map(|it| it.error);
-    checks.extend(errors.map(|error| Channels.check("onCall.calendars", Failed, error)));
+    let problems = (calendars.into_iter()).flat_map(|it| [(Failed, it.error), (Warning, it.warning)]);
+    checks.extend(problems.filter_map(|(state, text)| Some(Channels.check("onCall.calendars", state, text?))));
     let prometheus = latest.as_ref().and_then(|it| it.prometheus.as_ref());
     checks.extend(doctor::diagnosis(&status, prometheus, latest.is_some()));
     let clusters = app.fleet.view(&request.snapshot()).status().clusters;

@@ -34,7 +34,7 @@ fn own_members(path: &[&str], item: &Value) -> &'static str {
         ["incidents", _, "notifications"] => "deliveries.message reminders.text",
         ["instances", ..] => "conditions.message checklist.message drivesAIOpsReason",
         ["notifications", ..] => "message answer warnings channels.message channels.lastDelivery.answer",
-        ["oncall"] => "error",
+        ["oncall"] => "error warning",
         ["policies", ..] => "status.conditions.message",
         ["remediations", _] if item["fixState"].is_string() => "rollbackResult safetyConstraints",
         ["incidents", "bulk"] | ["slos" | "warnings", ..] => "message",

@@ -51,12 +51,14 @@ pub(super) async fn on_call(TeamArgs { owner, common }: &TeamArgs) -> Result<(),
         }
         for calendar in &list.items {
             text.styled(BOLD, calendar.owner.as_deref().unwrap_or("Default calendar"));
-            let gap = (calendar.now.is_empty() && calendar.error.is_none()).then(|| "nobody".to_owned());
+            let is_complete = calendar.error.is_none() && calendar.warning.is_none();
+            let gap = (calendar.now.is_empty() && is_complete).then(|| "nobody".to_owned());
             let now = (calendar.now.iter()).map(|it| format!("{} until {}", it.person, it.ends_at));
             let next = (calendar.next.iter()).map(|it| format!("{} from {}", it.person, it.starts_at));
             text.entry("Now: ", now.chain(gap));
             text.entry("Next: ", next);
             text.entry("Error: ", &calendar.error);
+            text.entry("Warning: ", &calendar.warning);
         }
     })
 }
