@@ -160,6 +160,8 @@ notifications:
     secretName: ""
     # Entry of that Secret with the URL.
     key: url
+    # Method of the call, GET or POST. GoAlert needs POST.
+    method: GET
   slackApp:
     # Secret with the `bot_token` and the `app_token` of a Slack app, whose messages have buttons. It replaces the webhook.
     secretName: ""
@@ -182,7 +184,7 @@ timeZone: ""
 weeklyReview: ""
 
 onCall:
-  # iCalendar feeds, such as [{url: "webcal://…"}, {url: "https://…", owner: payments, namespaces: [shop]}]. The chart puts them into a Secret.
+  # iCalendar feeds, such as [{url: "webcal://…"}, {url: "https://…", owner: payments, namespaces: [shop]}]. Each can set its `userAgent`. The chart puts them into a Secret.
   calendars: []
   # Member IDs that Slack messages mention, by name or e-mail address: {Ana Lima: U024BE7LH}. `notifications.slackApp.users` count too.
   slackIds: {}
@@ -295,6 +297,8 @@ httpRoute:
   parentRefs: []
   # Annotations of the HTTPRoute.
   annotations: {}
+  # Timeouts of the route. Set {request: 0s} for a Gateway that ends long responses, as Envoy Gateway does after 15 seconds. GKE's Gateway refuses timeouts.
+  timeouts: {}
 
 tls:
   # Secret with tls.crt and tls.key. With it, the pods serve HTTPS instead of HTTP.

@@ -166,6 +166,9 @@ spec:
             - name: OPSDECK_HEARTBEAT_URL
               valueFrom:
                 secretKeyRef: {name: {{ quote . }}, key: {{ $notifications.heartbeat.key | default "url" | quote }}}
+            {{- if eq ($notifications.heartbeat.method | default "GET") "POST" }}
+            - {name: OPSDECK_HEARTBEAT_METHOD, value: POST}
+            {{- end }}
             {{- end }}
             {{- if ($notifications.slack).webhookUrl }}
             - name: OPSDECK_SLACK_WEBHOOK_URL

@@ -40,4 +40,7 @@ spec:
   rules:
     - matches: [{path: {type: PathPrefix, value: {{ $path }}}}]
       backendRefs: [{name: {{ $name }}, port: {{ .Values.service.port }}}]
+      {{- with .Values.httpRoute.timeouts }}
+      timeouts: {{- toYaml . | nindent 8 }}
+      {{- end }}
 {{- end }}

@@ -2,8 +2,11 @@
 
 use super::{serve::NetworkEntry, values::parse_network};
 use crate::config::{ConfigError, NotificationConfig};
-use clap::Args;
-use http::Uri;
+use clap::{
+    Args,
+    builder::{PossibleValuesParser, TypedValueParser as _},
+};
+use http::{Method, Uri};
 use jiff::tz::TimeZone;
 use opsdeck_api::silence::{Silence, SilenceBody};
 use opsdeck_channels::{Channel, SlackApp};
@@ -39,7 +42,7 @@ pub struct NotificationArgs {
         value_parser = |text: &str| Ok::<_, Infallible>(SecretString::from(text.trim()))
     )]
     pub slack_webhook_url: Option<SecretString>,
-    /// URL that gets a GET request every minute while diagnosis and delivery work, so that an
+    /// URL that gets a request every minute while diagnosis and delivery work, so that an
     /// outside service notices when they do not. Prefer the variable.
     #[arg(
         long,
@@ -49,6 +52,15 @@ pub struct NotificationArgs {
         value_parser = |text: &str| Ok::<_, Infallible>(SecretString::from(text.trim()))
     )]
     pub heartbeat_url: Option<SecretString>,
+    /// Method of that request. GoAlert needs POST.
+    #[arg(
+        long,
+        env = "OPSDECK_HEARTBEAT_METHOD",
+        value_name = "METHOD",
+        default_value = "GET",
+        value_parser = PossibleValuesParser::new(["GET", "POST"]).try_map(|name| name.parse::<Method>())
+    )]
+    pub heartbeat_method: Method,
     /// Directory with the files bot_token, app_token, channel and users.yaml of a Slack app, whose
     /// messages have buttons. Takes the place of --slack-webhook-url.
     #[arg(long, env = "OPSDECK_SLACK_APP_DIR", value_name = "DIR")]
@@ -138,7 +150,7 @@ fn parse_silences(text: &str) -> Result<Vec<Silence>, ConfigError> {
     bodies.iter().zip(1..).map(check).collect()
 }
 
-fn heartbeat(url: &SecretString) -> Result<Heartbeat, ConfigError> {
+fn heartbeat(url: &SecretString, method: Method) -> Result<Heartbeat, ConfigError> {
     const INVALID: &str = "--heartbeat-url: expected a URL without a user, such as https://example.com/ping/TOKEN";
     let is_valid = |url: &Uri| {
         matches!(url.scheme_str(), Some("http" | "https"))
@@ -146,6 +158,7 @@ fn heartbeat(url: &SecretString) -> Result<Heartbeat, ConfigError> {
     };
     Ok(Heartbeat {
         url: (url.expose_secret().parse().ok().filter(is_valid)).ok_or_else(|| ConfigError(INVALID.into()))?,
+        method,
         client: Client::from_environment().map_err(|error| ConfigError(error.to_string()))?,
     })
 }
@@ -190,11 +203,12 @@ impl TryFrom<NotificationArgs> for NotificationConfig {
         let slack = args.slack_webhook_url.map(|url| slack_webhook(url.expose_secret()));
         let invalid = |error| ConfigError(format!("--slack-webhook-url: {error}"));
         let further = (args.slack_channels_dir.as_deref()).map_or(Ok(Vec::new()), read_slack_channels);
+        let heartbeat = args.heartbeat_url.map(|url| heartbeat(&url, args.heartbeat_method));
         let names = [args.cluster_name, args.operator_cluster_name].into_iter().flatten();
         let aliases = args.cluster_aliases.iter().map(|name| name.trim().to_owned());
         Ok(Self {
             slack: slack.transpose().map_err(invalid)?,
-            heartbeat: args.heartbeat_url.as_ref().map(heartbeat).transpose()?,
+            heartbeat: heartbeat.transpose()?,
             slack_app: args.slack_app_dir.map(open_slack_app).transpose()?,
             weekly_review: args.weekly_review,
             on_call: args.on_call.map(read_calendars).transpose()?,

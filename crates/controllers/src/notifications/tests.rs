@@ -174,27 +174,59 @@ async fn heartbeat_needs_diagnosis_and_delivery() {
         directory.installation.own_namespaces = vec![own_namespace.into()];
         let heartbeat = Heartbeat {
             url: service.url().parse().unwrap(),
+            method: http::Method::POST,
             client: directory.client.clone().unwrap(),
         };
         let (directory, diagnoses) = (Arc::new(directory), (!is_diagnosing).then(|| watch::channel(None).1));
-        let task = tokio::spawn(heartbeat.run(
-            directory.clone(),
-            harness.source.clone(),
-            diagnoses,
-            harness.clock.clone(),
-        ));
         harness.start(Notifications {
-            directory,
+            directory: directory.clone(),
             git_secrets: Vec::new(),
             sends_reviews: true,
         });
+        let fallback = harness.runtime().statuses().fallback;
+        let task = tokio::spawn(heartbeat.run(directory, fallback, diagnoses, harness.clock.clone()));
         harness.run_for(70).await;
         let before = service.requests().len();
-        harness.set_faults(|faults| faults.is_down = is_down);
+        harness.set_faults(|faults| (faults.is_down, faults.is_refusing) = (is_down, is_down));
         hook.set_mode(Mode::Status(503));
         open(&harness, "high", 1).await;
         harness.run_for(60).await;
         assert_eq!([before, service.requests().len()], expected);
+        for request in service.requests() {
+            assert_eq!(request.method, http::Method::POST);
+            assert_eq!(request.headers["content-length"], "0");
+        }
         task.abort();
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn clock_going_back_holds_no_page() {
+    for seconds in [90, 7200] {
+        let (harness, hook) = start().await;
+        open(&harness, "high", 1).await;
+        harness.run_for(5).await;
+        harness.jump(jiff::SignedDuration::from_secs(-seconds));
+        open(&harness, "critical", 1).await;
+        harness.wait_until(2, "the page", || hook.accepted().len() == 2).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn replicas_page_from_memory_with_one_id() {
+    let (mut harness, hook) = start().await;
+    harness.set_faults(|faults| (faults.is_down, faults.is_refusing) = (true, true));
+    harness.catalog.set_own_namespace("shop");
+    for count in [1, 2] {
+        lead(&mut harness).await;
+        harness
+            .wait_until(70, "the page", || hook.accepted().len() == count)
+            .await;
+    }
+    let ids: Vec<_> = hook
+        .accepted()
+        .iter()
+        .map(|it| it.json["id"].clone())
+        .collect();
+    assert!(ids[0].is_string() && ids[0] == ids[1], "{ids:?}");
 }

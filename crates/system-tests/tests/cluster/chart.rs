@@ -32,6 +32,7 @@ clusterName: production
 clusterAliases: ['*', prod-eu-1]
 alertmanager: {url: 'http://alertmanager.monitoring'}
 notifications: {slack: {secretName: slack, channels: {shop: {secretName: shop}}}, allowedNetworks: [10.96.0.0/12, 'fd00::/8'],
+  heartbeat: {secretName: heartbeat, method: POST},
   slackApp: {secretName: app, channel: '#ops', users: [{id: U1, workspace: T1, name: mira, subject: m, role: operator}]}}
 prometheus:
   {url: 'http://prometheus.monitoring', token: {secretName: mimir}, tenant: ops, signals: false, monitoringNamespaces: [metrics],
@@ -102,6 +103,7 @@ fn environment_variables_exist() {
         ("OPSDECK_CLUSTER_ALIASES", "*,prod-eu-1"),
         ("OPSDECK_SLACK_WEBHOOK_URL", "slack"),
         ("OPSDECK_SLACK_APP_DIR", "/etc/opsdeck/slack-app"),
+        ("OPSDECK_HEARTBEAT_METHOD", "POST"),
         ("OPSDECK_ALLOWED_NETWORKS", "10.96.0.0/12,fd00::/8"),
         ("OPSDECK_ALERTMANAGER_URL", "http://alertmanager.monitoring"),
         ("OPSDECK_PROMETHEUS_URL", "http://prometheus.monitoring"),
@@ -112,6 +114,15 @@ fn environment_variables_exist() {
     ] {
         assert!(environment.contains(&expected), "{expected:?} in {environment:?}");
     }
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn route_has_timeouts_only_on_request() {
+    let timeouts = |values: &str| of_kind(&objects(values), "HTTPRoute")["spec"]["rules"][0]["timeouts"].clone();
+    assert_eq!(timeouts(EVERYTHING), Value::Null);
+    let values = EVERYTHING.replace("httpRoute: {", "httpRoute: {timeouts: {request: 0s}, ");
+    assert_eq!(timeouts(&values), json!({"request": "0s"}));
 }
 
 #[test]
