@@ -116,3 +116,20 @@ fn archive_cut_before_pods_is_unchecked() {
         assert!(text.starts_with(start), "{text}");
     }
 }
+
+#[test]
+fn skipped_pod_is_never_no_problems() {
+    let folder = TempDir::new().unwrap();
+    let path = folder.path().join("transcript.md");
+    let cut = &healthy_pod("shop", "cart").to_string()[..90];
+    let other = format!("$ kubectl get pod web -o json\n{}", healthy_pod("shop", "web"));
+    for (rest, code, expected) in [
+        ("$ kubectl logs cart\nlistening", 2, "none was checked"),
+        (other.as_str(), 0, "Partly unreadable"),
+    ] {
+        fs::write(&path, format!("$ kubectl get pod cart -o json\n{cut}\n{rest}\n")).unwrap();
+        let (status, text) = diagnose(&path, &[], &[]);
+        assert_eq!(status, Some(code), "{text}");
+        assert!(text.contains(expected) && text.contains("warning: "), "{text}");
+    }
+}

@@ -30,7 +30,8 @@ impl Excerpt {
             None
         };
         // `grep` and `--no-headers` drop the header.
-        let mut table = kind.map(|kind| Table::of_kind(kind, command.has_all_namespaces()));
+        let is_namespaced = |kind: &str| Kind::find(kind, None).is_none_or(|kind| kind.is_namespaced);
+        let mut table = kind.map(|kind| Table::of_kind(kind, command.has_all_namespaces() && is_namespaced(kind)));
         let mut other_lines = Vec::new();
         for &line in lines {
             if Table::is_header(line) {

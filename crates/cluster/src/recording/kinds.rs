@@ -24,6 +24,7 @@ pub(super) struct Kind {
     pub name: &'static str,
     pub plural: &'static str,
     pub api_version: &'static str,
+    pub is_namespaced: bool,
     /// Parses, trims and adds an object.
     pub add_json: fn(&mut Cluster, &str) -> serde_json::Result<()>,
     pub mark_incomplete: fn(&mut Cluster, Option<&str>),
@@ -78,6 +79,7 @@ impl Kind {
             name: K::KIND,
             plural: K::URL_PATH_SEGMENT,
             api_version: K::API_VERSION,
+            is_namespaced: K::IS_NAMESPACED,
             add_json: |cluster, json| {
                 let mut object = K::from_text(json)?;
                 object.trim();

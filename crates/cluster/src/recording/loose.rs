@@ -16,7 +16,8 @@ use super::{
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use opsdeck_diagnosis::{
-    BareEvent, Cluster, ContainerRef, ResourceRef, diagnose_events, diagnose_log, is_log, is_output, recent_events,
+    BareEvent, Cause, Cluster, ContainerRef, Finding, ResourceRef, diagnose_events, diagnose_log, is_log, is_output,
+    recent_events,
 };
 use serde_json::json;
 use std::{
@@ -148,9 +149,29 @@ fn add_events_of_absent_objects(collector: &mut Collector, excerpt: &mut Excerpt
     collector.coverage.apply(&mut collector.cluster);
     for (object, events) in recent_events(&collector.cluster, collector.clock.time()) {
         if collector.lacks(&object) {
-            excerpt.add_finding(diagnose_events(object, &events));
+            let finding = diagnose_events(object, &events);
+            excerpt.add_finding(finding.filter(|it| !has_passed_probe(&collector.cluster, it)));
         }
     }
+}
+
+/// Returns whether a finding is a failed probe of a pod whose workload has all its replicas ready.
+fn has_passed_probe(cluster: &Cluster, finding: &Finding) -> bool {
+    let pod = &finding.resource;
+    let deployments = cluster.deployments.iter().filter_map(|it| {
+        let status = it.status.as_ref()?;
+        Some((&it.metadata, status.ready_replicas?, status.replicas?))
+    });
+    let stateful_sets = cluster.stateful_sets.iter().filter_map(|it| {
+        let status = it.status.as_ref()?;
+        Some((&it.metadata, status.ready_replicas?, status.replicas))
+    });
+    finding.cause == Cause::ProbeFailed
+        && deployments.chain(stateful_sets).any(|(metadata, ready, replicas)| {
+            let is_named = |name: &String| pod.name.starts_with(&format!("{name}-"));
+            let is_owner = metadata.namespace.as_ref() == Some(&pod.namespace) && metadata.name.iter().any(is_named);
+            is_owner && ready >= replicas
+        })
 }
 
 fn add_descriptions(texts: &[Text], collector: &mut Collector, excerpt: &mut Excerpt, warnings: &mut Warnings) {

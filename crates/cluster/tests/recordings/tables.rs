@@ -81,3 +81,9 @@ fn frame_is_removed_and_lines_joined() {
 │ cart   ●   0/1    Error           7  10d │";
     assert_eq!(summaries(table), ["Pod cart: Error, 0 of 1 ready"]);
 }
+
+#[test]
+fn row_without_state_is_no_log() {
+    let found = excerpt(try_read("$ kubectl get ns -A | grep shop\nshop   Active   40d\n"));
+    assert_eq!((found.tables, found.logs), (1, 0));
+}

@@ -184,3 +184,16 @@ Events:       <none>
     assert!(found.contains("broker refused the login"), "{found}");
     assert!(findings(&described("True")).is_empty());
 }
+
+#[test]
+fn probe_of_ready_workload_is_over() {
+    let event = json!([{
+        "type": "Warning", "reason": "Unhealthy", "message": "Readiness probe failed: EOF",
+        "metadata": {"name": "1", "namespace": "shop"}, "lastTimestamp": CREATED,
+        "involvedObject": {"kind": "Pod", "namespace": "shop", "name": "cart-x2k4q"},
+    }]);
+    let text = format!("{}$ kubectl events -o json\n{event}\n", unready_deployment());
+    assert_eq!(read(&text).excerpt.findings.len(), 1);
+    let ready = text.replace("unavailableReplicas", "readyReplicas");
+    assert!(read(ready).excerpt.findings.is_empty());
+}
