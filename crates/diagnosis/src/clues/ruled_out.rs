@@ -46,11 +46,10 @@ pub(super) fn checks<'a>(
     subject: &Subject<'_, 'a>,
     clues: &[Clue],
 ) -> Vec<RuledOut> {
-    let mentions = |words: &[&str]| {
-        let texts = symptom.evidence.iter().map(|it| &it.text);
-        let mut texts = texts.chain(clues.iter().map(|it| &it.text));
-        texts.any(|text| contains_any(&text.to_lowercase(), words))
-    };
+    let texts = symptom.evidence.iter().map(|it| it.text.as_str());
+    let texts: Vec<&str> = texts.chain(clues.iter().map(|it| it.text.as_str())).collect();
+    let text = texts.join(" ").to_ascii_lowercase();
+    let mentions = |words: &[&str]| contains_any(&text, words);
     let mut results = vec![(Check::Deploy, deploy(index, subject))];
     let has_enough = symptom.cause.info().lacks == Lack::Nothing && symptom.cause != Cause::Evicted;
     if has_enough && !mentions(&["memory", "heap", "oom"]) {

@@ -5,7 +5,7 @@ use opsdeck_api::{Phrase, phrase};
 
 use crate::{
     clues::objects::{self, Detail, Link, Message},
-    facts::Index,
+    facts::{Index, metadata::any_owner},
     logs::{built_in, judge, messages::Messages},
     model::{
         Cause, Evidence, ResourceRef, Symptom,
@@ -51,6 +51,12 @@ fn may_gain(index: &Index<'_>, symptom: &Symptom) -> bool {
         symptom.cause,
         Cause::ApplicationCrash | Cause::InitContainerFailed | Cause::ProbeFailed | Cause::StartupProbeFailed
     );
+    // Only an operator can know why the program of its pods fails.
+    let has_operator = || {
+        let metadata = index.workload(&symptom.resource).and_then(|workload| workload.metadata);
+        !symptom.resource.group.is_empty() || metadata.and_then(any_owner).is_some()
+    };
+    let is_general = is_general && has_operator();
     let has_others = !index.cluster.dynamic_objects.is_empty();
     let is_open = symptom.cause == Cause::UnknownCause || (has_others && (is_general || is_of_volume(symptom.cause)));
     let is_error = |line: &Evidence| {

@@ -68,7 +68,10 @@ pub(super) fn add(index: &Index<'_>, step: &Step<'_>, start: Option<Timestamp>, 
     let events = index.events_of(object);
     let events = &events[..events.len().min(MAX_EVENTS)];
     let works = dynamic.is_some_and(|it| matches!(it.summary().health, Health::Good));
-    for event in events.iter().filter(|event| is_warning(event)) {
+    for event in events
+        .iter()
+        .filter(|it| is_warning(it) && !is_back_off(event_message(it)))
+    {
         let last_time = event_time(event);
         let times = start.zip(last_time);
         let is_old = times.is_some_and(|(start, last)| start.duration_since(last) > MAX_LEAD);
@@ -80,6 +83,13 @@ pub(super) fn add(index: &Index<'_>, step: &Step<'_>, start: Option<Timestamp>, 
             add_event(event, object, link, all);
         }
     }
+}
+
+/// Recognizes the messages in which the kubelet only says that it waits before the next attempt.
+/// Most failing pods have no others, so they are dropped before anything is built.
+fn is_back_off(message: &str) -> bool {
+    let is_of_restart = message.starts_with("back-off ") || message.starts_with("Back-off restarting");
+    is_of_restart || (message.starts_with("Back-off pulling image") && message.ends_with('"'))
 }
 
 fn add_event(event: &Event, object: &ResourceRef, link: Link, all: &mut Vec<Message>) {
@@ -159,7 +169,7 @@ fn of_dynamic(object: &DynamicObject) -> Vec<Evidence> {
 }
 
 fn of_pod(pod: &Pod) -> Vec<Evidence> {
-    let waiting = containers(pod).filter(|container| !container.waiting_message().is_empty());
+    let waiting = containers(pod).filter(|it| !it.waiting_message().is_empty() && !is_back_off(it.waiting_message()));
     let waiting = waiting.map(|container| container.status_evidence(container.waiting_message()));
     let of_whole = [
         status_evidence(pod),

@@ -8,7 +8,7 @@ use crate::{
     facts::{
         Index, Workload,
         dynamic::{DynamicObject, Health},
-        metadata::{any_owner, controller, created, namespace, namespaced_name},
+        metadata::{any_owner, controller, created, name, namespace, namespaced_name},
         pod_context::needs_check,
     },
     graph::claims::has_say,
@@ -76,7 +76,8 @@ fn parts<'a>(index: &Index<'a>, workload: &Workload<'a>, link: Link) -> Vec<Step
     }
     let replica_sets = index.replica_sets(&workload.resource).iter().copied();
     let wanted = replica_sets.filter(|it| it.spec.as_ref().is_some_and(|spec| spec.replicas != Some(0)));
-    others.extend(wanted.map(ResourceRef::of));
+    let with_events = wanted.filter(|it| !index.events("ReplicaSet", place, name(&it.metadata)).is_empty());
+    others.extend(with_events.map(ResourceRef::of));
     let jobs = index.jobs(&workload.resource).iter().copied();
     others.extend(jobs.max_by_key(|job| created(&job.metadata)).map(ResourceRef::of));
     parts.extend(others.into_iter().map(|object| Step::new(index, object, link)));
@@ -147,7 +148,8 @@ pub(super) fn named(index: &Index<'_>, from: &ResourceRef, message: &str) -> Vec
         return found;
     }
     let lower = message.to_lowercase();
-    let kinds = WorkloadKind::ALL.iter().map(|kind| kind.name());
+    let kinds: &[WorkloadKind] = if from.group.is_empty() { &[] } else { &WorkloadKind::ALL };
+    let kinds = kinds.iter().map(|kind| kind.name());
     let workload_kinds: Vec<&str> = kinds.filter(|kind| lower.contains(&kind.to_lowercase())).collect();
     for word in words(message) {
         // A plain word such as "default" is a name only beside its kind.

@@ -106,10 +106,6 @@ pub(crate) fn detail(message: &str, subject: &str) -> Detail {
 /// Counts the words that are neither names nor numbers nor those of a summary.
 fn own_words(message: &str, subject: &str) -> usize {
     static WORDS: LazyLock<HashSet<&str>> = LazyLock::new(|| SUMMARY_WORDS.split(' ').collect());
-    // The kubelet adds the names of the container and of the pod.
-    if message.contains("restarting failed container") || message.starts_with("Back-off pulling image") {
-        return 0;
-    }
     // In "Unready resources: bucket, role", the list has only names.
     let message = match message.split_once("resources: ") {
         Some((heading, names))
