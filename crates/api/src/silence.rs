@@ -39,7 +39,7 @@ pub struct Silence {
 
 /// The hours of a recurring silence. An end before the start is on the next day.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct SilenceWindow {
     /// English names, such as `Sunday`.
     pub days: Vec<String>,

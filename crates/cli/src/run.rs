@@ -14,7 +14,7 @@ use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_controllers::Name;
 use opsdeck_server::{
-    auth::key_store::KeyStore,
+    auth::{key_reload::LoadedKeys, key_store::KeyStore},
     http::{
         listen::{ConnectionLimits, Listener, tls::Certificate},
         router::router,
@@ -72,6 +72,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         None => None,
     };
     let fixes = fixes::open(&config, &opened, catalog.snapshot().own_namespace()).await?;
+    fixes.store.follow_keys(LoadedKeys(config.access.keys.clone()));
     let location = opened.location(&config, silences::FILE, &config.fixes.secret).await?;
     if let Some(sample) = &opened.sample {
         silences::import(&location, &sample.silences).await?;

@@ -6,6 +6,7 @@ mod clock;
 pub mod credentials;
 pub mod events;
 pub mod executor;
+pub mod files;
 pub mod instances;
 pub mod journal;
 pub mod lease;

@@ -12,7 +12,7 @@ use crate::{
 };
 use opsdeck_domain::{
     audit::Author,
-    incidents::status::closed_at,
+    incidents::{impact::with_found_severity, status::closed_at},
     object::conditional,
     reminder::{self, Inputs, Policies, RECORD, ReminderRecord, Scoped, Step},
 };
@@ -100,7 +100,9 @@ impl Reconciler for Escalations {
             silenced_until: snapshot.silences().until(issue, now),
             now,
         };
-        let overlaid = snapshot.silences().capped(unstored.overlay(issue), now);
+        let overlaid = snapshot
+            .silences()
+            .capped(with_found_severity(unstored.overlay(issue)), now);
         let Step {
             record,
             write,

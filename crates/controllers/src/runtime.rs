@@ -122,6 +122,9 @@ impl Runtime {
         };
         tasks.spawn(metrics::count_changes(new_context("metrics", false)));
         tasks.spawn(isolation.clone().synchronize());
+        if candidate.is_none() {
+            tasks.spawn(fallback.clone().follow(environment.source.clone()));
+        }
         for (name, controller) in controllers {
             let Some(controller) = controller else {
                 entries.push((name, None));

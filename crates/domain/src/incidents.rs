@@ -14,7 +14,7 @@ pub mod findings;
 pub mod graph;
 pub mod history;
 pub mod ignored;
-pub(crate) mod impact;
+pub mod impact;
 pub mod imports;
 mod insight;
 pub mod judgement;

@@ -6,6 +6,7 @@ pub mod events;
 mod filters;
 mod merging;
 pub mod message;
+pub mod notice_escalation;
 mod notices;
 pub mod outbox;
 pub mod page_key;

@@ -17,6 +17,18 @@ pub struct Principal {
     /// The [`person_id`] whose vote this principal shares without being signed in. Only votes
     /// store it.
     pub linked_id: Option<String>,
+    /// Tells an API key from a later one of the same name. Only the votes on fixes store it.
+    pub fingerprint: Option<String>,
+    /// The admin in whose place a created API key approves and proposes.
+    pub creator: Option<Creator>,
+}
+
+/// The first admin of a chain of created API keys, who can have seen all of them.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Creator {
+    pub name: String,
+    /// The [`person_id`] of an admin who was signed in.
+    pub id: Option<String>,
 }
 
 /// The JSON of a principal. An API key is only its name, as in the records of earlier releases.
@@ -31,9 +43,7 @@ impl Principal {
     pub fn key(name: impl Into<String>) -> Self {
         Self {
             name: name.into(),
-            person: None,
-            via: None,
-            linked_id: None,
+            ..Self::default()
         }
     }
 
@@ -41,8 +51,7 @@ impl Principal {
         Self {
             name: name.into(),
             person: Some(person),
-            via: None,
-            linked_id: None,
+            ..Self::default()
         }
     }
 

@@ -7,14 +7,12 @@ use kube::{
     Api, Client,
     api::{Patch, PatchParams, PostParams},
 };
+use opsdeck_cluster::files::{self, Access};
 use opsdeck_domain::stored::keep_unknown;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::json;
 use std::{
-    fmt,
-    fs::{self, File},
-    io::{self, Write as _},
-    os::unix::fs::OpenOptionsExt as _,
+    fmt, fs, io,
     path::{Path, PathBuf},
     sync::{Arc, Mutex},
     time::Duration,
@@ -195,20 +193,6 @@ fn encode<D: Document>(document: &D, previous: Option<&[u8]>) -> serde_json::Res
 }
 
 fn write_file(path: &Path, document: &impl Document) -> io::Result<()> {
-    write_private(path, &encode(document, fs::read(path).ok().as_deref())?)
-}
-
-/// Replaces a file atomically with one that only its owner can read.
-pub(crate) fn write_private(path: &Path, content: &[u8]) -> io::Result<()> {
-    let temporary = path.with_extension("new");
-    let mut options = File::options();
-    let mut file = options
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(0o600)
-        .open(&temporary)?;
-    file.write_all(content)?;
-    file.sync_all()?;
-    fs::rename(temporary, path)
+    let json = encode(document, fs::read(path).ok().as_deref())?;
+    files::replace(path, &json, Access::Private)
 }

@@ -29,7 +29,7 @@ use opsdeck_resources::{
 use serde_json::{Value, json};
 use std::{
     collections::HashMap,
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, OnceLock},
     time::Duration,
 };
 use tokio::{sync::RwLock, time::timeout};
@@ -38,6 +38,12 @@ const CONTROL_TIMEOUT: Duration = Duration::from_secs(1);
 const ANNOTATIONS: &str = "metadata.annotations";
 const NO_CLUSTER: &str = "Opsdeck proposes no fixes, because this server watches no cluster. Use `opsdeck fix`, or \
                           start `opsdeck serve` with a kubeconfig.";
+
+/// The API keys of the server.
+pub trait ApiKeys: std::fmt::Debug + Send + Sync {
+    /// Returns false while the keys are not known.
+    fn is_revoked(&self, fingerprint: &str) -> bool;
+}
 
 #[derive(Debug)]
 pub struct FixStore {
@@ -56,6 +62,7 @@ pub struct FixStore {
     pub writes_in_progress: RwLock<()>,
     /// None unless the freezes are in a Secret.
     pub freeze_copy: Option<FreezeCopy>,
+    api_keys: OnceLock<Box<dyn ApiKeys>>,
     location: Location<Control>,
     /// The control as last read.
     control: Mutex<Option<Control>>,
@@ -82,10 +89,20 @@ impl FixStore {
             drills: drills::Settings::default(),
             writes_in_progress: RwLock::default(),
             freeze_copy: None,
+            api_keys: OnceLock::new(),
             location,
             control: Mutex::default(),
             verified: Mutex::default(),
         }
+    }
+
+    /// Lets the approval of an API key end with the key. Only the first call has an effect.
+    pub fn follow_keys(&self, keys: impl ApiKeys + 'static) {
+        self.api_keys.get_or_init(|| Box::new(keys));
+    }
+
+    pub fn is_revoked(&self, fingerprint: &str) -> bool {
+        self.api_keys.get().is_some_and(|keys| keys.is_revoked(fingerprint))
     }
 
     /// Returns a store that has no fixes and accepts none.

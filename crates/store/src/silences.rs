@@ -112,7 +112,8 @@ pub async fn import(location: &Location<StoredSilences>, silences: &[Silence]) -
                 .iter()
                 .filter(|new| stored.silences.iter().all(|it| it.id != new.id)),
         );
-        new.into_iter().try_for_each(|new| stored.add(new, Timestamp::now()))
+        new.into_iter()
+            .try_for_each(|new| stored.add(new, Some(true), Timestamp::now()))
     };
     let added = update(location, add).await.map(drop);
     added.map_err(|error| format!("cannot import the silences into {location}: {error}").into())

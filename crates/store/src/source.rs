@@ -150,12 +150,7 @@ pub trait Source: Send + Sync {
         true
     }
 
-    /// Returns why nothing can be written until somebody repairs the source, or None.
-    fn failure(&self) -> Option<&'static str> {
-        None
-    }
-
-    /// Returns why not even Opsdeck's namespace takes new Issues. None until one has failed.
+    /// Returns why not even Opsdeck's namespace takes new Issues. None until a write has failed.
     fn issue_refusal(&self) -> Option<WriteOutage> {
         None
     }

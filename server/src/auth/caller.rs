@@ -67,7 +67,7 @@ impl Default for AuthResult {
 impl Caller {
     pub(super) fn with_key(key: &Key, via: AuthMethod) -> Self {
         Self {
-            principal: Principal::key(&key.identity),
+            principal: key.principal(),
             id: key.id(),
             role: key.role.clone(),
             grants: key.grants.clone(),

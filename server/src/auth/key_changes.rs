@@ -5,16 +5,23 @@ use super::{
     keys::{GeneratedKey, InvalidKeyList, Key, KeySet},
 };
 use jiff::Timestamp;
-use opsdeck_api::{Role, access::Scope};
+use opsdeck_api::{
+    Role,
+    access::{KeyAccess, Scope},
+};
 use opsdeck_domain::{
     approvals::approver::{is_same_seat, of_principal},
     principal::Principal,
 };
 use opsdeck_store::source::kubernetes::StoredKeys;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-/// The admins of namespaces can fill only half of the list.
 const MAX_LIST_BYTES: usize = 256 * 1024;
+/// The admins of namespaces can fill only a part of the list.
+pub(super) const SHARED_BYTES: usize = 128 * 1024;
+/// Further room for the admins whose keys have less than [`FEW_KEYS_BYTES`].
+const RESERVED_BYTES: usize = 96 * 1024;
+const FEW_KEYS_BYTES: usize = 2 * 1024;
 
 #[derive(Debug, thiserror::Error)]
 pub enum Refusal {
@@ -39,18 +46,42 @@ pub fn is_within(namespaces: Option<&[String]>, scope: &Scope) -> bool {
 }
 
 /// Refuses the name of another key, under which the new one would vote and appear in audit events.
-pub fn add(stored: &mut StoredKeys, new: &GeneratedKey, name: &str, scope: &Scope) -> Result<(), Refusal> {
+pub fn add(stored: &mut StoredKeys, new: &GeneratedKey, access: &KeyAccess, scope: &Scope) -> Result<(), Refusal> {
     let seat = |name: &str| of_principal(&Principal::key(name));
     let keys = parse(&stored.yaml, stored.admin_key.as_deref())?;
-    if keys.iter().any(|key| is_same_seat(&seat(&key.identity), &seat(name))) {
+    if keys
+        .iter()
+        .any(|key| is_same_seat(&seat(&key.identity), &seat(&access.name)))
+    {
         return Err(Refusal::NameTaken);
     }
-    let share = if *scope == Scope::Cluster { 1 } else { 2 };
-    if stored.yaml.len() + new.entry.len() > MAX_LIST_BYTES / share {
+    let room = if *scope == Scope::Cluster {
+        MAX_LIST_BYTES
+    } else if has_few_keys(&keys, access) {
+        SHARED_BYTES + RESERVED_BYTES
+    } else {
+        SHARED_BYTES
+    };
+    if stored.yaml.len() + new.entry.len() > room {
         return Err(Refusal::Full);
     }
     stored.yaml = new.added_to(&as_block(&stored.yaml))?;
     Ok(())
+}
+
+/// Returns whether a new key and the others of its admin need little room. That is the first admin
+/// of namespaces among its creators, so that a created admin key gets no room of its own.
+fn has_few_keys(keys: &KeySet, new: &KeyAccess) -> bool {
+    let is_cluster_wide = |name: &String| {
+        keys.iter()
+            .any(|key| key.identity == *name && key.namespaces().is_none())
+    };
+    let Some(admin) = new.created_by.iter().rfind(|name| !is_cluster_wide(name)) else {
+        return false;
+    };
+    let own = keys.iter().filter(|key| key.created_by.contains(admin));
+    let bytes = |key: &KeyAccess| json!(key).to_string().len();
+    own.map(|key| bytes(&key.describe())).sum::<usize>() + bytes(new) <= FEW_KEYS_BYTES
 }
 
 /// Removes the keys of this name in the scope, and returns them.

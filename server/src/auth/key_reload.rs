@@ -3,7 +3,7 @@
 use super::keys::{InvalidKeyList, KeySet, random_key, random_secret};
 use crate::{file_watch::FileWatch, telemetry::metrics::KeyMetrics};
 use arc_swap::ArcSwap;
-use opsdeck_store::source::kubernetes::StoredKeys;
+use opsdeck_store::{fixes::ApiKeys, source::kubernetes::StoredKeys};
 use std::{fmt, fs, io, path::PathBuf, sync::Arc};
 use tokio::sync::Notify;
 
@@ -23,6 +23,17 @@ pub enum KeyFileError {
     Read(PathBuf, #[source] io::Error),
     #[error("{0}: {1}")]
     Parse(PathBuf, #[source] InvalidKeyList),
+}
+
+/// The keys as last loaded.
+#[derive(Debug)]
+pub struct LoadedKeys(pub Arc<ArcSwap<KeySet>>);
+
+impl ApiKeys for LoadedKeys {
+    fn is_revoked(&self, fingerprint: &str) -> bool {
+        let keys = self.0.load();
+        keys.is_known() && keys.iter().all(|key| key.fingerprint() != fingerprint)
+    }
 }
 
 // === impl KeyFile ===

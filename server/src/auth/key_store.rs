@@ -6,14 +6,15 @@ use super::{
 };
 use arc_swap::ArcSwap;
 use axum::BoxError;
+use opsdeck_cluster::files::{self, Access};
 use opsdeck_store::{
     lock,
     source::kubernetes::{KeySecret, StoredKeys},
 };
 use std::{
-    fs::File,
-    io::{self, Seek as _, Write as _},
-    os::unix::fs::OpenOptionsExt as _,
+    fs::{self, File},
+    io,
+    os::unix::fs::{MetadataExt as _, OpenOptionsExt as _},
     path::{Path, PathBuf},
     sync::{Arc, Mutex},
 };
@@ -88,20 +89,23 @@ pub fn change_file<T>(
     create: bool,
     edit: impl FnOnce(&mut StoredKeys) -> Result<T, BoxError>,
 ) -> Result<T, BoxError> {
-    let mut options = File::options();
-    let mut file = options.read(true).write(true).create(create).mode(0o600).open(path)?;
-    file.lock()?;
+    let file = lock_file(path, create)?;
     let mut stored = list(io::read_to_string(&file)?);
-    let old_length = stored.yaml.len();
     let result = edit(&mut stored)?;
-    // The file is never empty in between, because a running server would revoke all keys. Blank
-    // lines cover the rest of the old text, so a crash before the truncation leaves a valid list.
-    let padding = "\n".repeat(old_length.saturating_sub(stored.yaml.len()));
-    file.rewind()?;
-    file.write_all((stored.yaml.clone() + &padding).as_bytes())?;
-    file.set_len(stored.yaml.len() as u64)?;
-    file.sync_all()?;
+    files::replace(path, stored.yaml.as_bytes(), Access::Unchanged)?;
     Ok(result)
+}
+
+fn lock_file(path: &Path, create: bool) -> io::Result<File> {
+    loop {
+        let mut options = File::options();
+        let file = options.read(true).write(true).create(create).mode(0o600).open(path)?;
+        file.lock()?;
+        // The last holder of the lock may have replaced the file.
+        if file.metadata()?.ino() == fs::metadata(path)?.ino() {
+            return Ok(file);
+        }
+    }
 }
 
 /// Parses keys for a comparison. The secret only prevents a warning about browser sessions.

@@ -1,6 +1,6 @@
 //! API keys: the YAML list of keys, and the set in memory, which holds digests only.
 
-use super::{cipher::CookieSecret, namespaces::NamespacesField};
+use super::{cipher::CookieSecret, key_changes::SHARED_BYTES, namespaces::NamespacesField};
 use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use hkdf::Hkdf;
 use hmac::{Hmac, KeyInit as _};
@@ -9,6 +9,7 @@ use opsdeck_api::{
     Role,
     access::{Grant, Grants, KeyAccess},
 };
+use opsdeck_domain::principal::{Creator, Principal};
 use opsdeck_resources::moment;
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::Value;
@@ -31,6 +32,10 @@ const FIELDS: [&str; 9] = [
     "createdBy",
     "creatorId",
 ];
+
+const CROWDED_BYTES: usize = SHARED_BYTES / 5 * 4;
+const CROWDED: &str = "The list of API keys is nearly full, so the admins of namespaces can add only a few. Revoke \
+                       unused keys.";
 
 /// `name` needs six edits to become `namespaces`.
 const MAX_MISSPELLING_EDITS: usize = 3;
@@ -81,6 +86,8 @@ pub struct KeySet {
     pub(super) shared_secret: Option<CookieSecret>,
     /// Describes the entries with unknown fields.
     warning: Option<String>,
+    /// The size of the list.
+    bytes: usize,
     /// The reason why a newer list was not loaded.
     pub(super) reload_error: Option<String>,
 }
@@ -225,6 +232,28 @@ impl Key {
         self.digest.id()
     }
 
+    /// Tells the key from a later one of its name. Tenants can read it in the record of a fix, so it
+    /// has too little of the digest to confirm a guessed key.
+    pub(super) fn fingerprint(&self) -> String {
+        format!("{}:{:.4}", self.identity, self.id())
+    }
+
+    pub(super) fn principal(&self) -> Principal {
+        // An agent cannot vote, and the admin who has set it up must be able to approve its fixes.
+        let is_agent = self.role == Ok(Role::Agent);
+        let name = if is_agent {
+            None
+        } else {
+            self.created_by.last().cloned()
+        };
+        let id = self.creator_id.clone();
+        Principal {
+            fingerprint: Some(self.fingerprint()),
+            creator: name.map(|name| Creator { name, id }),
+            ..Principal::key(&self.identity)
+        }
+    }
+
     /// Returns None if the entry has neither a name nor a description.
     pub fn name(&self) -> Option<&str> {
         (self.identity != format!("key-{}", self.id())).then_some(self.identity.as_str())
@@ -290,6 +319,7 @@ impl KeySet {
         let set = Self {
             keys,
             warning,
+            bytes: yaml.len(),
             ..Self::default()
         };
         Ok(set.with_shared_secret(shared_secret))
@@ -319,7 +349,9 @@ impl KeySet {
     /// Describes the errors of the list.
     pub(super) fn problems(&self) -> impl Iterator<Item = String> {
         let describe = |error| format!("The list of API keys was not loaded, so changes have no effect: {error}.");
-        self.reload_error.iter().map(describe).chain(self.warning.clone())
+        let crowded = (self.bytes > CROWDED_BYTES).then(|| CROWDED.to_owned());
+        let errors = self.reload_error.iter().map(describe);
+        errors.chain(self.warning.clone()).chain(crowded)
     }
 
     /// Adds the admin key that the server or `opsdeck keys reset-admin` has generated.
@@ -341,6 +373,11 @@ impl KeySet {
         let had_keys = previous.history == History::HadKeys || !previous.is_empty();
         let history = if had_keys { History::HadKeys } else { History::NoKeys };
         Self { history, ..self }
+    }
+
+    /// Returns false until the keys of the cluster are read, and while their list is invalid.
+    pub(super) fn is_known(&self) -> bool {
+        self.history != History::Unknown && self.reload_error.is_none()
     }
 
     /// Returns whether there are no keys and never were any.

@@ -10,15 +10,14 @@ use crate::config::parse_namespace;
 use axum::BoxError;
 use clap::Args;
 use jiff::Timestamp;
-use opsdeck_cluster::{ReadMode, recording};
+use opsdeck_cluster::{
+    ReadMode,
+    files::{self, Access},
+    recording,
+};
 use opsdeck_controllers::diagnoser::Diagnoser;
 use opsdeck_remediation::commands::quote;
-use std::{
-    io::{self, Write as _},
-    path::{Path, PathBuf},
-    process::ExitCode,
-};
-use tempfile::NamedTempFile;
+use std::{io, path::PathBuf, process::ExitCode};
 
 #[derive(Debug, Args)]
 pub struct RecordArgs {
@@ -85,12 +84,9 @@ async fn record(args: &RecordArgs) -> Result<(), BoxError> {
 
 /// Creates a file that only its owner can read. An existing one stays if the write fails.
 fn save(args: &RecordArgs, archive: &[u8]) -> io::Result<()> {
-    let mut file = NamedTempFile::new_in(args.file.parent().unwrap_or(Path::new(".")))?;
-    file.write_all(archive)?;
-    if args.force {
-        file.persist(&args.file)?;
-    } else {
-        file.persist_noclobber(&args.file)?;
+    // The recording has taken some time since the first check.
+    if !args.force && args.file.exists() {
+        return Err(io::ErrorKind::AlreadyExists.into());
     }
-    Ok(())
+    files::replace(&args.file, archive, Access::Private)
 }

@@ -141,7 +141,8 @@ pub(super) async fn start(
     let mut controllers = Runtime::start(environment, setup.controllers());
     if let Some(heartbeat) = config.notifications.heartbeat.clone() {
         (directory.client.as_ref()).map_err(|reason| ConfigError(format!("--heartbeat-url: {reason}")))?;
-        controllers.spawn(heartbeat.run(directory.clone(), opened.source.clone(), diagnoses, Clock::system()));
+        let fallback = controllers.statuses().fallback;
+        controllers.spawn(heartbeat.run(directory.clone(), fallback, diagnoses, Clock::system()));
     }
     Ok(Started {
         controllers,

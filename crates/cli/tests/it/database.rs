@@ -1,8 +1,13 @@
-//! The database file of the embedded store disappears while the server runs.
+//! The embedded store without its file: after a deletion, and in memory during an outage.
 
 use crate::test_app::{OPERATOR, TestApp};
 use http::StatusCode;
-use opsdeck_store::{catalog::Catalog, source::embedded::Embedded};
+use opsdeck_domain::incidents::write_outage::WriteOutage;
+use opsdeck_store::{
+    catalog::Catalog,
+    source::{Source as _, embedded::Embedded},
+};
+use opsdeck_testkit::fixtures::noon;
 use std::{fs, sync::Arc};
 
 const RUNBOOK: &str = r#"{
@@ -29,4 +34,16 @@ async fn deleted_database_stops_writes() {
     let health = app.get("/readyz").send().await;
     assert_eq!(health.status, StatusCode::SERVICE_UNAVAILABLE);
     assert!(health.text.contains("the database file was deleted"), "{}", health.text);
+}
+
+/// The id of a message derives from the UID of its incident.
+#[tokio::test]
+async fn replicas_agree_on_uid_in_memory() {
+    let mut uids = Vec::new();
+    for cluster in ["east", "east", "west"] {
+        let store = Embedded::in_memory(Arc::new(Catalog::new(0))).unwrap();
+        let [create, _] = WriteOutage::Unreachable.open(cluster, "opsdeck", std::iter::empty(), noon());
+        uids.push(store.write(create).await.unwrap()["metadata"]["uid"].take());
+    }
+    assert!(uids[0] == uids[1] && uids[1] != uids[2], "{uids:?}");
 }

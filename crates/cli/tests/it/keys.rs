@@ -1,13 +1,19 @@
 //! Creates and revokes API keys in the file of a server process.
 
 use opsdeck_api::approval::Voter;
+use opsdeck_cluster::files::{self, Access};
 use opsdeck_domain::{approvals::approver, principal::Principal};
 use opsdeck_testkit::{
     client::{self, TestResponse},
     process::ServerProcess,
 };
 use serde_json::{Value, json};
-use std::{fs, os::unix::fs::PermissionsExt as _, process::Command, thread};
+use std::{
+    fs,
+    os::unix::fs::{PermissionsExt as _, symlink},
+    process::Command,
+    thread,
+};
 use tempfile::TempDir;
 
 const KEYS: &str = "# The platform team.
@@ -32,7 +38,10 @@ impl Site {
         let file = directory.path().join("keys");
         fs::write(&file, keys).unwrap();
         fs::set_permissions(file, fs::Permissions::from_mode(mode)).unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_opsdeck"));
+        let mut command = Command::new("sh");
+        // The signal of a file that exceeds its limit would end the server.
+        let start = r#"echo $$ > pid; trap '' XFSZ; exec "$0" "$@""#;
+        command.args(["-c", start, env!("CARGO_BIN_EXE_opsdeck")]);
         command.args("serve --source=embedded --data-dir=data --api-keys-file=keys".split(' '));
         let server = ServerProcess::start(command.current_dir(&directory)).await;
         server.wait_until_ready().await;
@@ -60,6 +69,12 @@ impl Site {
 
     fn accepts(&self, key: &str) -> bool {
         self.send(key, "GET", "/whoami", "").status == 200
+    }
+
+    fn limit_file_size(&self, bytes: &str) {
+        let pid = fs::read_to_string(self.directory.path().join("pid")).unwrap();
+        let arguments = ["--pid", pid.trim(), &format!("--fsize={bytes}:")];
+        assert!(Command::new("prlimit").args(arguments).status().unwrap().success());
     }
 
     fn file(&self) -> String {
@@ -177,4 +192,65 @@ fn key_shares_seat_of_renamed_creator() {
     assert!(!approver::is_same_seat(&vote, "Rui (api-key: person:11)") && !approver::is_person(&vote));
     let forged = approver::of_vote("x (created-for: rui)", &Principal::key("ci")).unwrap();
     assert_eq!([Voter::of(&vote).name, Voter::of(&forged).name], ["ci"; 2]);
+}
+
+#[tokio::test]
+async fn failed_write_leaves_list_intact() {
+    let site = Site::start(KEYS, 0o640).await;
+    // The limit lies within the name of the new entry.
+    site.limit_file_size(&(KEYS.len() + 112).to_string());
+    let created = site.create("root", &json!({"name": "newcomer", "role": "viewer"}));
+    assert_eq!((created.status, site.file().as_str()), (503, KEYS));
+    assert_eq!(fs::read_dir(&site.directory).unwrap().count(), 3);
+
+    site.limit_file_size("unlimited");
+    assert_eq!((site.revoke("root", "shop"), site.accepts("shop")), (200, false));
+    let metadata = fs::metadata(site.directory.path().join("keys")).unwrap();
+    assert_eq!(metadata.permissions().mode() & 0o777, 0o640);
+}
+
+#[test]
+fn replaced_file_keeps_its_link() {
+    let directory = TempDir::new().unwrap();
+    let [target, link] = ["target", "link"].map(|name| directory.path().join(name));
+    fs::write(&target, "old").unwrap();
+    fs::set_permissions(&target, fs::Permissions::from_mode(0o644)).unwrap();
+    symlink("target", &link).unwrap();
+    for (access, text, mode) in [(Access::Unchanged, "first", 0o644), (Access::Private, "second", 0o600)] {
+        files::replace(&link, text.as_bytes(), access).unwrap();
+        assert!(link.is_symlink());
+        assert_eq!(fs::read_to_string(&target).unwrap(), text);
+        assert_eq!(fs::metadata(&target).unwrap().permissions().mode() & 0o777, mode);
+    }
+}
+
+#[tokio::test]
+async fn greedy_admin_leaves_keys_for_others() {
+    let keys = format!("{KEYS}- {{key: bank, role: admin, name: bank, namespaces: [bank]}}\n");
+    let site = Site::start(&keys, 0o600).await;
+    let body = |name: &str, role, namespaces: &[String]| json!({"name": name, "role": role, "namespaces": namespaces});
+    let namespaces: Vec<_> = (0..200).map(|number| format!("shop-{number:058}")).collect();
+    let helper = site.create("shop", &body("helper", "admin", &namespaces[..1]));
+    let mut names = (0..200).map(|number| format!("key-{number}"));
+    for count in [200, 20, 1] {
+        let mut statuses =
+            (names.by_ref()).map(|name| site.create("shop", &body(&name, "viewer", &namespaces[..count])).status);
+        assert_eq!(statuses.find(|status| *status != 201), Some(409));
+    }
+    assert_eq!(
+        site.create(key_of(&helper), &body("more-of-shop", "viewer", &namespaces[..1]))
+            .status,
+        409
+    );
+    let of_bank = body(
+        "continuous integration of the bank",
+        "operator",
+        &vec!["bank".to_owned(); 20],
+    );
+    assert_eq!(site.create("bank", &of_bank).status, 201);
+    assert!(
+        site.send("root", "GET", "/warnings", "")
+            .text
+            .contains("API keys is nearly full")
+    );
 }

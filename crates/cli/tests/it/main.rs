@@ -32,6 +32,7 @@ mod doctor_results;
 mod events;
 mod explanations;
 mod fault_injection;
+mod full_disk;
 mod generated_docs;
 mod incident_writes;
 mod instance_writes;

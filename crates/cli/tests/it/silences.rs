@@ -106,6 +106,13 @@ async fn invalid_silence_names_its_mistake() {
     let app = TestApp::with_objects(Vec::new()).await;
     for (member, value, expected) in [
         ("namespace", json!(" "), "needs a selector"),
+        ("workload", json!(""), "workload is empty"),
+        ("maxSeverity", json!(""), "maxSeverity is empty"),
+        (
+            "window",
+            json!({"days": ["Sunday"], "startHour": 2, "endHour": 4, "timeZone": "Asia/Tokyo"}),
+            "unknown field",
+        ),
         ("namespace", json!("dev-*"), "invalid namespace"),
         ("reason", json!(" "), "reason is required"),
         ("endsAt", json!("2020-01-01T00:00:00Z"), "in the past"),
@@ -258,4 +265,26 @@ async fn repeated_declaration_opens_one_incident() {
     )
     .await;
     assert_eq!(declare("severity", "low").await.status, 201);
+}
+
+#[tokio::test]
+async fn made_up_namespaces_leave_room_for_others() {
+    let keys = "- {key: root, role: admin}
+- {key: shop, role: operator, name: shop, namespaces: [shop-*]}
+- {key: bank, role: operator, name: bank, namespaces: [bank]}";
+    let app = TestApp::with_keys(Vec::new(), keys).await;
+    let create = async |key: &str, namespace: String, reason: &str| {
+        let body = json!({"namespace": namespace, "maxSeverity": "low", "reason": reason});
+        app.post("/silences", key, &body.to_string()).await.status
+    };
+    let warnings = async || app.get("/api/v1/warnings").key("root").expect_ok().await.text;
+    assert!(!warnings().await.contains("room for silences"));
+    let (reason, mut count) = ("\u{1d11e}".repeat(500), 0);
+    while create("shop", format!("shop-{count}"), &reason).await == 201 {
+        count += 1;
+        assert!(count < 200);
+    }
+    assert_eq!(create("bank", "bank".into(), &reason).await, 201);
+    assert_eq!(create("root", "blog".into(), &reason).await, 201);
+    assert!(warnings().await.contains(&format!("shop has created {count} of them")));
 }

@@ -4,6 +4,7 @@
 //! refresh token. With an issuer that accepts each refresh token once, that signs kubectl out.
 
 use super::{kubeconfig::UserEntry, transport};
+use crate::files::{self, Access};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use http::{
     Request, StatusCode, Uri,
@@ -172,7 +173,7 @@ fn read_settings(user: &UserEntry) -> Result<Settings, BoxError> {
     Ok(settings_of(&mut Kubeconfig::read_from(&user.file)?, user)?.clone())
 }
 
-/// Writes the file in place and under a lock file, as kubectl does.
+/// Writes under a lock file, as kubectl does.
 fn write_settings(user: &UserEntry, settings: &Settings) -> Result<(), BoxError> {
     let lock = user.file.with_added_extension("lock");
     fs::File::create_new(&lock)?;
@@ -185,7 +186,8 @@ fn write_locked(user: &UserEntry, settings: &Settings) -> Result<(), BoxError> {
     // `read_from` would make the relative paths absolute.
     let mut kubeconfig = Kubeconfig::from_yaml(&fs::read_to_string(&user.file)?)?;
     settings_of(&mut kubeconfig, user)?.clone_from(settings);
-    Ok(fs::write(&user.file, serde_saphyr::to_string(&kubeconfig)?)?)
+    let yaml = serde_saphyr::to_string(&kubeconfig)?;
+    Ok(files::replace(&user.file, yaml.as_bytes(), Access::Unchanged)?)
 }
 
 fn settings_of<'a>(kubeconfig: &'a mut Kubeconfig, user: &UserEntry) -> Result<&'a mut Settings, BoxError> {

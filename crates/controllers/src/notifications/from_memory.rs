@@ -1,4 +1,4 @@
-//! Pages while the cluster takes no writes.
+//! Pages while the cluster or the embedded store takes no writes.
 //!
 //! The usual controllers run on a copy of the incidents in memory, so rules, silences and storm
 //! limits hold. The copies are then stored with their deliveries, and the leader repeats none.
@@ -41,7 +41,7 @@ struct Copies<'a> {
 
 /// Returns when the outage has ended, and its incidents are stored.
 pub(super) async fn run(context: &Context, directory: &Arc<Directory>, reason: WriteOutage) -> Result<(), BoxError> {
-    tracing::error!(%reason, "cannot write to the cluster, so incidents are sent from memory");
+    tracing::error!(%reason, "cannot write, so incidents are sent from memory");
     let mut copies = Copies::new(context).await?;
     let (originals, since) = (copies.originals.clone(), context.now().checked_sub(MIN_OUTAGE)?);
     let namespace = originals.own_namespace();

@@ -21,6 +21,10 @@ use std::collections::{BTreeMap, BTreeSet};
 const MAX_PARALLEL_REQUESTS: usize = 8;
 const MIN_YIELD: SignedDuration = SignedDuration::from_secs(1);
 const MAX_YIELD: SignedDuration = SignedDuration::from_secs(30);
+/// A smaller correction of the clock delays no message noticeably.
+const MIN_CLOCK_STEP: SignedDuration = SignedDuration::from_secs(1);
+/// No summary is planned this far ahead, unless the clock has gone back since.
+const MAX_BATCH_WAIT: SignedDuration = SignedDuration::from_mins(2);
 
 /// By the id of the channel.
 pub(super) type Lanes = BTreeMap<String, Lane>;
@@ -46,6 +50,8 @@ pub(super) struct Lane {
     answered: u64,
     retries: BTreeMap<IncidentKey, Retry>,
     storm: StormLimit<IncidentKey>,
+    /// The time of the last call. All other times of the lane derive from such times.
+    seen_at: Timestamp,
 }
 
 /// The pending entries of one incident, oldest first. There is at least one.
@@ -129,6 +135,7 @@ impl Lane {
             answered: 0,
             retries: BTreeMap::new(),
             storm: StormLimit::default(),
+            seen_at: Timestamp::MIN,
         }
     }
 
@@ -137,6 +144,7 @@ impl Lane {
     pub(super) fn end_term(&mut self) {
         *self = Self {
             paused_until: self.paused_until,
+            seen_at: self.seen_at,
             pages: std::mem::take(&mut self.pages),
             storm: std::mem::take(&mut self.storm).without_due_summary(),
             ..Self::new(self.destination.clone())
@@ -177,6 +185,7 @@ impl Lane {
     /// Returns the content of the next request. The error has the time at which there is one,
     /// unless that depends on a new entry or on the end of a request.
     pub(super) fn take(&mut self, now: Timestamp) -> Result<Load, Option<Timestamp>> {
+        self.follow_clock(now);
         let route = &self.destination.route;
         let is_read = is_read_by_people(&route.kind);
         let is_serial = is_read || self.failing_since.is_some();
@@ -195,13 +204,23 @@ impl Lane {
         // While the channel fails, summaries and messages take turns, so that neither blocks.
         let has_turn = self.failed_rounds.is_multiple_of(2) || self.waiting.is_empty();
         let due = batch.map(Batch::due);
-        let load = match batch.filter(|batch| batch.due() <= now) {
+        let load = match batch.filter(|batch| batch.due() <= now || batch.due() > later(now, MAX_BATCH_WAIT)) {
             Some(batch) if has_turn => self.take_batch(batch),
             Some(batch) => self.take_waiting(now).unwrap_or_else(|_| self.take_batch(batch)),
             None => self.take_waiting(now).map_err(|at| at.into_iter().chain(due).min())?,
         };
         self.requests += 1;
         Ok(load)
+    }
+
+    /// Forgets the pauses and limits after the clock has gone back. They would last that much longer.
+    fn follow_clock(&mut self, now: Timestamp) {
+        let before = std::mem::replace(&mut self.seen_at, now);
+        if before.duration_since(now) >= MIN_CLOCK_STEP {
+            self.paused_until = None;
+            self.failing_since = self.failing_since.and(Some(now));
+            (self.retries, self.storm, self.pages) = Default::default();
+        }
     }
 
     fn take_batch(&mut self, batch: Batch) -> Load {
@@ -242,6 +261,7 @@ impl Lane {
 
     /// Ends a request. After a failure, returns the time of the next one.
     pub(super) fn finish(&mut self, load: &Load, verdict: &Verdict, now: Timestamp) -> Option<Timestamp> {
+        self.follow_clock(now);
         self.requests = self.requests.saturating_sub(1);
         let interval = self.destination.channel.as_ref().map(Channel::min_interval);
         let interval = SignedDuration::try_from(interval.unwrap_or_default()).unwrap_or_default();

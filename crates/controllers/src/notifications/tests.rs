@@ -211,22 +211,3 @@ async fn clock_going_back_holds_no_page() {
         harness.wait_until(2, "the page", || hook.accepted().len() == 2).await;
     }
 }
-
-#[tokio::test(start_paused = true)]
-async fn replicas_page_from_memory_with_one_id() {
-    let (mut harness, hook) = start().await;
-    harness.set_faults(|faults| (faults.is_down, faults.is_refusing) = (true, true));
-    harness.catalog.set_own_namespace("shop");
-    for count in [1, 2] {
-        lead(&mut harness).await;
-        harness
-            .wait_until(70, "the page", || hook.accepted().len() == count)
-            .await;
-    }
-    let ids: Vec<_> = hook
-        .accepted()
-        .iter()
-        .map(|it| it.json["id"].clone())
-        .collect();
-    assert!(ids[0].is_string() && ids[0] == ids[1], "{ids:?}");
-}

@@ -6,7 +6,7 @@ use opsdeck_api::phrase;
 use opsdeck_cluster::executor::ExecutorError;
 use opsdeck_domain::{
     fixes::{
-        FixRecord, FixState, Plan,
+        FixRecord, FixState, Plan, approval,
         incident::{Incident, objects},
         waiting,
     },
@@ -26,6 +26,10 @@ const FREEZE_UNKNOWN: &str = "The fix waits until Opsdeck can check for a freeze
 impl Worker<'_> {
     /// Moves a waiting fix on: withdraws it, records the decision, or starts it.
     pub(super) async fn wait(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
+        let is_revoked = |key: &str| self.store.is_revoked(key);
+        if let Some(record) = approval::without_revoked_keys(&plan.record, is_revoked, incident.now) {
+            return self.save(plan, record).await.map(drop);
+        }
         let (mut record, now) = (waiting::next(plan, incident), incident.now);
         let starts = record.state == FixState::Applying;
         let (check, interval) = match record.unsupported_since {

@@ -39,7 +39,7 @@ pub(super) async fn run(
             let result = timeout(ROUND_TIMEOUT, round(&mut candidate, &statuses)).await;
             let result = result.unwrap_or_else(|_| Err("the API server does not respond".into()));
             last_success = result.is_ok().then(Instant::now).or(last_success);
-            let refusal = source.issue_refusal().filter(|it| *it != WriteOutage::Forbidden);
+            let refusal = source.issue_refusal();
             (statuses.fallback).note(result.as_ref().err().and_then(outage).or(refusal));
             update(&authority, result, last_success.map(|time| time.elapsed()));
             sleep(ROUND_INTERVAL).await;

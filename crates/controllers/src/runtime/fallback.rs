@@ -1,13 +1,19 @@
-//! Tells whether the cluster takes writes, and holds what waits in memory while it does not.
+//! Tells whether the source takes writes, and holds what waits in memory while it does not.
+//!
+//! The page from memory, the warning, the doctor and the heartbeat all ask here, so they agree.
 
-use super::Context;
+use super::{Context, ticks};
 use opsdeck_api::access::Scope;
 use opsdeck_domain::{
     alerts::{Alert, AlertId},
     incidents::write_outage::WriteOutage,
 };
 use opsdeck_resources::Severity;
-use opsdeck_store::{catalog::Catalog, lock, source::embedded::Embedded};
+use opsdeck_store::{
+    catalog::Catalog,
+    lock,
+    source::{Source, embedded::Embedded},
+};
 use std::{
     collections::BTreeMap,
     mem,
@@ -33,7 +39,7 @@ pub struct Fallback {
     alerts: Mutex<BTreeMap<String, RefusedAlerts>>,
 }
 
-/// Takes the place of the cluster as the store of incidents.
+/// Takes the place of the source as the store of incidents.
 #[derive(Debug)]
 pub(crate) struct MemoryStore {
     pub catalog: Arc<Catalog>,
@@ -52,21 +58,37 @@ impl Fallback {
     /// Notes why the Lease, which is written every few seconds, or new Issues cannot be written.
     pub(crate) fn note(&self, reason: Option<WriteOutage>) {
         let mut failure = lock(&self.failure);
-        let since = failure.map_or_else(Instant::now, |(_, since)| since);
+        let earlier = failure.filter(|(reason, _)| *reason != WriteOutage::Forbidden);
+        let since = earlier.map_or_else(Instant::now, |(_, since)| since);
         *failure = reason.map(|reason| (reason, since));
     }
 
-    /// Returns the reason why the last write has failed.
-    pub fn failure(&self) -> Option<WriteOutage> {
+    /// Follows a source that needs no Lease. Otherwise the election does that.
+    pub(super) async fn follow(self: Arc<Self>, source: Arc<dyn Source>) {
+        let mut ticks = ticks();
+        loop {
+            self.note(source.issue_refusal());
+            ticks.tick().await;
+        }
+    }
+
+    /// Returns the reason why Opsdeck cannot store an incident at present.
+    pub fn problem(&self) -> Option<WriteOutage> {
         lock(&self.failure).map(|(reason, _)| reason)
     }
 
-    pub fn outage(&self) -> Option<WriteOutage> {
-        let (reason, since) = (*lock(&self.failure))?;
-        (since.elapsed() >= MIN_OUTAGE).then_some(reason)
+    /// Returns the problem, if it stops the writes of all namespaces.
+    pub(crate) fn failure(&self) -> Option<WriteOutage> {
+        self.problem().filter(|reason| *reason != WriteOutage::Forbidden)
     }
 
-    /// No controller writes to the cluster until the store is dropped.
+    /// Returns the failure, if it has lasted long enough for the pages from memory.
+    pub fn outage(&self) -> Option<WriteOutage> {
+        let (reason, since) = (*lock(&self.failure))?;
+        (reason != WriteOutage::Forbidden && since.elapsed() >= MIN_OUTAGE).then_some(reason)
+    }
+
+    /// No controller writes to the source until the store is dropped.
     pub(crate) fn set_store(&self, store: &Arc<MemoryStore>) {
         *lock(&self.store) = Arc::downgrade(store);
     }
@@ -75,7 +97,7 @@ impl Fallback {
         lock(&self.store).upgrade()
     }
 
-    /// Keeps alerts that the cluster has not taken. The namespace with the most loses its mildest.
+    /// Keeps alerts that the source has not taken. The namespace with the most loses its mildest.
     pub fn keep_alerts(&self, alerts: Vec<Alert>, scope: &Scope) {
         let mut all = lock(&self.alerts);
         for alert in alerts {

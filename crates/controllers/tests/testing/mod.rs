@@ -39,6 +39,8 @@ pub(crate) struct FaultySource {
 pub(crate) struct Faults {
     /// Every write fails.
     pub is_down: bool,
+    /// The source reports that it takes no new Issues.
+    pub is_refusing: bool,
     /// The watches have not listed their objects.
     pub is_loading: bool,
 }
@@ -52,7 +54,7 @@ impl Source for FaultySource {
     }
 
     fn issue_refusal(&self) -> Option<WriteOutage> {
-        lock(&self.faults).is_down.then_some(WriteOutage::Refused)
+        lock(&self.faults).is_refusing.then_some(WriteOutage::Refused)
     }
 
     fn sync_state(&self, _: Kind) -> SyncState {

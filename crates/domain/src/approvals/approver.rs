@@ -2,10 +2,11 @@
 //!
 //! A person has one seat under any name. An API key has the seat of its name, which it shares with
 //! a person of that name. A user of Slack is like a key that also shares the seat of one person.
+//! A key that an admin has created also has the seat of that admin.
 
 use super::evaluate::AUTO_APPROVER;
 use crate::principal::{Principal, person_id};
-use opsdeck_api::approval::{CREATED_KEY_MARKER, IDENTITY_MARKER, PERSON_PREFIX, Voter, voter};
+use opsdeck_api::approval::{CREATED_KEY_MARKER, IDENTITY_MARKER, PERSON_PREFIX, Voter};
 use regex::Regex;
 use std::{borrow::Cow, sync::LazyLock};
 
@@ -40,7 +41,25 @@ pub fn of_vote(typed_name: &str, caller: &Principal) -> Result<String, &'static 
     }
 }
 
-/// Returns an approver with the seat of this principal.
+/// Returns the approver of a caller's approval, which a created key gives in its creator's seat.
+pub fn of_approval(typed_name: &str, caller: &Principal) -> Result<String, &'static str> {
+    let Some(creator) = &caller.creator else {
+        return of_vote(typed_name, caller);
+    };
+    let linked = Principal {
+        linked_id: creator.id.clone(),
+        ..caller.clone()
+    };
+    Ok(in_seat_of(&creator.name, &of_vote(typed_name, &linked)?))
+}
+
+/// Returns an approver with the seat of a created API key, or None for another principal.
+pub fn of_created_key(principal: &Principal) -> Option<String> {
+    principal.creator.as_ref()?;
+    of_approval(&key_identity(&label(&principal.name)), principal).ok()
+}
+
+/// Returns an approver with the seat of this principal itself, without that of a creator.
 pub fn of_principal(principal: &Principal) -> String {
     let Some(person) = &principal.person else {
         let identity = key_identity(&principal.name);
@@ -77,6 +96,19 @@ pub fn is_same_seat(first: &str, second: &str) -> bool {
     has_same_owner || (has_key && names.iter().any(|name| others.contains(name)))
 }
 
+/// Returns whether an approver is a key that somebody else has named after this person.
+pub(super) fn is_named_after(key: &str, person: &str) -> bool {
+    let (of_key, of_person) = (Voter::of(key), Voter::of(person));
+    let is_of_other = of_key.creator.is_some_and(|it| plain(it) != plain(of_person.name));
+    is_person(person) && is_of_other && owner(key) != owner(person) && plain(of_key.name) == plain(of_person.name)
+}
+
+/// Returns the name of a voter for people. A created key cannot pass for a colleague.
+pub fn shown_name(approver: &str) -> String {
+    let Voter { name, creator, .. } = Voter::of(approver);
+    creator.map_or_else(|| name.to_owned(), |creator| format!("{name} (key of {creator})"))
+}
+
 /// Returns one approver for each seat, in the given order. A person replaces a key of their name.
 pub fn seats<'a>(approvers: &[&'a str]) -> Vec<&'a str> {
     let mut seats: Vec<&str> = Vec::new();
@@ -92,7 +124,10 @@ pub fn seats<'a>(approvers: &[&'a str]) -> Vec<&'a str> {
 
 /// Returns the names of voters, separated by commas.
 pub fn names<'a>(approvers: impl IntoIterator<Item = &'a str>) -> String {
-    let names: Vec<_> = approvers.into_iter().map(|approver| visible(voter(approver))).collect();
+    let names: Vec<_> = approvers
+        .into_iter()
+        .map(|approver| visible(&shown_name(approver)).into_owned())
+        .collect();
     names.join(", ")
 }
 

@@ -59,15 +59,17 @@ fn already_voted(approver: &str) -> String {
     }
 }
 
-/// Returns the vote that fills the seat of this approver. An approval that does not count leaves
-/// the seat to a person.
+/// Returns the vote that fills the seat of this approver. An approval leaves the seat to a person
+/// if it does not count, or if somebody else has named its key after that person.
 pub(crate) fn earlier_vote<'a>(
     request: &'a ApprovalRequest,
     evaluation: &Evaluation,
     approver: &str,
 ) -> Option<&'a ApprovalDecision> {
     let is_person = approver::is_person(approver);
-    let mut votes = votes(request).filter(|vote| !(is_person && evaluation.ignores(vote)));
+    let yields =
+        |vote: &ApprovalDecision| evaluation.ignores(vote) || approver::is_named_after(&vote.approver, approver);
+    let mut votes = votes(request).filter(|vote| !(is_person && yields(vote)));
     votes.find(|vote| approver::is_same_seat(&vote.approver, approver))
 }
 

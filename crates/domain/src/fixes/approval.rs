@@ -1,6 +1,6 @@
 //! The votes on a fix.
 
-use super::{Approval, FixRecord, FixState, Plan, StepKind, mirror};
+use super::{Approval, FixRecord, FixState, Plan, StepKind, mirror, waiting::withdraw_outdated};
 use crate::{
     approvals::{
         approver,
@@ -12,7 +12,9 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::fix::Suggester;
-use opsdeck_resources::{ApprovalRequest, Typed as _, approval_request::ApprovalDecision, vocabulary::VoteChoice};
+use opsdeck_resources::{
+    ApprovalRequest, ApprovalState, Typed as _, approval_request::ApprovalDecision, vocabulary::VoteChoice,
+};
 
 impl FixRecord {
     /// Evaluates the votes of people. None if the fix has no request.
@@ -86,11 +88,40 @@ pub fn vote(plan: &Plan, vote: &NewVote, by: &Principal, now: Timestamp) -> Resu
     }
     if let Some(approval) = &mut record.approval {
         approval.votes.push(vote.decision(now));
+        if let (VoteChoice::Approved, Some(fingerprint)) = (&vote.choice, &by.fingerprint) {
+            approval.keys.insert(vote.approver.clone(), fingerprint.clone());
+        }
     }
     let step = record.log(StepKind::Voted, "", now);
     (step.by, step.details) = (Some(by.clone()), details);
     step.details.extend(by.audit_detail());
     Ok(record)
+}
+
+/// Returns the record of a waiting fix without the approvals of revoked API keys, or None if it has
+/// no such approval. A decision is final, so a fix that has one is withdrawn and proposed again.
+pub fn without_revoked_keys(
+    record: &FixRecord,
+    is_revoked: impl Fn(&str) -> bool,
+    now: Timestamp,
+) -> Option<FixRecord> {
+    let keys = record.approval.as_ref()?.keys.iter();
+    let revoked: Vec<_> = keys
+        .filter(|(_, key)| is_revoked(key))
+        .map(|(approver, _)| approver)
+        .collect();
+    if revoked.is_empty() {
+        return None;
+    }
+    let mut record = record.clone();
+    let approval = record.approval.as_mut()?;
+    if approval.state == ApprovalState::Pending {
+        approval.votes.retain(|vote| !revoked.contains(&&vote.approver));
+        approval.keys.retain(|approver, _| !revoked.contains(&approver));
+    } else {
+        withdraw_outdated(&mut record, "An API key that has approved the fix was revoked.", now);
+    }
+    Some(record)
 }
 
 /// Returns the reason why this voter cannot approve, if it is that the proposal is theirs.
@@ -100,7 +131,8 @@ pub fn own_proposal_refusal(record: &FixRecord, approver: &str) -> Option<VoteEr
     if !approver::is_person(approver) && is_proposed_by_agent_of(record, approver) {
         return Some(VoteError::AgentCredentials);
     }
-    (has_policy && is_proposer(record, approver)).then_some(VoteError::OwnProposal)
+    let shares_seat = (record.proposal.seat.as_ref()).is_some_and(|seat| approver::is_same_seat(seat, approver));
+    (has_policy && (shares_seat || is_proposer(record, approver))).then_some(VoteError::OwnProposal)
 }
 
 /// Returns whether an agent has proposed the fix with the API key or the token of this voter.

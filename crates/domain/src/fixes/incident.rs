@@ -330,13 +330,15 @@ impl<'a> Incident<'a> {
         }
     }
 
-    pub(super) fn is_by_time_alone(&self, record: &FixRecord) -> bool {
+    /// Returns whether the fix can undo an innocent change: one that is suspected by its time
+    /// alone, or one of several edits.
+    pub(super) fn may_undo_innocent_change(&self, record: &FixRecord) -> bool {
         let found = self
             .observed
             .into_iter()
             .flat_map(|it| it.about(record.incident.clone()));
         let mut proposals = found.flat_map(|(_, proposals)| proposals);
-        proposals.any(|it| it.is_by_time_alone && from_rules(it).is_same(&record.proposal))
+        proposals.any(|it| (it.is_by_time_alone || it.undoes_several_edits) && from_rules(it).is_same(&record.proposal))
     }
 
     /// Returns a later proposal of a change that has passed its dry run. One that cannot run does

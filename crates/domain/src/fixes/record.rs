@@ -121,6 +121,9 @@ pub struct Approval {
     /// The terms allow an automatic approval, and the message of the fix tells what prevents it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_suspended: bool,
+    /// The fingerprints of the API keys that have approved, by their approver.
+    #[serde(default, skip_serializing_if = "StringMap::is_empty")]
+    pub keys: StringMap,
 }
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]

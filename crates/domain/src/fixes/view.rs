@@ -12,7 +12,7 @@ use crate::{
 use jiff::SignedDuration;
 use opsdeck_api::{
     Phrase, Phrases,
-    approval::{ApprovalDiff, voter},
+    approval::ApprovalDiff,
     fix::{Fix, FixApproval, FixOperation, GitOps},
     phrase,
 };
@@ -260,7 +260,8 @@ fn operations(execution: Option<&Execution>) -> Vec<FixOperation> {
 
 fn approval(plan: &Plan, caller: &Principal) -> Option<FixApproval> {
     let (record, approval) = (&plan.record, plan.record.approval.as_ref()?);
-    let (request, caller) = (mirror::request(plan)?, approver::of_principal(caller));
+    let request = mirror::request(plan)?;
+    let caller = approver::of_created_key(caller).unwrap_or_else(|| approver::of_principal(caller));
     let evaluation = record.evaluation()?;
     let is_pending = approval.state == ApprovalState::Pending && record.is_waiting();
     let approvals = evaluation.seats().into_iter();
@@ -280,7 +281,7 @@ fn approval(plan: &Plan, caller: &Principal) -> Option<FixApproval> {
         plan_hash: approval.hash.clone(),
         required_approvers: approval.terms.required,
         requires_sign_in: approval.terms.requires_sign_in,
-        approved_by: approvals.map(|approver| voter(approver).to_owned()).collect(),
+        approved_by: approvals.map(approver::shown_name).collect(),
         expires_at: evaluation.expires_at().filter(|_| is_pending).map(moment::format),
         vote_refusal: vote_refusal.map(str::to_owned),
     })

@@ -15,7 +15,7 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, fix::Suggester, phrase};
 use opsdeck_remediation::{PreparedFix, Refusal, Request};
-use opsdeck_resources::{ActionType, ApprovalState, RemediationPlan, Typed as _};
+use opsdeck_resources::{ActionType, ApprovalState, RemediationPlan, StringMap, Typed as _};
 use serde_json::json;
 
 /// A crashing container looks healthy for some seconds after each start.
@@ -100,6 +100,7 @@ pub fn prepared(
         decided_at: None,
         is_automatic: false,
         is_suspended: false,
+        keys: StringMap::new(),
     };
     let details = [("planHash".to_owned(), approval.hash.clone())].into();
     record.log(StepKind::Requested, fix.title, now).details = details;

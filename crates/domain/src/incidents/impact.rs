@@ -3,9 +3,10 @@
 
 use super::{
     ending::{self, Ending},
-    status,
+    status, triage,
 };
 use crate::{
+    correction,
     duration::later,
     origin,
     stored::{RecordKind, keys},
@@ -13,7 +14,10 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::{Issue, ResourceRef, Severity};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// Has no fixed share of its Issue, because it is written before the other records can grow.
 pub(crate) const RECORD: RecordKind<Impact> = RecordKind::new(keys::IMPACT, 1, 6_000);
@@ -88,6 +92,23 @@ impl Impact {
 pub(crate) fn is_old(issue: &Issue) -> bool {
     // Severities are ordered from critical to low.
     (Impact::of(issue).old).is_some_and(|old| old.severity <= issue.spec.severity)
+}
+
+/// Returns the end of a snooze. The snooze of a tenant does not hold back the outage of others.
+pub(crate) fn snoozed_until(issue: &Issue, now: Timestamp) -> Option<Timestamp> {
+    let until = triage::snoozed_until(issue, now)?;
+    (!Impact::of(issue).affects_other_tenants()).then_some(until)
+}
+
+/// Returns the incident as escalations and messages see it. While it affects other tenants, it has
+/// the severity that Opsdeck has found, and not a lower one that a person has given it.
+pub fn with_found_severity(mut issue: Arc<Issue>) -> Arc<Issue> {
+    let found = correction::found_severity(&issue);
+    // Severities are ordered from critical to low.
+    if found < issue.spec.severity && Impact::of(&issue).affects_other_tenants() {
+        Arc::make_mut(&mut issue).spec.severity = found;
+    }
+    issue
 }
 
 /// Returns until when the alert of a closed incident stays open, so that a relapse pages nobody.

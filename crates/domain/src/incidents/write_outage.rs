@@ -1,5 +1,5 @@
-//! The incident about a cluster in which Opsdeck cannot write, and the copies of Issues with which
-//! it works meanwhile.
+//! The incident about a store to which Opsdeck cannot write, and the copies of Issues with which it
+//! works meanwhile.
 
 use super::{
     ending::Ending,
@@ -18,6 +18,15 @@ use opsdeck_resources::{Address, Change, Issue, IssueSpec, Kind, Typed as _, Ver
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
+const FORBIDDEN: &str = "Opsdeck may not create Issues in its own namespace, so problems can go unreported. Check its \
+                         permissions and the quotas of that namespace.";
+const DISK_FULL: &str = "The disk of Opsdeck's database is full. It runs no fix, and stores incidents later. Make room \
+                         in `--data-dir` without restarting the server, and set `--keep-incidents`.";
+const DATABASE_FAILS: &str = "Opsdeck's database refuses writes. It runs no fix, and stores incidents later. Check the \
+                              disk of `--data-dir`. The log of the server has the reason.";
+const DATABASE_LOST: &str = "Opsdeck's database file was deleted or replaced. It runs no fix, and stores no incident. \
+                             Restore the file, and restart the server.";
+
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum WriteOutage {
     #[error("etcd is full")]
@@ -28,9 +37,15 @@ pub enum WriteOutage {
     Status(u16),
     #[error("new Issues are refused")]
     Refused,
-    /// Only stops the heartbeat: an admin can mean this limit, and other namespaces may work.
+    /// Pages nobody: an admin can mean this limit, and other namespaces may work.
     #[error("a permission or quota for Issues is missing")]
     Forbidden,
+    #[error("the disk of its database is full")]
+    DiskFull,
+    #[error("its database refuses writes")]
+    DatabaseFails,
+    #[error("the database file was deleted or replaced")]
+    DatabaseLost,
 }
 
 impl WriteOutage {
@@ -47,7 +62,13 @@ impl WriteOutage {
         let advice = match self {
             Self::EtcdFull => "Compact and defragment etcd, and then run `etcdctl alarm disarm`.",
             Self::Refused => "Check the admission webhooks and policies for Issues. Opsdeck's log has the response.",
-            _ => "Opsdeck may miss new problems. Check the control plane, and the network of Opsdeck's pods.",
+            Self::Unreachable | Self::Status(_) => {
+                "Opsdeck may miss new problems. Check the control plane, and the network of Opsdeck's pods."
+            }
+            Self::Forbidden => return FORBIDDEN.into(),
+            Self::DiskFull => return DISK_FULL.into(),
+            Self::DatabaseFails => return DATABASE_FAILS.into(),
+            Self::DatabaseLost => return DATABASE_LOST.into(),
         };
         format!("Opsdeck cannot write to the cluster: {self}. It runs no fix, and stores incidents later. {advice}")
     }
@@ -85,7 +106,7 @@ impl WriteOutage {
 
 /// Returns the status that ends the incident of an outage.
 pub fn end(issue: &Issue, now: Timestamp) -> Verb {
-    resolved(issue, Ending::Recovered, "Opsdeck can write to the cluster again", now).verb
+    resolved(issue, Ending::Recovered, "Opsdeck can write again", now).verb
 }
 
 /// Returns the open Issues, and the newest one of each problem, from which the next gets its name.

@@ -55,10 +55,11 @@ impl PageLimit {
         let mut is_open = stored.followers.contains(channel);
         for entry in record.deliveries.iter_mut().filter(is_new) {
             let is_trigger = opens_alert(entry.event, &entry.incident_state);
+            let repeats_notice = entry.is_notice && !entry.is_start() && stored.notices.contains_key(channel);
             if entry.is_start() && impact::is_old(issue) {
                 let due = due(&mut self.installation_due, WINDOW, now);
                 (entry.batch, entry.held_until) = (Some(Batch::Installation(due)), None);
-            } else if pages(route) && is_trigger && !is_open {
+            } else if pages(route) && is_trigger && !is_open && !repeats_notice {
                 entry.batch = self.admit(entry, issue, now);
             }
             match entry.batch {

@@ -27,6 +27,8 @@ pub const FLAG_CHANNEL: &str = "slack";
 /// A new channel gets no events that are older than this when a leader first sees the channel.
 /// Covers a change of leader and a rolling update.
 const MAX_CATCH_UP: SignedDuration = SignedDuration::from_mins(10);
+/// The clocks of two replicas differ by less.
+const MAX_CLOCK_SKEW: SignedDuration = SignedDuration::from_secs(5);
 /// The record of an incident names each of its channels.
 const MAX_NAME_BYTES: usize = 253;
 const MAX_CHANNELS_PER_NAMESPACE: usize = 50;
@@ -155,7 +157,11 @@ impl Installation {
             };
             let earliest = acting_since.max(now - MAX_CATCH_UP);
             let id = channel.id();
-            let since = state.since.get(&id).copied();
+            let since = match state.since.get(&id) {
+                // The clock has gone back, and the channel would count as off until it has caught up.
+                Some(since) if since.duration_since(now) > MAX_CLOCK_SKEW => Some(whole_second(now - MAX_CLOCK_SKEW)),
+                since => since.copied(),
+            };
             (id, since.unwrap_or(whole_second(turned_on.max(earliest).min(now))))
         };
         let limited = channels.iter().zip(self.exceeded_limits(channels));

@@ -1,6 +1,6 @@
 //! Derives the events of an incident from its present state and the state that was seen last.
 
-use super::{paging, record::MERGED, timing::MAX_AGE, unsent::Reason};
+use super::{record::MERGED, timing::MAX_AGE, unsent::Reason};
 use crate::{
     approvals::evaluate::Outcome,
     fixes::{FixRecord, FixState, signature},
@@ -128,7 +128,7 @@ struct Comparison<'a> {
 /// Brings `seen` up to date, and returns the new events.
 pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: bool, now: Timestamp) -> News {
     let issue = incident.issue;
-    let snoozed_until = paging::snoozed_until(issue, now).filter(|_| is_open(issue));
+    let snoozed_until = impact::snoozed_until(issue, now).filter(|_| is_open(issue));
     let (effect, was_silenced) = (incident.silences.on_issue(issue, now), seen.is_silenced);
     let stays_quiet = was_silenced && (outage(issue).ended_at.is_some() || snoozed_until.is_some());
     seen.is_silenced = effect.silenced.is_some() || stays_quiet;

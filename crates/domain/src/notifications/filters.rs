@@ -4,7 +4,7 @@
 
 use super::{
     events::{self, Event, Incident},
-    merging, paging,
+    merging,
     record::{DeliveryRecord, Entry},
     routing::{self, is_pager},
     timing::MAX_AGE,
@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     imported::imported_at,
-    incidents::{status::is_open, triage},
+    incidents::{impact, status::is_open, triage},
     object::{is_managed, whole_second},
     reminder::reminders,
     route::Route,
@@ -176,7 +176,7 @@ fn too_old(message: &Candidate<'_>) -> Option<Reason> {
 
 fn snoozed(message: &Candidate<'_>) -> Option<Reason> {
     let (issue, kind) = (message.incident.issue, message.entry.event);
-    paging::snoozed_until(issue, message.now)?;
+    impact::snoozed_until(issue, message.now)?;
     let passes = match message.event {
         _ if message.entry.is_edit() => true,
         Some(_) => message.calms_pager() || (message.is_follower() && kind == EventKind::Resolved),

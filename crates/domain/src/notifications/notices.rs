@@ -63,15 +63,27 @@ pub(super) fn advance(
                     effect.silenced.is_none() && selects_start(route, &own)
                 };
                 if !knows && selected(&spread, route).iter().any(is_heard) {
-                    let alert = Alert::Affected(message_id(&format!("{}/{}/{}", spread.root, route.id, route.since)));
-                    record.notices.insert(route.id.clone(), alert.clone());
-                    add(record, EventKind::Opened, alert, issue, route, now);
+                    tell(record, EventKind::Opened, &spread, issue, route, now);
                 }
             }
             _ => {}
         }
     }
     next_times.into_iter().min()
+}
+
+/// Adds a notice that opens the alert of a channel, or repeats it.
+pub(super) fn tell(
+    record: &mut DeliveryRecord,
+    kind: EventKind,
+    spread: &Spread,
+    issue: &Issue,
+    route: &Route,
+    now: Timestamp,
+) {
+    let new = || Alert::Affected(message_id(&format!("{}/{}/{}", spread.root, route.id, route.since)));
+    let alert = record.notices.entry(route.id.clone()).or_insert_with(new).clone();
+    add(record, kind, alert, issue, route, now);
 }
 
 pub(super) fn end(record: &mut DeliveryRecord, issue: &Issue, route: &Route, now: Timestamp) {
@@ -93,7 +105,11 @@ fn add(record: &mut DeliveryRecord, kind: EventKind, alert: Alert, issue: &Issue
 
 pub(super) fn facts(entry: &Entry, issue: &Issue, route: &Route) -> IncidentFacts {
     let spread = Impact::of(issue).spread.unwrap_or_default();
-    let objects = selected(&spread, route);
+    let mut objects = selected(&spread, route);
+    // A level of an escalation names its channels, whatever their rules are.
+    if objects.is_empty() {
+        objects = affected(&spread, route.namespace.as_deref());
+    }
     let names = objects.iter().map(|it| format!("{}/{}", it.namespace, it.name));
     let names = Vec::from_iter(names.map(|name| name.trim_end_matches('/').to_owned()));
     IncidentFacts {
@@ -114,15 +130,21 @@ pub(super) fn facts(entry: &Entry, issue: &Issue, route: &Route) -> IncidentFact
     }
 }
 
-/// Returns the affected objects whose own incidents the channel would get.
-fn selected(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
+/// Returns the affected objects of one namespace, or of all.
+pub(super) fn affected(spread: &Spread, only: Option<&str>) -> Vec<ResourceRef> {
     let mut objects = Vec::new();
     for (namespace, names) in &spread.namespaces {
-        if route.namespace.as_ref().is_none_or(|own| own == namespace) {
+        if only.is_none_or(|own| own == namespace) {
             objects.extend(names.iter().map(|(kind, name)| resource(kind, namespace, name)));
             objects.extend(names.is_empty().then(|| resource("", namespace, "")));
         }
     }
+    objects
+}
+
+/// Returns the affected objects whose own incidents the channel would get.
+fn selected(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
+    let mut objects = affected(spread, route.namespace.as_deref());
     if !route.owners.is_empty() {
         objects = spread.owners.values().cloned().collect();
         objects.retain(|object| route.scope().contains(&object.namespace));
@@ -131,7 +153,7 @@ fn selected(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
     objects
 }
 
-fn as_incident(spread: &Spread, object: &ResourceRef) -> Issue {
+pub(super) fn as_incident(spread: &Spread, object: &ResourceRef) -> Issue {
     let spec = IssueSpec {
         severity: spread.severity.clone(),
         resource: object.clone(),
@@ -146,6 +168,6 @@ fn owner(spread: &Spread, object: &ResourceRef) -> Option<String> {
     Some(spread.owners.iter().find(|(_, first)| *first == object)?.0.clone())
 }
 
-fn selects_start(route: &Route, issue: &Issue) -> bool {
+pub(super) fn selects_start(route: &Route, issue: &Issue) -> bool {
     has_rule(route, issue, &states_of(EventKind::Opened, &IssueState::Detected))
 }

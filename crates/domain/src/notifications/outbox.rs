@@ -112,7 +112,7 @@ pub fn advance(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[R
     record.trim(issue);
     let next_change = |entry: &Entry| match entry.state {
         DeliveryState::Pending => entry.held_until.or(Some(later(entry.at, MAX_AGE))),
-        _ if entry.is_deferred() => entry.retry_at.max(paging::snoozed_until(issue, now)),
+        _ if entry.is_deferred() => entry.retry_at.max(impact::snoozed_until(issue, now)),
         _ => None,
     };
     let timers = [next_event, next_end, next_notice, next_check].into_iter().flatten();
@@ -326,7 +326,7 @@ fn add(
 fn resume_deferred(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[&Route], now: Timestamp) {
     let issue = incident.issue;
     let is_silenced = incident.silences.until(issue, now).is_some();
-    let is_snoozed = paging::snoozed_until(issue, now).is_some();
+    let is_snoozed = impact::snoozed_until(issue, now).is_some();
     let mut resumed = Vec::new();
     record.deliveries.retain_mut(|entry| {
         if !entry.is_deferred() {

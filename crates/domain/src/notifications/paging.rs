@@ -2,10 +2,7 @@
 
 use super::{record::DeliveryRecord, routing::pages};
 use crate::{
-    incidents::{
-        impact::{self, Impact, Merge},
-        triage,
-    },
+    incidents::impact::{self, Impact, Merge},
     route::Route,
 };
 use jiff::{SignedDuration, Timestamp};
@@ -22,11 +19,6 @@ pub(super) fn end_held_until(route: &Route, issue: &Issue, now: Timestamp) -> Op
     let misses_root = |merge: Merge| (is_of_team && merge.is_foreign) || !route.owners.is_empty();
     let is_held = pages(route) || Impact::of(issue).merge.is_some_and(misses_root);
     is_held.then(|| impact::alert_ends_at(issue))?.filter(|at| now < *at)
-}
-
-/// Returns the end of a snooze. The snooze of a tenant does not hold back the outage of others.
-pub(super) fn snoozed_until(issue: &Issue, now: Timestamp) -> Option<Timestamp> {
-    triage::snoozed_until(issue, now).filter(|_| !affects_other_tenants(issue))
 }
 
 /// Returns whether the notices of an incident are still true, whatever its Issue says.

@@ -47,9 +47,20 @@ pub struct DeliveryRecord {
     /// The channels that were told only that their workloads are affected.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub notices: BTreeMap<String, Alert>,
+    /// The escalations of the affected teams, by a hash of their namespace.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub notice_levels: BTreeMap<String, NoticeLevel>,
     /// The channels that were not paged, because they have the alert of a merged incident.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub covered: BTreeSet<String>,
+}
+
+/// The level that the EscalationPolicy of an affected team has reached.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct NoticeLevel {
+    /// From 0.
+    pub level: usize,
+    pub since: Timestamp,
 }
 
 /// An alert that several incidents can share. It ends with the last of them.

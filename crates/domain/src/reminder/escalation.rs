@@ -144,7 +144,7 @@ pub(crate) fn advance(
     inputs: &Inputs<'_>,
 ) -> Outcome {
     let now = inputs.now;
-    let snoozed_until = triage::snoozed_until(issue, now).max(inputs.silenced_until);
+    let snoozed_until = impact::snoozed_until(issue, now).max(inputs.silenced_until);
     let stop = match policy {
         None => EscalationState::Ended,
         Some(_) if !is_open(issue) || drilled::is_drill(issue, now) || impact::is_old(issue) => EscalationState::Ended,
@@ -266,12 +266,12 @@ fn level_of_operator(issue: &Issue, policy: &EscalationPolicy) -> Option<usize> 
     level.filter(|_| issue.annotation(POLICY) == Some(policy.name()))
 }
 
-fn timeout(level: &EscalationLevel) -> SignedDuration {
+pub(crate) fn timeout(level: &EscalationLevel) -> SignedDuration {
     SignedDuration::from_mins(level.timeout_minutes.into()).max(MIN_TIMEOUT)
 }
 
 /// Returns the names of the channels of a level.
-fn channels(level: &EscalationLevel) -> Vec<String> {
+pub(crate) fn channels(level: &EscalationLevel) -> Vec<String> {
     let targets = level.targets.iter().filter(|target| target.kind == TargetType::Channel);
     let mut names = level.notify_channels.clone();
     names.extend(targets.map(|target| target.name.clone()));

@@ -14,6 +14,7 @@ const MAX_LABELS: usize = 8;
 
 /// Returns the silence that a person asks for. A repeated request gets the same id.
 pub fn requested(body: &SilenceBody, author: &str, now: Timestamp) -> Result<Silence, Invalid> {
+    refuse_blanks(body)?;
     let mut silence = checked(body, author, now)?;
     let may_last = silence.ends_at.is_some() || silence.max_severity.is_some() || silence.window.is_some();
     let message = "the silence needs an end: set endsAt, or a duration such as 2h";
@@ -67,6 +68,21 @@ pub fn selectors(body: &SilenceBody) -> Result<Silence, Invalid> {
     let missing = "the silence needs a selector: set namespace, workload, node, labels or cause";
     require(!silence.selectors().is_empty(), "namespace", missing)?;
     Ok(silence)
+}
+
+/// An unset variable in a script must not widen a silence.
+fn refuse_blanks(body: &SilenceBody) -> Result<(), Invalid> {
+    for (field, text) in [
+        ("namespace", &body.namespace),
+        ("workload", &body.workload),
+        ("node", &body.node),
+        ("cause", &body.cause),
+        ("maxSeverity", &body.max_severity),
+    ] {
+        let message = format!("{field} is empty: give it a value, or leave it out");
+        require(text.is_none() || filled(text).is_some(), field, &message)?;
+    }
+    Ok(())
 }
 
 fn checked(body: &SilenceBody, author: &str, now: Timestamp) -> Result<Silence, Invalid> {

@@ -7,6 +7,7 @@ use opsdeck_api::Silence;
 use opsdeck_resources::{AuditEventSpec, StringMap, Verb, audit_event::AuditedResource};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 pub const CREATED_EVENT: &str = "silence_created";
 pub const ENDED_EVENT: &str = "silence_ended";
@@ -17,6 +18,10 @@ const MAX_PER_NAMESPACE: usize = 50;
 const MAX_NAMESPACE_BYTES: usize = 24 * 1024;
 /// The document shares the 1 MiB of a Secret. Silences without a namespace have their own room.
 const MAX_BYTES: usize = 320 * 1024;
+/// Further room for the namespaces with few silences, so that no team can use up that of others.
+const RESERVED_BYTES: usize = 192 * 1024;
+const FEW_SILENCES_BYTES: usize = 4 * 1024;
+const CROWDED_BYTES: usize = MAX_BYTES / 5 * 4;
 const MAX_PENDING_EVENTS: usize = 16;
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
@@ -34,6 +39,8 @@ pub enum Refusal {
     Newer,
     #[error("there are too many silences: end some, or replace them with a wider one")]
     Full,
+    #[error("the silences of all namespaces have used up their room: ask an admin to end some")]
+    Crowded,
     #[error("the silence has ended already")]
     Ended,
 }
@@ -44,17 +51,24 @@ impl StoredSilences {
     }
 
     /// Adds a silence or replaces the one with its id, and drops those that have ended.
-    pub fn add(&mut self, new: &Silence, now: Timestamp) -> Result<(), Refusal> {
+    ///
+    /// `exists` tells whether its namespace exists. It is None if Opsdeck cannot know that.
+    pub fn add(&mut self, new: &Silence, exists: Option<bool>, now: Timestamp) -> Result<(), Refusal> {
         let mut all = self.silences.clone();
         all.retain(|it| it.id != new.id);
         all.push(new.clone());
         all.retain(|it| now < ends_at(it));
         let own = Vec::from_iter(all.iter().filter(|it| it.namespace == new.namespace));
-        if own.len() > MAX_PER_NAMESPACE
-            || json!(own).to_string().len() > MAX_NAMESPACE_BYTES
-            || (new.namespace.is_some() && json!(all).to_string().len() > MAX_BYTES)
-        {
+        let own_bytes = bytes(own.iter().copied());
+        if own.len() > MAX_PER_NAMESPACE || own_bytes > MAX_NAMESPACE_BYTES {
             return Err(Refusal::Full);
+        }
+        // A role for a pattern such as `shop-*` covers any number of made-up namespaces.
+        let is_modest = || bytes(all.iter().filter(|it| it.author == new.author)) <= MAX_NAMESPACE_BYTES;
+        let has_reserve = own_bytes <= FEW_SILENCES_BYTES && exists.unwrap_or_else(is_modest);
+        let room = MAX_BYTES + if has_reserve { RESERVED_BYTES } else { 0 };
+        if new.namespace.is_some() && bytes(&all) > room {
+            return Err(Refusal::Crowded);
         }
         (self.version, self.silences) = (VERSION, all);
         Ok(())
@@ -96,4 +110,21 @@ impl StoredSilences {
             self.pending_events.truncate(MAX_PENDING_EVENTS);
         }
     }
+}
+
+/// Returns the author of the most silences and their number, if the shared room is nearly used up.
+pub fn crowding_author(all: &[Silence], now: Timestamp) -> Option<(&str, usize)> {
+    let stored = || all.iter().filter(|it| !it.configured && now < ends_at(it));
+    if bytes(stored()) <= CROWDED_BYTES {
+        return None;
+    }
+    let mut counts = BTreeMap::new();
+    for silence in stored() {
+        *counts.entry(silence.author.as_str()).or_default() += 1;
+    }
+    counts.into_iter().max_by_key(|(_, count)| *count)
+}
+
+fn bytes<'a>(silences: impl IntoIterator<Item = &'a Silence>) -> usize {
+    silences.into_iter().map(|it| json!(it).to_string().len()).sum()
 }

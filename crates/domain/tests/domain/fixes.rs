@@ -56,6 +56,7 @@ fn record(origin: Origin) -> FixRecord {
         runbook: None,
         suggested_by: None,
         steps_of: None,
+        seat: None,
         run: None,
         phrases: Default::default(),
     };

@@ -1,5 +1,6 @@
 //! The embedded store: objects in a SQLite database.
 
+mod file;
 mod schema;
 mod semantics;
 mod store;
@@ -14,15 +15,16 @@ use crate::{
     lock,
     source::{Batch, CatalogUpdate, CommitFuture, Committed, Source, WriteError},
 };
+use file::DatabaseFile;
 use jiff::Timestamp;
 use opsdeck_cluster::Clock;
+use opsdeck_domain::incidents::write_outage::WriteOutage;
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{AuditEvent, Change, Kind, Object, Typed as _, manifest};
 use serde_json::Value;
 use std::{
-    fs, io, mem,
-    os::unix::fs::MetadataExt as _,
-    path::{Path, PathBuf},
+    iter, mem,
+    path::Path,
     sync::{Arc, Mutex, mpsc},
     thread,
     time::Duration,
@@ -61,13 +63,6 @@ pub struct Embedded {
 /// A batch that waits for the store, and the channel for its result.
 type WaitingBatch = (Batch, mpsc::Sender<Result<Value, WriteError>>);
 
-/// The file that SQLite has opened. SQLite writes to it even after it was deleted.
-struct DatabaseFile {
-    path: PathBuf,
-    /// Device and inode.
-    id: (u64, u64),
-}
-
 /// The store and the catalog that mirrors it.
 struct SyncedStore {
     store: Store,
@@ -98,6 +93,7 @@ impl Embedded {
                     tracing::error!(path = %file.path.display(), "{DATABASE_LOST}");
                 }
                 was_lost = is_lost;
+                file.probe_if_due(|| lock(&synced).store.probe());
                 lock(&synced).poll();
                 drop(synced);
                 thread::sleep(POLL_INTERVAL);
@@ -171,10 +167,17 @@ impl Embedded {
     ) -> Result<T, WriteError> {
         let (synced, file) = (self.synced.clone(), self.file.clone());
         let task = spawn_blocking(move || {
-            if file.is_some_and(|file| file.is_lost()) {
+            let Some(file) = file else { return work(&synced) };
+            if file.is_lost() {
                 return Err(WriteError::DatabaseLost(DATABASE_LOST));
             }
-            work(&synced)
+            let result = work(&synced);
+            if let Err(WriteError::Unavailable(error)) = &result
+                && let Some(error) = error.downcast_ref()
+            {
+                file.note(error);
+            }
+            result
         });
         task.await.map_err(|error| WriteError::Unavailable(error.into()))?
     }
@@ -195,30 +198,9 @@ impl Source for Embedded {
         })
     }
 
-    fn failure(&self) -> Option<&'static str> {
-        let file = self.file.as_ref()?;
-        file.is_lost().then_some(DATABASE_LOST)
+    fn issue_refusal(&self) -> Option<WriteOutage> {
+        self.file.as_ref()?.outage()
     }
-}
-
-// === impl DatabaseFile ===
-
-impl DatabaseFile {
-    fn find(path: &Path) -> io::Result<Self> {
-        let id = file_id(path)?;
-        let path = path.to_owned();
-        Ok(Self { path, id })
-    }
-
-    /// Returns whether the file was deleted, moved or replaced.
-    fn is_lost(&self) -> bool {
-        !file_id(&self.path).is_ok_and(|id| id == self.id)
-    }
-}
-
-fn file_id(path: &Path) -> io::Result<(u64, u64)> {
-    let metadata = fs::metadata(path)?;
-    Ok((metadata.dev(), metadata.ino()))
 }
 
 // === impl SyncedStore ===
@@ -254,8 +236,13 @@ impl SyncedStore {
                 results
             }
             Err(error) => {
-                let failure = |_| Err(WriteError::Unavailable(error.to_string().into()));
-                senders.iter().map(failure).collect()
+                // The first write gets the error with its type, which tells the kind of outage.
+                let text = error.to_string();
+                let others = (1..senders.len()).map(|_| WriteError::Unavailable(text.as_str().into()));
+                iter::once(WriteError::Unavailable(error.into()))
+                    .chain(others)
+                    .map(Err)
+                    .collect()
             }
         };
         for (sender, result) in senders.into_iter().zip(results) {

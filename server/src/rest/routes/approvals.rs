@@ -120,14 +120,12 @@ async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoi
     }
     let key = request.own_key();
     let typed_name = body.approver.as_deref().or(key.as_ref().and_then(Key::name));
-    // A rejection fills no quorum, so each key has its own.
-    let approving_key = key.as_ref().filter(|_| choice == VoteChoice::Approved);
-    let mut voter = request.caller.principal.clone();
-    voter.linked_id = voter.linked_id.or(approving_key.and_then(|key| key.creator_id.clone()));
-    let mut approver = approver::of_vote(typed_name.unwrap_or_default(), &voter);
-    if let Some(creator) = approving_key.and_then(|key| key.created_by.last()) {
-        approver = approver.map(|it| approver::in_seat_of(creator, &it));
-    }
+    let (typed_name, voter) = (typed_name.unwrap_or_default(), &request.caller.principal);
+    let approver = match choice {
+        VoteChoice::Approved => approver::of_approval(typed_name, voter),
+        // A rejection fills no quorum, so each key has its own.
+        _ => approver::of_vote(typed_name, voter),
+    };
     let mut vote = NewVote {
         choice,
         reason: reason(body.reason.as_deref())?,

@@ -16,6 +16,7 @@ use axum::{
 use http::{StatusCode, header};
 use jiff::Timestamp;
 use opsdeck_controllers::{Name, instances};
+use opsdeck_domain::incidents::write_outage::WriteOutage;
 use opsdeck_resources::{Kind, moment};
 use opsdeck_store::source::SyncState;
 use serde::Serialize;
@@ -96,8 +97,9 @@ async fn ready(State(app): State<AppState>) -> Response {
         unready("not ready: the server is stopping")
     } else if !app.source.has_synced() {
         unready("not ready: the cluster has not been read yet")
-    } else if let Some(failure) = app.source.failure() {
-        unready(&format!("not ready: {failure}"))
+    } else if app.source.issue_refusal() == Some(WriteOutage::DatabaseLost) {
+        // Other outages end without a restart, and alerts must arrive meanwhile.
+        unready("not ready: the database file was deleted or replaced, restore it and restart the server")
     } else if app.access.is_locked_out() {
         // Nobody could read the warning on the overview, and a rollout must keep the working pods.
         unready("not ready: the list of API keys is invalid, see the log")

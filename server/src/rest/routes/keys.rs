@@ -158,9 +158,9 @@ fn expiry(body: &KeyBody, now: Timestamp) -> Result<Option<Timestamp>, Error> {
 
 async fn store(request: ApiRequest, access: KeyAccess, new: GeneratedKey) -> Result<(), Error> {
     let (app, scope) = (&request.app, request.caller.grants.scope(Role::Admin));
-    let (name, text) = (access.name.clone(), new.key.clone());
+    let (described, text) = (access.clone(), new.key.clone());
     let added = (app.key_store).change(&app.access.keys, move |stored| {
-        Ok(key_changes::add(stored, &new, &name, &scope)?)
+        Ok(key_changes::add(stored, &new, &described, &scope)?)
     });
     added.await.map_err(not_changed)?;
     // Nobody gets a key that has no audit event.

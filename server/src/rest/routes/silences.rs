@@ -8,9 +8,11 @@ use axum::{
 };
 use http::StatusCode;
 use opsdeck_api::{
-    List, Single,
+    List, Role, Single,
+    access::Scope,
     silence::{Silence, SilenceBody, SilenceMatches, parse_labels},
 };
+use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::silences::{
     self, Facts,
     request::{requested, selectors},
@@ -81,11 +83,23 @@ pub(crate) async fn create_silence(request: ApiRequest, Json(mut body): Json<Sil
     request.require_role_in(namespace(&selected))?;
     (request.app.credentials(namespace(&selected))).mask_repeats(&mut body.reason);
     let silence = requested(&body, &request.caller.principal.name, request.now).map_err(invalid)?;
+    let exists = namespace_exists(&request, namespace(&silence));
     let response = store(&request, &silence, CREATED_EVENT, |stored| {
-        stored.add(&silence, request.now)
+        stored.add(&silence, exists, request.now)
     })
     .await?;
     Ok((StatusCode::CREATED, response).into_response())
+}
+
+/// Returns None without a list of the namespaces. A role for the whole cluster is believed.
+fn namespace_exists(request: &ApiRequest, name: &str) -> Option<bool> {
+    if request.caller.grants.scope(Role::Operator) == Scope::Cluster {
+        return Some(true);
+    }
+    let observed = request.app.observed()?;
+    let namespaces = &observed.cluster.namespaces;
+    let found = namespaces.find(&ResourceRef::new("Namespace", "", name));
+    namespaces.is_known().then_some(found.is_some())
 }
 
 /// End a silence

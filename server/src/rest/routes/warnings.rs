@@ -9,7 +9,7 @@ use opsdeck_api::{
 };
 use opsdeck_controllers::retention::usage;
 use opsdeck_domain::{
-    drills, fixes, incidents::status::is_open, object, records, retention::usage::is_high, slo, tenancy,
+    drills, fixes, incidents::status::is_open, object, records, retention::usage::is_high, silences, slo, tenancy,
 };
 use opsdeck_resources::{ApprovalPolicy, ChaosExperiment, Issue, ServiceLevelObjective, Typed as _};
 use std::env;
@@ -35,11 +35,12 @@ pub(crate) async fn list_warnings(request: ApiRequest) -> Result<Response, Error
 pub(super) fn warnings(request: &ApiRequest) -> Vec<Warning> {
     let mut warnings = Vec::new();
     if request.caller.grants.cluster_role().is_some() {
-        let failure = request.app.controllers.fallback.failure();
-        warnings.extend(failure.map(|reason| warning(WarningKind::Controller, reason.explanation())));
+        let problem = request.app.controllers.fallback.problem();
+        warnings.extend(problem.map(|reason| warning(WarningKind::Controller, reason.explanation())));
         warnings.extend(request.app.access.problems().into_iter().map(access_warning));
         warnings.extend(crate::memory_limit::warning().map(|message| warning(WarningKind::Controller, message)));
         warnings.extend(storage_warning(request));
+        warnings.extend(silence_warning(request));
         warnings.extend(namespace_warning(request));
         warnings.extend(objective_warning(request));
         warnings.extend(query_warning(request));
@@ -66,6 +67,16 @@ fn access_warning(message: String) -> Warning {
         pod: env::var("HOSTNAME").unwrap_or_default(),
         ..warning(WarningKind::Access, message)
     }
+}
+
+fn silence_warning(request: &ApiRequest) -> Option<Warning> {
+    let snapshot = request.snapshot();
+    let (author, count) = silences::stored::crowding_author(&snapshot.silences().all, request.now)?;
+    let message = format!(
+        "The room for silences is nearly used up, so teams can add only a few. {author} has created {count} of them. \
+         End those that are not needed."
+    );
+    Some(warning(WarningKind::Controller, message))
 }
 
 fn namespace_warning(request: &ApiRequest) -> Option<Warning> {

@@ -2,6 +2,7 @@
 
 use super::{ServerArgs, client::ServerUrl};
 use axum::BoxError;
+use opsdeck_cluster::files::{self, Access};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,
@@ -11,7 +12,6 @@ use std::{
     os::unix::fs::DirBuilderExt as _,
     path::PathBuf,
 };
-use tempfile::NamedTempFile;
 
 const FILE: &str = "logins.json";
 
@@ -60,11 +60,7 @@ impl Logins {
         let directory = directory()?;
         let write = || -> io::Result<()> {
             DirBuilder::new().recursive(true).mode(0o700).create(&directory)?;
-            // A temporary file has the mode 0600 from its creation.
-            let file = NamedTempFile::new_in(&directory)?;
-            serde_json::to_writer(&file, self)?;
-            file.persist(directory.join(FILE))?;
-            Ok(())
+            files::replace(&directory.join(FILE), &serde_json::to_vec(self)?, Access::Private)
         };
         write().map_err(|error| format!("cannot write to {}: {error}", directory.display()).into())
     }

@@ -108,7 +108,7 @@ impl World {
         {
             let silence = json!({"id": id, "namespace": namespace, "workload": "none", "reason": MARKER, "author": ""});
             let silence = serde_json::from_value(silence).unwrap();
-            let add = |stored: &mut StoredSilences| stored.add(&silence, now);
+            let add = |stored: &mut StoredSilences| stored.add(&silence, None, now);
             app.silences.update(&app.catalog, add).await.unwrap();
         }
         let world = Self {
@@ -203,6 +203,7 @@ impl World {
                     runbook: None,
                     suggested_by: None,
                     steps_of: None,
+                    seat: None,
                     run: None,
                     phrases: Default::default(),
                 };

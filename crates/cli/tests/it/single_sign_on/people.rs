@@ -217,6 +217,7 @@ async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) 
         run: None,
         runbook: None,
         steps_of: None,
+        seat: None,
         suggested_by,
         phrases: Default::default(),
     };
@@ -248,6 +249,7 @@ async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) 
         decided_at: None,
         is_automatic: false,
         is_suspended: false,
+        keys: Default::default(),
     });
     let plan = fixes.store(writer, &plan.object, record).await.unwrap();
     let request = mirror::request_write(&plan, &mirror::request(&plan).unwrap(), None);

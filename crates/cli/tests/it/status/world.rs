@@ -246,6 +246,7 @@ impl World {
                     runbook: None,
                     suggested_by: None,
                     steps_of: None,
+                    seat: None,
                     run: None,
                     phrases: Default::default(),
                 },

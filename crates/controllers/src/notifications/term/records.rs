@@ -10,10 +10,11 @@ use futures_util::FutureExt as _;
 use jiff::Timestamp;
 use opsdeck_domain::{
     duration::later,
-    incidents::status::is_open,
+    incidents::{impact::with_found_severity, status::is_open},
     notifications::{
         batches,
         events::Incident,
+        notice_escalation,
         outbox::{self, Advanced},
         page_key::PageKey,
         paging,
@@ -21,7 +22,7 @@ use opsdeck_domain::{
     },
     stored::keys::DELIVERIES,
 };
-use opsdeck_resources::{Address, ApprovalRequest, Issue, Severity, Typed as _};
+use opsdeck_resources::{Address, ApprovalRequest, EscalationPolicy, Issue, Severity, Typed as _};
 use opsdeck_store::{
     catalog::{Snapshot, project::approval_context},
     fixes::of_incident,
@@ -76,7 +77,11 @@ impl Term<'_> {
         let issue = (stored.map(|row| self.directory.activity.unstored.overlay(&row.object)))
             .or_else(|| self.memories.get(key)?.deleted.clone());
         let issue = issue.filter(|issue| snapshot.believes(issue))?;
-        Some(snapshot.silences().capped(issue, self.context.now()))
+        Some(
+            snapshot
+                .silences()
+                .capped(with_found_severity(issue), self.context.now()),
+        )
     }
 
     /// Returns whether another incident still needs the shared alert of an entry as it is.
@@ -193,6 +198,9 @@ impl Term<'_> {
             ..incident(&issue, snapshot, now)
         };
         let Advanced { next_at, mut unsent } = outbox::advance(&mut write.record, &incident, &self.routes, now);
+        let policies = snapshot.table::<EscalationPolicy>().iter().map(|row| &row.object);
+        let next_level_at = notice_escalation::advance(&mut write.record, &incident, policies, &self.routes, now);
+        let next_at = next_at.into_iter().chain(next_level_at).min();
         for lane in self.lanes.values_mut() {
             let route = &lane.destination.route;
             unsent.extend(lane.pages.assign(&mut write.record, &stored, &issue, route, now));

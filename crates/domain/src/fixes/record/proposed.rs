@@ -1,6 +1,7 @@
 //! The proposal of a fix, with its origin and its incident.
 
 use crate::{
+    approvals::approver,
     fixes::revert::Revert,
     origin::{self, ALERT_CAUSE, SLO_CAUSE, cause},
     principal::Principal,
@@ -25,6 +26,8 @@ pub struct IncidentRef {
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
 pub struct Proposed {
     pub origin: Origin,
+    /// The seat of a proposer that is a created API key, as its approval would name it.
+    pub seat: Option<String>,
     pub target: ResourceRef,
     pub actions: Vec<Action>,
     pub reason: String,
@@ -86,6 +89,7 @@ impl IncidentRef {
 impl Proposed {
     pub fn new(origin: Origin, target: ResourceRef, actions: Vec<Action>, reason: String) -> Self {
         Self {
+            seat: origin.person().and_then(approver::of_created_key),
             origin,
             target,
             actions,

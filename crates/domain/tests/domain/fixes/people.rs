@@ -9,11 +9,11 @@ use opsdeck_domain::{
     },
     audit::person_of,
     fixes::{
-        FixRecord, FixState, Origin, Plan, approval, incident::Incident, mirror, proposal, signature::Signer, view,
-        waiting,
+        FixRecord, FixState, Origin, Plan, Proposed, approval, incident::Incident, mirror, proposal, signature::Signer,
+        view, waiting,
     },
     notifications::replies::progress,
-    principal::{Principal, person_id},
+    principal::{Creator, Principal, person_id},
     stored::keys::FIX,
 };
 use opsdeck_remediation::Risk;
@@ -26,14 +26,21 @@ fn person(name: &str, subject: &str) -> Principal {
 }
 
 fn proposed(by: Principal, incident: &Incident<'_>) -> Plan {
-    let record = record(Origin::Person(by));
+    let mut record = record(Origin::Rules);
+    let Proposed {
+        target,
+        actions,
+        reason,
+        ..
+    } = record.proposal;
+    record.proposal = Proposed::new(Origin::Person(by), target, actions, reason);
     stored(waiting::prepared(&record, Ok(fix(Risk::Low)), "a".into(), incident), 1)
 }
 
 fn vote(plan: &Plan, by: &Principal, choice: VoteChoice) -> Result<Plan, VoteError> {
     let vote = NewVote {
         choice,
-        approver: approver::of_vote("Somebody", by).unwrap(),
+        approver: approver::of_approval("Somebody", by).unwrap(),
         reason: String::new(),
         plan_hash: None,
     };
@@ -243,5 +250,76 @@ fn released_record_verifies_and_counts() {
     let plan = approve(&plan, &person("Ana", "1")).unwrap();
     with_incident(&[], |incident| {
         assert_eq!(waiting::next(&plan, &incident).state, FixState::Applying)
+    });
+}
+
+fn created_key(name: &str, creator: &Principal) -> Principal {
+    Principal {
+        fingerprint: Some(format!("{name}:7f3a")),
+        creator: Some(Creator {
+            name: creator.name.clone(),
+            id: creator.person.as_ref().map(person_id),
+        }),
+        ..Principal::key(name)
+    }
+}
+
+#[test]
+fn proposal_of_key_counts_as_creators() {
+    for (admin, later) in [
+        (Principal::key("ana"), Principal::key("ana")),
+        (person("Ana", "1"), person("Lima", "1")),
+    ] {
+        with_incident(&[&enabled_policy("one", 1)], |incident| {
+            let plan = proposed(created_key("helper", &admin), &incident);
+            let json = serde_json::to_string(&*plan.record).unwrap();
+            let plan = stored(serde_json::from_str(&json).unwrap(), 1);
+            for voter in [&admin, &later, &created_key("second", &later)] {
+                assert_eq!(approve(&plan, voter).unwrap_err(), VoteError::OwnProposal);
+                assert!(view::fix(&plan, voter).approval.unwrap().vote_refusal.is_some());
+            }
+            for colleague in [person("Bo", "2"), created_key("ci", &person("Bo", "2"))] {
+                assert_eq!(
+                    waiting::next(&approve(&plan, &colleague).unwrap(), &incident).state,
+                    FixState::Applying
+                );
+            }
+        });
+        with_incident(&[], |incident| {
+            approve(&proposed(created_key("helper", &admin), &incident), &admin).unwrap();
+        });
+    }
+}
+
+#[test]
+fn key_cannot_pass_for_person() {
+    with_incident(&[&enabled_policy("two", 2)], |incident| {
+        let approvers = |plan: &Plan| view::fix(plan, &mira()).approval.unwrap().approved_by;
+        let plan = approve(&proposed(mira(), &incident), &created_key("Bo", &person("Ana", "1"))).unwrap();
+        assert_eq!(approvers(&plan), ["Bo (key of Ana)"]);
+        vote(&plan, &person("Bo", "2"), VoteChoice::Rejected).unwrap();
+        // Bo may be the holder of the key, so the two votes fill one seat.
+        assert_eq!(approvers(&approve(&plan, &person("Bo", "2")).unwrap()), ["Bo"]);
+    });
+}
+
+#[test]
+fn approval_ends_with_its_key() {
+    with_incident(&[&enabled_policy("two", 2)], |incident| {
+        let revoke = |record: &FixRecord, key| approval::without_revoked_keys(record, |it| it == key, noon());
+        let plan = approve(&proposed(mira(), &incident), &created_key("ci", &person("Ana", "1"))).unwrap();
+        let plan = approve(&plan, &person("Bo", "2")).unwrap();
+        assert_eq!(revoke(&plan.record, "other:7f3a"), None);
+        let revoked = stored(revoke(&plan.record, "ci:7f3a").unwrap(), 1);
+        assert_eq!(revoked.record.approved_by(), "Bo");
+        assert_eq!(waiting::next(&revoked, &incident).state, FixState::WaitingForApproval);
+
+        let unseen = Incident {
+            observed: None,
+            ..incident
+        };
+        let held = waiting::next(&plan, &unseen);
+        assert_eq!(held.state, FixState::Approved);
+        assert_eq!(revoke(&held, "ci:7f3a").unwrap().state, FixState::Withdrawn);
     });
 }

@@ -167,3 +167,48 @@ fn change_at_opening_is_no_repair() {
         });
     });
 }
+
+#[test]
+fn undo_of_several_edits_needs_person() {
+    let revert = |minutes: [i64; 2]| {
+        move |it: &mut Finding| {
+            let fields = ["data.ALLOW_REFUNDS", "data.DB_HOST"];
+            let change = |(field, minutes): (&str, i64)| Change {
+                resource: settings(),
+                field: field.into(),
+                time: Some(ago(minutes)),
+                ..Change::default()
+            };
+            it.changes = fields.into_iter().zip(minutes).map(change).collect();
+            it.remedies = vec![Remedy::Revert {
+                resource: settings(),
+                fields: fields.map(|field| (field.into(), json!("old"))).into(),
+                subject: "keys".into(),
+                restarts: Vec::new(),
+            }];
+        }
+    };
+    let rollback = |revision| {
+        move |it: &mut Finding| {
+            it.revision = Some(3);
+            it.remedies = vec![Remedy::Rollback {
+                workload: it.resource.clone(),
+                revision,
+                subject: "image".into(),
+            }];
+        }
+    };
+    let is_automatic = |expected| {
+        move |incident: &Incident<'_>| {
+            let mut record = record(Origin::Rules);
+            record.proposal = incident.next_proposals().unwrap().remove(0);
+            let mut fix = fix(Risk::Low);
+            fix.target.clone_from(&record.proposal.target);
+            assert_eq!(incident.terms(&record, &fix).allows_automatic, expected);
+        }
+    };
+    with_finding(revert([11, 11]), &[], is_automatic(true));
+    with_finding(revert([12, 11]), &[], is_automatic(false));
+    with_finding(rollback(2), &[], is_automatic(true));
+    with_finding(rollback(1), &[], is_automatic(false));
+}

@@ -137,6 +137,7 @@ fn only_applied_fix_has_results() {
             runbook: None,
             suggested_by: None,
             steps_of: None,
+            seat: None,
             run: None,
             phrases: Default::default(),
         };

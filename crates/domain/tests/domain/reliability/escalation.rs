@@ -1,7 +1,7 @@
 use super::world::{World, minute, scoped};
 use jiff::SignedDuration;
 use opsdeck_domain::{
-    incidents::triage::Triage,
+    incidents::{impact::with_found_severity, triage::Triage},
     reminder::{self, Audience, Scoped, escalation},
     route::Route,
     stored::keys,
@@ -282,4 +282,38 @@ fn label_of_drill_silences_no_escalation() {
     labelled.run_until(100);
     assert!(!plain.minutes().is_empty());
     assert_eq!(labelled.minutes(), plain.minutes());
+}
+
+/// Returns an incident that a policy for critical ones escalates.
+fn shared_cause(affects_others: bool) -> World {
+    let mut world = World::new();
+    world.policies.escalations = vec![policy("opsdeck", "night", json!({"severities": ["critical"]}))];
+    let ended_at = (!affects_others).then(|| minute(0));
+    let spread = json!({"severity": "critical", "isOfTenant": true, "namespaces": {"bank": []}, "endedAt": ended_at});
+    world.annotate(keys::IMPACT, &json!({"spread": spread}).to_string());
+    world
+}
+
+#[test]
+fn snooze_keeps_outage_of_others_escalating() {
+    for (affects_others, expected) in [(true, vec![0, 10, 30]), (false, vec![0])] {
+        let mut world = shared_cause(affects_others);
+        world.act(1, Triage::Snooze(SignedDuration::from_hours(24)));
+        world.run_until(35);
+        assert_eq!(world.minutes(), expected);
+    }
+}
+
+#[test]
+fn lower_severity_keeps_outage_of_others_escalating() {
+    for (affects_others, expected) in [(true, vec![0, 10, 30]), (false, vec![0])] {
+        let mut world = shared_cause(affects_others);
+        world.run_until(1);
+        let correction = json!({"severity": "low", "originalSeverity": "critical", "by": "ana", "at": minute(1)});
+        world.annotate(keys::CORRECTION, &correction.to_string());
+        world.patch(json!({"spec": {"severity": "low"}}));
+        world.issue = Arc::unwrap_or_clone(with_found_severity(Arc::new(world.issue.clone())));
+        world.run_until(35);
+        assert_eq!(world.minutes(), expected);
+    }
 }

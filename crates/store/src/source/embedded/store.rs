@@ -7,17 +7,22 @@ use super::{
 };
 use crate::source::{Batch, CatalogUpdate, WriteError, remove_annotation};
 use opsdeck_cluster::Clock;
-use opsdeck_domain::stored::keys;
+use opsdeck_domain::{incidents::write_outage::WriteOutage, stored::keys};
 use opsdeck_resources::{Address, Change, Kind, Object, Verb, validation_errors};
-use rusqlite::{Connection, OptionalExtension, Transaction, TransactionBehavior, params};
+use rusqlite::{Connection, ErrorCode, OptionalExtension, Transaction, TransactionBehavior, params};
 use serde_json::Value;
 use std::{path::Path, time::Duration};
+
+/// A small write can still fit on a disk that takes no incident.
+const PROBE_BYTES: i64 = 1 << 20;
 
 /// A connection to the store. `opsdeck import` and `opsdeck export` use it without a server.
 #[derive(Debug)]
 pub struct Store {
     connection: Connection,
     pub(super) clock: Clock,
+    /// New objects get their address as their UID.
+    derives_uids: bool,
 }
 
 /// The result of [`StoreTransaction::upsert`].
@@ -36,6 +41,19 @@ pub enum StoreError {
     Damaged { object: String, cause: serde_json::Error },
 }
 
+impl StoreError {
+    /// Returns None for an error that concerns only one object.
+    pub(super) fn outage(&self) -> Option<WriteOutage> {
+        match self {
+            Self::Database(error) if error.sqlite_error_code() == Some(ErrorCode::DiskFull) => {
+                Some(WriteOutage::DiskFull)
+            }
+            Self::Database(_) => Some(WriteOutage::DatabaseFails),
+            Self::Damaged { .. } => None,
+        }
+    }
+}
+
 impl From<StoreError> for WriteError {
     fn from(error: StoreError) -> WriteError {
         match error {
@@ -51,6 +69,7 @@ pub(crate) struct StoreTransaction<'a> {
     /// The last resourceVersion that was assigned.
     version: i64,
     clock: &'a Clock,
+    derives_uids: bool,
 }
 
 // === impl Store ===
@@ -69,13 +88,21 @@ impl Store {
         schema::temporary("").map(Store::new)
     }
 
+    /// Each replica has its own such store during an outage. The ids of messages derive from the
+    /// UID, and must be equal in all of them, so that a receiver can drop the duplicates.
     pub(super) fn in_memory() -> Result<Store, OpenError> {
-        schema::temporary(":memory:").map(Store::new)
+        Ok(Store {
+            derives_uids: true,
+            ..Store::new(schema::temporary(":memory:")?)
+        })
     }
 
     fn new(connection: Connection) -> Store {
-        let clock = Clock::system();
-        Store { connection, clock }
+        Store {
+            connection,
+            clock: Clock::system(),
+            derives_uids: false,
+        }
     }
 
     /// Sets how long a transaction waits while another process writes.
@@ -123,10 +150,19 @@ impl Store {
         &mut self,
         work: impl FnOnce(&mut StoreTransaction<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
-        let mut transaction = StoreTransaction::begin(&mut self.connection, &self.clock)?;
+        let mut transaction = StoreTransaction::begin(self)?;
         let result = work(&mut transaction)?;
         transaction.commit()?;
         Ok(result)
+    }
+
+    /// Writes a large row to the disk, and rolls it back.
+    pub(super) fn probe(&mut self) -> Result<(), StoreError> {
+        let StoreTransaction { transaction, .. } = StoreTransaction::begin(self)?;
+        let sql = "INSERT INTO objects (kind, namespace, name, object) VALUES ('', '', '', hex(zeroblob(?1)))";
+        transaction.execute(sql, [PROBE_BYTES / 2])?;
+        transaction.cache_flush()?;
+        Ok(transaction.rollback()?)
     }
 
     /// Returns a number that changes when another connection commits.
@@ -138,13 +174,16 @@ impl Store {
 // === impl StoreTransaction ===
 
 impl<'a> StoreTransaction<'a> {
-    fn begin(connection: &'a mut Connection, clock: &'a Clock) -> Result<Self, StoreError> {
-        let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+    fn begin(store: &'a mut Store) -> Result<Self, StoreError> {
+        let transaction = store
+            .connection
+            .transaction_with_behavior(TransactionBehavior::Immediate)?;
         let version = transaction.query_row("SELECT version FROM clock", [], |row| row.get(0))?;
         Ok(Self {
             transaction,
             version,
-            clock,
+            clock: &store.clock,
+            derives_uids: store.derives_uids,
         })
     }
 
@@ -181,7 +220,14 @@ impl<'a> StoreTransaction<'a> {
     ) -> Result<Result<(Value, CatalogUpdate), WriteError>, StoreError> {
         self.transaction.execute_batch("SAVEPOINT batch")?;
         let version = self.version;
-        let written = self.write(batch, hook);
+        let written = match self.write(batch, hook) {
+            // SQLite can end the whole transaction after such an error, as on a full disk.
+            Err(WriteError::Unavailable(error)) => match error.downcast::<StoreError>() {
+                Ok(error) => return Err(*error),
+                Err(other) => Err(WriteError::Unavailable(other)),
+            },
+            written => written,
+        };
         if written.is_err() {
             self.transaction.execute_batch("ROLLBACK TO batch")?;
             self.version = version;
@@ -206,7 +252,10 @@ impl<'a> StoreTransaction<'a> {
             let Verb::Create(object) = verb else {
                 return Err(WriteError::NotFound(address));
             };
-            let object = semantics::create(&address, object, self.clock.now());
+            let mut object = semantics::create(&address, object, self.clock.now());
+            if self.derives_uids {
+                object["metadata"]["uid"] = address.to_string().into();
+            }
             return self.store(&address, None, object, hook, update);
         };
         if precondition.is_some_and(|version| stored["metadata"]["resourceVersion"] != version) {

@@ -1,0 +1,128 @@
+//! Escalates the notice to an affected team by that team's own EscalationPolicy.
+//!
+//! The team has no incident to acknowledge. Its levels advance until somebody acknowledges the
+//! root, the team silences its workloads, or they recover.
+
+use super::{
+    events::Incident,
+    notices,
+    record::{DeliveryRecord, NoticeLevel},
+};
+use crate::{
+    duration::later,
+    imported,
+    incidents::{
+        drilled,
+        impact::{self, Impact, Spread},
+        triage,
+    },
+    object::whole_second,
+    owners,
+    reminder::{Policies, Scoped, escalation},
+    route::{Route, covers, message_id},
+};
+use jiff::Timestamp;
+use opsdeck_api::notification::EventKind;
+use opsdeck_resources::{EscalationPolicy, Issue, Typed as _, escalation_policy::EscalationLevel};
+use std::sync::Arc;
+
+/// Advances each team by one level at most. Returns the time of the next level.
+pub fn advance<'a>(
+    record: &mut DeliveryRecord,
+    incident: &Incident<'_>,
+    policies: impl Iterator<Item = &'a Arc<EscalationPolicy>>,
+    routes: &[Route],
+    now: Timestamp,
+) -> Option<Timestamp> {
+    let (issue, former) = (incident.issue, std::mem::take(&mut record.notice_levels));
+    let spread = Impact::of(issue).spread.filter(|it| it.ended_at.is_none())?;
+    let is_quiet = imported::is_copy(issue) || impact::is_old(issue) || drilled::is_drill(issue, now);
+    if is_quiet || triage::is_acknowledged(issue) || record.seen.is_silenced || routes.is_empty() {
+        return None;
+    }
+    // The policies of the whole cluster escalate the root itself.
+    let of_team = |policy: &Arc<EscalationPolicy>| Scoped {
+        namespace: Some(policy.namespace().to_owned()),
+        object: policy.clone(),
+    };
+    let policies = Policies {
+        escalations: policies.map(of_team).collect(),
+        slas: Vec::new(),
+    };
+    let mut next_times = Vec::new();
+    for namespace in spread.namespaces.keys() {
+        let own = own_incidents(&spread, namespace, incident, &mut next_times, now);
+        let Some((own, policy)) = own.iter().find_map(|it| Some((it, policies.escalation_for(it, None)?))) else {
+            continue;
+        };
+        let (key, levels) = (message_id(namespace), &policy.spec.levels);
+        let (stored, since) = (former.get(&key).copied(), whole_second(now));
+        let reached = match stored {
+            None => NoticeLevel { level: 0, since },
+            Some(stored) if ends_at(stored, levels).is_some_and(|at| at <= now) => NoticeLevel {
+                level: stored.level + 1,
+                since,
+            },
+            Some(stored) => stored,
+        };
+        record.notice_levels.insert(key, reached);
+        next_times.extend(ends_at(reached, levels));
+        if stored != Some(reached)
+            && let Some(level) = levels.get(reached.level)
+        {
+            for route in audience(level, own, routes) {
+                let knows = record.notices.contains_key(&route.id) || record.followers.contains(&route.id);
+                if reached.level > 0 {
+                    notices::tell(record, EventKind::Escalated, &spread, issue, route, now);
+                } else if !knows && !incident.covered.contains(&route.id) {
+                    notices::tell(record, EventKind::Opened, &spread, issue, route, now);
+                }
+            }
+        }
+    }
+    next_times.into_iter().min()
+}
+
+/// Returns the incidents that the affected objects of a namespace would have, unless they are
+/// silenced. Adds the times at which their silences change to `next_times`.
+fn own_incidents(
+    spread: &Spread,
+    namespace: &str,
+    incident: &Incident<'_>,
+    next_times: &mut Vec<Timestamp>,
+    now: Timestamp,
+) -> Vec<Issue> {
+    let mut issues = Vec::new();
+    for object in notices::affected(spread, Some(namespace)) {
+        let effect = incident.silences.on_problem(&object, None, now);
+        next_times.extend(effect.changes_at);
+        if effect.silenced.is_none() {
+            let mut issue = notices::as_incident(spread, &object);
+            issue.metadata.namespace = Some(namespace.to_owned());
+            issue.spec.severity = effect.lowered(&spread.severity).unwrap_or(issue.spec.severity);
+            issues.push(issue);
+        }
+    }
+    issues
+}
+
+/// Returns None for the last level.
+fn ends_at(reached: NoticeLevel, levels: &[EscalationLevel]) -> Option<Timestamp> {
+    let [level, _next, ..] = levels.get(reached.level..)? else {
+        return None;
+    };
+    Some(later(reached.since, escalation::timeout(level)))
+}
+
+/// Returns the channels that a level names, or else the team's channels whose rules match.
+fn audience<'a>(level: &EscalationLevel, own: &Issue, routes: &'a [Route]) -> Vec<&'a Route> {
+    let names = escalation::channels(level);
+    let may_get = |route: &&Route| covers(route.namespace.as_deref(), own) && owners::selects(&route.owners, own);
+    let candidates = routes.iter().filter(may_get);
+    let (named, mut others): (Vec<_>, Vec<_>) = candidates.partition(|route| names.contains(&route.name));
+    if !named.is_empty() {
+        return named;
+    }
+    others.retain(|route| route.namespace.is_some() && notices::selects_start(route, own));
+    others
+}
