@@ -232,8 +232,8 @@ impl Key {
         self.digest.id()
     }
 
-    /// Tells the key from a later one of its name. Tenants can read it in the record of a fix, so it
-    /// has too little of the digest to confirm a guessed key.
+    /// Tells the key from a later one of its name. Tenants can read it in the record of a fix, so
+    /// it has too little of the digest to confirm a guessed key.
     pub(super) fn fingerprint(&self) -> String {
         format!("{}:{:.4}", self.identity, self.id())
     }

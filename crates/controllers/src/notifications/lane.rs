@@ -213,7 +213,7 @@ impl Lane {
         Ok(load)
     }
 
-    /// Forgets the pauses and limits after the clock has gone back. They would last that much longer.
+    /// Forgets the pauses and limits after the clock has gone back, which would prolong them.
     fn follow_clock(&mut self, now: Timestamp) {
         let before = std::mem::replace(&mut self.seen_at, now);
         if before.duration_since(now) >= MIN_CLOCK_STEP {

@@ -158,7 +158,7 @@ impl Installation {
             let earliest = acting_since.max(now - MAX_CATCH_UP);
             let id = channel.id();
             let since = match state.since.get(&id) {
-                // The clock has gone back, and the channel would count as off until it has caught up.
+                // After the clock has gone back, the channel would count as off.
                 Some(since) if since.duration_since(now) > MAX_CLOCK_SKEW => Some(whole_second(now - MAX_CLOCK_SKEW)),
                 since => since.copied(),
             };
