@@ -98,6 +98,8 @@ impl<'a> Command<'a> {
         let types = match self.operands()[..] {
             ["events", ..] => "events",
             ["get", types, ..] if types != "all" => types,
+            // Some tools put the type first, as in `velero backup get`.
+            [type_, "get"] if type_.chars().all(char::is_alphabetic) => type_,
             _ => return Vec::new(),
         };
         let names = types.split(',').filter_map(|name| name.split(['/', '.']).next());

@@ -21,6 +21,8 @@ const LAYOUTS: &[(&str, &[&str])] = &[
     ("PersistentVolumeClaim", &["STATUS", "VOLUME"]),
     ("HorizontalPodAutoscaler", &["REFERENCE", "TARGETS", "MINPODS", "MAXPODS", "REPLICAS", "AGE"]),
     (HELM_RELEASE, &["REVISION", "UPDATED", "STATUS", "CHART"]),
+    ("Backup", &["STATUS", "ERRORS", "WARNINGS", "CREATED"]),
+    ("Restore", &["BACKUP", "STATUS", "STARTED", "COMPLETED"]),
     (ARGO_APPLICATION, &["SYNC STATUS", "HEALTH STATUS"]),
     (ARGO_APPLICATION, &["CLUSTER", "PROJECT", "STATUS", "HEALTH"]),
 ];

@@ -7,7 +7,7 @@ use opsdeck_api::phrase;
 
 use super::{
     logs,
-    services::{blocked_endpoint, blocking_policy, named_service},
+    services::{blocked_endpoint, blocked_proxies, blocking_policy, named_service},
 };
 use crate::{
     facts::{
@@ -55,8 +55,12 @@ impl<'a> ConnectionError<'_, 'a> {
 
 /// Reports Services that their clients name in repeated connection errors.
 pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
-    let (mut symptoms, mut logged) = (Vec::new(), Vec::new());
+    let (proxies, mut symptoms): (Vec<ResourceRef>, Vec<Symptom>) = blocked_proxies(index).into_iter().unzip();
+    let mut logged = Vec::new();
     for (client, evidence) in logs::connection_errors(index) {
+        if proxies.contains(&client.workload.resource) {
+            continue;
+        }
         match blocked_endpoint(&client) {
             Some(policy) => symptoms.push(policy),
             None => logged.push((client, evidence)),

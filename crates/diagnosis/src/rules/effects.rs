@@ -25,7 +25,7 @@ const QUEUED: &str = "It waits for its turn in a queue.";
 /// Each check returns the sentence that tells why a symptom has no effect.
 type Check = fn(&Index<'_>, &Symptom) -> Option<&'static str>;
 
-const CHECKS: &[Check] = &[queued_pods, addresses::other_way, unused_claim];
+const CHECKS: &[Check] = &[queued_pods, locked_run, addresses::other_way, unused_claim];
 
 /// Gives the lowest severity to each symptom without an effect. It is then shown only on request.
 pub(super) fn lower(index: &Index<'_>, symptoms: &mut [Symptom]) {
@@ -52,6 +52,10 @@ fn queued_pods(index: &Index<'_>, symptom: &Symptom) -> Option<&'static str> {
     let first = waiting.next()?;
     let is_queued = |pod| queues::is_queued(&PodContext { index, workload, pod });
     (is_queued(first) && waiting.all(is_queued)).then_some(QUEUED)
+}
+
+fn locked_run(index: &Index<'_>, symptom: &Symptom) -> Option<&'static str> {
+    queues::waits_for_lock(index, symptom).then_some(QUEUED)
 }
 
 fn unused_claim(index: &Index<'_>, symptom: &Symptom) -> Option<&'static str> {

@@ -5,13 +5,14 @@ use jiff::{SignedDuration, Timestamp};
 use super::scheduling::usable_nodes;
 use crate::{
     facts::{
-        PodContext,
+        Index, PodContext,
         event::event_message,
+        metadata::controller,
         pod::{
             DEFAULT_SCHEDULER, condition, is_working, node_name, not_ready_since, runs_to_completion, scheduler_name,
         },
     },
-    model::{settings::words, text::has_any, time::after},
+    model::{Cause, Symptom, settings::words, text::has_any, time::after},
 };
 
 /// A queue that has not reached a run in this time is stuck.
@@ -22,6 +23,8 @@ const QUEUED: &str = "unused quota|queue resource quota|queue quota|over quota|e
                       in queue|in the queue|waiting for quota|waiting for admission|not enqueued";
 /// Phrases about a wait that the end of other work does not end.
 const DEAD_END: &str = "not found|not exist|doesn t exist|inactive|closed|maximum capacity|invalid";
+/// Words for what one run holds while the others wait.
+const LOCKS: &str = "lock|mutex|semaphore";
 /// Phrases about a lack of room, which is a queue only if other runs have that room.
 const NO_ROOM: &str = "insufficient|too many pods|gang|pod group|podgroup|sibling pods";
 
@@ -29,6 +32,29 @@ const NO_ROOM: &str = "insufficient|too many pods|gang|pod group|podgroup|siblin
 pub(super) fn tells_of_queue(message: &str) -> bool {
     let words = words(message);
     has_any(&words, QUEUED) && !has_any(&words, DEAD_END)
+}
+
+/// Returns whether a run waits for a lock while another run of its kind works, and has not done so
+/// for too long.
+pub(super) fn waits_for_lock(index: &Index<'_>, symptom: &Symptom) -> bool {
+    let is_young = symptom.since.is_some_and(|since| index.age(since) < MAX_QUEUE_TIME);
+    if symptom.cause != Cause::ResourceStuck || !is_young {
+        return false;
+    }
+    let names_lock = symptom.evidence.iter().any(|fact| {
+        let words = words(&fact.text);
+        has_any(&words, "waiting|waits") && has_any(&words, LOCKS) && !has_any(&words, DEAD_END)
+    });
+    let mut runs = symptom.affected.iter().chain([&symptom.resource]);
+    names_lock
+        && runs.any(|run| {
+            let (kind, namespace, name) = run.key();
+            let mut pods = index.workloads_in(namespace).flat_map(|workload| &workload.pods);
+            pods.any(|pod| {
+                let owner = controller(&pod.metadata);
+                is_working(pod) && owner.is_some_and(|owner| owner.kind == kind && owner.name != name)
+            })
+        })
 }
 
 /// Returns whether a pod waits for its turn, and has not done so for too long.

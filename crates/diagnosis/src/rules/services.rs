@@ -6,6 +6,7 @@ mod endpoints;
 mod listeners;
 mod policies;
 mod ports;
+mod proxies;
 mod resolvers;
 mod selectors;
 
@@ -19,6 +20,7 @@ pub(crate) use self::{
     endpoints::blocked_endpoint,
     listeners::{containers_to_confirm, mentions_port},
     policies::{blocked_dns, blocked_exit, blocking_policy},
+    proxies::blocked_proxies,
     resolvers::use_cluster_dns,
 };
 use crate::{

@@ -199,3 +199,49 @@ fn policy_is_tested_with_dialled_port() {
         assert!(allowed.iter().all(|it| it.resource.kind != "NetworkPolicy"));
     }
 }
+
+/// Returns the policies that are blamed for the error of a proxy in the namespace `edge`.
+fn blamed_by_proxy(objects: &str, ports: &str, error: &str) -> Vec<String> {
+    let member = |name: &str, address: &str, pod_address: &str| {
+        application(name, "two", address).replace("phase: Running", &format!("phase: Running\n  podIP: {pod_address}"))
+    };
+    let members = member("cart", "10.96.0.3", "10.244.1.23") + &member("web", "10.96.0.1", "10.244.1.24");
+    let annotated = "  annotations: {ambient.istio.io/redirection: enabled}\n  ownerReferences";
+    let members = members.replace("  ownerReferences", annotated);
+    let proxy = application("proxy", "one", "10.96.0.9").replace("shop", "edge");
+    let mut cluster = cluster(&format!(
+        "{members}{proxy}{objects}---\n{{kind: NetworkPolicy, metadata: {{name: inbound, namespace: shop}},
+          spec: {{podSelector: {{matchLabels: {{app: cart}}}}, ingress: [{{ports: [{ports}]}}]}}}}"
+    ));
+    let container = ContainerRef {
+        namespace: "edge".into(),
+        pod: "proxy-7d4b-x2x7p".into(),
+        container: "app".into(),
+    };
+    cluster.logs.add(container, vec![error.to_owned(); 5], false);
+    let findings = diagnose(&cluster, NOW.parse().unwrap()).findings;
+    let policies = findings.iter().filter(|it| it.resource.kind == "NetworkPolicy");
+    policies.map(|it| it.resource.to_string()).collect()
+}
+
+#[test]
+fn policy_that_closes_routed_port_is_reported() {
+    let ingress = "---\n{kind: Ingress, metadata: {name: cart, namespace: shop},
+        spec: {defaultBackend: {service: {name: cart, port: {number: 80}}}}}\n";
+    let error = "502 Bad Gateway: dial tcp 10.244.1.23:80: i/o timeout";
+    assert_eq!(
+        blamed_by_proxy(ingress, "{port: 443}", error),
+        ["NetworkPolicy shop/inbound"]
+    );
+    assert!(blamed_by_proxy(ingress, "{port: 80}", error).is_empty());
+    // Without a route, the policy is meant to keep other namespaces out.
+    assert!(blamed_by_proxy("", "{port: 443}", error).is_empty());
+}
+
+#[test]
+fn policy_that_closes_tunnel_is_reported() {
+    let error = "error from=10.244.1.24:40112 to=10.244.1.23:15008 handshake timed out";
+    assert_eq!(blamed_by_proxy("", "{port: 80}", error), ["NetworkPolicy shop/inbound"]);
+    assert!(blamed_by_proxy("", "{port: 80}, {port: 15008}", error).is_empty());
+    assert!(blamed_by_proxy("", "{port: 80}", &error.replace("15008", "22")).is_empty());
+}

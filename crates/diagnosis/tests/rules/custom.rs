@@ -394,3 +394,17 @@ fn false_flag_of_health_is_reported() {
     );
     assert_eq!(finding.evidence[0].text, "health.healthy is false");
 }
+
+#[test]
+fn columns_tell_kind_of_table() {
+    for (header, kind) in [
+        ("NAME  STATUS  ERRORS  WARNINGS  CREATED", "Backup"),
+        ("NAME  STATUS  OWNER", "Resource"),
+    ] {
+        let table = opsdeck_diagnosis::Table::new(header, None);
+        let row = table
+            .row("nightly  Failed  2  0  today", "shop", str::to_owned)
+            .unwrap();
+        assert_eq!(row.resource.kind, kind);
+    }
+}

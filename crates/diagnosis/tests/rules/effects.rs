@@ -180,3 +180,19 @@ fn forgotten_claim_is_healthy() {
     assert_healthy(&claim("2025-12-01"));
     assert_cause(&claim("2026-01-01"), "data", Cause::StorageClassMissing);
 }
+
+#[test]
+fn run_waits_for_lock_while_another_works() {
+    let waiting = object(
+        "argoproj.io/Workflow",
+        "import-2",
+        "creationTimestamp: '2026-01-01T09:00:00Z'",
+        "status: {phase: Pending, message: 'Waiting for the semaphore imports'}",
+    );
+    let holder = "---\n{kind: Pod, status: {phase: Running, conditions: [{type: Ready, status: 'True'}]},
+        metadata: {name: import-1, namespace: shop, ownerReferences:
+          [{apiVersion: argoproj.io/v1, kind: Workflow, name: import-1, uid: a, controller: true}]},
+        spec: {restartPolicy: Never, nodeName: one, containers: [{name: app}]}}";
+    assert_cause(&waiting, "import-2", Cause::ResourceStuck);
+    assert_healthy(&(waiting + holder));
+}

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::{SignedDuration, Timestamp, tz::Offset};
 
 use super::{MAX_PAUSE, MIN_REPETITIONS, subjects::Subjects};
 use crate::{
@@ -34,9 +34,12 @@ const PASSING: &[&str] = &[
 ];
 /// Words with which a controller gives up an object until it changes.
 const REJECTIONS: &[&str] = &[
+    "does not contain",
     "does not exist",
     "ignoring",
     "invalid",
+    "location denied",
+    "malformed",
     "not allowed",
     "not found",
     "reject",
@@ -122,6 +125,12 @@ fn of_log(index: &Index<'_>, container: &ContainerView<'_>, subjects: &Subjects<
             }
             continue;
         };
+        // A rejection is logged once, so only its time tells whether it still holds.
+        let time = if is_rejection && time.is_none() {
+            klog_time(text, index.now)
+        } else {
+            time
+        };
         let earlier = errors.remove(&subject);
         let quote = Evidence::log(ResourceRef::of(container.pod), Line::parse(text).readable().to_owned());
         let error = Error {
@@ -134,6 +143,17 @@ fn of_log(index: &Index<'_>, container: &ContainerView<'_>, subjects: &Subjects<
         errors.insert(subject, error);
     }
     errors.into_values().collect()
+}
+
+/// Reads the start of `E0131 09:54:00.000112`. It has no year or zone, and containers run in UTC.
+fn klog_time(line: &str, now: Timestamp) -> Option<Timestamp> {
+    let (day, rest) = line.strip_prefix(['E', 'W'])?.split_once(' ')?;
+    let (month, day) = day.split_at_checked(2)?;
+    let year = Offset::UTC.to_datetime(now).year();
+    let time: Timestamp = format!("{year}-{month}-{day}T{}Z", rest.split(' ').next()?)
+        .parse()
+        .ok()?;
+    (time <= now).then_some(time)
 }
 
 /// Returns the errors that go on in the sampled lines, of which only one example is kept.

@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// The lines at the end of each log that are searched.
-const MAX_LINES: usize = 50;
+pub(super) const MAX_LINES: usize = 50;
 /// Linux gives these ports to the client's side of a connection.
 const FIRST_EPHEMERAL_PORT: u16 = 32768;
 

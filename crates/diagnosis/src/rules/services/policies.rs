@@ -165,6 +165,13 @@ pub(crate) fn blocked_dns(index: &Index<'_>, client: &Workload<'_>, ports: &[i32
     Some(blocked(Cause::DNSResolutionFailed, policy, client, detail, advice))
 }
 
+/// Returns whether the policies of a workload admit nobody to a port.
+pub(super) fn is_closed(index: &Index<'_>, server: &Workload<'_>, port: i32) -> bool {
+    let policies = policies(index, server, "Ingress");
+    let mut rules = specs(&policies).flat_map(|spec| spec.ingress.iter().flatten());
+    !policies.is_empty() && !rules.any(|rule| allows_port(rule.ports.as_deref(), port))
+}
+
 fn blocked_ingress(index: &Index<'_>, client: &Workload<'_>, server: &Workload<'_>, port: i32) -> Option<Symptom> {
     let policies = policies(index, server, "Ingress");
     let first = policies.first()?;

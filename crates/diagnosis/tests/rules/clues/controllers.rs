@@ -95,3 +95,15 @@ fn log_explains_status_without_reason() {
     assert!(finding.evidence[0].text.contains("access denied"), "{finding:#?}");
     assert_says(&finding, &["credentials", "log of Pod edge/"]);
 }
+
+#[test]
+fn rejection_has_the_time_of_klog() {
+    let with = |time: &str| {
+        let line =
+            format!("E0101 {time}:00.000001 7 store.go:9] ingress shop/web: secret login does not contain a user");
+        shown(&(controller("192.0.2.7", &["11:30"], &line).replace("2026-01-01T11:30:00Z E", "E") + INGRESS)).len()
+    };
+    assert_eq!(with("11:40"), 1);
+    // The Ingress was created again after this line.
+    assert_eq!(with("11:10"), 0);
+}
