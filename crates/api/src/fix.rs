@@ -174,6 +174,9 @@ pub struct FixApproval {
     pub requires_sign_in: bool,
     /// The voters whose approvals count.
     pub approved_by: Vec<String>,
+    /// For each name in `approvedBy` that is a created API key, the admin who has created it.
+    #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub key_creators: std::collections::BTreeMap<String, String>,
     #[schema(format = DateTime)]
     pub expires_at: Option<String>,
     /// Tells why the caller cannot vote.

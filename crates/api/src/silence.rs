@@ -1,10 +1,12 @@
 //! Silences: problems that a team knows about, and for which it wants no message.
 
 use crate::{ResourceRef, StringMap};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
+use serde_json::Value;
 use utoipa::ToSchema;
 
 pub const SILENCES_PATH: &str = "/silences";
+const WINDOW_MEMBERS: &[&str] = &["days", "startHour", "endHour", "timezone"];
 
 /// A silence. It selects the problems that match all of its selectors.
 #[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
@@ -39,7 +41,7 @@ pub struct Silence {
 
 /// The hours of a recurring silence. An end before the start is on the next day.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct SilenceWindow {
     /// English names, such as `Sunday`.
     pub days: Vec<String>,
@@ -74,7 +76,32 @@ pub struct SilenceBody {
     pub ends_at: Option<String>,
     /// Instead of `endsAt`, for example `2h` or `7d`.
     pub duration: Option<String>,
+    #[serde(default, deserialize_with = "strict_window")]
     pub window: Option<SilenceWindow>,
+}
+
+/// A misspelled `timezone` would move the window to UTC.
+fn strict_window<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<SilenceWindow>, D::Error> {
+    let mut window = Value::deserialize(deserializer)?;
+    if let Some(name) = remove_unknown_window_members(&mut window).first() {
+        return Err(D::Error::unknown_field(name, WINDOW_MEMBERS));
+    }
+    serde_json::from_value(window).map_err(D::Error::custom)
+}
+
+/// Removes the unknown members from the JSON of a window, and returns their names.
+pub fn remove_unknown_window_members(window: &mut Value) -> Vec<String> {
+    let mut unknown = Vec::new();
+    if let Some(members) = window.as_object_mut() {
+        members.retain(|name, _| {
+            let is_known = WINDOW_MEMBERS.contains(&name.as_str());
+            if !is_known {
+                unknown.push(name.clone());
+            }
+            is_known
+        });
+    }
+    unknown
 }
 
 /// The objects that the selectors of a silence match at present.

@@ -72,7 +72,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         None => None,
     };
     let fixes = fixes::open(&config, &opened, catalog.snapshot().own_namespace()).await?;
-    fixes.store.follow_keys(LoadedKeys(config.access.keys.clone()));
+    fixes.store.follow_keys(LoadedKeys::new(config.access.keys.clone()));
     let location = opened.location(&config, silences::FILE, &config.fixes.secret).await?;
     if let Some(sample) = &opened.sample {
         silences::import(&location, &sample.silences).await?;

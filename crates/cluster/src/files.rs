@@ -6,7 +6,11 @@ use std::{
     io::{self, ErrorKind, Write as _},
     os::unix::fs::{FileExt as _, MetadataExt as _, OpenOptionsExt as _, fchown},
     path::Path,
+    time::Duration,
 };
+
+/// A younger temporary file can belong to a write of another process.
+const STALE_AGE: Duration = Duration::from_secs(60);
 
 /// The permissions of a replaced file. Only its owner can read a new one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -35,9 +39,11 @@ pub fn replace(path: &Path, content: &[u8], access: Access) -> io::Result<()> {
         return Ok(());
     };
     match error.kind() {
-        ErrorKind::ResourceBusy | ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem => {
-            overwrite(&path, content)
-        }
+        // `fchown` calls an owner invalid if the user namespace does not map it.
+        ErrorKind::ResourceBusy
+        | ErrorKind::PermissionDenied
+        | ErrorKind::ReadOnlyFilesystem
+        | ErrorKind::InvalidInput => overwrite(&path, content),
         // A full disk must not keep an admin from revoking a key.
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded if kept.is_some() && content.len() as u64 <= old.len() => {
             overwrite(&path, content)
@@ -47,6 +53,8 @@ pub fn replace(path: &Path, content: &[u8], access: Access) -> io::Result<()> {
 }
 
 fn rename_over(path: &Path, content: &[u8], kept: Option<&Metadata>) -> io::Result<()> {
+    // A leftover must not stop the write.
+    let _ = remove_stale(path);
     // The random name keeps two processes from writing to the same temporary file.
     let temporary = path.with_added_extension(format!("{:016x}.new", RandomState::new().hash_one(path)));
     let file = File::options()
@@ -60,8 +68,33 @@ fn rename_over(path: &Path, content: &[u8], kept: Option<&Metadata>) -> io::Resu
         return Err(error);
     }
     // The file is replaced, also on a file system that cannot sync a directory.
-    let directory = path.parent().filter(|it| !it.as_os_str().is_empty());
-    let _ = File::open(directory.unwrap_or(Path::new("."))).and_then(|it| it.sync_all());
+    let _ = File::open(directory(path)).and_then(|it| it.sync_all());
+    Ok(())
+}
+
+fn directory(path: &Path) -> &Path {
+    let parent = path.parent().filter(|it| !it.as_os_str().is_empty());
+    parent.unwrap_or(Path::new("."))
+}
+
+/// Removes the temporary files of killed writes to this path, which can hold keys.
+fn remove_stale(path: &Path) -> io::Result<()> {
+    let prefix = format!("{}.", path.file_name().unwrap_or_default().display());
+    let is_random = |text: &str| text.len() == 16 && text.bytes().all(|it| it.is_ascii_hexdigit());
+    for entry in fs::read_dir(directory(path))? {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        let middle = name.strip_prefix(&prefix).and_then(|it| it.strip_suffix(".new"));
+        if middle.is_some_and(is_random)
+            && entry
+                .metadata()?
+                .modified()?
+                .elapsed()
+                .is_ok_and(|age| age >= STALE_AGE)
+        {
+            fs::remove_file(entry.path())?;
+        }
+    }
     Ok(())
 }
 

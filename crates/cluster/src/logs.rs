@@ -23,6 +23,8 @@ const MAX_LOGS: usize = 50;
 const MAX_KEPT_LOGS: usize = 250;
 const FURTHER_LOG_LINES: usize = 50;
 const MAX_FURTHER_LOG_BYTES: usize = 32 * 1024;
+/// The time in front of each line counts against `limitBytes`.
+const TIMESTAMP_BYTES: usize = 36;
 /// The kubelet of a broken node does not respond, and the other problems cannot wait for it.
 const LOG_TIMEOUT: Duration = Duration::from_secs(2);
 /// The first message about an incident rests on the first read of a log, which gets a second try.
@@ -186,6 +188,7 @@ impl LogCache {
             true => (LOG_LINES, MAX_LOG_BYTES),
             false => (FURTHER_LOG_LINES, MAX_FURTHER_LOG_BYTES),
         };
+        let bytes = bytes + lines * TIMESTAMP_BYTES;
         let query =
             format!("container={container}&previous={previous}&tailLines={lines}&limitBytes={bytes}&timestamps=true");
         let response = request_log(&self.client, namespace, pod, &query);
@@ -318,6 +321,17 @@ mod tests {
         let cache = LogCache::new(Client::new(busy, "shop"));
         let read = cache.read_due(&Vec::from_iter(containers), vec![None; MAX_LOGS]).await;
         assert_eq!(read.iter().filter(|(_, log)| log.failure.is_none()).count(), MAX_LOGS);
+    }
+
+    #[tokio::test]
+    async fn limit_has_room_for_times() {
+        let echo = tower::service_fn(|request: Request<Body>| async move {
+            http::Response::builder().body(Body::from(request.uri().to_string().into_bytes()))
+        });
+        let cache = LogCache::new(Client::new(echo, "shop"));
+        let (container, deadline) = (ContainerRef::new("shop", "web", "app"), Instant::now() + LOG_TIMEOUT);
+        let lines = cache.read_log(&container, MAX_LOGS, false, deadline).await.unwrap();
+        assert!(lines[0].contains("tailLines=50&limitBytes=34568&"), "{lines:?}");
     }
 
     #[test]

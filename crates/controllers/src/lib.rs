@@ -164,6 +164,7 @@ impl Setup {
                 directory: self.directory.clone(),
                 git_secrets: git_secrets.to_vec(),
                 sends_reviews: true,
+                escalates: self.selected.contains(&Name::Escalations),
             }),
             Name::Alerts => Box::new(alerts::Alerts {
                 alertmanager: self.alertmanager.take(),

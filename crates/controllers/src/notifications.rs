@@ -26,6 +26,8 @@ pub(crate) struct Notifications {
     pub git_secrets: Vec<String>,
     /// False for the copy in memory, which lacks most incidents of the week.
     pub sends_reviews: bool,
+    /// Whether the policies of affected teams escalate their notices.
+    pub escalates: bool,
 }
 
 impl Controller for Notifications {
@@ -58,7 +60,7 @@ impl Notifications {
     /// Works while this replica may write. The permission is checked before every step of a
     /// request, so that no trigger of a former leader can follow the resolve of the next one.
     async fn lead(&self, context: &Context, lanes: &mut Lanes) {
-        let mut term = pin!(Term::new(context, &self.directory, &self.git_secrets, lanes).run());
+        let mut term = pin!(Term::new(context, &self.directory, &self.git_secrets, self.escalates, lanes).run());
         let mut reviews = pin!(weekly::run(context, &self.directory));
         let mut checks = ticks();
         poll_fn(|task| {

@@ -41,8 +41,15 @@ const NO_CLUSTER: &str = "Opsdeck proposes no fixes, because this server watches
 
 /// The API keys of the server.
 pub trait ApiKeys: std::fmt::Debug + Send + Sync {
-    /// Returns false while the keys are not known.
-    fn is_revoked(&self, fingerprint: &str) -> bool;
+    fn state(&self, fingerprint: &str) -> KeyState;
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum KeyState {
+    Listed,
+    /// The key may be revoked, or this replica may lack the current list.
+    Missing,
+    Revoked,
 }
 
 #[derive(Debug)]
@@ -101,8 +108,10 @@ impl FixStore {
         self.api_keys.get_or_init(|| Box::new(keys));
     }
 
-    pub fn is_revoked(&self, fingerprint: &str) -> bool {
-        self.api_keys.get().is_some_and(|keys| keys.is_revoked(fingerprint))
+    pub fn key_state(&self, fingerprint: &str) -> KeyState {
+        self.api_keys
+            .get()
+            .map_or(KeyState::Listed, |keys| keys.state(fingerprint))
     }
 
     /// Returns a store that has no fixes and accepts none.

@@ -3,9 +3,24 @@
 use super::keys::{InvalidKeyList, KeySet, random_key, random_secret};
 use crate::{file_watch::FileWatch, telemetry::metrics::KeyMetrics};
 use arc_swap::ArcSwap;
-use opsdeck_store::{fixes::ApiKeys, source::kubernetes::StoredKeys};
-use std::{fmt, fs, io, path::PathBuf, sync::Arc};
-use tokio::sync::Notify;
+use opsdeck_store::{
+    fixes::{ApiKeys, KeyState},
+    lock,
+    source::kubernetes::StoredKeys,
+};
+use std::{
+    collections::HashMap,
+    fmt, fs, io,
+    path::PathBuf,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::{sync::Notify, time::Instant};
+
+/// A key that another replica has created reaches this one in far less time.
+const REVOCATION_DELAY: Duration = Duration::from_secs(60);
+/// A key can have been in the list between two checks that are further apart.
+const MAX_CHECK_GAP: Duration = Duration::from_secs(30);
 
 /// The file of `--api-keys-file`.
 #[derive(Debug)]
@@ -27,12 +42,42 @@ pub enum KeyFileError {
 
 /// The keys as last loaded.
 #[derive(Debug)]
-pub struct LoadedKeys(pub Arc<ArcSwap<KeySet>>);
+pub struct LoadedKeys {
+    keys: Arc<ArcSwap<KeySet>>,
+    /// The first and the last check that has not found a fingerprint.
+    missing: Mutex<HashMap<String, (Instant, Instant)>>,
+}
+
+// === impl LoadedKeys ===
+
+impl LoadedKeys {
+    pub fn new(keys: Arc<ArcSwap<KeySet>>) -> Self {
+        Self {
+            keys,
+            missing: Mutex::default(),
+        }
+    }
+}
 
 impl ApiKeys for LoadedKeys {
-    fn is_revoked(&self, fingerprint: &str) -> bool {
-        let keys = self.0.load();
-        keys.is_known() && keys.iter().all(|key| key.fingerprint() != fingerprint)
+    fn state(&self, fingerprint: &str) -> KeyState {
+        let (keys, now) = (self.keys.load(), Instant::now());
+        let mut missing = lock(&self.missing);
+        missing.retain(|_, (_, last)| last.elapsed() < MAX_CHECK_GAP);
+        let since = missing.remove(fingerprint).map_or(now, |(first, _)| first);
+        if keys.iter().any(|key| key.fingerprint() == fingerprint) {
+            return KeyState::Listed;
+        }
+        // A missing Secret and a file that is being rewritten have no keys.
+        if !keys.is_known() || keys.is_empty() {
+            return KeyState::Missing;
+        }
+        missing.insert(fingerprint.to_owned(), (since, now));
+        if since.elapsed() < REVOCATION_DELAY {
+            KeyState::Missing
+        } else {
+            KeyState::Revoked
+        }
     }
 }
 
@@ -141,7 +186,7 @@ fn report_failure(error: impl fmt::Display, metrics: &KeyMetrics) {
 mod tests {
     use super::*;
     use jiff::Timestamp;
-    use std::{os::unix::fs::symlink, time::Duration};
+    use std::os::unix::fs::symlink;
     use tokio::time::{sleep, timeout};
 
     fn contains(keys: &ArcSwap<KeySet>, key: &str) -> bool {
@@ -204,6 +249,34 @@ mod tests {
         fs::write(&path, "- {key: b, role: viewer}").unwrap();
         wait_until(|| contains(&keys, "b")).await;
         assert_eq!(keys.load().problems().count(), 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_lasting_absence_revokes_key() {
+        let parse = |yaml: &str| Arc::new(KeySet::parse(yaml, None).unwrap());
+        let keys = Arc::new(ArcSwap::new(parse("- {key: a, role: operator, name: ci}")));
+        let fingerprint = keys.load().iter().next().unwrap().fingerprint();
+        let loaded = LoadedKeys::new(keys.clone());
+        for (yaml, first, later) in [
+            ("[]", KeyState::Missing, KeyState::Missing),
+            (
+                "- {key: a, role: operator, name: renamed}",
+                KeyState::Listed,
+                KeyState::Listed,
+            ),
+            (
+                "- {key: b, role: operator, name: ci}",
+                KeyState::Missing,
+                KeyState::Revoked,
+            ),
+        ] {
+            keys.store(parse(yaml));
+            for _ in 0..REVOCATION_DELAY.as_secs() / 10 {
+                assert_eq!(loaded.state(&fingerprint), first);
+                sleep(Duration::from_secs(10)).await;
+            }
+            assert_eq!(loaded.state(&fingerprint), later);
+        }
     }
 
     const VALID_LIST: &str = "- {key: a, role: viewer}";

@@ -232,10 +232,10 @@ impl Key {
         self.digest.id()
     }
 
-    /// Tells the key from a later one of its name. Tenants can read it in the record of a fix, so
-    /// it has too little of the digest to confirm a guessed key.
+    /// Identifies the key under any name. Tenants can read it in the record of a fix, so it has
+    /// only enough of the digest to tell the keys of one list apart.
     pub(super) fn fingerprint(&self) -> String {
-        format!("{}:{:.4}", self.identity, self.id())
+        format!("{:.6}", self.id())
     }
 
     pub(super) fn principal(&self) -> Principal {

@@ -57,9 +57,7 @@ fn vote_forms(fix: &Fix, approval: &FixApproval, is_reverted: bool, reason: Opti
     let refusal = approval.vote_refusal.as_ref().filter(|_| is_waiting && may_write);
     let can_vote = is_waiting && refusal.is_none();
     // A proposer who may not approve can still reject.
-    let user = user_name();
-    let has_approved = (approval.approved_by.iter()).any(|name| name.split(" (key of ").next() == Some(user.as_str()));
-    let can_reject = can_vote || (is_waiting && !has_approved);
+    let can_reject = can_vote || (is_waiting && !approval.approved_by.contains(&user_name()));
     let requires_sign_in = is_waiting && approval.requires_sign_in;
     let may_approve = !requires_sign_in || sign_in::person_id().is_some();
     let mut vote = vec![

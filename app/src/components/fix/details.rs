@@ -110,7 +110,13 @@ fn facts(fix: &Fix) -> (AnyView, AnyView) {
 
 /// Links to the page of the fix: "1 of 2 approvals: sre-mira".
 fn votes(fix: &Fix, approval: &FixApproval) -> AnyView {
-    let voters: Vec<_> = approval.approved_by.iter().map(String::as_str).collect();
+    // A created key must not pass for a colleague of its name.
+    let describe = |name: &String| match approval.key_creators.get(name) {
+        Some(creator) => tr_format!("{} (key of {})", name, creator),
+        None => name.clone(),
+    };
+    let names: Vec<String> = approval.approved_by.iter().map(describe).collect();
+    let voters: Vec<_> = names.iter().map(String::as_str).collect();
     let required = plural(approval.required_approvers.max(0) as u64, "approval", "approvals");
     view! {
         <a class="go" href=object_href("/approvals", &fix.namespace, &approval.name)>

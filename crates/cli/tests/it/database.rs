@@ -41,8 +41,8 @@ async fn deleted_database_stops_writes() {
 async fn replicas_agree_on_uid_in_memory() {
     let mut uids = Vec::new();
     for cluster in ["east", "east", "west"] {
-        let store = Embedded::in_memory(Arc::new(Catalog::new(0))).unwrap();
-        let [create, _] = WriteOutage::Unreachable.open(cluster, "opsdeck", std::iter::empty(), noon());
+        let store = Embedded::in_memory(Arc::new(Catalog::new(0)), cluster).unwrap();
+        let [create, _] = WriteOutage::Unreachable.open("same name", "opsdeck", std::iter::empty(), noon());
         uids.push(store.write(create).await.unwrap()["metadata"]["uid"].take());
     }
     assert!(uids[0] == uids[1] && uids[1] != uids[2], "{uids:?}");

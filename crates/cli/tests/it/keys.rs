@@ -254,3 +254,23 @@ async fn greedy_admin_leaves_keys_for_others() {
             .contains("API keys is nearly full")
     );
 }
+
+#[test]
+fn write_removes_leftovers_of_its_file() {
+    let directory = TempDir::new().unwrap();
+    let path = |name: &str| directory.path().join(name);
+    let old = [
+        "keys.0123456789abcdef.new",
+        "keys.mine.new",
+        "other.0123456789abcdef.new",
+    ];
+    for name in old {
+        let file = fs::File::create(path(name)).unwrap();
+        file.set_modified(std::time::UNIX_EPOCH).unwrap();
+    }
+    let in_progress = path("keys.fedcba9876543210.new");
+    fs::write(&in_progress, "").unwrap();
+    files::replace(&path("keys"), b"[]", Access::Private).unwrap();
+    assert_eq!(old.map(|name| path(name).exists()), [false, true, true]);
+    assert!(in_progress.exists());
+}

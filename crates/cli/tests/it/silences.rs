@@ -288,3 +288,16 @@ async fn made_up_namespaces_leave_room_for_others() {
     assert_eq!(create("root", "blog".into(), &reason).await, 201);
     assert!(warnings().await.contains(&format!("shop has created {count} of them")));
 }
+
+#[test]
+fn only_requests_refuse_unknown_members_of_window() {
+    let window = json!({"days": ["Sunday"], "startHour": 2, "endHour": 4, "timeZone": "Asia/Tokyo"});
+    serde_json::from_value::<opsdeck_api::silence::SilenceWindow>(window.clone()).unwrap();
+    let silences = json!([{"namespace": "shop", "reason": "Patches", "window": window}]).to_string();
+    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_opsdeck"));
+    let output = command
+        .args(["config", "check", "--silences", &silences])
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+}

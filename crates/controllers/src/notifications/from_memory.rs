@@ -42,7 +42,7 @@ struct Copies<'a> {
 /// Returns when the outage has ended, and its incidents are stored.
 pub(super) async fn run(context: &Context, directory: &Arc<Directory>, reason: WriteOutage) -> Result<(), BoxError> {
     tracing::error!(%reason, "cannot write, so incidents are sent from memory");
-    let mut copies = Copies::new(context).await?;
+    let mut copies = Copies::new(context, &directory.cluster).await?;
     let (originals, since) = (copies.originals.clone(), context.now().checked_sub(MIN_OUTAGE)?);
     let namespace = originals.own_namespace();
     let issues = originals.objects::<Issue>().filter(|it| it.namespace() == namespace);
@@ -61,10 +61,10 @@ pub(super) async fn run(context: &Context, directory: &Arc<Directory>, reason: W
 }
 
 impl<'a> Copies<'a> {
-    async fn new(context: &'a Context) -> Result<Self, BoxError> {
+    async fn new(context: &'a Context, cluster: &str) -> Result<Self, BoxError> {
         let (originals, catalog) = (context.catalog.snapshot(), Arc::new(Catalog::new(0)));
         catalog.set_own_namespace(originals.own_namespace());
-        let source = Arc::new(Embedded::in_memory(catalog.clone())?);
+        let source = Arc::new(Embedded::in_memory(catalog.clone(), cluster)?);
         source.set_clock(context.clock.clone());
         let issues = write_outage::needed(originals.believed_issues());
         let mut objects = Vec::from_iter(issues.iter().map(|issue| json!(issue)));
@@ -100,6 +100,7 @@ impl<'a> Copies<'a> {
             directory: directory.clone(),
             git_secrets: Vec::new(),
             sends_reviews: false,
+            escalates: false,
         });
         let controllers = vec![
             (Name::Notifications.as_str(), Some(notifications)),

@@ -45,6 +45,7 @@ pub(super) struct Term<'a> {
     context: &'a Context,
     directory: &'a Directory,
     git_secrets: &'a [String],
+    escalates: bool,
     routes: Vec<Route>,
     lanes: &'a mut Lanes,
     queue: Queue<IncidentKey>,
@@ -77,12 +78,14 @@ impl<'a> Term<'a> {
         context: &'a Context,
         directory: &'a Directory,
         git_secrets: &'a [String],
+        escalates: bool,
         lanes: &'a mut Lanes,
     ) -> Self {
         Self {
             context,
             directory,
             git_secrets,
+            escalates,
             routes: Vec::new(),
             lanes,
             queue: Queue::new(context.clock.clone(), MAX_PARALLEL_WRITES),

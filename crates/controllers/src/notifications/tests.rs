@@ -48,6 +48,7 @@ async fn lead(harness: &mut Harness) {
         directory: Arc::new(directory()),
         git_secrets: Vec::new(),
         sends_reviews: true,
+        escalates: true,
     });
     harness.run_for(1).await;
 }
@@ -182,6 +183,7 @@ async fn heartbeat_needs_diagnosis_and_delivery() {
             directory: directory.clone(),
             git_secrets: Vec::new(),
             sends_reviews: true,
+            escalates: true,
         });
         let fallback = harness.runtime().statuses().fallback;
         let task = tokio::spawn(heartbeat.run(directory, fallback, diagnoses, harness.clock.clone()));

@@ -13,7 +13,10 @@ use opsdeck_domain::{
     object::uid,
 };
 use opsdeck_resources::Typed as _;
-use opsdeck_store::{fixes::Control, source::WriteError};
+use opsdeck_store::{
+    fixes::{Control, KeyState},
+    source::WriteError,
+};
 
 /// Time between two checks whether the objects of a waiting fix have changed.
 const CHANGE_CHECK_INTERVAL: SignedDuration = SignedDuration::from_secs(10);
@@ -26,11 +29,15 @@ const FREEZE_UNKNOWN: &str = "The fix waits until Opsdeck can check for a freeze
 impl Worker<'_> {
     /// Moves a waiting fix on: withdraws it, records the decision, or starts it.
     pub(super) async fn wait(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
-        let is_revoked = |key: &str| self.store.is_revoked(key);
+        let is_revoked = |key: &str| self.store.key_state(key) == KeyState::Revoked;
         if let Some(record) = approval::without_revoked_keys(&plan.record, is_revoked, incident.now) {
             return self.save(plan, record).await.map(drop);
         }
         let (mut record, now) = (waiting::next(plan, incident), incident.now);
+        let is_missing = |key: &str| self.store.key_state(key) != KeyState::Listed;
+        if let Some(held) = approval::held_for_missing_key(&plan.record, &record, is_missing) {
+            return self.save(plan, held).await.map(drop);
+        }
         let starts = record.state == FixState::Applying;
         let (check, interval) = match record.unsupported_since {
             Some(_) => (format!("urgent {}", uid(&*plan.object)), URGENT_CHECK_INTERVAL),

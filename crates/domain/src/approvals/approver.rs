@@ -6,7 +6,7 @@
 
 use super::evaluate::AUTO_APPROVER;
 use crate::principal::{Principal, person_id};
-use opsdeck_api::approval::{CREATED_KEY_MARKER, IDENTITY_MARKER, PERSON_PREFIX, Voter};
+use opsdeck_api::approval::{CREATED_KEY_MARKER, IDENTITY_MARKER, PERSON_PREFIX, Voter, voter};
 use regex::Regex;
 use std::{borrow::Cow, sync::LazyLock};
 
@@ -103,10 +103,10 @@ pub(super) fn is_named_after(key: &str, person: &str) -> bool {
     is_person(person) && is_of_other && owner(key) != owner(person) && plain(of_key.name) == plain(of_person.name)
 }
 
-/// Returns the name of a voter for people. A created key cannot pass for a colleague.
-pub fn shown_name(approver: &str) -> String {
+/// Returns the name and the creator of a voter that is a created key.
+pub fn key_and_creator(approver: &str) -> Option<(String, String)> {
     let Voter { name, creator, .. } = Voter::of(approver);
-    creator.map_or_else(|| name.to_owned(), |creator| format!("{name} (key of {creator})"))
+    Some((name.to_owned(), creator?.to_owned()))
 }
 
 /// Returns one approver for each seat, in the given order. A person replaces a key of their name.
@@ -124,10 +124,7 @@ pub fn seats<'a>(approvers: &[&'a str]) -> Vec<&'a str> {
 
 /// Returns the names of voters, separated by commas.
 pub fn names<'a>(approvers: impl IntoIterator<Item = &'a str>) -> String {
-    let names: Vec<_> = approvers
-        .into_iter()
-        .map(|approver| visible(&shown_name(approver)).into_owned())
-        .collect();
+    let names: Vec<_> = approvers.into_iter().map(|approver| visible(voter(approver))).collect();
     names.join(", ")
 }
 

@@ -124,6 +124,25 @@ pub fn without_revoked_keys(
     Some(record)
 }
 
+/// Returns the record to store in place of `next`, if that would approve or start a fix while an
+/// approving API key is missing. The votes stay, because the key can still appear.
+pub fn held_for_missing_key(
+    stored: &FixRecord,
+    next: &FixRecord,
+    is_missing: impl Fn(&str) -> bool,
+) -> Option<FixRecord> {
+    let goes_ahead = matches!(next.state, FixState::Approved | FixState::Applying) && next.state != stored.state;
+    if !goes_ahead || !stored.approval.as_ref()?.keys.iter().any(|(_, key)| is_missing(key)) {
+        return None;
+    }
+    let mut record = stored.clone();
+    record.set_state(
+        stored.state,
+        "The fix waits, because an API key that has approved it is not in the list of keys.",
+    );
+    Some(record)
+}
+
 /// Returns the reason why this voter cannot approve, if it is that the proposal is theirs.
 pub fn own_proposal_refusal(record: &FixRecord, approver: &str) -> Option<VoteError> {
     let has_policy = (record.approval.as_ref()).is_some_and(|approval| !approval.terms.policy.is_empty());

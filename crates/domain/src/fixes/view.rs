@@ -12,7 +12,7 @@ use crate::{
 use jiff::SignedDuration;
 use opsdeck_api::{
     Phrase, Phrases,
-    approval::ApprovalDiff,
+    approval::{ApprovalDiff, voter},
     fix::{Fix, FixApproval, FixOperation, GitOps},
     phrase,
 };
@@ -281,7 +281,8 @@ fn approval(plan: &Plan, caller: &Principal) -> Option<FixApproval> {
         plan_hash: approval.hash.clone(),
         required_approvers: approval.terms.required,
         requires_sign_in: approval.terms.requires_sign_in,
-        approved_by: approvals.map(approver::shown_name).collect(),
+        approved_by: approvals.clone().map(|approver| voter(approver).to_owned()).collect(),
+        key_creators: approvals.filter_map(approver::key_and_creator).collect(),
         expires_at: evaluation.expires_at().filter(|_| is_pending).map(moment::format),
         vote_refusal: vote_refusal.map(str::to_owned),
     })

@@ -136,7 +136,7 @@ pub fn is_left_to_others(entry: &Entry, mut others: impl Iterator<Item = Deliver
     match entry.event {
         EventKind::Resolved => others.any(|other| holds(&other) || will_open(&other)),
         EventKind::Acknowledged => others.any(|other| holds(&other) && !other.seen.is_acknowledged),
-        // The successor of a deleted root continues its notices.
-        _ => entry.is_notice && others.any(|other| holds(&other) && !will_open(&other)),
+        // The successor of a deleted root continues its notices. An escalation is news.
+        _ => entry.is_notice && entry.is_start() && others.any(|other| holds(&other) && !will_open(&other)),
     }
 }

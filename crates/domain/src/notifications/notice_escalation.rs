@@ -24,7 +24,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
 use opsdeck_resources::{EscalationPolicy, Issue, Typed as _, escalation_policy::EscalationLevel};
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// Advances each team by one level at most. Returns the time of the next level.
 pub fn advance<'a>(
@@ -34,8 +34,12 @@ pub fn advance<'a>(
     routes: &[Route],
     now: Timestamp,
 ) -> Option<Timestamp> {
-    let (issue, former) = (incident.issue, std::mem::take(&mut record.notice_levels));
-    let spread = Impact::of(issue).spread.filter(|it| it.ended_at.is_none())?;
+    let issue = incident.issue;
+    // The levels outlast a time without policies or channels, so that nobody is paged again.
+    let Some(spread) = Impact::of(issue).spread.filter(|it| it.ended_at.is_none()) else {
+        record.notice_levels.clear();
+        return None;
+    };
     let is_quiet = imported::is_copy(issue) || impact::is_old(issue) || drilled::is_drill(issue, now);
     if is_quiet || triage::is_acknowledged(issue) || record.seen.is_silenced || routes.is_empty() {
         return None;
@@ -49,14 +53,14 @@ pub fn advance<'a>(
         escalations: policies.map(of_team).collect(),
         slas: Vec::new(),
     };
-    let mut next_times = Vec::new();
+    let (mut next_times, mut told) = (Vec::new(), BTreeSet::new());
     for namespace in spread.namespaces.keys() {
         let own = own_incidents(&spread, namespace, incident, &mut next_times, now);
         let Some((own, policy)) = own.iter().find_map(|it| Some((it, policies.escalation_for(it, None)?))) else {
             continue;
         };
         let (key, levels) = (message_id(namespace), &policy.spec.levels);
-        let (stored, since) = (former.get(&key).copied(), whole_second(now));
+        let (stored, since) = (record.notice_levels.get(&key).copied(), whole_second(now));
         let reached = match stored {
             None => NoticeLevel { level: 0, since },
             Some(stored) if ends_at(stored, levels).is_some_and(|at| at <= now) => NoticeLevel {
@@ -71,10 +75,14 @@ pub fn advance<'a>(
             && let Some(level) = levels.get(reached.level)
         {
             for route in audience(level, own, routes) {
-                let knows = record.notices.contains_key(&route.id) || record.followers.contains(&route.id);
+                let has_root = record.followers.contains(&route.id) || incident.covered.contains(&route.id);
+                if has_root || told.contains(&route.id) {
+                    continue;
+                }
                 if reached.level > 0 {
+                    told.insert(route.id.clone());
                     notices::tell(record, EventKind::Escalated, &spread, issue, route, now);
-                } else if !knows && !incident.covered.contains(&route.id) {
+                } else if !record.notices.contains_key(&route.id) {
                     notices::tell(record, EventKind::Opened, &spread, issue, route, now);
                 }
             }

@@ -108,8 +108,8 @@ impl Embedded {
     }
 
     /// Needs no writable directory, which a pod of the chart lacks.
-    pub fn in_memory(catalog: Arc<Catalog>) -> Result<Embedded, super::BoxError> {
-        Ok(Embedded::new(Store::in_memory()?, catalog)?)
+    pub fn in_memory(catalog: Arc<Catalog>, cluster: &str) -> Result<Embedded, super::BoxError> {
+        Ok(Embedded::new(Store::in_memory(cluster)?, catalog)?)
     }
 
     fn new(store: Store, catalog: Arc<Catalog>) -> Result<Embedded, StoreError> {

@@ -199,7 +199,11 @@ impl Term<'_> {
         };
         let Advanced { next_at, mut unsent } = outbox::advance(&mut write.record, &incident, &self.routes, now);
         let policies = snapshot.table::<EscalationPolicy>().iter().map(|row| &row.object);
-        let next_level_at = notice_escalation::advance(&mut write.record, &incident, policies, &self.routes, now);
+        let next_level_at = if self.escalates {
+            notice_escalation::advance(&mut write.record, &incident, policies, &self.routes, now)
+        } else {
+            None
+        };
         let next_at = next_at.into_iter().chain(next_level_at).min();
         for lane in self.lanes.values_mut() {
             let route = &lane.destination.route;

@@ -1,6 +1,5 @@
 use super::*;
 use opsdeck_api::access::Person;
-use opsdeck_api::approval::voter;
 use proptest::prelude::*;
 
 fn typed(name: &str, key: &str) -> Result<String, &'static str> {

@@ -296,7 +296,10 @@ fn key_cannot_pass_for_person() {
     with_incident(&[&enabled_policy("two", 2)], |incident| {
         let approvers = |plan: &Plan| view::fix(plan, &mira()).approval.unwrap().approved_by;
         let plan = approve(&proposed(mira(), &incident), &created_key("Bo", &person("Ana", "1"))).unwrap();
-        assert_eq!(approvers(&plan), ["Bo (key of Ana)"]);
+        let creators = |plan: &Plan| view::fix(plan, &mira()).approval.unwrap().key_creators;
+        assert_eq!(approvers(&plan), ["Bo"]);
+        assert_eq!(creators(&plan)["Bo"], "Ana");
+        assert!(creators(&approve(&plan, &person("Bo", "2")).unwrap()).is_empty());
         vote(&plan, &person("Bo", "2"), VoteChoice::Rejected).unwrap();
         // Bo may be the holder of the key, so the two votes fill one seat.
         assert_eq!(approvers(&approve(&plan, &person("Bo", "2")).unwrap()), ["Bo"]);
@@ -310,6 +313,11 @@ fn approval_ends_with_its_key() {
         let plan = approve(&proposed(mira(), &incident), &created_key("ci", &person("Ana", "1"))).unwrap();
         let plan = approve(&plan, &person("Bo", "2")).unwrap();
         assert_eq!(revoke(&plan.record, "other:7f3a"), None);
+        let next = waiting::next(&plan, &incident);
+        assert_eq!(approval::held_for_missing_key(&plan.record, &next, |_| false), None);
+        let kept = approval::held_for_missing_key(&plan.record, &next, |_| true).unwrap();
+        assert_eq!(kept.state, FixState::WaitingForApproval);
+        assert_eq!(waiting::next(&stored(kept, 1), &incident).state, FixState::Applying);
         let revoked = stored(revoke(&plan.record, "ci:7f3a").unwrap(), 1);
         assert_eq!(revoked.record.approved_by(), "Bo");
         assert_eq!(waiting::next(&revoked, &incident).state, FixState::WaitingForApproval);

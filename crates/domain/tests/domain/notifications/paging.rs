@@ -2,7 +2,11 @@
 
 use super::*;
 use opsdeck_domain::{
-    notifications::{batches::PageLimit, notice_escalation, paging::covered_channels},
+    notifications::{
+        batches::{PageLimit, is_left_to_others},
+        notice_escalation,
+        paging::covered_channels,
+    },
     stored::keys::IMPACT,
 };
 use opsdeck_resources::{
@@ -95,4 +99,56 @@ fn policy_of_affected_team_escalates_notice() {
         case.annotate(IMPACT, &json!({"spread": spread}).to_string());
         assert_eq!(send(case.at(70)), [vec![Resolved], if_escalated(Resolved)]);
     }
+}
+
+/// Returns a case in which two teams are affected, and their policies, which name the same pager.
+fn two_affected_teams() -> (Case, [Arc<EscalationPolicy>; 2]) {
+    let levels = json!([
+        {"name": "team", "timeoutMinutes": 10, "targets": []},
+        {"name": "lead", "targets": [], "notifyChannels": [Pagerduty.to_string()]},
+    ]);
+    let policies = ["bank", "blog"].map(|namespace| {
+        let policy =
+            json!({"metadata": {"name": "own", "namespace": namespace}, "spec": {"enabled": true, "levels": levels}});
+        Arc::new(serde_json::from_value::<EscalationPolicy>(policy).unwrap())
+    });
+    let mut case = Case::new(&[Pagerduty]);
+    let namespaces = json!({"bank": [["Deployment", "web"]], "blog": [["Deployment", "web"]]});
+    let spread = json!({"severity": "critical", "isOfTenant": true, "namespaces": namespaces});
+    case.annotate(IMPACT, &json!({"spread": spread}).to_string());
+    (case, policies)
+}
+
+/// Returns the number of notices so far.
+fn escalate(case: &mut Case, policies: &[Arc<EscalationPolicy>]) -> usize {
+    let mut record = case.record.clone();
+    notice_escalation::advance(&mut record, &case.incident(), policies.iter(), &case.routes, case.now);
+    case.record = record;
+    case.record.deliveries.iter().filter(|it| it.is_notice).count()
+}
+
+#[test]
+fn shared_channel_gets_one_escalation() {
+    let (mut case, policies) = two_affected_teams();
+    assert_eq!(escalate(&mut case, &policies), 0);
+    assert_eq!(escalate(case.at(10), &policies), 1);
+    // A time without policies does not restart the levels.
+    assert_eq!(escalate(case.at(11), &[]), 1);
+    assert_eq!(escalate(case.at(12), &policies), 1);
+    assert_eq!(escalate(case.at(30), &policies), 1);
+
+    let mut other = case.record.clone();
+    other.deliveries.clear();
+    let mut entry = case.record.deliveries.pop().unwrap();
+    assert!(!is_left_to_others(&entry, std::iter::once(other.clone())));
+    entry.event = EventKind::Opened;
+    assert!(is_left_to_others(&entry, std::iter::once(other)));
+}
+
+#[test]
+fn channel_of_root_gets_no_escalated_notice() {
+    let (mut case, policies) = two_affected_teams();
+    case.record.followers.extend([case.routes[0].id.clone()]);
+    assert_eq!(escalate(&mut case, &policies), 0);
+    assert_eq!(escalate(case.at(10), &policies), 0);
 }

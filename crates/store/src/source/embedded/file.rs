@@ -57,7 +57,12 @@ impl DatabaseFile {
         if lock(&self.failure).is_none_or(|(_, at)| at.elapsed() < PROBE_INTERVAL) {
             return;
         }
-        let reason = probe().err().and_then(|error| error.outage());
+        let reason = match probe() {
+            Ok(()) => None,
+            // A lock tells nothing about the disk.
+            Err(error) if error.is_busy() => lock(&self.failure).map(|(reason, _)| reason),
+            Err(error) => error.outage(),
+        };
         if reason.is_none() {
             tracing::info!(path = %self.path.display(), "the database takes writes again");
         }
@@ -68,4 +73,17 @@ impl DatabaseFile {
 fn file_id(path: &Path) -> io::Result<(u64, u64)> {
     let metadata = fs::metadata(path)?;
     Ok((metadata.dev(), metadata.ino()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rusqlite::ffi;
+
+    #[test]
+    fn lock_is_no_outage() {
+        let outage = |code| StoreError::Database(rusqlite::Error::SqliteFailure(ffi::Error::new(code), None)).outage();
+        assert!(outage(ffi::SQLITE_BUSY).is_none() && outage(ffi::SQLITE_LOCKED).is_none());
+        assert!(matches!(outage(ffi::SQLITE_IOERR), Some(WriteOutage::DatabaseFails)));
+    }
 }

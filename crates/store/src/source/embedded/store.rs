@@ -21,8 +21,8 @@ const PROBE_BYTES: i64 = 1 << 20;
 pub struct Store {
     connection: Connection,
     pub(super) clock: Clock,
-    /// New objects get their address as their UID.
-    derives_uids: bool,
+    /// New objects get this prefix and their address as their UID.
+    uid_prefix: Option<String>,
 }
 
 /// The result of [`StoreTransaction::upsert`].
@@ -42,8 +42,22 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    /// Returns None for an error that concerns only one object.
+    /// Returns whether another process, such as `opsdeck import`, holds the lock.
+    pub(super) fn is_busy(&self) -> bool {
+        let Self::Database(error) = self else {
+            return false;
+        };
+        matches!(
+            error.sqlite_error_code(),
+            Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked)
+        )
+    }
+
+    /// Returns None for a lock, and for an error that concerns only one object.
     pub(super) fn outage(&self) -> Option<WriteOutage> {
+        if self.is_busy() {
+            return None;
+        }
         match self {
             Self::Database(error) if error.sqlite_error_code() == Some(ErrorCode::DiskFull) => {
                 Some(WriteOutage::DiskFull)
@@ -69,7 +83,7 @@ pub(crate) struct StoreTransaction<'a> {
     /// The last resourceVersion that was assigned.
     version: i64,
     clock: &'a Clock,
-    derives_uids: bool,
+    uid_prefix: Option<&'a str>,
 }
 
 // === impl Store ===
@@ -89,10 +103,11 @@ impl Store {
     }
 
     /// Each replica has its own such store during an outage. The ids of messages derive from the
-    /// UID, and must be equal in all of them, so that a receiver can drop the duplicates.
-    pub(super) fn in_memory() -> Result<Store, OpenError> {
+    /// UID, and must be equal in all of them, so that a receiver can drop the duplicates. They
+    /// differ by cluster, because two clusters can share a receiver.
+    pub(super) fn in_memory(cluster: &str) -> Result<Store, OpenError> {
         Ok(Store {
-            derives_uids: true,
+            uid_prefix: Some(cluster.to_owned()),
             ..Store::new(schema::temporary(":memory:")?)
         })
     }
@@ -101,7 +116,7 @@ impl Store {
         Store {
             connection,
             clock: Clock::system(),
-            derives_uids: false,
+            uid_prefix: None,
         }
     }
 
@@ -183,7 +198,7 @@ impl<'a> StoreTransaction<'a> {
             transaction,
             version,
             clock: &store.clock,
-            derives_uids: store.derives_uids,
+            uid_prefix: store.uid_prefix.as_deref(),
         })
     }
 
@@ -253,8 +268,8 @@ impl<'a> StoreTransaction<'a> {
                 return Err(WriteError::NotFound(address));
             };
             let mut object = semantics::create(&address, object, self.clock.now());
-            if self.derives_uids {
-                object["metadata"]["uid"] = address.to_string().into();
+            if let Some(prefix) = self.uid_prefix {
+                object["metadata"]["uid"] = format!("{prefix}/{address}").into();
             }
             return self.store(&address, None, object, hook, update);
         };
