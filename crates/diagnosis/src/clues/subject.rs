@@ -15,7 +15,8 @@ use crate::{
     signals::{MAX_SIGNAL_AGE, Series},
 };
 
-/// The traffic has risen if it is this many times as high as before.
+/// The traffic has risen if it is this many times as high as before. A clue only tells the
+/// fact, so it needs less than the rule that blames the load and proposes more replicas.
 const MIN_RISE: f64 = 1.5;
 /// A smaller rise, in requests per second, can be chance.
 const MIN_RATE_DIFFERENCE: f64 = 1.0;

@@ -49,13 +49,16 @@ pub(super) fn candidates(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> 
     };
     // A database can be the queue, and a Secret can have its address. Only the error tells that.
     used.retain(|object| names_queue || is_broker(object));
+    let readers = used.iter().flat_map(|object| index.users(object, Relation::Reads));
+    let callers = used.iter().flat_map(|object| index.callers(object));
+    let sharing: BTreeSet<&ResourceRef> = readers.chain(callers).collect();
     let callees = index.callees(service);
     let neighbors = index.workloads_in(&service.resource.namespace);
     let others =
         neighbors.filter(|it| it.is_running() && it.resource != service.resource && !callees.contains(&it.resource));
     let workers = others.filter(|it| {
         let is_named = names_queue && line.is_some_and(|line| has_word(line, &it.resource.name));
-        is_named || (!used.is_empty() && !serves_requests(index, it) && !inputs(index, it).is_disjoint(&used))
+        is_named || (sharing.contains(&it.resource) && !serves_requests(index, it))
     });
     workers.map(|worker| worker.resource.clone()).collect()
 }

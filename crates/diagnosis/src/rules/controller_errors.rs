@@ -7,7 +7,7 @@ use jiff::SignedDuration;
 use opsdeck_api::{Phrase, phrase};
 
 use self::{lines::Error, subjects::Subjects};
-use super::reasons::advice;
+use super::{effects::names_error, reasons::advice};
 use crate::{
     clues::objects::{Detail, detail},
     facts::{Index, Workload, dynamic::Health, selection::DNS_NAMESPACE},
@@ -27,7 +27,7 @@ const MAX_SINGLE_AGE: SignedDuration = SignedDuration::from_hours(24);
 const MAX_FINDINGS_PER_CONTROLLER: usize = 5;
 
 /// Adds a symptom for each object that a controller rejects. If the object has a symptom without a
-/// reason, the error becomes its reason.
+/// reason, the error joins its evidence.
 pub(super) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
     if index.cluster.ingresses.is_empty() && index.cluster.dynamic_objects.is_empty() {
         return;
@@ -35,6 +35,8 @@ pub(super) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
     let subjects = Subjects::new(index);
     for controller in lines::logged_workloads(index) {
         let mut errors = lines::errors(index, controller, &subjects);
+        // An application can also name an object of another team.
+        errors.retain(|error| error.has_controller_form || is_trusted(index, controller, &error.subject));
         errors.truncate(MAX_FINDINGS_PER_CONTROLLER);
         for error in errors {
             let is_trusted = is_trusted(index, controller, &error.subject);
@@ -73,8 +75,9 @@ fn lasts(index: &Index<'_>, subjects: &Subjects<'_, '_>, error: &Error) -> bool 
         return false;
     }
     let is_settled = error.first.is_none_or(|first| index.age(first) >= MIN_DURATION);
-    let Some(last) = error.quote.time else {
-        return is_settled && error.count >= MIN_REPETITIONS;
+    // Lines without a time can be of any age.
+    let Some(last) = error.last else {
+        return false;
     };
     let goes_on = error
         .first
@@ -96,15 +99,18 @@ fn join(index: &Index<'_>, symptom: &mut Symptom, error: Error, is_trusted: bool
     if has_reason || !is_current || symptom.resource != error.subject || error.subject.group.is_empty() {
         return;
     }
+    if !is_trusted {
+        // Another team can write any line, so it neither leads the evidence nor chooses the fix.
+        let has_own_reason = symptom.evidence.iter().skip(1).any(names_error);
+        if !symptom.evidence.is_empty() && !has_own_reason {
+            symptom.evidence.push(error.quote);
+        }
+        return;
+    }
     if let Some(fix) = &mut symptom.fix
         && let Some(text) = advice(&error.quote.text)
     {
-        let source = &error.quote.object;
-        fix.text = if is_trusted {
-            text.into()
-        } else {
-            phrase!("{text:tr} This follows from the log of {source}.")
-        };
+        fix.text = text.into();
     }
     symptom.evidence.insert(0, error.quote);
 }

@@ -3,7 +3,6 @@
 mod addresses;
 mod children;
 
-use foldhash::HashSet;
 use jiff::SignedDuration;
 use opsdeck_api::phrase;
 
@@ -66,14 +65,14 @@ fn unused_claim(index: &Index<'_>, symptom: &Symptom) -> Option<&'static str> {
     let is_pending = claim.status.as_ref()?.phase.as_deref() == Some("Pending");
     // An owner creates its pods when the claim is bound. A recording can lack the pods.
     let has_owner = claim.metadata.owner_references.iter().flatten().next().is_some();
-    if !is_pending || has_owner || index.workloads_in(namespace).next().is_none() {
+    let is_old = index.age(symptom.since?) >= UNUSED_TIME && symptom.cause != Cause::DeletionStuck;
+    if !is_pending || !is_old || has_owner || index.workloads_in(namespace).next().is_none() {
         return None;
     }
     let specs = index.workloads_in(namespace).filter_map(|workload| workload.spec());
     let volumes = specs.flat_map(|spec| spec.volumes.iter().flatten());
-    let claims = volumes.filter_map(|volume| volume.persistent_volume_claim.as_ref());
-    let wanted: HashSet<&str> = claims.map(|claim| claim.claim_name.as_str()).collect();
-    let is_used = wanted.contains(name) || !index.users(&symptom.resource, Relation::Mounts).is_empty();
-    let is_old = index.age(symptom.since?) >= UNUSED_TIME && symptom.cause != Cause::DeletionStuck;
-    (is_old && !is_used).then_some("No workload uses the claim.")
+    let mut claims = volumes.filter_map(|volume| volume.persistent_volume_claim.as_ref());
+    let is_used =
+        claims.any(|claim| claim.claim_name == name) || !index.users(&symptom.resource, Relation::Mounts).is_empty();
+    (!is_used).then_some("No workload uses the claim.")
 }

@@ -30,8 +30,12 @@ const NO_ROOM: &str = "insufficient|too many pods|gang|pod group|podgroup|siblin
 
 /// Returns whether a message says that work waits in a queue that will reach it.
 pub(super) fn tells_of_queue(message: &str) -> bool {
-    let words = words(message);
-    has_any(&words, QUEUED) && !has_any(&words, DEAD_END)
+    has_any(&own_words(message), QUEUED) && !has_any(&words(message), DEAD_END)
+}
+
+/// Returns the words of a message without the taints, which a scheduler quotes in braces.
+fn own_words(message: &str) -> Vec<String> {
+    message.split(['{', '}']).step_by(2).flat_map(words).collect()
 }
 
 /// Returns whether a run waits for a lock while another run of its kind works, and has not done so
@@ -87,8 +91,7 @@ fn is_held_back(pod: &PodContext<'_, '_>) -> bool {
     if tells_of_queue(message) {
         return true;
     }
-    let words = words(message);
-    has_any(&words, NO_ROOM) && !has_any(&words, DEAD_END) && follows_other_runs(pod)
+    has_any(&own_words(message), NO_ROOM) && !has_any(&words(message), DEAD_END) && follows_other_runs(pod)
 }
 
 /// Returns whether a pod gets room when runs of its own Job or batch scheduler end.
@@ -98,8 +101,5 @@ fn follows_other_runs(pod: &PodContext<'_, '_>) -> bool {
         return true;
     }
     let scheduler = scheduler_name(pod.pod);
-    let mut others = pod.index.cluster.pods.iter();
-    scheduler != DEFAULT_SCHEDULER
-        && others.any(|other| scheduler_name(other) == scheduler && is_working(other))
-        && !usable_nodes(pod).is_empty()
+    scheduler != DEFAULT_SCHEDULER && pod.index.has_working_pod_of(scheduler) && !usable_nodes(pod).is_empty()
 }

@@ -104,6 +104,8 @@ fn run_in_queue_of_scheduler_is_healthy() {
         |message: &str| run("2026-01-01", "schedulerName: batch", &format!("message: '{message}'")) + &nodes();
     assert_healthy(&waiting("queue resource quota insufficient: insufficient cpu"));
     assert_cause(&waiting("queue research not found"), "wind-42", Cause::Unschedulable);
+    let tainted = waiting("0/3 nodes are available: 3 node(s) had untolerated taint {team: in-queue}.");
+    assert!(crate::findings(&tainted)[0].is_relevant());
 
     let gang = waiting("1/1 tasks in gang unschedulable: pod group is not ready");
     let other = "\n---\n{kind: Pod, metadata: {name: wind-41, namespace: shop}, status: {phase: Running},
@@ -117,9 +119,17 @@ fn run_in_queue_of_scheduler_is_healthy() {
 #[test]
 fn record_of_queue_is_healthy() {
     let record = |message| object("example.com/Admission", "train", "", &not_ready("NoQuota", message));
-    assert_healthy(&record(
-        "insufficient unused quota for cpu in flavor spot, 4 more needed",
-    ));
+    let waiting = record("insufficient unused quota for cpu in flavor spot, 4 more needed");
+    let owner = format!("name: train, {}", owned_by("batch/Job", "train"));
+    let job = "---\n{apiVersion: batch/v1, kind: Job, metadata: {name: train, namespace: shop},
+        spec: {suspend: true, template: {spec: {restartPolicy: Never, containers: [{name: app}]}}}}";
+    assert_healthy(&(waiting.replace("name: train, ", &owner) + job));
+    for error in [
+        "cannot declare binding in queue orders",
+        "cannot create bucket: project is over quota",
+    ] {
+        assert!(crate::findings(&record(error))[0].is_relevant(), "{error}");
+    }
     assert!(crate::findings(&record("LocalQueue research doesn't exist"))[0].is_relevant());
 }
 
@@ -147,6 +157,23 @@ fn balancer_with_another_way_is_healthy() {
     assert_healthy(&pending.replace("containerPort: 80", "containerPort: 80, hostPort: 80"));
     assert_healthy(&pending.replace("{name: app, ports", "{name: app, image: cloudflare/cloudflared, ports"));
     assert_healthy(&balancer("2025-12-01", "type: LoadBalancer"));
+    let outgoing = pending.replace("{name: app, ports", "{name: app, image: acme/ssh-tunnel, ports");
+    assert_cause(&outgoing, "edge", Cause::LoadBalancerPending);
+}
+
+#[test]
+fn ingress_is_another_way_only_with_address() {
+    let is_reported = |addresses: &str| {
+        let ingress = format!(
+            "---\n{{kind: Ingress, metadata: {{name: web, namespace: shop}},
+              spec: {{defaultBackend: {{service: {{name: edge, port: {{number: 80}}}}}}}},
+              status: {{loadBalancer: {{ingress: [{addresses}]}}}}}}"
+        );
+        let findings = crate::findings(&(balancer("2026-01-01", "type: LoadBalancer") + &ingress));
+        findings.iter().any(|it| it.is_relevant() && it.resource.name == "edge")
+    };
+    assert!(is_reported(""));
+    assert!(!is_reported("{ip: 192.0.2.7}"));
 }
 
 #[test]

@@ -102,9 +102,12 @@ fn volume_name<'m>(index: &Index<'_>, claim: &'m PersistentVolumeClaim, messages
     let holder = index
         .volume(volume_name)
         .and_then(|it| it.spec.as_ref()?.claim_ref.as_ref());
-    let is_own = holder.is_none_or(|holder| {
-        holder.namespace.as_deref().zip(holder.name.as_deref()) == Some(namespaced_name(&claim.metadata))
-    });
+    let is_own = match holder {
+        Some(holder) => {
+            holder.namespace.as_deref().zip(holder.name.as_deref()) == Some(namespaced_name(&claim.metadata))
+        }
+        None => volume_name.strip_prefix("pvc-") == claim.metadata.uid.as_deref(),
+    };
     is_own.then_some(volume_name)
 }
 

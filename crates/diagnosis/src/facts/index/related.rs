@@ -6,7 +6,7 @@ use std::{
     hash::BuildHasher as _,
 };
 
-use foldhash::{HashMap, fast::FixedState};
+use foldhash::{HashMap, HashSet, fast::FixedState};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
 use super::Index;
@@ -14,7 +14,7 @@ use crate::{
     facts::{
         dynamic::DynamicObject,
         metadata::{any_owner, name, namespace},
-        pod::{is_active, is_ready, node_name},
+        pod::{is_active, is_ready, is_working, node_name, scheduler_name},
     },
     model::{Groups, ResourceRef},
 };
@@ -28,6 +28,8 @@ pub(super) struct Lookups {
     by_owner: OnceCell<Groups<u64, usize>>,
     /// The pods by namespace and node.
     pods: RefCell<HashMap<u64, HashMap<u64, PodCounts>>>,
+    /// The schedulers that have placed a working pod.
+    schedulers: OnceCell<HashSet<u64>>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -81,6 +83,14 @@ impl<'a> Index<'a> {
             return None;
         }
         self.claim(&resource.namespace, &resource.name)
+    }
+
+    pub(crate) fn has_working_pod_of(&self, scheduler: &str) -> bool {
+        let schedulers = self.related.schedulers.get_or_init(|| {
+            let working = self.cluster.pods.iter().filter(|pod| is_working(pod));
+            working.map(|pod| hash(scheduler_name(pod))).collect()
+        });
+        schedulers.contains(&hash(scheduler))
     }
 
     /// Counts the active pods of one namespace on a node.

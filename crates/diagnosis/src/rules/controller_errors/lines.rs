@@ -45,6 +45,16 @@ const REJECTIONS: &[&str] = &[
     "reject",
     "skipping",
 ];
+/// Parts of the messages and fields with which controllers and proxies log their work.
+const CONTROLLER_MARKS: &[&str] = &[
+    "reconcil",
+    "controller",
+    "router",
+    "ingress=",
+    "namespace=",
+    "\"ingress\":",
+    "\"namespace\":",
+];
 
 /// The errors of one controller about one object, since its last other line about it.
 #[derive(Debug)]
@@ -54,6 +64,10 @@ pub(super) struct Error {
     pub quote: Evidence,
     pub count: usize,
     pub first: Option<Timestamp>,
+    /// The last time at which the error is known to go on.
+    pub last: Option<Timestamp>,
+    /// True if the line has the form that controllers use.
+    pub has_controller_form: bool,
     /// True if the controller will not try again by itself.
     pub is_rejection: bool,
 }
@@ -103,11 +117,19 @@ fn judge_line(line: &str) -> Option<bool> {
     (is_error && !contains_any(&lower, PASSING)).then(|| is_rejection && !lower.contains("reconciler error"))
 }
 
+fn has_controller_form(line: &str) -> bool {
+    let header = line.strip_prefix(['E', 'W']).and_then(|rest| rest.split_once(' '));
+    let is_klog = header.is_some_and(|(day, _)| day.len() == "0131".len() && day.parse::<u16>().is_ok());
+    is_klog || contains_any(&line.to_lowercase(), CONTROLLER_MARKS)
+}
+
 fn of_log(index: &Index<'_>, container: &ContainerView<'_>, subjects: &Subjects<'_, '_>) -> Vec<Error> {
-    let [_, lines] = index.cluster.logs.runs(&container.reference()).unwrap_or_default();
+    let reference = container.reference();
+    let [_, lines] = index.cluster.logs.runs(&reference).unwrap_or_default();
+    let times = index.cluster.logs.times(&reference, false);
     let has_started = container.started_at().map(|time| after(time, START_TIME));
     let mut errors: BTreeMap<ResourceRef, Error> = BTreeMap::new();
-    for line in &lines[lines.len().saturating_sub(MAX_LINES)..] {
+    for (position, line) in lines.iter().enumerate().skip(lines.len().saturating_sub(MAX_LINES)) {
         let (time, text) = split_time(line);
         if errors.is_empty() && !contains_any(text, ERROR_MARKS) {
             continue;
@@ -125,12 +147,8 @@ fn of_log(index: &Index<'_>, container: &ContainerView<'_>, subjects: &Subjects<
             }
             continue;
         };
-        // A rejection is logged once, so only its time tells whether it still holds.
-        let time = if is_rejection && time.is_none() {
-            klog_time(text, index.now)
-        } else {
-            time
-        };
+        let recorded = times.get(position).copied().flatten();
+        let time = recorded.or(time).or_else(|| klog_time(text, index.now));
         let earlier = errors.remove(&subject);
         let quote = Evidence::log(ResourceRef::of(container.pod), Line::parse(text).readable().to_owned());
         let error = Error {
@@ -138,6 +156,8 @@ fn of_log(index: &Index<'_>, container: &ContainerView<'_>, subjects: &Subjects<
             quote: quote.in_container(&container.status.name).at(time),
             count: earlier.as_ref().map_or(0, |it| it.count) + 1,
             first: earlier.map_or(time, |it| it.first),
+            last: time,
+            has_controller_form: has_controller_form(text),
             is_rejection: is_rejection && time > has_started,
         };
         errors.insert(subject, error);
@@ -176,6 +196,8 @@ fn of_samples(index: &Index<'_>, controller: &Workload<'_>, subjects: &Subjects<
                     quote: quote.in_container(container),
                     count: MIN_REPETITIONS,
                     first: Some(pattern.time),
+                    last: Some(end),
+                    has_controller_form: has_controller_form(text),
                     is_rejection: false,
                 });
             }

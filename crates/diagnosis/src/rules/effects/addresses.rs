@@ -20,7 +20,7 @@ const ACCEPTED_TIME: SignedDuration = SignedDuration::from_hours(7 * 24);
 /// Another team's tunnel is only a claim, so it does not hide a problem that is newer than this.
 const FOREIGN_TUNNEL_TIME: SignedDuration = SignedDuration::from_hours(24);
 /// Programs that bring in the traffic over a connection that they open themselves.
-const TUNNELS: &str = "cloudflared|frpc|inlets|newt|ngrok|rathole|tailscale|tunnel";
+const TUNNELS: &str = "cloudflared|frpc|inlets|newt|ngrok|rathole|tailscale";
 
 pub(super) fn other_way(index: &Index<'_>, symptom: &Symptom) -> Option<&'static str> {
     let age = symptom.since.map_or(SignedDuration::ZERO, |since| index.age(since));
@@ -77,13 +77,22 @@ fn is_reached(index: &Index<'_>, service: &Service, age: SignedDuration) -> bool
     let has_route = index
         .users(&resource, Relation::RoutesTo)
         .iter()
-        .any(|route| route.namespace == resource.namespace);
+        .any(|route| route.namespace == resource.namespace && !lacks_address(index, route));
     let has_node_ports = offered_ports(service).any(|port| port.node_port.is_some());
     !is_balancer
         || has_route
         || (has_node_ports && age >= ACCEPTED_TIME)
         || backends.iter().all(|backend| is_exposed(backend))
         || has_tunnel(index, &resource, age)
+}
+
+fn lacks_address(index: &Index<'_>, route: &ResourceRef) -> bool {
+    if route.kind != "Ingress" {
+        return false;
+    }
+    let ingress = index.cluster.ingresses.find(route);
+    let addresses = ingress.and_then(|it| it.status.as_ref()?.load_balancer.as_ref()?.ingress.as_deref());
+    addresses.unwrap_or_default().is_empty()
 }
 
 /// Returns whether the pods listen on their nodes, or one of their Services has an outside address.

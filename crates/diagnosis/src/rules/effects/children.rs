@@ -11,7 +11,7 @@ use crate::{
         Index, PodContext, Workload,
         dynamic::{DynamicObject, Product},
         job::{has_ended, wants_pods},
-        metadata::{ObjectKey, any_owner, name, namespace},
+        metadata::{ObjectKey, any_owner, namespace},
         pod::{is_active, is_ready, is_starting, is_working, phase},
     },
     logs::built_in,
@@ -91,17 +91,12 @@ fn is_verdict(symptom: &Symptom) -> bool {
 /// The custom resources with the workloads below them.
 struct Family<'i, 'a> {
     index: &'i Index<'a>,
-    objects: HashMap<ObjectKey<'i>, &'i DynamicObject>,
     workloads: HashMap<ObjectKey<'i>, Vec<&'i Workload<'a>>>,
 }
 
 impl<'i, 'a> Family<'i, 'a> {
     fn new(index: &'i Index<'a>) -> Self {
-        let all = index.cluster.dynamic_objects.iter();
-        let objects: HashMap<_, &DynamicObject> = all
-            .map(|it| ((it.kind.as_str(), namespace(&it.metadata), name(&it.metadata)), &**it))
-            .collect();
-        let parent = |key: &ObjectKey<'i>| owner(&objects.get(key).copied()?.metadata);
+        let parent = |key: &ObjectKey<'i>| -> Option<ObjectKey<'i>> { owner(&find(index, *key)?.metadata) };
         let mut workloads: HashMap<_, Vec<_>> = HashMap::default();
         for workload in &index.workloads {
             // A custom resource that owns pods is a workload itself.
@@ -110,18 +105,14 @@ impl<'i, 'a> Family<'i, 'a> {
                 workloads.entry(key).or_default().push(workload);
             }
         }
-        Self {
-            index,
-            objects,
-            workloads,
-        }
+        Self { index, workloads }
     }
 
     /// Returns why a verdict has no effect. `failing` has the objects with a lasting problem, and
     /// whether that is a verdict.
     fn excuse(&self, symptom: &'i Symptom, failing: &HashSet<(&ResourceRef, bool)>) -> Option<&'static str> {
         let key = symptom.resource.key();
-        let object = *self.objects.get(&key)?;
+        let object = find(self.index, key)?;
         let summary = object.summary();
         // The rules for known products tell what their conditions mean.
         if Product::of(object).is_some() || summary.health.problem().is_none() {
@@ -131,21 +122,29 @@ impl<'i, 'a> Family<'i, 'a> {
         let fails = |other: &ResourceRef| {
             failing.contains(&(other, false)) || (*other != symptom.resource && failing.contains(&(other, true)))
         };
-        let is_in_queue = symptom.evidence.iter().any(|fact| queues::tells_of_queue(&fact.text));
-        if is_in_queue
-            && symptom
-                .since
-                .is_some_and(|since| self.index.age(since) < MAX_QUEUE_TIME)
-        {
+        // The record of a queue belongs to the Job or to the owner of the pods that wait.
+        let parent = owner(&object.metadata);
+        let siblings = parent.and_then(|parent| self.workloads.get(&parent));
+        let mut related = children.iter().chain(siblings.into_iter().flatten());
+        let has_queued_pod = related.any(|it| self.has_queued_pod(it));
+        let is_of_held_job = self.is_of_held_job(object);
+        let has_failed = symptom.cause == Cause::ResourceFailed;
+        let is_of_run = summary.is_run
+            || parent
+                .and_then(|it| find(self.index, it))
+                .is_some_and(|it| it.summary().is_run);
+        // The errors of brokers and clouds also speak of queues and quotas.
+        let can_wait = has_queued_pod || is_of_held_job || (is_of_run && !has_failed);
+        let is_young = symptom
+            .since
+            .is_some_and(|since| self.index.age(since) < MAX_QUEUE_TIME);
+        if can_wait && is_young && symptom.evidence.iter().any(|fact| queues::tells_of_queue(&fact.text)) {
             return Some(QUEUED);
         }
         if symptom.consequence_of.iter().any(fails) {
             return None;
         }
-        // The record of a queue belongs to the Job or to the owner of the pods that wait.
-        let siblings = owner(&object.metadata).and_then(|owner| self.workloads.get(&owner));
-        let mut related = children.iter().chain(siblings.into_iter().flatten());
-        if related.any(|it| self.has_queued_pod(it)) || self.is_of_held_job(object, symptom) {
+        if has_queued_pod || (is_of_held_job && !has_failed) {
             return (!symptom.evidence.iter().any(names_error)).then_some(QUEUED);
         }
         if summary.is_run {
@@ -211,13 +210,18 @@ impl<'i, 'a> Family<'i, 'a> {
             .is_some_and(|&pod| queues::is_queued(&PodContext { index, workload, pod }))
     }
 
-    fn is_of_held_job(&self, object: &DynamicObject, symptom: &Symptom) -> bool {
+    fn is_of_held_job(&self, object: &DynamicObject) -> bool {
         let Some(("Job", namespace, name)) = owner(&object.metadata) else {
             return false;
         };
         let job = self.index.cluster.jobs.find(&ResourceRef::new("Job", namespace, name));
-        symptom.cause != Cause::ResourceFailed && job.is_some_and(|job| !wants_pods(job) && !has_ended(job))
+        job.is_some_and(|job| !wants_pods(job) && !has_ended(job))
     }
+}
+
+fn find<'a>(index: &Index<'a>, (kind, place, name): ObjectKey<'_>) -> Option<&'a DynamicObject> {
+    let mut named = index.dynamic_named(name).into_iter();
+    named.find(|it| it.kind == kind && namespace(&it.metadata) == place)
 }
 
 fn owner(metadata: &ObjectMeta) -> Option<ObjectKey<'_>> {

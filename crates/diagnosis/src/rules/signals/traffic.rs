@@ -18,7 +18,8 @@ use crate::{
     signals::{Point, Series},
 };
 
-/// The rate of requests must grow by this factor, and by this many per second.
+/// The rate of requests must grow by this factor, and by this many per second. That is more
+/// than the clue about traffic needs, because this rule replaces a cause and proposes a repair.
 const MIN_FACTOR: f64 = 2.0;
 const MIN_AMOUNT: f64 = 2.0;
 /// A shorter rise is a burst.

@@ -91,9 +91,15 @@ fn log_explains_status_without_reason() {
         "",
         &not_ready("Failed", "Reconciliation failed"),
     );
-    let finding = only(&(controller("192.0.2.7", &["11:58"], line) + &queue));
+    let foreign = controller("192.0.2.7", &["11:58"], line);
+    let finding = only(&(foreign.replace("edge", "shop") + &queue));
     assert!(finding.evidence[0].text.contains("access denied"), "{finding:#?}");
-    assert_says(&finding, &["credentials", "log of Pod edge/"]);
+    assert_says(&finding, &["credentials"]);
+
+    let (finding, alone) = (only(&(foreign + &queue)), only(&queue));
+    assert_eq!(finding.evidence[0].text, alone.evidence[0].text);
+    assert!(finding.evidence.last().unwrap().text.contains("access denied"));
+    assert_eq!(finding.fix.map(|fix| fix.text), alone.fix.map(|fix| fix.text));
 }
 
 #[test]
@@ -106,4 +112,26 @@ fn rejection_has_the_time_of_klog() {
     assert_eq!(with("11:40"), 1);
     // The Ingress was created again after this line.
     assert_eq!(with("11:10"), 0);
+}
+
+#[test]
+fn application_of_stranger_is_no_controller() {
+    let with = |line| shown(&(controller("192.0.2.99", &["11:40", "11:50", "11:58"], line) + INGRESS)).len();
+    assert_eq!(with("ERROR Ingress shop/web is bad"), 0);
+    assert_eq!(
+        with(r#"level=error msg="sync failed" ingress=shop/web error="two rules have the same path""#),
+        1
+    );
+}
+
+#[test]
+fn errors_without_times_are_not_reported() {
+    let line = r#"level=error msg="sync failed" ingress=shop/web error="two rules have the same path""#;
+    let times = ["11:40", "11:50", "11:58"];
+    let mut yaml = controller("192.0.2.7", &times, line) + INGRESS;
+    assert_eq!(shown(&yaml).len(), 1);
+    for time in times {
+        yaml = yaml.replace(&format!("2026-01-01T{time}:00Z level"), "level");
+    }
+    assert_eq!(shown(&yaml), []);
 }

@@ -248,4 +248,16 @@ fn record_of_driver_explains_own_volume() {
     );
     assert_says(&finding, &["free space in the storage system"]);
     assert_eq!(shown(&with_holder("bank")).len(), 2);
+
+    let without_volume = |uid: &str| {
+        let yaml = with_holder("shop");
+        let (rest, _) = yaml.rsplit_once("---").unwrap();
+        let claim = format!("{{name: data, uid: {uid}, namespace: shop}}");
+        let findings = shown(&rest.replace("{name: data, namespace: shop}", &claim));
+        let own = findings.iter().filter(|it| it.resource.namespace == "shop");
+        own.flat_map(|it| &it.evidence)
+            .any(|it| it.text.contains("insufficient free space"))
+    };
+    assert!(without_volume(VOLUME.trim_start_matches("pvc-")));
+    assert!(!without_volume("other"));
 }
