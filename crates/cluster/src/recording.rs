@@ -15,6 +15,7 @@ mod describe;
 mod event_rows;
 mod excerpt;
 mod file;
+mod findings;
 mod frame;
 mod input;
 mod kinds;

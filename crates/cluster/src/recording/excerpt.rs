@@ -1,6 +1,6 @@
 //! The findings in tables, events and logs whose objects a recording lacks.
 
-use super::{command::Command, describe::events::duration, kinds::Kind};
+use super::{command::Command, describe::events::duration, findings::Findings, kinds::Kind};
 use opsdeck_diagnosis::{BareEvent, Finding, LogRules, ResourceRef, RowState, Table, diagnose_events, diagnose_log};
 use std::collections::BTreeSet;
 
@@ -18,9 +18,16 @@ pub struct Excerpt {
     pub warnings: Vec<String>,
     /// True if the text has objects that could not be read.
     pub has_lost_objects: bool,
+    /// The findings until [`Self::finish`].
+    pub(super) collected: Findings,
 }
 
 impl Excerpt {
+    pub(super) fn finish(mut self) -> Self {
+        self.findings = std::mem::take(&mut self.collected).into_vec();
+        self
+    }
+
     /// Adds the tables among some lines. Returns the other lines.
     pub(super) fn add_tables(&mut self, lines: &[&String], command: &Command<'_>) -> Vec<String> {
         let kinds = command.kinds();
@@ -56,9 +63,9 @@ impl Excerpt {
         };
         row.mask(|text| opsdeck_masking::text(text).into_owned());
         self.namespaces.insert(row.resource.namespace.clone());
-        let is_known = self.findings.iter().any(|it| it.resource == row.resource);
+        let is_known = self.collected.has(&row.resource);
         match row.state(row.cell("AGE").and_then(duration)) {
-            RowState::Failing(finding) if !is_known => self.findings.push(*finding),
+            RowState::Failing(finding) if !is_known => self.collected.push(*finding),
             RowState::Starting => self.starting.extend([row.resource]),
             RowState::Failing(_) | RowState::Fine => {}
         }
@@ -67,7 +74,7 @@ impl Excerpt {
     pub(super) fn add_log(&mut self, resource: ResourceRef, namespace: &str, lines: &[String], rules: &LogRules) {
         self.logs += 1;
         self.namespaces.insert(namespace.to_owned());
-        self.add_finding(diagnose_log(resource, &masked(lines), rules));
+        self.add_finding(masked_finding(resource, lines, rules));
     }
 
     pub(super) fn add_events(&mut self, object: ResourceRef, events: &[BareEvent]) {
@@ -76,24 +83,15 @@ impl Excerpt {
         let finding = diagnose_events(object, events);
         if let Some(finding) = &finding {
             // The events tell more than the row of the object in another table.
-            self.findings
-                .retain(|it| it.resource != finding.resource || it.evidence.iter().any(|fact| fact.is_from_log()));
+            self.collected.keep_only_logs_of(&finding.resource);
         }
         self.add_finding(finding);
     }
 
     /// Makes one finding of the replicas that fail with the same words.
     pub(super) fn add_finding(&mut self, finding: Option<Finding>) {
-        fn key(it: &Finding) -> impl PartialEq {
-            let (kind, namespace, name) = it.resource.key();
-            let workload = name.rsplit_once('-').map_or(name, |(start, _)| start);
-            (kind, namespace, workload, it.evidence.first().map(|fact| &fact.text))
-        }
-        let Some(finding) = finding else { return };
-        match self.findings.iter_mut().find(|it| key(it) == key(&finding)) {
-            Some(same) if same.resource == finding.resource => {}
-            Some(same) => same.affected.push(finding.resource),
-            None => self.findings.push(finding),
+        if let Some(finding) = finding {
+            self.collected.merge(finding);
         }
     }
 
@@ -103,15 +101,28 @@ impl Excerpt {
         self.namespaces.insert(pod.namespace.clone());
         // Healthy programs log errors too, above all while a cluster starts, and then go on.
         let last = &lines[lines.len().saturating_sub(1)..];
-        if has_restarted || diagnose_log(pod.clone(), last, rules).is_some() {
-            self.findings.extend(diagnose_log(pod, &masked(lines), rules));
+        if (has_restarted || diagnose_log(pod.clone(), last, rules).is_some())
+            && let Some(finding) = masked_finding(pod, lines, rules)
+        {
+            self.collected.push(finding);
         }
     }
 }
 
-fn masked(lines: &[String]) -> Vec<String> {
-    opsdeck_masking::text(&lines.join("\n"))
-        .lines()
-        .map(str::to_owned)
-        .collect()
+fn masked_finding(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Finding> {
+    let log = opsdeck_masking::text(&lines.join("\n")).into_owned();
+    let lines: Vec<_> = log.lines().map(str::to_owned).collect();
+    let mut finding = diagnose_log(resource, &lines, rules)?;
+    // The reader unescapes JSON and joins lines, which can uncover a credential.
+    let evidence = finding.evidence.iter_mut().map(|fact| &mut fact.text);
+    let clues = finding.clues.iter_mut().map(|clue| &mut clue.text);
+    let advice = finding.fix.iter_mut().map(|fix| &mut fix.text);
+    for text in evidence.chain(clues).chain(advice).chain([&mut finding.detail]) {
+        let masked = opsdeck_masking::text(text.as_str()).into_owned();
+        // An unchanged phrase keeps what its translation needs.
+        if masked != text.as_str() {
+            *text = masked.into();
+        }
+    }
+    Some(finding)
 }

@@ -81,7 +81,7 @@ impl LooseFiles {
                 }
             }
         }
-        excerpt
+        excerpt.finish()
     }
 }
 

@@ -49,6 +49,8 @@ struct Mender<'a> {
     /// The brackets that end the open objects and arrays.
     closers: Vec<char>,
     key: &'a str,
+    /// The length of the rest at the end of the last line in which no quote was left.
+    quoteless_until: Option<usize>,
     has_mask: bool,
     has_losses: bool,
 }
@@ -120,10 +122,24 @@ impl<'a> Mender<'a> {
         Some(())
     }
 
+    /// Searches a line without quotes only once, however many masks it has.
+    fn quote_in_line(&mut self) -> Option<usize> {
+        if self.quoteless_until.is_some_and(|end| self.rest.len() >= end) {
+            return None;
+        }
+        let quote = next_quote(self.rest);
+        if quote.is_none() {
+            self.quoteless_until = Some(self.rest.find('\n').map_or(0, |at| self.rest.len() - at));
+        }
+        quote
+    }
+
     fn replace_mask(&mut self, length: usize) {
         let is_text_map = self.text.trim_end().ends_with(':') && TEXT_MAPS.contains(&self.key);
         let mask = self.take(length);
-        let tail = next_quote(self.rest).filter(|end| !is_between_strings(&self.rest[..*end]));
+        let tail = self
+            .quote_in_line()
+            .filter(|end| !is_between_strings(&self.rest[..*end]));
         self.has_mask = true;
         self.has_losses |= is_text_map;
         match tail {
@@ -148,7 +164,10 @@ fn mask_length(text: &str) -> Option<usize> {
     let is_end = |c: char| c.is_whitespace() || ",:}]\"\\".contains(c);
     let word = || &text[..text.find(is_end).unwrap_or(text.len())];
     match text.as_bytes() {
-        [b'[', b'A'..=b'Z' | b'*' | b'.', ..] => text[word().len()..].starts_with(']').then(|| word().len() + 1),
+        [b'[', b'A'..=b'Z' | b'*' | b'.', ..] => {
+            let end = 1 + text[1..].find(|c: char| c == '[' || is_end(c))?;
+            text[end..].starts_with(']').then_some(end + 1)
+        }
         // A single letter is the exponent of a number.
         [b'<' | b'*', ..] | [b'A'..=b'Z', b'A'..=b'Z', ..] => Some(word().len()),
         _ => None,

@@ -137,6 +137,8 @@ fn exit_codes_are_explained_in_any_text() {
         ("12:00:00 shop/cart app Error 139", Some("segmentation fault")),
         ("12:00:00 INFO worker exited with code 134", Some("SIGABRT")),
         ("12:00:00 INFO served 139 pages, OOMKilled: false", None),
+        ("12:00:00 INFO watching pods for reasons [OOMKilled, Evicted]", None),
+        ("2026-01-01T12:00:00Z\tshop/cart\tapp\tError\t134", Some("SIGABRT")),
     ] {
         let findings = excerpt(try_read(line)).findings;
         assert_eq!(findings.len(), usize::from(expected.is_some()), "{line}");
@@ -196,4 +198,39 @@ fn probe_of_ready_workload_is_over() {
     assert_eq!(read(&text).excerpt.findings.len(), 1);
     let ready = text.replace("unavailableReplicas", "readyReplicas");
     assert!(read(ready).excerpt.findings.is_empty());
+}
+
+#[test]
+fn credential_that_the_reader_uncovers_is_masked() {
+    for line in [
+        r#"{"level":"error","msg":"cannot connect: db/x?user\u003dapp\u0026password\u003dSwordfish9"}"#,
+        r#"{"level":"error","msg":"cannot connect to postgres:\/\/app:Swordfish9@db:5432\/x"}"#,
+        r#"{"level":"error","msg":"bad config: {\u0022password\u0022:\u0022Swordfish9\u0022}"}"#,
+        "ERROR cannot log in with password:\nSwordfish9",
+    ] {
+        let found = excerpt(try_read(format!("2026-01-01T11:58:00Z INFO starting\n{line}\n")));
+        let shown = json!(found.findings).to_string();
+        assert!(shown.contains("***") && !shown.contains("Swordfish9"), "{shown}");
+    }
+}
+
+#[test]
+fn each_row_of_a_long_table_has_one_finding() {
+    let rows: Vec<_> = (0..10_000)
+        .map(|number| format!("cart-{number}  0/1  Error  1  5m\n"))
+        .collect();
+    let table = format!("NAME  READY  STATUS  RESTARTS  AGE\n{}{}", rows.concat(), rows[0]);
+    let found = excerpt(try_read(table)).findings;
+    assert_eq!(found.len(), rows.len());
+    let mut joined = found[..10].to_vec();
+    join_findings(&mut joined, found);
+    assert_eq!(joined.len(), rows.len());
+}
+
+#[test]
+fn long_runs_of_masks_are_no_objects() {
+    for mask in ["[A", "** "] {
+        let result = try_read(format!("{{\"a\":[{}", mask.repeat(60_000)));
+        assert!(result.is_err(), "{mask}");
+    }
 }

@@ -1,6 +1,9 @@
 //! Explains the reasons and exit codes of ended containers in any text.
 
-use crate::model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom};
+use crate::{
+    logs::lines::Line,
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom},
+};
 
 /// The end of a container in earlier lines is not the subject of a text.
 const LAST_LINES: usize = 40;
@@ -21,7 +24,7 @@ const CODE_LABELS: [&str; 5] = ["exitcode", "exitstatus", "exited", "withcode", 
 /// Explains a line in which Kubernetes gives the reason of an end, such as `OOMKilled 137`. It
 /// tells more than the errors around it.
 pub(super) fn stated_end(resource: &ResourceRef, lines: &[String]) -> Option<Symptom> {
-    last_lines(lines).find_map(|line| {
+    state_lines(lines).find_map(|line| {
         let words = words(line);
         let reason = words.iter().position(|word| *word == "OOMKilled");
         // Docker prints `"OOMKilled": false`.
@@ -49,7 +52,7 @@ pub(super) fn mentioned_end(resource: &ResourceRef, lines: &[String]) -> Option<
         })
     });
     by_code.or_else(|| {
-        let line = last_lines(lines).find(|line| words(line).contains(&"CrashLoopBackOff"))?;
+        let line = state_lines(lines).find(|line| words(line).contains(&"CrashLoopBackOff"))?;
         let advice = "Paste the whole output of kubectl describe pod, and the log of the last run.";
         Some(symptom(
             Cause::ApplicationCrash,
@@ -63,6 +66,11 @@ pub(super) fn mentioned_end(resource: &ResourceRef, lines: &[String]) -> Option<
 
 fn last_lines(lines: &[String]) -> impl Iterator<Item = &String> {
     lines.iter().rev().take(LAST_LINES)
+}
+
+/// A line with a level comes from a program, and is no state of a container.
+fn state_lines(lines: &[String]) -> impl Iterator<Item = &String> {
+    last_lines(lines).filter(|line| Line::parse(line).level.is_none())
 }
 
 fn words(line: &str) -> Vec<&str> {

@@ -1,5 +1,7 @@
 //! Joins the findings in tables, events and logs to those of the recorded objects.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use opsdeck_api::{WorkloadKind, diagnosis::EvidenceOrigin};
 
 use crate::{
@@ -11,7 +13,7 @@ use crate::{
 /// it, and one that only repeats another is left out.
 pub fn join_findings(findings: &mut Vec<Finding>, mut others: Vec<Finding>) {
     let is_vague = |it: &Finding| matches!(it.cause, Cause::UnknownCause | Cause::RolloutStuck);
-    let mut vague: Vec<_> = (0..findings.len()).filter(|at| is_vague(&findings[*at])).collect();
+    let mut vague: BTreeSet<_> = (0..findings.len()).filter(|at| is_vague(&findings[*at])).collect();
     let has_origin = |finding: &Finding, origin| finding.evidence.iter().any(|it| it.origin == origin);
     // A log tells more than an event, and an event more than a row.
     others.sort_by_key(|it| {
@@ -20,14 +22,10 @@ pub fn join_findings(findings: &mut Vec<Finding>, mut others: Vec<Finding>) {
             has_origin(it, EvidenceOrigin::Event),
         )
     });
+    let mut owners = Owners::default();
     for other in others {
-        let is_about = |it: &Finding| {
-            it.affected
-                .iter()
-                .chain([&it.resource])
-                .any(|it| is_part_of(&other.resource, it))
-        };
-        let Some(position) = findings.iter().position(is_about) else {
+        owners.add_new(findings);
+        let Some(position) = owners.first_about(&other.resource) else {
             findings.push(other);
             continue;
         };
@@ -38,11 +36,55 @@ pub fn join_findings(findings: &mut Vec<Finding>, mut others: Vec<Finding>) {
         let is_repeated = (other.evidence.iter()).all(|new| owner.evidence.iter().any(|it| it.text == new.text));
         let tells_nothing = is_repeated || (is_row && other.cause == Cause::UnknownCause);
         if vague.contains(&position) && !tells_nothing {
-            vague.retain(|at| *at != position);
+            vague.remove(&position);
             explain(owner, other);
         } else if !(is_repeated || is_row || (is_general && has_origin(&other, EvidenceOrigin::Event))) {
             findings.push(other);
         }
+    }
+}
+
+/// Objects, each with the position of its finding, in the order of the findings.
+type Objects = Vec<(usize, ResourceRef)>;
+
+/// The objects of findings by name and namespace.
+#[derive(Default)]
+struct Owners {
+    by_name: BTreeMap<String, BTreeMap<String, Objects>>,
+    count: usize,
+}
+
+impl Owners {
+    /// Adds the findings that were appended since the last call.
+    fn add_new(&mut self, findings: &[Finding]) {
+        for (position, finding) in findings.iter().enumerate().skip(self.count) {
+            for object in finding.affected.iter().chain([&finding.resource]) {
+                let namespaces = self.by_name.entry(object.name.clone()).or_default();
+                let objects = namespaces.entry(object.namespace.clone()).or_default();
+                objects.push((position, object.clone()));
+            }
+        }
+        self.count = findings.len();
+    }
+
+    /// Returns the position of the first finding about an object or its workload.
+    fn first_about(&self, part: &ResourceRef) -> Option<usize> {
+        let name = part.name.as_str();
+        let names = name.match_indices('-').map(|(at, _)| &name[..at]).chain([name]);
+        let mut candidates: Vec<&Objects> = Vec::new();
+        for namespaces in names.filter_map(|name| self.by_name.get(name)) {
+            if part.namespace.is_empty() {
+                candidates.extend(namespaces.values());
+            } else {
+                candidates.extend(namespaces.get(part.namespace.as_str()));
+                candidates.extend(namespaces.get(""));
+            }
+        }
+        candidates
+            .into_iter()
+            .filter_map(|objects| objects.iter().find(|(_, whole)| is_part_of(part, whole)))
+            .map(|(position, _)| *position)
+            .min()
     }
 }
 

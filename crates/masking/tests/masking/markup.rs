@@ -31,6 +31,8 @@ fn credential_is_masked_in_any_markup() {
 fn markup_without_credentials_stays() {
     for given in [
         "usage: login <user> <password> [<host>]",
+        "usage: load --user <name> --password <password> FILE",
+        "expected <user>:<password>@<host> or [<token>]",
         "<Code>InvalidToken</Code><Message>The token has expired</Message>",
         "<passwordFile>/etc/db</passwordFile><useToken>true</useToken>",
         r#"<property name="user" value="app"/>"#,
@@ -38,6 +40,29 @@ fn markup_without_credentials_stays() {
     ] {
         assert_eq!(text(given), given);
     }
+}
+
+#[test]
+fn broken_element_is_masked() {
+    for (given, masked) in [
+        ("near <password>sword<fish9</password>", "near <password>***</password>"),
+        ("near <password><swordfish</password>", "near <password>***</password>"),
+        ("near <password>swordfish", "near <password>***"),
+        (
+            "<password> or <password>swordfish</password>",
+            "<password> or <password>***</password>",
+        ),
+    ] {
+        assert_eq!(text(given), masked);
+        assert_eq!(text(&json!(given).to_string()), json!(masked).to_string());
+    }
+}
+
+#[test]
+fn unclosed_names_hide_no_credential() {
+    let names = "<name><![CDATA[".repeat(10_000);
+    let element = |value: &str| format!("{names}<name><![CDATA[password]]></name><value>{value}</value>");
+    assert_eq!(text(&element("swordfish")), element("***"));
 }
 
 proptest! {
