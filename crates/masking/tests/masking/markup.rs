@@ -31,7 +31,7 @@ fn credential_is_masked_in_any_markup() {
 fn markup_without_credentials_stays() {
     for given in [
         "usage: login <user> <password> [<host>]",
-        "usage: load --user <name> --password <password> FILE",
+        "usage: load --user <name> -p <password> FILE",
         "expected <user>:<password>@<host> or [<token>]",
         "<Code>InvalidToken</Code><Message>The token has expired</Message>",
         "<passwordFile>/etc/db</passwordFile><useToken>true</useToken>",
