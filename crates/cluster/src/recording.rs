@@ -104,6 +104,8 @@ pub enum RecordingError {
          log, a support bundle or a must-gather, without other archives in it. Remove manifests from pasted text"
     )]
     Empty(PathBuf),
+    #[error("{0} is empty")]
+    Blank(PathBuf),
     #[error("{0} has only tables or logs, and no objects. `opsdeck diagnose -f` prints what they show")]
     Excerpt(PathBuf, Box<Excerpt>),
     #[error("{0} has only signals. Add the objects with a further -f, or put both into one folder")]

@@ -103,7 +103,7 @@ fn value_length(before: &str, head: &Captures<'_>, rest: &str) -> Option<usize> 
 }
 
 /// Tells `hunter2` from words, numbers, paths, addresses and the labels in a chain of errors.
-fn is_random(word: &str) -> bool {
+pub(crate) fn is_random(word: &str) -> bool {
     let word = word.trim_end_matches(['.', '!', ')']);
     word.len() >= 6
         && word.contains(char::is_alphabetic)
@@ -114,7 +114,7 @@ fn is_random(word: &str) -> bool {
 }
 
 /// Returns whether a word is all that follows a name, and explains no error.
-fn is_whole_setting(word: &str, after: &str) -> bool {
+pub(crate) fn is_whole_setting(word: &str, after: &str) -> bool {
     let word = word.trim_end_matches(['.', '!', ')', ']']).to_lowercase();
     let explains = EXPLANATIONS.contains(&word.as_str()) || word.ends_with("ed") || word.ends_with("ing");
     !explains && !after.starts_with([' ', '\'']) && word.starts_with(char::is_alphanumeric) && !word.ends_with(':')

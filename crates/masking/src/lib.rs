@@ -4,6 +4,7 @@
 #![forbid(unsafe_code)]
 
 mod assignments;
+mod continuations;
 mod credentials;
 mod errors;
 mod files;

@@ -26,12 +26,19 @@ const TOKEN_SHAPES: &[&str] = &[
     r"(?P<keep>://[^/\s:\\\x22]*:)[^/\s\\\x22]+(?P<rest>@)",
     // A password with a slash. It does not begin like a port.
     r"(?P<keep>://[A-Za-z0-9_.-]*:)[0-9]*[A-Za-z+!%][^\s:\\\x22]*(?P<rest>@[A-Za-z0-9])",
+    // The same two with the escaped slashes of JSON
+    r"(?P<keep>:\\+/\\+/[^/\s:\\\x22]*:)[^/\s\\\x22]+(?P<rest>@)",
+    r"(?P<keep>:\\+/\\+/[A-Za-z0-9_.-]*:)[0-9]*[A-Za-z+!%](?:[^\s:\\\x22]|\\+/)*(?P<rest>@[A-Za-z0-9])",
+    // A URL, a parameter and a member of JSON, percent-encoded. They end before %2F, %26 and %22.
+    r"(?i-u)(?P<keep>%(?:25)?3A%(?:25)?2F%(?:25)?2F(?:[\w.~-]|%2540)*%(?:25)?3A)(?:[\w.~!*+-]|%2[0-9a-e]|%[3-9a-f][0-9a-f])+(?P<rest>%(?:25)?40)",
+    r"(?i-u)(?P<keep>(?:pass(?:word|wd|phrase)|pwd|token|secret|(?:api|access|secret|private)[_-]?key)%(?:25)?3D)(?:[\w.~!*+-]|%2[0-57-9a-f]|%[3-9a-f][0-9a-f])+",
+    r"(?i-u)(?P<keep>(?:pass(?:word|wd|phrase)|pwd|token|secret|(?:api|access|secret|private)[_-]?key)%22%3A(?:%20|\+)?%22)(?:[\w.~!*+-]|%2[013-9a-f]|%[3-9a-f][0-9a-f])+",
     // user:password@host:5432 and user:password@host. Neither image:tag@sha256:… nor
     // user:ana@example.com matches.
     r"(?P<keep>(?:^|[\s=,(\x22'])[A-Za-z0-9_.-]+:)[^\s:/\\\x22']+(?P<rest>@[A-Za-z0-9.-]+(?::[0-9]{2,5}(?-u:\b)|/))",
     r"(?P<keep>(?:^|[\s=,(\x22'])[A-Za-z0-9_.-]+:)[^\s:/\\\x22']+(?P<rest>@(?:[a-z0-9-]+|[0-9.]+)(?:$|[\s\\\x22',;)]))",
     // https://key@host, as in the DSN of Sentry
-    r"(?P<keep>https?://)[A-Za-z0-9_-]{16,}(?P<rest>@)",
+    r"(?P<keep>https?:\\*/\\*/)[A-Za-z0-9_-]{16,}(?P<rest>@)",
     // user:password@tcp(host), as in the MySQL driver of Go
     r"(?P<keep>:)[^\s:\\\x22]+(?P<rest>@(?:tcp|unix)?\()",
     // jdbc:oracle:thin:user/password@host
@@ -55,7 +62,7 @@ const TOKEN_SHAPES: &[&str] = &[
     r"(?-u:\b)glpat-[A-Za-z0-9_-]{20,}",
     r"(?-u:\b)AIza[A-Za-z0-9_-]{35}",
     r"(?-u:\b)(?:xox[a-z]|xapp-[0-9])-[A-Za-z0-9-]{10,}",
-    r"(?P<keep>https://hooks\.slack\.com/)[^\s\\\x22']+",
+    r"(?P<keep>https:\\*/\\*/hooks\.slack\.com\\*/)(?:[^\s\\\x22']|\\+/)+",
     r"(?-u:\b)[rs]k_(?:live|test)_[A-Za-z0-9]{16,}",
     r"(?-u:\b)sk-[A-Za-z0-9_-]{20,}",
     r"(?-u:\b)npm_[A-Za-z0-9]{36}",
@@ -99,5 +106,6 @@ fn mask_shapes(text: &str) -> Cow<'_, str> {
         masked = shown.into_owned().into();
     }
     let masked = crate::markup::mask(&masked).map_or(masked, Cow::Owned);
-    crate::assignments::mask(&masked).map_or(masked, Cow::Owned)
+    let masked = crate::assignments::mask(&masked).map_or(masked, Cow::Owned);
+    crate::continuations::mask(&masked).map_or(masked, Cow::Owned)
 }

@@ -29,8 +29,9 @@ use std::{
 const MIN_PLAIN_LOG_LINES: usize = 3;
 
 /// Starts of the lines with which kubectl says that a command has failed.
-const COMMAND_ERRORS: [&str; 4] = [
+const COMMAND_ERRORS: [&str; 5] = [
     "Error from server",
+    "error: You must be logged in to the server",
     "error: the server doesn't have a resource type",
     "Unable to connect to the server",
     "The connection to the server",
@@ -89,8 +90,10 @@ fn add_text(text: Text, collector: &mut Collector, excerpt: &mut Excerpt, warnin
     let (path, lines) = (&text.path, &text.lines);
     let (known, file) = (excerpt.tables + excerpt.logs, name_of(path));
     let (mut is_used, mut logs, mut errors) = (false, Logs::new(), Vec::new());
-    for output in outputs(lines) {
-        if let Some(error) = command_error(&output) {
+    let outputs = outputs(lines);
+    let is_only_output = outputs.len() == 1 && text.is_all;
+    for output in outputs {
+        if let Some(error) = command_error(&output, is_only_output) {
             errors.push(error);
             continue;
         }
@@ -127,13 +130,17 @@ fn add_text(text: Text, collector: &mut Collector, excerpt: &mut Excerpt, warnin
 }
 
 /// Returns a warning if kubectl has printed only its own error.
-fn command_error(output: &Output<'_>) -> Option<String> {
+fn command_error(output: &Output<'_>, is_only_output: bool) -> Option<String> {
     let (pod, verb) = (output.command.logged_pod(), output.command.verb());
     let is_error = |line: &str| {
-        // A container that runs kubectl can log such an error about any other object.
-        let is_own =
-            verb.is_some() && pod.is_none_or(|pod| line.contains(pod) || !line.starts_with("Error from server"));
-        !is_output(line) || (is_own && COMMAND_ERRORS.iter().any(|start| line.starts_with(start)))
+        let is_own = match (pod, verb) {
+            (Some(_), _) => can_be_about_log(line, pod),
+            (None, Some(_)) => true,
+            // A pipe has the output without its command.
+            (None, None) => is_only_output && can_be_about_log(line, None),
+        };
+        let is_discovery = line.contains("couldn't get current server API group list");
+        !is_output(line) || (is_own && (is_discovery || COMMAND_ERRORS.iter().any(|start| line.starts_with(start))))
     };
     let mut lines = output.lines.iter().filter(|line| !line.trim().is_empty());
     let last = opsdeck_masking::text(lines.clone().next_back()?);
@@ -142,6 +149,17 @@ fn command_error(output: &Output<'_>) -> Option<String> {
         (None, Some(_)) => format!("a command has failed: {last}"),
         (None, None) => format!("the log was not read: {last}"),
     })
+}
+
+/// Returns whether `kubectl logs` can fail with an error. A container that runs kubectl logs errors
+/// about other objects, or about its service account.
+fn can_be_about_log(error: &str, pod: Option<&str>) -> bool {
+    let name = pod.and_then(|pod| pod.rsplit('/').next());
+    let is_about_pods = error.contains("): pods ") && !error.contains("system:serviceaccount:");
+    !error.starts_with("Error from server")
+        || is_about_pods
+        || pod.is_some_and(|pod| error.contains(pod))
+        || name.is_some_and(|name| error.contains(&format!("\"{name}\"")))
 }
 
 /// Explains recorded warnings about objects that were not recorded, like those in a table.

@@ -36,6 +36,8 @@ pub(super) struct Reader {
     other_warnings: Warnings,
     /// The roots that are a support bundle or a must-gather.
     bundles: BTreeSet<PathBuf>,
+    /// The texts that have only white space.
+    blank: BTreeSet<PathBuf>,
     /// The bytes that were read.
     size: u64,
 }
@@ -69,7 +71,11 @@ impl Reader {
                 return self.warnings.append(damage);
             }
         }
-        let transcript = Transcript::new(split::read_text(&mut tail.bytes).unwrap_or_default());
+        let text = split::read_text(&mut tail.bytes).unwrap_or_default();
+        if is_whole && text.trim().is_empty() {
+            self.blank.insert(path.clone());
+        }
+        let transcript = Transcript::new(text);
         if is_whole {
             let (objects, has_losses) = transcript.objects();
             FileReader::new(&path, &mut self.collector, &mut damage).read(&mut objects.as_bytes());
@@ -222,6 +228,7 @@ impl Reader {
             return Err(match self.warnings.into_first_damage() {
                 Some((path, message)) => RecordingError::Damaged(path, message),
                 None if !self.collector.cluster.signals.sources.is_empty() => RecordingError::OnlySignals(self.root),
+                None if self.blank.contains(&self.root) => RecordingError::Blank(self.root),
                 None => RecordingError::Empty(self.root),
             });
         }

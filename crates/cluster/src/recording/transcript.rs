@@ -7,6 +7,8 @@ use std::{collections::BTreeSet, iter};
 pub(super) const FENCE: &str = "```";
 /// In a dump, a description or a command can be part of a log, which anybody can write.
 const DUMPED_LOG: &str = "==== START logs";
+/// A text has at least this many bytes for each control character.
+const MIN_BYTES_PER_CONTROL: usize = 50;
 
 pub(super) struct Transcript {
     text: String,
@@ -16,6 +18,7 @@ pub(super) struct Transcript {
 
 impl Transcript {
     pub(super) fn new(text: String) -> Self {
+        let text = without_stray_zeros(text);
         let is_dump = text.contains(DUMPED_LOG);
         let text = if is_dump { text } else { frame::without_frame(text) };
         let plain = |line: &str| without_markdown(&split::plain(line));
@@ -173,4 +176,21 @@ fn without_markdown(line: &str) -> String {
         return line.trim_matches('`').to_owned();
     }
     line.to_owned()
+}
+
+/// Removes the zeros that a crash or a rotation leaves in a log. Binary data keeps them, and so do
+/// objects, in which they are damage.
+fn without_stray_zeros(text: String) -> String {
+    if !text.contains('\0') || text.contains("apiVersion") {
+        return text;
+    }
+    let parts: Vec<_> = text.split('\0').filter(|part| !part.is_empty()).collect();
+    let plain = parts.concat();
+    let is_binary = |c: char| c.is_control() && !c.is_whitespace() && c != '\x1b';
+    let controls = parts.len().saturating_sub(1).max(1) + plain.matches(is_binary).count();
+    if controls * MIN_BYTES_PER_CONTROL <= plain.len() {
+        plain
+    } else {
+        text
+    }
 }

@@ -234,3 +234,35 @@ fn long_runs_of_masks_are_no_objects() {
         assert!(result.is_err(), "{mask}");
     }
 }
+
+#[test]
+fn refused_or_unreachable_kubectl_is_no_log() {
+    let forbidden = "Error from server (Forbidden): pods is forbidden: User \"ana\" cannot list resource \"pods\"";
+    for error in [
+        forbidden,
+        "error: You must be logged in to the server (Unauthorized)",
+        "Unable to connect to the server: x509: certificate signed by unknown authority",
+    ] {
+        for command in ["$ kubectl logs cart\n", ""] {
+            let refusal = try_read(format!("{command}{error}\n")).unwrap_err().to_string();
+            assert!(refusal.contains("was not read"), "{refusal}");
+        }
+    }
+    let of_container = forbidden.replace("ana", "system:serviceaccount:shop:default");
+    let found = excerpt(try_read(format!("$ kubectl logs cart\n{of_container}\n")));
+    assert_eq!(found.logs, 1);
+}
+
+#[test]
+fn log_with_some_zeros_is_read() {
+    let found = excerpt(try_read(format!("11:58:31 INFO boo\0\0ked order 5812\n{DENIED}\n")));
+    assert_eq!((found.logs, found.findings.len()), (1, 1));
+}
+
+#[test]
+fn empty_input_is_called_empty() {
+    for text in ["", " \n\n"] {
+        let refusal = try_read(text).unwrap_err().to_string();
+        assert!(refusal.ends_with(" is empty"), "{refusal}");
+    }
+}

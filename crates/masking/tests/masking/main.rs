@@ -1,6 +1,7 @@
 //! The masking of texts and objects.
 
 mod assignments;
+mod continuations;
 mod credentials;
 mod files;
 mod markup;

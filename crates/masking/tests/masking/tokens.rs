@@ -103,3 +103,17 @@ fn json_stays_valid() {
     let masked = r#"{"a":"Cookie: ***\n","b":"***","c":"{\"token\":\"***\"}"}"#;
     assert_eq!(text(json), masked);
 }
+
+#[test]
+fn encoded_credentials_are_masked() {
+    for form in [
+        "GET /cb?u=postgres%3A%2F%2Fapp%3A§%40db",
+        "GET /cb?n=%2Flogin%3Fpassword%3D§%26page%3D2",
+        "GET /cb?q=%7B%22token%22%3A%22§%22%7D",
+        r#"{"msg":"failed postgres:\/\/app:§@db\/x"}"#,
+        "GET /cb?u=http%3A%2F%2Fshop%3A8080%2Fusers%2Fana%40example.com",
+    ] {
+        let line = form.replace('§', "Hx4mPw82Qa");
+        assert_eq!(opsdeck_masking::text(&line), form.replace('§', "***"));
+    }
+}
