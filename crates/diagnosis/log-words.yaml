@@ -18,14 +18,15 @@ phrases:
   reason:
     ["must be ", must specify, must provide, need to specify, not allowed, not a valid, not supported,
      unsupported, incompatible, mismatch, refusing to, has expired, is corrupt, is undefined, is not set,
-     is invalid, does not match, "must have "]
+     is invalid, does not match, "must have ", "requires ", "you must ", you need to, please set, please specify,
+     please provide]
 
   # Worth a look if the log has nothing worse.
   trouble:
     [exceed, "too many", "too large", "too long", "too far", "too low", "too old", "too slow", out of memory,
      exhausted, unavailable, unreachable, unhealthy, unresponsive, "slow ", stalled, stuck, deadlock, blocked,
      dropping, rejected, rejecting, throttl, "lost ", corrupt, overflow, starv, lagging, not ready, "is full",
-     "is down", killed]
+     "is down", killed, alarm]
 
   # The process ends. That is no reason, but the same line can have one.
   farewell:
@@ -50,6 +51,9 @@ phrases:
 
   # The exception of a launcher tells only that one of these has failed.
   child: [worker, child, subprocess, "process "]
+
+  # The program begins a further step, so the errors before it have not stopped it.
+  start: [starting, "started "]
 
   # The start is complete, so the program has survived the errors before it.
   serving:

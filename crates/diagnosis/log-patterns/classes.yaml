@@ -874,6 +874,7 @@
     - "nullpointerexception"
     - "nullreferenceexception"
     - "'nonetype' object"
+    - "not 'nonetype'"
     - "properties of undefined"
     - "properties of null"
     - "for nil"
@@ -894,6 +895,7 @@
     - 'java.lang.NullPointerException: Cannot invoke "Cart.total()" because "cart" is null'
     - "System.NullReferenceException: Object reference not set to an instance of an object."
     - "AttributeError: 'NoneType' object has no attribute 'total'"
+    - "TypeError: int() argument must be a string or a real number, not 'NoneType'"
     - "TypeError: Cannot read properties of undefined (reading 'total')"
     - "TypeError: Cannot read properties of null (reading 'total')"
     - "NoMethodError: undefined method 'total' for nil"

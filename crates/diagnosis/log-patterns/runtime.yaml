@@ -221,7 +221,6 @@
     - " is unset"
     - " must be defined"
     - " must be provided"
-    - " must not be empty"
     - ": unbound variable"
     - ": parameter not set"
   unless: ["warn*", "default*"]
@@ -241,7 +240,6 @@
     - "fatal: QUEUE_URL is unset"
     - "Error: QUEUE_URL must be defined"
     - "Error: QUEUE_URL must be provided"
-    - "Error: QUEUE_URL must not be empty"
     - "/entrypoint.sh: line 4: QUEUE_URL: unbound variable"
     - "/entrypoint.sh: 4: QUEUE_URL: parameter not set"
   misses:

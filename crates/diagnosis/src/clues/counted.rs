@@ -34,6 +34,8 @@ pub(super) fn facts(index: &Index<'_>, workload: &ResourceRef, start: Option<Tim
             let pod = ResourceRef::new("Pod", &workload.namespace, pod);
             let evidence = Evidence::log(pod, pattern.example.replace('\t', " "));
             let mut traits = judge::message(&pattern.example);
+            // The pod is ready, so no exception has ended it.
+            traits.weight = traits.weight.min(Weight::Error);
             traits.novelty = novelty(counts, pattern, start);
             if is_long_before(pattern.last_time(), start, MAX_LEAD) {
                 traits.order = Order::Passed;

@@ -28,6 +28,8 @@ const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
 const MAX_DELAY: SignedDuration = SignedDuration::from_mins(10);
 /// Clients already fail while the new pod of their server starts.
 const MAX_LEAD: SignedDuration = SignedDuration::from_mins(2);
+/// The first pod of a workload starts within this time.
+const FIRST_START_TIME: SignedDuration = SignedDuration::from_secs(90);
 /// `sha256:` and twelve digits.
 const SHORT_DIGEST_LENGTH: usize = 19;
 
@@ -148,11 +150,12 @@ fn last_start(pod: &Pod) -> Option<Timestamp> {
 
 /// Reports a callee with a pod that has started just before the problem.
 pub(super) fn new_callee(callee: &Workload<'_>, subject: &Subject<'_, '_>) -> Option<Fact> {
-    let is_near = |time: Timestamp| (-MAX_LEAD..=MAX_DELAY).contains(&subject.start.duration_since(time));
     // The first start of an application replaces nothing.
-    if created(callee.metadata?).is_none_or(|time| subject.start.duration_since(time) <= MAX_DELAY) {
-        return None;
-    }
+    let installed = created(callee.metadata?)?;
+    let is_near = |time: Timestamp| {
+        (-MAX_LEAD..=MAX_DELAY).contains(&subject.start.duration_since(time))
+            && time.duration_since(installed) > FIRST_START_TIME
+    };
     let active = || callee.pods.iter().copied().filter(|pod| is_active(pod));
     let starts = active().filter_map(|pod| Some((pod::started_at(pod)?, pod)));
     let (time, pod) = starts

@@ -30,14 +30,16 @@ use crate::{
     },
 };
 
-const MAX_PODS: usize = 3;
+/// The pods of a workload mostly log the same, and each log is parsed in every diagnosis.
+const MAX_PODS: usize = 2;
 const MAX_SUBJECTS: usize = 2;
 const MAX_CALLEES: usize = 10;
 const MAX_OBSERVERS: usize = 5;
 /// The facts of the failing workload leave one of the three places to another workload.
 const MAX_OWN_FACTS_BESIDE_OTHERS: usize = 2;
-/// Beside a better one, a fact needs the points of a warning that gives a reason.
-const MIN_FURTHER_SCORE: i32 = 25;
+/// Beside a much better one, a fact needs the points of a warning that is new or names a failure.
+const MIN_FURTHER_SCORE: i32 = 35;
+const MAX_SCORE_BELOW_BEST: i32 = 12;
 const MAX_QUOTE_CHARS: usize = 1000;
 
 pub(super) fn facts(index: &Index<'_>, symptom: &Symptom) -> Vec<Fact> {
@@ -46,6 +48,14 @@ pub(super) fn facts(index: &Index<'_>, symptom: &Symptom) -> Vec<Fact> {
         .iter()
         .flat_map(|workload| of_workload(index, workload, symptom.start()));
     let mut own = telling(of_subjects.collect());
+    // Neither callees nor proxies can tell why a container has never run.
+    let has_run = |workload: &&Workload<'_>| {
+        let mut all = workload.pods.iter().flat_map(|pod| containers(pod));
+        all.any(|container| container.is_running() || container.terminated().is_some())
+    };
+    if !subjects.is_empty() && !subjects.iter().any(has_run) {
+        return own;
+    }
     let mut others = of_callees(index, symptom, &subjects);
     // A caller knows only that it has got no answer, so the message of the callee comes first.
     let lacks_reason = own.first().is_none_or(tells_of_callee);
@@ -65,8 +75,9 @@ pub(super) fn facts(index: &Index<'_>, symptom: &Symptom) -> Vec<Fact> {
     if !others.is_empty() {
         own.truncate(MAX_OWN_FACTS_BESIDE_OTHERS);
     }
-    own.append(&mut others);
-    own
+    // With the same points, the reason comes before its effect.
+    others.append(&mut own);
+    others
 }
 
 /// Returns the workloads whose logs are those of a problem.
@@ -129,12 +140,14 @@ pub(crate) fn of_log(log: &Summary, evidence: impl Fn(String) -> Evidence) -> Ve
         last_time: fact.last_time,
         traits: fact.traits,
     };
-    log.facts.iter().take(super::MAX_CLUES).map(fact).collect()
+    log.distinct().take(super::MAX_CLUES).map(fact).collect()
 }
 
 /// Ranks facts, adds up those that several pods have logged, and drops those that tell little.
 pub(crate) fn telling(mut facts: Vec<Fact>) -> Vec<Fact> {
     clue::rank(&mut facts, |fact| fact.traits);
+    let best = facts.first().map_or(0, |fact| fact.traits.score());
+    let min_score = (best - MAX_SCORE_BELOW_BEST).clamp(1, MIN_FURTHER_SCORE);
     let mut kept: Vec<(u64, Fact)> = Vec::new();
     for fact in facts {
         let key = signature(&fact.evidence.text);
@@ -143,7 +156,7 @@ pub(crate) fn telling(mut facts: Vec<Fact>) -> Vec<Fact> {
             same.count += fact.count;
             same.evidence.time = same.evidence.time.into_iter().chain(fact.evidence.time).min();
             same.last_time = same.last_time.max(fact.last_time);
-        } else if fact.traits.score() >= if kept.is_empty() { 1 } else { MIN_FURTHER_SCORE } {
+        } else if fact.traits.score() >= min_score {
             kept.push((key, fact));
         }
     }
@@ -153,7 +166,7 @@ pub(crate) fn telling(mut facts: Vec<Fact>) -> Vec<Fact> {
 /// Returns whether an error leaves the reason to another workload.
 fn tells_of_callee(fact: &Fact) -> bool {
     let text = fact.evidence.text.to_lowercase();
-    let is_unanswered = connection_fault(&text).is_some() || text.contains("timeout") || text.contains("timed out");
+    let is_unanswered = connection_fault(&text).is_some();
     let has_status = ["500", "502", "503", "504"]
         .iter()
         .any(|status| has_word(&text, status));
@@ -175,8 +188,13 @@ fn of_callees(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) 
     {
         for mut fact in of_workload(index, callee, symptom.start()) {
             let traits = fact.traits;
+            // Many servers warn once at their start.
+            let is_repeated = traits.weight >= Weight::Hint && fact.count > 1;
             let is_present = traits.novelty != Novelty::Usual && traits.order != Order::Passed && !traits.has_ended;
-            if is_present && (traits.is_new() || traits.weight >= Weight::Hint) && !is_incidental(&fact.evidence.text) {
+            if is_present
+                && (traits.is_new() || is_repeated || traits.weight >= Weight::Error)
+                && !is_incidental(&fact.evidence.text)
+            {
                 (fact.traits.place, fact.traits.order) = (Place::Callee, Order::Unknown);
                 fact.evidence.source = phrase!("log of {}", callee.resource);
                 facts.push(fact);
@@ -220,13 +238,19 @@ fn of_observers(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]
     }
 
     // Another team could put any text into the incident.
-    let is_trusted = |observer: &ResourceRef| has_say(observer, object) || observer.namespace == DNS_NAMESPACE;
-    let is_other = |observer: &ResourceRef| *observer != *object && !symptom.affected.contains(observer);
-    let observers: BTreeSet<&ResourceRef> = names
-        .iter()
-        .flat_map(|name| index.cluster.log_counts.naming(name))
-        .collect();
-    let observers = observers.into_iter().filter(|it| is_trusted(it) && is_other(it));
+    let counts = &index.cluster.log_counts;
+    let trusted = BTreeSet::from([object.namespace.as_str(), DNS_NAMESPACE]);
+    let observers = trusted
+        .into_iter()
+        .flat_map(|namespace| counts.with_errors_in(namespace))
+        .filter(|observer| {
+            let mut errors = counts
+                .containers(observer)
+                .flat_map(|(_, counts)| counts.patterns.values());
+            *observer != object
+                && !symptom.affected.contains(observer)
+                && errors.any(|error| names_object(&error.example))
+        });
     for observer in observers.filter_map(|it| index.workload(it)).take(MAX_OBSERVERS) {
         for mut fact in of_workload(index, observer, symptom.start()) {
             if fact.traits.weight >= Weight::Hint && !fact.traits.has_ended && names_object(&fact.evidence.text) {

@@ -85,7 +85,9 @@ impl<'i, 'a> Subject<'i, 'a> {
 
 impl Traffic {
     fn of(series: &Series, start: Timestamp) -> Option<Self> {
-        let earlier = &series[..series.partition_point(|point| point.time < start)];
+        // The time before the first request tells no usual rate.
+        let served = &series[series.iter().position(|point| point.value > 0.0)?..];
+        let earlier = &served[..served.partition_point(|point| point.time < start)];
         let later = series.within(start..=after(start, ONSET));
         if earlier.len() < MIN_POINTS || later.is_empty() {
             return None;
@@ -93,7 +95,7 @@ impl Traffic {
         // A rise comes before the problem that it causes, so the older half is the usual rate.
         let (usual, _) = earlier.split_at(earlier.len().div_ceil(2));
         let before = usual.iter().copied().collect::<Series>().quantile(0.5)?;
-        let mut rest = series[usual.len()..].iter();
+        let mut rest = served[usual.len()..].iter();
         Some(Self {
             before,
             after: later.quantile(0.5)?,

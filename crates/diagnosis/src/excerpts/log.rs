@@ -4,16 +4,17 @@ use jiff::Timestamp;
 use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
+use super::ends;
 use crate::{
     clues::{self, runs},
-    facts::{Cluster, Index, PodContext, pod::containers},
+    facts::{
+        Cluster, Index, PodContext,
+        pod::{ContainerView, containers},
+    },
     logs::{
         LogRules, judge::weight_of, lines::is_usage, records::records, requests::is_failed_request, summary::Summary,
     },
-    model::{
-        Cause, Evidence, Fix, ResourceRef, Severity, Symptom,
-        clue::{Novelty, Weight},
-    },
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, clue::Weight},
     report::Finding,
     rules::logs::{Run, deciding_quote, explain, fix_for_error, fix_for_line},
 };
@@ -46,17 +47,6 @@ pub fn is_log(lines: &[String], rules: &LogRules) -> bool {
 /// Returns the most telling error or warning of a log. The finding says nothing about the state of
 /// a pod. One about a warning, or about an error that is over, has the severity low.
 pub fn diagnose_log(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Finding> {
-    let summary = Summary::of(lines, &[], |_| Novelty::Unknown);
-    let facts = clues::logs::of_log(&summary, |text| Evidence::log(resource.clone(), text).named("log"));
-    let mut finding = Finding::of_excerpt(check(resource, lines, rules)?);
-    finding.clues = clues::best(clues::logs::telling(facts));
-    Some(finding)
-}
-
-fn check(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Symptom> {
-    if let Some(symptom) = super::ends::stated_end(&resource, lines) {
-        return Some(symptom);
-    }
     // The rules read a log through its container, so it gets one of which nothing else is known.
     let status = json!({"containerStatuses": [{"name": CONTAINER, "state": {"running": {}}}]});
     let mut cluster = Cluster {
@@ -72,63 +62,73 @@ fn check(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Sy
     let pod = *workload.pods.first()?;
     let container = containers(pod).next()?;
     let pod = PodContext { index, workload, pod };
+    let summary = runs::log(index, &container, Run::Current).summary;
 
-    let (symptom, quote, advice) = match explain(&pod, &container, &Phrase::default()) {
-        Some(known) => {
-            let detail = known.detail.replace(workload.replicas().as_str(), "");
-            let mut symptom = Symptom::new(known.cause, resource, Severity::Medium, detail.trim()).titled(&known.title);
-            symptom.link = known.link;
-            (symptom, known.evidence.into_iter().next()?, known.fix?.text)
-        }
-        None => {
-            let quote = deciding_quote(index, &container, Run::Current)?;
-            let summary = runs::log(index, &container, Run::Current).summary;
-            let (severity, title, detail) = if quote.is_error || is_usage(&quote.evidence.text) {
-                (
-                    Severity::Medium,
-                    "error in the log",
-                    "The log reports an error near its end.",
-                )
-            } else if let Some(other) =
-                super::ends::mentioned_end(&resource, lines).or_else(|| failed_requests(resource.clone(), lines))
-            {
-                return Some(other);
-            } else if summary
-                .worth_quoting()
-                .filter(|fact| !fact.traits.has_ended)?
-                .traits
-                .weight
-                >= Weight::Error
-            {
-                (
-                    Severity::Low,
-                    "earlier error in the log",
-                    "The program went on after this error.",
-                )
-            } else {
-                (
-                    Severity::Low,
-                    "hint in the log",
-                    "No line has the level of an error. This one tells most.",
-                )
-            };
-            let symptom = Symptom::new(Cause::UnknownCause, resource, severity, detail);
-            let advice = if quote.is_error {
-                fix_for_error(&pod, &container, Run::Current).text
-            } else {
-                let known = fix_for_line(&pod, &container, &quote.evidence.text);
-                known.map_or_else(
-                    || "Check whether the line began with the problem.".into(),
-                    |fix| fix.text,
-                )
-            };
-            (symptom.titled(title), quote.evidence, advice)
-        }
+    let symptom = ends::stated_end(&resource, lines)
+        .or_else(|| known_error(&resource, &pod, &container))
+        .or_else(|| unknown_error(&resource, &pod, &container))
+        .or_else(|| ends::mentioned_end(&resource, lines))
+        .or_else(|| failed_requests(resource.clone(), lines))
+        .or_else(|| hint(&resource, &pod, &container, &summary))?;
+    let facts = clues::logs::of_log(&summary, |text| evidence(&resource, text));
+    let mut finding = Finding::of_excerpt(symptom);
+    finding.clues = clues::best(clues::logs::telling(facts));
+    Some(finding)
+}
+
+fn evidence(resource: &ResourceRef, text: impl Into<Phrase>) -> Evidence {
+    Evidence::log(resource.clone(), text).named("log")
+}
+
+fn known_error(resource: &ResourceRef, pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Symptom> {
+    let known = explain(pod, container, &Phrase::default())?;
+    let detail = known.detail.replace(pod.workload.replicas().as_str(), "");
+    let mut symptom = Symptom::new(known.cause, resource.clone(), Severity::Medium, detail.trim()).titled(&known.title);
+    symptom.link = known.link;
+    let quote = known.evidence.into_iter().next()?;
+    let symptom = symptom.evidence([evidence(resource, quote.text).at(quote.time)]);
+    Some(symptom.fix(Fix::new(known.fix?.text)))
+}
+
+fn unknown_error(resource: &ResourceRef, pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Symptom> {
+    let quote = deciding_quote(pod.index, container, Run::Current)?;
+    if !quote.is_error && !is_usage(&quote.evidence.text) {
+        return None;
+    }
+    let detail = "The log reports an error near its end.";
+    let symptom = Symptom::new(Cause::UnknownCause, resource.clone(), Severity::Medium, detail)
+        .titled("error in the log")
+        .evidence([evidence(resource, quote.evidence.text).at(quote.evidence.time)]);
+    Some(symptom.fix(Fix::new(fix_for_error(pod, container, Run::Current).text)))
+}
+
+/// Quotes a warning, or an error after which the program went on.
+fn hint(
+    resource: &ResourceRef,
+    pod: &PodContext<'_, '_>,
+    container: &ContainerView<'_>,
+    log: &Summary,
+) -> Option<Symptom> {
+    let fact = log.worth_quoting().filter(|fact| !fact.traits.has_ended)?;
+    let (title, detail) = if fact.traits.weight >= Weight::Error {
+        ("earlier error in the log", "The program went on after this error.")
+    } else {
+        (
+            "hint in the log",
+            "No line has the level of an error. This one tells most.",
+        )
     };
-    let evidence = Evidence::log(symptom.resource.clone(), quote.text)
-        .named("log")
-        .at(quote.time);
-    Some(symptom.evidence([evidence]).fix(Fix::new(advice)))
+    let text = clues::logs::shorten(&log.quote(fact));
+    let advice = match fix_for_line(pod, container, &text) {
+        Some(fix) => fix.text,
+        None => "Check whether the line began with the problem.".into(),
+    };
+    let symptom = Symptom::new(Cause::UnknownCause, resource.clone(), Severity::Low, detail).titled(title);
+    Some(
+        symptom
+            .evidence([evidence(resource, text).at(fact.first_time)])
+            .fix(Fix::new(advice)),
+    )
 }
 
 fn failed_requests(resource: ResourceRef, lines: &[String]) -> Option<Symptom> {

@@ -18,6 +18,8 @@ pub(crate) const CHANGE_CAUSE_ANNOTATION: &str = "kubernetes.io/change-cause";
 const MAX_REASON_BYTES: usize = 512;
 /// Annotation of an Ingress with its class, from before the field for it existed.
 pub(crate) const INGRESS_CLASS_ANNOTATION: &str = "kubernetes.io/ingress.class";
+/// Marks the pods that Istio connects through a tunnel.
+pub(crate) const TUNNEL_ANNOTATION: &str = "ambient.istio.io/redirection";
 /// Annotations with the phases in which Helm and Argo CD create a hook.
 pub(crate) const HOOK_ANNOTATIONS: [&str; 2] = ["helm.sh/hook", "argocd.argoproj.io/hook"];
 

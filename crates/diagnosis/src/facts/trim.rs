@@ -16,7 +16,7 @@ use super::{
     identity::IDENTITY_ANNOTATIONS,
     metadata::{
         CHANGE_CAUSE_ANNOTATION, HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REVISION_ANNOTATION,
-        controller, label,
+        TUNNEL_ANNOTATION, controller, label,
     },
     pod::{RESIZE_CONDITIONS, has_restarted, host_ports, is_ready},
     revisions::{HISTORY_ANNOTATIONS, ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template},
@@ -27,8 +27,13 @@ use crate::model::remedy::written_fields;
 /// Trims the metadata of a built-in kind. Keeps the managers of the fields whose changes matter.
 pub(crate) fn trim_metadata_of(kind: &str, metadata: &mut ObjectMeta) {
     let managers = trim_managers(kind, metadata.managed_fields.take());
+    let uid = metadata.uid.take();
     trim_metadata(metadata);
     metadata.managed_fields = managers;
+    // The volume of a claim is named after its UID.
+    if kind == "PersistentVolumeClaim" {
+        metadata.uid = uid;
+    }
 }
 
 pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
@@ -51,6 +56,7 @@ pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
             TEMPLATE_ANNOTATION,
             REVISION_ANNOTATION,
             INGRESS_CLASS_ANNOTATION,
+            TUNNEL_ANNOTATION,
         ];
         let lists: [&[&str]; 4] = [&used, &HISTORY_ANNOTATIONS, &HOOK_ANNOTATIONS, &IDENTITY_ANNOTATIONS];
         annotations.retain(|key, _| lists.iter().any(|list| list.contains(&key.as_str())));

@@ -14,7 +14,9 @@ use crate::model::clue::{Specificity, Weight};
 
 /// More records of ordinary work end a burst.
 const MAX_RECORDS_IN_PAUSE: usize = 3;
+/// A longer time between two errors ends a burst. With ordinary work in between, it is shorter.
 const MAX_PAUSE_SECONDS: u32 = 60;
+const MAX_SECONDS_OF_WORK: u32 = 10;
 /// A program has survived an error if it logs so much work, and runs for so long, after it.
 const MIN_RECORDS_AFTER_SURVIVED: usize = 30;
 const MIN_SECONDS_AFTER_SURVIVED: u32 = 5;
@@ -36,6 +38,8 @@ pub(super) struct Burst {
     pub ends_badly: bool,
     /// The program has gone on with its work.
     pub is_survived: bool,
+    /// A further step has started, so a later error begins another burst.
+    is_closed: bool,
     /// The number of ordinary records before the burst.
     pub work_before: usize,
     /// The number of ordinary records before its last problem, and the time of that problem.
@@ -102,6 +106,11 @@ impl Bursts {
             }
         } else if self.shutdown.is_none() && !words.has(Class::Cleanup) {
             self.work += 1;
+            if words.affirms(Class::Start)
+                && let Some(burst) = self.bursts.last_mut()
+            {
+                burst.is_closed = true;
+            }
             if words.affirms(Class::Success) {
                 self.successes.push(position);
             }
@@ -130,8 +139,15 @@ impl Bursts {
 
     fn open_burst(&mut self, clock: Option<Clock>) -> Option<&mut Burst> {
         let burst = self.bursts.last_mut()?;
-        let has_paused = self.work - burst.work_at_end > MAX_RECORDS_IN_PAUSE || is_long_pause(burst.clock, clock);
-        (!has_paused && !burst.is_survived).then_some(burst)
+        let work = self.work - burst.work_at_end;
+        let max_seconds = if work == 0 {
+            MAX_PAUSE_SECONDS
+        } else {
+            MAX_SECONDS_OF_WORK
+        };
+        let is_late = seconds_between(burst.clock, clock).is_some_and(|seconds| seconds > max_seconds);
+        let has_paused = work > MAX_RECORDS_IN_PAUSE || is_late;
+        (!has_paused && !burst.is_closed && !burst.is_survived).then_some(burst)
     }
 }
 

@@ -12,6 +12,8 @@ use super::{
 
 /// The keys of a level that no list can know, such as `l` and `sev`.
 const MAX_SHORT_KEY_BYTES: usize = 4;
+/// The lines below the first one that the text of a field keeps.
+const MAX_FURTHER_LINES: usize = 2;
 
 /// The fields of a line, each with its value as it is written.
 #[derive(Clone, Debug)]
@@ -226,16 +228,14 @@ fn first_lines(value: &str) -> Cow<'_, str> {
     if !text.contains('\n') {
         return text;
     }
-    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    if text.starts_with("Traceback ") {
+        return lines.next_back().unwrap_or_default().trim().to_owned().into();
+    }
+    let is_cause = |line: &&str| line.starts_with("Caused by: ") || line.trim_start().starts_with("---> ");
     let first = lines.next().unwrap_or_default();
-    let line = if first.starts_with("Traceback ") {
-        lines.next_back().unwrap_or(first).to_owned()
-    } else if first.ends_with(':') {
-        format!("{first} {}", lines.next().unwrap_or_default())
-    } else if let Some(cause) = lines.rfind(|line| line.starts_with("Caused by: ")) {
-        format!("{first} {cause}")
-    } else {
-        first.to_owned()
-    };
-    line.into()
+    let is_message = |line: &&str| !is_cause(line) && !line.trim_start().starts_with("at ") && !line.starts_with('\t');
+    let further = lines.clone().take_while(is_message).take(MAX_FURTHER_LINES);
+    let parts = [first].into_iter().chain(further).chain(lines.rfind(is_cause));
+    parts.map(str::trim).collect::<Vec<_>>().join(" ").into()
 }

@@ -141,10 +141,12 @@ pub(super) fn specificity(record: &Record<'_>, words: Words) -> Specificity {
     }
 }
 
-/// Recognizes "failed to load the rates" and "loading the rates failed".
+/// Recognizes "failed to load the rates", "error loading the rates" and "loading the rates failed".
 pub(super) fn is_announcement(message: &str) -> bool {
     let lower = message.to_lowercase();
     let text = lower.trim_end_matches(['.', '!']);
     let explains = [": ", " because ", " due to "].iter().any(|word| text.contains(word));
-    !explains && (text.ends_with(" failed") || ANNOUNCEMENTS.iter().any(|start| text.contains(start)))
+    let step = text.strip_prefix("error ").and_then(|rest| rest.split(' ').next());
+    let names_step = step.is_some_and(|step| step.ends_with("ing"));
+    !explains && (names_step || text.ends_with(" failed") || ANNOUNCEMENTS.iter().any(|start| text.contains(start)))
 }

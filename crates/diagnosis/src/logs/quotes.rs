@@ -39,7 +39,10 @@ pub(super) fn context(records: &[Record<'_>], position: usize) -> String {
         let following = records[position + 1..].iter().enumerate();
         let explaining =
             following.take_while(|(distance, next)| !next.is_exception && explains(record, &next.line, *distance));
-        lines.extend(explaining.take(MAX_EXPLAINING_LINES).map(|(_, next)| &next.line));
+        for (_, next) in explaining.take(MAX_EXPLAINING_LINES) {
+            lines.push(&next.line);
+            lines.extend(next.details());
+        }
     }
     let mut text = String::new();
     for line in lines.into_iter().take(MAX_EXPLAINING_LINES) {
@@ -62,7 +65,10 @@ fn explains(error: &Record<'_>, line: &Line<'_>, distance: usize) -> bool {
     let message = error.message();
     let lacks_reason = is_announcement(&message) || informative(&message).next().is_none();
     let gives_reason = distance == 0 && lacks_reason && informative(&line.message).count() > 1;
-    line.level.is_none() && (is_sentence || gives_reason)
+    // Python prints the message of an exception last, and does not indent its further lines.
+    let continues_message =
+        error.ends_traceback && distance == 0 && !line.has_header && informative(text).next().is_some();
+    line.level.is_none() && (is_sentence || gives_reason || continues_message)
 }
 
 /// Returns the earlier line that tells what an error is about: the address of a failed connection,

@@ -28,6 +28,8 @@ pub struct Record<'a> {
     pub(crate) is_exception: bool,
     /// True if the record is the exception or the cause of the one before it.
     pub(crate) is_cause: bool,
+    /// True for the line below a traceback of Python.
+    pub(super) ends_traceback: bool,
 }
 
 /// The records of a log. It holds one record at a time.
@@ -80,6 +82,7 @@ impl<'a, I: Iterator<Item = &'a str>> Iterator for Records<'a, I> {
                 continue;
             }
             let mut record = Record::new(line, position);
+            record.ends_traceback = ends_traceback;
             record.is_exception |= ends_traceback && record.line.level.is_none_or(|level| level >= Level::Error);
             let is_announced = self.open.as_ref().is_some_and(|open| open.announces(&record));
             record.is_cause |= is_announced || (record.is_exception && self.is_in_chain);
@@ -124,6 +127,7 @@ impl<'a> Record<'a> {
             position,
             is_exception: is_cause || is_crash || text.starts_with("Error: "),
             is_cause,
+            ends_traceback: false,
             line,
             continuation: Vec::new(),
         }
@@ -141,6 +145,7 @@ impl<'a> Record<'a> {
             continuation: self.continuation.into_iter().map(Line::into_owned).collect(),
             is_exception: self.is_exception,
             is_cause: self.is_cause,
+            ends_traceback: self.ends_traceback,
         }
     }
 

@@ -1,13 +1,16 @@
 //! Ranks the warnings and errors of the log of one run.
 
-use std::cmp::Reverse;
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use jiff::Timestamp;
 
 use super::{
     built_in::{is_connection_error, is_known},
     bursts::{Bursts, LAST_RECORDS, Problem},
-    grouping::LogPatterns,
+    grouping::{LogPatterns, signature},
     judge,
     lines::{Level, is_echo_of_options},
     quotes,
@@ -22,8 +25,8 @@ const MAX_LINES: usize = 20_000;
 const MIN_EARLIER_RECORDS: usize = 10;
 /// So many successes of any kind end an error that has not come back.
 const MIN_OTHER_SUCCESSES: usize = 3;
-/// Only the last successes are compared with an error.
-const MAX_COMPARED_SUCCESSES: usize = 20;
+/// Only so many later records are compared with an error.
+const MAX_COMPARED_RECORDS: usize = 20;
 
 /// The warnings and errors of a log.
 #[derive(Debug, Default)]
@@ -105,6 +108,7 @@ impl Summary {
         }
         // Among facts with the same points, the later burst wins, and within a burst the first fact.
         summary.facts.sort_by_key(|fact| (Reverse(fact.burst), fact.record));
+        summary.lower_wrappers();
         summary.order_last_burst(&bursts);
         clue::rank(&mut summary.facts, |fact| fact.traits);
         summary
@@ -122,7 +126,7 @@ impl Summary {
                     pattern,
                     burst: problem.burst,
                     count: 0,
-                    first_time: record.time(),
+                    first_time: None,
                     last_time: None,
                     traits: Traits::default(),
                     is_recurring: false,
@@ -135,8 +139,34 @@ impl Summary {
                 (fact.record, fact.burst) = (problem.record, problem.burst);
                 (fact.traits.weight, fact.traits.specificity) = (problem.verdict.weight, problem.verdict.specificity);
             }
-            fact.count += 1;
-            (fact.last_time, fact.last_record) = (record.time(), problem.record);
+            fact.last_record = problem.record;
+        }
+        for (fact, pattern) in self.facts.iter_mut().zip(patterns.patterns()) {
+            fact.count = pattern.count.try_into().unwrap_or(u32::MAX);
+            (fact.first_time, fact.last_time) = (pattern.first_time, pattern.last_time);
+        }
+    }
+
+    /// An error that a later cause with a reason explains tells only what has failed.
+    fn lower_wrappers(&mut self) {
+        let mut last_reasons = BTreeMap::new();
+        for fact in self
+            .facts
+            .iter()
+            .filter(|fact| fact.traits.specificity == Specificity::Reason)
+        {
+            let last = last_reasons.entry(self.chain_of(fact)).or_insert(fact.record);
+            *last = fact.record.max(*last);
+        }
+        for position in 0..self.facts.len() {
+            let fact = &self.facts[position];
+            if last_reasons
+                .get(&self.chain_of(fact))
+                .is_some_and(|last| *last > fact.record)
+            {
+                let traits = &mut self.facts[position].traits;
+                traits.specificity = traits.specificity.min(Specificity::Plain);
+            }
         }
     }
 
@@ -145,7 +175,7 @@ impl Summary {
         let mut groups = self.facts.chunk_by(|one, other| one.burst == other.burst);
         let leader = groups.find_map(|facts| self.leader(facts, bursts.bursts[facts[0].burst].ends_badly));
         let Some((leader, order)) = leader else { return };
-        let chain_start = (0..=leader.record).rfind(|it| !self.records[*it].is_cause).unwrap_or(0);
+        let chain_start = self.chain_of(&leader);
         let mut has_followers = false;
         for fact in self.facts.iter_mut().filter(|fact| fact.burst == leader.burst) {
             if fact.record > leader.record && !fact.is_recurring {
@@ -191,6 +221,19 @@ impl Summary {
         Some((self.root_cause(errors().next()?, burst).clone(), Order::First))
     }
 
+    /// Returns the position of the record with which the chain of causes of a fact begins.
+    fn chain_of(&self, fact: &LogFact) -> usize {
+        (0..=fact.record).rfind(|it| !self.records[*it].is_cause).unwrap_or(0)
+    }
+
+    /// Returns the facts by rank. An error and its exceptions tell of one failure, so all but the
+    /// best of them come last.
+    pub(crate) fn distinct(&self) -> impl Iterator<Item = &LogFact> {
+        let mut chains = BTreeSet::new();
+        let (first, others): (Vec<_>, Vec<_>) = self.facts.iter().partition(|fact| chains.insert(self.chain_of(fact)));
+        first.into_iter().chain(others)
+    }
+
     /// Follows an error to its exception, and that to its last cause.
     fn root_cause<'f>(&self, error: &'f LogFact, burst: &'f [LogFact]) -> &'f LogFact {
         let causes = self.records[error.record + 1..]
@@ -216,8 +259,13 @@ impl Summary {
             .take_while(|fact| fact.traits.score() > 0)
             .find(|fact| {
                 let is_of_start = fact.traits.order == Order::Passed && !fact.is_recurring;
-                let is_remark =
-                    is_of_start || fact.traits.has_ended || judge::is_incidental(&self.record(fact).line.message);
+                let is_single = fact.traits.weight == Weight::Remark
+                    && fact.count == 1
+                    && fact.record + LAST_RECORDS < self.records.len();
+                let is_remark = is_of_start
+                    || is_single
+                    || fact.traits.has_ended
+                    || judge::is_incidental(&self.record(fact).line.message);
                 fact.traits.weight >= Weight::Error || !is_remark
             })
     }
@@ -279,16 +327,20 @@ impl Summary {
 /// Returns whether a success has followed the last record of an error.
 fn has_ended(fact: &LogFact, records: &[Record<'_>], successes: &[usize]) -> bool {
     let later = &successes[successes.partition_point(|success| *success < fact.last_record)..];
-    if later.is_empty() {
-        return false;
-    }
     let error = &records[fact.last_record];
     let is_connection = is_connection_error(&error.line.text);
+    if is_connection && has_step_passed(fact, records) {
+        return true;
+    }
+    // An error that has come after many successes can come again after a few.
+    if later.is_empty() || later.len() * 2 < successes.len() {
+        return false;
+    }
     if is_connection && !fact.is_recurring && later.len() >= MIN_OTHER_SUCCESSES {
         return true;
     }
     let subject: Vec<String> = informative(&error.message()).collect();
-    later.iter().rev().take(MAX_COMPARED_SUCCESSES).any(|success| {
+    later.iter().rev().take(MAX_COMPARED_RECORDS).any(|success| {
         let message = records[*success].message();
         let own: Vec<String> = informative(&message)
             .filter(|word| !Words::of(word).has(Class::Success))
@@ -297,4 +349,20 @@ fn has_ended(fact: &LogFact, records: &[Record<'_>], successes: &[usize]) -> boo
         let has_connected = is_connection && message.to_lowercase().contains("connect");
         has_connected || (shared > 0 && shared * 2 >= own.len())
     })
+}
+
+/// Returns whether the step that the program logged before an error has since run without it.
+fn has_step_passed(fact: &LogFact, records: &[Record<'_>]) -> bool {
+    let (earlier, later) = records.split_at(fact.last_record);
+    let Some(step) = earlier.last().filter(|step| judge::weight_of(step) == Weight::None) else {
+        return false;
+    };
+    let message = step.message();
+    let is_retry = message.to_lowercase().contains("retry");
+    if fact.is_recurring || is_retry || fact.count < 2 {
+        return false;
+    }
+    let step = signature(&message);
+    let next = later.iter().take(MAX_COMPARED_RECORDS);
+    next.filter(|record| signature(&record.message()) == step).count() > MIN_OTHER_SUCCESSES
 }

@@ -36,6 +36,7 @@ pub(super) enum Class {
     Cleanup,
     Consequence,
     Child,
+    Start,
     Serving,
     Success,
     Negation,
@@ -67,7 +68,9 @@ impl Words {
             let (before, phrase) = message.split_at(hit.start());
             let counts = match class {
                 Class::Negation => true,
-                Class::Failure => starts_word(before, phrase) && !is_harmless(before, &message[hit.end()..]),
+                Class::Failure | Class::Trouble => {
+                    starts_word(before, phrase) && !is_harmless(before, &message[hit.end()..])
+                }
                 _ => starts_word(before, phrase),
             };
             if counts {
@@ -92,7 +95,7 @@ fn starts_word(before: &str, phrase: &str) -> bool {
     !before.ends_with(char::is_alphabetic) || phrase.starts_with(char::is_uppercase)
 }
 
-/// Recognizes `--exit-on-error`, `0 failed` and `failures=0`.
+/// Recognizes `--exit-on-error`, `0 failed`, `failures=0` and `killed: false`.
 fn is_harmless(before: &str, after: &str) -> bool {
     let is_option = before.rsplit(' ').next().is_some_and(|word| word.starts_with('-'));
     let is_none = [" 0 ", " no ", " without "].iter().any(|count| before.ends_with(count));
@@ -100,7 +103,7 @@ fn is_harmless(before: &str, after: &str) -> bool {
     let is_zero = value
         .strip_prefix('0')
         .is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', ',']));
-    is_option || is_none || is_zero
+    is_option || is_none || is_zero || value.starts_with("false")
 }
 
 /// Returns the words that tell something about an error, in lower case.

@@ -176,7 +176,7 @@ pub(crate) fn fix_for_error(pod: &PodContext<'_, '_>, container: &ContainerView<
     let fix = fix.or_else(|| {
         let log = runs::log(pod.index, container, run).summary;
         let best = log.best().filter(|best| !log.record(best).is_exception)?;
-        let mut related = log.facts.iter().skip(1).take(MAX_RELATED_ERRORS);
+        let mut related = log.distinct().skip(1).take(MAX_RELATED_ERRORS);
         let known = related.find(|fact| {
             let has_reason = fact.traits.specificity == Specificity::Reason && fact.traits.order != Order::Follows;
             fact.burst == best.burst && fact.is_error() && has_reason && remedy(&log.quote(fact)).is_some()

@@ -18,6 +18,7 @@ use super::{
     probes, services,
 };
 use crate::{
+    clues::runs,
     facts::{
         PodContext, SourceState,
         crash_loop::first_failure,
@@ -144,7 +145,8 @@ fn retry_time(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, crash: &S
 }
 
 fn crash(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Symptom {
-    let problem = describe_end(container);
+    let has_error = runs::log(pod.index, container, Run::Ended).summary.has_error();
+    let problem = describe_end(container, has_error);
     let shared_port = shared_port(pod, container);
     let by_log = logs::explain_run(pod, container, Run::Ended, &problem)
         .filter(|symptom| symptom.cause != Cause::PortConflict || shared_port.is_none());
@@ -318,10 +320,10 @@ fn end_evidence(container: &ContainerView<'_>) -> Option<Evidence> {
 }
 
 /// Describes how often a container has ended, and how.
-fn describe_end(container: &ContainerView<'_>) -> Phrase {
+fn describe_end(container: &ContainerView<'_>, has_error: bool) -> Phrase {
     let name = &container.status.name;
     let end = match container.terminated().map(|ended| ended.exit_code) {
-        Some(0) => "ends by itself, without an error".into(),
+        Some(0) if !has_error => "ends by itself, without an error".into(),
         Some(137) => "was killed (exit code 137)".into(),
         Some(139) => "ends with a segmentation fault (exit code 139)".into(),
         Some(code) => phrase!("ends with exit code {code}"),

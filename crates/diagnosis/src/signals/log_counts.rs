@@ -29,7 +29,7 @@ pub(crate) const INTERVAL: i64 = 5;
 /// when they return. Each rule of a team has a pattern beyond this limit.
 const MAX_PATTERNS: usize = 24;
 const OTHER_PATTERNS: u64 = 0;
-/// Further warnings of a container are not counted.
+/// The warnings of a container that are counted at a time.
 const MAX_WARNINGS: usize = 16;
 const MAX_EXAMPLE_CHARS: usize = 500;
 /// Seconds by which a repeated error can be late, and still go on.
@@ -150,6 +150,22 @@ impl LogCounts {
             let mut errors = containers.values().flat_map(|it| it.patterns.values());
             errors.any(|it| it.example.contains(text)).then_some(workload)
         })
+    }
+
+    /// Returns the workloads of a namespace that have logged an error.
+    pub(crate) fn with_errors_in(&self, namespace: &str) -> Vec<&ResourceRef> {
+        let mut found = Vec::new();
+        // The workloads are sorted by kind and then by namespace.
+        let mut next_kind = self.0.keys().next();
+        while let Some(ResourceRef { kind, .. }) = next_kind {
+            let all = self.0.range(ResourceRef::new(kind, namespace, "")..);
+            let own = all.take_while(|(workload, _)| workload.kind == *kind && workload.namespace == namespace);
+            let failing = own.filter(|(_, containers)| containers.values().any(|it| !it.patterns.is_empty()));
+            found.extend(failing.map(|(workload, _)| workload));
+            let after_kind = ResourceRef::new(&format!("{kind} "), "", "");
+            next_kind = self.0.range(after_kind..).next().map(|(workload, _)| workload);
+        }
+        found
     }
 
     /// Returns whether the last minute that was read has errors, failed requests or slow ones.
@@ -329,8 +345,13 @@ impl ContainerCounts {
     fn pattern_of(&mut self, record: &Record<'_>, problem: Problem, time: Timestamp) -> Option<&mut Pattern> {
         let key = signature_of(record);
         if problem == Problem::Warning {
-            let has_room = self.warnings.len() < MAX_WARNINGS || self.warnings.contains_key(&key);
-            return has_room.then(|| self.warnings.entry(key).or_default());
+            if self.warnings.len() >= MAX_WARNINGS && !self.warnings.contains_key(&key) {
+                // A rare warning gives way. One that is repeated would seem new when it returns.
+                let rare = self.warnings.iter().filter(|(_, pattern)| pattern.counts.len() == 1);
+                let (&oldest, _) = rare.min_by_key(|(_, pattern)| pattern.time)?;
+                self.warnings.remove(&oldest);
+            }
+            return Some(self.warnings.entry(key).or_default());
         }
         if self.patterns.len() < MAX_PATTERNS || self.patterns.contains_key(&key) {
             return Some(self.patterns.entry(key).or_default());

@@ -6,8 +6,8 @@ mod logged;
 mod objects;
 mod restraint;
 mod revisions;
-mod weights;
 mod undone;
+mod weights;
 mod workload;
 
 use opsdeck_diagnosis::{Cluster, Finding};

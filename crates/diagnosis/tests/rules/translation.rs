@@ -18,7 +18,7 @@ fn look_up(template: &str) -> Option<String> {
     let mut key = template.to_owned();
     key.get_mut(..1)?.make_ascii_uppercase();
     let [app, server] = &*CATALOGS;
-    let translation = server.get(&key).or(app.get(&key)).or(app.get(template))?;
+    let translation = server.get(&key).or(app.get(template)).or(app.get(&key))?;
     Some(translation.replace("{tr}", "{}").replace("{quote}", "{}"))
 }
 

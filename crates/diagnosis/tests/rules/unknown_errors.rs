@@ -1,11 +1,13 @@
 //! An error that no pattern knows is the first clue, in every format and surrounding.
 
+use Level::{Error, Info, Warning};
 use opsdeck_api::clue::ClueReason;
-use opsdeck_diagnosis::{Cause, Finding, LogRules, ResourceRef, Severity, diagnose_log};
+use opsdeck_diagnosis::{Cause, ContainerRef, Finding, LogRules, ResourceRef, Severity, diagnose_log};
 use proptest::prelude::*;
 
 use crate::{
-    fixtures::{checkout, crashing},
+    NOW, cluster, diagnose,
+    fixtures::{checkout, crashing, running},
     logs::findings,
 };
 
@@ -15,7 +17,6 @@ enum Level {
     Warning,
     Error,
 }
-use Level::{Error, Info, Warning};
 
 type Entry = (Level, String);
 
@@ -229,4 +230,115 @@ fn declared_port_yields_to_error() {
     );
     assert_eq!(cause("cannot open the socket 9090"), Cause::PortConflict);
     assert_eq!(cause("starting"), Cause::PortConflict);
+}
+
+#[test]
+fn message_of_several_lines_is_quoted() {
+    for (log, reason) in [
+        (
+            "Traceback (most recent call last):\n  File \"a.py\", line 1, in f\nshop.Invalid: 1 mistake\nzq_rate\n  is no number",
+            "zq_rate\nis no number",
+        ),
+        (
+            r#"{"level":"error","msg":"checks failed\n[1]: zq is too small"}"#,
+            "zq is too small",
+        ),
+        (
+            r#"{"@l":"Error","@mt":"no page","@x":"Shop.PageException: no token\n ---> Shop.KeyException: zq is gone\n   at Shop.Run()"}"#,
+            "zq is gone",
+        ),
+        (
+            "Shop requires these settings:\n\n  - ZQ_REGION\n\nSet them with bin/setup",
+            "ZQ_REGION",
+        ),
+    ] {
+        let finding = crash(&log.lines().collect::<Vec<_>>());
+        assert!(finding.clues[0].text.contains(reason), "{:?}", finding.clues);
+    }
+}
+
+#[test]
+fn root_cause_beats_its_wrappers() {
+    let log = [
+        "Error starting ApplicationContext. To display the report, enable debugging.",
+        "ERROR Application run failed",
+        "shop.WiringException: the bean refunds needs the bean gateway",
+        "Caused by: shop.BeanException: the bean gateway has no client",
+        "Caused by: shop.RegionException: zq is no region",
+    ];
+    assert!(crash(&log).clues[0].text.starts_with(log[4]));
+}
+
+#[test]
+fn error_of_earlier_step_yields() {
+    let denied = "chown: /etc/shop/shop.conf: Read-only file system";
+    let finding = crash(&[denied, "shop 2.0 starting", "ERROR shard 7 has another epoch"]);
+    assert_eq!(finding.cause, Cause::ApplicationCrash);
+    assert_eq!(crash(&[denied]).cause, Cause::InvalidSecurityContext);
+}
+
+#[test]
+fn repeated_step_ends_connection_error() {
+    let refused = "ERROR dial tcp 10.96.0.7:5432: connect: connection refused";
+    let step = |number: usize| format!("INFO opening slot {number}");
+    let mut log = vec![step(1), refused.into(), step(2), refused.into()];
+    assert_eq!(pasted(&log).unwrap().cause, Cause::DatabaseUnreachable);
+    log.extend((3..9).map(step));
+    assert_eq!(pasted(&log), None);
+}
+
+/// Two pods of `checkout`, of which one crashes, and the ready workload `cart` that it calls.
+fn with_neighbors(logs: [&[&str]; 3]) -> Finding {
+    let container = "{name: app, env: [{name: CART, value: 'http://cart:7070'}]}";
+    let healthy = checkout(container, &running("11:00:00", true));
+    let (_, twin) = healthy.split_once("---").unwrap();
+    let cart = healthy.replace("checkout", "cart").replace(container, "{name: app}");
+    let service =
+        "kind: Service\nmetadata: {name: cart, namespace: shop}\nspec: {selector: {app: cart}, ports: [{port: 7070}]}";
+    let crashed = checkout(container, &crashing("exitCode: 1"));
+    let mut cluster = cluster(&[crashed, twin.replace("x2x7p", "twin"), cart, service.into()].join("\n---\n"));
+    for (pod, lines) in ["checkout-7d4b-x2x7p", "checkout-7d4b-twin", "cart-7d4b-x2x7p"]
+        .into_iter()
+        .zip(logs)
+    {
+        let lines = lines.iter().map(|line| (*line).to_owned());
+        cluster.logs.add(ContainerRef::new("shop", pod, "app"), lines, false);
+    }
+    cluster.count_logs(NOW.parse().unwrap());
+    diagnose(&cluster, NOW.parse().unwrap()).findings.remove(0)
+}
+
+#[test]
+fn error_of_healthy_pod_ranks_low() {
+    let (usual, own) = (
+        "ERROR rate feed returned a stale quote",
+        "ERROR shard 7 has another epoch",
+    );
+    let finding = with_neighbors([&[usual, own], &[usual], &[]]);
+    assert_eq!([&finding.evidence[0].text, &finding.clues[0].text], [own, own]);
+    assert_eq!(finding.clues[0].reasons[0], ClueReason::NotInHealthyPods);
+    assert_eq!(
+        with_neighbors([&[usual, own], &["INFO booked"], &[]]).clues[0].text,
+        usual
+    );
+}
+
+#[test]
+fn new_warning_of_callee_explains_timeout() {
+    let timeout = "ERROR cannot price the order: context deadline exceeded";
+    let start = "2026-01-01T11:50:00Z INFO counted the carts";
+    let warning = "2026-01-01T11:58:30Z WARN writes are paused until the compaction has caught up";
+    let clue = with_neighbors([&[timeout], &[], &[start, warning]]).clues.remove(0);
+    assert_eq!(
+        (clue.source.as_str(), clue.text.as_str()),
+        ("log of Deployment shop/cart", &warning[21..])
+    );
+    assert_eq!(clue.reasons[..2], [ClueReason::NotInEarlierLog, ClueReason::OfCallee]);
+
+    let usual = warning.replace("11:58:30", "11:50:05");
+    let clues = with_neighbors([&[timeout], &[], &[start, &usual, warning]]).clues;
+    assert!(
+        clues.iter().all(|clue| !clue.reasons.contains(&ClueReason::OfCallee)),
+        "{clues:?}"
+    );
 }

@@ -11,6 +11,8 @@ use crate::{
     rules::reasons,
 };
 
+/// Parts of the reasons of events.
+const FAILURE_REASONS: &[&str] = &["Fail", "Err", "Invalid", "Reject"];
 const MIN_REPETITIONS: u32 = 3;
 /// The first attempts can fail while the other objects of an application are created.
 const MIN_DURATION: SignedDuration = SignedDuration::from_mins(5);
@@ -23,7 +25,7 @@ pub(super) fn check(index: &Index<'_>, object: &Object<'_>) -> Option<Symptom> {
     // Policy engines also write warnings, about objects that work.
     let mut events = index.events(kind, namespace, name).iter();
     let has_failed =
-        events.any(|it| is_warning(it) && contains_any(it.reason.as_deref().unwrap_or_default(), &["Fail", "Err"]));
+        events.any(|it| is_warning(it) && contains_any(it.reason.as_deref().unwrap_or_default(), FAILURE_REASONS));
     if !has_failed || !matches!(object.summary.health, Health::Unknown) || !object.object.is_judged() {
         return None;
     }

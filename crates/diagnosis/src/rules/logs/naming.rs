@@ -75,5 +75,6 @@ fn yields(log: &Summary, fact: &LogFact, cause: Cause, run: Run) -> bool {
     // A program often warns about its database, and ends with an error that does not name it.
     let is_warning = record.level().is_some_and(|level| level < Level::Error);
     let is_final = best.traits.weight == Weight::Fatal || best_record.is_exception;
-    is_final && !is_about_database(cause) && (is_warning || fact.burst < best.burst)
+    let is_earlier = fact.burst < best.burst && !fact.is_recurring && best.traits.order != Order::Explains;
+    !is_about_database(cause) && ((is_final && is_warning) || is_earlier)
 }

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     facts::{
         Index, Workload,
-        metadata::namespaced_name,
+        metadata::{TUNNEL_ANNOTATION, namespaced_name},
         pod::{containers, is_active, is_ready},
         service::{offered_ports, target_in},
     },
@@ -27,7 +27,7 @@ const MIN_REPETITIONS: usize = 3;
 /// A policy drops packets, so the proxy waits in vain.
 const TIMEOUTS: &[&str] = &["timed out", "timeout", "Timeout", "deadline"];
 /// The annotation of the pods that a mesh connects through a tunnel, and the port of that tunnel.
-const TUNNELS: &[(&str, i32)] = &[("ambient.istio.io/redirection", 15008)];
+const TUNNELS: &[(&str, i32)] = &[(TUNNEL_ANNOTATION, 15008)];
 
 /// A pod whose address is in a line.
 struct Peer<'i, 'a> {

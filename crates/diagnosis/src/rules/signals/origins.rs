@@ -17,6 +17,8 @@ use crate::{
     rules::{is_store, logs},
 };
 
+/// An error that first appears so near the start of rejections speaks against the clients.
+const MAX_ERROR_DISTANCE: SignedDuration = SignedDuration::from_secs(30);
 /// Deviations that begin within this time of each other can have one cause.
 pub(super) const SAME_START: SignedDuration = SignedDuration::from_secs(90);
 /// The kubelet can take two minutes to deliver a ConfigMap, and a rollout takes as long.
@@ -125,7 +127,16 @@ impl<'i, 'a> Trace<'i, 'a> {
             let callees = self.reached_from(workload).into_iter().filter(|_| level.has_risen());
             (callees.chain([workload])).any(|suspect| change_before(changes, suspect, level.start).is_some())
         };
-        if own.rejections.is_some_and(follows_change) {
+        // A proxy can log its reason once, and then reject everything.
+        let follows_error = |level: Level| {
+            let counts = self.index.cluster.log_counts.containers(&workload.resource);
+            let mut errors = counts.flat_map(|(_, counts)| counts.patterns.values());
+            level.has_risen() && errors.any(|error| level.start.duration_since(error.time).abs() <= MAX_ERROR_DISTANCE)
+        };
+        if own
+            .rejections
+            .is_some_and(|level| follows_change(level) || follows_error(level))
+        {
             return Some(Severity::High);
         }
         // Where requests are measured and succeed, errors and throttling do no harm.

@@ -26,6 +26,22 @@ fn rejections_need_fallen_successes() {
 }
 
 #[test]
+fn rejections_after_own_error_are_reported() {
+    let rejected = times(4, &OK.replace("200", "401"));
+    let error = "ERROR the new key set has no keys";
+    let lines = |second| match second {
+        FAULT => error.into(),
+        _ if second > FAULT => times(4, OK),
+        _ => rejected.clone(),
+    };
+    let finding = Shop::unchanged()
+        .log("web", 300, lines)
+        .only("web", Cause::RequestsFail);
+    assert_eq!(finding.clues[0].text, error);
+    Shop::unchanged().breaks("web", &times(4, OK), &rejected).is_quiet();
+}
+
+#[test]
 fn delay_after_more_requests_names_load() {
     let stateless = |shop: Shop| shop.edit_pod("web", |pod| pod["spec"]["volumes"] = serde_json::json!([]));
     let finding = stateless(Shop::unchanged())
