@@ -114,6 +114,6 @@ fn encoded_credentials_are_masked() {
         "GET /cb?u=http%3A%2F%2Fshop%3A8080%2Fusers%2Fana%40example.com",
     ] {
         let line = form.replace('§', "Hx4mPw82Qa");
-        assert_eq!(opsdeck_masking::text(&line), form.replace('§', "***"));
+        assert_eq!(text(&line), form.replace('§', "***"));
     }
 }
