@@ -110,6 +110,10 @@ fn hint(
     log: &Summary,
 ) -> Option<Symptom> {
     let fact = log.worth_quoting().filter(|fact| !fact.traits.has_ended)?;
+    // A single routine line can mention any failure.
+    if fact.traits.weight == Weight::Remark && fact.count == 1 {
+        return None;
+    }
     let (title, detail) = if fact.traits.weight >= Weight::Error {
         ("earlier error in the log", "The program went on after this error.")
     } else {
