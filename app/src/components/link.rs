@@ -20,8 +20,15 @@ pub(crate) fn object_href(list: &str, namespace: &str, name: &str) -> String {
 }
 
 pub(crate) fn workload_href(workload: &ResourceRef) -> String {
+    workload_tab_href(workload, "", Query::default())
+}
+
+/// Returns the URL of the tab `logs`, `events`, `revisions` or `yaml` of a workload. The logs take
+/// `pod`, `container`, `previous`, `search`, `level` and `since` in `query`. The YAML takes
+/// `object`, such as `Pod/web-0` or `Node/worker-1`.
+pub(crate) fn workload_tab_href(workload: &ResourceRef, tab: &str, query: Query) -> String {
     let page = object_href("/workloads", &workload.namespace, &workload.name);
-    Query::default().with("kind", &workload.kind).on(&page)
+    query.with("kind", &workload.kind).with("tab", tab).on(&page)
 }
 
 pub(crate) fn is_workload(resource: &ResourceRef) -> bool {
