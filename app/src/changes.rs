@@ -10,6 +10,7 @@ use crate::{
         pager::Pager,
         resource::{ApiResource, POLL_INTERVAL, use_api},
         time::Ago,
+        verdict::{verdict_badge, verdict_incident},
     },
     tr, tr_format, view,
 };
@@ -71,6 +72,7 @@ pub(crate) fn change_list(changes: Vec<ChangeItem>) -> AnyView {
                     <Ago at=change.time.unwrap_or_default() />
                     {change.manager.map(|manager| tr_format!(", by {}", manager))}
                 </p>
+                {change.verdict.map(|verdict| view! { <p>{verdict_badge(&verdict)} " " {verdict_incident(&verdict)}</p> })}
                 {change.reason.map(|reason| view! { <p class="dim">{tr_format!("Stated reason: {}", reason)}</p> })}
                 {diff_view(&change.diff)}
             </li>

@@ -47,3 +47,4 @@ pub(crate) mod state_history;
 pub(crate) mod time;
 pub(crate) mod timeline;
 pub(crate) mod tree;
+pub(crate) mod verdict;

@@ -1,6 +1,6 @@
 //! The changes of the cluster's objects.
 
-use crate::{ListMeta, Phrase, ResourceRef, approval::DiffLine};
+use crate::{ListMeta, Phrase, ResourceRef, approval::DiffLine, verdict::ChangeVerdict};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -39,6 +39,9 @@ pub struct ChangeItem {
     pub reason: Option<String>,
     /// Cut after 200 lines. Empty if the values are unknown, or differ only in a credential.
     pub diff: Vec<DiffLine>,
+    /// Absent if the change concerns no workload, or if no server has watched it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<ChangeVerdict>,
 }
 
 /// Tells which changes a list can lack.

@@ -50,6 +50,7 @@ pub mod runbook;
 pub mod search;
 pub mod silence;
 pub mod slo;
+pub mod verdict;
 pub mod warning;
 pub mod whoami;
 pub mod workload;

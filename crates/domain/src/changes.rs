@@ -107,6 +107,7 @@ fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
         from: change.from,
         to: change.to,
         diff,
+        verdict: None,
     }
 }
 

@@ -2,6 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use opsdeck_api::verdict::ChangeVerdict;
 use opsdeck_diagnosis::{
     Change, Drift, FIELD_MANAGER, GoodState, ObjectVersion, ResourceRef, Standing, Standings, manifest_changes,
 };
@@ -37,6 +38,9 @@ pub struct Entry {
     /// JSON text, which is many times smaller than a tree of maps.
     earlier: Option<Box<str>>,
     long_texts: Option<[Option<String>; 2]>,
+    /// The entries of one write have the same verdict.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<Arc<ChangeVerdict>>,
 }
 
 #[derive(Clone, Deserialize, Serialize)]
@@ -84,6 +88,7 @@ impl Entry {
             change,
             earlier,
             long_texts,
+            verdict: None,
         }
     }
 

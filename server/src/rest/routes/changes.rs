@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use opsdeck_api::{
     API_VERSION,
     change::{ChangeCoverage, ChangeItem, ChangeList},
+    verdict::VerdictState,
 };
 use opsdeck_cluster::journal::Entry;
 use opsdeck_domain::{
@@ -16,6 +17,7 @@ use opsdeck_resources::moment;
 use std::{collections::BTreeSet, sync::Arc};
 
 const DEFAULT_PERIOD: &str = "1h";
+const INVALID_VERDICT: &str = "verdict must be RollingOut, Watching, Healthy, Failed or Unclear";
 const INVALID_SINCE: &str = "since must be a duration such as 30m or 2d, or a time such as 2026-09-23T12:00:00Z";
 
 /// List changes
@@ -27,6 +29,7 @@ const INVALID_SINCE: &str = "since must be a duration such as 30m or 2d, or a ti
     path = "/changes",
     params(
         ("since" = Option<String>, Query, description = "A duration such as `30m` or `2d`, or a time in RFC 3339. The default is `1h`."),
+        ("verdict" = Option<VerdictState>, Query, description = "Selects the changes with this verdict. Can be repeated."),
         ("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences."),
     ),
     responses((status = 200, body = ChangeList)),
@@ -34,11 +37,15 @@ const INVALID_SINCE: &str = "since must be a duration such as 30m or 2d, or a ti
 pub(crate) async fn list_changes(request: ApiRequest) -> Result<Response, Error> {
     let since = parse_since(request.params.get("since").unwrap_or(DEFAULT_PERIOD), request.now);
     let since = since.ok_or_else(|| Error::invalid("since", INVALID_SINCE))?;
+    let verdicts = parse_verdicts(&request)?;
     let respond = move |request: &ApiRequest| {
         let matches = request.params.object_filter();
-        let entries = request.journal_entries(|Change { time, resource, .. }| {
+        let mut entries = request.journal_entries(|Change { time, resource, .. }| {
             *time >= Some(since) && matches(&resource.kind, &resource.namespace, &resource.name)
         });
+        if !verdicts.is_empty() {
+            entries.retain(|entry| entry.verdict.as_ref().is_some_and(|it| verdicts.contains(&it.state)));
+        }
         let (metadata, page) = request.params.page_of(entries)?;
         json(&ChangeList {
             api_version: API_VERSION.into(),
@@ -49,6 +56,16 @@ pub(crate) async fn list_changes(request: ApiRequest) -> Result<Response, Error>
         })
     };
     request.run_blocking(respond).await
+}
+
+fn parse_verdicts(request: &ApiRequest) -> Result<Vec<VerdictState>, Error> {
+    let parse = |word: &String| {
+        let state = VerdictState::ALL
+            .into_iter()
+            .find(|state| state.as_str().eq_ignore_ascii_case(word));
+        state.ok_or_else(|| Error::invalid("verdict", INVALID_VERDICT))
+    };
+    request.params.get_all("verdict").iter().map(parse).collect()
 }
 
 fn parse_since(text: &str, now: Timestamp) -> Option<Timestamp> {
@@ -83,6 +100,9 @@ impl ApiRequest {
             Some(observed) => items_with_history(&shown, &history, &observed.cluster),
             None => items_with_history(&shown, &history, &Default::default()),
         };
+        for (item, entry) in items.iter_mut().zip(entries) {
+            item.verdict = entry.verdict.as_deref().cloned();
+        }
         self.translate_changes(&mut items);
         items
     }
