@@ -1,4 +1,4 @@
-# Publishes a release for a tag such as v0.1.0: binaries for Linux and macOS, the image, the Helm
+# Publishes a release for a tag such as v0.2.0: binaries for Linux and macOS, the image, the Helm
 # chart, and the manifest of the kubectl plugin.
 name: release
 on:
@@ -67,9 +67,9 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 20
+          node-version: 24
       - run: scripts/tools.sh rust
       # The binary needs the C library that it was built with, or a newer one. The container has
       # glibc 2.35, and uses Rust and Node.js of the runner.
@@ -110,7 +110,7 @@ jobs:
       - run: docker buildx create --use
       - name: Start the image
         run: |
-          docker buildx build --load --tag opsdeck:test .
+          docker buildx build --load --build-arg OPSDECK_COMMIT="$GITHUB_SHA" --tag opsdeck:test .
           docker run --detach --publish 127.0.0.1:8085:8085 opsdeck:test preview --listen 0.0.0.0:8085
           curl --fail --retry 30 --retry-all-errors --retry-delay 1 --output /dev/null \
             --header 'X-API-Key: preview' http://127.0.0.1:8085/api/v1/incidents
@@ -118,7 +118,7 @@ jobs:
         env:
           ARCH: ${{ matrix.arch }}
         run: |
-          docker buildx build --push --sbom=true --provenance=mode=max \
+          docker buildx build --push --sbom=true --provenance=mode=max --build-arg OPSDECK_COMMIT="$GITHUB_SHA" \
             --tag "ghcr.io/${GITHUB_REPOSITORY,,}:${VERSION#v}-$ARCH" .
 
   publish:

@@ -3,9 +3,9 @@ description: Installs Rust and Node.js, and restores the tools and compiled depe
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+    - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
       with:
-        node-version: 20
+        node-version: 24
     - name: Use the conda and the browser of the runner
       shell: bash
       run: |
@@ -14,10 +14,10 @@ runs:
     # The key of the build cache contains the version of the compiler.
     - run: scripts/tools.sh rust
       shell: bash
-    - uses: Swatinem/rust-cache@779680da715d629ac1d338a641029a2f4372abb5 # v2.8.2
+    - uses: Swatinem/rust-cache@c19371144df3bb44fab255c43d04cbc2ab54d1c4 # v2.9.1
       with:
         save-if: ${{ github.ref == 'refs/heads/main' }}
-    - uses: actions/cache@0400d5f644dc74513175e3cd8d07132dd4860809 # v4.2.4
+    - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/opsdeck/tools
         key: tools-${{ github.job }}-${{ hashFiles('Cargo.lock', 'scripts/env.sh', '*/*requirements.txt') }}
