@@ -1,5 +1,5 @@
 # syntax=docker/dockerfile:1
-# docker build --tag opsdeck:0.1.0 .
+# docker build --tag opsdeck:0.2.0 .
 # Versions: Rust in rust-toolchain.toml, tools in scripts/env.sh, crates in Cargo.lock.
 
 FROM debian:trixie-slim AS build
@@ -13,6 +13,8 @@ COPY scripts/env.sh scripts/tools.sh scripts/
 COPY scripts/bindgen scripts/bindgen
 RUN scripts/tools.sh build
 COPY . .
+# For `opsdeck --version`: --build-arg OPSDECK_COMMIT="$(git rev-parse HEAD)"
+ARG OPSDECK_COMMIT
 RUN --mount=type=cache,target=/root/.cargo/registry \
     --mount=type=cache,target=/src/target \
     make build-static \

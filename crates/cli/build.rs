@@ -1,7 +1,7 @@
-//! Gives the linker the flags that make a release binary smaller, where they work.
+//! Finds the commit for `--version`, and the linker flags that make a release binary smaller.
 //!
-//! They are not in `.cargo/config.toml`, because `cargo install --git` ignores that file, and not
-//! every system supports them.
+//! The flags are not in `.cargo/config.toml`, because `cargo install --git` ignores that file, and
+//! not every system supports them.
 
 use std::{env, fs, path::PathBuf, process::Command};
 
@@ -14,7 +14,13 @@ const FLAGS: [&str; 2] = [
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
-    if variable("PROFILE") != "release" {
+    let is_release = variable("PROFILE") == "release";
+    let version = variable("CARGO_PKG_VERSION");
+    match commit(is_release) {
+        Some(commit) => println!("cargo::rustc-env=OPSDECK_VERSION_TEXT={version} ({commit:.8})"),
+        None => println!("cargo::rustc-env=OPSDECK_VERSION_TEXT={version}"),
+    }
+    if !is_release {
         return;
     }
     for flag in FLAGS {
@@ -22,6 +28,34 @@ fn main() {
             println!("cargo::rustc-link-arg-bins={flag}");
         }
     }
+}
+
+/// The image is built without `.git`, so its commit comes from a variable.
+fn commit(is_release: bool) -> Option<String> {
+    println!("cargo::rerun-if-env-changed=OPSDECK_COMMIT");
+    let given = variable("OPSDECK_COMMIT");
+    if !given.is_empty() {
+        return Some(given);
+    }
+    // A debug build would compile this crate and its tests again after each commit.
+    if !is_release {
+        return None;
+    }
+    // Unpacked sources can lie inside of another repository.
+    if git(&["rev-parse", "--show-prefix"])? != "crates/cli/" {
+        return None;
+    }
+    let reflog = git(&["rev-parse", "--git-path", "logs/HEAD"])?;
+    println!("cargo::rerun-if-changed={reflog}");
+    git(&["rev-parse", "--verify", "HEAD"])
+}
+
+fn git(arguments: &[&str]) -> Option<String> {
+    let output = Command::new("git").args(arguments).output().ok()?;
+    if !output.status.success() {
+        return None;
+    }
+    Some(String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
 /// Links a small program with the compiler, the linker and the flags of this build, and runs it.

@@ -65,7 +65,7 @@ use std::io::{self, Write as _};
 
 /// The incident, instance and approval console for Kubernetes AIOps.
 #[derive(Debug, Parser)]
-#[command(name = "opsdeck", version, max_term_width = 100)]
+#[command(name = "opsdeck", version = env!("OPSDECK_VERSION_TEXT"), max_term_width = 100)]
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
