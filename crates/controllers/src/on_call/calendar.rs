@@ -114,7 +114,7 @@ impl Reader<'_> {
     /// Returns the shifts of an event, or the reason why it is left out.
     fn shifts(&self, event: &IcalComponent<'_>) -> Result<Vec<Shift>, &'static str> {
         let written_zone = recurrence::checked(event)?.zone;
-        // The expansion converts the times of defined zones. It gives all others as they are written.
+        // The expansion converts the times of defined zones. It leaves all others as written.
         let (is_converted, zone) = match &written_zone {
             IcalRecurZone::Utc => (true, Some(TimeZone::UTC)),
             IcalRecurZone::Tz(name) if self.zones.iter().any(|it| it.id == *name) => (true, Some(TimeZone::UTC)),

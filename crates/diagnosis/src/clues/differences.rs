@@ -185,7 +185,7 @@ pub(super) fn new_callee(callee: &Workload<'_>, subject: &Subject<'_, '_>) -> Op
 }
 
 fn has_persistent_volume(workload: &Workload<'_>, pod: &Pod) -> bool {
-    // Only the pods of a StatefulSet name its claims, and running pods are kept with no other volume.
+    // Only the pods of a StatefulSet name its claims, and running pods keep no other volume.
     let of_template = workload.template.and_then(|template| template.spec.as_ref());
     let mut volumes = (pod.spec.iter().chain(of_template)).flat_map(|spec| spec.volumes.iter().flatten());
     of_template.is_none()

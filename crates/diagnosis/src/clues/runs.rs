@@ -105,7 +105,7 @@ impl Baseline {
         if container.status.ready && container.status.restart_count == 0 {
             return None;
         }
-        // The name of a pod begins with that of its workload, which is faster to compare than all pods.
+        // The name of a pod begins with that of its workload, which is faster to compare.
         let mut workloads = index.workloads_in(namespace(&failing.metadata));
         let workload = workloads.find(|workload| {
             name(&failing.metadata).starts_with(&workload.resource.name)

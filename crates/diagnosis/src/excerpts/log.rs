@@ -33,7 +33,7 @@ pub fn is_log(lines: &[String], rules: &LogRules) -> bool {
     let (mut entries, mut count) = (0, 0);
     for record in records(lines.iter().map(String::as_str)) {
         let (text, weight) = (&*record.line.text, weight_of(&record));
-        // Programs put a colon before the reason. Prose seldom has one, and YAML is short or indented.
+        // Programs put a colon before the reason. Prose seldom does, and YAML is short or indented.
         let has_form = text.contains(": ") && !text.starts_with([' ', '\t']) && text.split_whitespace().count() > 3;
         if weight == Weight::Fatal || is_usage(text) || (has_form && weight == Weight::Error) {
             return true;

@@ -106,7 +106,7 @@ impl Summary {
                 fact.traits.novelty = Novelty::NotInEarlierLog;
             }
         }
-        // Among facts with the same points, the later burst wins, and within a burst the first fact.
+        // Among facts with equal points, the later burst wins, and within a burst the first fact.
         summary.facts.sort_by_key(|fact| (Reverse(fact.burst), fact.record));
         summary.lower_wrappers();
         summary.order_last_burst(&bursts);

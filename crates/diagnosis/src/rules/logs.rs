@@ -60,8 +60,8 @@ const MAX_LATER_LINES: usize = 50;
 /// These are the other clues of a finding, so the advice is about an error that the reader sees.
 const MAX_RELATED_ERRORS: usize = 2;
 
-/// Returns the termination message as a log. The application writes it, or the kubelet fills it with
-/// the end of the log.
+/// Returns the termination message as a log. The application writes it, or the kubelet fills it
+/// with the end of the log.
 fn termination_message(container: &ContainerView<'_>, run: Run) -> (Vec<String>, Summary) {
     let message = match (run, container.terminated()) {
         (Run::Ended, Some(ended)) => ended.message.as_deref().unwrap_or_default(),

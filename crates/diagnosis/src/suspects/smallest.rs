@@ -87,8 +87,8 @@ pub(super) fn is_named(symptom: &Symptom, change: &Change) -> bool {
         || is_setting_named(symptom, change)
 }
 
-/// Returns whether a log has a short value as a word, a host or a port. A part of a time or of an IP
-/// address does not count.
+/// Returns whether a log has a short value as a word, a host or a port. A part of a time or of an
+/// IP address does not count.
 fn is_short_value_logged(symptom: &Symptom, value: &str) -> bool {
     if !(2..=MAX_SHORT_LENGTH).contains(&value.len()) || COMMON_VALUES.contains(&value.to_lowercase().as_str()) {
         return false;

@@ -87,7 +87,7 @@ impl<'i, 'a> Subjects<'i, 'a> {
             .max_by_key(|it| (is_route(it), it.name.len(), it.kind.len()))
     }
 
-    /// Returns the objects whose namespace and name are parts of a word, with a hyphen between them.
+    /// Returns the objects whose namespace and name are parts of a word, joined by a hyphen.
     fn joined(&self, word: &str) -> Vec<ResourceRef> {
         let hyphens = || word.match_indices('-').map(|(at, _)| at).take(MAX_SEGMENTS);
         let mut found = Vec::new();

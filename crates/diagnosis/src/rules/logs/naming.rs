@@ -53,7 +53,7 @@ pub(super) fn known_error<'r>(
     Some(last)
 }
 
-/// Returns whether the log shows that an error with a known cause is not the reason for the failure.
+/// Returns whether the log shows that an error with a known cause has not caused the failure.
 fn yields(log: &Summary, fact: &LogFact, cause: Cause, run: Run) -> bool {
     let is_overcome = fact.traits.order == Order::Passed && !fact.is_recurring && run == Run::Ended;
     if fact.traits.has_ended || is_overcome {
