@@ -5,3 +5,6 @@ permissions:
   # Approved fixes change workloads and restore ConfigMaps. They cannot change nodes, or run
   # commands in containers. `remediationNamespaces` limits them to some namespaces.
   remediation: configmaps
+workloadLogs:
+  # Operators read the masked logs of every workload in their namespaces, also of a healthy dependency.
+  enabled: true

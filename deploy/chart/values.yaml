@@ -262,6 +262,10 @@ model:
   # Ports of the model's pods, or of a proxy. With `url`, the NetworkPolicy opens these and the port of the URL.
   ports: []
 
+workloadLogs:
+  # Let operators read the masked logs of all workloads in their namespaces, and not only those of open incidents.
+  enabled: false
+
 mcp:
   # Serve MCP for agents at /mcp, with the keys, roles and limits of the API. Agents can propose fixes, but not approve them.
   enabled: false

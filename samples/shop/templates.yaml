@@ -2,7 +2,12 @@
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: $name, namespace: $namespace, creationTimestamp: now-90d, generation: 1}
+metadata:
+  name: $name
+  namespace: $namespace
+  creationTimestamp: now-90d
+  generation: 1
+  annotations: {deployment.kubernetes.io/revision: "18"}
 spec:
   replicas: $replicas
   selector: {matchLabels: {app: $name}}

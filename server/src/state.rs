@@ -19,6 +19,7 @@ use opsdeck_controllers::{
     alerts::Intake, explanations::Explainer, notifications::Directory, remediation::Latest, retention,
     runtime::Statuses,
 };
+use opsdeck_diagnosis::{Cluster, ResourceRef, WorkloadPod};
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::Change;
 use opsdeck_store::{
@@ -77,6 +78,10 @@ pub struct App {
     pub installation: Installation,
     /// None if callers get only the logs that the diagnosis has stored.
     pub logs: Option<LogReader>,
+    /// Operators also read the logs of workloads without an open incident.
+    pub workload_logs: bool,
+    /// Writes the logs of the preview.
+    pub log_simulator: Option<LogSimulator>,
     /// The changes that the watches have seen, in all namespaces and not masked.
     pub journal: Journal,
     pub silences: SilenceStore,
@@ -118,6 +123,9 @@ pub struct Shutdown {
 }
 
 pub type AppState = Arc<App>;
+
+/// Returns the log of a pod of a workload until a time.
+pub type LogSimulator = fn(&Cluster, &ResourceRef, &WorkloadPod, Timestamp) -> String;
 
 /// A cluster is checked every ten seconds, or less often if a check takes long.
 pub const DIAGNOSIS_STALE_AFTER: jiff::SignedDuration = jiff::SignedDuration::from_mins(2);
@@ -194,6 +202,8 @@ impl App {
             mcp: false,
             installation: Installation::default(),
             logs: None,
+            workload_logs: false,
+            log_simulator: None,
             journal: Journal::default(),
             silences: SilenceStore::default(),
             fleet: Arc::new(Fleet::new("local")),

@@ -1,5 +1,8 @@
 //! The workloads of the cluster, as the latest diagnosis has seen them.
 
+pub mod logs;
+pub mod objects;
+
 use crate::{
     ListMeta, ResourceRef,
     change::{ChangeCoverage, ChangeItem},
@@ -107,6 +110,14 @@ pub struct WorkloadDetail {
     pub replicas: Option<ReplicaCount>,
     pub health: WorkloadHealth,
     pub problem: Option<WorkloadProblem>,
+    /// The images in the pod template.
+    #[serde(default)]
+    pub images: Vec<String>,
+    /// The number of the current revision.
+    pub revision: Option<i64>,
+    /// The start of the rollout of the current revision.
+    #[schema(format = DateTime)]
+    pub rolled_out_at: Option<String>,
     /// The last 15 minutes. Null if no signal was measured.
     pub graph: Option<IncidentGraph>,
     /// Failing pods come first. At most 10.

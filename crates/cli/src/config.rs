@@ -81,6 +81,8 @@ pub struct Config {
     pub sign_in_token: Option<String>,
     /// Serve agents at `/mcp`.
     pub mcp: bool,
+    /// Let operators read the logs of workloads without an open incident.
+    pub workload_logs: bool,
     pub installation: Installation,
     pub source: SourceConfig,
     pub controllers: BTreeSet<Name>,
@@ -214,6 +216,7 @@ impl Config {
             instances: instances::Settings::default(),
             drills: drills::Settings::default(),
             mcp: false,
+            workload_logs: false,
             installation: Installation::default(),
             aiops_instance: None,
             source,
@@ -309,6 +312,7 @@ impl TryFrom<ServeArgs> for Config {
             key_file,
             sign_in_token: None,
             mcp: args.mcp,
+            workload_logs: args.workload_logs,
             installation,
             source,
             fixes: fix_config(args.remediation)?,
@@ -348,6 +352,7 @@ impl TryFrom<PreviewArgs> for Config {
             certificate,
             base_path: args.url.base_path,
             mcp: true,
+            workload_logs: true,
             explanations: (args.test_model_url.as_deref()).map_or(Ok(None), ExplanationConfig::for_tests)?,
             controllers,
             ..Self::local(access, SourceConfig::Sample { samples, generated })

@@ -12,7 +12,7 @@ mod source;
 use crate::config::{Config, SourceConfig};
 use axum::BoxError;
 use jiff::Timestamp;
-use opsdeck_controllers::Name;
+use opsdeck_controllers::{Name, sample_log};
 use opsdeck_server::{
     auth::{key_reload::LoadedKeys, key_store::KeyStore},
     http::{
@@ -20,7 +20,7 @@ use opsdeck_server::{
         router::router,
     },
     replies, rest,
-    state::{App, AppState, Installation, Shutdown, SignInLink},
+    state::{App, AppState, Installation, LogSimulator, Shutdown, SignInLink},
     telemetry::metrics::{ConnectionMetrics, Metrics},
 };
 use opsdeck_store::{
@@ -129,6 +129,8 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         cluster_name: config.notifications.cluster_name.clone(),
         silences,
         logs,
+        workload_logs: config.workload_logs,
+        log_simulator: matches!(config.source, SourceConfig::Sample { .. }).then_some(sample_log as LogSimulator),
         journal,
         fleet,
         sign_in_hint: matches!(config.source, SourceConfig::Sample { .. }).then_some(PREVIEW_HINT),

@@ -3,10 +3,12 @@
 
 mod cluster;
 mod history;
+mod logs;
 mod signals;
 
 pub use cluster::SimulatedCluster;
 pub use history::write_sample_history;
+pub use logs::sample_log;
 
 use crate::{
     incidents::write_incidents,

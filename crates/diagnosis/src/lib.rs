@@ -135,6 +135,7 @@ pub use crate::{
         situation::{EventSummary, PodState, Situation},
         standing::{Standing, Standings},
         trends::{MAX_TRENDS, Trend},
+        workload::{WorkloadPod, WorkloadVersion, used_objects, workload_events, workload_pods, workload_versions},
     },
     rules::{
         helm::{ReleaseState, release_state},

@@ -10,6 +10,7 @@ pub(crate) mod profile;
 pub(crate) mod situation;
 pub(crate) mod standing;
 pub(crate) mod trends;
+pub(crate) mod workload;
 
 pub(crate) use self::diagnosis::Report;
 pub use self::{diagnosis::Diagnosis, finding::Finding};

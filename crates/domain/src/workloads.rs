@@ -1,6 +1,10 @@
 //! The workloads and nodes of the latest diagnosis, limited to the namespaces of a caller.
 
+pub mod events;
+pub mod logs;
+pub mod manifest;
 mod map;
+pub mod revisions;
 
 use crate::{
     fixes::Observed,
@@ -11,6 +15,7 @@ use crate::{
     },
     object, origin,
     silences::Silences,
+    text::clean,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
@@ -20,7 +25,7 @@ use opsdeck_api::{
     workload::{WorkloadDetail, WorkloadHealth as Health, WorkloadItem, WorkloadProblem},
 };
 use opsdeck_diagnosis::{Concern, Member, ResourceRef, SIGNAL_WINDOW, Severity, Signal, profile};
-use opsdeck_resources::{Issue, moment};
+use opsdeck_resources::{Issue, Typed as _, moment};
 use std::{
     cmp::Reverse,
     collections::BTreeSet,
@@ -136,6 +141,18 @@ impl<'a> View<'a> {
         self.incidents.iter().copied().find(|issue| issue.spec.resource == root)
     }
 
+    /// Returns whether an open incident in the namespace of a workload has its cause in it.
+    pub fn has_own_incident(&self, row: &Row<'_>) -> bool {
+        let own = &row.member.resource;
+        let failing = row.member.problems.iter().filter(|it| it.health == Health::Failing);
+        let mut roots = failing.map(|it| &it.root).chain([own]);
+        roots.any(|root| {
+            let root = object::resource(&root.kind, &root.namespace, &root.name);
+            // Whoever can write an Issue in another namespace can name any object in it.
+            (self.incidents.iter()).any(|issue| issue.namespace() == own.namespace && issue.spec.resource == root)
+        })
+    }
+
     /// Returns the failed requests of each minute in percent, or nothing if none were measured.
     pub fn failed_percent(&self, row: &Row<'_>) -> Vec<Option<u8>> {
         let series = self.observed.cluster.series(&row.member.resource, Signal::SuccessRatio);
@@ -181,6 +198,9 @@ impl<'a> View<'a> {
             replicas: item.replicas,
             health: item.health,
             problem: item.problem,
+            images: profile.images.iter().map(|image| clean(image)).collect(),
+            revision: profile.version.as_ref().and_then(|it| it.number),
+            rolled_out_at: profile.version.as_ref().and_then(|it| it.time).map(moment::format),
             graph: graph::of_workload(workload, cluster, *time),
             pods: profile.situation.pods.iter().map(pod).collect(),
             pod_count: profile.pod_count,

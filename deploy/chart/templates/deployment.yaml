@@ -136,6 +136,7 @@ spec:
               "OPSDECK_KEEP_INCIDENTS" ((.Values.retention).incidents | default "")
               "OPSDECK_KEEP_AUDIT_EVENTS" ((.Values.retention).auditEvents | default "")
               "OPSDECK_LOG_AUDIT_EVENTS" ((.Values.audit).log | default "")
+              "OPSDECK_WORKLOAD_LOGS" ((.Values.workloadLogs).enabled | default "")
               "OPSDECK_MCP" ((.Values.mcp).enabled | default "")
               "OPSDECK_METRICS_TLS" (.Values.monitoring.tls | default "")
               "OPSDECK_PUBLIC_URL" .Values.publicUrl

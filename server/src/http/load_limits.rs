@@ -26,6 +26,13 @@ pub(crate) const MAX_ALERT_BYTES: usize = 32 << 20;
 /// The largest signed webhook. Twice as much can wait for the check of its signature.
 pub(crate) const MAX_SIGNED_ALERT_BYTES: usize = 16 << 20;
 
+/// Requests for the logs of a workload. Each holds up to 10 MiB of lines, and their masked copy.
+const MAX_LOG_READS: usize = 4;
+const MAX_LOG_READS_PER_KEY: usize = 2;
+const MAX_LOG_READS_PER_NAMESPACE: usize = 1;
+/// Longer than a read that waits for a broken node.
+const LOG_WAIT_TIMEOUT: Duration = Duration::from_secs(8);
+
 /// The limits that all requests share.
 #[derive(Debug)]
 pub struct LoadLimits {
@@ -34,6 +41,7 @@ pub struct LoadLimits {
     pub(crate) exports: KeyPermits,
     pub(crate) waits: KeyPermits,
     responses: KeyPermits,
+    pub(crate) logs: LogLimits,
     /// One permit for each byte of the webhooks in progress.
     pub(crate) alert_bytes: Arc<Semaphore>,
     pub(crate) unverified_alert_bytes: Arc<Semaphore>,
@@ -52,6 +60,14 @@ pub(crate) struct KeyPermits {
     by_key: Mutex<HashMap<String, Arc<Semaphore>>>,
 }
 
+/// The turns for reading the logs of workloads. No namespace and no caller can take all of them.
+#[derive(Debug)]
+pub(crate) struct LogLimits {
+    keys: KeyPermits,
+    namespaces: KeyPermits,
+    all: Arc<Semaphore>,
+}
+
 // === impl LoadLimits ===
 
 impl Default for LoadLimits {
@@ -62,6 +78,7 @@ impl Default for LoadLimits {
             exports: KeyPermits::new(MAX_EXPORTS_PER_KEY),
             waits: KeyPermits::new(MAX_WAITS_PER_KEY),
             responses: KeyPermits::new(MAX_OPEN_RESPONSES_PER_KEY),
+            logs: LogLimits::default(),
             alert_bytes: Arc::new(Semaphore::new(MAX_ALERT_BYTES)),
             unverified_alert_bytes: Arc::new(Semaphore::new(2 * MAX_SIGNED_ALERT_BYTES)),
         }
@@ -81,6 +98,31 @@ impl LoadLimits {
             Ok(Ok(permit)) => Ok(Some(ResponsePermit::new(permit))),
             _ => Err("too many requests of this API key or person at the same time; try again"),
         }
+    }
+}
+
+// === impl LogLimits ===
+
+impl Default for LogLimits {
+    fn default() -> Self {
+        Self {
+            keys: KeyPermits::new(MAX_LOG_READS_PER_KEY),
+            namespaces: KeyPermits::new(MAX_LOG_READS_PER_NAMESPACE),
+            all: Arc::new(Semaphore::new(MAX_LOG_READS)),
+        }
+    }
+}
+
+impl LogLimits {
+    /// Waits for a turn. Returns None after a timeout.
+    pub(crate) async fn acquire(&self, key_id: &str, namespace: &str) -> Option<[OwnedSemaphorePermit; 3]> {
+        // The shared permit comes last, so that a request holds none while it waits for its own.
+        let permits = async {
+            let of_key = self.keys.semaphore(key_id).acquire_owned().await.ok()?;
+            let of_namespace = self.namespaces.semaphore(namespace).acquire_owned().await.ok()?;
+            Some([of_key, of_namespace, self.all.clone().acquire_owned().await.ok()?])
+        };
+        timeout(LOG_WAIT_TIMEOUT, permits).await.ok()?
     }
 }
 
@@ -118,7 +160,18 @@ impl KeyPermits {
 
 #[cfg(test)]
 mod tests {
-    use super::KeyPermits;
+    use super::{KeyPermits, LogLimits};
+
+    #[tokio::test(start_paused = true)]
+    async fn busy_tenant_leaves_log_turns() {
+        let limits = LogLimits::default();
+        let first = limits.acquire("a", "shop").await;
+        assert!(limits.acquire("b", "shop").await.is_none());
+        let second = limits.acquire("a", "shop-staging").await;
+        assert!(first.is_some() && second.is_some());
+        assert!(limits.acquire("a", "shop-test").await.is_none());
+        assert!(limits.acquire("c", "bank").await.is_some());
+    }
 
     #[test]
     fn keys_have_separate_permits() {

@@ -26,6 +26,19 @@ impl ApiRequest {
         self.run_boxed(Box::new(work)).await
     }
 
+    /// Runs CPU-bound work like [`Self::run_blocking`], for a handler that continues afterwards.
+    pub(super) async fn prepare_blocking<T: Send + 'static>(
+        self,
+        work: impl FnOnce(&Self) -> Result<T, Error> + Send + 'static,
+    ) -> Result<(Self, T), Error> {
+        let permit = acquire_thread(&self.app.load_limits.threads).await?;
+        let prepared = spawn_blocking(move || {
+            let _permit = permit;
+            work(&self).map(|result| (self, result))
+        });
+        prepared.await.map_err(Error::internal)?
+    }
+
     async fn run_boxed(self, work: Box<Work>) -> Result<Response, Error> {
         let permit = acquire_thread(&self.app.load_limits.threads).await?;
         let response = spawn_blocking(move || {

@@ -46,6 +46,9 @@ pub struct McpArgs {
     /// agent that can read this log can approve fixes.
     #[arg(long)]
     pub no_browser: bool,
+    /// Let the agent read the masked logs of all workloads, and not only those with a problem.
+    #[arg(long)]
+    pub workload_logs: bool,
     #[command(flatten)]
     signals: SignalArgs,
     #[command(flatten)]
@@ -87,11 +90,14 @@ async fn config(args: &McpArgs, namespace: Option<&str>) -> Result<Config, BoxEr
         if let Some(namespace) = namespace {
             recording.select_namespace(namespace)?;
         }
-        return Config::for_diagnosis(DiagnosisInput::Recording(Box::new(recording)));
+        let mut config = Config::for_diagnosis(DiagnosisInput::Recording(Box::new(recording)))?;
+        config.workload_logs = args.workload_logs;
+        return Ok(config);
     }
     let namespaces = namespace.into_iter().map(str::to_owned).collect();
     let mut config = Config::for_diagnosis(DiagnosisInput::Cluster(args.connection.access(), namespaces))?;
     config.prometheus_signals = args.signals.for_terminal()?;
+    config.workload_logs = args.workload_logs;
     config.controllers.insert(Name::Remediation);
     config.fixes.settings = Settings {
         rights: args.remediation,

@@ -121,6 +121,10 @@ pub struct ServeArgs {
     /// Serve agents at /mcp. Lets viewers read the masked logs of the pods of open incidents.
     #[arg(long, env = "OPSDECK_MCP", value_parser = BoolishValueParser::new())]
     pub mcp: bool,
+    /// Let operators read the masked logs of all workloads in their namespaces, and not only those
+    /// of open incidents. With --mcp, agents read them, too.
+    #[arg(long, env = "OPSDECK_WORKLOAD_LOGS", value_parser = BoolishValueParser::new())]
+    pub workload_logs: bool,
     /// Helm release of the server, for the commands on the page Settings. The chart sets it.
     #[arg(long, env = "OPSDECK_HELM_RELEASE", value_name = "NAME")]
     pub helm_release: Option<String>,

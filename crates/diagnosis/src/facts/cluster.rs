@@ -393,6 +393,17 @@ impl Logs {
         log.map_or(&[], |log| &log.times[usize::from(!is_previous)])
     }
 
+    /// Returns one run as `kubectl logs --timestamps` prints it, or None if the log was not read.
+    pub fn timed_text(&self, container: &ContainerRef, is_previous: bool) -> Option<String> {
+        let lines = self.runs(container)?[usize::from(!is_previous)];
+        let times = self.times(container, is_previous);
+        let timed = lines.iter().enumerate().map(|(at, line)| match times.get(at) {
+            Some(Some(time)) => format!("{time} {line}\n"),
+            _ => format!("{line}\n"),
+        });
+        Some(timed.collect())
+    }
+
     /// Returns the lines of a container, oldest first.
     pub(crate) fn lines(&self, container: &ContainerRef) -> impl DoubleEndedIterator<Item = &str> {
         self.read.get(container).into_iter().flat_map(ContainerLog::lines)

@@ -198,6 +198,11 @@ impl<'a> Record<'a> {
         self.line.level
     }
 
+    /// Returns the level, which is that of an error for an exception that states none.
+    pub fn implied_level(&self) -> Option<Level> {
+        self.line.level.or(self.is_exception.then_some(Level::Error))
+    }
+
     /// Returns the message. That of a heading includes the line below it.
     pub fn message(&self) -> Cow<'_, str> {
         let message = &*self.line.message;

@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
-use super::situation::{self, Situation};
+use super::{
+    situation::{self, Situation},
+    workload::{WorkloadVersion, versions},
+};
 use crate::{
     facts::{Cluster, Index, config::config_maps},
     model::ResourceRef,
@@ -15,6 +18,9 @@ use crate::{
 pub struct Profile {
     pub situation: Situation,
     pub pod_count: usize,
+    pub images: Vec<String>,
+    /// The current version of the pod template.
+    pub version: Option<WorkloadVersion>,
     /// The Services, ConfigMaps and autoscalers of the workload.
     pub parts: BTreeSet<ResourceRef>,
     pub callees: BTreeSet<ResourceRef>,
@@ -30,6 +36,8 @@ pub fn profile(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> Opt
     Some(Profile {
         situation: situation::of(&index, resource, &[]),
         pod_count: workload.pods.len(),
+        images: workload.containers().filter_map(|it| it.image.clone()).collect(),
+        version: versions(&index, workload).into_iter().next(),
         parts: services.chain(config_maps(workload)).chain(autoscalers).collect(),
         callees: index.callees(workload),
         callers: index.callers(resource).into_iter().cloned().collect(),

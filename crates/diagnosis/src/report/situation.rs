@@ -159,7 +159,7 @@ fn events(index: &Index<'_>, resource: &ResourceRef, pods: &[&Pod]) -> Vec<Event
     shown
 }
 
-fn event_summary(event: &Event) -> EventSummary {
+pub(super) fn event_summary(event: &Event) -> EventSummary {
     let object = &event.involved_object;
     let [kind, name] = [&object.kind, &object.name].map(|text| text.as_deref().unwrap_or_default());
     let in_series = event.series.as_ref().and_then(|series| series.count);

@@ -68,7 +68,7 @@ fn parse_verdicts(request: &ApiRequest) -> Result<Vec<VerdictState>, Error> {
     request.params.get_all("verdict").iter().map(parse).collect()
 }
 
-fn parse_since(text: &str, now: Timestamp) -> Option<Timestamp> {
+pub(super) fn parse_since(text: &str, now: Timestamp) -> Option<Timestamp> {
     let period = parse_typed(text).ok().filter(|period| period.is_positive());
     moment::parse(text).or_else(|| now.checked_sub(period?).ok())
 }

@@ -1,5 +1,8 @@
 //! The workloads of the latest diagnosis, which every replica has.
 
+pub(in crate::rest) mod logs;
+pub(in crate::rest) mod objects;
+
 use super::diagnosis::current_status;
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
@@ -8,13 +11,15 @@ use opsdeck_api::{
     incident::UNRESOLVED,
     workload::{WorkloadDetail, WorkloadHealth, WorkloadItem, WorkloadList},
 };
+use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{
     changes::Change,
+    fixes::Observed,
     workloads::{self, Row, View},
 };
 use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_store::catalog::Selection;
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 const MAX_CHANGES: usize = 20;
 const INVALID_HEALTH: &str = "it is not Failing, Affected, Silenced, Unknown, RollingOut or Healthy";
@@ -124,8 +129,8 @@ fn items(request: &ApiRequest, view: &View<'_>, rows: &[Row<'_>]) -> Vec<Workloa
 )]
 pub(crate) async fn get_workload(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let respond = move |request: &ApiRequest| {
-        let mut detail =
-            (request.with_workloads(|view| find(request, view, &name))).ok_or_else(|| not_found(&name))??;
+        let detail = request.with_workloads(|view| find(request, view, &name).map(|row| view.detail(&row)));
+        let mut detail = detail.transpose()?.flatten().ok_or_else(|| not_found(&name))?;
         let mut entries = request.journal_entries(|Change { resource, .. }| {
             let mut objects = detail.parts.iter().chain([&detail.resource]);
             objects.any(|it| it.name == resource.name && it.namespace == resource.namespace && it.kind == resource.kind)
@@ -143,12 +148,12 @@ fn not_found(name: &str) -> Error {
     ))
 }
 
-fn find(request: &ApiRequest, view: &View<'_>, name: &str) -> Result<WorkloadDetail, Error> {
+fn find<'a>(request: &ApiRequest, view: &View<'a>, name: &str) -> Result<Row<'a>, Error> {
     let mut found = matching(request, view);
     found.retain(|row| row.member.resource.name == name);
     match found.as_slice() {
         [] => Err(not_found(name)),
-        [workload] => view.detail(workload).ok_or_else(|| not_found(name)),
+        [workload] => Ok(*workload),
         [first, .., last] if first.member.group == last.member.group => {
             let kind = &first.member.resource.kind;
             let message = format!("several workloads have this name; add a kind, such as ?kind={kind}");
@@ -159,6 +164,29 @@ fn find(request: &ApiRequest, view: &View<'_>, name: &str) -> Result<WorkloadDet
             name,
             several.iter().map(|row| row.member.group.as_str()),
         )),
+    }
+}
+
+/// The workload that a request names.
+struct Target {
+    observed: Arc<Observed>,
+    resource: ResourceRef,
+    /// An open incident has its cause in the workload.
+    has_incident: bool,
+}
+
+impl Target {
+    /// Can block, because the first request after a diagnosis computes its workloads.
+    fn find(request: &ApiRequest, name: &str) -> Result<Self, Error> {
+        let found = request.with_workloads(|view| {
+            find(request, view, name).map(|row| (row.member.resource.clone(), view.has_own_incident(&row)))
+        });
+        let (resource, has_incident) = found.ok_or_else(|| not_found(name))??;
+        Ok(Self {
+            observed: request.app.observed().ok_or_else(|| not_found(name))?,
+            resource,
+            has_incident,
+        })
     }
 }
 

@@ -37,6 +37,7 @@ fn own_members(path: &[&str], item: &Value) -> &'static str {
         ["oncall"] => "error warning",
         ["policies", ..] => "status.conditions.message",
         ["remediations", _] if item["fixState"].is_string() => "rollbackResult safetyConstraints",
+        ["workloads", _, "logs"] => "sources.notice",
         ["incidents", "bulk"] | ["slos" | "warnings", ..] => "message",
         _ => "",
     }

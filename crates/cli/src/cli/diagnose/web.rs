@@ -48,6 +48,7 @@ fn configure(args: &DiagnoseArgs, input: DiagnosisInput, key: &str) -> Result<Co
     Ok(Config {
         explanations: model.map(ExplanationConfig::new),
         rules: args.rules.open()?,
+        workload_logs: true,
         ..Config::for_diagnosis_with_key(input, key)?
     })
 }

@@ -1,12 +1,16 @@
 //! The cluster around the sample recording, generated from `samples/shop`.
 
+mod rollouts;
+
 use super::{RECORDED_NAMESPACE, parse, resolve_times, text};
 use jiff::{SignedDuration, Timestamp};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::sync::LazyLock;
+use std::{collections::BTreeMap, sync::LazyLock};
 
 pub const NODES: usize = 9;
+/// The hash of the current pod template of each Deployment.
+const HASH: &str = "6b8f7c9d54";
 
 /// A row of `workloads.yaml`, which explains the members.
 #[derive(Clone, Debug, Deserialize)]
@@ -20,7 +24,22 @@ pub struct Workload {
     released: i64,
     updated: Option<u32>,
     #[serde(default)]
-    calls: Vec<String>,
+    pub calls: Vec<String>,
+}
+
+/// The content of `logs.yaml`.
+#[derive(Debug, Deserialize)]
+pub struct LogLines {
+    pub start: Vec<String>,
+    pub probe: Vec<String>,
+    pub warning: Vec<String>,
+    pub failure: Vec<String>,
+    pub routine: Vec<String>,
+    pub workloads: BTreeMap<String, Vec<String>>,
+}
+
+pub fn log_lines() -> LogLines {
+    serde_saphyr::from_str(text("shop/logs.yaml")).expect("lists of lines")
 }
 
 pub fn workloads() -> Vec<Workload> {
@@ -50,7 +69,6 @@ pub fn node_name(number: usize) -> String {
 
 /// Returns the pods of a Deployment that works.
 pub fn ready_pods(deployment: &Value, first_node: usize, since: Timestamp) -> Vec<Value> {
-    const HASH: &str = "6b8f7c9d54";
     let name = deployment["metadata"]["name"].as_str().unwrap_or_default();
     let pod = |number| {
         let mut spec = deployment["spec"]["template"]["spec"].clone();
@@ -79,7 +97,7 @@ impl Workload {
         now - SignedDuration::from_mins(self.released)
     }
 
-    /// Returns the Deployment, its Service and its pods. The tag of the image ends in `.1`.
+    /// Returns the Deployment, its Service, pods, revisions and events. The tag of the image ends in `.1`.
     pub fn objects(&self, now: Timestamp) -> Vec<Value> {
         // In a debug build, JSON is parsed much faster than YAML.
         static TEMPLATES: LazyLock<String> = LazyLock::new(|| json!(parse(text("shop/templates.yaml"))).to_string());
@@ -97,6 +115,9 @@ impl Workload {
             .replace("\"$env\"", &Value::from_iter(variables).to_string());
         let mut objects: Vec<Value> = serde_json::from_str(&objects).expect("the templates are valid JSON");
         objects.extend(ready_pods(&objects[0], self.memory as usize, self.released_at(now)));
+        let pods = &objects[1..];
+        let history = rollouts::history(&objects[0], pods, self.released_at(now));
+        objects.extend(history);
         objects
     }
 }

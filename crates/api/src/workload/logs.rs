@@ -1,0 +1,143 @@
+//! The merged logs of the pods of a workload.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// Credentials are masked. A record is a line with its continuation, such as a stack trace.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct WorkloadLogs {
+    /// The logs that were requested: at most 10, failing pods first.
+    pub sources: Vec<LogSource>,
+    /// The values for `pod`. At most 50.
+    pub pods: Vec<String>,
+    /// Number of all pods.
+    pub pod_count: usize,
+    /// The values for `container`.
+    pub containers: Vec<String>,
+    /// False for a recording, which gets no new lines.
+    pub live: bool,
+    /// The start of the period. It is not before the oldest line that was read.
+    #[schema(format = DateTime)]
+    pub from: String,
+    #[schema(format = DateTime)]
+    pub until: String,
+    /// Set if a limit has cut a log within the period: earlier lines are missing.
+    #[schema(format = DateTime)]
+    pub complete_since: Option<String>,
+    /// Number of the records that match.
+    pub total: usize,
+    /// Number of the matching records before `records`.
+    pub earlier: usize,
+    /// Oldest first. At most 500, and fewer if they are long.
+    pub records: Vec<LogEntry>,
+    /// Null if no matching record has a time.
+    pub histogram: Option<LogHistogram>,
+    /// New patterns come first, then severe and frequent ones. At most 20.
+    pub patterns: Vec<LogPatternItem>,
+    /// Number of all patterns that match the filters other than `pattern`.
+    pub pattern_count: usize,
+}
+
+/// The log of one container.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct LogSource {
+    pub pod: String,
+    pub container: String,
+    /// The age of the pod.
+    pub age_seconds: Option<i64>,
+    /// Tells why the log is missing, or lacks its newest lines.
+    pub notice: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct LogEntry {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub time: Option<String>,
+    /// A position in `sources`.
+    pub source: usize,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub level: Option<LogEntryLevel>,
+    /// The first line. Cut after 1 000 characters.
+    pub text: String,
+    /// The further lines. At most 50.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub more: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
+pub enum LogEntryLevel {
+    /// Also debug and trace.
+    Info,
+    Warning,
+    /// Also fatal errors and exceptions.
+    Error,
+}
+
+/// The matching records over time.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct LogHistogram {
+    /// The start of the first step.
+    #[schema(format = DateTime)]
+    pub from: String,
+    pub step_seconds: i64,
+    /// One count for each step, as in the next two members.
+    pub errors: Vec<u32>,
+    pub warnings: Vec<u32>,
+    pub others: Vec<u32>,
+}
+
+/// Records that differ only in their values.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct LogPatternItem {
+    /// The value for `pattern`.
+    pub id: String,
+    /// The words, with `<*>` in place of the values.
+    pub template: String,
+    pub level: Option<LogEntryLevel>,
+    pub count: u32,
+    /// Positions in `sources`.
+    pub sources: Vec<usize>,
+    /// The time of the first record, if the logs reach further back without this pattern.
+    #[schema(format = DateTime)]
+    pub new_since: Option<String>,
+    /// The counts in 16 equal parts of the period.
+    pub counts: Vec<u32>,
+}
+
+impl LogEntryLevel {
+    /// Returns the word with which programs print the level.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Info => "INFO",
+            Self::Warning => "WARN",
+            Self::Error => "ERROR",
+        }
+    }
+}
+
+impl LogSource {
+    /// Returns the end of the name of the pod, which tells it from the other pods.
+    pub fn short_name(&self) -> &str {
+        const MIN_LENGTH: usize = 4;
+        let mut ends = self.pod.rmatch_indices('-').map(|(at, _)| &self.pod[at + 1..]);
+        ends.find(|end| end.len() >= MIN_LENGTH).unwrap_or(&self.pod)
+    }
+}
+
+impl WorkloadLogs {
+    /// Returns the lines of a record for a terminal or a model.
+    pub fn lines_of(&self, record: &LogEntry) -> Vec<String> {
+        let time = record.time.as_deref().and_then(|time| time.get(..19));
+        let time = time.map(|time| format!("{time}Z"));
+        let pod = self.sources.get(record.source).map(LogSource::short_name);
+        let level = record.level.map(LogEntryLevel::word);
+        let words = [time.as_deref(), pod, level, Some(record.text.as_str())];
+        let first = words.into_iter().flatten().collect::<Vec<_>>().join(" ");
+        [first].into_iter().chain(record.more.iter().cloned()).collect()
+    }
+}

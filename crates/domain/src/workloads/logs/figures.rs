@@ -1,0 +1,121 @@
+//! The histogram and the patterns of log records.
+
+use super::records::{Merged, Record};
+use crate::text::shorten;
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::workload::logs::{LogEntryLevel, LogHistogram, LogPatternItem};
+use opsdeck_resources::moment;
+use std::{cmp::Reverse, collections::BTreeMap};
+
+pub(super) const MAX_PATTERNS: usize = 20;
+const MAX_TEMPLATE_CHARS: usize = 160;
+const MAX_STEPS: i64 = 60;
+const STEP_SECONDS: [i64; 14] = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 21_600];
+const DAY_SECONDS: i64 = 86_400;
+const PATTERN_STEPS: usize = 16;
+/// A new pattern is missing from the logs for this time, and for `MISSED_INTERVALS` of its own.
+const MIN_ABSENCE: SignedDuration = SignedDuration::from_mins(1);
+const MISSED_INTERVALS: f64 = 8.0;
+/// A routine line that is rarer says nothing by being new.
+const MIN_NEW_ROUTINE_RECORDS: u32 = 5;
+
+/// The occurrences of a pattern in all that was read.
+#[derive(Clone, Copy)]
+struct Occurrences {
+    first: Timestamp,
+    last: Timestamp,
+    count: u32,
+}
+
+pub(super) fn histogram(records: &[&Record<'_>], period: [Timestamp; 2]) -> Option<LogHistogram> {
+    records.last()?.time?;
+    let [from, until] = period.map(Timestamp::as_second);
+    let needed = (until - from + MAX_STEPS - 1) / MAX_STEPS;
+    let whole_days = (needed / DAY_SECONDS + 1) * DAY_SECONDS;
+    let step = STEP_SECONDS.into_iter().find(|it| *it >= needed).unwrap_or(whole_days);
+    let start = from - from.rem_euclid(step);
+    let position = |second: i64| usize::try_from((second - start) / step).unwrap_or_default();
+    let empty = vec![0; position(until) + 1];
+    let mut histogram = LogHistogram {
+        from: moment::format(Timestamp::from_second(start).ok()?),
+        step_seconds: step,
+        errors: empty.clone(),
+        warnings: empty.clone(),
+        others: empty,
+    };
+    for record in records {
+        let counts = match record.level {
+            Some(LogEntryLevel::Error) => &mut histogram.errors,
+            Some(LogEntryLevel::Warning) => &mut histogram.warnings,
+            Some(LogEntryLevel::Info) | None => &mut histogram.others,
+        };
+        if let Some(count) = record.time.and_then(|time| counts.get_mut(position(time.as_second()))) {
+            *count += 1;
+        }
+    }
+    Some(histogram)
+}
+
+/// Returns the patterns of `records`. All logs are complete from `baseline` on.
+pub(super) fn patterns(
+    merged: &Merged<'_>,
+    records: &[&Record<'_>],
+    [from, until]: [Timestamp; 2],
+    baseline: Timestamp,
+) -> Vec<LogPatternItem> {
+    let occurrences = occurrences(merged);
+    let length = until.duration_since(from).as_secs_f64().max(1.0);
+    let mut items = BTreeMap::new();
+    for record in records {
+        let item = items.entry(record.pattern).or_insert_with(|| {
+            let pattern = &merged.patterns[record.pattern];
+            let new = occurrences[record.pattern].filter(|it| it.first >= from && it.is_new(record.level, baseline));
+            LogPatternItem {
+                id: pattern.id.clone(),
+                template: shorten(&pattern.template, MAX_TEMPLATE_CHARS),
+                level: record.level,
+                new_since: new.map(|it| moment::format(it.first)),
+                counts: vec![0; PATTERN_STEPS],
+                ..LogPatternItem::default()
+            }
+        });
+        item.count += 1;
+        if let Err(position) = item.sources.binary_search(&record.source) {
+            item.sources.insert(position, record.source);
+        }
+        if let Some(time) = record.time {
+            let step = time.duration_since(from).as_secs_f64() / length * PATTERN_STEPS as f64;
+            item.counts[(step as usize).min(PATTERN_STEPS - 1)] += 1;
+        }
+    }
+    let mut items: Vec<_> = items.into_values().collect();
+    items.sort_by_key(|it| {
+        let level = it.level.unwrap_or(LogEntryLevel::Info);
+        Reverse((it.new_since.is_some(), level, it.count))
+    });
+    items
+}
+
+fn occurrences(merged: &Merged<'_>) -> Vec<Option<Occurrences>> {
+    let mut all = vec![None; merged.patterns.len()];
+    for record in &merged.records {
+        let Some(time) = record.time else { continue };
+        let seen = all[record.pattern].get_or_insert(Occurrences {
+            first: time,
+            last: time,
+            count: 0,
+        });
+        seen.last = time;
+        seen.count += 1;
+    }
+    all
+}
+
+impl Occurrences {
+    fn is_new(self, level: Option<LogEntryLevel>, baseline: Timestamp) -> bool {
+        let absence = self.first.duration_since(baseline);
+        let interval = self.last.duration_since(self.first).as_secs_f64() / f64::from(self.count.max(2) - 1);
+        let is_notable = level > Some(LogEntryLevel::Info) || self.count >= MIN_NEW_ROUTINE_RECORDS;
+        is_notable && absence >= MIN_ABSENCE && absence.as_secs_f64() >= interval * MISSED_INTERVALS
+    }
+}

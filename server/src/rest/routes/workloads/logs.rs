@@ -1,0 +1,244 @@
+//! The logs of all pods of a workload.
+
+use super::Target;
+use crate::rest::{Error, request::ApiRequest, response::json, routes::changes::parse_since, scope::missing_role};
+use axum::{
+    extract::Path,
+    response::{IntoResponse as _, Response},
+};
+use futures_util::future::join_all;
+use http::header;
+use jiff::Timestamp;
+use opsdeck_api::{
+    Role, Single,
+    workload::logs::{LogEntryLevel, LogSource, WorkloadLogs},
+};
+use opsdeck_diagnosis::{ContainerRef, WorkloadPod, workload_pods};
+use opsdeck_domain::workloads::logs::{LogFilter, Logs, MAX_RECORDS, MAX_SOURCES, SourceLog};
+
+const MAX_LISTED_PODS: usize = 50;
+const MAX_SEARCH_BYTES: usize = 200;
+
+const SWITCHED_OFF: &str = "this workload has no open incident, and the logs of other workloads are off: start \
+                            Opsdeck with --workload-logs, or set workloadLogs.enabled in the Helm chart";
+const BUSY: &str = "too many logs are being read at the same time; try again";
+const INVALID_TIME: &str = "expected a duration such as 30m or 2d, or a time such as 2026-09-23T12:00:00Z";
+const NOT_RECORDED: &str = "The recording lacks this log.";
+const NOT_STARTED: &str = "The container has not started.";
+const NO_PREVIOUS: &str = "There is no log of an earlier run.";
+const CUT: &str = "The newest lines are missing, because the log has reached a limit.";
+
+/// The logs that a request reads.
+struct Choice {
+    pods: Vec<WorkloadPod>,
+    /// Positions in `pods`, each with a container.
+    sources: Vec<(usize, String)>,
+    previous: bool,
+}
+
+/// Get the logs of a workload
+///
+/// Reads the last 5 000 lines or 1 MiB of at most 10 pods, masks them, and merges them by time.
+/// It needs the role operator, or agent with `--mcp`. Without `--workload-logs`, it also needs an
+/// open incident of the workload.
+#[utoipa::path(
+    get,
+    path = "/workloads/{name}/logs",
+    params(
+        ("kind" = Option<String>, Query, description = "Required if workloads of several kinds have the name."),
+        ("pod" = Option<Vec<String>>, Query, description = "The default is all pods, failing ones first."),
+        ("container" = Option<String>, Query, description = "The default is the one that fails, or else that of the application."),
+        ("previous" = Option<bool>, Query, description = "Selects the run before the last restart."),
+        ("search" = Option<String>, Query, description = "Text to find in the masked lines, in any case."),
+        ("level" = Option<String>, Query, description = "`warning` selects warnings and errors, and `error` only errors."),
+        ("pattern" = Option<String>, Query, description = "The id of a pattern."),
+        ("since" = Option<String>, Query, description = "A duration such as `1h`, or a time in RFC 3339. The default is 15 minutes, or everything if these have fewer than 100 records."),
+        ("until" = Option<String>, Query, description = "A duration or a time, like `since`."),
+        ("lines" = Option<u64>, Query, minimum = 1, description = "The number of records: at most 500, which is the default."),
+        ("skip" = Option<u64>, Query, minimum = 1, description = "Leaves out this many of the newest records."),
+        ("skipPatterns" = Option<u64>, Query, minimum = 1, description = "Leaves out this many of the first patterns."),
+        ("download" = Option<bool>, Query, description = "Returns the newest 512 KiB of the matching lines as text."),
+        ("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences."),
+    ),
+    responses((status = 200, content((Single<WorkloadLogs> = "application/json"), (String = "text/plain")))),
+)]
+pub(crate) async fn get_workload_logs(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    let choose = move |request: &ApiRequest| {
+        let target = Target::find(request, &name)?;
+        check_access(request, &target)?;
+        let choice = Choice::new(request, &target)?;
+        Ok((target, choice))
+    };
+    let (request, (target, choice)) = request.prepare_blocking(choose).await?;
+    let is_live = request.app.logs.is_some();
+    let now = if is_live { request.now } else { target.observed.time };
+    let filter = filter(&request, now)?;
+    let limits = &request.app.load_limits.logs;
+    let permits = limits.acquire(&request.caller.id, &target.resource.namespace).await;
+    let permits = permits.ok_or_else(|| Error::too_many(BUSY))?;
+    let reads = choice.sources.iter().map(|(position, container)| {
+        let container = ContainerRef::new(&target.resource.namespace, &choice.pods[*position].name, container);
+        read_current(&request, container, choice.previous, &filter)
+    });
+    let current = join_all(reads).await;
+    let respond = move |request: &ApiRequest| {
+        // The permits also limit the memory for the lines.
+        let _permits = permits;
+        let mut sources = Vec::new();
+        for ((position, container), current) in choice.sources.iter().zip(current) {
+            let pod = &choice.pods[*position];
+            let mut log = current.unwrap_or_else(|| read_stored(request, &target, pod, container, choice.previous));
+            log.source = LogSource {
+                pod: pod.name.clone(),
+                container: container.clone(),
+                age_seconds: pod.created.map(|created| now.duration_since(created).as_secs()),
+                notice: log.source.notice,
+            };
+            sources.push(log);
+        }
+        let credentials = target.observed.cluster.credentials(&target.resource.namespace);
+        let logs = Logs::new(sources, credentials, now);
+        if request.params.flag("download") == Some(true) {
+            let headers = [(header::CONTENT_DISPOSITION, "attachment; filename=\"logs.txt\"")];
+            return Ok((headers, logs.text(&filter)).into_response());
+        }
+        let names = choice.pods.iter().map(|pod| pod.name.clone());
+        let page = WorkloadLogs {
+            pods: names.take(MAX_LISTED_PODS).collect(),
+            pod_count: choice.pods.len(),
+            containers: containers(&choice.pods),
+            live: is_live || request.app.log_simulator.is_some(),
+            ..logs.page(&filter)
+        };
+        Ok(request.with_warnings(json(&Single::<_, ()>::report("WorkloadLogs", page))?))
+    };
+    request.run_blocking(respond).await
+}
+
+fn check_access(request: &ApiRequest, target: &Target) -> Result<(), Error> {
+    let namespace = &target.resource.namespace;
+    // Unlike the logs of an incident, these are closed to viewers even with `--mcp`.
+    if !request.may_read_manifests(namespace) {
+        return Err(missing_role(Role::Operator, namespace));
+    }
+    if !request.app.workload_logs && !target.has_incident {
+        return Err(Error::forbidden(SWITCHED_OFF));
+    }
+    Ok(())
+}
+
+fn filter(request: &ApiRequest, now: Timestamp) -> Result<LogFilter, Error> {
+    let params = &request.params;
+    let time = |name: &str| {
+        let parse = |text| parse_since(text, now).ok_or_else(|| Error::invalid(name, INVALID_TIME));
+        params.get(name).map(parse).transpose()
+    };
+    let (since, until) = (time("since")?, time("until")?);
+    if until.is_some() && since > until {
+        return Err(Error::invalid("since", "the start of the period is after its end"));
+    }
+    let level = match params.get("level").map(str::to_lowercase).as_deref() {
+        None => None,
+        Some("warning") => Some(LogEntryLevel::Warning),
+        Some("error") => Some(LogEntryLevel::Error),
+        Some(_) => return Err(Error::invalid("level", "level must be warning or error")),
+    };
+    let search = params.get("search").unwrap_or_default();
+    if search.len() > MAX_SEARCH_BYTES {
+        return Err(Error::invalid(
+            "search",
+            "the search is too long: use at most 200 bytes",
+        ));
+    }
+    Ok(LogFilter {
+        search: search.into(),
+        level,
+        pattern: params.get("pattern").map(Into::into),
+        since,
+        until,
+        skip: params.positive_integer("skip").unwrap_or_default(),
+        skip_patterns: params.positive_integer("skipPatterns").unwrap_or_default(),
+        max_records: params.positive_integer("lines").unwrap_or(MAX_RECORDS),
+    })
+}
+
+impl Choice {
+    fn new(request: &ApiRequest, target: &Target) -> Result<Self, Error> {
+        let pods = workload_pods(&target.observed.cluster, &target.resource, target.observed.time);
+        let (wanted_pods, wanted_container) = (request.params.get_all("pod"), request.params.get("container"));
+        let mut sources = Vec::new();
+        for (position, pod) in pods.iter().enumerate() {
+            let mut containers = pod.containers.iter();
+            let container = containers.find(|name| wanted_container.is_none_or(|wanted| wanted == name.as_str()));
+            if wanted_pods.is_empty() || wanted_pods.contains(&pod.name) {
+                sources.extend(container.map(|name| (position, name.clone())));
+            }
+        }
+        if sources.is_empty() && (wanted_container.is_some() || !wanted_pods.is_empty()) {
+            return Err(Error::not_found(
+                "log not found: the workload has no such pod or container. A pod may have been replaced",
+            ));
+        }
+        sources.truncate(MAX_SOURCES);
+        Ok(Self {
+            pods,
+            sources,
+            previous: request.params.flag("previous").unwrap_or_default(),
+        })
+    }
+}
+
+fn containers(pods: &[WorkloadPod]) -> Vec<String> {
+    let mut names: Vec<_> = pods.iter().flat_map(|pod| &pod.containers).collect();
+    names.sort();
+    names.dedup();
+    names.into_iter().cloned().collect()
+}
+
+/// Returns None without a live cluster.
+async fn read_current(
+    request: &ApiRequest,
+    container: ContainerRef,
+    previous: bool,
+    filter: &LogFilter,
+) -> Option<SourceLog> {
+    let (reader, period) = (request.app.logs.as_ref()?, filter.since.zip(filter.until));
+    Some(match reader.read_timed(&container, previous, period).await {
+        Ok(log) => SourceLog {
+            source: LogSource {
+                notice: log.lacks_end.then(|| CUT.into()),
+                ..LogSource::default()
+            },
+            text: log.text,
+            lacks_start: log.lacks_start,
+            credentials: log.credentials,
+        },
+        Err(error) if previous && error.to_string().contains("previous terminated container") => missing(NO_PREVIOUS),
+        Err(error) => missing(&error.to_string()),
+    })
+}
+
+fn read_stored(request: &ApiRequest, target: &Target, pod: &WorkloadPod, container: &str, previous: bool) -> SourceLog {
+    let (observed, workload) = (&target.observed, &target.resource);
+    let container = ContainerRef::new(&workload.namespace, &pod.name, container);
+    let text = match (
+        observed.cluster.logs.timed_text(&container, previous),
+        request.app.log_simulator,
+    ) {
+        (Some(text), _) if !previous || !text.is_empty() => text,
+        _ if previous => return missing(NO_PREVIOUS),
+        (_, Some(simulate)) if pod.is_ready => simulate(&observed.cluster, workload, pod, observed.time),
+        (_, Some(_)) => return missing(NOT_STARTED),
+        (_, None) => return missing(NOT_RECORDED),
+    };
+    SourceLog {
+        text,
+        ..SourceLog::default()
+    }
+}
+
+fn missing(notice: &str) -> SourceLog {
+    let mut log = SourceLog::default();
+    log.source.notice = Some(notice.into());
+    log
+}
